@@ -35,6 +35,11 @@ class Home(fake_smtp.Server):
     def route(self, state, pin=None):
         self._relay.set_routes(f"{self.domain} {state} {self.address} {self.port} {pin or self.pin}")
 
+    def route_through_queue(self, pin=None):
+        """Opens the route, and has the relay queue all mail before it brings it."""
+        self.is_away_for_milter = True
+        self.route("active", pin)
+
 
 @pytest.fixture(scope="class")
 def mta(request, build):

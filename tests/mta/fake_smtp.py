@@ -13,7 +13,7 @@ import threading
 from tests.support import sandbox
 
 EXTENSIONS = ("PIPELINING", "8BITMIME", "SMTPUTF8", "DSN", "SIZE", "AUTH PLAIN LOGIN")
-NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"  # as the ingress says it
+NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"
 
 
 def _openssl(*arguments):
@@ -78,6 +78,12 @@ class _Session(socketserver.BaseRequestHandler):
     def _on_other(self, line):
         self._reply(line.split()[0].upper(), "250 ok")
 
+    def _on_xforward(self, line):
+        if "SOURCE=LIVE" in line and self.server.is_away_for_milter:
+            self._send("421 4.4.1 Away")
+            raise ConnectionAbortedError
+        self._send("250 ok")
+
     def _on_ehlo(self, line):
         self.helo = line.partition(" ")[2]
         lines = ["fake", *self.server.extensions]
@@ -134,6 +140,7 @@ class Server(socketserver.ThreadingTCPServer):
     """
 
     has_implicit_tls = False
+    is_away_for_milter = False  # an ingress that takes only what comes from the relay's queue
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
     allow_reuse_port = True  # the relay has port 25 of all other addresses

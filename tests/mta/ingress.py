@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The home of luz.test: the real meshd-ingress in front of a scripted mail server, in the relay's sandbox."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -56,6 +57,15 @@ class Ingress:
 
     def route(self, state):
         self._relay.set_routes(f"{DOMAIN} {state} {ADDRESS} {PORT} {self.certificate.pin}")
+
+    @contextlib.contextmanager
+    def away(self):
+        """Leads the route to a closed port meanwhile. Something has to be queued in that time."""
+        self._relay.set_routes(f"{DOMAIN} active {ADDRESS} {PORT + 1} {self.certificate.pin}")
+        yield
+        self._relay.wait_for_deferral(DOMAIN)
+        self.route("active")
+        self._relay.reload()  # the queue manager remembers the route of its last recipient
 
     @staticmethod
     def outcomes(recipient):

@@ -89,6 +89,7 @@ class Mta:
 
     def _install_meshd(self):
         run("useradd", "-o", "-u", MESHD_UID, "meshd", check=False)
+        run("useradd", "--system", "--user-group", "meshd-milter", check=False)
         run("useradd", "-m", "ana", check=False)
         run("install", "-d", "-o", MESHD_UID, "-m", "755", os.path.dirname(VAR), VAR)
         shutil.rmtree("/etc/meshd", ignore_errors=True)
@@ -102,7 +103,8 @@ class Mta:
         sandbox.tmpfs("/usr/local")
         shutil.copytree(self._build.share, self.share)
         os.mkdir("/usr/local/bin")
-        shutil.copy(self._build.path("agent/meshd-ingress"), "/usr/local/bin")
+        for program in (self._build.ingress, self._build.milter):
+            shutil.copy(program, "/usr/local/bin")
         shutil.copy(self._build.meshd, "/usr/local/bin/meshd")
         stub = f"""#!/bin/sh
             [ "$3" != relay-config ] || MESHD_SHARE={self.share} exec {self._build.meshctl} "$@"
@@ -374,8 +376,6 @@ class Relay(Mta):
     def __init__(self, build):
         super().__init__(build)
         shutil.copy(SOURCE / "tests/support/machine/systemctl", "/usr/local/bin")
-        with open(f"{self.share}/instance/main.cf", "a", encoding="utf-8") as template:
-            template.write("address_verify_poll_count = 30\n")  # on a busy machine a probe takes over 2 s
         write(f"{ETC}/domains", "")
         self.setup("relay")
         run("systemctl", "stop", self.unit)

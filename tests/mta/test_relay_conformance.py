@@ -130,18 +130,20 @@ class TestRelay:
         recipients = [f"r&d@{home.domain}", f"sales/emea@{home.domain}"]
         home.route("active")
         send(*recipients, text=f"{header}\r\nx", helo="web_01.shop.example")
-        assert home.wait_for_message(2).text.endswith(f"\r\n{header}\r\nx\r\n")
-        assert sorted(message.recipients[0] for message in home.messages) == recipients
+        assert home.wait_for_message().text.endswith(f"\r\n{header}\r\nx\r\n")
+        assert home.messages[0].recipients == recipients
 
-    def test_passes_on_a_message_of_over_60_megabytes(self, home):
+    @pytest.mark.parametrize("is_queued", [False, True], ids=["live", "queued"])
+    def test_passes_on_a_message_of_over_60_megabytes(self, home, is_queued):
         assert f"SIZE {100 * 2**20}" in extensions()
         body = 65000 * (998 * "x" + "\r\n")
-        home.route("unverified")
+        home.route("active")
+        home.is_away_for_milter = is_queued
         send(home.user, text=f"Subject: x\r\n\r\n{body}end")
         assert len(home.wait_for_message().text) > len(body)
 
     def test_bounds_the_recipients_and_their_length(self, home):
-        home.route("unverified")
+        home.route_through_queue()
         assert rcpt(home.user.rjust(254, "x")).startswith("250")
         assert rcpt(home.user.rjust(255, "x")).startswith("501")
         assert transaction(
@@ -154,7 +156,7 @@ class TestRelay:
     @pytest.mark.parametrize("client", CLIENTS)
     def test_defers_all_other_domains(self, home, client):
         """SPEC 8.13"""
-        home.route("unverified")
+        home.route_through_queue()
         for recipient in (
             "x@example.com",
             f"x@sub.{home.domain}",
@@ -213,34 +215,83 @@ class TestRelay:
         host = relay.postfix("postconf", "-h", "myhostname").strip()
         assert f"DNS:{host}" in relay.shown_certificate(host, "-ext", "subjectAltName")
 
-    def test_verifies_a_recipient_with_a_probe(self, home):
-        home.route("active")
-        assert rcpt(f"nobody@{home.domain}").startswith("550")
-        assert home.commands[0] == "EHLO probe.invalid"
+    # --- live verdicts (SPEC 8.9) ---
 
-    @pytest.mark.parametrize("stage", ["MAIL", "RCPT"])
-    def test_defers_a_recipient_that_the_home_rejects_for_another_reason(self, home, stage):
-        """SPEC 8.9"""
+    @pytest.mark.parametrize("stage", ["RCPT", "end of DATA"])
+    @pytest.mark.parametrize("reply", ["550 5.7.1 100% spam", "450 4.2.0 Greylisted", "554 No enhanced code"])
+    def test_the_client_hears_the_homes_reply_and_nothing_is_queued(self, relay, home, stage, reply):
         home.route("active")
-        home.replies = {stage: "550 5.1.1 Client host blocked"}
-        reply = rcpt(home.user)
-        assert reply.startswith("450")
-        assert "Client host blocked" in reply
+        home.replies = {stage: reply}
+        assert transaction(home.user)[0 if stage == "RCPT" else 1] == reply
+        assert not relay.postfix("postqueue", "-j")
+
+    def test_each_recipient_has_its_verdict_and_another_homes_has_to_wait(self, relay, new_home):
+        home, other = new_home(), new_home()
+        home.route("active")
+        other.route_through_queue()
+        replies = transaction(f"nobody@{home.domain}", home.user, other.user, f"SRS0=aB/c@{home.domain}")
+        assert [reply[:3] for reply in replies] == ["550", "250", "452", "250", "250"]
+        assert [message.recipients for message in home.messages] == [[home.user, f"SRS0=aB/c@{home.domain}"]]
+        assert not relay.postfix("postqueue", "-j")
+
+    def test_no_spelling_gets_mail_queued_while_the_home_is_up(self, relay, new_home):
+        home, away = new_home(), new_home()
+        home.route("active")
+        home.replies = {"RCPT": "450 4.1.8 Sender domain not found"}
+        away.route_through_queue()
+        disguised = [f"a@{home.domain}(@{away.domain}", f"a@{home.domain}(@{away.domain})"]
+        assert send_to_each(spellings("a", home.domain) + disguised) == 0
+        assert not relay.postfix("postqueue", "-j")
+
+    @pytest.mark.parametrize("stage", ["greeting", "MAIL", "RCPT", "end of DATA"])
+    def test_a_home_that_makes_no_sense_costs_a_retry(self, relay, home, stage):
+        home.route("active")
+        home.replies = {stage: "nonsense"}
+        assert transaction(home.user)[0 if stage != "end of DATA" else 1].startswith("451")
+        assert not relay.postfix("postqueue", "-j")
+
+    def test_a_home_that_goes_away_before_the_end_has_its_mail_queued(self, relay, home):
+        home.route("active")
+        home.replies = {"end of DATA": "421 4.4.1 The server is down"}
+        send(home.user)
+        assert relay.wait_for_deferral(home.domain).messages == 1
+
+    def test_a_killed_milter_costs_one_retry(self, relay, home):
+        home.route("active")
+        with smtp.Session(**FROM_INTERNET) as session:
+            for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>", "DATA"):
+                session.command(line)
+            run("kill", "-KILL", *run("pgrep", "-x", "meshd-milter").stdout.split())
+            assert session.command("Subject: x\r\n\r\nx\r\n.").startswith("451")
+        send(home.user)
+        assert len(home.messages) == 1 and not relay.postfix("postqueue", "-j")
+
+    def test_the_milter_has_no_privileges_and_its_table_no_other_reader(self, relay, home):
+        home.route("active")
+        with smtp.Session(**FROM_INTERNET) as session:
+            for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>"):
+                session.command(line)
+            assert set(run("ps", "-C", "meshd-milter", "-o", "user:20=").stdout.split()) == {"meshd-milter"}
+        for secret in (f"{servers.VAR}/tables/milter/routes", f"{servers.RELAY_ETC}/tls.pem"):
+            assert "denied" in run("runuser", "-u", "postfix", "cat", secret, check=False).stdout
+
+    # --- while the home is away ---
 
     def test_accepts_only_listed_recipients_while_the_home_is_down(self, relay, home):
         """SPEC 8.9"""
         home.close()
-        home.route("unverified")
+        home.route_through_queue()
         assert rcpt(f"anybody@{home.domain}").startswith("250")
         relay.driver("set-recipients", f"@{home.domain}", "luz")
         assert rcpt(home.user).startswith("250")
+        assert rcpt(f"LUZ+tag@{home.domain}").startswith("250")
         assert rcpt(f"other@{home.domain}").startswith("450")
 
-    def test_says_that_the_quota_is_used_up(self, relay, home):
-        relay.driver("set-recipients", f"@{home.domain}", "luz")
-        home.route("active")
-        assert rcpt(home.user).startswith("250")
+    def test_a_used_up_quota_stops_only_mail_that_would_be_queued(self, home):
+        """SPEC 8.12"""
         home.route("over-quota")
+        send(home.user)
+        home.close()
         for recipient in (home.user, f'"a b"@{home.domain.upper()}'):
             reply = rcpt(recipient)
             assert reply.startswith("452 4.2.2")
@@ -251,7 +302,7 @@ class TestRelay:
     @pytest.mark.parametrize("state", ["over-quota", "expired"])
     def test_defers_new_mail_but_delivers_what_is_queued(self, relay, home, state):
         home.replies = {"RCPT": "451 4.3.0 Try later"}
-        home.route("unverified")
+        home.route_through_queue()
         send(home.user)
         stats = relay.wait_for_deferral(home.domain)
         assert (stats.messages, stats.cause, stats.reason) == (1, "reply", "451 4.3.0 Try later")
@@ -262,7 +313,7 @@ class TestRelay:
         home.wait_for_message()
 
     def test_keeps_mail_while_its_route_is_on_hold(self, relay, home):
-        home.route("unverified", UNKNOWN_PIN)
+        home.route_through_queue(UNKNOWN_PIN)
         send(home.user)
         assert relay.wait_for_deferral(home.domain).cause == "connection"
         home.route("on-hold")
@@ -277,7 +328,7 @@ class TestRelay:
 
     def test_holds_and_releases_mail_for_the_operator(self, relay, home):
         home.close()
-        home.route("unverified")
+        home.route_through_queue()
         send(home.user)
         relay.wait_for_deferral(home.domain)
         relay.driver("hold", home.domain, as_root=True)
@@ -287,22 +338,19 @@ class TestRelay:
 
     def test_counts_every_spelling_that_it_has_accepted(self, relay, home):
         home.close()
-        home.route("unverified")
+        home.route_through_queue()
         accepted = send_to_each(spellings("a", home.domain))
-        assert accepted >= 5
+        assert accepted >= 4
         assert relay.wait_for_deferral(home.domain).messages == accepted
         listing = map(json.loads, relay.postfix("postqueue", "-j").splitlines())
         assert sum(len(message["recipients"]) for message in listing) == accepted
 
     @pytest.mark.parametrize("padding", ["", 1700 * "x"], ids=["plain", "padded"])
     def test_counts_each_recipient_and_at_least_what_is_on_the_disk(self, relay, home, padding):
-        """SPEC 8.12. The sender pads its HELO name and its addresses, and the home its reply."""
+        """SPEC 8.12. The sender pads its HELO name, and the home its reply."""
         home.replies = {"RCPT": f"451 4.3.0 Try later {padding}"}
-        home.route("unverified")
-        comment = padding and f"({padding})"
-        send(
-            *(comment + f"{n}@{home.domain}".rjust(254, "x") for n in range(100)), helo=f"x{padding}.example"
-        )
+        home.route_through_queue()
+        send(*(f"{n}@{home.domain}".rjust(254, "x") for n in range(100)), helo=f"x{padding}.example")
         stats = relay.wait_for_deferral(home.domain)
         files = [path for name in ("deferred", "defer") for path in glob.glob(f"{RELAY_QUEUE}/{name}/?/*")]
         used_kib = int(run("du", "-kc", *files).stdout.split()[-2])
@@ -315,7 +363,7 @@ class TestRelay:
             return relay.driver("list-messages", f"address {address}", home.domain)
 
         home.close()
-        home.route("unverified")
+        home.route_through_queue()
         smtp.send(f"Luz+news@{home.domain}", sender="ana@rosa.test", **FROM_INTERNET)
         smtp.send(f"pepe@{home.domain}", sender="", **FROM_INTERNET)
         relay.wait_for_deferral(home.domain)
@@ -329,7 +377,7 @@ class TestRelay:
         assert listed("x@sender.example") == ["total 0"]
 
     def test_keeps_mail_whose_route_is_lost_while_its_mx_leads_here(self, relay, home):
-        route = f"newcomer.test unverified {home.address} {home.port}"
+        route = f"newcomer.test active {home.address} {home.port}"
         relay.set_routes(f"{route} {UNKNOWN_PIN}")
         send("eva@newcomer.test")
         relay.wait_for_deferral("newcomer.test")
@@ -342,47 +390,37 @@ class TestRelay:
         relay.retry_now()
         home.wait_for_message()
 
-    def test_homes_that_stall_do_not_hold_up_other_mail(self, relay, home):
-        """24 friends accept connections and never greet. Mail for them is queued and flushed."""
-        tarpits = {f"tarpit{n}.test": socket.create_server((home.address, 3000 + n)) for n in range(24)}
-        relay.set_routes(
-            *(
-                f"{domain} unverified {home.address} {tarpit.getsockname()[1]} {UNKNOWN_PIN}"
-                for domain, tarpit in tarpits.items()
-            )
-        )
-        home.route("unverified")
-        home.replies = {"RCPT": "451 4.3.0 Try later"}
-        send(home.user)
-        relay.wait_for_deferral(home.domain)
-        home.replies = {}
-        home.route("active")
+    def test_homes_that_stall_do_not_hold_up_other_mail(self, relay, new_home):
+        """12 friends come back, accept connections and never greet. Their queued mail is flushed."""
+        home, stalling = new_home(), new_home()
+        ports = {f"tarpit{n}.test": 3000 + n for n in range(12)}
+        relay.set_routes(*(f"{name} active {stalling.address} {ports[name]} {UNKNOWN_PIN}" for name in ports))
         with smtp.Session(**FROM_INTERNET) as session:
             session.command(f"EHLO {smtp.HELO_NAME}")
-            for domain in 2 * list(tarpits):
+            for domain in [*ports, *9 * ["tarpit0.test"]]:
                 assert session.submit(f"x@{domain}").startswith("250")
-        wait_until("the relay is stuck there", lambda: connection_count("dport >= 3000") >= 7)
+        relay.wait_for_deferral("tarpit0.test")
+        tarpits = [socket.create_server((stalling.address, port)) for port in ports.values()]
+        relay.driver("flush", *ports)
+        wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) == 11 + 7)
 
-        relay.driver("flush", "tarpit0.test", home.domain)
-        home.wait_for_message(1)
+        home.route_through_queue()
         send(home.user)
-        home.wait_for_message(2)
-        for tarpit in tarpits.values():
+        home.wait_for_message()
+        for tarpit in tarpits:
             tarpit.close()
 
     # --- hijack: somebody else answers at the home's address ---
 
     def assert_hijack_only_defers(self, relay, home):
-        """Checks that mail is queued and that senders get 4xx, and then lets the real home come back."""
-        home.route("unverified")
+        """Checks that mail is queued and that the impostor is told nothing."""
+        home.route("active")
         send(
             home.user,
             text="Subject: mañana\r\n\r\nx",
             mail_parameters="SMTPUTF8",
         )
         assert relay.wait_for_deferral(home.domain).cause == "connection"
-        home.route("active")
-        assert rcpt(f"new@{home.domain}").startswith("450")
         assert not any(command.startswith("MAIL") for command in home.commands)
 
     @pytest.mark.parametrize("hijack", HIJACKS)
@@ -401,41 +439,23 @@ class TestRelay:
         home.certificate, home.replies = None, {"greeting": NO_SUCH_USER}
         self.assert_hijack_only_defers(relay, home)
 
-    def test_a_hijacked_home_does_not_reject_a_second_recipient(self, relay, new_home):
-        honest, hijacked = new_home(), new_home()
-        honest.route("active")
-        hijacked.route("unverified")
-        hijacked.replies = {"greeting": NO_SUCH_USER}
-        send(honest.user, hijacked.user)
-        honest.wait_for_message()
-        assert relay.wait_for_deferral(hijacked.domain).messages == 1
-
     # --- backscatter: the sender may be forged ---
 
-    def test_a_bounce_has_no_text_of_the_sender(self, home, sender_mx):
-        """The real ingress would quarantine this message (SPEC 8.11)."""
-        home.replies = {"RCPT": NO_SUCH_USER}
-        home.route("unverified")
-        send(f"luz+{SPAM}@{home.domain}", text=SPAM_TEXT, helo=f"{SPAM}.example")
-        assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
-
-    def test_no_spelling_of_the_recipient_gets_text_into_a_bounce(self, home, sender_mx):
-        home.replies = {"RCPT": NO_SUCH_USER}
-        home.route("unverified")
-        accepted = send_to_each(spellings(f"luz+{SPAM}", home.domain), text=SPAM_TEXT)
+    def test_a_bounce_has_no_text_of_the_sender(self, relay, home, sender_mx):
+        """SPEC 8.11. However the recipient is spelt."""
+        home.close()
+        home.route("active")
+        recipients = [*spellings(f"luz+{SPAM}", home.domain), f'"{f"{SPAM}, now " * 14}"@{home.domain}']
+        accepted = send_to_each(recipients, text=SPAM_TEXT, helo=f"{SPAM}.example")
+        relay.wait_for_deferral(home.domain)
+        relay.expire_queue()
         sender_mx.wait_for_message(accepted)
         for message in sender_mx.messages:
             assert_is_minimal_bounce(message)
 
-    def test_a_bounce_has_no_text_from_a_long_quoted_recipient(self, home, sender_mx):
-        home.replies = {"RCPT": NO_SUCH_USER}
-        home.route("unverified")
-        send(f'"{f"{SPAM}, now " * 14}"@{home.domain}', text=f"Subject: {SPAM}\r\n\r\nx")
-        assert_is_minimal_bounce(sender_mx.wait_for_message(), f"unknown@{home.domain}")
-
     def test_expired_mail_bounces_without_its_text(self, relay, home, sender_mx):
         home.replies = {"greeting": f"421 {SPAM}"}
-        home.route("unverified")
+        home.route_through_queue()
         send(home.user, text=SPAM_TEXT)
         relay.wait_for_deferral(home.domain)
         relay.expire_queue()
@@ -444,7 +464,7 @@ class TestRelay:
     def test_mail_of_a_deleted_route_bounces_without_its_text(self, relay, home, sender_mx):
         """It then follows the domain's MX, and the domain has none."""
         home.close()
-        home.route("unverified")
+        home.route_through_queue()
         send(home.user, text=SPAM_TEXT)
         relay.wait_for_deferral(home.domain)
         home.route("deleted")
@@ -454,7 +474,7 @@ class TestRelay:
     def test_nobody_notifies_the_sender_of_success(self, relay, home, sender_mx):
         """A sender may ask for that although DSN is not offered."""
         assert "DSN" not in extensions()
-        home.route("unverified")
+        home.route_through_queue()
         recipient = f"RCPT TO:<luz@{home.domain.upper()}>"
         commands = "EHLO x.example", f"MAIL FROM:<{smtp.SENDER}>", f"{recipient} NOTIFY=SUCCESS", recipient
         replies = smtp.converse(*commands, "DATA", f"{SPAM_TEXT}\r\n.", **FROM_INTERNET)
@@ -465,38 +485,29 @@ class TestRelay:
         assert not sender_mx.messages
 
     def test_rejects_in_the_session_what_has_too_many_hops_for_a_home(self, home):
-        home.route("unverified")
+        home.route_through_queue()
         assert transaction(home.user, text=48 * "Received: by x\r\n" + "\r\nx")[-1].startswith("554")
         send(home.user, text=40 * "Received: by x\r\n" + "\r\nx")
         home.wait_for_message()
 
     # --- delivering ---
 
-    def test_keeps_a_message_that_the_home_rejects_for_another_reason(self, relay, home):
-        """SPEC 8.11"""
-        home.replies = {"end of DATA": "554 5.7.1 This is spam"}
-        home.route("active")
+    @pytest.mark.parametrize("stage", ["RCPT", "end of DATA"])
+    def test_keeps_queued_mail_that_the_home_rejects(self, relay, home, stage):
+        """SPEC 8.11. The real ingress would quarantine it."""
+        home.replies = {stage: NO_SUCH_USER}
+        home.route_through_queue()
         send(home.user)
-        assert relay.wait_for_deferral(home.domain).reason == "554 5.7.1 This is spam"
+        assert relay.wait_for_deferral(home.domain).reason == NO_SUCH_USER
 
-    def test_a_home_that_stalls_cannot_occupy_all_processes(self, relay, new_home):
-        """It is up, and has mail for many recipients. Postfix's concurrency limit applies to each of them."""
-        stalling, honest = new_home(), new_home()
-        stalling.close()
-        with socket.create_server((stalling.address, stalling.port), backlog=64):
-            relay.driver("set-recipients", f"@{stalling.domain}", "*")
-            stalling.route("active")
-            honest.route("active")
-            send(*(f"user{number}@{stalling.domain}" for number in range(30)))
-            wait_until("the relay is stuck there", lambda: connection_count("dst", stalling.address) >= 7)
-            send(honest.user)
-            honest.wait_for_message()
-            assert connection_count("dst", stalling.address) == 7
-
-    def test_sends_several_messages_over_one_connection(self, relay, home):
-        relay.driver("set-recipients", f"@{home.domain}", "*")
-        home.route("active")
-        send(*(f"user{number}@{home.domain}" for number in range(30)))
+    def test_sends_several_queued_messages_over_one_connection(self, relay, home):
+        home.replies = {"RCPT": "451 4.3.0 Try later"}
+        home.route_through_queue()
+        for _ in range(30):
+            send(home.user)
+        relay.wait_for_deferral(home.domain)
+        home.replies, home.commands = {}, []
+        relay.driver("flush", home.domain)
         home.wait_for_message(30)
         assert sum(command.startswith("EHLO") for command in home.commands) < 30
 

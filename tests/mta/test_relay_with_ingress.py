@@ -53,38 +53,45 @@ class TestRelayWithIngress:
         send(USER)
         assert seen_client(server) == AS_OUTSIDER
 
-    def test_it_still_does_after_a_deferral(self, relay, server):
-        server.replies = {"end of DATA": "451 4.7.1 Greylisted"}
-        send(USER)
-        assert relay.wait_for_deferral(DOMAIN).reason == "451 4.3.0 Deferred by the recipient's server"
-        server.replies = {}
+    def test_it_still_does_from_the_queue(self, relay, ingress, server):
+        with ingress.away():
+            send(USER)
         relay.driver("flush", DOMAIN)
         assert seen_client(server) == AS_OUTSIDER
+        assert "Received:" not in server.messages[0].text
 
     def test_the_relay_stands_in_for_its_operators_server(self, server):
         own_name = smtp.converse(**FROM_OUTSIDER)[0].split()[1]
         send(USER, **FROM_OWN_SERVER)
         assert seen_client(server) == (RELAY_PUBLIC, own_name)
 
-    def test_each_recipient_gets_the_message_at_the_first_attempt(self, server):
+    def test_the_server_gets_one_message_for_all_recipients(self, server):
         recipients = [f"user{number}@{DOMAIN}" for number in range(3)]
         send(*recipients)
-        server.wait_for_message(len(recipients))
-        assert sorted(message.recipients for message in server.messages) == [[to] for to in recipients]
+        assert [message.recipients for message in server.messages] == [recipients]
 
     def test_an_unknown_recipient_is_rejected_in_the_session(self, server):
         assert smtp.rcpt(f"nobody@{DOMAIN}", **FROM_OUTSIDER).startswith("550 5.1.1")
 
     def test_a_recipient_is_deferred_while_the_server_refuses_postmaster_too(self, server):
         server.replies = {"RCPT": "550 5.1.1 User unknown"}
-        assert smtp.rcpt(f"restored-later@{DOMAIN}", **FROM_OUTSIDER).startswith("450")
+        assert smtp.rcpt(f"restored-later@{DOMAIN}", **FROM_OUTSIDER).startswith("451")
 
     @pytest.mark.parametrize("connection", [FROM_OUTSIDER, FROM_OWN_SERVER], ids=["outsider", "own_server"])
-    def test_a_refused_message_does_not_bounce(self, relay, ingress, server, sender_mx, connection):
-        """SPEC 9.3"""
-        recipient = f"from-{connection['source']}@{DOMAIN}"
+    def test_a_refusal_reaches_the_client(self, server, connection):
+        """SPEC 9.6"""
         server.replies = {"end of DATA": "554 5.7.1 This is spam"}
-        send(recipient, **connection)
+        with smtp.Session(**connection) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(USER) == "554 5.7.1 This is spam"
+
+    def test_a_refused_message_from_the_queue_does_not_bounce(self, relay, ingress, server, sender_mx):
+        """SPEC 9.6"""
+        recipient = f"queued@{DOMAIN}"
+        server.replies = {"end of DATA": "554 5.7.1 This is spam"}
+        with ingress.away():
+            send(recipient)
+        relay.driver("flush", DOMAIN)
         assert wait_until("it has a verdict", lambda: ingress.outcomes(recipient)) == ["quarantined"]
         relay.wait_for_empty_queue()
         assert not sender_mx.messages

@@ -20,6 +20,10 @@ def table(name):
     return dict(line.split("\t") for line in lines)
 
 
+def milter_table():
+    return read(f"{VAR}/tables/milter/routes").splitlines()[1:]
+
+
 def routed_domains():
     return [key for key in table("transport") if ":" not in key]
 
@@ -55,7 +59,7 @@ class TestTables:
             f"b.test active 10.66.0.21 25;rm {UNKNOWN_PIN}",
             f"c.test active {HOP} zz|{UNKNOWN_PIN}",
             f"d.test future-state {HOP} {UNKNOWN_PIN}",
-            "e.test unverified",
+            "e.test active",
             "f.test probe a;b",
             f"good.test active {HOP} {UNKNOWN_PIN}",
             "denied.test deleted - 0 -",
@@ -66,7 +70,7 @@ class TestTables:
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         bad = "a b", "x@y", "#c", '"', "x" * 65, "ñ"
         mta.driver("set-recipients", "@luz.test", *bad, "luz", "@../x", "ana")
-        assert list(table("recipients")) == ["luz@luz.test"]
+        assert milter_table()[1:] == ["luz@luz.test"]
 
     def test_updates_20000_routes_in_little_processor_time(self, mta):
         routes = [f"d{n}.example.org active 10.1.0.{n % 250} 25 {n % 250:064x}" for n in range(20000)]
@@ -82,22 +86,12 @@ class TestTables:
     def test_writes_the_entries_of_a_route(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN},{OTHER_PIN}")
         assert table("transport") == {
-            "luz.test": "mesh-1:[10.66.0.21]:25",
+            "luz.test": "mesh:[10.66.0.21]:25",
             "[10.66.0.21]:25": f"fingerprint match={':'.join(['AB'] * 32)}|{':'.join(['CD'] * 32)}",
         }
-        assert table("verify") == {"luz.test": "mesh-verify:[10.66.0.21]:25"}
+        assert milter_table() == [f"luz.test open any {HOP} {UNKNOWN_PIN},{OTHER_PIN}"]
         assert list(table("relay_domains")) == ["luz.test"]
-        assert table("access")["luz.test"] == "reject_unverified_recipient"
         assert table("probe") == {f"mesh-probe@{PROBE_HOST}": f"550 5.1.1 carried by {KEY}"}
-
-    def test_gives_each_friend_a_transport_and_homes_that_are_down_another(self, mta):
-        routes = [f"d{n}.test active 10.66.0.{n} 25 {n:064x}" for n in range(1, 9)]
-        mta.set_routes(*routes, f"more.test active 10.66.0.1 26 {OTHER_PIN}")
-        mta.set_routes(routes[1].replace("active", "unverified"))
-        transports = {domain: entry.split(":")[0] for domain, entry in table("transport").items()}
-        expected = ["mesh-1", "mesh-away", *(f"mesh-{n}" for n in range(3, 9))]
-        assert [transports[f"d{n}.test"] for n in range(1, 9)] == expected
-        assert transports["more.test"] == "mesh-1"
 
     def test_holds_an_old_route_whose_next_hop_has_another_owner(self, mta):
         mta.set_routes(f"old.test active {HOP} {UNKNOWN_PIN}")
@@ -106,36 +100,23 @@ class TestTables:
         assert transport["old.test"].startswith("retry:")
         assert transport["[10.66.0.21]:25"].startswith("fingerprint match=CD:")
 
-    def test_a_new_friend_changes_no_other_transport_until_there_are_eight(self, mta):
-        def route(number, state="active"):
-            return f"d{number}.test {state} 10.66.0.{number} 25 {number:064x}"
-
-        def transports():
-            return [table("transport")[f"d{number}.test"].split(":")[0] for number in (1, 2, 9)]
-
-        mta.set_routes(*map(route, range(2, 10)))
-        mta.set_routes(route(1))
-        assert transports() == ["mesh-1", "mesh-1", "mesh-8"]
-        mta.set_routes(route(5, "deleted"))
-        assert transports() == ["mesh-1", "mesh-4", "mesh-8"]
-
     def test_routes_an_own_domain_to_loopback(self, mta):
         mta.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
-        assert table("transport")["rosa.test"] == "mesh-1:[127.0.0.1]:2525"
+        assert table("transport")["rosa.test"] == "mesh:[127.0.0.1]:2525"
 
     def test_an_accepted_domain_has_all_its_entries_at_every_moment(self, mta):
         """A wrapper of postmap looks at the tables after each one that is written."""
         wrapper = f"""#!/bin/sh
             [ "$1" != -s ] || exec /usr/sbin/postmap "$@"
             /usr/sbin/postmap "$@" || exit
-            for name in relay_domains transport verify access; do
+            for name in relay_domains transport; do
                 /usr/sbin/postmap -s lmdb:{VAR}/tables/$name 2>/dev/null | cut -f 1 | xargs
             done | paste -s >>{SCRATCH}/moments\n"""
         write(f"{SCRATCH}/moments", "", mode=0o666)
         write("/usr/local/bin/postmap", wrapper, mode=0o755)
         mta.set_routes(f"a.test active {HOP} {UNKNOWN_PIN}", f"b.test active {HOP} {UNKNOWN_PIN}")
         mta.set_routes("a.test deleted - 0 -", f"c.test active {OTHER_HOP} {OTHER_PIN}")
-        mta.set_routes("c.test on-hold - 0 -", f"a.test unverified {OTHER_HOP} {OTHER_PIN}")
+        mta.set_routes("c.test on-hold - 0 -", f"a.test over-quota {OTHER_HOP} {OTHER_PIN}")
         os.remove("/usr/local/bin/postmap")
 
         accepted = []
@@ -152,7 +133,7 @@ class TestTables:
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         before = times()
         mta.driver("set-recipients", "@luz.test", "luz")
-        assert [name for name, time in times().items() if time != before[name]] == ["recipients"]
+        assert times() == before
 
     def test_says_that_the_configuration_is_missing(self, mta):
         os.rename(RELAY_ETC, f"{RELAY_ETC}.lost")

@@ -130,7 +130,6 @@ write_configuration() {
 	copy_tls_key
 	main=$(main_cf) master=$(master_cf) checks=$(from_checks)
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
-	put status-filter "$(cat "$templates/status-filter")"
 	put received-checks "$(cat "$templates/received-checks")"
 	put from-checks "$checks"
 	put author-domain "$(author_domain)"

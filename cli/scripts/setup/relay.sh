@@ -96,7 +96,7 @@ require_certificate() {
 }
 
 print_losses() {
-	info "At port 25 it loses AUTH and tests before the greeting. What it refuses goes into quarantine."
+	info "At port 25 it loses AUTH and tests before the greeting."
 }
 
 # wait_for_move: returns once the server has left port 25. Without a terminal, it exits instead.
