@@ -49,10 +49,8 @@ struct ingress {
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
-	int64_t round_started_ms;             /* wall clock: when server_monitor.c began its latest probes */
-	struct domain_name postmaster_domain; /* where a probe for postmaster has succeeded last */
-	int64_t postmaster_ms;                /* monotonic: when */
-	bool is_proxied;                      /* a container's port proxy took the last test connection */
+	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
+	bool is_proxied;          /* a container's port proxy took the last test connection */
 
 	struct log log;
 	struct event_limit event_limit;

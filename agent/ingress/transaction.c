@@ -14,8 +14,6 @@
 #include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 
-enum { POSTMASTER_VALID_MS = 10000 }; /* so that a flood of refused mail causes no flood of probes */
-
 struct spool {
 	int fd; /* -1: there is none */
 	char id[QUARANTINE_ID_SIZE];
@@ -33,8 +31,9 @@ struct transaction {
 
 	struct client client;
 	struct upstream *upstream;
-	struct exchange_result result; /* of the last exchange */
-	struct mailbox *accepted;      /* by the server */
+	struct exchange_result result;   /* of the last exchange */
+	struct domain_name known_domain; /* where the server has accepted postmaster in this transaction */
+	struct mailbox *accepted;        /* by the server */
 	unsigned accepted_count;
 	struct message_record *withheld; /* for each recipient whose copy goes into the quarantine */
 	unsigned withheld_count;
@@ -186,10 +185,8 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
 
 	server_monitor_record(ingress, probe);
-	if (postmaster == POSTMASTER_ACCEPTED) {
-		ingress->postmaster_domain = asked_domain(transaction);
-		ingress->postmaster_ms = ingress_now_ms(ingress);
-	}
+	if (postmaster == POSTMASTER_ACCEPTED)
+		transaction->known_domain = domain_name_of(text_bytes(transaction->session->envelope.domain));
 	decide(transaction, postmaster);
 }
 
@@ -198,8 +195,6 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
 	struct domain_name domain = asked_domain(transaction);
-	bool is_postmaster_known = strcmp(ingress->postmaster_domain.text, domain.text) == 0 &&
-	                           ingress_now_ms(ingress) < ingress->postmaster_ms + POSTMASTER_VALID_MS;
 
 	transaction->result = *result;
 	if (!verdict_needs_postmaster(result))
@@ -207,7 +202,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
 	else if (result->code == 0 && !server_monitor_check_rule(ingress))
 		decide(transaction, POSTMASTER_UNREACHABLE);
-	else if (result->code != 0 && is_postmaster_known)
+	else if (result->code != 0 && strcmp(transaction->known_domain.text, domain) == 0)
 		decide(transaction, POSTMASTER_ACCEPTED);
 	else
 		recipient_probe_postmaster(ingress, domain.text, on_postmaster_result, transaction);

@@ -450,6 +450,7 @@ class TestRelay:
         relay.wait_for_deferral(home.domain)
         relay.expire_queue()
         sender_mx.wait_for_message(accepted)
+        relay.wait_for_empty_queue()
         for message in sender_mx.messages:
             assert_is_minimal_bounce(message)
 
