@@ -10,12 +10,12 @@ import sys
 import time
 from pathlib import Path
 
-from tests.bench import core, gossip, growth, mail, report
-from tests.bench.lab import wait_until_idle
+from tests.bench import core, gossip, growth, idle, mail, report
+from tests.bench.usage import wait_until_idle
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
-SUITES = {"core": core, "gossip": gossip, "growth": growth, "mail": mail}
+SUITES = {"core": core, "gossip": gossip, "growth": growth, "idle": idle, "mail": mail}
 PAGE, PLOT = SOURCE / "doc/performance.md", SOURCE / "doc/performance.svg"
 
 
@@ -58,7 +58,7 @@ def measure(name, arguments):
             figures.append(reader.recv())
         except EOFError:
             break
-        print(f"{time.monotonic() - began:3.0f} s", report.table(figures).splitlines()[-1], flush=True)
+        print(f"{time.monotonic() - began:3.0f} s", report.row(figures[-1]), flush=True)
     process.join()
     print(f"({time.monotonic() - began:.0f} s)\n", flush=True)
     return figures, process.exitcode == 0
@@ -76,9 +76,9 @@ def describe_machine():
 
 def record(results):
     """Replaces what stands between <!-- NAME --> and <!-- end --> in the page."""
-    sections = {name: report.table(figures) for name, figures in results.items()}
     page = PAGE.read_text()
-    for name, text in {**sections, "machine": describe_machine()}.items():
+    for name, figures in results.items():
+        text = f"{report.table(figures)}\n\n{describe_machine()}"
         page = re.sub(
             f"(<!-- {name} -->\n).*?(<!-- end -->)", rf"\1\n{text}\n\n\2", page, count=1, flags=re.S
         )
@@ -90,20 +90,20 @@ def record(results):
 def main():
     arguments = parse_arguments()
     results, failures = {}, []
-    if not arguments.only or "tables" in arguments.only:
-        wait_until_idle()
-        core.measure(arguments.build)  # once, while nothing else runs: the suites inherit the result
     for name in arguments.suites or SUITES:
-        wait_until_idle()  # the kernel is slow to take the last sandbox down
+        was_idle = wait_until_idle()
         figures, is_complete = measure(name, arguments)
-        failures += [figure.name for figure in figures if not figure.is_within_limit]
+        if any(figure.is_timed for figure in figures) and not (was_idle and wait_until_idle()):
+            failures.append(f"{name}: the machine was busy, so the figures timed by the clock do not count")
+            figures = [each._replace(value=None, note="") if each.is_timed else each for each in figures]
+        failures += [f"missed: {figure.name}" for figure in figures if figure.is_missed]
         if is_complete:
             results[name] = figures
         else:
-            failures.append(f"the suite {name} did not run to its end")
+            failures.append(f"{name}: did not run to its end")
     if arguments.record:
         record(results)
-    print("\n".join(f"FAILS: {failure}" for failure in failures) or "All figures are within their limits.")
+    print("\n".join(failures) or "All figures are within their limits.")
     return bool(failures)
 
 

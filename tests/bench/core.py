@@ -1,19 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Benchmarks the core alone, at a relay with 20,000 routes (members_bench.c)."""
 
-import functools
 import json
 
 from tests.bench.report import Figure
 from tests.support import sandbox
 
 
-@functools.cache
 def measure(build):
     return json.loads(sandbox.run(build.path("tests/bench/members_bench")).stdout)
 
 
 def run(build):
     times = measure(build)
-    yield Figure("processor time for one more domain, at 20,000 routes", times["change_ms"], "ms", at_most=20)
-    yield Figure("a newcomer fetches 1,000 cards, both sides", times["newcomer_ms"], "ms", at_most=5000)
+    yield Figure("CPU time for one more domain, at 20,000 routes", times["change_ms"], "ms", at_most=20)
+    yield Figure("CPU time to fetch 1,000 cards, both sides", times["newcomer_ms"], "ms", at_most=5000)

@@ -21,27 +21,26 @@ import time
 from pathlib import Path
 
 from tests.bench import report
-from tests.bench.lab import cpu_seconds, private_mib
 from tests.bench.report import Figure
+from tests.bench.usage import cpu_seconds, memory_mib
 from tests.support import sandbox
 
 COUNT = 100
 SETTLE_SECONDS = 5
-IDLE_SECONDS = 20  # the interval of meshd's keepalives
+IDLE_SECONDS = 120  # the interval of meshd's beacons
 CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
 ETH_P_IP, ETHERNET_HEADER_BYTES = 0x0800, 14
 TYPE_A, TYPE_NS = b"\0\1", b"\0\2"
 
-# Name, unit and limit, in the order in which measure() returns them.
+# In the order in which measure() returns their values.
 FIGURES = (
-    ("one change reaches all, median", "ms", 30),
-    ("one change reaches all, slowest", "ms", None),
-    ("one change, CPU time of each", "ms", None),
-    ("idle, traffic of each", "B/s", 250),
-    ("idle, CPU of each", "%", 0.03),
-    ("private memory of each", "MiB", 3),
+    Figure("one change reaches all, median", None, "ms", at_most=30, is_timed=True),
+    Figure("one change reaches all, slowest", None, "ms", is_timed=True),
+    Figure("idle, traffic of each", None, "B/s", at_most=250),
+    Figure("idle, CPU of each, with its jobs", None, "%", at_most=0.03),
+    Figure("resident memory of each", None, "MiB", at_most=3),
 )
 
 
@@ -103,9 +102,10 @@ def serve_dns():
 
 
 def spread_ms(capture, count, sizes, change):
-    """Calls change(), and returns the time from the first to the last receiver of a packet of such a size."""
+    """Calls change(), and returns the time until all others have got a packet of such a size."""
     arrivals, receivers = {}, {address(number) for number in range(1, count)}
     capture.read()
+    began = time.time()
     change()
     for _ in range(SPREAD_TIMEOUT_SECONDS):
         time.sleep(1)
@@ -113,12 +113,12 @@ def spread_ms(capture, count, sizes, change):
             if size in sizes and receiver in receivers:
                 arrivals.setdefault(receiver, seconds)
         if len(arrivals) == len(receivers):
-            return 1000 * (max(arrivals.values()) - min(arrivals.values()))
+            return 1000 * (max(arrivals.values()) - began)
     return float("inf")
 
 
-def measure(capture, pids, sizes, change, idle_seconds=IDLE_SECONDS, changes=CHANGES):
-    """Returns the FIGURES. It first waits until a change reaches all processes."""
+def measure(capture, pids, sizes, change):
+    """Returns the values of FIGURES. It first waits until a change reaches all processes."""
     count = len(pids)
     for _ in range(30):
         if spread_ms(capture, count, sizes, change) != float("inf"):
@@ -127,23 +127,16 @@ def measure(capture, pids, sizes, change, idle_seconds=IDLE_SECONDS, changes=CHA
 
     capture.read()
     cpu_before = cpu_seconds(*pids)
-    time.sleep(idle_seconds)
-    idle_load = (cpu_seconds(*pids) - cpu_before) / idle_seconds / count
-    idle_traffic = sum(size for _, _, size in capture.read()) / idle_seconds / count
+    time.sleep(IDLE_SECONDS)
+    idle_load = (cpu_seconds(*pids) - cpu_before) / IDLE_SECONDS / count
+    idle_traffic = sum(size for _, _, size in capture.read()) / IDLE_SECONDS / count
 
-    cpu_before, began, spreads = cpu_seconds(*pids), time.monotonic(), []
-    for _ in range(changes):
+    spreads = []
+    for _ in range(CHANGES):
         spreads.append(spread_ms(capture, count, sizes, change))
         time.sleep(0.5)
-    busy_seconds = (cpu_seconds(*pids) - cpu_before) / count - idle_load * (time.monotonic() - began)
-    return (
-        statistics.median(spreads),
-        max(spreads),
-        1000 * busy_seconds / changes,
-        idle_traffic,
-        100 * idle_load,
-        statistics.mean(map(private_mib, pids)),
-    )
+    memory = statistics.mean(map(memory_mib, pids))
+    return statistics.median(spreads), max(spreads), idle_traffic, 100 * idle_load, memory
 
 
 @contextlib.contextmanager
@@ -171,11 +164,11 @@ def append(path, text):
 
 def init_member(build, prefix, number, environment):
     """Runs `meshctl init`. Returns the member's line for the `friends` files of others."""
-    (prefix / "run/meshd/bench").mkdir(parents=True)
-    (prefix / "var/lib/meshd/bench").mkdir(parents=True)
+    for directory in ("run/meshd", "var/lib/meshd", "var/lib/meshd-ingress"):
+        (prefix / directory / "bench").mkdir(parents=True)
     command = [build.meshctl, "--prefix", prefix, "--net", "bench", "init", "--yes"]
     command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", "mx.libre.test"]
-    command += ["--relay", "no", "--publish", "no"]
+    command += ["--relay", "no", "--publish", "no", "--mta", "other"]
     output = subprocess.run(command, env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
     append(prefix / "etc/meshd/bench/meshd.conf", f"resolvers {address(0)}\n")
     return next(line.split(" ", 1)[1] for line in output.splitlines() if line.startswith("correomesh1 "))
@@ -194,9 +187,7 @@ def friendships(count):
 def measure_meshd(build, count, capture, directory):
     threading.Thread(target=serve_smtp, daemon=True).start()
     threading.Thread(target=serve_dns, daemon=True).start()
-    (directory / "share/postfix").mkdir(parents=True)
-    (directory / "share/postfix/driver").symlink_to("/bin/true")
-    environment = {"MESHD_SHARE": str(directory / "share"), "PATH": "/usr/bin:/bin"}
+    environment = {"MESHD_SHARE": str(build.share), "PATH": "/usr/bin:/bin"}
     prefixes = [directory / str(number) for number in range(count)]
     lines = [init_member(build, prefix, number, environment) for number, prefix in enumerate(prefixes)]
     for number, friend in friendships(count):
@@ -210,8 +201,10 @@ def measure_meshd(build, count, capture, directory):
         (prefixes[0] / "etc/meshd/bench/domains").write_text(domains)
         os.kill(pids[0], signal.SIGHUP)
 
-    commands = [[build.meshd, "--net", "bench", "--prefix", prefix] for prefix in prefixes]
-    with running(commands, environment) as pids:
+    def commands(program):
+        return [[program, "--net", "bench", "--prefix", prefix] for prefix in prefixes]
+
+    with running(commands(build.ingress), environment), running(commands(build.meshd), environment) as pids:
         sockets = [prefix / "run/meshd/bench/control.sock" for prefix in prefixes]
         sandbox.wait_until("all have started", lambda: all(path.exists() for path in sockets))
         return measure(capture, pids, range(1500, 3000), change)
@@ -240,7 +233,7 @@ def measure_serf(count, capture):
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     with running(map(serf_command, range(count))) as pids:
-        return measure(capture, pids, range(400, 65535), change, idle_seconds=5, changes=5)
+        return measure(capture, pids, range(400, 65535), change)
 
 
 def run(build):
@@ -248,5 +241,5 @@ def run(build):
     capture = Capture()
     ours = measure_meshd(build, COUNT, capture, Path(sandbox.SCRATCH))
     theirs = measure_serf(COUNT, capture)
-    for (name, unit, limit), our, their in zip(FIGURES, ours, theirs):
-        yield Figure(name, our, unit, at_most=limit, note=f"serf: {report.number(their)} {unit}")
+    for figure, our, their in zip(FIGURES, ours, theirs):
+        yield figure._replace(value=our, note=f"serf: {report.number(their)} {figure.unit}")

@@ -2,12 +2,12 @@
 """How the costs of a publisher grow with the community: the member that has the most to do.
 
 Memory and the zone are measured at a real meshd and NSD, whose state DB has the members' cards. Beacons come
-hours apart, so the idle costs are those of its core in virtual time (idle_bench.c).
+hours apart, so traffic and jobs are counted at its core, in virtual time (idle_bench.c). What jobs cost is
+measured only in a real community (idle.py).
 """
 
 import itertools
 import json
-import resource
 import shutil
 import statistics
 import time
@@ -15,22 +15,23 @@ import time
 import dns.message
 import dns.query
 
-from tests.bench.lab import private_mib, seconds_until
+from tests.bench.lab import MESHD, seconds_until
 from tests.bench.report import Figure, number
+from tests.bench.usage import memory_mib
 from tests.support import sandbox
 from tests.support.community import Community
 from tests.support.world import NET, POOL
 
 SIZES = (10, 100, 1000)
-MESHD, XFR_PORT, HOUR_SECONDS = f"meshd@{NET}", 42, 3600
+XFR_PORT, HOUR_SECONDS = 42, 3600
+SIGNING, TRANSFER = "an urgent change is signed, ms", "transfer until NSD serves it, ms"
 
 
-def idle_costs(build, size, job_ms):
+def idle_costs(build, size):
     hour = json.loads(sandbox.run(build.path("tests/bench/idle_bench"), str(size)).stdout)
     return {
         "idle traffic from each friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
-        "idle processor time, ms an hour": hour["cpu_ms"] + hour["jobs"] * job_ms,
-        "of that in the core": hour["cpu_ms"],
+        "CPU time of the core alone, without jobs, ms an hour": hour["cpu_ms"],
         "probes and other jobs an hour": hour["jobs"],
     }
 
@@ -40,10 +41,10 @@ class Publisher:
 
     def __init__(self, build):
         self.build, self.community = build, Community(build, vpn="bridge")
-        self.ana = self.community.join("ana", 11, "--public-address 203.0.113.11 --relay yes --publish yes")
+        self.ana = self.community.join("ana", 11, "--public-address 203.0.113.11")
         self.community.join("luz", 21, "--relay no --publish no")
         self.community.befriend("ana", "luz")
-        self.ana.sh("systemctl start postfix")
+        self.community.setup_relay("ana")
         self.community.setup_publisher("ana", "nsd")
         # Probes of the invented relays fail at once.
         self.ana.sh("for host in $(seq 100 150); do ip route add unreachable 203.0.113.$host; done")
@@ -57,13 +58,6 @@ class Publisher:
     def count_records(self):
         transfer = self.ana.sh(f"dig +noall +answer @127.0.0.1 -p {XFR_PORT} {POOL} AXFR", check=False)
         return len(transfer.splitlines())
-
-    def job_ms(self, count=20):
-        """Returns the processor time of the cheapest job: that of starting its process."""
-        before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        self.ana.sh(f"for i in $(seq {count}); do meshd --net {NET} --job ingress-status; done", check=False)
-        after = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return 1000 * (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) / count
 
     def load(self, size):
         state_db = f"{sandbox.SCRATCH}/state-{size}.db"
@@ -89,18 +83,18 @@ class Publisher:
         self.load(size)
         signed_ms, served_ms = map(statistics.median, zip(*(self.time_a_change() for _ in range(3))))
         return {
-            "private memory of meshd, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
+            "resident memory of meshd, MiB": memory_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
             "records in the zone": self.count_records(),
-            "building and signing it, ms": signed_ms,
-            "transfer until NSD serves it, ms": served_ms,
+            SIGNING: signed_ms,
+            TRANSFER: served_ms,
         }
 
 
 def run(build):
     """Each figure is the growth from 100 to 1,000 members. Its note has the values."""
     publisher = Publisher(build)
-    job_ms = publisher.job_ms()
-    costs = [{**publisher.costs(size), **idle_costs(build, size, job_ms)} for size in SIZES]
+    costs = [{**publisher.costs(size), **idle_costs(build, size)} for size in SIZES]
     for name in costs[0]:
         values = [cost[name] for cost in costs]
-        yield Figure(name, values[2] / values[1], "times", 10, note=" / ".join(map(number, values)))
+        note, is_timed = " / ".join(map(number, values)), name in (SIGNING, TRANSFER)
+        yield Figure(name, values[2] / values[1], "times", at_most=10, note=note, is_timed=is_timed)

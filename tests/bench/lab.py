@@ -2,15 +2,16 @@
 """The community in which the mail is measured, and the instruments.
 
     member  role                                          friends
-    ana     relay, publisher; has mailboxes of its own    all
-    luz     home; its Postfix is ana's before the setup   ana
-    ivo     home                                          ana
-    paz     home that stalls after each message           eight relays
-    rosa, sol, teo   relays                               all relays, paz
-    r1 to r16        relays that join for the last rows   those four; r1 to r4 also paz
+    member           role                                             friends
+    ana              relay in front of its own Postfix; publisher     all
+    luz              home, with the same Postfix as ana's             ana
+    ivo              home                                             ana
+    paz              home that stalls after each message              eight relays
+    rosa, sol, teo   relays                                           all relays, paz
+    r1 to r16        relays that join for the last rows               those four; r1 to r4 also paz
 
-Each is a machine with Debian's Postfix, set up by the commands of the README. The VPN is a bridge, and all
-files are in memory. So only the processors limit the direct way, which is then the hardest to keep up with.
+Each is a machine that is set up by the commands of the README. The VPN is a bridge, and all files are in
+memory. So only the processors limit the mail.
 """
 
 import collections
@@ -24,10 +25,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.support import sandbox, smtp
-from tests.support.community import INGRESS, Community
+from tests.support.community import INGRESS, RELAY_CONFIG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
+MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
 HOMES = {"luz": 21, "ivo": 22, "paz": 23}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
@@ -51,36 +53,6 @@ def seconds_until(predicate, limit_seconds, interval=0.05):
     return time.monotonic() - began
 
 
-def wait_until_idle(limit_seconds=15):
-    """Waits until the processors have had little to do for half a second."""
-
-    def idle_seconds():
-        return float(Path("/proc/uptime").read_text().split()[1])
-
-    def is_idle():
-        before = idle_seconds()
-        time.sleep(0.5)
-        return idle_seconds() - before > 0.4 * os.cpu_count()
-
-    seconds_until(is_idle, limit_seconds, interval=0)
-
-
-def cpu_seconds(*pids):
-    """Returns the CPU time of the processes together. The clock ids are those of clock_getcpuclockid(3)."""
-    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
-
-
-def private_mib(pid):
-    lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
-    return sum(int(line.split()[1]) for line in lines if line.startswith("Private")) / 1024
-
-
-def memory_mib(pid, field):
-    """Returns a field of /proc/PID/status, such as VmRSS."""
-    lines = Path(f"/proc/{pid}/status").read_text().splitlines()
-    return next(int(line.split()[1]) for line in lines if line.startswith(f"{field}:")) / 1024
-
-
 def enable_tls(machine):
     """Gives Postfix a certificate and TLS settings, as its package does."""
     machine.sh("make-ssl-cert generate-default-snakeoil")
@@ -99,9 +71,10 @@ class Lab(Community):
             self._join_relay(name, RELAYS[name])
         for name in homes:
             self.join(name, HOMES[name], "--relay no --publish no")
-        in_parallel(enable_tls, list(self.members.values()))
         for name in ("ana", *homes):
+            enable_tls(self[name])
             self.host_domains(name, f"{name}.example")
+        self.type("ana", "meshctl domain add ana.example")
         in_parallel(self.setup_relay, self.relays)
         self.setup_publisher("ana", "nsd")
         wait_until("ana serves the pool", lambda: self.dig(POOL, "SOA", self["ana"].public))
@@ -110,6 +83,7 @@ class Lab(Community):
         self._befriend_at_once([*itertools.combinations(self.relays, 2), *pairs])
         for name in homes:
             self._add_home(name)
+        self.seconds_until_accepted("marta@ana.example", ["ana"])
         for name in homes:
             self.wait_for_relays(name, self.relays_of(name))
             self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
@@ -125,11 +99,10 @@ class Lab(Community):
             path = f"/etc/meshd/{NET}/friends"
             self[name].run("tee", "-a", path, input="".join(lines[other] for other in others))
         for name in filter(friends.get, self.members):  # oldest first, so none meets a friend by hearsay
-            self[name].sh(f"systemctl reload meshd@{NET}")
+            self[name].sh(f"systemctl reload {MESHD}")
 
     def _join_relay(self, name, number):
-        options = f"--relay yes --publish {'yes' if name == 'ana' else 'no'}"
-        self.join(name, number, f"--public-address 203.0.113.{number}", options)
+        self.join(name, number, f"--public-address 203.0.113.{number}")
 
     def add_late_relays(self):
         """Makes it a community of 20 relays. Returns when paz has as many in DNS as a member can have."""
@@ -200,7 +173,7 @@ class Lab(Community):
         return last_arrival
 
     def count_deferred(self, relay, home):
-        listing = self[relay].run("postqueue", "-j").splitlines()
+        listing = self[relay].run("postqueue", "-c", RELAY_CONFIG, "-j").splitlines()
         return sum('"deferred"' in line and f"@{home}.example" in line for line in listing)
 
     def pid(self, name, unit=INGRESS):

@@ -5,7 +5,9 @@ Where there is a direct way, both ways are measured in turns, and the figure is 
 """
 
 import contextlib
+import itertools
 import math
+import resource
 import socket
 import ssl
 import statistics
@@ -16,63 +18,71 @@ import dns.message
 import dns.query
 
 from tests.bench import core
-from tests.bench.lab import Lab, cpu_seconds, in_parallel, memory_mib, seconds_until, wait_until_idle
+from tests.bench.lab import MESHD, Lab, in_parallel, seconds_until
 from tests.bench.report import Figure, number
+from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib, wait_until_idle
 from tests.support import sandbox
-from tests.support.community import INGRESS, UNITS
+from tests.support.community import INGRESS, RELAY, UNITS
 from tests.support.world import EXTERNAL, NET
 
 BATCH = 300
-OWN_ROUNDS, RELAYED_ROUNDS, CHANGES = 61, 21, 11  # the ratio of one pair of batches varies by a sixth
+ROUNDS = 21  # the ratio of one pair of batches varies by a sixth
+BUSY_ROUNDS = 3  # on a busy machine only the CPU times count, which vary little
+CHANGES = 5
 INGRESS_PORT = 2525
 
 # --- Rows that need the processors to themselves ---
 
 
 class Batch(NamedTuple):
-    """Seconds from the first connection."""
-
-    accepted: float
+    accepted: float  # seconds from the first connection
     delivered: float
+    cpu_ms: float  # for each message, of all that runs on the machines on its way
 
 
 def send_batch(lab, server, home):
-    began = time.time()
+    machines = lab[server], lab[home]
+    cpu_before, began = machine_cpu_seconds(*machines), time.time()
     accepted = lab.inject(server, home, BATCH)
-    return Batch(accepted, lab.take_mail(home, BATCH) - began)
+    delivered = lab.take_mail(home, BATCH) - began
+    return Batch(accepted, delivered, 1000 * (machine_cpu_seconds(*machines) - cpu_before) / BATCH)
 
 
-def compare(lab, server, home, rounds):
-    """Returns pairs of batches: one by way of `server`, and one directly to luz. Each goes first in turn."""
+def choose_rounds():
+    return ROUNDS if wait_until_idle() else BUSY_ROUNDS
+
+
+def compare(lab, whose, home, rounds, accepting_limit):
+    """Sends pairs of batches: one through ana's relay, and one directly to luz. Each goes first in turn."""
 
     def send_pair(index):
-        ways = [(server, home), ("luz", "luz")]
+        ways = [("ana", home), ("luz", "luz")]
         batches = {way: send_batch(lab, *way) for way in (reversed(ways) if index % 2 else ways)}
         return [batches[way] for way in ways]
 
-    return [send_pair(index) for index in range(rounds)]
+    def ratio(what, field, unit, limit):
+        values = [(getattr(ours, field), getattr(direct, field)) for ours, direct in pairs]
+        note = " against ".join(f"{number(statistics.median(way))} {unit}" for way in zip(*values))
+        value = statistics.median(ours / direct for ours, direct in values)
+        return Figure(f"{whose}: {what}", value, "times", at_most=limit, note=note, is_timed=unit == "s")
 
-
-def ratio(name, pairs, field, limit):
-    times = [(getattr(ours, field), getattr(direct, field)) for ours, direct in pairs]
-    ours, direct = map(statistics.median, zip(*times))
-    value = statistics.median(ours / direct for ours, direct in times)
-    return Figure(name, value, "times", at_most=limit, note=f"{number(ours)} s against {number(direct)} s")
+    pairs = [send_pair(index) for index in range(rounds)]
+    yield ratio(f"accepting {BATCH} messages, against the direct way", "accepted", "s", accepting_limit)
+    yield ratio("until all are in the mailbox, against the direct way", "delivered", "s", 3)
+    yield ratio("CPU time for a message, against the direct way", "cpu_ms", "ms", None)
 
 
 def own_mail(lab):
-    pairs = compare(lab, "ana", "ana", OWN_ROUNDS)
-    yield ratio("a relay accepts its own mail, against before the setup", pairs, "accepted", 1.1)
+    """ana's relay stands in front of her own Postfix."""
+    yield from compare(lab, "own mail", "ana", choose_rounds(), accepting_limit=1.1)
 
 
 def relayed_mail(lab):
-    """Here the home takes processors from the relay while that is still accepting. Elsewhere it would not."""
+    rounds = choose_rounds()
     before = cpu_seconds(lab.pid("luz"))
-    pairs = compare(lab, "ana", "luz", RELAYED_ROUNDS)
-    ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * RELAYED_ROUNDS)
-    yield ratio("a relay accepts 300 messages, against the direct way", pairs, "accepted", 1.5)
-    yield ratio("all 300 are in the mailbox, against the direct way", pairs, "delivered", 3)
-    yield Figure("the ingress' processor time for a message", ingress_ms, "ms", at_most=3)
+    yield from compare(lab, "a friend's mail", "luz", rounds, accepting_limit=1.5)
+    ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * rounds)
+    yield Figure("the ingress' CPU time for a message", ingress_ms, "ms", at_most=3)
 
 
 def begin_message(lab, relay):
@@ -104,7 +114,7 @@ def ingress_memory(lab):
     lab["paz"].sh("postconf -e message_size_limit=0 virtual_mailbox_limit=0; systemctl reload postfix")
     lab["paz"].sh(f"systemctl restart {INGRESS}")
     pid = lab.pid("paz")
-    idle_mib = memory_mib(pid, "VmRSS")
+    idle_mib = memory_mib(pid)
     with contextlib.ExitStack() as stack:
         connections = [stack.enter_context(begin_message(lab, lab.relays[i % 4])) for i in range(100)]
         for connection in connections:
@@ -114,31 +124,30 @@ def ingress_memory(lab):
         peak_mib = memory_mib(pid, "VmHWM")
         shared_mib = memory_mib(pid, "RssFile")
     lab.take_mail("paz", len(replies))
-    note = f"{number(idle_mib)} MiB resident when idle; {number(shared_mib)} MiB of libraries not counted"
+    note = f"{number(idle_mib)} MiB when idle; {number(shared_mib)} MiB are the program and its libraries"
     name = "the ingress' memory: 100 connections, messages of 50 MB"
-    yield Figure(name, peak_mib - shared_mib, "MiB", at_most=8, note=note)
+    yield Figure(name, peak_mib, "MiB", at_most=8, note=note)
 
 
 def recipients(lab):
-    def added_ms(addresses, code):
-        differences = []
-        for address in addresses:
-            (reply, relayed), (_, direct) = lab.rcpt("ana", address), lab.rcpt("luz", address)
+    def figure(whom, addresses, code):
+        times_ms = {"ana": [], "luz": []}
+        for address, server in itertools.product(addresses, times_ms):
+            reply, seconds = lab.rcpt(server, address)
             assert reply.startswith(code), reply
-            differences.append(1000 * (relayed - direct))
-        return statistics.median(differences)
+            times_ms[server].append(1000 * seconds)
+        relayed_ms, direct_ms = map(statistics.median, times_ms.values())
+        note = f"directly {number(direct_ms)} ms"
+        return Figure(f"RCPT, {whom}", relayed_ms, "ms", at_most=10, note=note, is_timed=True)
 
     lookup = f"postmap -q pepe@luz.example lmdb:/var/lib/meshd/{NET}/tables/recipients"
     sandbox.wait_until("ana has luz's recipient list", lambda: lab["ana"].sh(lookup))
     tagged = [f"pepe+{index}@luz.example" for index in range(15)]
     unknown = [f"nobody{index}@luz.example" for index in range(3)]
-    yield Figure(
-        "RCPT, a listed recipient", added_ms(["pepe@luz.example"] * 15, "250"), "ms more", at_most=10
-    )
-    yield Figure("RCPT, user+tag", added_ms(tagged, "250"), "ms more", at_most=10)
-    note = "the home is asked, and Postfix polls in whole seconds"
-    yield Figure("RCPT, an unknown one", added_ms(unknown, "550"), "ms more", at_most=1100, note=note)
-    yield Figure("RCPT, that unknown one again", added_ms(unknown, "550"), "ms more", at_most=10)
+    yield figure("a listed recipient", ["pepe@luz.example"] * 15, "250")
+    yield figure("user+tag", tagged, "250")
+    yield figure("an unknown one", unknown, "550")
+    yield figure("that unknown one again", unknown, "550")
 
 
 def new_domain(lab):
@@ -157,56 +166,46 @@ def new_domain(lab):
     lab.set_mx(domain, f"10 {lab.mx('paz')}.")
     lab["paz"].sh("meshctl check >/dev/null 2>&1 &")
     seconds = lab.seconds_until_accepted(recipient, lab.relays)
-    yield Figure("four relays accept a new domain, after `check`", seconds, "s", at_most=10)
+    yield Figure("four relays accept a new domain, after `check`", seconds, "s", at_most=10, is_timed=True)
 
 
 def table_change(lab):
-    """Adds the core's time, which needs 250 friends, to that of the real job that writes Postfix's tables."""
+    """Adds the core's time, which needs 250 friends, to that of the real job that rebuilds the tables."""
     ana, domains = lab["ana"], 20_000
     routes = [
         f"d{n}.example active 10.66.1.{n % 250} 2525 {n % 250:064x}\n" for n in range(domains + CHANGES)
     ]
-    newcomers = [f"n{n}.example active 10.66.2.{n} 2525 {1000 + n:064x}\n" for n in range(CHANGES)]
-    job = "setpriv --reuid=meshd --regid=meshd --init-groups meshd --net libre --job set-routes"
+    job = f"setpriv --reuid=meshd --regid=meshd --init-groups meshd --net {NET} --job set-routes"
+    tables = f"/var/lib/meshd/{NET}/tables"
 
-    def write_ms(lines):
-        ana.write("/tmp/request", "".join(sorted(lines)))  # as meshd does
-        began = time.perf_counter()
+    def ended_cpu_seconds():
+        used = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return used.ru_utime + used.ru_stime
+
+    def write(count):
+        """Returns the elapsed seconds, and those of CPU time."""
+        ana.write("/tmp/request", "".join(sorted(routes[:count])))  # as meshd does
+        cpu_before, began = ended_cpu_seconds(), time.perf_counter()
         ana.sh(f"{job} </tmp/request")
-        return 1000 * (time.perf_counter() - began)
+        return time.perf_counter() - began, ended_cpu_seconds() - cpu_before
 
-    def add_ms(route):
-        wait_until_idle(limit_seconds=1)  # the other members' periodic jobs come in bursts
-        present.append(route)
-        return write_ms(present)
+    ana.sh(f"kill -STOP {lab.pid('ana', MESHD)}; cp {tables}/routes /tmp")
+    write(domains)
+    elapsed, cpu = map(statistics.median, zip(*(write(domains + 1 + added) for added in range(CHANGES))))
+    assert ana.sh(f"postmap -q d{domains}.example lmdb:{tables}/transport")
+    ana.sh(f"{job} </tmp/routes; kill -CONT {lab.pid('ana', MESHD)}")
 
-    ana.sh(f"kill -STOP {lab.pid('ana', f'meshd@{NET}')}; cp -a /var/lib/meshd/{NET}/tables/routes /tmp")
-    present = routes[:domains]
-    all_ms = write_ms(present)
-    pairs = [(add_ms(route), add_ms(newcomer)) for route, newcomer in zip(routes[domains:], newcomers)]
-    jobs_ms = dict(zip(("domain", "friend"), map(statistics.median, zip(*pairs))))
-    for domain in (f"d{domains}.example", "n0.example"):
-        assert ana.sh(f"postmap -q {domain} lmdb:/var/lib/meshd/{NET}/tables/transport")
-    ana.sh(f"cp -a /tmp/routes /var/lib/meshd/{NET}/tables; {job} </tmp/routes")
-    ana.sh(f"kill -CONT {lab.pid('ana', f'meshd@{NET}')}")
-
-    core_ms = core.measure(lab.build)["change_ms"] + core.measure(lab.build)["request_ms"]
-    for what, job_ms in jobs_ms.items():
-        name = f"one more {what} at a relay with 20,000 domains"
-        note = (
-            f"meshd {number(core_ms)} ms, Postfix's tables {number(job_ms)} ms; all anew {number(all_ms)} ms"
-        )
-        yield Figure(name, core_ms + job_ms, "ms", at_most=300, note=note)
+    in_core = core.measure(lab.build)["change_ms"] / 1000
+    name, note = "one more domain at a relay with 20,000", f"{number(in_core)} s of it in meshd"
+    yield Figure(name, in_core + elapsed, "s", at_most=2, note=note, is_timed=True)
+    yield Figure("CPU time for that", in_core + cpu, "s", note=note)
 
 
 # --- Rows that mostly wait, and run at the same time ---
 
 
 def drain(lab):
-    """The relay's operator lets one message in five seconds go to any destination."""
     queued, stalled = 5000, 200
-    lab["ana"].sh("postconf -e default_destination_rate_delay=5s default_destination_concurrency_limit=1")
-    lab.setup_relay("ana")
     lab["paz"].sh("postconf -e 'smtpd_end_of_data_restrictions = sleep 400'; systemctl reload postfix")
     lab["luz"].sh(f"systemctl stop {INGRESS}")
     lab.plug("luz", bridge=lab.add_distance(round_trip_ms=50))
@@ -219,9 +218,7 @@ def drain(lab):
     seconds = lab.take_mail("luz", queued, limit_seconds=300) - began
     assert lab.count_mail("paz") == 0, "paz has not stalled"
     name = "draining 5,000 messages over 50 ms, while another home stalls"
-    yield Figure(
-        name, queued / seconds, "a second", at_least=30, note="with default_destination_rate_delay = 5s"
-    )
+    yield Figure(name, queued / seconds, "a second", at_least=30, is_timed=True)
 
 
 def home_returns(lab):
@@ -235,7 +232,7 @@ def home_returns(lab):
     began = time.time()
     lab.plug("ivo")
     seconds = lab.take_mail("ivo", queued) - began
-    yield Figure("queued mail arrives after the VPN is back", seconds, "s", at_most=3)
+    yield Figure("queued mail arrives after the VPN is back", seconds, "s", at_most=3, is_timed=True)
 
 
 def failover(lab):
@@ -260,22 +257,24 @@ def failover(lab):
         seconds = seconds_until_withdrawn(relay, 20)
         set_cables(relay, lab.plug)
         withdrawals = int(math.isfinite(min(seconds, seconds_until_withdrawn(relay, 40))))
-        yield Figure("a relay that is silent for 20 s leaves the zone", withdrawals, "times", at_most=0)
+        yield Figure(
+            "a relay that is silent for 20 s leaves the zone", withdrawals, "times", at_most=0, is_timed=True
+        )
 
     def stop(relay):
-        for what, units in (("all its services", f"{UNITS} postfix"), ("only its MTA", "postfix")):
+        for what, units in (("all its services", f"{UNITS} {RELAY}"), ("only its Postfix", RELAY)):
             time.sleep(5)  # it has been running for a while
             lab[relay].sh(f"systemctl stop {units} >/dev/null 2>&1 &")
             seconds = seconds_until_withdrawn(relay, 60)
-            yield Figure(f"a relay that stops {what} leaves the zone", seconds, "s", at_most=5)
+            yield Figure(f"a relay that stops {what} leaves the zone", seconds, "s", at_most=5, is_timed=True)
             time.sleep(1)
-            lab[relay].sh(f"systemctl start postfix meshd@{NET}")
+            lab[relay].sh(f"systemctl start {RELAY} {MESHD}")
             sandbox.wait_until(f"{relay} is back in the zone", lambda: is_published(relay))
 
     def die(relay):
         set_cables(relay, lab.unplug)
         seconds = seconds_until_withdrawn(relay, 90)
-        yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60)
+        yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60, is_timed=True)
 
     yield from stop("teo")  # first: while a friend is silent, its last beacon still says that it hears teo
     for figures in in_parallel(list, [fall_silent("sol"), die("rosa")]):

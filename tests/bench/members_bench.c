@@ -25,8 +25,6 @@ enum {
 };
 
 static struct node members[MEMBERS];
-static bool encodes_requests;
-static double request_ms; /* spent on that */
 
 /* Signs a card of member `number`, and installs it at the relay. */
 static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
@@ -75,11 +73,7 @@ static void answer_mx_lookup(const struct domain_list *domains, struct mx_result
 
 static void on_job(const struct job_request *request, struct job_result *result)
 {
-	if (encodes_requests) {
-		request_ms -= cpu_ms();
-		free(codec_encode_request(request));
-		request_ms += cpu_ms();
-	}
+	free(codec_encode_request(request)); /* as meshd does for the worker */
 	if (request->type == JOB_MX_LOOKUP)
 		answer_mx_lookup(&request->domains, &result->mx);
 }
@@ -101,7 +95,7 @@ static int compare_doubles(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Returns the median cost of a change in the core. The cost of encoding its jobs goes to `request_ms`. */
+/* Returns the median cost of a change, with the encoding of its jobs. */
 static double measure_changes(void)
 {
 	double costs_ms[CHANGES];
@@ -111,13 +105,11 @@ static double measure_changes(void)
 
 		pair_advance(10000);
 		usleep(200 * 1000); /* as in real life, the processor has been idle */
-		encodes_requests = true;
-		start_ms = cpu_ms() - request_ms;
+		start_ms = cpu_ms();
 		install_card(FRIENDS / 2, 2 + i, DOMAINS + 1 + i);
 		core_run_all(measured.core);
 		pair_settle();
-		costs_ms[i] = cpu_ms() - request_ms - start_ms;
-		encodes_requests = false;
+		costs_ms[i] = cpu_ms() - start_ms;
 		INVARIANT(measured.core->routes.count == FRIENDS * DOMAINS + 1 + i);
 	}
 	qsort(costs_ms, CHANGES, sizeof *costs_ms, compare_doubles);
@@ -160,8 +152,7 @@ int main(void)
 	look_up_all();
 
 	change_ms = measure_changes();
-	printf("{\"change_ms\": %.2f, \"request_ms\": %.2f, \"newcomer_ms\": %.0f}\n", change_ms,
-	        request_ms / CHANGES, measure_newcomer());
+	printf("{\"change_ms\": %.2f, \"newcomer_ms\": %.0f}\n", change_ms, measure_newcomer());
 	pair_fini();
 	return EXIT_SUCCESS;
 }

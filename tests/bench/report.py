@@ -8,17 +8,20 @@ from xml.sax.saxutils import escape
 
 class Figure(NamedTuple):
     name: str
-    value: float  # infinite: it never happened
+    value: float  # infinite: it never happened; None: it was not measured
     unit: str
     at_most: float = None
     at_least: float = None
     note: str = ""  # such as the two times of a ratio
+    is_timed: bool = False  # by the clock, so it means nothing on a busy machine
 
     @property
-    def is_within_limit(self):
+    def is_missed(self):
+        if self.value is None:
+            return False
         is_too_high = self.at_most is not None and self.value > self.at_most
         is_too_low = self.at_least is not None and self.value < self.at_least
-        return math.isfinite(self.value) and not is_too_high and not is_too_low
+        return math.isinf(self.value) or is_too_high or is_too_low
 
     @property
     def limit(self):
@@ -39,22 +42,23 @@ def number(value):
     return f"{value:,.0f}" if abs(value) >= 100 else f"{round(value, 4):.3g}"
 
 
+def row(figure):
+    value = "not measured" if figure.value is None else f"{number(figure.value)} {figure.unit}"
+    value = f"**{value}: missed**" if figure.is_missed else value
+    return f"| {figure.name} | {value} | {figure.limit} | {figure.note} |"
+
+
 def table(figures):
-    lines = ["| | measured | limit | |", "|---|---|---|---|"]
-    for figure in figures:
-        value = f"{number(figure.value)} {figure.unit}".strip()
-        value = value if figure.is_within_limit else f"**{value}: FAILS**"
-        lines.append(f"| {figure.name} | {value} | {figure.limit} | {figure.note} |")
-    return "\n".join(lines)
+    return "\n".join(["| | measured | limit | |", "|---|---|---|---|", *map(row, figures)])
 
 
-_LABEL_WIDTH, _LIMIT_WIDTH, _PLOT_WIDTH, _LINE_HEIGHT = 470, 240, 900, 20  # pixels
+_LABEL_WIDTH, _LIMIT_WIDTH, _PLOT_WIDTH, _LINE_HEIGHT = 470, 240, 920, 20  # pixels
 _LONGEST_BAR = 1.3  # times the limit
 
 
 def _bar(figure, y):
     width = _LIMIT_WIDTH * min(max(figure.part_of_limit, 0.005), _LONGEST_BAR)
-    colour = "#4477aa" if figure.is_within_limit else "#cc3311"
+    colour = "#cc3311" if figure.is_missed else "#4477aa"
     end = _LABEL_WIDTH + max(width, _LIMIT_WIDTH)
     return (
         f'<text x="{_LABEL_WIDTH - 8}" y="{y}" text-anchor="end">{escape(figure.name)}</text>'
@@ -65,7 +69,7 @@ def _bar(figure, y):
 
 def plot(figures):
     """Returns an SVG image with one bar for each figure that has a limit. The limits form one line."""
-    limited = [figure for figure in figures if figure.limit]
+    limited = [figure for figure in figures if figure.limit and figure.value is not None]
     height, limit_x = (len(limited) + 2) * _LINE_HEIGHT, _LABEL_WIDTH + _LIMIT_WIDTH
     return "\n".join(
         [
