@@ -119,6 +119,7 @@ revert_entry() {
 	certificate) # DIRECTORY
 		[ ! -e "$2/mx.pem" ] || self_sign "$2/mx.pem"
 		[ ! -e "$2/mx-next.pem" ] || self_sign "$2/mx-next.pem"
+		meshctl --net "${2##*/}" relay-config || : # if this fails, the timer tries again
 		;;
 	notice) [ ! -e "$2" ] || { cat "$2" && rm "$2"; } ;;          # FILE
 	instance) remove_relay "$2" ;;                                # NET
