@@ -104,6 +104,7 @@ def leave_only_rosa(community):
     """Ends the friendship of luz and ana. rosa is then luz's only relay, and her way to the publisher."""
     community.type("luz", "meshctl friend remove ana")
     community.type("ana", "meshctl friend remove luz")
+    community.wait_for_relays("luz", ["rosa"], RESOLVER)  # luz no longer takes what ana accepts
 
 
 def leave(community, name):
