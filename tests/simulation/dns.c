@@ -197,6 +197,7 @@ void served_zone_load(struct world *world, struct node *node, const struct effec
 	uint64_t serial = zone->serial + 1;
 
 	served_zone_clear(zone);
+	zone->node = node;
 	zone->serial = serial;
 	zone->signed_ms = world->now_ms;
 	memcpy(zone->publisher, node->key, KEY_SIZE);
@@ -254,6 +255,7 @@ enum dns_status served_zone_lookup(const struct served_zone *zone, const char *n
 	char wildcard[DOMAIN_LENGTH_MAX + 2];
 
 	out->count = 0;
+	out->publisher = zone->node;
 	out->ttl_ms = NEGATIVE_TTL_MS;
 	if (find_addresses(zone, name, out))
 		return DNS_OK;

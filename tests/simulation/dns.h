@@ -24,6 +24,7 @@ struct address_set {
 	struct address list[ADDRESS_SET_MAX];
 	unsigned count;
 	int64_t ttl_ms;
+	const struct node *publisher; /* whose name server gave them */
 };
 
 struct mx_set {

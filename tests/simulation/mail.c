@@ -29,7 +29,8 @@ enum {
 /* The addresses that an MTA tries, in order. */
 struct targets {
 	struct target {
-		struct address address; /* length 0: PROVIDER_MX */
+		struct address address;       /* length 0: PROVIDER_MX */
+		const struct node *publisher; /* whose name server gave it */
 		unsigned preference;
 	} list[MX_ADDRESS_LIMIT];
 	unsigned count;
@@ -53,10 +54,10 @@ const char *outcome_text(enum outcome outcome)
 	        [OUTCOME_FOREIGN_STALE_DNS] = "bounced at a relay's former address: the sender ignores TTLs",
 	        [OUTCOME_FOREIGN_FROZEN] = "bounced at a relay's former address: a zone was frozen",
 	        [OUTCOME_FOREIGN_UNPROBED] = "bounced at a relay's former address: no probe was possible",
-	        [OUTCOME_FOREIGN_BLIND] = "bounced at a relay's former address: a publisher has no port 25",
+	        [OUTCOME_FOREIGN_BLIND] = "bounced at a relay's former address: the publisher has no port 25",
 	        [OUTCOME_FOREIGN_OUTVOTED] = "bounced at a relay's former address: most addresses were wrong",
 	        [OUTCOME_FOREIGN_OVERLOOKED] =
-	                "bounced at a relay's former address despite healthy publishers",
+	                "bounced at a relay's former address despite a healthy publisher",
 	        [OUTCOME_MISROUTED] = "misrouted",
 	        [OUTCOME_NO_ADDRESS] = "bounced: the MX host has no address",
 	        [OUTCOME_EXPIRED] = "bounced: queue lifetime exceeded",
@@ -101,10 +102,10 @@ void mail_print_history(const struct mail *mail)
 
 /* --- MX resolution (RFC 5321 5.1) --- */
 
-static void add_target(struct targets *targets, struct address address, unsigned preference)
+static void add_target(struct targets *targets, struct target target)
 {
 	if (targets->count < MX_ADDRESS_LIMIT)
-		targets->list[targets->count++] = (struct target){address, preference};
+		targets->list[targets->count++] = target;
 }
 
 static void add_targets_shuffled(
@@ -113,7 +114,8 @@ static void add_targets_shuffled(
 	for (unsigned left = addresses->count; left > 0; left--) {
 		unsigned chosen = random_index(world, left);
 
-		add_target(targets, addresses->list[chosen], preference);
+		add_target(
+		        targets, (struct target){addresses->list[chosen], addresses->publisher, preference});
 		addresses->list[chosen] = addresses->list[left - 1];
 	}
 }
@@ -157,7 +159,7 @@ static enum dns_status find_targets(struct world *world, const struct mail *mail
 		enum dns_status host_status = DNS_OK;
 
 		if (strcmp(best.host, PROVIDER_MX) == 0)
-			add_target(targets, (struct address){.length = 0}, best.preference);
+			add_target(targets, (struct target){.preference = best.preference});
 		else
 			host_status = resolve_host(world, resolver, best.host, &addresses);
 		if (host_status == DNS_TIMEOUT && status != DNS_OK)
@@ -201,41 +203,46 @@ static bool most_addresses_are_wrong(const struct world *world, const struct nod
 	return wrong > 1 && 2 * wrong > friends;
 }
 
-/* Finds out why DNS has led a sender to `host`, where an unrelated MTA runs. */
-static enum outcome explain_foreign_bounce(
-        const struct world *world, const struct mail *mail, const struct internet_host *host)
+/* Finds out why the name server of `publisher` still gives `host`, where an unrelated MTA runs. */
+static enum outcome explain_foreign_address(
+        const struct world *world, const struct node *publisher, const struct internet_host *host)
 {
 	int64_t noticed_ms = world->now_ms - WITHDRAWAL_MS;
-	enum outcome outcome = OUTCOME_FOREIGN_OVERLOOKED;
+	const int64_t *until_ms = publisher->fault_until_ms;
 
 	if (host->foreign_since_ms > noticed_ms)
 		return OUTCOME_FOREIGN_RECENT;
+	if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
+	        until_ms[FAULT_DISK_FULL] > noticed_ms)
+		return OUTCOME_FOREIGN_FROZEN;
+	if (publisher->has_port25_shut)
+		return OUTCOME_FOREIGN_BLIND;
+	if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms || until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms ||
+	        host->owner == publisher)
+		return OUTCOME_FOREIGN_UNPROBED;
+	return most_addresses_are_wrong(world, publisher) ? OUTCOME_FOREIGN_OUTVOTED
+	                                                  : OUTCOME_FOREIGN_OVERLOOKED;
+}
+
+static enum outcome explain_foreign_bounce(const struct world *world, const struct mail *mail,
+        const struct node *publisher, const struct internet_host *host)
+{
+	enum outcome outcome = explain_foreign_address(world, publisher, host);
+
+	if (outcome == OUTCOME_FOREIGN_RECENT)
+		return outcome;
 	if (mail_has_stale_dns(world, mail))
 		return OUTCOME_FOREIGN_STALE_DNS;
 	if (host->is_byzantine_choice && byzantine_is_relay_for(world, mail->domain))
 		return OUTCOME_BYZANTINE_BOUNCE;
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct node *publisher = &world->nodes[i];
-		const int64_t *until_ms = publisher->fault_until_ms;
-
-		if (publisher->has_port25_shut)
-			return OUTCOME_FOREIGN_BLIND;
-		if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
-		        until_ms[FAULT_DISK_FULL] > noticed_ms)
-			return OUTCOME_FOREIGN_FROZEN;
-		if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms ||
-		        until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms || host->owner == publisher)
-			outcome = OUTCOME_FOREIGN_UNPROBED;
-		else if (most_addresses_are_wrong(world, publisher))
-			outcome = OUTCOME_FOREIGN_OUTVOTED;
-	}
 	return outcome;
 }
 
 /* --- Delivery attempts --- */
 
-static enum smtp_reply send_to_address(struct world *world, struct mail *mail, const struct address *address)
+static enum smtp_reply send_to_target(struct world *world, struct mail *mail, const struct target *target)
 {
+	const struct address *address = &target->address;
 	struct node *node = node_at_public(world, address);
 	const struct internet_host *host = internet_host(world, address);
 
@@ -247,7 +254,7 @@ static enum smtp_reply send_to_address(struct world *world, struct mail *mail, c
 		return mta_receive(world, node, mail);
 	if (host == NULL || host->foreign_since_ms == 0)
 		return SMTP_NO_ANSWER;
-	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, host));
+	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, target->publisher, host));
 	return SMTP_REJECTED;
 }
 
@@ -288,7 +295,7 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 	if (targets.count == 0)
 		mail_record(world, mail, mail->holder, "deferred: the MX loops back to this MTA");
 	for (unsigned i = 0; i < targets.count && sessions < MX_SESSION_LIMIT; i++) {
-		enum smtp_reply reply = send_to_address(world, mail, &targets.list[i].address);
+		enum smtp_reply reply = send_to_target(world, mail, &targets.list[i]);
 
 		if (reply == SMTP_ACCEPTED || reply == SMTP_REJECTED)
 			return reply;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/node.h"
@@ -12,9 +11,7 @@
 enum {
 	FOUNDERS = 3, /* they always set up in the first minutes */
 	PREFERRED = 10,
-	BACKUP = 50,                  /* MX preferences (SPEC 9.9) */
-	REACTION_MIN_MS = 5 * MINUTE, /* from an alert to its remedy */
-	REACTION_MAX_MS = 20 * MINUTE,
+	BACKUP = 50, /* MX preferences (SPEC 9.9) */
 };
 
 /* Schedules the next part of a task. People finish what they begin on the same evening. */
@@ -240,7 +237,6 @@ enum move_step { MOVE_CLAIM, MOVE_RELEASE, MOVE_MX, MOVE_STEPS };
 struct move {
 	struct domain *domain;
 	struct node *from, *to;
-	bool is_done[MOVE_STEPS];
 	unsigned steps_done;
 	bool is_return;
 	struct move *earlier; /* of the same domain; timers may still refer to it */
@@ -261,9 +257,6 @@ static void on_move_step(struct world *world, void *subject, uint64_t step)
 	struct move *move = subject;
 	struct domain *domain = move->domain;
 
-	if (move->is_done[step])
-		return;
-	move->is_done[step] = true;
 	if (step == MOVE_CLAIM) {
 		domain->new_home = move->to;
 		set_claim(world, domain, move->to, true);
@@ -316,80 +309,17 @@ static void move_domain(struct world *world, struct node *to)
 
 /* --- Alerts --- */
 
-/* Has each name server taken out of service that sends the mail of `member` to an unrelated MTA. */
-static void remove_stale_name_servers(struct world *world, const struct node *member)
-{
-	for (unsigned i = 0; i < WORLD_PUBLISHERS && world->now_ms < world->heal_ms; i++) {
-		struct node *publisher = &world->nodes[i];
-		int64_t until_ms = world->now_ms + REACTION_MAX_MS;
-
-		if (dns_find_taken_address(world, i, member) == NULL)
-			continue;
-		for (unsigned fault = 0; fault < FAULT_COUNT; fault++)
-			until_ms = max_ms(until_ms, publisher->fault_until_ms[fault]);
-		trace(world, member, "has the name server of %s removed", publisher->name);
-		node_inject_fault(world, publisher, FAULT_NAME_SERVER_DOWN,
-		        min_ms(until_ms, world->heal_ms) - world->now_ms);
-	}
-}
-
-/* An old home that is among the new one's addresses goes on receiving the mail, until the new one claims it.
- */
-static void finish_move(struct world *world, const struct node *node, struct move *move)
-{
-	if (move != NULL && move->from == node && move->is_done[MOVE_MX] &&
-	        (node->publishes || nodes_are_friends(node, move->to)))
-		on_move_step(world, move, MOVE_CLAIM);
-}
-
-static bool is_diagnosis(const char *logged, enum finding_code code)
-{
-	return logged != NULL && strcmp(logged, finding_type(code)->name) == 0;
-}
-
-static void watch_status(struct world *world, struct node *node);
-
-static void on_reading_diagnoses(struct world *world, void *subject, uint64_t unused)
-{
-	struct node *node = subject;
-
-	(void)unused;
-	node->is_watching = false;
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		if (!node->is_alerted[i])
-			continue;
-		if (is_diagnosis(node->diagnosis[i], FINDING_POOL_FOREIGN_ADDRESS))
-			remove_stale_name_servers(world, node);
-		if (is_diagnosis(node->diagnosis[i], FINDING_MX_OTHER_MEMBER))
-			finish_move(world, node, world->domains[i].move);
-		watch_status(world, node);
-	}
-}
-
-static void watch_status(struct world *world, struct node *node)
-{
-	if (node->is_watching)
-		return;
-	node->is_watching = true;
-	schedule_in(world, REACTION_MIN_MS + random_up_to(world, REACTION_MAX_MS - REACTION_MIN_MS),
-	        on_reading_diagnoses, node, 0);
-}
-
 void operator_on_log(struct world *world, struct node *node, const struct event_record *event)
 {
-	bool is_alert = event->code == EVENT_ALERT_RAISED || event->code == EVENT_ALERT_CLEARED;
-	const struct domain *domain = world_find_domain(world, is_alert ? event->reason : event->domain);
+	const struct domain *domain;
 
+	if (event->code != EVENT_ALERT_RAISED && event->code != EVENT_ALERT_CLEARED)
+		return;
+	domain = world_find_domain(world, event->reason);
 	if (domain == NULL)
 		return;
-	if (event->code == EVENT_HEALTH_FAILED || event->code == EVENT_HEALTH_OK)
-		node->diagnosis[domain->index] = event->cause;
-	if (is_alert) {
-		node->is_alerted[domain->index] = event->code == EVENT_ALERT_RAISED;
-		node->alerted_ms[domain->index] = world->now_ms;
-	}
-	if (event->code == EVENT_ALERT_RAISED)
-		watch_status(world, node);
+	node->is_alerted[domain->index] = event->code == EVENT_ALERT_RAISED;
+	node->alerted_ms[domain->index] = world->now_ms;
 }
 
 /* --- Addresses, keys, mistakes --- */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Operator actions: people found a community, join it by taking the setup steps in any order, change their
- * minds, and make mistakes that they correct some hours later. They hear of alerts, but leave most
- * faults alone: only where mail is going astray do they follow the advice of `meshctl status`.
+ * minds, and make mistakes that they correct some hours later. They hear of alerts, but repair
+ * nothing: a remedy applied in minutes would hide for how long the product leaves a fault standing.
  */
 #pragma once
 
@@ -25,7 +25,7 @@ void operators_init(struct world *world, unsigned count);
 /* Adds a domain whose home is `node`. Nobody claims it yet, and it has no MX record. */
 struct domain *operator_add_domain(struct world *world, struct node *node, const char *prefix);
 
-/* Lets the operator learn from an event of the log what meshd has diagnosed, and for what it has alerted. */
+/* Lets the operator learn from an event of the log for which domains meshd has alerted. */
 void operator_on_log(struct world *world, struct node *node, const struct event_record *event);
 
 /* Gives the node a public address that nobody had before. An unrelated MTA may take over the old one. */

@@ -15,9 +15,6 @@ enum {
 	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.8) */
 	HISTORIES_MAX = 3,         /* that are printed for one seed */
 	ATTEMPTS_PER_SEED_MAX = 3, /* delivery attempts per message, averaged over one seed */
-	MESSAGES_PER_BOUNCE_MIN = 5000,
-	MESSAGES_PER_STRAY_MIN = 100, /* of those on the day after a move */
-	CAMPAIGN_SLACK = 2,           /* bounces or strays that even the smallest campaign may have */
 };
 
 /* --- One seed --- */
@@ -39,7 +36,7 @@ static const char *find_defect(const struct world *world, const struct mail *mai
 	int64_t ended_ms = outcome == OUTCOME_PENDING ? world->now_ms : mail->ended_ms;
 
 	if (outcome == OUTCOME_MISROUTED || outcome == OUTCOME_NO_ADDRESS || outcome == OUTCOME_EXPIRED ||
-	        outcome == OUTCOME_FOREIGN_OVERLOOKED)
+	        outcome == OUTCOME_FOREIGN_OVERLOOKED || outcome == OUTCOME_OLD_HOME_OTHER)
 		return outcome_text(outcome);
 	if (outcome != OUTCOME_PENDING && outcome != OUTCOME_DELIVERED)
 		return NULL;
@@ -73,35 +70,14 @@ static bool check_byzantine_share(const struct world *world, const struct domain
 
 static void count_message(struct tally *tally, const struct mail *mail)
 {
-	const struct domain *domain = mail->domain;
-	int64_t since_move_ms = mail->written_ms - domain->moved_ms;
-
 	tally->messages++;
 	tally->outcomes[mail->outcome]++;
-	tally->after_move += domain->has_moved && since_move_ms > 0 && since_move_ms < DAY;
 	if (!mail->was_routable || mail->met_byzantine_relay)
 		return;
 	tally->routable++;
 	tally->attempts += mail->attempts > 0 ? mail->attempts : 1;
 	if (mail->outcome == OUTCOME_DELIVERED)
 		tally->transit_ms += (uint64_t)(mail->ended_ms - mail->written_ms);
-}
-
-static uint64_t count_bounces(const struct tally *tally)
-{
-	const uint64_t *outcomes = tally->outcomes;
-
-	return outcomes[OUTCOME_NO_ADDRESS] + outcomes[OUTCOME_EXPIRED] + outcomes[OUTCOME_FOREIGN_RECENT] +
-	       outcomes[OUTCOME_FOREIGN_FROZEN] + outcomes[OUTCOME_FOREIGN_UNPROBED] +
-	       outcomes[OUTCOME_FOREIGN_OUTVOTED] + outcomes[OUTCOME_FOREIGN_OVERLOOKED];
-}
-
-static uint64_t count_strays(const struct tally *tally)
-{
-	const uint64_t *outcomes = tally->outcomes;
-
-	return outcomes[OUTCOME_OLD_HOME_UNCLAIMED] + outcomes[OUTCOME_OLD_HOME_STALE_MX] +
-	       outcomes[OUTCOME_OLD_HOME_OTHER];
 }
 
 bool outcomes_check(const struct world *world, struct tally *tally)
@@ -127,10 +103,6 @@ bool outcomes_check(const struct world *world, struct tally *tally)
 		        (double)tally->attempts / (double)tally->routable);
 		defects++;
 	}
-	/* Name the seeds to look at if the campaign has too many of these. */
-	if (count_bounces(tally) > CAMPAIGN_SLACK || count_strays(tally) > CAMPAIGN_SLACK)
-		printf("seed %" PRIu64 ": note: %" PRIu64 " bounces, %" PRIu64 " deliveries at an old home\n",
-		        world->seed, count_bounces(tally), count_strays(tally));
 	return defects == 0;
 }
 
@@ -144,7 +116,6 @@ void tally_add(struct tally *sum, const struct tally *part)
 	sum->routable += part->routable;
 	sum->attempts += part->attempts;
 	sum->transit_ms += part->transit_ms;
-	sum->after_move += part->after_move;
 }
 
 void tally_print(const struct tally *tally)
@@ -158,22 +129,13 @@ void tally_print(const struct tally *tally)
 		if (tally->outcomes[outcome] > 0)
 			printf("%8" PRIu64 " %s\n", tally->outcomes[outcome], outcome_text(outcome));
 	}
-	if (tally->after_move > 0)
-		printf("%8" PRIu64 " of all went to a domain on the day after it had moved\n",
-		        tally->after_move);
 }
 
 bool tally_check(const struct tally *tally)
 {
-	bool few_bounces = count_bounces(tally) <= CAMPAIGN_SLACK + tally->messages / MESSAGES_PER_BOUNCE_MIN;
-	bool few_strays = count_strays(tally) <= CAMPAIGN_SLACK + tally->after_move / MESSAGES_PER_STRAY_MIN;
 	bool few_attempts = 2 * tally->attempts <= 3 * tally->routable;
 
-	if (!few_bounces)
-		printf("too many bounces: %" PRIu64 "\n", count_bounces(tally));
-	if (!few_strays)
-		printf("too many deliveries at an old home: %" PRIu64 "\n", count_strays(tally));
 	if (!few_attempts)
 		printf("too many attempts: over 1.5 for each message\n");
-	return few_bounces && few_strays && few_attempts;
+	return few_attempts;
 }

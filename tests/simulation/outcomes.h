@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Verdicts on the messages after a run. Some outcomes are always a bug. Others are unavoidable now and then,
- * and are bounded over a whole campaign of seeds.
+ * Verdicts on the messages after a run. Some outcomes are always a bug. The others have a cause that the
+ * world shows.
  */
 #pragma once
 
@@ -14,7 +14,6 @@ struct tally {
 	uint64_t routable;   /* messages with `was_routable` */
 	uint64_t attempts;   /* by the senders of those */
 	uint64_t transit_ms; /* of those, from writing to delivery */
-	uint64_t after_move; /* messages to a domain on the day after it had moved */
 };
 
 /* Counts the messages of a finished run into `tally`. Prints what is wrong and returns false if anything is.
@@ -27,5 +26,5 @@ void tally_add(struct tally *sum, const struct tally *part);
 /* Prints the number of messages with each outcome. */
 void tally_print(const struct tally *tally);
 
-/* Prints what is wrong and returns false if a campaign had too many bounces, strays or retries. */
+/* Prints what is wrong and returns false if a campaign had too many retries. */
 bool tally_check(const struct tally *tally);

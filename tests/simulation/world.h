@@ -83,6 +83,7 @@ struct disk {
 struct served_zone {
 	struct served_record *records; /* private to dns.c */
 	unsigned count;
+	const struct node *node;                     /* whose name server it is */
 	uint64_t serial;                             /* 0: the name server has no copy */
 	uint8_t publisher[KEY_SIZE];                 /* from the TXT record _by.POOL */
 	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE]; /* its publisher's first */
@@ -150,10 +151,8 @@ struct node {
 	struct address configured_public; /* lags behind `public` after a change of address */
 
 	/* What meshd has told the operator about each own domain. */
-	const char *diagnosis[WORLD_DOMAINS_MAX]; /* the name of the latest that was logged; NULL: none */
-	bool is_alerted[WORLD_DOMAINS_MAX];       /* an alert has come, and no all-clear yet */
-	int64_t alerted_ms[WORLD_DOMAINS_MAX];    /* of the latest alert or all-clear */
-	bool is_watching;                         /* the operator is going to read `meshctl status` */
+	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert has come, and no all-clear yet */
+	int64_t alerted_ms[WORLD_DOMAINS_MAX]; /* of the latest alert or all-clear */
 
 	struct mta mta;
 	struct served_zone zones[POOLS_MAX];
