@@ -15,6 +15,7 @@
 #include "tests/simulation/mta.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/operators.h"
+#include "tests/simulation/sabotage.h"
 
 struct node *random_honest_node(struct world *world)
 {
@@ -412,6 +413,16 @@ static void on_message(struct world *world, struct link *link, const struct mess
 		on_canary_request(world, link, message);
 }
 
+static void on_encoded(struct world *world, struct link *link, struct bytes encoded)
+{
+	struct message message;
+
+	if (rule_fails(world, RULE_WELL_FORMED, message_read(encoded, &message) == RESULT_OK))
+		violation(world, RULE_WELL_FORMED, "an honest member has sent a malformed message");
+	else
+		on_message(world, link, &message);
+}
+
 void link_send_have(struct world *world, struct link *link)
 {
 	const struct adversary *adversary = world->adversary;
@@ -468,7 +479,6 @@ void byzantine_on_received(struct world *world, uint32_t session, struct bytes b
 	while (result == RESULT_OK) {
 		bool was_up = link_is_up(link);
 		struct bytes encoded;
-		struct message message;
 
 		result = session_next(&link->session, &link->persona->identity, &encoded);
 		link_flush(world, link);
@@ -476,10 +486,8 @@ void byzantine_on_received(struct world *world, uint32_t session, struct bytes b
 			on_authenticated(world, link);
 		else if (encoded.length == 0)
 			break;
-		else if (message_read(encoded, &message) == RESULT_OK)
-			on_message(world, link, &message);
 		else
-			violation(world, "an honest member has sent a malformed message");
+			on_encoded(world, link, sabotage_message(world, encoded));
 	}
 	if (result != RESULT_OK)
 		link_close(world, link);

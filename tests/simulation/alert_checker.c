@@ -5,6 +5,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mail.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/premises.h"
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
@@ -16,27 +17,48 @@ struct bouncing {
 	int64_t since_ms[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
 };
 
-static void check_owner_is_alerted(
-        struct world *world, struct bouncing *bouncing, const struct domain *domain)
+static enum excuse excuse_owner(const struct world *world, const struct domain *domain)
 {
 	const struct node *member = domain->home;
 	int64_t due_ms = world->now_ms - ALERT_MS;
-	bool was_told = member->is_alerted[domain->index] || member->alerted_ms[domain->index] > due_ms;
-	bool can_notice = node_is_healthy_since(member, due_ms) && !member->has_port25_shut &&
-	                  domain_is_set_up(world, domain) && member->configured_ms < due_ms;
 
+	if (!node_is_healthy_since(member, due_ms))
+		return EXCUSE_HOME_FAULT;
+	if (!domain_is_set_up(world, domain))
+		return EXCUSE_DOMAIN_UNSETTLED;
+	if (member->configured_ms >= due_ms)
+		return EXCUSE_JUST_CONFIGURED;
+	return member->has_port25_shut ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
+}
+
+/* Judges a domain whose mail the name server of `publisher` has sent to `host` for ALERT_MS. */
+static void check_owner_is_alerted(struct world *world, const struct domain *domain,
+        const struct node *publisher, const struct internet_host *host)
+{
+	const struct node *member = domain->home;
+	bool was_told = member->is_alerted[domain->index] ||
+	                member->alerted_ms[domain->index] > world->now_ms - ALERT_MS;
+
+	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain)) || was_told ||
+	        is_known_fault(world, RULE_OWNER_ALERTED, explain_unnoticed_stranger(world, member, host)))
+		return;
+	violation(world, RULE_OWNER_ALERTED,
+	        "%s was not told that %s sends mail for %s to the former address of %s", member->name,
+	        publisher->name, domain->name, host->owner->name);
+}
+
+static void check_domain(struct world *world, struct bouncing *bouncing, const struct domain *domain)
+{
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct internet_host *host = dns_find_taken_address(world, i, member);
+		const struct internet_host *host = dns_find_taken_address(world, i, domain->home);
 		int64_t *since_ms = &bouncing->since_ms[i][domain->index];
 
 		if (host == NULL)
 			*since_ms = 0;
 		else if (*since_ms == 0)
 			*since_ms = world->now_ms;
-		else if (*since_ms <= due_ms && can_notice && !was_told)
-			violation(world,
-			        "%s was not told that %s sends mail for %s to the former address of %s",
-			        member->name, world->nodes[i].name, domain->name, host->owner->name);
+		else if (*since_ms <= world->now_ms - ALERT_MS)
+			check_owner_is_alerted(world, domain, &world->nodes[i], host);
 	}
 }
 
@@ -44,7 +66,7 @@ static void on_check(struct world *world, void *subject, uint64_t unused)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		if (!world->domains[i].home->is_byzantine)
-			check_owner_is_alerted(world, subject, &world->domains[i]);
+			check_domain(world, subject, &world->domains[i]);
 	}
 	schedule_in(world, CHECK_INTERVAL_MS, on_check, subject, unused);
 }

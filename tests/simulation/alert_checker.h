@@ -8,5 +8,5 @@
 
 #include "tests/simulation/world.h"
 
-/* Starts the periodic check. A missing alert ends the process through violation(). */
+/* Starts the periodic check of RULE_OWNER_ALERTED. */
 void alert_checker_init(struct world *world);

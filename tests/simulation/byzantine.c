@@ -63,9 +63,10 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 {
 	enum mta_policy policy = world->adversary->machines[node->index].policy;
 
-	if (!byzantine_is_relay_for(world, mail->domain))
-		violation(world, "mail is taken: message %u to %s has reached %s, who is not its relay",
-		        mail->number, mail->domain->name, node->name);
+	if (rule_fails(world, RULE_ONLY_RELAYS_GET_MAIL, byzantine_is_relay_for(world, mail->domain)))
+		violation(world, RULE_ONLY_RELAYS_GET_MAIL,
+		        "message %u to %s has reached %s, who is not its relay", mail->number,
+		        mail->domain->name, node->name);
 	if (policy == MTA_DEFERS) {
 		mail->met_byzantine_relay = true;
 		mail_record(world, mail, node, "4xx from a Byzantine relay");
@@ -73,6 +74,11 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 	}
 	mail_finish(world, mail, node, policy == MTA_SWALLOWS ? OUTCOME_SWALLOWED : OUTCOME_BYZANTINE_BOUNCE);
 	return policy == MTA_SWALLOWS ? SMTP_ACCEPTED : SMTP_REJECTED;
+}
+
+bool byzantine_defers(const struct world *world, const struct node *node)
+{
+	return world->adversary->machines[node->index].policy == MTA_DEFERS;
 }
 
 enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node)
@@ -83,6 +89,11 @@ enum canary_outcome byzantine_canary_reply(const struct world *world, const stru
 	const struct machine *machine = &world->adversary->machines[node->index];
 
 	return machine->passes_canaries ? CANARY_ARRIVED : replies[machine->policy];
+}
+
+bool byzantine_forges_canaries(const struct world *world)
+{
+	return world->adversary->forges_canaries;
 }
 
 enum home_status byzantine_home_status(const struct world *world, const struct node *node)
@@ -386,6 +397,7 @@ void byzantine_init(struct world *world)
 		add_machine(world, names[i], honest_count);
 	for (unsigned i = INTERNET_SPARE_FIRST; i < INTERNET_SIZE; i++)
 		world->internet[i].owner = adversary->personas[i % BYZANTINE_MEMBERS]->host;
+	random_switch(world, STREAM_REACTIONS); /* the steps depend on what the honest members say */
 	for (unsigned i = 0; i < BYZANTINE_MEMBERS; i++) {
 		persona_publish_plausible(world, adversary->personas[i], CARD);
 		persona_publish_plausible(world, adversary->personas[i], BEACON);
@@ -393,4 +405,5 @@ void byzantine_init(struct world *world)
 	schedule_in(world, KEEPALIVE_MS, on_keepalive, adversary, 0);
 	schedule_in(world, BEACON_MS, on_refresh, adversary, 0);
 	schedule_in(world, 30 * MINUTE, on_step, adversary, 0);
+	random_switch(world, STREAM_STORY);
 }

@@ -27,8 +27,14 @@ bool byzantine_is_relay_for(const struct world *world, const struct domain *doma
 /* Answers a message at a Byzantine MTA. Reports a violation if a node that is not its relay takes it. */
 enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct mail *mail);
 
+/* Returns true if a Byzantine MTA answers 4xx to real mail now. Otherwise that mail is lost or bounces. */
+bool byzantine_defers(const struct world *world, const struct node *node);
+
 /* Returns what a Byzantine MTA does with a canary: its reply, or CANARY_ARRIVED if it passes it on. */
 enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node);
+
+/* Returns true if Byzantine members who are asked to send a canary bring it to the ingress themselves. */
+bool byzantine_forges_canaries(const struct world *world);
 
 /* Returns what a relay finds when it probes the home of a Byzantine member. */
 enum home_status byzantine_home_status(const struct world *world, const struct node *node);

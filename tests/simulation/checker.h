@@ -19,7 +19,7 @@
 
 #include "tests/simulation/world.h"
 
-/* Starts the periodic checks. A broken invariant ends the process through violation(). */
+/* Starts the periodic checks. rules.h has the list. */
 void checker_init(struct world *world);
 
 /* Schedules the check that a node which has just lost power leaves DNS in time. */

@@ -8,6 +8,7 @@
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/sabotage.h"
 
 enum {
 	RRSET_MAX = 100, /* BIND's default max-records-per-type */
@@ -96,13 +97,15 @@ static bool is_within(const char *name, const char *ancestor)
 	return length == suffix || name[length - suffix - 1] == '.';
 }
 
-unsigned pool_index(const struct world *world, const struct node *node, const char *name)
+unsigned pool_index(struct world *world, const struct node *node, const char *name)
 {
-	for (unsigned i = 0; i < world->pool_count; i++) {
-		if (strcmp(world->pools[i].name, name) == 0)
-			return i;
-	}
-	violation(world, "%s takes %s for a pool", node->name, name);
+	unsigned pool = 0;
+
+	while (pool + 1 < world->pool_count && strcmp(world->pools[pool].name, name) != 0)
+		pool++;
+	if (rule_fails(world, RULE_KNOWN_POOL, strcmp(world->pools[pool].name, name) == 0))
+		violation(world, RULE_KNOWN_POOL, "%s takes %s for a pool", node->name, name);
+	return pool;
 }
 
 void served_zone_clear(struct served_zone *zone)
@@ -145,14 +148,14 @@ static void check_rrset_sizes(struct world *world, const struct node *node, cons
 {
 	struct served_record *sorted;
 
-	if (zone->count <= RRSET_MAX)
+	if (!rule_applies(world, RULE_SMALL_RRSETS, EXCUSE_NONE) || zone->count <= RRSET_MAX)
 		return;
 	sorted = array_copy(zone->records, zone->count, sizeof *sorted);
 	qsort(sorted, zone->count, sizeof *sorted, compare_rrsets);
 	for (unsigned i = RRSET_MAX; i < zone->count; i++) {
 		if (compare_rrsets(&sorted[i - RRSET_MAX], &sorted[i]) == 0)
-			violation(world, "the zone of %s has over %d %s records at %s", node->name, RRSET_MAX,
-			        sorted[i].type, sorted[i].owner);
+			violation(world, RULE_SMALL_RRSETS, "the zone of %s has over %d %s records at %s",
+			        node->name, RRSET_MAX, sorted[i].type, sorted[i].owner);
 	}
 	free(sorted);
 }
@@ -183,8 +186,9 @@ static void load_dnskey(
 
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && pool_is_secure(pool); i++)
 		is_allowed |= is_key_of(world->pools[pool].servers[i].node, dnskey);
-	if (!is_allowed)
-		violation(world, "the zone of %s has a DNSKEY that no DS names", node->name);
+	if (rule_fails(world, RULE_DNSKEY_HAS_DS, is_allowed))
+		violation(world, RULE_DNSKEY_HAS_DS, "the zone of %s has a DNSKEY that no DS names",
+		        node->name);
 	memcpy(zone->dnskeys[zone->dnskey_count++], dnskey, DNSKEY_SIZE);
 }
 
@@ -207,9 +211,9 @@ void served_zone_load(struct world *world, struct node *node, const struct effec
 		*record = served_record_of(&records[i]);
 		if (records[i].type == ZONE_DNSKEY)
 			load_dnskey(world, node, pool_index(world, node, pool), records[i].dnskey);
-		if (!is_within(record->owner, pool))
-			violation(world, "%s writes a record for %s, outside of the zone", node->name,
-			        record->owner);
+		if (rule_fails(world, RULE_RECORDS_IN_ZONE, is_within(record->owner, pool)))
+			violation(world, RULE_RECORDS_IN_ZONE,
+			        "%s writes a record for %s, outside of the zone", node->name, record->owner);
 	}
 	check_rrset_sizes(world, node, zone);
 }
@@ -385,6 +389,7 @@ enum dns_status resolve_host(
 		if (zone == NULL)
 			return DNS_TIMEOUT;
 		entry->status = served_zone_lookup(zone, host, &entry->addresses);
+		sabotage_answer(world, &entry->addresses);
 		entry->expires_ms = cache_expiry(world, resolver, entry->addresses.ttl_ms);
 	}
 	*out = entry->addresses;

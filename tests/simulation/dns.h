@@ -39,7 +39,7 @@ void dns_init(struct world *world);
 struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE]);
 
 /* Returns the index of the pool that `node` has named. Reports a violation if there is no such pool. */
-unsigned pool_index(const struct world *world, const struct node *node, const char *name);
+unsigned pool_index(struct world *world, const struct node *node, const char *name);
 
 /* Adds an MX record to a domain that has fewer than WORLD_MX_MAX. */
 void domain_add_mx(struct world *world, struct domain *domain, unsigned preference, const char *host);

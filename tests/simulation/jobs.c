@@ -429,8 +429,11 @@ static void run_relay_roster(const struct job_call *call)
 		job_result_fail(call->result, JOB_ERROR_FAILED, text_bytes("No space left on device"));
 		return;
 	}
-	if (roster->count > call->world->node_count)
-		violation(call->world, "%s admits more relays than there are nodes", call->node->name);
+	if (rule_fails(call->world, RULE_SMALL_ROSTER, roster->count <= call->world->node_count)) {
+		violation(call->world, RULE_SMALL_ROSTER, "%s admits %u relays", call->node->name,
+		        roster->count);
+		return;
+	}
 	memcpy(mta->roster, roster->relays, roster->count * sizeof *roster->relays);
 	mta->roster_count = roster->count;
 }
@@ -499,7 +502,9 @@ void job_run(
 	        [JOB_ABSENCE_NOTICE] = run_absence_notice,
 	};
 
-	if (runners[request->type] == NULL)
-		violation(world, "the simulator has no model of job %d", (int)request->type);
+	if (runners[request->type] == NULL) {
+		fprintf(stderr, "simulator: jobs.c has no model of job %d\n", (int)request->type);
+		abort();
+	}
 	runners[request->type](&(struct job_call){world, node, request, result});
 }

@@ -9,6 +9,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/outcomes.h"
 #include "tests/simulation/premises.h"
 
 /* Postfix's defaults. */
@@ -23,6 +24,7 @@ enum {
 enum {
 	FIRST_MESSAGE_MS = 30 * MINUTE, /* the founders need some minutes */
 	MESSAGE_GAP_MAX_MS = 4 * MINUTE,
+	MILD_GAP_MAX_MS = MINUTE,
 	WITHDRAWAL_MS = 4 * MINUTE, /* a publisher's next probe, its next zone, and the TTL */
 };
 
@@ -35,36 +37,6 @@ struct targets {
 	} list[MX_ADDRESS_LIMIT];
 	unsigned count;
 };
-
-const char *outcome_text(enum outcome outcome)
-{
-	static const char *const texts[OUTCOME_COUNT] = {
-	        [OUTCOME_PENDING] = "still queued",
-	        [OUTCOME_DELIVERED] = "delivered",
-	        [OUTCOME_AT_PROVIDER] = "delivered at the former provider",
-	        [OUTCOME_UNKNOWN_USER] = "rightly rejected: unknown user",
-	        [OUTCOME_DISK_LOST] = "lost with a disk",
-	        [OUTCOME_RELAY_FAULT] = "refused or discarded by a relay's faulty rule",
-	        [OUTCOME_OLD_HOME_UNCLAIMED] = "delivered at the old home: the new one had no claim yet",
-	        [OUTCOME_OLD_HOME_STALE_MX] = "delivered at the old home: the sender ignores TTLs",
-	        [OUTCOME_OLD_HOME_OTHER] = "delivered at the old home for another reason",
-	        [OUTCOME_SWALLOWED] = "swallowed by a Byzantine relay",
-	        [OUTCOME_BYZANTINE_BOUNCE] = "bounced by a Byzantine relay",
-	        [OUTCOME_FOREIGN_RECENT] = "bounced at a relay's former address in the first minutes",
-	        [OUTCOME_FOREIGN_STALE_DNS] = "bounced at a relay's former address: the sender ignores TTLs",
-	        [OUTCOME_FOREIGN_FROZEN] = "bounced at a relay's former address: a zone was frozen",
-	        [OUTCOME_FOREIGN_UNPROBED] = "bounced at a relay's former address: no probe was possible",
-	        [OUTCOME_FOREIGN_BLIND] = "bounced at a relay's former address: the publisher has no port 25",
-	        [OUTCOME_FOREIGN_OUTVOTED] = "bounced at a relay's former address: most addresses were wrong",
-	        [OUTCOME_FOREIGN_OVERLOOKED] =
-	                "bounced at a relay's former address despite a healthy publisher",
-	        [OUTCOME_MISROUTED] = "misrouted",
-	        [OUTCOME_NO_ADDRESS] = "bounced: the MX host has no address",
-	        [OUTCOME_EXPIRED] = "bounced: queue lifetime exceeded",
-	};
-
-	return texts[outcome];
-}
 
 /* --- History --- */
 
@@ -87,6 +59,7 @@ void mail_finish(struct world *world, struct mail *mail, const struct node *node
 	mail->timer++;
 	last->pending_slot = mail->pending_slot;
 	log->pending[last->pending_slot] = last;
+	outcome_judge(world, mail);
 }
 
 void mail_print_history(const struct mail *mail)
@@ -185,20 +158,35 @@ bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
 	return mail->holder == NULL && mail->resolver == STALE_RESOLVER && world->has_stale_resolver;
 }
 
-/* Returns true if so many relays name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
+/* Returns true if an unrelated MTA runs at an address that `node` once had. */
+static bool has_lost_an_address(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < INTERNET_SIZE; i++) {
+		if (world->internet[i].owner == node && world->internet[i].foreign_since_ms != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if so many cards name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
  */
 static bool most_addresses_are_wrong(const struct world *world, const struct node *publisher)
 {
 	unsigned wrong = 0, friends = 0;
+	bool heard[WORLD_NODES_MAX] = {false};
 
+	find_heard(world, publisher, heard);
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 		bool is_running = node->is_installed || node->is_byzantine;
+		bool is_card_old = !heard[i] || node->configured_ms > world->now_ms - WITHDRAWAL_MS;
 
 		if (node == publisher || !is_running || !node->relays || node->configured_public.length == 0)
 			continue;
 		friends += publisher->friends[i];
-		wrong += node->is_byzantine || address_compare(&node->configured_public, &node->public) != 0;
+		wrong += node->is_byzantine ||
+		         address_compare(&node->configured_public, &node->public) != 0 ||
+		         (is_card_old && has_lost_an_address(world, node));
 	}
 	return wrong > 1 && 2 * wrong > friends;
 }
@@ -347,7 +335,10 @@ static void on_attempt(struct world *world, void *subject, uint64_t timer)
 
 void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms)
 {
+	enum stream before = random_switch(world, STREAM_REACTIONS);
+
 	schedule_in(world, delay_ms, on_attempt, mail, ++mail->timer);
+	random_switch(world, before);
 }
 
 /* --- Senders --- */
@@ -392,7 +383,8 @@ static void on_write_message(struct world *world, void *subject, uint64_t unused
 	append(&log->all, &log->count, mail);
 	append(&log->pending, &log->pending_count, mail);
 	mail_retry_in(world, mail, 0);
-	schedule_in(world, random_up_to(world, MESSAGE_GAP_MAX_MS), on_write_message, log, 0);
+	schedule_in(world, random_up_to(world, world->is_mild ? MILD_GAP_MAX_MS : MESSAGE_GAP_MAX_MS),
+	        on_write_message, log, 0);
 }
 
 void mail_init(struct world *world)

@@ -16,7 +16,12 @@ enum outcome {
 	OUTCOME_AT_PROVIDER,  /* delivered through the MX from before the owner joined */
 	OUTCOME_UNKNOWN_USER, /* rightly rejected */
 	OUTCOME_DISK_LOST,
-	OUTCOME_RELAY_FAULT, /* refused or discarded by an honest relay; checker.c bounds for how long */
+
+	/* At an honest relay with a broken rule: in its first 15 minutes, or later. */
+	OUTCOME_REFUSED_EARLY,
+	OUTCOME_REFUSED_LATE,
+	OUTCOME_DISCARDED_EARLY,
+	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
@@ -107,6 +112,3 @@ void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms);
 
 /* Prints the message's history. */
 void mail_print_history(const struct mail *mail);
-
-/* Returns a static description that reads after "a message was". */
-const char *outcome_text(enum outcome outcome);

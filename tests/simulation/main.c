@@ -1,132 +1,56 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The simulator's command line. A campaign of many seeds runs each in a child process, so that a crash or a
- * broken invariant ends only that seed.
+ * The simulator's command line.
  */
+#include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <string.h>
 
 #include <sodium.h>
 
-#include "tests/simulation/simulation.h"
+#include "tests/simulation/campaign.h"
+#include "tests/simulation/sabotage.h"
 
 enum {
-	EXIT_TROUBLE = 2, /* wrong usage, or no child process */
 	JOBS_DEFAULT = 2,
-	JOBS_MAX = 64,
+	PLAN_SIZE_MAX = 65536,
+	PLAN_WORDS_MAX = 16,     /* in one line */
+	SABOTAGE_SEEDS_MAX = 60, /* the first mostly does; some saboteurs need a certain kind of community */
 };
 
-static const char usage[] = "usage: simulator [OPTION]...\n"
-                            "  --seed S        run seed S (default 1)\n"
-                            "  --seeds N       run N seeds, beginning at --first-seed\n"
-                            "  --first-seed S  the same as --seed\n"
-                            "  --jobs N        run N seeds at a time (default 2)\n"
-                            "  --fail-fast     start no more seeds once one has failed\n"
-                            "  --nodes N       5 to 16 members (default: by the seed)\n"
-                            "  --days D        days until all faults end (default: by the seed)\n"
-                            "  --byzantine     add Byzantine members to every seed, not every third\n"
-                            "  --only A,B      only these incidents, and more of them; see --trace\n"
-                            "  --trace         print everything that happens\n"
-                            "  --digest        print a hash of all effects of each seed\n";
+static const char usage[] =
+        "usage: simulator [OPTION]...\n"
+        "  --seed S         run seed S in this process; implies --partial\n"
+        "  --seeds N        run N seeds, beginning at --first-seed\n"
+        "  --plan FILE      run each line of options in FILE, as one run\n"
+        "  --sabotage all   check that a fault put in on purpose breaks each rule\n"
+        "  --sabotage RULE  the same for one rule, or with --seed for one seed\n"
+        "  --first-seed S   dev/simulate derives it from the code (default 1)\n"
+        "  --partial        pass even if a rule was never judged\n"
+        "  --jobs N         run N seeds at a time (default 2)\n"
+        "  --fail-fast      start no more seeds once one has failed\n"
+        "  --nodes N        5 to 16 members (default: by the seed)\n"
+        "  --days D         days until all faults end (default: by the seed)\n"
+        "  --byzantine      add Byzantine members to every seed, not every third\n"
+        "  --only A,B       only these incidents, and more of them; implies --partial\n"
+        "  --mild           a world with short faults, in which fewer checks are excused\n"
+        "  --trace          print everything that happens\n"
+        "  --digest         print a hash of all effects of each seed\n";
 
-struct campaign {
-	struct simulation_options options; /* of the next seed */
-	uint64_t seeds;                    /* 0: run one seed in this process */
+/* The options of the command line, or of one line of a plan. */
+struct request {
+	struct simulation_options options; /* of the first seed */
+	bool names_seed;                   /* by --seed */
+	uint64_t seeds;                    /* 0: not given */
+	const char *plan, *sabotage;       /* NULL: not given */
 	unsigned jobs;
-	bool fail_fast;
-
-	struct child {
-		pid_t pid;
-		uint64_t seed;
-		int tally_fd; /* the read end of a pipe */
-	} children[JOBS_MAX];
-	unsigned child_count;
-	uint64_t started, failed;
-	struct tally tally;
+	bool is_partial, fail_fast;
 };
 
-static void start_child(struct campaign *campaign)
-{
-	int fds[2];
-	pid_t pid;
-
-	fflush(stdout);
-	pid = pipe(fds) == 0 ? fork() : -1;
-	if (pid < 0) {
-		perror("simulator: cannot start a process");
-		exit(EXIT_TROUBLE);
-	}
-	if (pid == 0) {
-		struct tally tally = {.messages = 0};
-		bool passed = simulation_run(&campaign->options, &tally);
-
-		if (write(fds[1], &tally, sizeof tally) != sizeof tally)
-			exit(EXIT_TROUBLE);
-		exit(passed ? EXIT_SUCCESS : EXIT_FAILURE);
-	}
-	close(fds[1]);
-	campaign->children[campaign->child_count++] =
-	        (struct child){.pid = pid, .seed = campaign->options.seed++, .tally_fd = fds[0]};
-	campaign->started++;
-}
-
-static void print_failure(const struct simulation_options *options, uint64_t seed, int status)
-{
-	if (WIFSIGNALED(status))
-		printf("seed %" PRIu64 ": killed by signal %d\n", seed, WTERMSIG(status));
-	printf("FAILED: dev/simulate --seed %" PRIu64, seed);
-	if (options->nodes > 0)
-		printf(" --nodes %u", options->nodes);
-	if (options->days > 0)
-		printf(" --days %g", options->days);
-	if (options->only != NULL)
-		printf(" --only %s", options->only);
-	printf("%s --trace\n\n", options->byzantine ? " --byzantine" : "");
-	fflush(stdout);
-}
-
-/* Waits for any child, and adds up its result. */
-static void reap_child(struct campaign *campaign)
-{
-	struct child *child = campaign->children;
-	struct tally tally;
-	int status;
-	pid_t pid = wait(&status);
-
-	if (pid < 0) {
-		perror("simulator: wait");
-		exit(EXIT_TROUBLE);
-	}
-	while (child->pid != pid)
-		child++;
-	if (read(child->tally_fd, &tally, sizeof tally) == sizeof tally)
-		tally_add(&campaign->tally, &tally);
-	close(child->tally_fd);
-	if (status != 0) {
-		campaign->failed++;
-		print_failure(&campaign->options, child->seed, status);
-	}
-	*child = campaign->children[--campaign->child_count];
-}
-
-static bool run_campaign(struct campaign *campaign)
-{
-	while (campaign->started < campaign->seeds && !(campaign->fail_fast && campaign->failed > 0)) {
-		start_child(campaign);
-		if (campaign->child_count == campaign->jobs)
-			reap_child(campaign);
-	}
-	while (campaign->child_count > 0)
-		reap_child(campaign);
-	printf("%" PRIu64 " seeds, %" PRIu64 " failed: ", campaign->started, campaign->failed);
-	tally_print(&campaign->tally);
-	/* The limits of a campaign are rates, for the usual mix of incidents. */
-	return (campaign->options.only != NULL || tally_check(&campaign->tally)) && campaign->failed == 0;
-}
+/* --- Options --- */
 
 static _Noreturn void exit_with_usage(void)
 {
@@ -154,38 +78,54 @@ static double parse_days(const char *text)
 	return days;
 }
 
-static void parse_options(int argc, char **argv, struct campaign *campaign)
+static void parse_options(int argc, char **argv, struct request *request)
 {
 	static const struct option known[] = {
 	        {"seed", required_argument, NULL, 's'},
-	        {"first-seed", required_argument, NULL, 's'},
+	        {"first-seed", required_argument, NULL, 'S'},
+	        {"plan", required_argument, NULL, 'p'},
+	        {"sabotage", required_argument, NULL, 'x'},
+	        {"partial", no_argument, NULL, 'P'},
 	        {"seeds", required_argument, NULL, 'c'},
 	        {"jobs", required_argument, NULL, 'j'},
 	        {"fail-fast", no_argument, NULL, 'f'},
 	        {"nodes", required_argument, NULL, 'n'},
 	        {"days", required_argument, NULL, 'd'},
+	        {"mild", no_argument, NULL, 'm'},
 	        {"byzantine", no_argument, NULL, 'b'},
 	        {"only", required_argument, NULL, 'o'},
 	        {"trace", no_argument, NULL, 't'},
 	        {"digest", no_argument, NULL, 'g'},
 	        {NULL, 0, NULL, 0},
 	};
-	struct simulation_options *options = &campaign->options;
+	struct simulation_options *options = &request->options;
 	int option;
 
+	optind = 0; /* starts afresh */
 	while ((option = getopt_long(argc, argv, "", known, NULL)) != -1) {
 		switch (option) {
 		case 's':
+		case 'S':
 			options->seed = parse_number(optarg, 0, UINT64_MAX);
+			request->names_seed = option == 's';
+			break;
+		case 'p':
+			request->plan = optarg;
+			break;
+		case 'x':
+			request->sabotage = optarg;
+			break;
+		case 'P':
+			request->is_partial = true;
 			break;
 		case 'c':
-			campaign->seeds = parse_number(optarg, 1, UINT64_MAX);
+			request->seeds = parse_number(optarg, 1, UINT64_MAX);
 			break;
 		case 'j':
-			campaign->jobs = (unsigned)parse_number(optarg, 1, JOBS_MAX);
+			request->jobs = (unsigned)parse_number(optarg, 1, CAMPAIGN_JOBS_MAX);
 			break;
 		case 'f':
-			campaign->fail_fast = true;
+			request->fail_fast = true;
 			break;
 		case 'n':
 			options->nodes =
@@ -194,11 +134,15 @@ static void parse_options(int argc, char **argv, struct campaign *campaign)
 		case 'd':
 			options->days = parse_days(optarg);
 			break;
+		case 'm':
+			options->mild = true;
+			break;
 		case 'b':
 			options->byzantine = true;
 			break;
 		case 'o':
 			options->only = optarg;
+			request->is_partial = true;
 			break;
 		case 't':
 			options->trace = true;
@@ -214,17 +158,162 @@ static void parse_options(int argc, char **argv, struct campaign *campaign)
 		exit_with_usage();
 }
 
-int main(int argc, char **argv)
+/* --- Runs --- */
+
+static void start_seeds(struct campaign *campaign, const struct request *request)
 {
-	struct campaign campaign = {.options.seed = 1, .jobs = JOBS_DEFAULT};
+	struct simulation_options options = request->options;
+
+	for (uint64_t i = 0; i < request->seeds && !(request->fail_fast && campaign->failed > 0); i++) {
+		campaign_start(campaign, &options);
+		options.seed++;
+	}
+}
+
+/* Returns the text of a plan, which lives as long as the process. */
+static char *read_plan(const char *path)
+{
+	static char text[PLAN_SIZE_MAX];
+	FILE *file = fopen(path, "r");
+
+	if (file == NULL || fread(text, 1, sizeof text, file) == sizeof text || ferror(file)) {
+		fprintf(stderr, "simulator: cannot read the plan %s, or it is too long\n", path);
+		exit(EXIT_TROUBLE);
+	}
+	fclose(file);
+	return text;
+}
+
+/* Parses one line of a plan on top of `request`. Returns false if it is blank or a comment. */
+static bool parse_plan_line(char *line, struct request *request)
+{
+	char *words[PLAN_WORDS_MAX + 1] = {program_invocation_name}, *rest;
+	int count = 1;
+
+	line[strcspn(line, "#")] = '\0';
+	for (char *word = strtok_r(line, " \t", &rest); word != NULL; word = strtok_r(NULL, " \t", &rest)) {
+		if (count == PLAN_WORDS_MAX)
+			exit_with_usage();
+		words[count++] = word;
+	}
+	parse_options(count, words, request);
+	return count > 1;
+}
+
+/* Lines with --seed are cases. The others take fresh seeds, one after the other. */
+static void start_plan(struct campaign *campaign, const struct request *request)
+{
+	uint64_t fresh = request->options.seed;
+	char *text = read_plan(request->plan);
+
+	while (text != NULL) {
+		struct request line = *request;
+
+		line.options.seed = fresh;
+		line.seeds = 1;
+		if (!parse_plan_line(strsep(&text, "\n"), &line))
+			continue;
+		start_seeds(campaign, &line);
+		if (!line.names_seed)
+			fresh += line.seeds;
+	}
+}
+
+/* Judges what concerns a whole run, and prints its tables. Returns false if the run fails by that. */
+static bool conclude(struct tally *tally, bool is_partial)
+{
+	bool has_few_attempts = tally_check_attempts(tally, is_partial);
+
+	tally_print(tally);
+	return (is_partial || verdicts_are_complete(&tally->verdicts)) && has_few_attempts;
+}
+
+static bool run_campaign(const struct request *request)
+{
+	struct campaign campaign = {.jobs = request->jobs};
 	bool passed;
 
-	parse_options(argc, argv, &campaign);
+	printf("The first seed is %" PRIu64 ".\n", request->options.seed);
+	if (request->plan != NULL)
+		start_plan(&campaign, request);
+	else
+		start_seeds(&campaign, request);
+	campaign_wait(&campaign);
+	passed = conclude(&campaign.tally, request->is_partial);
+	printf("\n%" PRIu64 " seeds, %" PRIu64 " failed\n", campaign.started, campaign.failed);
+	return passed && campaign.failed == 0;
+}
+
+static bool run_seed(const struct simulation_options *options)
+{
+	struct tally tally = {.messages = 0};
+	bool passed = simulation_run(options, &tally);
+
+	conclude(&tally, true);
+	printf("\nSeed %" PRIu64 " has %s.\n", options->seed, passed ? "passed" : "failed");
+	return passed;
+}
+
+/* --- Sabotage --- */
+
+static enum rule parse_rule(const char *name)
+{
+	for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
+		if (strcmp(rule_name(rule), name) == 0)
+			return rule;
+	}
+	fprintf(stderr, "simulator: no rule is called %s. Every run prints their names.\n", name);
+	exit(EXIT_TROUBLE);
+}
+
+/* Runs seeds until the saboteur breaks its rule. Prints the result as a line of TAP, and returns it. */
+static bool test_rule(enum rule rule, struct simulation_options options)
+{
+	bool has_saboteur = sabotage_prepare(rule, &options), is_broken = false, has_crashed = false;
+
+	for (unsigned i = 0; i < SABOTAGE_SEEDS_MAX && has_saboteur && !is_broken && !has_crashed; i++) {
+		struct campaign campaign = {.jobs = 1};
+
+		campaign_start(&campaign, &options);
+		if (rule == RULE_FEW_ATTEMPTS_OVERALL)
+			tally_check_attempts(&campaign.tally, false);
+		is_broken = campaign.tally.verdicts.broken[rule] > 0;
+		has_crashed = campaign.failed > 0 && !is_broken;
+		options.seed++;
+	}
+	printf("%s - sabotage breaks %s%s\n", is_broken ? "ok" : "not ok", rule_name(rule),
+	        has_saboteur ? "" : ": add a saboteur to sabotage.c");
+	return is_broken;
+}
+
+static bool run_sabotage(const struct request *request)
+{
+	struct simulation_options options = request->options;
+	bool passed = true;
+
+	if (request->names_seed)
+		return sabotage_prepare(parse_rule(request->sabotage), &options) && run_seed(&options);
+	printf("The first seed is %" PRIu64 ".\n", options.seed);
+	if (strcmp(request->sabotage, "all") != 0)
+		return test_rule(parse_rule(request->sabotage), options);
+	for (enum rule rule = 0; rule < RULE_COUNT; rule++)
+		passed &= test_rule(rule, options);
+	return passed;
+}
+
+int main(int argc, char **argv)
+{
+	struct request request = {.options.seed = 1, .jobs = JOBS_DEFAULT};
+	bool passed;
+
+	parse_options(argc, argv, &request);
 	if (sodium_init() < 0)
 		return EXIT_TROUBLE;
-	if (campaign.seeds > 0)
-		return run_campaign(&campaign) ? EXIT_SUCCESS : EXIT_FAILURE;
-	passed = simulation_run(&campaign.options, &campaign.tally);
-	tally_print(&campaign.tally);
+	if (request.sabotage != NULL)
+		passed = run_sabotage(&request);
+	else if (request.seeds > 0 || request.plan != NULL)
+		passed = run_campaign(&request);
+	else
+		passed = run_seed(&request.options);
 	return passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -18,6 +18,7 @@ simulator = executable('simulator',
   'alert_checker.c',
   'adversary.c',
   'byzantine.c',
+  'campaign.c',
   'canaries.c',
   'checker.c',
   'crypto.c',
@@ -33,20 +34,19 @@ simulator = executable('simulator',
   'operators.c',
   'outcomes.c',
   'premises.c',
+  'rules.c',
+  'sabotage.c',
   'simulation.c',
+  'status_checker.c',
   'world.c',
   '../../agent/log.c',
   dependencies: [codec_dep, cc.find_library('m')],
   link_args: simulator_link_args)
 
-test('simulator-smoke', simulator, args: ['--seeds', '3', '--days', '0.1'], suite: 'unit', timeout: 120)
-
-# Each campaign runs two seeds at a time. They are short, to fit into dev/check; dev/simulate runs more.
-foreach name, args : {
-  'long': ['--first-seed', '1', '--seeds', '8', '--days', '1'],
-  'short': ['--first-seed', '101', '--seeds', '28', '--days', '0.25'],
-  'byzantine': ['--first-seed', '301', '--seeds', '28', '--days', '0.25', '--byzantine'],
-  'lost-address': ['--first-seed', '1000', '--seeds', '4', '--days', '0.5', '--only', 'lose-address-unseen'],
-}
-  test('simulator-' + name, simulator, args: args, suite: 'simulation', is_parallel: false, timeout: 600)
-endforeach
+fresh = find_program('with-fresh-seeds')
+test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1', '--partial'],
+  suite: 'unit', timeout: 120)
+test('simulator-sabotage', fresh, args: [simulator, '--sabotage', 'all'], suite: 'simulation', timeout: 600)
+# It runs two seeds at a time.
+test('simulator-seeds', fresh, args: [simulator, '--plan', files('seeds.txt')],
+  suite: 'simulation', is_parallel: false, timeout: 1200)

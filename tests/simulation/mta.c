@@ -10,6 +10,8 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 
+enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* until it should have left DNS and the caches (SPEC 11.7) */
+
 const char *const mta_local_parts[WORLD_USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
 struct domain_name mta_banner(const struct node *node)
@@ -54,11 +56,10 @@ static void check_next_hop(struct world *world, const struct node *node, const s
 {
 	const struct node *home = node_at_vpn(world, &entry->next_hop.address);
 
-	if (address_is_loopback(&entry->next_hop.address))
-		return;
-	if (entry->state != ROUTE_DELETED && (home == NULL || !node->friends[home->index]))
-		violation(world, "%s routes %s to %s, where it has no friend", node->name, entry->domain,
-		        address_text(&entry->next_hop.address).text);
+	if (entry->state != ROUTE_DELETED && !address_is_loopback(&entry->next_hop.address) &&
+	        rule_fails(world, RULE_ROUTES_TO_FRIENDS, home != NULL && node->friends[home->index]))
+		violation(world, RULE_ROUTES_TO_FRIENDS, "%s routes %s to %s, where it has no friend",
+		        node->name, entry->domain, address_text(&entry->next_hop.address).text);
 }
 
 void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry)
@@ -212,6 +213,23 @@ static enum smtp_reply deliver(struct world *world, struct node *node, struct ma
 
 /* --- Relaying --- */
 
+bool mta_loses_mail(const struct world *world, const struct node *node, const struct domain *domain)
+{
+	return (node_has_fault(world, node, FAULT_RELAY_REFUSES) ||
+	               node_has_fault(world, node, FAULT_RELAY_SWALLOWS)) &&
+	       accepts_new_mail(find_route(node, domain->name));
+}
+
+static enum outcome explain_broken_relay(const struct world *world, const struct node *node)
+{
+	bool refuses = node_has_fault(world, node, FAULT_RELAY_REFUSES);
+	int64_t since_ms = node->fault_since_ms[refuses ? FAULT_RELAY_REFUSES : FAULT_RELAY_SWALLOWS];
+
+	if (since_ms > world->now_ms - BROKEN_RELAY_MS)
+		return refuses ? OUTCOME_REFUSED_EARLY : OUTCOME_DISCARDED_EARLY;
+	return refuses ? OUTCOME_REFUSED_LATE : OUTCOME_DISCARDED_LATE;
+}
+
 /* Accepts a message if its recipient is in the cache or the home confirms it, or if the home is away. */
 static enum smtp_reply receive_as_relay(struct world *world, struct node *node, struct mail *mail)
 {
@@ -220,9 +238,8 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 	bool *is_verified = &node->mta.is_verified[domain->index][mail->user];
 	struct node *home;
 
-	if (accepts_new_mail(route) && (node_has_fault(world, node, FAULT_RELAY_REFUSES) ||
-	                                       node_has_fault(world, node, FAULT_RELAY_SWALLOWS))) {
-		mail_finish(world, mail, node, OUTCOME_RELAY_FAULT);
+	if (mta_loses_mail(world, node, domain)) {
+		mail_finish(world, mail, node, explain_broken_relay(world, node));
 		return SMTP_REJECTED;
 	}
 	if (!accepts_new_mail(route)) {

@@ -51,6 +51,9 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 /* Returns true if the node's MTA answers 4xx to an external sender who names a recipient at `domain`. */
 bool mta_defers(struct world *world, struct node *node, const char *domain);
 
+/* Returns true if a broken rule of the node's MTA refuses or discards the domain's mail. */
+bool mta_loses_mail(const struct world *world, const struct node *node, const struct domain *domain);
+
 /* Returns the node to which the MTA would pass new mail for `domain`, or NULL if it accepts none. */
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain);
 

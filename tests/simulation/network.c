@@ -70,8 +70,10 @@ static void socket_open(struct world *world, struct socket *socket)
 {
 	struct node *node = socket->node;
 
-	if (node->socket_count == NODE_SOCKETS_MAX)
-		violation(world, "%s has %u connections", node->name, node->socket_count);
+	if (rule_fails(world, RULE_FEW_SOCKETS, node->socket_count < NODE_SOCKETS_MAX)) {
+		violation(world, RULE_FEW_SOCKETS, "%s has %u connections", node->name, node->socket_count);
+		return;
+	}
 	socket->is_open = true;
 	node->sockets[node->socket_count++] = socket;
 }
@@ -162,6 +164,8 @@ void network_close(struct world *world, struct node *node, uint32_t session)
 
 void network_abort_all(struct world *world, struct node *node)
 {
+	enum stream before = random_switch(world, STREAM_REACTIONS);
+
 	while (node->socket_count > 0) {
 		struct socket *socket = node->sockets[0];
 
@@ -170,6 +174,7 @@ void network_abort_all(struct world *world, struct node *node)
 			send_fin(world, socket_peer(socket));
 		connection_free_if_unused(socket->connection);
 	}
+	random_switch(world, before);
 }
 
 /* --- Connecting --- */

@@ -15,6 +15,7 @@
 #include "tests/simulation/jobs.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/operators.h"
+#include "tests/simulation/sabotage.h"
 
 #define EPOCH_MS INT64_C(1800000000000) /* the wall clock at time 0: January 2027 */
 
@@ -82,8 +83,7 @@ int64_t node_wall_ms(const struct node *node, int64_t at_ms)
 	return EPOCH_MS + at_ms + node->skew_ms;
 }
 
-/* Reads the node's clocks. The monotonic one starts at 1, because the core uses 0 for "never". */
-static struct timestamp node_now(const struct world *world, const struct node *node)
+struct timestamp node_now(const struct world *world, const struct node *node)
 {
 	return (struct timestamp){
 	        .mono_ms = world->now_ms - node->booted_ms + 1, .wall_ms = node_wall_ms(node, world->now_ms)};
@@ -197,9 +197,9 @@ static void dial(struct world *world, struct node *node, const struct effect *ef
 	const struct address *address = &effect->endpoint.address;
 	const struct node *peer = node_at_vpn(world, address);
 
-	if (peer == NULL || !node->friends[peer->index])
-		violation(
-		        world, "%s dials %s, where it has no friend", node->name, address_text(address).text);
+	if (rule_fails(world, RULE_DIALS_FRIENDS, peer != NULL && node->friends[peer->index]))
+		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, where it has no friend", node->name,
+		        address_text(address).text);
 	network_dial(world, node, effect->session, &effect->endpoint);
 }
 
@@ -226,9 +226,9 @@ static void write_log(struct world *world, struct node *node, const struct effec
 	operator_on_log(world, node, (const void *)effect->data);
 	node->log_count = hour == node->log_hour ? node->log_count + 1 : 1;
 	node->log_hour = hour;
-	if (node->log_count > LOG_LINES_PER_HOUR_MAX)
-		violation(
-		        world, "%s has logged over %d lines in one hour", node->name, LOG_LINES_PER_HOUR_MAX);
+	if (rule_fails(world, RULE_FEW_LOG_LINES, node->log_count <= LOG_LINES_PER_HOUR_MAX))
+		violation(world, RULE_FEW_LOG_LINES, "%s has logged over %d lines in one hour", node->name,
+		        LOG_LINES_PER_HOUR_MAX);
 }
 
 static void apply_effect(struct world *world, struct node *node, struct effect *effect)
@@ -292,15 +292,12 @@ static void digest_effect(struct world *world, const struct node *node, const st
 /* Checks the deadline after a tick. A core with work left asks for the next millisecond, but not for long. */
 static void check_deadline(struct world *world, struct node *node, int64_t now_ms)
 {
-	int64_t wait_ms = core_deadline(node->core) - now_ms;
+	int64_t wait_ms = sabotage_deadline(world, node) - now_ms;
 
 	node->busy_ticks = wait_ms <= 1 ? node->busy_ticks + 1 : 0;
-	if (wait_ms <= 0)
-		violation(
-		        world, "busy loop: the deadline of %s is not in the future after a tick", node->name);
-	if (node->busy_ticks > BUSY_TICKS_MAX)
-		violation(world, "busy loop: %s has asked for a tick in each of %u ms", node->name,
-		        node->busy_ticks);
+	if (rule_fails(world, RULE_NO_BUSY_LOOP, wait_ms > 0 && node->busy_ticks <= BUSY_TICKS_MAX))
+		violation(world, RULE_NO_BUSY_LOOP, "%s wants a tick in %d ms, after %u such ticks",
+		        node->name, (int)wait_ms, node->busy_ticks);
 }
 
 static void on_tick(struct world *world, void *subject, uint64_t incarnation)
@@ -316,19 +313,10 @@ static void on_tick(struct world *world, void *subject, uint64_t incarnation)
 	drain_effects(world, node);
 }
 
-/* Carries out all effects of the core, and schedules its next tick. Call it after each input. */
-static void drain_effects(struct world *world, struct node *node)
+static void schedule_tick(struct world *world, struct node *node)
 {
-	struct effect effect;
-	int64_t deadline_ms, tick_ms;
+	int64_t deadline_ms = sabotage_deadline(world, node), tick_ms;
 
-	while (core_effect_next(node->core, &effect)) {
-		if (world->wants_digest)
-			digest_effect(world, node, &effect);
-		apply_effect(world, node, &effect);
-		effect_fini(&effect);
-	}
-	deadline_ms = core_deadline(node->core);
 	if (deadline_ms == NEVER_MS)
 		return;
 	tick_ms = world->now_ms + max_ms(deadline_ms - node_now(world, node).mono_ms, 0);
@@ -336,6 +324,23 @@ static void drain_effects(struct world *world, struct node *node)
 		node->tick_ms = tick_ms;
 		schedule_at(world, tick_ms, on_tick, node, node->incarnation);
 	}
+}
+
+/* Carries out all effects of the core, and schedules its next tick. Call it after each input. */
+static void drain_effects(struct world *world, struct node *node)
+{
+	enum stream before = random_switch(world, STREAM_REACTIONS);
+	struct effect effect;
+
+	while (core_effect_next(node->core, &effect)) {
+		if (world->wants_digest)
+			digest_effect(world, node, &effect);
+		for (unsigned times = sabotage_effect(world, node, &effect); times > 0; times--)
+			apply_effect(world, node, &effect);
+		effect_fini(&effect);
+	}
+	schedule_tick(world, node);
+	random_switch(world, before);
 }
 
 /* --- Input from the network --- */

@@ -21,6 +21,9 @@ bool nodes_are_friends(const struct node *a, const struct node *b);
 /* Converts a time of the simulation to the node's wall clock, as that clock is set now. */
 int64_t node_wall_ms(const struct node *node, int64_t at_ms);
 
+/* Reads the node's clocks. The monotonic one starts at 1, because the core uses 0 for "never". */
+struct timestamp node_now(const struct world *world, const struct node *node);
+
 /* Starts meshd, unless it is running, not installed, or kept down by a fault. */
 void node_start(struct world *world, struct node *node);
 

@@ -508,7 +508,7 @@ void operators_init(struct world *world, unsigned count)
 		struct node *node = &world->nodes[i];
 
 		node->setup_steps_left = COUNT_OF(setup_steps);
-		if (i >= FOUNDERS && random_chance(world, 60)) {
+		if (i >= FOUNDERS && !world->is_mild && random_chance(world, 60)) {
 			schedule_at(world, HOUR + random_up_to(world, world->heal_ms / 2), on_join, node, 0);
 			continue;
 		}

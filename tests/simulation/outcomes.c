@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "tests/simulation/byzantine.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/dns.h"
 
@@ -13,44 +14,145 @@ enum {
 	DELIVERY_MS = HOUR,        /* from then on every message arrives within this time */
 	FLUSH_MS = 15 * MINUTE,    /* after healing, for mail in a relay's queue (SPEC 8.11) */
 	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.8) */
-	HISTORIES_MAX = 3,         /* that are printed for one seed */
 	ATTEMPTS_PER_SEED_MAX = 3, /* delivery attempts per message, averaged over one seed */
 };
 
-/* --- One seed --- */
+#define ATTEMPTS_PER_RUN_MAX 1.5 /* averaged over all seeds */
 
-/* Returns the time by which a message has to be delivered. */
-static int64_t due_ms(const struct world *world, const struct mail *mail)
+enum fate {
+	FATE_OPEN,
+	FATE_ARRIVED, /* or the sender has heard the home's own verdict */
+	FATE_ASTRAY,  /* delivered elsewhere: breaks RULE_RIGHT_HOME */
+	FATE_FAILED,  /* bounced or lost: breaks RULE_MAIL_ARRIVES */
+};
+
+#define AT_STRANGER "bounced at a relay's former address: "
+
+/* clang-format off */
+static const struct outcome_type {
+	const char *text;
+	enum fate fate;
+	enum excuse excuse;
+	enum known_fault known_fault;
+} outcome_types[OUTCOME_COUNT] = {
+	[OUTCOME_PENDING] = {"still queued at the end", .fate = FATE_OPEN},
+	[OUTCOME_DELIVERED] = {"delivered", .fate = FATE_ARRIVED},
+	[OUTCOME_AT_PROVIDER] = {"delivered at the former provider", .fate = FATE_ARRIVED},
+	[OUTCOME_UNKNOWN_USER] = {"rightly rejected: unknown user", .fate = FATE_ARRIVED},
+	[OUTCOME_DISK_LOST] = {"lost with a disk", FATE_FAILED, .excuse = EXCUSE_DISK_LOST},
+
+	[OUTCOME_REFUSED_EARLY] = {"bounced by a broken relay, in its first 15 min",
+		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
+	[OUTCOME_REFUSED_LATE] = {"bounced by a broken relay, later",
+		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
+	[OUTCOME_DISCARDED_EARLY] = {"lost at a broken relay, in its first 15 min",
+		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
+	[OUTCOME_DISCARDED_LATE] = {"lost at a broken relay, later",
+		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
+
+	[OUTCOME_OLD_HOME_UNCLAIMED] = {"delivered at the old home: the new one had no claim yet",
+		.fate = FATE_ASTRAY},
+	[OUTCOME_OLD_HOME_STALE_MX] = {"delivered at the old home: the sender ignores TTLs",
+		FATE_ASTRAY, .excuse = EXCUSE_STALE_RESOLVER},
+	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home without a cause", .fate = FATE_ASTRAY},
+
+	[OUTCOME_SWALLOWED] = {"lost at a Byzantine relay", FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
+	[OUTCOME_BYZANTINE_BOUNCE] = {"bounced by a Byzantine relay",
+		FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
+
+	[OUTCOME_FOREIGN_RECENT] = {AT_STRANGER "in the first 4 min",
+		FATE_FAILED, .excuse = EXCUSE_FIRST_MINUTES},
+	[OUTCOME_FOREIGN_STALE_DNS] = {AT_STRANGER "the sender ignores TTLs",
+		FATE_FAILED, .excuse = EXCUSE_STALE_RESOLVER},
+	[OUTCOME_FOREIGN_FROZEN] = {AT_STRANGER "the zone was frozen",
+		FATE_FAILED, .excuse = EXCUSE_ZONE_FROZEN},
+	[OUTCOME_FOREIGN_UNPROBED] = {AT_STRANGER "the publisher could not probe it",
+		FATE_FAILED, .known_fault = KNOWN_UNPROBED_ADDRESS},
+	[OUTCOME_FOREIGN_BLIND] = {AT_STRANGER "the publisher has no port 25",
+		FATE_FAILED, .known_fault = KNOWN_UNPROBED_ADDRESS},
+	[OUTCOME_FOREIGN_OUTVOTED] = {AT_STRANGER "most addresses were wrong",
+		FATE_FAILED, .known_fault = KNOWN_PROBE_DISBELIEVED},
+	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_STRANGER "despite a healthy publisher", .fate = FATE_FAILED},
+
+	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_ASTRAY},
+	[OUTCOME_NO_ADDRESS] = {"bounced: the MX host has no address", .fate = FATE_FAILED},
+	[OUTCOME_EXPIRED] = {"bounced: queue lifetime exceeded", .fate = FATE_FAILED},
+};
+/* clang-format on */
+
+const char *outcome_text(enum outcome outcome)
+{
+	return outcome_types[outcome].text;
+}
+
+/* --- One message --- */
+
+static void report(struct world *world, enum rule rule, const struct mail *mail, const char *defect)
+{
+	if (violation(world, rule, "a message was %s", defect) && !world->is_sabotaged)
+		mail_print_history(mail);
+}
+
+/* Judges `rule`, which a message breaks if it has the fate `breach`. */
+static void judge_fate(struct world *world, const struct mail *mail, enum rule rule, enum fate breach)
+{
+	const struct outcome_type *type = &outcome_types[mail->outcome];
+	bool is_breach = type->fate == breach;
+
+	if (rule_applies(world, rule, is_breach ? type->excuse : EXCUSE_NONE) && is_breach &&
+	        !is_known_fault(world, rule, type->known_fault))
+		report(world, rule, mail, type->text);
+}
+
+void outcome_judge(struct world *world, const struct mail *mail)
+{
+	if (mail->outcome == OUTCOME_AT_PROVIDER) /* it has met nothing of ours */
+		return;
+	judge_fate(world, mail, RULE_MAIL_ARRIVES, FATE_FAILED);
+	if (outcome_types[mail->outcome].fate != FATE_FAILED)
+		judge_fate(world, mail, RULE_RIGHT_HOME, FATE_ASTRAY);
+}
+
+/* Judges that the message has arrived `grace_ms` after all faults ended, or else within DELIVERY_MS. */
+static void judge_delay(
+        struct world *world, const struct mail *mail, enum rule rule, int64_t grace_ms, enum excuse excuse)
 {
 	int64_t healed_ms = world->heal_ms + (mail->domain->has_moved ? HOLD_MS : 0);
-	bool is_flushed = mail->accepted_ms > 0 && mail->accepted_ms < world->heal_ms && !mail->was_held;
+	int64_t due_ms = max_ms(mail->written_ms + DELIVERY_MS, healed_ms + grace_ms);
 
-	return max_ms(mail->written_ms + DELIVERY_MS,
-	        healed_ms + (is_flushed ? FLUSH_MS : SETTLE_MS + DELIVERY_MS));
+	if (mail->resolver == STALE_RESOLVER && world->has_stale_resolver)
+		excuse = EXCUSE_STALE_RESOLVER;
+	else if (mail->met_byzantine_relay)
+		excuse = EXCUSE_BYZANTINE_RELAY;
+	else if (due_ms >= world->now_ms)
+		excuse = EXCUSE_BOUND_OUT_OF_REACH;
+	if (rule_applies(world, rule, excuse) &&
+	        (mail->outcome == OUTCOME_PENDING || mail->ended_ms > due_ms))
+		report(world, rule, mail, "late, although all faults had ended");
 }
 
-/* Returns what is wrong with the message's outcome, or NULL. */
-static const char *find_defect(const struct world *world, const struct mail *mail)
+static void check_delay(struct world *world, const struct mail *mail)
 {
-	enum outcome outcome = mail->outcome;
-	int64_t ended_ms = outcome == OUTCOME_PENDING ? world->now_ms : mail->ended_ms;
+	bool is_pending = mail->outcome == OUTCOME_PENDING;
 
-	if (outcome == OUTCOME_MISROUTED || outcome == OUTCOME_NO_ADDRESS || outcome == OUTCOME_EXPIRED ||
-	        outcome == OUTCOME_FOREIGN_OVERLOOKED || outcome == OUTCOME_OLD_HOME_OTHER)
-		return outcome_text(outcome);
-	if (outcome != OUTCOME_PENDING && outcome != OUTCOME_DELIVERED)
-		return NULL;
-	if (mail->resolver == STALE_RESOLVER || mail->met_byzantine_relay)
-		return NULL;
-	return ended_ms > due_ms(world, mail) ? "late, although all faults had ended" : NULL;
+	if (!is_pending && (mail->outcome != OUTCOME_DELIVERED || mail->ended_ms < world->heal_ms))
+		return;
+	judge_delay(world, mail, RULE_ON_TIME, SETTLE_MS + DELIVERY_MS, EXCUSE_NONE);
+	if (mail->accepted_ms > 0 && mail->accepted_ms < world->heal_ms)
+		judge_delay(world, mail, RULE_QUEUE_FLUSHED, FLUSH_MS,
+		        mail->was_held ? EXCUSE_ROUTE_HELD : EXCUSE_NONE);
 }
+
+/* --- One seed --- */
 
 /* Checks that Byzantine relays took no more of a domain's mail than their share of its addresses. */
-static bool check_byzantine_share(const struct world *world, const struct domain *domain)
+static void check_byzantine_share(struct world *world, const struct domain *domain)
 {
 	double share = checker_byzantine_share(world, domain);
-	double count = 0, taken = 0;
+	double count = 0, taken = 0, limit;
 
+	if (domain->home->is_byzantine || !byzantine_is_relay_for(world, domain))
+		return;
 	for (unsigned i = 0; i < world->mail->count; i++) {
 		const struct mail *mail = world->mail->all[i];
 
@@ -60,12 +162,18 @@ static bool check_byzantine_share(const struct world *world, const struct domain
 		taken += mail->outcome == OUTCOME_SWALLOWED || mail->outcome == OUTCOME_BYZANTINE_BOUNCE;
 	}
 	/* 30 % more, because a sender goes on to the next address after a 4xx; and a margin for chance. */
-	if (taken <= 1.3 * share * count + 3 * sqrt(count) + 1)
-		return true;
-	printf("seed %" PRIu64 ": Byzantine relays took %.0f of %.0f messages to %s", world->seed, taken,
-	        count, domain->name);
-	printf(" with %.0f %% of its addresses\n", 100 * share);
-	return false;
+	limit = 1.3 * share * count + 3 * sqrt(count) + 1;
+	if (rule_applies(
+	            world, RULE_BYZANTINE_SHARE, limit < count ? EXCUSE_NONE : EXCUSE_BOUND_OUT_OF_REACH) &&
+	        taken > limit)
+		violation(world, RULE_BYZANTINE_SHARE,
+		        "Byzantine relays took %.0f of %.0f messages to %s with %.0f %% of its addresses",
+		        taken, count, domain->name, 100 * share);
+}
+
+static double mean_attempts(const struct tally *tally)
+{
+	return tally->routable > 0 ? (double)tally->attempts / (double)tally->routable : 0;
 }
 
 static void count_message(struct tally *tally, const struct mail *mail)
@@ -80,30 +188,21 @@ static void count_message(struct tally *tally, const struct mail *mail)
 		tally->transit_ms += (uint64_t)(mail->ended_ms - mail->written_ms);
 }
 
-bool outcomes_check(const struct world *world, struct tally *tally)
+void outcomes_check(struct world *world, struct tally *tally)
 {
-	unsigned defects = 0;
-
-	for (unsigned i = 0; i < world->mail->count; i++) {
-		const struct mail *mail = world->mail->all[i];
-		const char *defect = find_defect(world, mail);
-
-		count_message(tally, mail);
-		if (defect == NULL || ++defects > HISTORIES_MAX)
-			continue;
-		printf("seed %" PRIu64 ": a message was %s\n", world->seed, defect);
-		mail_print_history(mail);
-	}
-	if (defects > HISTORIES_MAX)
-		printf("  and %u more\n", defects - HISTORIES_MAX);
+	for (unsigned i = 0; i < world->mail->count; i++)
+		count_message(tally, world->mail->all[i]);
+	if (world->has_failed)
+		return;
+	for (unsigned i = 0; i < world->mail->count; i++)
+		check_delay(world, world->mail->all[i]);
 	for (unsigned i = 0; i < world->domain_count; i++)
-		defects += !check_byzantine_share(world, &world->domains[i]);
-	if (tally->attempts > ATTEMPTS_PER_SEED_MAX * tally->routable) {
-		printf("seed %" PRIu64 ": senders needed %.1f attempts for each message\n", world->seed,
-		        (double)tally->attempts / (double)tally->routable);
-		defects++;
-	}
-	return defects == 0;
+		check_byzantine_share(world, &world->domains[i]);
+	if (rule_applies(world, RULE_FEW_ATTEMPTS,
+	            tally->routable > 0 ? EXCUSE_NONE : EXCUSE_BOUND_OUT_OF_REACH) &&
+	        mean_attempts(tally) > ATTEMPTS_PER_SEED_MAX)
+		violation(world, RULE_FEW_ATTEMPTS, "senders needed %.1f attempts for each message",
+		        mean_attempts(tally));
 }
 
 /* --- A campaign --- */
@@ -116,26 +215,48 @@ void tally_add(struct tally *sum, const struct tally *part)
 	sum->routable += part->routable;
 	sum->attempts += part->attempts;
 	sum->transit_ms += part->transit_ms;
+	verdicts_add(&sum->verdicts, &part->verdicts);
+}
+
+/* Prints the messages that have arrived, or all others, by outcome. */
+static void print_outcomes(const struct tally *tally, bool arrived)
+{
+	uint64_t sum = 0;
+
+	for (enum outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++) {
+		if (tally->outcomes[outcome] == 0 || (outcome_types[outcome].fate == FATE_ARRIVED) != arrived)
+			continue;
+		printf("%9" PRIu64 "   %s\n", tally->outcomes[outcome], outcome_text(outcome));
+		sum += tally->outcomes[outcome];
+	}
+	printf("%9" PRIu64 " %s in all\n", sum, arrived ? "arrived" : "did not arrive");
 }
 
 void tally_print(const struct tally *tally)
 {
 	double routable = tally->routable > 0 ? (double)tally->routable : 1;
 
-	printf("%" PRIu64 " messages; once set up, %.2f attempts and %.1f minutes in transit on average\n",
-	        tally->messages, (double)tally->attempts / routable,
-	        (double)tally->transit_ms / MINUTE / routable);
-	for (enum outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++) {
-		if (tally->outcomes[outcome] > 0)
-			printf("%8" PRIu64 " %s\n", tally->outcomes[outcome], outcome_text(outcome));
-	}
+	verdicts_print(&tally->verdicts);
+	printf("\n%" PRIu64 " messages; once set up, %.2f attempts and %.1f minutes in transit on average\n",
+	        tally->messages, mean_attempts(tally), (double)tally->transit_ms / MINUTE / routable);
+	print_outcomes(tally, true);
+	print_outcomes(tally, false);
 }
 
-bool tally_check(const struct tally *tally)
+bool tally_check_attempts(struct tally *tally, bool is_partial)
 {
-	bool few_attempts = 2 * tally->attempts <= 3 * tally->routable;
+	struct verdicts *verdicts = &tally->verdicts;
 
-	if (!few_attempts)
-		printf("too many attempts: over 1.5 for each message\n");
-	return few_attempts;
+	if (is_partial || tally->routable == 0) {
+		verdicts->excused[RULE_FEW_ATTEMPTS_OVERALL]
+		                 [is_partial ? EXCUSE_PARTIAL_RUN : EXCUSE_BOUND_OUT_OF_REACH]++;
+		return true;
+	}
+	verdicts->judged[RULE_FEW_ATTEMPTS_OVERALL]++;
+	if (mean_attempts(tally) <= ATTEMPTS_PER_RUN_MAX)
+		return true;
+	verdicts->broken[RULE_FEW_ATTEMPTS_OVERALL]++;
+	printf("the run breaks %s: senders needed %.1f attempts for each message\n",
+	        rule_name(RULE_FEW_ATTEMPTS_OVERALL), mean_attempts(tally));
+	return false;
 }

@@ -9,12 +9,24 @@ bool is_healthy(const struct world *world, const struct node *node)
 	return node_is_healthy_since(node, world->now_ms - RECOVERY_MS);
 }
 
+bool is_home_healthy_since(const struct node *node, int64_t since_ms)
+{
+	for (unsigned fault = 0; fault < FAULT_COUNT; fault++) {
+		if (fault != FAULT_RELAY_REFUSES && fault != FAULT_RELAY_SWALLOWS &&
+		        node->fault_until_ms[fault] > since_ms)
+			return false;
+	}
+	return true;
+}
+
 bool are_connected(const struct world *world, const struct node *a, const struct node *b)
 {
+	int64_t since_ms = world->now_ms - RECOVERY_MS;
+
 	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))
 		return false;
-	return !a->blocks[b->index] && !b->blocks[a->index] && is_healthy(world, a) && is_healthy(world, b) &&
-	       world->cut_until_ms[a->index][b->index] <= world->now_ms - RECOVERY_MS;
+	return !a->blocks[b->index] && !b->blocks[a->index] && is_home_healthy_since(a, since_ms) &&
+	       is_home_healthy_since(b, since_ms) && world->cut_until_ms[a->index][b->index] <= since_ms;
 }
 
 /* Returns true if the member has mailboxes for all its claims. */
@@ -36,7 +48,8 @@ bool can_relay(const struct world *world, const struct node *relay, const struct
 	bool is_set_up = relay->setup_steps_left == 0 &&
 	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
 
-	return offers && is_set_up && are_connected(world, relay, member) && has_all_mailboxes(world, member);
+	return offers && is_set_up && is_healthy(world, relay) && are_connected(world, relay, member) &&
+	       has_all_mailboxes(world, member);
 }
 
 bool selects_all_offers(const struct world *world, const struct node *member)
@@ -175,4 +188,27 @@ unsigned count_byzantine_addresses(struct world *world, const struct address_set
 		count += node != NULL && node->is_byzantine;
 	}
 	return count;
+}
+
+enum known_fault explain_unnoticed_stranger(
+        struct world *world, const struct node *member, const struct internet_host *host)
+{
+	const struct node *owner = host->owner;
+	bool heard[WORLD_NODES_MAX] = {false};
+	/* After the operator has entered the new address, the audit of the name servers needs some minutes.
+	 */
+	bool is_configured = host == internet_host(world, &owner->configured_public) ||
+	                     owner->configured_ms > world->now_ms - RECOVERY_MS;
+
+	if (owner == member)
+		return is_configured ? KNOWN_OWN_ADDRESS_LOST : KNOWN_NONE;
+	find_heard(world, member, heard);
+	return is_configured || !heard[owner->index] ? KNOWN_ADDRESS_STILL_IN_CARD : KNOWN_NONE;
+}
+
+enum known_fault explain_missed_canaries(const struct node *member, const struct node *broken)
+{
+	if (broken == member)
+		return KNOWN_OWN_RELAY_UNTESTED;
+	return member->has_port25_shut ? KNOWN_CANARIES_BY_FRIENDS : KNOWN_NONE;
 }

@@ -17,6 +17,9 @@ enum {
 /* Returns true if the node has had no fault for RECOVERY_MS. */
 bool is_healthy(const struct world *world, const struct node *node);
 
+/* Returns true if the node has had no fault since `since_ms`, except in its relay's rules. */
+bool is_home_healthy_since(const struct node *node, int64_t since_ms);
+
 /* Returns true if two honest nodes are friends, and nothing has disturbed their session. */
 bool are_connected(const struct world *world, const struct node *a, const struct node *b);
 
@@ -60,3 +63,10 @@ bool can_publish(const struct world *world, const struct node *member, const str
 
 /* Returns how many of the addresses lead to a Byzantine machine. */
 unsigned count_byzantine_addresses(struct world *world, const struct address_set *addresses);
+
+/* Returns the known fault that keeps `member` from noticing the unrelated MTA at `host`, or KNOWN_NONE. */
+enum known_fault explain_unnoticed_stranger(
+        struct world *world, const struct node *member, const struct internet_host *host);
+
+/* Returns the known fault that keeps canaries from telling `member` of a broken relay, or KNOWN_NONE. */
+enum known_fault explain_missed_canaries(const struct node *member, const struct node *broken);

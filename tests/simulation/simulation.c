@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/simulation/alert_checker.h"
@@ -12,6 +13,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/status_checker.h"
 
 enum {
 	FIRST_INCIDENT_MS = HOUR,
@@ -34,8 +36,17 @@ static bool is_enabled(const struct swarm *swarm, unsigned kind)
 	return (swarm->enabled >> kind & 1) != 0;
 }
 
+static _Noreturn void exit_with_incidents(const char *wrong_name, size_t length)
+{
+	fprintf(stderr, "simulator: no incident is called %.*s. There are:", (int)length, wrong_name);
+	for (unsigned kind = 0; kind < operator_action_count + fault_count; kind++)
+		fprintf(stderr, " %s", incident_of(kind)->name);
+	fputc('\n', stderr);
+	exit(EXIT_FAILURE);
+}
+
 /* Returns a bit for each incident in `names`, which have commas between them. */
-static uint64_t parse_incidents(const struct world *world, const char *names)
+static uint64_t parse_incidents(const char *names)
 {
 	uint64_t kinds = 0;
 
@@ -45,7 +56,7 @@ static uint64_t parse_incidents(const struct world *world, const char *names)
 
 		while (!bytes_equal(text_bytes(incident_of(kind)->name), bytes_of(names, length))) {
 			if (++kind == operator_action_count + fault_count)
-				violation(world, "no incident is called %.*s", (int)length, names);
+				exit_with_incidents(names, length);
 		}
 		kinds |= UINT64_C(1) << kind;
 		names += length;
@@ -82,14 +93,26 @@ static void on_incident(struct world *world, void *subject, uint64_t unused)
 	schedule_in(world, random_up_to(world, 2 * swarm->mean_gap_ms), on_incident, subject, unused);
 }
 
+static void heal(struct world *world)
+{
+	trace(world, NULL, "all faults end");
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (!world->nodes[i].is_byzantine)
+			node_heal(world, &world->nodes[i]);
+	}
+}
+
 bool simulation_run(const struct simulation_options *options, struct tally *tally)
 {
 	static struct world *world; /* static, so that LeakSanitizer reports only what a core has lost */
 	static struct swarm swarm;
-	bool has_byzantine = options->byzantine || options->seed % 3 == 0;
+	bool has_byzantine = options->byzantine || (options->seed % 3 == 0 && !options->mild);
 	unsigned nodes;
 
-	world = world_create(options->seed);
+	world = world_create(options->seed, &tally->verdicts);
+	world->is_sabotaged = options->is_sabotaged;
+	world->sabotaged_rule = options->sabotaged_rule;
+	world->is_mild = options->mild;
 	world->wants_trace = options->trace;
 	world->wants_digest = options->digest;
 	world->heal_ms =
@@ -97,28 +120,30 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	random_bytes(world, (uint8_t *)&swarm.enabled, sizeof swarm.enabled);
 	swarm.is_dense = options->only != NULL;
 	if (swarm.is_dense)
-		swarm.enabled = parse_incidents(world, options->only);
+		swarm.enabled = parse_incidents(options->only);
 	swarm.mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
+	if (world->is_mild)
+		swarm.mean_gap_ms = MILD_FAULT_MAX_MS;
 	dns_init(world);
 	nodes = options->nodes > 0 ? options->nodes : 6 + random_index(world, 5);
 	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes);
 	if (has_byzantine)
 		byzantine_init(world);
-	canaries_shut_ports(world);
+	if (!world->is_mild)
+		canaries_shut_ports(world);
 	mail_init(world);
 	schedule_at(world, FIRST_INCIDENT_MS, on_incident, &swarm, 0);
 	checker_init(world);
 	alert_checker_init(world);
+	status_checker_init(world);
 
 	world_run(world, world->heal_ms);
-	trace(world, NULL, "all faults end");
-	for (unsigned i = 0; i < world->node_count; i++) {
-		if (!world->nodes[i].is_byzantine)
-			node_heal(world, &world->nodes[i]);
-	}
+	if (!world->has_failed)
+		heal(world);
 	world_run(world, world->heal_ms + LIVENESS_PHASE_MS);
 
-	if (options->digest)
+	if (options->digest && !world->has_failed)
 		printf("digest %" PRIu64 " %016" PRIx64 "\n", world->seed, world->digest);
-	return outcomes_check(world, tally);
+	outcomes_check(world, tally);
+	return !world->has_failed;
 }

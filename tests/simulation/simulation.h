@@ -10,19 +10,22 @@
 
 struct simulation_options {
 	uint64_t seed;
-	unsigned nodes; /* SIMULATION_NODES_MIN to WORLD_NODES_MAX; 0: the seed decides */
-	double days;    /* until everything heals; 0: the seed decides */
-	const char
-	        *only; /* names of incidents, with commas between: no others happen; NULL: the seed decides */
-	bool byzantine; /* add Byzantine members, whatever the seed */
-	bool trace;     /* print everything that happens */
-	bool digest;    /* print a hash of all effects, which a refactoring must not change */
+	unsigned nodes;   /* SIMULATION_NODES_MIN to WORLD_NODES_MAX; 0: the seed decides */
+	double days;      /* until everything heals; 0: the seed decides */
+	const char *only; /* the only incidents that happen, with commas between; NULL: the seed decides */
+	/*
+	 * A world in which few checks are excused: all members are there from the start, none is Byzantine
+	 * unless asked for, no port 25 is shut, and faults are short. It also has more mail.
+	 */
+	bool mild;
+	bool byzantine;    /* add Byzantine members, whatever the seed */
+	bool trace;        /* print everything that happens */
+	bool digest;       /* print a hash of all effects, which a refactoring must not change */
+	bool is_sabotaged; /* set by sabotage_prepare() */
+	enum rule sabotaged_rule;
 };
 
 enum { SIMULATION_NODES_MIN = 5 }; /* three founders and two Byzantine members */
 
-/*
- * Runs one seed and counts its messages into `tally`. Call it once in a process. Returns false if an outcome
- * is wrong; exits with status 1 if an invariant breaks during the run.
- */
+/* Runs one seed and counts it into `tally`. Call it once in a process. Returns false if a rule breaks. */
 bool simulation_run(const struct simulation_options *options, struct tally *tally);

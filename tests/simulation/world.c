@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/simulation/world.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,14 +17,17 @@ struct timer {
 	timer_fn *callback;
 	void *subject;
 	uint64_t argument;
+	enum stream stream;
 };
 
-struct world *world_create(uint64_t seed)
+struct world *world_create(uint64_t seed, struct verdicts *verdicts)
 {
 	struct world *world = allocate(1, sizeof *world);
 
 	world->seed = seed;
-	world->random_state = seed;
+	world->random_state[STREAM_STORY] = seed;
+	world->random_state[STREAM_REACTIONS] = ~seed;
+	world->verdicts = verdicts;
 	return world;
 }
 
@@ -38,7 +40,7 @@ static bool is_earlier(const struct timer *a, const struct timer *b)
 
 void schedule_at(struct world *world, int64_t at_ms, timer_fn *callback, void *subject, uint64_t argument)
 {
-	struct timer timer = {at_ms, ++world->sequence, callback, subject, argument};
+	struct timer timer = {at_ms, ++world->sequence, callback, subject, argument, world->stream};
 	unsigned slot = world->timer_count++;
 
 	if (world->timer_count > world->timer_capacity) {
@@ -82,24 +84,35 @@ void world_run(struct world *world, int64_t until_ms)
 {
 	unsigned in_this_ms = 0;
 
-	while (world->timer_count > 0 && world->timers[0].at_ms <= until_ms) {
+	while (!world->has_failed && world->timer_count > 0 && world->timers[0].at_ms <= until_ms) {
 		struct timer timer = pop_timer(world);
 
 		in_this_ms = timer.at_ms > world->now_ms ? 0 : in_this_ms + 1;
-		if (in_this_ms > TIMERS_PER_MS_MAX)
-			violation(world, "livelock: %d events without time passing", TIMERS_PER_MS_MAX);
+		if (rule_fails(world, RULE_NO_LIVELOCK, in_this_ms <= TIMERS_PER_MS_MAX))
+			violation(
+			        world, RULE_NO_LIVELOCK, "%d events without time passing", TIMERS_PER_MS_MAX);
 		world->now_ms = timer.at_ms;
+		world->stream = timer.stream;
 		timer.callback(world, timer.subject, timer.argument);
 	}
+	world->stream = STREAM_STORY;
 	world->now_ms = until_ms;
 }
 
 /* --- Randomness --- */
 
+enum stream random_switch(struct world *world, enum stream stream)
+{
+	enum stream before = world->stream;
+
+	world->stream = stream;
+	return before;
+}
+
 /* Returns the next output of splitmix64. */
 static uint64_t random_next(struct world *world)
 {
-	uint64_t z = (world->random_state += 0x9e3779b97f4a7c15);
+	uint64_t z = (world->random_state[world->stream] += 0x9e3779b97f4a7c15);
 
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
 	z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
@@ -144,6 +157,8 @@ int64_t random_duration(struct world *world)
 	static const int longest_ms[] = {10 * MINUTE, 3 * HOUR, 3 * HOUR, 36 * HOUR};
 	int64_t duration_ms = 1 + random_up_to(world, longest_ms[random_index(world, COUNT_OF(longest_ms))]);
 
+	if (world->is_mild)
+		duration_ms = MILD_FAULT_MAX_MS - duration_ms % (MILD_FAULT_MAX_MS / 2);
 	return min_ms(duration_ms, max_ms(world->heal_ms - world->now_ms, 1));
 }
 
@@ -183,12 +198,14 @@ struct internet_host *internet_host(struct world *world, const struct address *a
 
 /* --- Output --- */
 
-static void print_time(const struct world *world)
+struct time_text world_time(const struct world *world)
 {
 	int64_t now_ms = world->now_ms;
+	struct time_text time;
 
-	printf("%dd %02d:%02d:%02d", (int)(now_ms / DAY), (int)(now_ms % DAY / HOUR),
-	        (int)(now_ms % HOUR / MINUTE), (int)(now_ms % MINUTE / SECOND));
+	snprintf(time.text, sizeof time.text, "%dd %02d:%02d:%02d", (int)(now_ms / DAY),
+	        (int)(now_ms % DAY / HOUR), (int)(now_ms % HOUR / MINUTE), (int)(now_ms % MINUTE / SECOND));
+	return time;
 }
 
 void trace(const struct world *world, const struct node *node, const char *format, ...)
@@ -197,24 +214,9 @@ void trace(const struct world *world, const struct node *node, const char *forma
 
 	if (!world->wants_trace)
 		return;
-	print_time(world);
-	printf("  %-8s ", node != NULL ? node->name : "");
+	printf("%s  %-8s ", world_time(world).text, node != NULL ? node->name : "");
 	va_start(arguments, format);
 	vprintf(format, arguments);
 	va_end(arguments);
 	putchar('\n');
-}
-
-void violation(const struct world *world, const char *format, ...)
-{
-	va_list arguments;
-
-	printf("seed %" PRIu64 " at ", world->seed);
-	print_time(world);
-	printf(": ");
-	va_start(arguments, format);
-	vprintf(format, arguments);
-	va_end(arguments);
-	putchar('\n');
-	exit(EXIT_FAILURE);
 }

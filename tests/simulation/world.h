@@ -3,8 +3,8 @@
  * The simulated world: the state that all parts of the simulator share, virtual time, and randomness.
  *
  * Every honest node runs a real core. Everything around the cores is a model, and everything follows from
- * one seed. The simulator never reads a core's state: it sees effects, DNS answers and the outcome of each
- * message.
+ * one seed. The simulator never reads a core's state: it sees effects, DNS answers, the outcome of each
+ * message, and what `meshctl status` would show.
  *
  *   simulation.c  sets up and runs one seed     node.c        drives a core, carries out its effects
  *   network.c     TCP in the VPN                jobs.c        answers a core's jobs from the models
@@ -14,7 +14,9 @@
  *   byzantine.c   Byzantine members             generator.c   their documents and messages
  *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
  *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
- *   premises.c    what the invariants assume
+ *   premises.c    what the invariants assume    status_checker.c  green is earned
+ *   rules.c       all rules, and their counts   sabotage.c    a fault on purpose for each rule
+ *   campaign.c    many seeds                    seeds.txt     those of dev/check
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.
  */
@@ -22,6 +24,7 @@
 
 #include "proto/core.h"
 #include "proto/types/key.h"
+#include "tests/simulation/rules.h"
 
 enum {
 	SECOND = 1000, /* all times are in ms */
@@ -50,6 +53,8 @@ enum {
 };
 
 #define COUNT_OF(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
+
+enum { MILD_FAULT_MAX_MS = 50 * MINUTE };
 
 struct world;
 
@@ -206,14 +211,27 @@ struct internet_host {
 /* A scheduled callback. `subject` and `argument` are those given to schedule_at(). */
 typedef void timer_fn(struct world *world, void *subject, uint64_t argument);
 
+/*
+ * Random numbers come in two streams. What people and faults do is drawn from one, and what depends on the
+ * cores from the other. So a seed tells the same story after a change to proto/, and stays useful as a case.
+ */
+enum stream { STREAM_STORY, STREAM_REACTIONS, STREAM_COUNT };
+
 struct world {
 	uint64_t seed;
-	uint64_t random_state;
+	uint64_t random_state[STREAM_COUNT];
+	enum stream stream; /* in use now; a timer inherits it from the code that schedules it */
 	int64_t now_ms;
 	int64_t heal_ms; /* all faults end then, and no new ones begin */
+	bool is_mild;    /* see struct simulation_options */
 	bool wants_trace;
 	bool wants_digest;
 	uint64_t digest; /* FNV-1a over every effect of every core */
+
+	struct verdicts *verdicts;
+	bool has_failed; /* a rule is broken, and no more timers run */
+	bool is_sabotaged;
+	enum rule sabotaged_rule;
 
 	struct timer *timers; /* a binary heap, private to world.c */
 	unsigned timer_count, timer_capacity;
@@ -237,10 +255,10 @@ struct world {
 	struct checker *checker;     /* private to checker.c */
 };
 
-/* Returns an empty world at time 0, never NULL. */
-struct world *world_create(uint64_t seed);
+/* Returns an empty world at time 0, never NULL. It counts its verdicts into `verdicts`. */
+struct world *world_create(uint64_t seed, struct verdicts *verdicts);
 
-/* Runs all timers up to and including `until_ms`. Reports a violation if time stops advancing. */
+/* Runs all timers up to and including `until_ms`, or until a rule breaks. */
 void world_run(struct world *world, int64_t until_ms);
 
 /* Calls `callback` at `at_ms`. Timers of the same millisecond run in the order of scheduling. */
@@ -248,6 +266,9 @@ void schedule_at(struct world *world, int64_t at_ms, timer_fn *callback, void *s
 
 /* Calls `callback` after `delay_ms`. */
 void schedule_in(struct world *world, int64_t delay_ms, timer_fn *callback, void *subject, uint64_t argument);
+
+/* Makes `stream` the one in use. Returns the one before, to which the caller switches back. */
+enum stream random_switch(struct world *world, enum stream stream);
 
 /* Returns a uniform number from 0 to `max`, both included. */
 int64_t random_up_to(struct world *world, int64_t max);
@@ -284,6 +305,9 @@ struct internet_host *internet_host(struct world *world, const struct address *a
 void trace(const struct world *world, const struct node *node, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
 
-/* Prints the seed, the time and the broken invariant, and exits with status 1. */
-_Noreturn void violation(const struct world *world, const char *format, ...)
-        __attribute__((format(printf, 2, 3)));
+struct time_text {
+	char text[32];
+};
+
+/* Returns the time of the world, such as "1d 07:45:56". */
+struct time_text world_time(const struct world *world);

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The rules by which a run is judged, and the record of what each has judged.
+ *
+ * A check that is always excused passes whatever the core does. So every check goes through rule_applies(),
+ * which counts it as judged or as excused, and sabotage.h shows that each rule can break. An excuse says why
+ * no design could keep the rule at that moment, or why the simulator cannot tell. Where only today's design
+ * cannot, the rule is judged, and its breach is counted as a known fault.
+ *
+ * rules.c has the name and the text of each rule, excuse and known fault.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct world;
+
+enum rule {
+	/* Each effect of a core. */
+	RULE_DIALS_FRIENDS,
+	RULE_FEW_SOCKETS,
+	RULE_WELL_FORMED,
+	RULE_FEW_LOG_LINES,
+	RULE_NO_BUSY_LOOP,
+	RULE_NO_LIVELOCK,
+	RULE_ROUTES_TO_FRIENDS,
+	RULE_SMALL_ROSTER,
+	RULE_KNOWN_POOL,
+	RULE_RECORDS_IN_ZONE,
+	RULE_SMALL_RRSETS,
+	RULE_DNSKEY_HAS_DS,
+
+	/* What name servers and MTAs answer: checker.h. */
+	RULE_NAME_HAS_ADDRESS,
+	RULE_RELAY_ACCEPTS,
+	RULE_RELAY_PUBLISHED,
+	RULE_SOME_RELAY_WORKS,
+	RULE_NEWCOMER_ACCEPTED,
+	RULE_NEWCOMER_PUBLISHED,
+	RULE_NO_MINORITY_TAKEOVER,
+	RULE_BYZANTINE_ADDRESSES,
+	RULE_USELESS_LEAVES,
+	RULE_DEAD_LEAVES,
+	RULE_FAILOVER,
+	RULE_BROKEN_LEAVES,
+
+	/* What operators are told: alert_checker.h, status_checker.h. */
+	RULE_OWNER_ALERTED,
+	RULE_GREEN_IS_EARNED,
+
+	/* Messages: outcomes.h. */
+	RULE_ONLY_RELAYS_GET_MAIL,
+	RULE_MAIL_ARRIVES,
+	RULE_RIGHT_HOME,
+	RULE_ON_TIME,
+	RULE_QUEUE_FLUSHED,
+	RULE_BYZANTINE_SHARE,
+	RULE_FEW_ATTEMPTS,
+	RULE_FEW_ATTEMPTS_OVERALL,
+	RULE_COUNT
+};
+
+enum excuse {
+	EXCUSE_NONE,
+	EXCUSE_BOUND_OUT_OF_REACH,
+	EXCUSE_PARTIAL_RUN,
+
+	EXCUSE_JUST_CONFIGURED,
+	EXCUSE_DOMAIN_UNSETTLED,
+	EXCUSE_DOMAIN_MOVED,
+	EXCUSE_HOME_FAULT,
+	EXCUSE_HOME_NO_PORT_25,
+	EXCUSE_RELAY_CUT_OFF,
+	EXCUSE_RELAY_NOT_READY,
+	EXCUSE_RELAY_SILENT,
+	EXCUSE_TOO_MANY_RELAYS,
+	EXCUSE_TOO_FEW_WORK,
+
+	EXCUSE_ZONE_FROZEN,
+	EXCUSE_PUBLISHER_FAULT,
+	EXCUSE_PUBLISHER_BLOCKS,
+	EXCUSE_PUBLISHER_CANNOT_PROBE,
+	EXCUSE_NO_GOSSIP,
+
+	EXCUSE_FIRST_MINUTES,
+	EXCUSE_STALE_RESOLVER,
+	EXCUSE_DISK_LOST,
+	EXCUSE_BROKEN_RELAY,
+	EXCUSE_BYZANTINE_RELAY,
+	EXCUSE_ROUTE_HELD,
+	EXCUSE_COUNT
+};
+
+/* The ways in which today's design breaks a rule. CHANGELOG.md lists them too. The aim is to have none. */
+enum known_fault {
+	KNOWN_NONE,
+	KNOWN_UNPROBED_ADDRESS,
+	KNOWN_PROBE_DISBELIEVED,
+	KNOWN_OWN_ADDRESS_LOST,
+	KNOWN_ADDRESS_STILL_IN_CARD,
+	KNOWN_CANARIES_BY_FRIENDS,
+	KNOWN_FORGED_CANARY,
+	KNOWN_OWN_RELAY_UNTESTED,
+	KNOWN_HELD_AFTER_MOVE,
+	KNOWN_QUEUE_AT_ABSENT_RELAY,
+	KNOWN_COUNT
+};
+
+/* Counts of one seed, or the sum of many. */
+struct verdicts {
+	uint64_t judged[RULE_COUNT];
+	uint64_t broken[RULE_COUNT]; /* of those judged, without the known faults */
+	uint64_t excused[RULE_COUNT][EXCUSE_COUNT];
+	uint64_t known[RULE_COUNT][KNOWN_COUNT];
+};
+
+/* Returns the rule's static name, such as "broken-leaves". */
+const char *rule_name(enum rule rule);
+
+/* Counts one occasion to judge `rule`. Returns true if there is no excuse: the caller must then judge it. */
+bool rule_applies(struct world *world, enum rule rule, enum excuse excuse);
+
+/* Counts `rule` as judged, for a rule that has no excuses. Returns true if `holds` is false. */
+bool rule_fails(struct world *world, enum rule rule, bool holds);
+
+/*
+ * Reports that `rule` is broken, and ends the seed after the current event. Under sabotage only the rule that
+ * is aimed at does so. Returns true if it has printed the report, to which the caller may add lines.
+ */
+bool violation(struct world *world, enum rule rule, const char *format, ...)
+        __attribute__((format(printf, 3, 4)));
+
+/* Counts a breach of `rule` as expected and returns true, unless `fault` is KNOWN_NONE. */
+bool is_known_fault(struct world *world, enum rule rule, enum known_fault fault);
+
+/* Adds `part` to `sum`. */
+void verdicts_add(struct verdicts *sum, const struct verdicts *part);
+
+/* Prints the table of rules with their excuses, then the table of known faults. */
+void verdicts_print(const struct verdicts *verdicts);
+
+/* Names each rule that was never judged. Returns false if there is one. */
+bool verdicts_are_complete(const struct verdicts *verdicts);

@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/sabotage.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/pool/zone_record.h"
+#include "proto/util/alloc.h"
+#include "tests/simulation/byzantine.h"
+#include "tests/simulation/network.h"
+#include "tests/simulation/node.h"
+
+enum {
+	HONEST_UNTIL_MS = 50 * MINUTE, /* the founders are set up by then, and no incident has happened */
+	UNUSED_ADDRESS = INTERNET_SPARE_FIRST - 1,
+	RRSET_TOO_LARGE = 101,
+	LOG_REPEATS = 100,
+};
+
+/* An effect on its way from a core to the world. */
+struct interception {
+	struct world *world;
+	struct node *node;
+	struct effect *effect;
+	unsigned times; /* that the world carries it out */
+};
+
+static bool is_job(const struct interception *caught, enum job type)
+{
+	return caught->effect->type == EFFECT_JOB && caught->effect->request->type == type;
+}
+
+static bool has_begun(const struct interception *caught)
+{
+	return caught->world->now_ms > HONEST_UNTIL_MS;
+}
+
+/* --- Connections and the log --- */
+
+static void dial_a_stranger(struct interception *caught)
+{
+	if (caught->effect->type == EFFECT_DIAL)
+		caught->effect->endpoint.address = internet_address(UNUSED_ADDRESS);
+}
+
+static void leak_sockets(struct interception *caught)
+{
+	const struct effect *effect = caught->effect;
+
+	for (uint32_t i = 1;
+	        effect->type == EFFECT_DIAL && !caught->world->has_failed && i <= NODE_SOCKETS_MAX; i++)
+		network_dial(caught->world, caught->node, effect->session + i, &effect->endpoint);
+}
+
+static void repeat_log_lines(struct interception *caught)
+{
+	if (caught->effect->type == EFFECT_LOG)
+		caught->times = LOG_REPEATS;
+}
+
+static void on_spin(struct world *world, void *subject, uint64_t unused)
+{
+	schedule_in(world, 0, on_spin, subject, unused);
+}
+
+static void spin(struct interception *caught)
+{
+	on_spin(caught->world, NULL, 0);
+}
+
+static void drop_log(struct interception *caught)
+{
+	if (caught->effect->type == EFFECT_LOG)
+		caught->times = 0;
+}
+
+/* --- Jobs --- */
+
+/* Returns the routes that the effect writes, and their number in `*count`: 0 for any other effect. */
+static struct route_entry *routes_of(const struct interception *caught, unsigned *count)
+{
+	*count = is_job(caught, JOB_ROUTE_MAPS) ? caught->effect->request->route_maps.count : 0;
+	return *count > 0 ? caught->effect->request->route_maps.routes : NULL;
+}
+
+static void route_to_a_stranger(struct interception *caught)
+{
+	unsigned count;
+	struct route_entry *routes = routes_of(caught, &count);
+
+	for (unsigned i = 0; i < count; i++)
+		routes[i].next_hop.address = internet_address(UNUSED_ADDRESS);
+}
+
+static void pin_a_wrong_key(struct interception *caught)
+{
+	unsigned count;
+	struct route_entry *routes = routes_of(caught, &count);
+
+	for (unsigned i = 0; i < count; i++)
+		routes[i].next_hop.home.pins[0][1] ^= 1;
+}
+
+/* Relays accept mail unverified, as for a home that is away, and pass it to a Byzantine member. */
+static void route_to_byzantine(struct interception *caught)
+{
+	const struct node *thief = &caught->world->nodes[caught->world->node_count - 1];
+	unsigned count;
+	struct route_entry *routes = routes_of(caught, &count);
+
+	for (unsigned i = 0; i < count; i++) {
+		routes[i].state = ROUTE_UNVERIFIED;
+		routes[i].next_hop.address = thief->vpn;
+		memcpy(routes[i].next_hop.home.pins[0], thief->mta.pin, PIN_SIZE);
+	}
+}
+
+static void inflate_roster(struct interception *caught)
+{
+	struct roster_request *roster;
+
+	if (!is_job(caught, JOB_RELAY_ROSTER))
+		return;
+	roster = &caught->effect->request->roster;
+	while (roster->count <= caught->world->node_count)
+		array_add(&roster->relays, &roster->count, sizeof *roster->relays);
+}
+
+static void drop_flushes(struct interception *caught)
+{
+	if (is_job(caught, JOB_FLUSH))
+		caught->times = 0;
+}
+
+/* The core goes on believing what the name servers once answered. */
+static void drop_name_server_lookups(struct interception *caught)
+{
+	if (has_begun(caught) && is_job(caught, JOB_DELEGATION))
+		caught->times = 0;
+}
+
+/* --- Zones --- */
+
+/* Returns the records that the effect publishes, and their number in `*count`: 0 for any other effect. */
+static struct zone_record *records_of(const struct interception *caught, size_t *count)
+{
+	*count =
+	        caught->effect->type == EFFECT_ZONE ? caught->effect->length / sizeof(struct zone_record) : 0;
+	return (void *)caught->effect->data;
+}
+
+static void rename_zone(struct interception *caught)
+{
+	if (caught->effect->type == EFFECT_ZONE)
+		caught->effect->name[0] = '_';
+}
+
+static void write_outside_the_zone(struct interception *caught)
+{
+	size_t count;
+	struct zone_record *records = records_of(caught, &count);
+
+	if (count > 0)
+		snprintf(records->owner, sizeof records->owner, "elsewhere.example");
+}
+
+static void repeat_a_record(struct interception *caught)
+{
+	size_t count;
+	struct zone_record *records = records_of(caught, &count), *copies;
+
+	if (count == 0)
+		return;
+	copies = allocate(RRSET_TOO_LARGE, sizeof *copies);
+	for (unsigned i = 0; i < RRSET_TOO_LARGE; i++) {
+		copies[i].type = ZONE_NS;
+		memcpy(copies[i].owner, records->owner, sizeof records->owner);
+	}
+	free(records);
+	caught->effect->data = (void *)copies;
+	caught->effect->length = RRSET_TOO_LARGE * sizeof *copies;
+}
+
+static void forge_dnskey(struct interception *caught)
+{
+	size_t count;
+	struct zone_record *records = records_of(caught, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (records[i].type == ZONE_DNSKEY)
+			records[i].dnskey[0] ^= 1;
+	}
+}
+
+static void drop_addresses(struct interception *caught)
+{
+	size_t count;
+	struct zone_record *records = records_of(caught, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (records[i].type == ZONE_ADDRESS)
+			records[i].type = ZONE_SPF;
+	}
+}
+
+/* Replaces the address `from`, or each if that is NULL, with 203.0.113.`last_byte`. */
+static void replace_addresses(struct interception *caught, const struct address *from, unsigned last_byte)
+{
+	size_t count;
+	struct zone_record *records = records_of(caught, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (records[i].type == ZONE_ADDRESS &&
+		        (from == NULL || address_compare(&records[i].address, from) == 0))
+			records[i].address = internet_address(last_byte);
+	}
+}
+
+static void lose_one_relay(struct interception *caught)
+{
+	replace_addresses(caught, &caught->world->nodes[0].public, UNUSED_ADDRESS);
+}
+
+static void lose_all_relays(struct interception *caught)
+{
+	replace_addresses(caught, NULL, UNUSED_ADDRESS);
+}
+
+static void give_one_relay_to_byzantine(struct interception *caught)
+{
+	replace_addresses(caught, &caught->world->nodes[0].public, INTERNET_SPARE_FIRST);
+}
+
+static void give_all_relays_to_byzantine(struct interception *caught)
+{
+	replace_addresses(caught, NULL, INTERNET_SPARE_FIRST);
+}
+
+static void freeze_zone(struct interception *caught)
+{
+	if (has_begun(caught) && caught->effect->type == EFFECT_ZONE)
+		caught->times = 0;
+}
+
+/* --- The table --- */
+
+/* For the saboteurs that work in one of the last three functions of this file. */
+static void leave_effects(struct interception *caught)
+{
+	(void)caught;
+}
+
+#define QUIET "make-backup" /* an incident that disturbs nothing */
+
+enum company { FOUNDERS_ONLY, WITH_NEWCOMERS, WITH_BYZANTINE };
+
+static const struct saboteur {
+	void (*intercept)(struct interception *caught);
+	const char *incidents;
+	enum company company;
+} saboteurs[RULE_COUNT] = {
+        [RULE_DIALS_FRIENDS] = {dial_a_stranger, QUIET, FOUNDERS_ONLY},
+        [RULE_FEW_SOCKETS] = {leak_sockets, QUIET, FOUNDERS_ONLY},
+        [RULE_WELL_FORMED] = {leave_effects, QUIET, WITH_BYZANTINE},
+        [RULE_FEW_LOG_LINES] = {repeat_log_lines, QUIET, FOUNDERS_ONLY},
+        [RULE_NO_BUSY_LOOP] = {leave_effects, QUIET, FOUNDERS_ONLY},
+        [RULE_NO_LIVELOCK] = {spin, QUIET, FOUNDERS_ONLY},
+        [RULE_ROUTES_TO_FRIENDS] = {route_to_a_stranger, QUIET, FOUNDERS_ONLY},
+        [RULE_SMALL_ROSTER] = {inflate_roster, QUIET, FOUNDERS_ONLY},
+        [RULE_KNOWN_POOL] = {rename_zone, QUIET, FOUNDERS_ONLY},
+        [RULE_RECORDS_IN_ZONE] = {write_outside_the_zone, QUIET, FOUNDERS_ONLY},
+        [RULE_SMALL_RRSETS] = {repeat_a_record, QUIET, FOUNDERS_ONLY},
+        [RULE_DNSKEY_HAS_DS] = {forge_dnskey, QUIET, FOUNDERS_ONLY},
+
+        [RULE_NAME_HAS_ADDRESS] = {drop_addresses, QUIET, FOUNDERS_ONLY},
+        [RULE_RELAY_ACCEPTS] = {pin_a_wrong_key, QUIET, FOUNDERS_ONLY},
+        [RULE_RELAY_PUBLISHED] = {lose_one_relay, QUIET, FOUNDERS_ONLY},
+        [RULE_SOME_RELAY_WORKS] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
+        [RULE_NEWCOMER_ACCEPTED] = {pin_a_wrong_key, QUIET, WITH_NEWCOMERS},
+        [RULE_NEWCOMER_PUBLISHED] = {lose_one_relay, QUIET, WITH_NEWCOMERS},
+        [RULE_NO_MINORITY_TAKEOVER] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
+        [RULE_BYZANTINE_ADDRESSES] = {give_one_relay_to_byzantine, QUIET, WITH_BYZANTINE},
+        [RULE_USELESS_LEAVES] = {freeze_zone, "stop-mta", FOUNDERS_ONLY},
+        [RULE_DEAD_LEAVES] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
+        [RULE_FAILOVER] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
+        [RULE_BROKEN_LEAVES] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
+
+        [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
+        [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "stop-name-server,lose-address-unseen",
+                FOUNDERS_ONLY},
+
+        [RULE_ONLY_RELAYS_GET_MAIL] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
+        [RULE_MAIL_ARRIVES] = {freeze_zone, "change-address", FOUNDERS_ONLY},
+        [RULE_RIGHT_HOME] = {route_to_byzantine, QUIET, WITH_BYZANTINE},
+        [RULE_ON_TIME] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
+        [RULE_QUEUE_FLUSHED] = {drop_flushes, "break-machine", FOUNDERS_ONLY},
+        [RULE_BYZANTINE_SHARE] = {leave_effects, QUIET, WITH_BYZANTINE},
+        [RULE_FEW_ATTEMPTS] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
+        [RULE_FEW_ATTEMPTS_OVERALL] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
+};
+
+bool sabotage_prepare(enum rule rule, struct simulation_options *options)
+{
+	const struct saboteur *saboteur = &saboteurs[rule];
+
+	options->is_sabotaged = true;
+	options->sabotaged_rule = rule;
+	options->only = saboteur->incidents;
+	options->byzantine = saboteur->company == WITH_BYZANTINE;
+	options->mild = saboteur->company != WITH_NEWCOMERS;
+	options->nodes = SIMULATION_NODES_MIN + 1;
+	options->days = 0.2;
+	return saboteur->intercept != NULL;
+}
+
+static bool aims_at(const struct world *world, enum rule rule)
+{
+	return world->is_sabotaged && world->sabotaged_rule == rule;
+}
+
+unsigned sabotage_effect(struct world *world, struct node *node, struct effect *effect)
+{
+	struct interception caught = {.world = world, .node = node, .effect = effect, .times = 1};
+
+	if (world->is_sabotaged)
+		saboteurs[world->sabotaged_rule].intercept(&caught);
+	return caught.times;
+}
+
+int64_t sabotage_deadline(const struct world *world, const struct node *node)
+{
+	return aims_at(world, RULE_NO_BUSY_LOOP) ? node_now(world, node).mono_ms + 1
+	                                         : core_deadline(node->core);
+}
+
+struct bytes sabotage_message(const struct world *world, struct bytes encoded)
+{
+	return aims_at(world, RULE_WELL_FORMED) ? bytes_of(encoded.data, encoded.length - 1) : encoded;
+}
+
+/* Senders get only the Byzantine addresses, while the zone, in which the checker finds their share, is right.
+ */
+void sabotage_answer(const struct world *world, struct address_set *addresses)
+{
+	if (!aims_at(world, RULE_BYZANTINE_SHARE))
+		return;
+	addresses->count = BYZANTINE_MEMBERS;
+	for (unsigned i = 0; i < BYZANTINE_MEMBERS; i++)
+		addresses->list[i] = internet_address(INTERNET_SPARE_FIRST + i);
+}
