@@ -94,6 +94,7 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
 @pytest.mark.remedy("ns_abandoned", "friend_left")
 def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
     community.type("luz", "meshctl check")
+    community.type("rosa", "meshctl config set publish no")  # until then she stays a relay
     leave(community, "rosa")
     community.type("rosa", f"systemctl stop nsd meshd@{NET}")
     operator.by_hand("ns_abandoned", lambda finding: delete_record(community, finding))
