@@ -251,6 +251,7 @@ def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
 
 def test_an_edited_or_lost_configuration_is_written_again(community):
     paz = community["paz"]
+    paz.sh("meshctl relay-config")  # as the timer would have, after her claim of a domain
     main_cf = paz.read(f"{RELAY_CONFIG}/main.cf")
     for damage in (f"postconf -c {RELAY_CONFIG} -e mynetworks=0.0.0.0/0", f"rm -r {RELAY_CONFIG}"):
         paz.sh(f"{damage}; meshctl relay-config")
@@ -286,3 +287,15 @@ def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
     assert not Path(ana.path(RELAY_CONFIG)).exists()
     assert smtp.rcpt("marta@ana.example", to=ana.public, machine=community.external).startswith("250")
     assert "status=bounced" not in ana.read(RELAY_LOG) and not community.mail.bounces()
+
+
+def test_the_way_back_is_complete_after_a_restore(community):
+    """A backup has the setting `home`, but not the journal of setup's changes."""
+    ana = community["ana"]
+    community.setup_relay("ana")
+    ana.sh("rm /etc/meshd/undo/relay; meshctl setup relay --yes; meshctl leave")
+    output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
+    ana.run("sh", "-ec", printed_commands(output))
+    community.type("ana", re.search(r"^  (meshctl setup home .*)$", output, re.M)[1])
+    assert ana.sh(POSTFIX_CONFIG) == community.config_before
+    assert "port 25 of this machine (Postfix)" in ana.sh("meshctl setup home")

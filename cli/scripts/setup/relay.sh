@@ -124,11 +124,14 @@ stand_in_front() {
 	choose_certificate
 	wait_for_move
 	relay_is_running || test_own_server
-	[ ! -e "$way_back" ] || return 0
+	! has_line "$journal_dir/$part" "notice$tab$way_back" || return 0 # a backup has only the file
 	journal notice "$way_back"
 	write_lines "$way_back" "$(
 		info "Your mail server (%s) needs port 25 back, once the relay is gone." "$server"
 		print_change "$server_port" 25
+		# undo reverts the setting only if adopt_home writes it.
+		home_is_relay || info "Then type:
+			%s" "  meshctl setup home ${home_host:-localhost} 25"
 	)"
 }
 
