@@ -18,7 +18,16 @@ from tests.support.community import Community
 from tests.support.world import NET
 
 BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.stdout.isatty() else ("",) * 4
-SHOWN_WITH_OUTPUT = ("meshctl status", "meshctl check", "meshctl queue", "meshctl quarantine list")
+SHOWN_WITH_OUTPUT = (
+    "meshctl status",
+    "meshctl check",
+    "meshctl queue",
+    "meshctl quarantine list",
+    "meshctl setup relay",
+    "meshctl dnssec",
+    scenario.RELAYED,
+    scenario.VERIFIED,
+)
 LONG_WORD = 60  # such as a key line; its middle is left out
 
 
@@ -28,7 +37,7 @@ def show_command(name, line, output):
     print(f"  {BOLD}{name}#{PLAIN} {line}")
     if line == "meshctl setup relay":
         output = re.sub(r"(?s)(Done[.]).*", r"\1", output)  # the status follows
-    if line in (*SHOWN_WITH_OUTPUT, "meshctl setup relay", "meshctl dnssec", scenario.VERIFIED):
+    if line in SHOWN_WITH_OUTPUT:
         print(textwrap.indent(output.rstrip(), f"      {DIM}", lambda _: True) + PLAIN)
 
 

@@ -21,6 +21,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
+RELAYED = f"grep -o 'to=<marta@.*status=sent' {RELAY_LOG}"
 VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
 
 
@@ -48,13 +49,13 @@ def ana_founds_the_community(community):
 def rosa_relays_in_front_of_her_postfix(community):
     """rosa exchanges keys with ana, by mail or by phone. Her Postfix has mailboxes, and port 25. Setup says
     how to move it, and she does. Now the relay stands in front of it, and her mail arrives as before."""
-    rosa = community.join("rosa", 12, "--public-address 203.0.113.12")
+    community.join("rosa", 12, "--public-address 203.0.113.12")
     community.host_domains("rosa", ROSA)
     community.befriend("ana", "rosa")
     community.type("rosa", f"meshctl domain add {ROSA}")
     community.setup_relay("rosa")
     community.mail.deliver(f"marta@{ROSA}")
-    wait_until("her relay has passed it on", lambda: rosa.sh(f"grep 'to=<marta@.*status=sent' {RELAY_LOG}"))
+    wait_until("her relay has passed it on", lambda: community.type("rosa", RELAYED))
     community.set_mx(ROSA, f"10 {community.mx('rosa')}.")
 
 

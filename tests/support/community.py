@@ -65,7 +65,9 @@ class Community(World):
     def join(self, name, number, *options):
         """Returns a new machine on which `meshctl init` has run with these further options."""
         machine = self.add_machine(name, number, self._vpn)
-        self.init(name, f"--vpn-address {machine.vpn} --public-address ''", *options)
+        if "--public-address" not in " ".join(options):
+            options += ("--public-address ''",)  # or init would detect it
+        self.init(name, f"--vpn-address {machine.vpn}", *options)
         return machine
 
     def init(self, name, *options):
