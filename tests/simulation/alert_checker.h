@@ -2,11 +2,11 @@
  *
  * Checks that operators hear of what only people can end. A frozen zone, or a publisher that cannot probe,
  * may keep an address that has passed to an unrelated MTA, where mail bounces. The domain's owner must get an
- * alert (SPEC 10.12); operators.c then applies the remedy.
+ * alert (SPEC 10.12).
  */
 #pragma once
 
 #include "tests/simulation/world.h"
 
-/* Starts the periodic check. A missing alert ends the process through violation(). */
+/* Starts the periodic check of RULE_OWNER_ALERTED. */
 void alert_checker_init(struct world *world);

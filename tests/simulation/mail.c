@@ -9,6 +9,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/outcomes.h"
 #include "tests/simulation/premises.h"
 
 /* Postfix's defaults. */
@@ -23,47 +24,19 @@ enum {
 enum {
 	FIRST_MESSAGE_MS = 30 * MINUTE, /* the founders need some minutes */
 	MESSAGE_GAP_MAX_MS = 4 * MINUTE,
+	MILD_GAP_MAX_MS = MINUTE,
 	WITHDRAWAL_MS = 4 * MINUTE, /* a publisher's next probe, its next zone, and the TTL */
 };
 
 /* The addresses that an MTA tries, in order. */
 struct targets {
 	struct target {
-		struct address address; /* length 0: PROVIDER_MX */
+		struct address address;       /* length 0: PROVIDER_MX */
+		const struct node *publisher; /* whose name server gave it */
 		unsigned preference;
 	} list[MX_ADDRESS_LIMIT];
 	unsigned count;
 };
-
-const char *outcome_text(enum outcome outcome)
-{
-	static const char *const texts[OUTCOME_COUNT] = {
-	        [OUTCOME_PENDING] = "still queued",
-	        [OUTCOME_DELIVERED] = "delivered",
-	        [OUTCOME_AT_PROVIDER] = "delivered at the former provider",
-	        [OUTCOME_UNKNOWN_USER] = "rightly rejected: unknown user",
-	        [OUTCOME_DISK_LOST] = "lost with a disk",
-	        [OUTCOME_RELAY_FAULT] = "refused or discarded by a relay's faulty rule",
-	        [OUTCOME_OLD_HOME_UNCLAIMED] = "delivered at the old home: the new one had no claim yet",
-	        [OUTCOME_OLD_HOME_STALE_MX] = "delivered at the old home: the sender ignores TTLs",
-	        [OUTCOME_OLD_HOME_OTHER] = "delivered at the old home for another reason",
-	        [OUTCOME_SWALLOWED] = "swallowed by a Byzantine relay",
-	        [OUTCOME_BYZANTINE_BOUNCE] = "bounced by a Byzantine relay",
-	        [OUTCOME_FOREIGN_RECENT] = "bounced at a relay's former address in the first minutes",
-	        [OUTCOME_FOREIGN_STALE_DNS] = "bounced at a relay's former address: the sender ignores TTLs",
-	        [OUTCOME_FOREIGN_FROZEN] = "bounced at a relay's former address: a zone was frozen",
-	        [OUTCOME_FOREIGN_UNPROBED] = "bounced at a relay's former address: no probe was possible",
-	        [OUTCOME_FOREIGN_BLIND] = "bounced at a relay's former address: a publisher has no port 25",
-	        [OUTCOME_FOREIGN_OUTVOTED] = "bounced at a relay's former address: most addresses were wrong",
-	        [OUTCOME_FOREIGN_OVERLOOKED] =
-	                "bounced at a relay's former address despite healthy publishers",
-	        [OUTCOME_MISROUTED] = "misrouted",
-	        [OUTCOME_NO_ADDRESS] = "bounced: the MX host has no address",
-	        [OUTCOME_EXPIRED] = "bounced: queue lifetime exceeded",
-	};
-
-	return texts[outcome];
-}
 
 /* --- History --- */
 
@@ -86,6 +59,7 @@ void mail_finish(struct world *world, struct mail *mail, const struct node *node
 	mail->timer++;
 	last->pending_slot = mail->pending_slot;
 	log->pending[last->pending_slot] = last;
+	outcome_judge(world, mail);
 }
 
 void mail_print_history(const struct mail *mail)
@@ -101,10 +75,10 @@ void mail_print_history(const struct mail *mail)
 
 /* --- MX resolution (RFC 5321 5.1) --- */
 
-static void add_target(struct targets *targets, struct address address, unsigned preference)
+static void add_target(struct targets *targets, struct target target)
 {
 	if (targets->count < MX_ADDRESS_LIMIT)
-		targets->list[targets->count++] = (struct target){address, preference};
+		targets->list[targets->count++] = target;
 }
 
 static void add_targets_shuffled(
@@ -113,7 +87,8 @@ static void add_targets_shuffled(
 	for (unsigned left = addresses->count; left > 0; left--) {
 		unsigned chosen = random_index(world, left);
 
-		add_target(targets, addresses->list[chosen], preference);
+		add_target(
+		        targets, (struct target){addresses->list[chosen], addresses->publisher, preference});
 		addresses->list[chosen] = addresses->list[left - 1];
 	}
 }
@@ -157,7 +132,7 @@ static enum dns_status find_targets(struct world *world, const struct mail *mail
 		enum dns_status host_status = DNS_OK;
 
 		if (strcmp(best.host, PROVIDER_MX) == 0)
-			add_target(targets, (struct address){.length = 0}, best.preference);
+			add_target(targets, (struct target){.preference = best.preference});
 		else
 			host_status = resolve_host(world, resolver, best.host, &addresses);
 		if (host_status == DNS_TIMEOUT && status != DNS_OK)
@@ -183,59 +158,79 @@ bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
 	return mail->holder == NULL && mail->resolver == STALE_RESOLVER && world->has_stale_resolver;
 }
 
-/* Returns true if so many relays name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
+/* Returns true if an unrelated MTA runs at an address that `node` once had. */
+static bool has_lost_an_address(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < INTERNET_SIZE; i++) {
+		if (world->internet[i].owner == node && world->internet[i].foreign_since_ms != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if so many cards name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
  */
 static bool most_addresses_are_wrong(const struct world *world, const struct node *publisher)
 {
 	unsigned wrong = 0, friends = 0;
+	bool heard[WORLD_NODES_MAX] = {false};
 
+	find_heard(world, publisher, heard);
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 		bool is_running = node->is_installed || node->is_byzantine;
+		bool is_card_old = !heard[i] || node->configured_ms > world->now_ms - WITHDRAWAL_MS;
 
 		if (node == publisher || !is_running || !node->relays || node->configured_public.length == 0)
 			continue;
 		friends += publisher->friends[i];
-		wrong += node->is_byzantine || address_compare(&node->configured_public, &node->public) != 0;
+		wrong += node->is_byzantine ||
+		         address_compare(&node->configured_public, &node->public) != 0 ||
+		         (is_card_old && has_lost_an_address(world, node));
 	}
 	return wrong > 1 && 2 * wrong > friends;
 }
 
-/* Finds out why DNS has led a sender to `host`, where an unrelated MTA runs. */
-static enum outcome explain_foreign_bounce(
-        const struct world *world, const struct mail *mail, const struct internet_host *host)
+/* Finds out why the name server of `publisher` still gives `host`, where an unrelated MTA runs. */
+static enum outcome explain_foreign_address(
+        const struct world *world, const struct node *publisher, const struct internet_host *host)
 {
 	int64_t noticed_ms = world->now_ms - WITHDRAWAL_MS;
-	enum outcome outcome = OUTCOME_FOREIGN_OVERLOOKED;
+	const int64_t *until_ms = publisher->fault_until_ms;
 
 	if (host->foreign_since_ms > noticed_ms)
 		return OUTCOME_FOREIGN_RECENT;
+	if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
+	        until_ms[FAULT_DISK_FULL] > noticed_ms)
+		return OUTCOME_FOREIGN_FROZEN;
+	if (publisher->has_port25_shut)
+		return OUTCOME_FOREIGN_BLIND;
+	if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms || until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms ||
+	        host->owner == publisher)
+		return OUTCOME_FOREIGN_UNPROBED;
+	return most_addresses_are_wrong(world, publisher) ? OUTCOME_FOREIGN_OUTVOTED
+	                                                  : OUTCOME_FOREIGN_OVERLOOKED;
+}
+
+static enum outcome explain_foreign_bounce(const struct world *world, const struct mail *mail,
+        const struct node *publisher, const struct internet_host *host)
+{
+	enum outcome outcome = explain_foreign_address(world, publisher, host);
+
+	if (outcome == OUTCOME_FOREIGN_RECENT)
+		return outcome;
 	if (mail_has_stale_dns(world, mail))
 		return OUTCOME_FOREIGN_STALE_DNS;
 	if (host->is_byzantine_choice && byzantine_is_relay_for(world, mail->domain))
 		return OUTCOME_BYZANTINE_BOUNCE;
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct node *publisher = &world->nodes[i];
-		const int64_t *until_ms = publisher->fault_until_ms;
-
-		if (publisher->has_port25_shut)
-			return OUTCOME_FOREIGN_BLIND;
-		if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
-		        until_ms[FAULT_DISK_FULL] > noticed_ms)
-			return OUTCOME_FOREIGN_FROZEN;
-		if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms ||
-		        until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms || host->owner == publisher)
-			outcome = OUTCOME_FOREIGN_UNPROBED;
-		else if (most_addresses_are_wrong(world, publisher))
-			outcome = OUTCOME_FOREIGN_OUTVOTED;
-	}
 	return outcome;
 }
 
 /* --- Delivery attempts --- */
 
-static enum smtp_reply send_to_address(struct world *world, struct mail *mail, const struct address *address)
+static enum smtp_reply send_to_target(struct world *world, struct mail *mail, const struct target *target)
 {
+	const struct address *address = &target->address;
 	struct node *node = node_at_public(world, address);
 	const struct internet_host *host = internet_host(world, address);
 
@@ -247,7 +242,7 @@ static enum smtp_reply send_to_address(struct world *world, struct mail *mail, c
 		return mta_receive(world, node, mail);
 	if (host == NULL || host->foreign_since_ms == 0)
 		return SMTP_NO_ANSWER;
-	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, host));
+	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, target->publisher, host));
 	return SMTP_REJECTED;
 }
 
@@ -288,7 +283,7 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 	if (targets.count == 0)
 		mail_record(world, mail, mail->holder, "deferred: the MX loops back to this MTA");
 	for (unsigned i = 0; i < targets.count && sessions < MX_SESSION_LIMIT; i++) {
-		enum smtp_reply reply = send_to_address(world, mail, &targets.list[i].address);
+		enum smtp_reply reply = send_to_target(world, mail, &targets.list[i]);
 
 		if (reply == SMTP_ACCEPTED || reply == SMTP_REJECTED)
 			return reply;
@@ -340,7 +335,10 @@ static void on_attempt(struct world *world, void *subject, uint64_t timer)
 
 void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms)
 {
+	enum stream before = random_switch(world, STREAM_REACTIONS);
+
 	schedule_in(world, delay_ms, on_attempt, mail, ++mail->timer);
+	random_switch(world, before);
 }
 
 /* --- Senders --- */
@@ -385,7 +383,8 @@ static void on_write_message(struct world *world, void *subject, uint64_t unused
 	append(&log->all, &log->count, mail);
 	append(&log->pending, &log->pending_count, mail);
 	mail_retry_in(world, mail, 0);
-	schedule_in(world, random_up_to(world, MESSAGE_GAP_MAX_MS), on_write_message, log, 0);
+	schedule_in(world, random_up_to(world, world->is_mild ? MILD_GAP_MAX_MS : MESSAGE_GAP_MAX_MS),
+	        on_write_message, log, 0);
 }
 
 void mail_init(struct world *world)

@@ -16,7 +16,12 @@ enum outcome {
 	OUTCOME_AT_PROVIDER,  /* delivered through the MX from before the owner joined */
 	OUTCOME_UNKNOWN_USER, /* rightly rejected */
 	OUTCOME_DISK_LOST,
-	OUTCOME_RELAY_FAULT, /* refused or discarded by an honest relay; checker.c bounds for how long */
+
+	/* At an honest relay with a broken rule: in its first 15 minutes, or later. */
+	OUTCOME_REFUSED_EARLY,
+	OUTCOME_REFUSED_LATE,
+	OUTCOME_DISCARDED_EARLY,
+	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
@@ -30,9 +35,9 @@ enum outcome {
 	/* Bounced by an unrelated MTA at a relay's former address, which was still in DNS because */
 	OUTCOME_FOREIGN_RECENT,     /* it changed hands only minutes ago */
 	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
-	OUTCOME_FOREIGN_FROZEN,     /* a publisher could not change its zone */
-	OUTCOME_FOREIGN_UNPROBED,   /* a publisher could not probe it */
-	OUTCOME_FOREIGN_BLIND,      /* a publisher can never probe */
+	OUTCOME_FOREIGN_FROZEN,     /* the publisher could not change its zone */
+	OUTCOME_FOREIGN_UNPROBED,   /* the publisher could not probe it */
+	OUTCOME_FOREIGN_BLIND,      /* the publisher can never probe */
 	OUTCOME_FOREIGN_OUTVOTED,   /* most relays named wrong addresses (SPEC 10.7) */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
 
@@ -107,6 +112,3 @@ void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms);
 
 /* Prints the message's history. */
 void mail_print_history(const struct mail *mail);
-
-/* Returns a static description that reads after "a message was". */
-const char *outcome_text(enum outcome outcome);
