@@ -67,6 +67,8 @@ def test_a_copy_of_the_server_is_running(community, operator):
     operator.repair("luz")
 
 
-def test_the_server_is_restored_on_a_new_machine(community, operator):
+def test_the_server_is_restored_on_a_new_machine(community):
     community.replace("luz", community.backup("luz"), lambda: community.add_mailboxes("luz", LUZ))
-    operator.repair("luz")
+    community["luz"].sh("meshctl check", check=False)
+    community.wait_until_mail_arrives("luz")
+    community.mail.deliver(f"marta@{LUZ}")
