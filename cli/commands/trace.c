@@ -156,7 +156,7 @@ static void on_logged(void *context, const struct message_record *record)
 		message = message_of(record, record->outcome);
 		json_object_set_new(message, "attempts",
 		        json_integer(take_earlier_attempts(collector->list, message) + 1));
-	} else if (has_outcome(record, OUTCOME_DELIVERED)) {
+	} else if (has_outcome(record, OUTCOME_DELIVERED) || has_outcome(record, OUTCOME_REFUSED)) {
 		message = message_of(record, record->outcome);
 	} else if (has_outcome(record, OUTCOME_QUARANTINED) &&
 	           !quarantine_read_record(collector->trace->paths, record->id, &kept)) {

@@ -13,7 +13,8 @@ enum { INDENT = 2 };
 /* Texts for the states of a message. The %s in each is the relay's name. */
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
-        {"deferred", N_("Deferred: %s brought it, and was told to try again later.")},
+        {"deferred", N_("Deferred: it came through %s. Whoever has it was told to try again later.")},
+        {"refused", N_("Refused: it came through %s. The sender got the reply of your mail server.")},
         {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
@@ -74,7 +75,7 @@ void render_trace(FILE *out, const json_t *view)
 		fprintf(out, _("No message from or to %s was found.\n"), field_text(view, "address"));
 		print_wrapped(out, 0,
 		        _("Mail that came straight to your server is only in that server's log. Mail that a "
-		          "relay refused in the session is only in that relay's log."));
+		          "relay refused without asking your server is only in that relay's log."));
 	}
 	for (size_t i = 0; i < json_array_size(unanswered); i++)
 		print_state(out, 0, unanswered_texts, json_array_get(unanswered, i));

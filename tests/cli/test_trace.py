@@ -33,6 +33,7 @@ def trace(server, daemon):
         record(4, 2, "quarantined"),
         record(5, 2, "canary"),
         record(6, 1, "delivered", "martanna@luz.example"),
+        {**record(7, 1, "refused", "pepe@luz.example"), "cause": "refused", "reply": "554 5.7.1 Listed"},
     ]
     lines = [json.dumps(each) + "\n" for each in records]
     directory = server.prefix / "var/lib/meshd-ingress" / NET
@@ -52,7 +53,13 @@ def trace(server, daemon):
 def test_all_sources_are_joined_by_time(trace):
     assert trace("<marta@luz.example>") == ["delivered", "deferred", "left_quarantine", "queued"]
     assert trace("marta+news@luz.example") == ["delivered", "queued"]
-    assert len(trace("outside.example")) == 5
+    assert len(trace("outside.example")) == 6
+
+
+def test_a_refusal_in_the_senders_session_is_shown(server, trace):
+    assert trace("pepe@luz.example") == ["refused", "queued"]
+    screen = server.ok("trace", "pepe@luz.example")
+    assert "Refused: it came through ana." in screen and "  > 554 5.7.1 Listed" in screen
 
 
 def test_since_takes_an_age_or_a_time(trace):
