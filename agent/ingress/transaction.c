@@ -186,7 +186,7 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 
 	server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED)
-		transaction->known_domain = domain_name_of(text_bytes(transaction->session->envelope.domain));
+		transaction->known_domain = asked_domain(transaction);
 	decide(transaction, postmaster);
 }
 
@@ -202,7 +202,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
 	else if (result->code == 0 && !server_monitor_check_rule(ingress))
 		decide(transaction, POSTMASTER_UNREACHABLE);
-	else if (result->code != 0 && strcmp(transaction->known_domain.text, domain) == 0)
+	else if (result->code != 0 && strcmp(transaction->known_domain.text, domain.text) == 0)
 		decide(transaction, POSTMASTER_ACCEPTED);
 	else
 		recipient_probe_postmaster(ingress, domain.text, on_postmaster_result, transaction);
