@@ -200,6 +200,8 @@ enum known_fault explain_unnoticed_stranger(
 	bool is_configured = host == internet_host(world, &owner->configured_public) ||
 	                     owner->configured_ms > world->now_ms - RECOVERY_MS;
 
+	if (host->is_byzantine_choice) /* any card that names it makes the audit tolerate it for an hour */
+		return KNOWN_ADDRESS_STILL_IN_CARD;
 	if (owner == member)
 		return is_configured ? KNOWN_OWN_ADDRESS_LOST : KNOWN_NONE;
 	find_heard(world, member, heard);

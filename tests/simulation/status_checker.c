@@ -179,6 +179,21 @@ static bool is_green(const struct domain *domain)
 	return false;
 }
 
+/* Returns true if senders get an answer for the home's name, but no publisher can keep that up to date. */
+static bool are_all_answers_old(struct world *world, const struct domain *domain)
+{
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		bool heard[WORLD_NODES_MAX] = {false};
+
+		find_heard(world, &world->nodes[i], heard);
+		if (is_healthy(world, &world->nodes[i]) && heard[domain->home->index] &&
+		        pool_server_zone(world, 0, &world->pools[0].servers[i]) != NULL)
+			return false;
+	}
+	return dns_pool_is_up(world) && domain->outage_until_ms <= world->now_ms &&
+	       domain_is_set_up(world, domain) && is_healthy(world, domain->home);
+}
+
 static enum known_fault explain_green(
         struct world *world, const struct domain *domain, enum trouble trouble, const struct culprit *culprit)
 {
@@ -187,6 +202,8 @@ static enum known_fault explain_green(
 		        world, domain->home, internet_host(world, &culprit->address));
 	if (trouble == TROUBLE_BYZANTINE_RELAY && byzantine_forges_canaries(world))
 		return KNOWN_FORGED_CANARY;
+	if (trouble == TROUBLE_NO_ENTRANCE && are_all_answers_old(world, domain))
+		return KNOWN_RELAYS_NOT_ANSWERED;
 	if (trouble == TROUBLE_BROKEN_RELAY && culprit->node == domain->home)
 		return KNOWN_OWN_RELAY_UNTESTED;
 	if (trouble == TROUBLE_QUEUED && domain->old_home != NULL &&
