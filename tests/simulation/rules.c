@@ -33,7 +33,7 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_SOME_RELAY_WORKS] = {"some-relay-works", "if most relays work, one of those is in DNS"},
 	[RULE_NEWCOMER_ACCEPTED] = {"newcomer-accepted", "relays accept a domain 3 min after its setup"},
 	[RULE_NEWCOMER_PUBLISHED] = {"newcomer-published", "and they are in DNS by then"},
-	[RULE_NO_MINORITY_TAKEOVER] = {"no-minority-takeover", "a Byzantine minority never has all addresses"},
+	[RULE_NO_MINORITY_TAKEOVER] = {"no-minority-takeover", "a Byzantine minority never has a name"},
 	[RULE_BYZANTINE_ADDRESSES] = {"byzantine-addresses", "a Byzantine friend has one address at most"},
 	[RULE_USELESS_LEAVES] = {"useless-leaves", "an address that cannot relay leaves DNS in 20 min"},
 	[RULE_DEAD_LEAVES] = {"dead-leaves", "a relay without power leaves DNS in 6 min"},
@@ -43,7 +43,7 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_OWNER_ALERTED] = {"owner-alerted", "a stranger's address in DNS brings an alert in 30 min"},
 	[RULE_GREEN_IS_EARNED] = {"green-is-earned", "not green for 15 min while mail fails or is stuck"},
 
-	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "Byzantine members get only friends' mail"},
+	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "only a relay gets a member's mail"},
 	[RULE_MAIL_ARRIVES] = {"mail-arrives", "no message bounces or is lost"},
 	[RULE_RIGHT_HOME] = {"right-home", "a message is delivered where the owner wants it"},
 	[RULE_ON_TIME] = {"on-time", "once faults have ended, a message takes an hour at most"},
