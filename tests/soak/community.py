@@ -165,6 +165,15 @@ class SoakCommunity(Community):
             family |= more
         return sorted(family.intersection(running))
 
+    def milters(self, name):
+        """Returns the ids of a relay's meshd-milter processes. Each SMTP session has one."""
+        pids = []
+        for pid in self.processes(name, RELAY):
+            with contextlib.suppress(OSError):
+                if sandbox.read(f"/proc/{pid}/comm") == "meshd-milter\n":
+                    pids.append(pid)
+        return pids
+
     def kill(self, name, *units):
         """Ends all processes of these services by SIGKILL."""
 
@@ -264,7 +273,9 @@ def create_members(c):
 
 def start_mail_servers(c):
     c.add_mailboxes("rosa", HOMES["rosa"], system_users=True)
-    c["luz"].run("postconf", "-e", "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}")
+    for name in ("rosa", "luz"):
+        c[name].run("postconf", "-e", "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}")
+    c["rosa"].sh("systemctl restart postfix")
     homes.postfix_with_classic_filters(c["luz"], f"{HOMES['luz']} {SHOP}")
     homes.exim(c["eva"], f"{HOMES['eva']} {SHOP}")
     for name in FILTERED_HOMES:

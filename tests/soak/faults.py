@@ -11,6 +11,7 @@ import os
 import random
 import shutil
 import signal
+import time
 from collections.abc import Callable
 
 from tests.soak import community
@@ -34,6 +35,7 @@ from tests.support.world import NET, RESOLVER, add_address
 PAUSE_SECONDS = (2, 8)  # between the beginnings of two faults
 _REST_SECONDS = 3  # between two faults of one member
 _OVERRUN_SECONDS = 15  # by which a fault may outlast the plan
+_AMBUSH_SECONDS = 8  # for which kill_milters() waits for a session
 OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
 # Within 18 days of each other, since a jump of 30 rightly ends the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
@@ -103,6 +105,16 @@ def kill_process(c, strike):
     c.start(strike.member)
 
 
+def kill_milters(c, strike):
+    """In the middle of their sessions. There is nothing to repair."""
+    deadline = time.monotonic() + _AMBUSH_SECONDS
+    while not (pids := c.milters(strike.member)) and time.monotonic() < deadline:
+        time.sleep(0.05)
+    for pid in pids:
+        send_signal(pid, signal.SIGKILL)
+    yield f"{len(pids)} processes"
+
+
 def hang(c, strike):
     unit = strike.random.choice(community.units_of(strike.member))
     pids = c.processes(strike.member, unit)
@@ -151,6 +163,7 @@ def upgrade(c, strike):
 
     replace(c.build.meshd, machine.path("/usr/local/sbin/meshd"))
     replace(c.build.ingress, machine.path("/usr/local/sbin/meshd-ingress"))
+    replace(c.build.milter, machine.path("/usr/local/sbin/meshd-milter"))
     replace(c.build.meshctl, machine.path("/usr/local/bin/meshctl"))
     share = machine.path("/usr/local/share/meshd")
     shutil.copytree(c.build.share, share, copy_function=replace, dirs_exist_ok=True)
@@ -296,6 +309,7 @@ def flood(c, strike):
 FAULTS = {
     "kill-service": Fault(kill_service, HONEST, weight=5, kills_mta=True),
     "kill-process": Fault(kill_process, HONEST, (2, 6), weight=5, kills_mta=True),
+    "kill-milters": Fault(kill_milters, RELAYS, (1, 3), weight=3),
     "hang": Fault(hang, HONEST, weight=2),
     "power-cut": Fault(power_cut, HONEST, ends=OUR_UNITS, kills_mta=True),
     "upgrade": Fault(upgrade, HONEST, (2, 8), ends=OUR_UNITS),

@@ -17,6 +17,7 @@ MUTANTS = Path("tests/soak/mutants")
 TARGETS = (
     "agent/meshd",
     "agent/meshd-ingress",
+    "agent/meshd-milter",
     "cli/meshctl",
     "share.stamp",
     "tests/adversarial/meshd-liar",

@@ -34,7 +34,7 @@ def _cause(message):
         return f"still {message.whereabouts}"
     copy = message.copies[0]
     if rules.is_refused_in_session(message, copy):
-        return "refused in the sender's session: unknown user"
+        return f"refused in the sender's session: {message.kind}"
     return {
         "void": "dropped by the lying relay",
         "quarantine": f"quarantined: {message.kind}, {copy.reason.partition(':')[0]}",

@@ -18,7 +18,7 @@ from tests.soak.record import Usage
 
 # No screen may be green for more than 15 minutes while mail fails. Here the MTAs retry 30 times as fast as
 # usual, which would make that 30 seconds. But meshd's timers run in real time, and it needs a minute to
-# notice an outage, so the limit is twice that. Mail that faults keep at a relay gets the full time, since
+# notice an outage, so the limit is twice that. Mail that faults keep away gets the full time, since
 # neither they nor the recovery of the VPN and the routes are any shorter than in real life.
 GREEN_SECONDS, FULL_GREEN_SECONDS = 120, 900
 BUSY_SECONDS = 180  # what a process holds for so long is not just in use
@@ -70,8 +70,18 @@ _FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it wou
 
 
 def is_refused_in_session(message, copy):
-    """Tests whether a copy is the sender's own notice of an unknown user, which is no backscatter."""
-    return copy.place == "bounce" and copy.member == SENDER_HOST and message.kind == "typo"
+    """Tests whether a copy is the sender's own notice of the home's refusal, which is no backscatter."""
+    return copy.place == "bounce" and copy.member == SENDER_HOST and message.kind in traffic.UNWANTED_KINDS
+
+
+def _struck_members(record, first, last):
+    """Returns those that had a fault in this period, or shortly before it."""
+    return {
+        member
+        for strike in record.strikes
+        if strike.second <= last and first <= strike.ended + _AFTERMATH_SECONDS
+        for member in strike.occupied
+    }
 
 
 def _copies(record, *places):
@@ -107,7 +117,7 @@ def stuck(record):
 def bounced(record):
     for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
         if is_refused_in_session(message, copy):
-            yield _excused(message, "its sender was told in the session that the user is unknown")
+            yield _excused(message, "its sender has heard the home's refusal in the session")
         else:
             yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")
 
@@ -131,7 +141,7 @@ def verdict(record):
     for message, copy in _copies(record, "mailbox", "quarantine"):
         is_quarantined = copy.place == "quarantine"
         is_right = (
-            is_quarantined == (message.kind in ("spam", "typo"))
+            is_quarantined == (message.kind in traffic.UNWANTED_KINDS)
             and is_quarantined == bool(copy.reason)
             and copy.client == traffic.KINDS[message.kind][0]
         )
@@ -141,6 +151,17 @@ def verdict(record):
         )
         failure = f"is in a {copy.place} at {copy.member}, from {copy.client}. {copy.reason}"
         yield _case(message, not is_right, failure, "second-relay" if has_followed_the_mx else "")
+
+
+def live(record):
+    """Without a fault no home is away, so each refusal reaches the sender."""
+    for message, copy in _copies(record, "quarantine", "bounce"):
+        if copy.place == "bounce":
+            yield Case(str(message))
+        elif any(strike.second <= copy.second for strike in record.strikes):
+            yield _excused(message, "a fault may have kept a relay from reaching the home")
+        else:
+            yield Case(str(message), f"is in {copy.member}'s quarantine, although {copy.member} was up")
 
 
 def quarantine(record):
@@ -163,10 +184,7 @@ def duplicates(record):
 def _working_relays(record, message):
     """Returns the honest relays that stood in DNS and had no fault, from before a message until it left."""
     first, last = message.second, message.copies[0].second
-    relays = set(RELAYS)
-    for strike in record.strikes:
-        if strike.second <= last and first <= strike.ended + _AFTERMATH_SECONDS:
-            relays.discard(strike.member)
+    relays = set(RELAYS) - _struck_members(record, first, last)
     oldest = bisect.bisect(record.answers, first - _DNS_CACHE_SECONDS, key=lambda answer: answer.second)
     for answer in itertools.takewhile(lambda answer: answer.second <= first, record.answers[oldest:]):
         if answer.home in message.homes and answer.owners is not None:
@@ -195,6 +213,8 @@ def share(record):
             continue
         if message.domain == SHOP:
             yield _excused(message, "all honest relays may defer a domain that moves")
+        elif _struck_members(record, message.second, message.copies[0].second) & set(message.homes):
+            yield _excused(message, "all honest relays pass on the deferrals of a home that has a fault")
         elif not (relays := _working_relays(record, message)):
             yield _excused(message, "each honest relay had a fault, or was out of DNS")
         else:
@@ -310,11 +330,15 @@ def _failing_periods(record):
 
 
 def _is_kept_by_faults(record, message, first, last):
-    """Tests whether a message was at a relay while faults struck that or the home, but no long outage."""
-    relays = {each.machine for each in message.sightings if each.queue == "relay" and each.second >= first}
+    """Tests whether a message was on its way while faults struck its relay or its home, but no long outage.
+
+    It waits at a relay while the home is away, and at its sender while the home defers it.
+    """
+    sightings = [each for each in message.sightings if each.second >= first]
+    relays = {each.machine for each in sightings if each.queue == "relay"}
     strikes = [each for each in record.strikes if each.second <= last and each.ended >= message.second]
     return (
-        relays
+        (relays or any(each.machine not in HOMES for each in sightings))
         and any(each.member in (*relays, *message.homes) for each in strikes)
         and not any(
             each.member in message.homes and min(last, each.ended) - max(first, each.began) > GREEN_SECONDS
@@ -332,7 +356,7 @@ def green_while_failing(record):
         first, last = _longest_green(record, message.domain, first, last)
         is_between_limits = GREEN_SECONDS < last - first <= FULL_GREEN_SECONDS
         if is_between_limits and fate == "is stuck" and _is_kept_by_faults(record, message, first, last):
-            yield _excused(subject, "faults have kept the mail at a relay, for less than 15 real minutes")
+            yield _excused(subject, "faults have kept the mail from its home, for less than 15 real minutes")
         else:
             failure = f"was green from second {first:.0f} to {last:.0f} while its mail {fate}"
             expected = "green-while-swallowed" if fate == "is swallowed" else ""
@@ -422,10 +446,11 @@ def commands(record):
 RULES = {
     "lost": (lost, "a message is in a queue, a mailbox or a quarantine"),
     "stuck": (stuck, "after the last fault, each message leaves the queues"),
-    "bounced": (bounced, "no message is returned"),
+    "bounced": (bounced, "no message is returned that its home would take, and none by a relay"),
     "misrouted": (misrouted, "a message reaches only its own home and mailbox"),
     "damaged": (damaged, "its body is unchanged"),
     "verdict": (verdict, "the home sees the true client, and quarantines only what it refuses"),
+    "live": (live, "while a home is up, the sender hears its refusal"),
     "quarantine": (quarantine, "quarantined mail is still there at the end"),
     "duplicates": (duplicates, "there are no more duplicates than faults"),
     "share": (share, "the lying relay gets no more mail than chance gives it"),

@@ -32,7 +32,7 @@ from tests.support.build import SOURCE, Build
 ROUND_SECONDS = 5  # between two looks of the observer
 JUDGE_SECONDS = 15  # between two passes of all rules over the record
 OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for its status to name the liar
-OUTAGE_MESSAGES = 9  # so many that the liar does not get all
+OUTAGE_MESSAGES = 9  # of each kind; so many that the liar does not get all
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
 CHORES_PAUSE_SECONDS = 20
 PROGRESS_SECONDS = 300
@@ -141,7 +141,8 @@ class Soak:
             self._note(f"{strike.member:5} {strike.name} {next(action)}")
             strike.began = self.second
             for _ in range(OUTAGE_MESSAGES if strike.fault.noticed_seconds else 0):
-                self._mail.send(self.second, ["plain"], HOMES[strike.member])
+                for kind in ("plain", "spam"):  # only queued mail gets into the quarantine
+                    self._mail.send(self.second, [kind], HOMES[strike.member])
             time.sleep(strike.seconds)
             self._look_for_crashes(strike.member)
             strike.repair_began = self.second

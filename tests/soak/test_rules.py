@@ -45,7 +45,8 @@ def change(observations, is_chosen, **fields):
 def healthy_record():
     """A run with one outage, in which the liar gets a quarter of eva's mail."""
     record = Record(END, healed_second=END, is_mail_due=True, quarantined={"eva": {1}}, rest_second=END)
-    add_message(record, 1, "spam", place="quarantine", reason="refused: 554")
+    add_message(record, OUTAGE_BEGAN, "spam", place="quarantine", reason="refused: 554")
+    add_message(record, 1, "spam", place="bounce", member=SENDER_HOST)
     for index in range(40):
         add_message(record, 2 + index, place="mailbox" if index % 4 else "void")
     add_strike(record, faults.OUTAGE, "luz", OUTAGE_BEGAN, OUTAGE_ENDED)
@@ -150,6 +151,12 @@ def spam_reaches_a_mailbox(record):
 @breaks("verdict")
 def honest_mail_is_quarantined(record):
     record.quarantined["eva"].add(add_message(record, place="quarantine", reason="refused: 550").number)
+
+
+@breaks("live")
+def a_relay_accepts_what_a_running_home_refuses(record):
+    message = add_message(record, 1, "spam", place="quarantine", reason="refused: 554")
+    record.quarantined["eva"].add(message.number)
 
 
 @breaks("quarantine")
@@ -335,12 +342,13 @@ def test_each_message_that_has_not_arrived_is_listed_once(record):
     another_home_gets_a_message(record)
     add_message(record, kind="typo", place="bounce", member=SENDER_HOST)
     assert list(report.missing_table(record.messages)) == [
-        "Of 47 messages, 31 have reached their mailbox. The others:",
-        "     1  bounced by mail.outside.example (45)",
-        "    10  dropped by the lying relay (2 6 10 14 18 22 26 30 ...)",
-        "     1  lost (43)",
-        "     1  misrouted to luz (46)",
+        "Of 48 messages, 31 have reached their mailbox. The others:",
+        "     1  bounced by mail.outside.example (46)",
+        "    10  dropped by the lying relay (3 7 11 15 19 23 27 31 ...)",
+        "     1  lost (44)",
+        "     1  misrouted to luz (47)",
         "     1  quarantined: spam, refused (1)",
-        "     1  refused in the sender's session: unknown user (47)",
-        "     1  still in ana's relay queue (44)",
+        "     1  refused in the sender's session: spam (2)",
+        "     1  refused in the sender's session: typo (48)",
+        "     1  still in ana's relay queue (45)",
     ]

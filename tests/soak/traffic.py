@@ -31,6 +31,7 @@ KINDS = {
     "spam": (homes.LISTED_ADDRESS, 2),  # from a listed address, without TLS; the filters refuse it
     "typo": (EXTERNAL, 1),  # as plain, to a user who does not exist
 }
+UNWANTED_KINDS = ("spam", "typo")  # a home would refuse these if they came directly
 _NUMBER = re.compile(r"\w\+(\d+)@outside\.example")
 _POSTFIX_FILES = ("maildrop/*", "incoming/*", "active/*", "hold/*", "deferred/*/*")  # as a message moves
 _QUEUE_FILES = (
