@@ -26,6 +26,7 @@ CLIENT, CLIENT6 = "203.0.113.7", "2001:db8:7::7"
 ETC = Path("/etc/meshd/test")
 VAR = Path("/var/lib/meshd/test")
 STATE = Path("/var/lib/meshd-ingress/test")
+HANG_UP = object()  # in place of a reply of the scripted server
 SETTINGS = f"""name luz
 vpn_address {HOME_VPN}
 test_networks 198.51.100.0/24 203.0.113.0/24 2001:db8::/32
@@ -64,6 +65,7 @@ class Dialogue:
     """What the scripted server has seen on one connection."""
 
     client: str
+    connection: socket.socket
     commands: list = field(default_factory=list)
     messages: list = field(default_factory=list)
 
@@ -72,7 +74,9 @@ class _Handler(socketserver.StreamRequestHandler):
     def reply(self, line, default):
         replies = {**self.server.replies, **self.server.replies_to.get(self.client, {})}
         reply = next((reply for start, reply in replies.items() if line.startswith(start)), default)
-        self.wfile.write((reply() if callable(reply) else reply).encode() + b"\r\n")
+        if (reply := reply() if callable(reply) else reply) is HANG_UP:
+            raise ConnectionAbortedError
+        self.wfile.write(reply.encode() + b"\r\n")
         return reply
 
     def read_message(self):
@@ -84,7 +88,7 @@ class _Handler(socketserver.StreamRequestHandler):
 
     def handle(self):
         self.client = self.client_address[0].removeprefix("::ffff:")
-        dialogue = Dialogue(self.client)
+        dialogue = Dialogue(self.client, self.request)
         self.server.dialogues.append(dialogue)
         if self.server.expects_proxy:
             dialogue.commands.append(self.rfile.readline().decode().strip())
@@ -92,7 +96,8 @@ class _Handler(socketserver.StreamRequestHandler):
         while line := self.rfile.readline().decode().strip():
             dialogue.commands.append(line)
             if line.startswith("EHLO"):
-                self.reply(line, "250-home.test\r\n250-8BITMIME\r\n250-SMTPUTF8\r\n250-DSN\r\n250 STARTTLS")
+                last = "STARTTLS" if self.server.tls else "HELP"
+                self.reply(line, f"250-home.test\r\n250-8BITMIME\r\n250-SMTPUTF8\r\n250-DSN\r\n250 {last}")
             elif line == "STARTTLS":
                 self.reply(line, "220 Go on")
                 self.request = self.server.tls.wrap_socket(self.request, server_side=True)
@@ -164,22 +169,28 @@ class Relay:
         self.socket.sendall((line if isinstance(line, bytes) else line.encode()) + b"\r\n")
         return self.read_reply()
 
-    def begin(self, to="<luz@luz.test>", sender="<x@out.test>", client=CLIENT):
-        """Runs a transaction up to DATA. Returns 354, or the first negative reply."""
+    def mail(self, sender="<x@out.test>", client=CLIENT, live=False, protocol="ESMTP"):
+        """Begins a transaction. Unless it is `live`, its message comes from the relay's queue."""
         attributes = f"ADDR={'IPv6:' * (':' in client)}{client} HELO=mx.out.test"
-        for line in (f"XFORWARD {attributes}", f"MAIL FROM:{sender}", f"RCPT TO:{to}", "DATA"):
-            reply = self.command(line)
-            if not reply.startswith("2"):
-                break
+        self.command("RSET")
+        self.command(f"XFORWARD {attributes}" + live * f" SOURCE=LIVE PROTO={protocol}")
+        return self.command(f"MAIL FROM:{sender}")
+
+    def begin(self, to="<luz@luz.test>", **origin):
+        """Runs a transaction up to DATA. Returns 354, or the first negative reply."""
+        reply = self.mail(**origin)
+        for line in (f"RCPT TO:{to}", "DATA"):
+            reply = self.command(line) if reply.startswith("2") else reply
         return reply
+
+    def finish(self):
+        """Sends a message to the recipients that were accepted."""
+        reply = self.command("DATA")
+        return self.command("Subject: x\r\n\r\nx\r\n.") if reply.startswith("354") else reply
 
     def send(self, body=b"Subject: x\r\n\r\nx", **envelope):
         reply = self.begin(**envelope)
         return self.command(body + b"\r\n.") if reply.startswith("354") else reply
-
-    def probe(self, recipient):
-        replies = map(self.command, ("EHLO probe.invalid", "MAIL FROM:<>", f"RCPT TO:<{recipient}>"))
-        return list(replies)[-1]
 
 
 class Home:
@@ -258,6 +269,11 @@ class Home:
             path = STATE / "quarantine/new" / envelope["id"]
             envelope["content"] = path.read_bytes() if path.exists() else None
         return envelopes
+
+    def outcomes(self):
+        """Returns the local part and the outcome of each line in messages.log."""
+        records = map(json.loads, (STATE / "messages.log").read_text().splitlines())
+        return [(record["recipient"].split("@")[0], record["outcome"]) for record in records]
 
     def peak_memory_kib(self):
         return int(sandbox.read(f"/proc/{self.process.pid}/status").split("VmHWM:")[1].split()[0])

@@ -40,12 +40,14 @@ def test_no_recipient_leads_to_an_outsider(home, server):
         "<|mail@luz.test>",
         "</tmp/x@luz.test>",
         "<-oQ@luz.test>",
+        '<"|mail"@luz.test>',
+        '<"far::victim"@luz.test>',
         "<luz\r@luz.test>",
         "<luz@luz.test.far.test>",
         "<victim>",
     ]:
         home.connect().send(to=recipient)
-        home.connect().probe(recipient[1:-1])
+        home.connect().send(to=recipient, live=True)
     assert not recipients_seen(server)
 
 
@@ -108,7 +110,7 @@ def test_a_message_cut_short_never_reaches_the_server(home, server):
     session.socket.sendall(b"Subject: half\r\n")
     session.socket.shutdown(socket.SHUT_RDWR)
     sandbox.wait_until("the spool is empty", lambda: not list(rig.STATE.glob("quarantine/tmp/*")))
-    assert not recipients_seen(server)
+    assert not any("DATA" in dialogue.commands for dialogue in server.dialogues)
 
 
 def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
@@ -139,6 +141,7 @@ def test_a_full_disk_defers(home, server):
     session = home.connect()
     fill_disk()
     assert session.send().startswith("452")
+    assert session.send(live=True).startswith("452")
     assert not server.deliveries
     (rig.STATE / "ballast").unlink()
     assert session.send().startswith("250")

@@ -100,7 +100,7 @@ def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
 
 
 @pytest.mark.parametrize("step", ["EHLO mx.out", "MAIL FROM:<x@", "RCPT TO:<luz@", "."])
-def test_a_refused_message_is_quarantined(home, server, step):
+def test_a_refused_message_from_the_queue_is_quarantined(home, server, step):
     """SPEC 9.7"""
     server.replies = {step: "554 5.7.1 Spam", "HELO mx.out": "554 5.7.1 Spam"}
     assert home.connect().send(b"Subject: buy\r\n\r\n..x").startswith("250")
@@ -110,21 +110,11 @@ def test_a_refused_message_is_quarantined(home, server, step):
     home.wait_for(quarantine_count=1)
 
 
-def test_a_probe_comes_from_the_home_and_carries_no_message(home, server):
-    server.replies = {"RCPT TO:<nobody@": UNKNOWN}
-    session = home.connect()
-    assert session.probe("nobody@luz.test") == "550 5.1.1 No such recipient"
-    assert session.probe("luz@luz.test").startswith("250")
-    assert session.command("DATA").startswith("4")
-    session.command("EHLO mail.ana.test")
-    assert session.send().startswith("4")
-    assert {dialogue.client for dialogue in server.dialogues} <= {"127.0.0.1", "::1"}
-
-
 def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
     server.replies = {"RCPT": UNKNOWN}
     assert home.connect().send().startswith("4")
-    assert home.connect().probe("luz@luz.test").startswith("4")
+    assert home.connect().send(live=True).startswith("4")
+    assert home.connect().command("NOOP").startswith("451")
     assert not home.quarantine()
     home.wait_for(server="no-postmaster")
 
@@ -144,8 +134,10 @@ def test_a_server_that_is_down_defers_until_it_is_back(home, server):
     )
     server.stop()
     assert session.send().startswith("421")
-    assert home.connect().greeting.startswith("421")
+    assert home.connect().send(live=True).startswith("421")
+    assert home.connect().command("NOOP").startswith("421")
     restarted = rig.Server()
+    assert home.connect().command("NOOP").startswith("250")
     assert home.connect().send().startswith("250")
     restarted.stop()
 
@@ -154,7 +146,7 @@ def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     session = home.connect()
     sandbox.run("ip", "rule", "del", "pref", "109")
     assert session.send().startswith("4")
-    assert home.connect().greeting.startswith("421")
+    assert home.connect().command("NOOP").startswith("421")
     home.wait_for(client="no-rule")
     assert not server.deliveries
 
@@ -191,7 +183,7 @@ def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
     """SPEC 9.5"""
     home.configure(f"home mail.far.test 25 pin {home.rosa.pin}")
     home.wait_for(server="down", client="remote")
-    assert home.connect().greeting.startswith("421")
+    assert home.connect().command("NOOP").startswith("421")
     home.configure(f"home mail.far.test 25 pin {certificate.pin}")
     assert home.connect().send().startswith("250")
     assert "STARTTLS" in server.deliveries[0].commands
@@ -207,6 +199,25 @@ def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch)
     assert home.connect().send().startswith("250")
     home.configure("home other.far.test 25")
     home.wait_for(server="down")
+
+
+def test_a_refusal_is_not_final_if_the_server_could_not_see_the_client(home, server, certificate):
+    """SPEC 9.6"""
+    server.replies = {".": "554 5.7.1 SPF", "RCPT TO:<nobody@": UNKNOWN}
+    home.configure(f"home mail.far.test 25 pin {certificate.pin}")
+    home.wait_for(server="ok", client="remote")
+    assert home.connect().send(live=True).startswith("250")
+    assert home.connect().send(live=True, to="<nobody@luz.test>") == UNKNOWN
+    assert [entry["reply"] for entry in home.quarantine()] == ["554 5.7.1 SPF"]
+
+
+def test_a_local_server_gets_tls_unless_a_waiting_client_used_none(home, server, certificate):
+    """SPEC 9.4"""
+    for origin in ({"live": True, "protocol": "ESMTPS"}, {"live": True}, {}):
+        assert home.connect().send(**origin).startswith("250")
+    assert ["STARTTLS" in seen.commands for seen in server.deliveries] == [True, False, True]
+    server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)  # without a key, so the handshake fails
+    assert home.connect().send().startswith("250")
 
 
 def test_the_proxy_protocol_names_the_client(home, server, certificate):

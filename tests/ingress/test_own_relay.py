@@ -61,6 +61,7 @@ def container(home):
     yield server
     server.stop()
     sandbox.run("nft", "flush", "ruleset")
+    sandbox.run("ip", "link", "del", "docker0", check=False)
 
 
 def clients_seen(home, server, *clients):
@@ -84,6 +85,13 @@ def test_a_server_behind_a_published_port_gets_mail_from_any_client(home, contai
     """It has no IPv6. Its replies to an address on its own bridge, here its own, never reach the ingress."""
     seen = clients_seen(home, container, rig.CLIENT, rig.CLIENT6, "127.0.0.1", "172.17.0.2")
     assert (seen[0], seen[1], seen[3]) == (rig.CLIENT, DUMMY, DUMMY)
+
+
+def test_a_waiting_ipv6_client_of_a_server_without_ipv6_is_deferred(home, container):
+    """SPEC 9.4"""
+    session = home.connect_as_own_relay()
+    assert session.send(client=rig.CLIENT6, live=True).startswith("451 4.4.4")
+    assert session.send(live=True).startswith("250")
 
 
 def test_the_quarantine_names_the_own_relay(home, moved):

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Transactions whose client is waiting at the relay, and hears the server's verdict (SPEC 9.4, 9.6).
+
+The relay queues after 421, and its client bounces after 5xx. So a fault must cause neither.
+"""
+
+import socket
+import threading
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=20)
+
+UNKNOWN, GREYLISTED, SPAM = "550 5.1.1 Who?", "450 4.2.0 Greylisted", "554 5.7.1 Spam"
+STEPS = ["greeting", "EHLO", "MAIL", "RCPT", "DATA", "."]
+
+
+def begin(home, *users, **origin):
+    """Returns the session, and the replies to these recipients."""
+    session = home.connect()
+    session.mail(live=True, **origin)
+    return session, [session.command(f"RCPT TO:<{user}@luz.test>") for user in users]
+
+
+def dialogues_of_client(server):
+    return [dialogue for dialogue in server.dialogues if dialogue.client == rig.CLIENT]
+
+
+def users_in(dialogue):
+    commands = [command for command in dialogue.commands if command.startswith("RCPT")]
+    return [command.removeprefix("RCPT TO:<").removesuffix("@luz.test>") for command in commands]
+
+
+def drop_connection(server):
+    dialogues_of_client(server)[-1].connection.shutdown(socket.SHUT_RDWR)
+
+
+def ban_probes(server, reply):
+    """Gives every address but the client's this greeting."""
+    server.replies["greeting"] = reply
+    server.replies_to[rig.CLIENT] = {"greeting": "220 home.test"}
+
+
+def test_the_server_sees_one_connection_with_all_recipients(home, server):
+    users = [f"user{number}" for number in range(100)]
+    session, replies = begin(home, *users, "one-more")
+    assert [reply[:3] for reply in replies] == ["250"] * 100 + ["452"]
+    assert session.finish().startswith("250")
+    [seen] = dialogues_of_client(server)
+    assert users_in(seen) == users and len(seen.messages) == 1
+
+
+def test_each_recipient_has_its_own_verdict(home, server):
+    server.replies = {"RCPT TO:<nobody@": UNKNOWN, "RCPT TO:<new@": GREYLISTED}
+    session, replies = begin(home, "nobody", "luz", "a%far.test", "new")
+    assert replies == [UNKNOWN, "250 2.0.0 Ok", "250 2.0.0 Ok", GREYLISTED]
+    assert session.finish().startswith("250")
+    [seen] = dialogues_of_client(server)
+    assert users_in(seen) == ["nobody", "luz", "new"]
+    assert dict(home.outcomes()) == {
+        "nobody": "refused",
+        "luz": "delivered",
+        "a%far.test": "quarantined",
+        "new": "deferred",
+    }
+
+
+def test_queued_mail_is_quarantined_once_for_each_refused_recipient(home, server):
+    server.replies = {"RCPT TO:<gone": UNKNOWN}
+    session = home.connect()
+    session.mail()
+    for user in ("gone1", "luz", "gone2"):
+        assert session.command(f"RCPT TO:<{user}@luz.test>").startswith("250")
+    assert session.finish().startswith("250")
+    assert len(server.deliveries) == 1
+    kept = {entry["recipient"]: entry["content"][-3:] for entry in home.quarantine()}
+    assert kept == {"gone1@luz.test": b"\nx\n", "gone2@luz.test": b"\nx\n"}
+
+
+def test_the_client_hears_the_verdict_of_each_step(home, server):
+    verdicts = {SPAM: SPAM, GREYLISTED: GREYLISTED, "421-Too\x1b\r\n421 many": "451 Too? many"}
+    for step in STEPS:
+        for reply, heard in verdicts.items():
+            server.replies_to = {rig.CLIENT: {step: reply, "HELO": reply}}
+            assert home.connect().send(live=True) == heard, step
+    assert not home.quarantine()
+
+
+def test_a_server_that_refuses_the_sender_is_asked_once(home, server):
+    server.replies = {"MAIL FROM:<x@": SPAM}
+    assert begin(home, "a", "b", "c")[1] == [SPAM] * 3
+    assert len(dialogues_of_client(server)) == 1
+
+
+def test_a_recipient_of_another_domain_does_not_change_the_verdict(home, server):
+    server.replies = {"RCPT TO:<postmaster@far.test": "554 5.7.1 Relay access denied", ".": SPAM}
+    session, _ = begin(home, "luz")
+    assert session.command("RCPT TO:<a@far.test>").startswith("451")
+    assert session.finish() == SPAM
+
+
+def test_addresses_of_forwarders_and_forges_pass(home, server):
+    users = ["SRS0=a/b+=XY=out.test=x", "marta+group/project"]
+    session, _ = begin(home, *users, sender="<SRS0=a/b=XY=far.test=y@out.test>")
+    assert session.finish().startswith("250")
+    assert users_in(server.deliveries[0]) == users and not home.quarantine()
+
+
+def test_the_relays_header_is_no_hop(home, server):
+    headers = b"Received: from relay\r\nReceived: from earlier\r\n"
+    assert home.connect().send(headers + b"\r\nx", live=True).startswith("250")
+    assert b"\r\nX-Relay:  from relay\r\nReceived: from earlier\r\n" in server.deliveries[0].messages[0]
+
+
+def test_a_lost_connection_is_opened_again(home, server):
+    server.replies = {"RCPT TO:<nobody@": UNKNOWN}
+    session, _ = begin(home, "a", "nobody")
+    drop_connection(server)
+    assert session.command("RCPT TO:<b@luz.test>").startswith("250")
+    drop_connection(server)
+    assert session.finish().startswith("250")
+    assert [users_in(seen) for seen in dialogues_of_client(server)] == [
+        ["a", "nobody"],
+        ["a", "b"],
+        ["a", "b"],
+    ]
+    assert len(server.deliveries) == 1
+
+
+def test_an_answer_that_has_changed_meanwhile_defers_all(home, server):
+    session, _ = begin(home, "a", "b")
+    drop_connection(server)
+    server.replies = {"RCPT TO:<b@": UNKNOWN}
+    assert session.finish().startswith("451")
+    assert not server.deliveries and not home.quarantine()
+
+
+def test_a_server_that_hangs_up_is_not_down(home, server):
+    for step in STEPS:
+        server.replies_to = {rig.CLIENT: {step: rig.HANG_UP}}
+        assert home.connect().send(live=True).startswith("451"), step
+
+
+@pytest.mark.parametrize("greeting", [rig.HANG_UP, "554 5.7.1 Banned"], ids=["closed", "refused"])
+def test_a_banned_probe_changes_no_verdict(home, server, greeting):
+    """SPEC 9.2"""
+    ban_probes(server, greeting)
+    server.replies.update({"RCPT TO:<nobody@": UNKNOWN, "RCPT TO:<rude@": rig.HANG_UP})
+    assert home.connect().send(live=True, to="<nobody@luz.test>") == UNKNOWN
+    assert home.connect().send(live=True, to="<rude@luz.test>").startswith("451")
+    assert home.connect().send(live=True).startswith("250")
+    assert home.connect().send().startswith("250")
+
+
+def test_a_silent_probe_holds_up_no_mail(home, server):
+    is_released = threading.Event()
+    ban_probes(server, lambda: is_released.wait() and rig.HANG_UP)
+    home.stop()
+    home.start()
+    assert home.connect().send(live=True).startswith("250")
+    is_released.set()
+
+
+def test_slow_clients_delay_nobody(home, server):
+    """Some are idle after RCPT, and for the others the server hangs, at each step."""
+    is_released = threading.Event()
+    idle = [begin(home, "luz")[0] for _ in range(16)]
+    waiting = []
+    for host, step in enumerate(STEPS * 4, start=100):
+        server.replies_to[f"203.0.113.{host}"] = {step: lambda: is_released.wait() and rig.HANG_UP}
+        waiting.append(session := home.connect())
+        session.mail(live=True, client=f"203.0.113.{host}")
+        session.socket.sendall(
+            b"RCPT TO:<luz@luz.test>\r\n" + (step in ("DATA", ".")) * b"DATA\r\nx\r\n.\r\n"
+        )
+    assert home.connect().send(live=True).startswith("250")
+    is_released.set()
+    for session in waiting:
+        while (reply := session.read_reply()).startswith(("250", "354")):
+            pass
+        assert reply.startswith("451")
+    assert all(session.finish().startswith("250") for session in idle)
+
+
+def test_a_client_that_leaves_takes_its_connection_along(home, server):
+    session, _ = begin(home, "luz")
+    session.socket.shutdown(socket.SHUT_RDWR)
+    sandbox.wait_until("the server hears QUIT", lambda: "QUIT" in dialogues_of_client(server)[0].commands)
