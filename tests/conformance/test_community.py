@@ -99,17 +99,6 @@ def rcpt(community, relay, recipient):
     return smtp.rcpt(recipient, EXTERNAL_SENDER, to=community[relay].public, machine=community.external)
 
 
-def final_reply(community, relay, recipient):
-    """Returns the first reply to RCPT that is no deferral. Postfix defers if its probe takes over 2 s."""
-
-    def ask():
-        reply = rcpt(community, relay, recipient)
-        assert not reply.startswith("4"), reply
-        return reply
-
-    return wait_until(f"{relay} decides about {recipient}", ask, SECONDS, interval=1)
-
-
 def send_through(community, relay, recipient):
     """Sends a message from outside to one relay, once that accepts it. Returns a word of its text."""
     word = f"through-{relay}-{time.monotonic_ns()}"
@@ -189,7 +178,7 @@ def test_a_real_relay_hands_a_message_to_the_ingress(community):
     """SPEC 8.2, 8.9, 8.10, 9.3."""
     text = wait_for_message(community, "hugo", send_through(community, "ana", f"marta@{HUGO}"))
     assert f"Received: from {smtp.HELO_NAME} ([{EXTERNAL}])\n\tby mail.hugo.example (pymesh)" in text
-    assert final_reply(community, "ana", f"nobody@{HUGO}").startswith("550")
+    assert rcpt(community, "ana", f"nobody@{HUGO}").startswith("550 5.1.1")
 
 
 def test_an_outside_mta_reaches_both_homes_by_dns(community):

@@ -15,7 +15,6 @@ import time
 import pytest
 
 from tests.conformance.pymesh import canary, messages, names, smtp, tls
-from tests.conformance.pymesh.ingress import NO_SUCH_RECIPIENT, PROBE_HELO
 from tests.conformance.pymesh.next_hop import NextHop
 from tests.conformance.rig import ANA, EVA, LUZ, PAZ, POOL, ROSA, Meshd
 from tests.ingress.rig import Server
@@ -27,7 +26,7 @@ pytestmark = pytest.mark.sandbox(seconds=25)
 DOMAIN, SENDER, CLIENT = "ana.example", "nico@outside.example", "203.0.113.7"
 MARTA, CONTENT = f"marta@{DOMAIN}", b"Subject: x\r\n\r\nx\r\n"
 PUBLIC = {LUZ: "203.0.113.21", PAZ: "203.0.113.22"}
-SECRET = "words of the server"
+LIVE = f"XFORWARD SOURCE=LIVE ADDR={CLIENT}"
 
 
 class Home:
@@ -73,7 +72,7 @@ class Home:
 
     def admits(self, member):
         try:
-            return self.next_hop(member).probe(MARTA).is_positive
+            return self.next_hop(member).probe("mail.luz.example").is_positive
         except OSError:
             return False
 
@@ -96,15 +95,13 @@ def home(scripted_server, build):
 
 
 def codes(reply):
-    """Returns the reply code and the enhanced status code, of a reply whose text is allowed (SPEC 9.2)."""
-    assert SECRET not in str(reply.lines)
-    assert reply.code < 500 or str(reply) == NO_SUCH_RECIPIENT
+    """Returns the reply code and the enhanced status code."""
     return str(reply)[:9]
 
 
-def deliver(client, recipient=MARTA, address=CLIENT, content=CONTENT):
-    assert client.command(f"XFORWARD ADDR={address} HELO=mx.outside.example").is_positive
-    return client.submit(SENDER, recipient, content)
+def deliver(client, source="REMOTE"):
+    assert client.command(f"XFORWARD ADDR={CLIENT} HELO=mx.outside.example SOURCE={source}").is_positive
+    return client.submit(SENDER, MARTA, CONTENT)
 
 
 # --- TLS ---
@@ -167,7 +164,7 @@ def test_it_offers_these_extensions_and_no_other(home):
         (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", "RSET", "NOOP", "DATA"], "451 4.5.1"),
         (["MAIL FROM:<>", "RCPT TO:<marta@luz.example>"], "451 4.1.2"),
         (["MAIL FROM:<>", f"RCPT TO:<marta@sub.{DOMAIN}>"], "451 4.1.2"),
-        (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", f"RCPT TO:<pepe@{DOMAIN}>"], "452 4.5.3"),
+        (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", f"RCPT TO:<mesh-canary@{DOMAIN}>"], "452 4.5.3"),
     ],
 )
 def test_a_relays_mistake_is_never_final(home, commands, expected):
@@ -198,40 +195,32 @@ def test_pipelined_transactions_get_their_replies_in_order(home, server):
     assert len(server.deliveries) == 2
 
 
-def test_a_probe_gets_the_servers_verdict_on_each_recipient_and_carries_no_message(home, server):
+def test_each_live_recipient_gets_the_servers_verdict(home, server):
     """SPEC 9.2, 9.6."""
-    server.replies.update(
-        {"RCPT TO:<nobody@": f"553 5.7.1 {SECRET}", "RCPT TO:<busy@": f"450 4.2.1 {SECRET}"}
-    )
-    with home.session(PROBE_HELO) as client:
-        client.command("MAIL FROM:<>")
-        replies = [
-            codes(client.command(f"RCPT TO:<{user}@{DOMAIN}>")) for user in ("nobody", "busy", "marta")
-        ]
-        assert replies[:2] == ["550 5.1.1", "451 4.3.0"] and replies[2].startswith("250")
-        assert client.command("DATA").code // 100 == 4
-    assert not server.deliveries
+    server.replies.update({"RCPT TO:<nobody@": "553 5.7.1 Who?", "RCPT TO:<busy@": "450 4.2.1 Later"})
+    with home.session() as client:
+        client.command(LIVE, "MAIL FROM:<>")
+        replies = [str(client.command(f"RCPT TO:<{user}@{DOMAIN}>")) for user in ("nobody", "busy", "marta")]
+    assert replies[:2] == ["553 5.7.1 Who?", "450 4.2.1 Later"] and replies[2].startswith("250")
 
 
 @pytest.mark.parametrize(
-    "step, reply, verdict",
+    "step, reply, live, queued",
     [
-        (".", "250 2.0.0", "250"),
-        (".", "452 4.2.2", "451 4.3.0"),
-        (".", "550 5.7.1", "250"),
-        (f"RCPT TO:<{MARTA}", "550 5.1.1", "250"),
-        ("RCPT TO:", "550 5.1.1", "451 4.3.0"),
+        (".", "250 2.0.0", "250", "250"),
+        (".", "452 4.2.2", "452 4.2.2", "452 4.2.2"),
+        (".", "421 4.7.0", "451 4.7.0", "451 4.7.0"),
+        (".", "550 5.7.1", "550 5.7.1", "250"),
+        (f"RCPT TO:<{MARTA}", "550 5.1.1", "550 5.1.1", "250"),
     ],
-    ids=["accepted", "deferred", "refused", "unknown-user", "postmaster-refused-too"],
+    ids=["accepted", "deferred", "closing", "refused", "unknown-user"],
 )
-def test_the_verdict_follows_the_final_dot(home, server, step, reply, verdict):
+def test_only_a_client_that_waits_hears_a_refusal(home, server, step, reply, live, queued):
     """SPEC 9.2, 9.6."""
-    server.replies[step] = f"{reply} {SECRET}"
-    with home.session() as client:
-        assert client.command(f"MAIL FROM:<{SENDER}>", f"RCPT TO:<{MARTA}>", "RSET").is_positive
-        assert codes(deliver(client)).startswith(verdict)
-    server.replies.clear()
-    sandbox.wait_until("the ingress takes mail again", lambda: home.admits(LUZ))
+    server.replies[step] = f"{reply} Because"
+    for source, verdict in (("LIVE", live), ("REMOTE", queued)):
+        with home.session() as client:
+            assert codes(deliver(client, source)).startswith(verdict)
 
 
 def test_it_does_not_answer_before_the_server_has(home, server):
@@ -277,7 +266,6 @@ def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
     server.replies["RCPT TO:<mesh-canary"] = "550 5.1.1 Unknown"
     for domain in (DOMAIN, names.pool_name(ANA.key, POOL), names.pool_name(EVA.key, POOL)):
         recipient = f"{canary.LOCAL_PART}@{domain}"
-        assert home.next_hop().probe(recipient).code == 250
         with home.session() as client:
             assert client.submit("", recipient, canary.content_of(bytes(16), domain)).code == 250
     assert not any("mesh-canary" in command for each in server.dialogues for command in each.commands)
@@ -286,9 +274,10 @@ def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
 def test_any_other_recipient_at_a_name_in_the_pool_is_unknown(home):
     """SPEC 9.10."""
     recipient = f"postmaster@{names.pool_name(ANA.key, POOL)}"
-    assert codes(home.next_hop().probe(recipient)) == "550 5.1.1"
     with home.session() as client:
-        assert codes(client.command("MAIL FROM:<>", f"RCPT TO:<{recipient}>")) == "550 5.1.1"
+        assert codes(client.command(LIVE, "MAIL FROM:<>", f"RCPT TO:<{recipient}>")) == "550 5.1.1"
+    with home.session() as client:
+        assert client.submit(SENDER, recipient, CONTENT).code == 250  # queued mail is quarantined
 
 
 def test_a_canary_counts_only_under_the_certificate_of_its_relay(home):

@@ -7,7 +7,7 @@ import re
 
 from . import canary, maildir, names, smtp, tls
 
-PROBE_HELO = "probe.invalid"
+RECIPIENTS_MAX = 100
 
 OK = "250 2.0.0 Ok"
 NO_SUCH_RECIPIENT = "550 5.1.1 No such recipient"
@@ -23,6 +23,10 @@ def _parse_attributes(words):
         name.upper(): re.sub(r"[^!-~]", "?", re.sub(r"\+([0-9A-F]{2})", lambda m: chr(int(m[1], 16)), value))
         for name, _, value in pairs
     }
+
+
+def _is_canary(recipient):
+    return smtp.split_address(recipient)[0] == canary.LOCAL_PART
 
 
 class Ingress(smtp.Server):
@@ -60,34 +64,37 @@ class Ingress(smtp.Server):
 
     # --- verdicts (SPEC 9.2, 9.6, 9.10) ---
 
-    def check_recipient(self, recipient):
+    def do_NOOP(self, _):
+        return OK if self._relay() else NOT_ADMITTED
+
+    def _user_of(self, recipient):
+        """Returns the owner of the recipient's mailbox, or None."""
         local_part, domain = smtp.split_address(recipient)
-        is_probe = self.helo.lower() == PROBE_HELO
+        user = smtp.mailbox_of(local_part)
+        return user if domain in self._home.domains and user in self._home.users else None
+
+    def check_recipient(self, recipient):
+        _, domain = smtp.split_address(recipient)
+        earlier = self.transaction.recipients
         if not self._relay():
             return NOT_ADMITTED
-        if self.transaction.recipients and not is_probe:
-            return "452 4.5.3 One recipient at a time"
-        if names.pool_label(domain, self._home.pools):
-            return OK if local_part == canary.LOCAL_PART else NO_SUCH_RECIPIENT
-        if domain not in self._home.domains:
+        if domain not in self._home.domains and not names.pool_label(domain, self._home.pools):
             return "451 4.1.2 No domain of this home"
-        is_known = smtp.mailbox_of(local_part) in self._home.users or local_part == canary.LOCAL_PART
-        return OK if is_known or not is_probe else NO_SUCH_RECIPIENT
-
-    def do_DATA(self, argument):
-        return self.mistake() if self.helo.lower() == PROBE_HELO else super().do_DATA(argument)
+        if len(earlier) >= (1 if any(map(_is_canary, [recipient, *earlier])) else RECIPIENTS_MAX):
+            return "452 4.5.3 Too many recipients"
+        is_live = self._forwarded.get("SOURCE", "").upper() == "LIVE"
+        return OK if self._user_of(recipient) or _is_canary(recipient) or not is_live else NO_SUCH_RECIPIENT
 
     def take(self, content):
         if not (relay := self._relay()):
             return NOT_ADMITTED
-        (recipient,) = self.transaction.recipients
-        local_part, _ = smtp.split_address(recipient)
-        if local_part == canary.LOCAL_PART:
-            self._home.canary_arrived(relay, canary.token_in(content or b""))
-        elif content is not None and (user := smtp.mailbox_of(local_part)) in self._home.users:
-            self._store(self._home.mailboxes / user / "Maildir", recipient, content)
-        else:  # A bounce would go to an address that may be forged.
-            self._store(self._home.quarantine, recipient, content or b"")
+        for recipient in self.transaction.recipients:
+            if _is_canary(recipient):
+                self._home.canary_arrived(relay, canary.token_in(content or b""))
+            elif content is not None and (user := self._user_of(recipient)):
+                self._store(self._home.mailboxes / user / "Maildir", recipient, content)
+            else:  # A bounce would go to an address that may be forged.
+                self._store(self._home.quarantine, recipient, content or b"")
         return OK
 
     def _store(self, directory, recipient, content):

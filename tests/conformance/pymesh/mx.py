@@ -6,10 +6,11 @@ import email.utils
 import time
 
 from . import canary, names, smtp, tls
-from .ingress import NO_SUCH_RECIPIENT
+from .next_hop import LiveTransaction
 from .spool import Envelope
 
 RECIPIENTS_MAX, HOPS_MAX = 100, 45
+OVER_QUOTA = "452 4.2.2 The queue quota of this domain's home is used up"
 
 
 class MxSession(smtp.Server):
@@ -17,7 +18,23 @@ class MxSession(smtp.Server):
 
     def __init__(self, connection, relay):
         super().__init__(connection, relay.host_name)
-        self._relay, self._friends = relay, {}  # recipient: Friend
+        self._relay, self.protocol = relay, "ESMTP"
+        self._friend = self._live = None  # of this transaction
+
+    def run(self):
+        try:
+            super().run()
+        finally:
+            self.reset()
+
+    def _leave_home(self):
+        if self._live:
+            self._live.close()
+        self._friend = self._live = None
+
+    def reset(self):
+        super().reset()
+        self._leave_home()
 
     def do_HELO(self, name):
         self.do_EHLO(name)
@@ -28,7 +45,7 @@ class MxSession(smtp.Server):
             return self.mistake()
         self.say("220 2.0.0 Go on")
         self.use(tls.Accepted(self.connection, self._relay.mx_key, asks_for_certificate=False))
-        self.EXTENSIONS, self.helo = smtp.Server.EXTENSIONS, ""
+        self.EXTENSIONS, self.helo, self.protocol = smtp.Server.EXTENSIONS, "", "ESMTPS"
         self.reset()
         return ""
 
@@ -40,18 +57,16 @@ class MxSession(smtp.Server):
             return "454 4.7.1 Relay access denied"  # never 5xx: our tables may be behind (SPEC 8.13)
         if len(self.transaction.recipients) == RECIPIENTS_MAX:
             return "452 4.5.3 Too many recipients"
+        if friend is not self._friend:
+            if self.transaction.recipients:
+                return "452 4.5.3 Send to this recipient in another transaction"
+            self._leave_home()
+            self._friend, self._live = friend, LiveTransaction(friend.next_hop, self)
+        if reply := self._live.add_recipient(recipient):
+            return str(reply)
         if self._relay.is_over_quota(friend.key):
-            return "452 4.2.2 The queue quota of this domain's home is used up"
-        try:
-            reply = friend.next_hop.probe(recipient)
-        except OSError:
-            is_accepted = friend.lists(recipient)
-        else:
-            if str(reply) == NO_SUCH_RECIPIENT:
-                return NO_SUCH_RECIPIENT
-            is_accepted = friend.lists(recipient) if reply.code == 421 else reply.is_positive
-        self._friends[recipient] = friend
-        return "250 2.1.5 Ok" if is_accepted else "450 4.1.1 The recipient cannot be verified now"
+            return OVER_QUOTA
+        return "250 2.1.5 Ok" if friend.lists(recipient) else "450 4.1.1 The home is away"
 
     def take(self, content):
         if content is None:
@@ -61,8 +76,12 @@ class MxSession(smtp.Server):
         content = trace.encode() + content
         if len(email.parser.BytesHeaderParser().parsebytes(content).get_all("Received")) >= HOPS_MAX:
             return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.11)
+        if reply := self._live.send(content):
+            return str(reply)
+        if self._relay.is_over_quota(self._friend.key):
+            return OVER_QUOTA
         for recipient in self.transaction.recipients:
             sender, arrival = self.transaction.sender, int(time.time())
             envelope = Envelope(sender, recipient, self.client_address, self.helo, arrival, len(content))
-            self._relay.enqueue(self._friends[recipient], envelope, content)
+            self._relay.enqueue(self._friend, envelope, content)
         return "250 2.0.0 Queued"

@@ -1,16 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay's side of a session with a friend's ingress (SPEC 8.10, 9.2, 9.3)."""
+"""The relay's side of a session with a friend's ingress (SPEC 8.9, 8.10, 9.2, 9.3)."""
 
 import contextlib
 import re
 from typing import NamedTuple
 
 from . import smtp, tls
-from .ingress import PROBE_HELO
+
+
+class Away(OSError):
+    """There is no connection to the home, it shows no pinned key, or it has said 421."""
 
 
 def _xtext(value):
     return re.sub(r"[^!-*,-<>-~]", lambda match: f"+{ord(match[0]):02X}", value)
+
+
+def _xforward(address, helo):
+    return f"XFORWARD ADDR={'IPv6:' * (':' in address)}{address} HELO={_xtext(helo)}"
 
 
 class NextHop(NamedTuple):
@@ -28,20 +35,63 @@ class NextHop(NamedTuple):
     @contextlib.contextmanager
     def session(self, helo):
         """Yields an smtp.Client. Nothing is heard or said before the home has shown a pinned key."""
-        with smtp.Client(self.address, self.port, self.own_address) as client:
-            if client.start_tls(self.own_key) not in self.pins:
-                raise ConnectionError("the home shows no pinned key")
+        with contextlib.ExitStack() as stack:
+            try:
+                client = stack.enter_context(smtp.Client(self.address, self.port, self.own_address))
+                pin = client.start_tls(self.own_key)
+            except OSError as error:
+                raise Away(str(error)) from error
+            if pin not in self.pins:
+                raise Away("the home shows no pinned key")
             if not (reply := client.reply()).is_positive or not client.command(f"EHLO {helo}").is_positive:
-                raise ConnectionError(f"the home greets with {reply}")
+                raise (Away if reply.code == 421 else ConnectionError)(f"the home greets with {reply}")
             yield client
 
-    def probe(self, recipient):
-        with self.session(PROBE_HELO) as client:
-            mail = "MAIL FROM:<>" + ("" if recipient.isascii() else " SMTPUTF8")
-            return client.command(mail, f"RCPT TO:<{recipient}>")
+    def probe(self, helo):
+        with self.session(helo) as client:
+            return client.command("NOOP")
 
     def deliver(self, helo, envelope, content):
-        address = f"IPv6:{envelope.client}" if ":" in envelope.client else envelope.client
         with self.session(helo) as client:
-            reply = client.command(f"XFORWARD ADDR={address} HELO={_xtext(envelope.helo)}")
+            reply = client.command(_xforward(envelope.client, envelope.helo))
             return client.submit(envelope.sender, envelope.recipient, content) if reply.is_positive else reply
+
+
+class LiveTransaction:
+    """The transaction of `mx`, an MxSession, at a home. Methods return its smtp.Reply; None if it is away."""
+
+    def __init__(self, next_hop, mx):
+        self._stack, self._client = contextlib.ExitStack(), None
+        self._has_ended, self._last = False, None
+        origin = f"{_xforward(mx.client_address, mx.helo)} SOURCE=LIVE PROTO={mx.protocol}"
+        mail = f"MAIL FROM:<{mx.transaction.sender}> {mx.transaction.parameters}".rstrip()
+
+        def begin():
+            self._client = self._stack.enter_context(next_hop.session(mx.host_name))
+            if not (reply := self._client.command(origin, mail)).is_positive:
+                raise ConnectionError(f"the home answers {reply}")
+            return reply
+
+        self._run(begin)
+
+    def _run(self, step):
+        """Once the session has ended, the last result stands."""
+        if not self._has_ended:
+            try:
+                self._last = step()
+                if self._last.code == 421:
+                    raise Away(str(self._last))
+            except OSError as error:
+                self._has_ended = True
+                self._last = None if isinstance(error, Away) else smtp.Reply(451, ["4.4.2 No answer"])
+        return self._last
+
+    def add_recipient(self, recipient):
+        return self._run(lambda: self._client.command(f"RCPT TO:<{recipient}>"))
+
+    def send(self, content):
+        reply = self._run(lambda: self._client.command("DATA"))
+        return self._run(lambda: self._client.send_content(content)) if reply and reply.code == 354 else reply
+
+    def close(self):
+        self._stack.close()

@@ -42,7 +42,7 @@ class Friend:
         self.alarm.set()
 
     def lists(self, recipient):
-        """Returns whether mail for a recipient is accepted while the home does not answer (SPEC 8.9)."""
+        """Returns whether mail for a recipient is accepted while the home is away (SPEC 8.9)."""
         local_part, domain = smtp.split_address(recipient)
         listed, until = self.recipients.get(domain, (frozenset(), 0))
         entries = {"*", local_part, smtp.mailbox_of(local_part)}
@@ -225,4 +225,4 @@ class Relay(Role):
                 self._spool.remove(path)
         with self._agent.lock:
             routed = self._routes.domains_of(friend.key) & friend.domains
-        return friend.next_hop.probe(f"postmaster@{min(routed)}") if routed and not reply else reply
+        return friend.next_hop.probe(self.host_name) if routed and not reply else reply

@@ -105,8 +105,10 @@ class Client:
         parameters = "" if content.isascii() else " BODY=8BITMIME"
         parameters += "" if (sender + recipient).isascii() else " SMTPUTF8"
         reply = self.command(f"MAIL FROM:<{sender}>{parameters}", f"RCPT TO:<{recipient}>", "DATA")
-        if reply.code != 354:
-            return reply
+        return self.send_content(content) if reply.code == 354 else reply
+
+    def send_content(self, content):
+        """Sends a message after 354. Returns the reply."""
         self.send(re.sub(rb"(?m)^\.", b"..", content) + b".\r\n")
         return self.reply()
 
@@ -114,6 +116,7 @@ class Client:
 @dataclasses.dataclass
 class Transaction:
     sender: str
+    parameters: str
     recipients: list = dataclasses.field(default_factory=list)
 
 
@@ -188,7 +191,7 @@ class Server:
             return self.mistake()
         if not (path := _PATH.fullmatch(argument)):
             return self.mistake()
-        self.transaction = Transaction(path[1])
+        self.transaction = Transaction(path[1], path[2] or "")
         return "250 2.1.0 Ok"
 
     def do_RCPT(self, argument):
