@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The community in which the mail is measured, and the instruments.
 
-    member  role                                          friends
     member           role                                             friends
     ana              relay in front of its own Postfix; publisher     all
     luz              home, with the same Postfix as ana's             ana
     ivo              home                                             ana
-    paz              home that stalls after each message              eight relays
+    eva              home that stalls after each message              ana
+    paz              home                                             eight relays
     rosa, sol, teo   relays                                           all relays, paz
     r1 to r16        relays that join for the last rows               those four; r1 to r4 also paz
 
@@ -15,6 +15,7 @@ memory. So only the processors limit the mail.
 """
 
 import collections
+import contextlib
 import itertools
 import math
 import os
@@ -23,6 +24,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY_CONFIG, Community
@@ -31,10 +33,16 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
-HOMES = {"luz": 21, "ivo": 22, "paz": 23}
+MESSAGES_PER_COMMAND = 1000  # a command has a time limit
+HOMES = {"luz": 21, "ivo": 22, "paz": 23, "eva": 24}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
 LATE_RELAYS = {f"r{number}": 30 + number for number in range(1, 17)}
 RELAYS_PER_HOME_MAX = 8  # CARD_SELECTED_MAX
+
+
+class Wait(NamedTuple):
+    accepted: float  # seconds
+    delivered: float
 
 
 def in_parallel(function, arguments):
@@ -127,32 +135,35 @@ class Lab(Community):
 
     # --- instruments ---
 
-    def rcpt(self, server, recipient):
-        """Returns the reply to RCPT TO at a member's public address, and the seconds that it took."""
-        with smtp.Session(self[server].public, machine=self.external) as session:
-            session.command(f"EHLO {self.external.host}")
-            session.command(f"MAIL FROM:<{EXTERNAL_SENDER}>")
-            began = time.perf_counter()
-            reply = session.command(f"RCPT TO:<{recipient}>")
-            seconds = time.perf_counter() - began
-            session.command("QUIT")
-        return reply, seconds
+    def is_accepted(self, recipient, relay):
+        reply = smtp.rcpt(recipient, EXTERNAL_SENDER, to=self[relay].public, machine=self.external)
+        return reply.startswith("250")
 
     def seconds_until_accepted(self, recipient, relays):
-        def is_accepted():
-            replies = in_parallel(lambda relay: self.rcpt(relay, recipient)[0], relays)
-            return all(reply.startswith("250") for reply in replies)
+        def is_accepted_by_all():
+            return all(in_parallel(lambda relay: self.is_accepted(recipient, relay), relays))
 
-        return seconds_until(is_accepted, 60, interval=0.2)
+        return seconds_until(is_accepted_by_all, 60, interval=0.2)
 
-    def inject(self, server, home, count):
-        """Hands messages for a home to a member's MTA, each in a session of its own. Returns the seconds."""
-        options = f"-s {SESSIONS} -m {count} -l {MESSAGE_BYTES} -M {self.external.host} -f {EXTERNAL_SENDER}"
-        argv = ["smtp-source", *options.split(), "-t", f"marta@{home}.example", self[server].public]
+    def send_one(self, server, home):
+        """Returns the seconds from connecting until a message is accepted, and until it arrives."""
+        body, began = "\r\n".join(["x" * 98] * (MESSAGE_BYTES // 100)), time.time()
+        recipient = f"marta@{home}.example"
+        smtp.send(recipient, body, EXTERNAL_SENDER, to=self[server].public, machine=self.external)
+        return Wait(time.time() - began, self.take_mail(home, 1) - began)
+
+    def inject(self, server, home, count, sender=EXTERNAL_SENDER):
+        """Offers messages for a home to a member's MTA, each in a session of its own.
+
+        Only those of the usual sender have to be accepted.
+        """
+        options = f"-s {SESSIONS} -l {MESSAGE_BYTES} -M {self.external.host} -t marta@{home}.example".split()
+        options += ["-f", sender] if sender == EXTERNAL_SENDER else ["-f", sender, "-A"]
+        environment = {**os.environ, "MAIL_CONFIG": self.external.path("/etc/postfix")}
         with self.external.network():
-            began = time.perf_counter()
-            sandbox.run(*argv, env={**os.environ, "MAIL_CONFIG": self.external.path("/etc/postfix")})
-        return time.perf_counter() - began
+            for sent in range(0, count, MESSAGES_PER_COMMAND):
+                part = str(min(count - sent, MESSAGES_PER_COMMAND))
+                sandbox.run("smtp-source", *options, "-m", part, self[server].public, env=environment)
 
     def _mailbox(self, home):
         directory = Path(self[home].path("/var/home/marta/Maildir/new"))
@@ -172,9 +183,14 @@ class Lab(Community):
             message.unlink()
         return last_arrival
 
-    def count_deferred(self, relay, home):
+    def count_queued(self, relay, home, queue=""):
+        """Counts a relay's messages for a home: all, or those in one of Postfix's queues."""
         listing = self[relay].run("postqueue", "-c", RELAY_CONFIG, "-j").splitlines()
-        return sum('"deferred"' in line and f"@{home}.example" in line for line in listing)
+        return sum(f'"queue_name": "{queue}' in line and f"@{home}.example" in line for line in listing)
+
+    def count_sessions(self, home):
+        """Counts the connections that a home's own server has."""
+        return len(self[home].sh("ss -Htn state established sport = :25").splitlines())
 
     def pid(self, name, unit=INGRESS):
         return int(self[name].read(f"/run/{unit}.pid"))
@@ -188,13 +204,25 @@ class Lab(Community):
     def plug(self, name, network=NET, bridge=None):
         sandbox.run("ip", "link", "set", "dev", f"{network}-{name}", "master", bridge or network)
 
-    def add_distance(self, round_trip_ms):
-        """Returns a bridge whose machines are this far from the others in the VPN."""
+    def set_sender_rule(self, home, sender, action):
+        """Has the home's own server apply an action of access(5) to a sender."""
+        rule = f"smtpd_sender_restrictions = check_sender_access inline:{{ {{ {sender} = {action} }} }}"
+        self[home].sh(f"postconf -e '{rule}'; systemctl reload postfix")
+
+    @contextlib.contextmanager
+    def far_away(self, name, round_trip_ms):
+        """Puts a machine this far from the others in the VPN."""
         script = Path(__file__).with_name("delay_line.py")
         argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2)]
-        self._delay_line = subprocess.Popen(argv, stdout=subprocess.PIPE)
-        self._delay_line.stdout.readline()
-        sandbox.run("ip", "link", "add", "name", "far", "up", "type", "bridge")
-        sandbox.run("ip", "link", "set", "dev", "near-end", "master", NET, "up")
-        sandbox.run("ip", "link", "set", "dev", "far-end", "master", "far", "up")
-        return "far"
+        with subprocess.Popen(argv, stdout=subprocess.PIPE) as delay_line:
+            try:
+                delay_line.stdout.readline()
+                sandbox.run("ip", "link", "add", "name", "far", "up", "type", "bridge")
+                sandbox.run("ip", "link", "set", "dev", "near-end", "master", NET, "up")
+                sandbox.run("ip", "link", "set", "dev", "far-end", "master", "far", "up")
+                self.plug(name, bridge="far")
+                yield
+            finally:
+                delay_line.terminate()
+        self.plug(name)
+        sandbox.run("ip", "link", "delete", "far")

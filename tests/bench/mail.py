@@ -5,13 +5,13 @@ Where there is a direct way, both ways are measured in turns, and the figure is 
 """
 
 import contextlib
-import itertools
 import math
 import resource
 import socket
 import ssl
 import statistics
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, NamedTuple
 
 import dns.message
@@ -21,13 +21,16 @@ from tests.bench import core
 from tests.bench.lab import MESHD, Lab, in_parallel, seconds_until
 from tests.bench.report import Figure, number
 from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib, wait_until_idle
-from tests.support import sandbox
+from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, UNITS
-from tests.support.world import EXTERNAL, NET
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET
 
 BATCH = 300
 ROUNDS = 21  # the ratio of one pair of batches varies by a sixth
 BUSY_ROUNDS = 3  # on a busy machine only the CPU times count, which vary little
+SAMPLES = 7  # of single messages
+SLOW_CLIENTS, DEFERRED, QUEUED = 40, 10_000, 5000
+ROUND_TRIP_MS = 50
 CHANGES = 5
 INGRESS_PORT = 2525
 
@@ -35,24 +38,23 @@ INGRESS_PORT = 2525
 
 
 class Batch(NamedTuple):
-    accepted: float  # seconds from the first connection
-    delivered: float
+    delivered: float  # seconds from the first connection
     cpu_ms: float  # for each message, of all that runs on the machines on its way
 
 
 def send_batch(lab, server, home):
     machines = lab[server], lab[home]
     cpu_before, began = machine_cpu_seconds(*machines), time.time()
-    accepted = lab.inject(server, home, BATCH)
+    lab.inject(server, home, BATCH)
     delivered = lab.take_mail(home, BATCH) - began
-    return Batch(accepted, delivered, 1000 * (machine_cpu_seconds(*machines) - cpu_before) / BATCH)
+    return Batch(delivered, 1000 * (machine_cpu_seconds(*machines) - cpu_before) / BATCH)
 
 
 def choose_rounds():
     return ROUNDS if wait_until_idle() else BUSY_ROUNDS
 
 
-def compare(lab, whose, home, rounds, accepting_limit):
+def compare(lab, whose, home, rounds):
     """Sends pairs of batches: one through ana's relay, and one directly to luz. Each goes first in turn."""
 
     def send_pair(index):
@@ -67,22 +69,74 @@ def compare(lab, whose, home, rounds, accepting_limit):
         return Figure(f"{whose}: {what}", value, "times", at_most=limit, note=note, is_timed=unit == "s")
 
     pairs = [send_pair(index) for index in range(rounds)]
-    yield ratio(f"accepting {BATCH} messages, against the direct way", "accepted", "s", accepting_limit)
-    yield ratio("until all are in the mailbox, against the direct way", "delivered", "s", 3)
+    yield ratio(f"{BATCH} messages into the mailbox, against the direct way", "delivered", "s", 3)
     yield ratio("CPU time for a message, against the direct way", "cpu_ms", "ms", None)
 
 
 def own_mail(lab):
     """ana's relay stands in front of her own Postfix."""
-    yield from compare(lab, "own mail", "ana", choose_rounds(), accepting_limit=1.1)
+    yield from compare(lab, "own mail", "ana", choose_rounds())
 
 
 def relayed_mail(lab):
     rounds = choose_rounds()
     before = cpu_seconds(lab.pid("luz"))
-    yield from compare(lab, "a friend's mail", "luz", rounds, accepting_limit=1.5)
+    yield from compare(lab, "a friend's mail", "luz", rounds)
     ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * rounds)
     yield Figure("the ingress' CPU time for a message", ingress_ms, "ms", at_most=3)
+
+
+def usual_wait(lab, server, field):
+    return statistics.median(getattr(lab.send_one(server, "luz"), field) for _ in range(SAMPLES))
+
+
+def extra_wait(name, seconds, usual_seconds, limit):
+    note = f"{number(seconds)} s against {number(usual_seconds)} s"
+    return Figure(name, max(seconds - usual_seconds, 0), "s", at_most=limit, note=note, is_timed=True)
+
+
+def distance(lab):
+    """Only the link between relay and home is long. The sender is next to both."""
+    with lab.far_away("luz", ROUND_TRIP_MS):
+        relayed, direct = (usual_wait(lab, server, "accepted") for server in ("ana", "luz"))
+    yield extra_wait(f"a sender's extra wait, at a round trip of {ROUND_TRIP_MS} ms", relayed, direct, 0.5)
+
+
+def slow_clients(lab):
+    """Half of them stop within their message. The home's server holds the others in a tarpit."""
+    half, tarpitted = SLOW_CLIENTS // 2, "slow@outside.example"
+    at_relay = {"to": lab["ana"].public, "machine": lab.external}
+    commands = f"EHLO {lab.external.host}", f"MAIL FROM:<{EXTERNAL_SENDER}>", "RCPT TO:<pepe@luz.example>"
+
+    lab.set_sender_rule("luz", tarpitted, "sleep 30")
+    usual = usual_wait(lab, "ana", "delivered")
+    with ThreadPoolExecutor(half) as threads, contextlib.ExitStack() as stack:
+        for _ in range(half):
+            session = stack.enter_context(smtp.Session(**at_relay))
+            replies = [session.command(command) for command in (*commands, "DATA")]
+            assert replies[-1].startswith("354"), replies
+        waiting = [threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, **at_relay) for _ in range(half)]
+        sandbox.wait_until("all are at luz's server", lambda: lab.count_sessions("luz") >= SLOW_CLIENTS)
+        slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
+        assert not any(client.done() for client in waiting), "the tarpit has opened too early"
+    yield extra_wait(f"an honest message's extra time, beside {SLOW_CLIENTS} slow clients", slowest, usual, 1)
+
+
+def deferred_junk(lab):
+    """An honest message is sent each second while the junk comes, and one after it."""
+    sender, waits = "junk@outside.example", []
+    lab.set_sender_rule("luz", sender, "450 4.1.8 Domain not found")
+    usual = usual_wait(lab, "ana", "delivered")
+    with ThreadPoolExecutor(1) as thread:
+        flood = thread.submit(lab.inject, "ana", "luz", DEFERRED, sender)
+        while not flood.done():
+            time.sleep(1)
+            waits.append(lab.send_one("ana", "luz").delivered)
+        flood.result()
+    waits.append(lab.send_one("ana", "luz").delivered)
+    name = f"an honest message's extra time, among {DEFERRED:,} that the home defers"
+    yield extra_wait(name, max(waits), usual, 1)
+    yield Figure("of those, the relay has queued", lab.count_queued("ana", "luz"), "messages", at_most=0)
 
 
 def begin_message(lab, relay):
@@ -111,6 +165,7 @@ def ingress_memory(lab):
         connection.sendall(b".\r\n")
         return connection.recv(4096)
 
+    lab["paz"].sh("postconf -e default_process_limit=200 smtpd_client_connection_count_limit=0")
     lab["paz"].sh("postconf -e message_size_limit=0 virtual_mailbox_limit=0; systemctl reload postfix")
     lab["paz"].sh(f"systemctl restart {INGRESS}")
     pid = lab.pid("paz")
@@ -129,27 +184,6 @@ def ingress_memory(lab):
     yield Figure(name, peak_mib, "MiB", at_most=8, note=note)
 
 
-def recipients(lab):
-    def figure(whom, addresses, code):
-        times_ms = {"ana": [], "luz": []}
-        for address, server in itertools.product(addresses, times_ms):
-            reply, seconds = lab.rcpt(server, address)
-            assert reply.startswith(code), reply
-            times_ms[server].append(1000 * seconds)
-        relayed_ms, direct_ms = map(statistics.median, times_ms.values())
-        note = f"directly {number(direct_ms)} ms"
-        return Figure(f"RCPT, {whom}", relayed_ms, "ms", at_most=10, note=note, is_timed=True)
-
-    lookup = f"postmap -q pepe@luz.example lmdb:/var/lib/meshd/{NET}/tables/recipients"
-    sandbox.wait_until("ana has luz's recipient list", lambda: lab["ana"].sh(lookup))
-    tagged = [f"pepe+{index}@luz.example" for index in range(15)]
-    unknown = [f"nobody{index}@luz.example" for index in range(3)]
-    yield figure("a listed recipient", ["pepe@luz.example"] * 15, "250")
-    yield figure("user+tag", tagged, "250")
-    yield figure("an unknown one", unknown, "550")
-    yield figure("that unknown one again", unknown, "550")
-
-
 def new_domain(lab):
     """The same sender has asked for the same recipient before, and each relay's smtpd remembers that."""
     domain, recipient = "new.example", "marta@new.example"
@@ -161,7 +195,7 @@ def new_domain(lab):
     lab["paz"].sh(f"postconf -e 'virtual_mailbox_domains = paz.example {domain}'; systemctl reload postfix")
     lab.type("paz", f"meshctl domain add {domain}")
     time.sleep(4)  # the relays find the old MX
-    assert not any(lab.rcpt(relay, recipient)[0].startswith("250") for relay in lab.relays)
+    assert not any(lab.is_accepted(recipient, relay) for relay in lab.relays)
 
     lab.set_mx(domain, f"10 {lab.mx('paz')}.")
     lab["paz"].sh("meshctl check >/dev/null 2>&1 &")
@@ -205,20 +239,28 @@ def table_change(lab):
 
 
 def drain(lab):
-    queued, stalled = 5000, 200
-    lab["paz"].sh("postconf -e 'smtpd_end_of_data_restrictions = sleep 400'; systemctl reload postfix")
-    lab["luz"].sh(f"systemctl stop {INGRESS}")
-    lab.plug("luz", bridge=lab.add_distance(round_trip_ms=50))
-    lab.inject("ana", "paz", stalled)
-    lab.inject("ana", "luz", queued)
-    sandbox.wait_until("all mail is deferred", lambda: lab.count_deferred("ana", "luz") == queued, interval=2)
+    """A relay queues only while the home is away, so both ingresses are stopped first."""
+    stalled, limit_seconds = 200, 300
 
-    lab["luz"].sh(f"systemctl start {INGRESS}")
-    began = time.time()
-    seconds = lab.take_mail("luz", queued, limit_seconds=300) - began
-    assert lab.count_mail("paz") == 0, "paz has not stalled"
-    name = "draining 5,000 messages over 50 ms, while another home stalls"
-    yield Figure(name, queued / seconds, "a second", at_least=30, is_timed=True)
+    def count_deferred(home):
+        return lab.count_queued("ana", home, "deferred")
+
+    lab["eva"].sh("postconf -e 'smtpd_end_of_data_restrictions = sleep 400'; systemctl reload postfix")
+    for home, count in (("eva", stalled), ("luz", QUEUED)):
+        lab[home].sh(f"systemctl stop {INGRESS}")
+        lab.inject("ana", home, count)
+    sandbox.wait_until("all mail is deferred", lambda: count_deferred("luz") == QUEUED, interval=2)
+    lab["eva"].sh(f"systemctl start {INGRESS}")
+    sandbox.wait_until("ana delivers to eva", lambda: count_deferred("eva") < stalled, interval=2)
+
+    with lab.far_away("luz", ROUND_TRIP_MS):
+        lab["luz"].sh(f"systemctl start {INGRESS}")
+        began = time.time()
+        seconds = lab.take_mail("luz", QUEUED, limit_seconds) - began
+        rate = QUEUED / seconds if math.isfinite(seconds) else lab.count_mail("luz") / limit_seconds
+    assert lab.count_mail("eva") == 0, "eva has not stalled"
+    name = f"draining {QUEUED:,} messages over {ROUND_TRIP_MS} ms, while another home stalls"
+    yield Figure(name, rate, "a second", at_least=30, is_timed=True)
 
 
 def home_returns(lab):
@@ -227,7 +269,7 @@ def home_returns(lab):
     lab.unplug("ivo")
     lab.inject("ana", "ivo", queued)
     time.sleep(outage_seconds)
-    assert lab.count_deferred("ana", "ivo") == queued
+    assert lab.count_queued("ana", "ivo", "deferred") == queued
 
     began = time.time()
     lab.plug("ivo")
@@ -290,11 +332,13 @@ class Row(NamedTuple):
 ROWS = {
     "own": Row(own_mail, "luz"),
     "relayed": Row(relayed_mail, "luz"),
-    "rcpt": Row(recipients, "luz"),
+    "distance": Row(distance, "luz"),
+    "slow": Row(slow_clients, "luz"),
+    "deferred": Row(deferred_junk, "luz"),
     "tables": Row(table_change, ""),
     "memory": Row(ingress_memory, "paz rosa sol teo"),
     "domain": Row(new_domain, "paz rosa sol teo"),
-    "drain": Row(drain, "luz paz", mostly_waits=True),
+    "drain": Row(drain, "luz eva", mostly_waits=True),
     "return": Row(home_returns, "ivo", mostly_waits=True),
     "failover": Row(failover, "paz rosa sol teo", mostly_waits=True),
 }
