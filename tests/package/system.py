@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import re
 import subprocess
 import time
 
@@ -108,6 +109,13 @@ class System(Machine):
         )
         self.run("debconf-set-selections", input=answers)
         self.sh("rm -f /etc/postfix/main.cf /usr/sbin/policy-rc.d; dpkg-reconfigure postfix")
+
+    def run_postfix_change(self, output):
+        """Runs the lines that meshctl has printed for the operator's own Postfix."""
+        lines = re.findall(r"^  ((?:postconf|systemctl) .*)$", output, re.M)
+        assert lines, output
+        for line in lines:
+            self.sh(line)
 
     def shut_down(self):
         """Kills the system, and deletes its control groups, which would outlive the sandbox."""

@@ -11,13 +11,14 @@ import time
 import pytest
 
 from tests.package.system import System
-from tests.support import sandbox
+from tests.support import sandbox, smtp
 from tests.support.sandbox import wait_until
 
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 UNIT = "meshd@libre"
 INGRESS = "meshd-ingress@libre"
+RELAY = "meshd-relay@libre"
 WEB = "meshd-web@libre"
 EXPOSURE_MAX = 2.0  # on the scale of `systemd-analyze security`, from 0 to 10
 WATCHDOG_SECONDS = 5
@@ -57,6 +58,7 @@ def test_the_documents_and_the_completions_are_installed(debian):
     files = debian.sh("dpkg -L meshd").split()
     for name in ("README.md", "doc/postmasters.md", "doc/es/vpn.md", "doc/meshctl.schema.json"):
         assert f"/usr/share/doc/meshd/{name}" in files
+    assert "/usr/sbin/meshd-milter" in files and "/usr/share/man/man8/meshd-milter.8.gz" in files
     assert "/usr/share/bash-completion/completions/meshctl" in files
     assert "/usr/share/zsh/vendor-completions/_meshctl" in files
 
@@ -89,14 +91,24 @@ def test_meshd_feeds_the_watchdog(debian):
     assert debian.sh(f"systemctl show -p NRestarts {UNIT}") == "NRestarts=0\n"
 
 
+def test_the_relay_gets_port_25_once_the_operator_has_moved_postfix(debian):
+    debian.sh("meshctl domain add ana.example")
+    output = debian.sh("meshctl setup relay --yes", check=False)
+    assert postfix_settings(debian) == debian.original_settings
+    debian.run_postfix_change(output)
+    settings = postfix_settings(debian)
+    debian.sh("meshctl setup relay --yes")
+    debian.sh("meshctl setup relay --dry-run")
+    assert debian.sh(f"systemctl is-active {RELAY}") == "active\n"
+    assert postfix_settings(debian) == settings
+
+
 def test_meshd_may_listen_for_zone_transfers(debian):
     debian.sh("echo publish yes >>/etc/meshd/libre/meshd.conf")
     wait_until("meshd listens on port 42", lambda: "127.0.0.1:42 " in debian.sh("ss -lnt"), 240)
 
 
 def test_meshd_writes_the_lookup_tables(debian):
-    debian.sh("meshctl setup relay --yes")
-    debian.sh("meshctl setup relay --dry-run")
     debian.sh(f"rm -r /var/lib/meshd/libre/tables/*; systemctl restart {UNIT}")
     probe_table = "lmdb:/var/lib/meshd/libre/tables/probe"
     wait_until("the tables are written", lambda: "carried by" in debian.sh(f"postmap -s {probe_table}"))
@@ -116,7 +128,7 @@ def test_group_meshd_may_query_but_not_configure(debian):
 
 
 def test_user_meshd_can_write_nothing_that_root_reads(debian):
-    paths = "/etc/meshd /usr/share/meshd /usr/sbin/meshd /etc/postfix"
+    paths = "/etc/meshd /usr/share/meshd /usr/sbin/meshd* /etc/meshd-relay /etc/postfix"
     assert (
         debian.sh(f"setpriv --reuid meshd --regid meshd --init-groups find {paths} -writable ! -type l") == ""
     )
@@ -137,18 +149,27 @@ def ingress_status(debian):
 
 def test_the_ingress_reaches_the_mail_server(debian):
     expected = {"listening": True, "server": "ok", "client": "visible"}
-    debian.sh("meshctl domain add ana.example")
     wait_until("the ingress is well", lambda: expected.items() <= ingress_status(debian).items())
     assert debian.sh("meshctl quarantine") == "The quarantine is empty.\n"
 
 
-def test_the_ingress_cannot_read_the_secret_key(debian):
-    find = "find /etc/meshd/libre/key /var/lib/meshd/libre/state.db -readable"
-    assert debian.sh(f"setpriv --reuid meshd-ingress --regid meshd-ingress --init-groups {find}") == ""
+def test_a_sender_hears_the_mail_server_through_the_relay(debian):
+    def reply_to(recipient):
+        return smtp.rcpt(recipient, to="10.66.0.11", machine=debian)
+
+    wait_until("postmaster is accepted", lambda: reply_to("postmaster@ana.example").startswith("250"))
+    assert reply_to("nadie@ana.example").startswith("550 5.1.1")
+
+
+@pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
+def test_those_that_carry_mail_cannot_read_the_secret_key(debian, user):
+    as_user = f"setpriv --reuid {user} --regid {user} --init-groups"
+    for path in ("/etc/meshd/libre/key", "/var/lib/meshd/libre/state.db"):
+        debian.sh(f"test -e {path} && {as_user} test ! -r {path}")
 
 
 def test_the_ingress_outlives_meshd_and_restores_its_routing_rule(debian):
-    debian.sh(f"systemctl stop {UNIT}; ip rule del pref 109")
+    debian.sh(f"systemctl stop {UNIT}; while ip rule del lookup 109; do :; done")
     wait_until("the rule is back", lambda: "lookup 109" in debian.sh("ip rule"))
     wait_until("the ingress runs", lambda: debian.sh(f"systemctl is-active {INGRESS}"))
     debian.sh(f"systemctl start {UNIT}")
@@ -172,6 +193,7 @@ def test_the_mta_works_after_a_purge(debian):
     wait_until("the message is delivered", lambda: "hola" in debian.sh(read_mail, check=False))
 
 
-def test_undo_restores_the_original_settings(debian):
-    debian.sh("sh /etc/meshd/undo.sh")
+def test_undo_removes_the_relay_and_prints_the_way_back(debian):
+    debian.run_postfix_change(debian.sh("sh /etc/meshd/undo.sh"))
+    assert debian.sh("find /etc /var/spool -maxdepth 1 -name meshd-relay") == ""
     assert postfix_settings(debian) == debian.original_settings

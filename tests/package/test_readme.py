@@ -74,7 +74,10 @@ class Member(System):
             answer = next(
                 (answers[start] for start in answers if question and question[1].startswith(start)), ""
             )
-            if answer or re.search(r"\]:? $", output[answered:]):
+            must_move_postfix = output[answered:].endswith("Then press Enter. ")
+            if must_move_postfix:
+                self.run_postfix_change(output[answered:])  # in another terminal
+            if answer or must_move_postfix or re.search(r"\]:? $", output[answered:]):
                 answered = len(output)
                 os.write(self._terminal, f"{answer}\n".encode())
         self.transcript += output
@@ -181,6 +184,20 @@ class Walkthrough:
             world, lambda member: wait_until("all connect", lambda: are_connected(member), SECONDS, 2)
         )
 
+    def test_claim_the_domain(self, world):
+        def claim(member):
+            member.type(f"meshctl domain add {member.domain}")
+            member.type("meshctl setup home")
+
+        in_parallel(world, claim)
+
+    def test_relay_for_friends(self, world):
+        def set_up_relay(member):
+            answers = {**YES, "For which domains": member.domain}
+            member.type("meshctl setup relay", "Move it to port 2526", "Done.", answers=answers)
+
+        in_parallel(world, set_up_relay, PUBLISHERS)
+
     def test_publish_the_pool(self, world):
         def set_up_name_server(member):
             member.type("apt install nsd")
@@ -192,15 +209,6 @@ class Walkthrough:
         in_parallel(
             world, lambda member: member.type_until("meshctl status", f"You publish {POOL}"), PUBLISHERS
         )
-
-    def test_set_up_the_mtas(self, world):
-        def set_up(member):
-            member.type(f"meshctl domain add {member.domain}")
-            member.type("meshctl setup home")
-            if member.name in PUBLISHERS:
-                member.type("meshctl setup relay", answers=YES)
-
-        in_parallel(world, set_up)
 
     def test_change_the_mx(self, world):
         def read_record(member):
@@ -263,13 +271,21 @@ class Walkthrough:
         )
         luz.type("meshctl trace marta@luz.example", "Delivered")
 
-    def test_a_refused_message_is_traced_in_the_quarantine(self, world):
+    def test_a_queued_message_that_is_refused_is_traced_in_the_quarantine(self, world):
         luz = world.members["luz"]
+        luz.sh("systemctl stop postfix")
         luz.sh("postconf -e 'header_checks = regexp:{{/^Subject: message/ REJECT no thanks}}'")
-        luz.sh("systemctl restart postfix")
         world.mail.send(f"marta@{luz.domain}")
+        world.mail.wait_until_relayed()
+        luz.sh("systemctl start postfix")
         luz.type_until("meshctl trace marta@luz.example", "In quarantine", "no thanks")
         assert not world.mail.bounces()
+
+    def test_while_the_home_is_up_the_sender_hears_the_refusal(self, world):
+        luz = world.members["luz"]
+        world.mail.send(f"marta@{luz.domain}")
+        luz.type_until("meshctl trace marta@luz.example", "Refused")
+        assert "no thanks" in wait_until("the sender's own server reports it", world.mail.bounces)[0]
 
     # --- the end ---
 
@@ -290,9 +306,11 @@ class Walkthrough:
         ana = world.members["ana"]
         ana.type("apt purge meshd", "undo.sh stops it")
         assert not self.is_vpn_gone(ana)
-        ana.sh("postsuper -d ALL")  # canaries for the homes that have gone
-        ana.type("sh /etc/meshd/undo.sh", "The VPN is stopped")
+        ana.sh(f"postsuper -c /etc/meshd-relay/{NET} -d ALL")  # canaries for the homes that have gone
+        output = ana.type("sh /etc/meshd/undo.sh", "The relay is removed", "The VPN is stopped")
         assert self.is_vpn_gone(ana)
+        ana.run_postfix_change(output)
+        wait_until("her Postfix has port 25 again", lambda: "0.0.0.0:25 " in ana.sh("ss -lnt"))
 
 
 @pytest.mark.sandbox(seconds=600)
