@@ -69,7 +69,7 @@ def add_domain_to_mta(community, domain):
 
 
 def send_through(community, relay):
-    """Hands a message for luz to this relay. Retries while the relay is still verifying the recipient."""
+    """Hands a message for luz to this relay. Retries while the relay defers it."""
     connection = {"to": community[relay].public, "machine": community.external}
 
     def is_accepted():

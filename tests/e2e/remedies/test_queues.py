@@ -41,8 +41,8 @@ def use_up_quota(community, *relays):
 
 
 def find_and_remove_filter(community, finding):
-    """Types the remedy's command, which has to say that the server defers. During a retry it can't."""
-    community.wait_for_output("luz", finding.extract(r"^(.*?)    "), "Deferred by the recipient's server")
+    """Types the remedy's command, which has to quote the server's deferral. During a retry it can't."""
+    community.wait_for_output("luz", finding.extract(r"^(.*?)    "), "4.7.1")
     set_content_filter(community, None)
 
 
@@ -99,7 +99,8 @@ def test_a_filter_at_the_home_defers_messages(community, operator):
 def test_a_relay_raises_a_friends_quota(community, operator, default_quota_afterwards):
     def raise_quota(finding):
         community.type("ana", finding.command.replace("MESSAGES MIB", "100 100"))
-        send_through(community, "ana")
+        with luz_is_away(community):
+            send_through(community, "ana")
         set_content_filter(community, None)
         community.type("luz", "meshctl check")
 

@@ -10,7 +10,7 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import queue_at, send_through
+from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
 from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
@@ -87,7 +87,8 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: ana brought it")
 
     luz.sh("postconf -e smtpd_end_of_data_restrictions=reject; systemctl restart postfix")
-    send_through(community, "rosa")
+    with luz_is_away(community):
+        queue_at(community, "rosa")
     output = community.wait_for_output(
         "luz", f"meshctl trace {EXTERNAL_SENDER}", "In quarantine: rosa brought"
     )
