@@ -160,7 +160,7 @@ def test_a_bounce_leaves_the_relay(community, ana):
 def test_an_edited_configuration_is_written_again(ana):
     main_cf = f"{RELAY_CONFIG}/main.cf"
     original = ana.read(main_cf)
-    ana.sh(f"echo 'mynetworks = 0.0.0.0/0' >>{main_cf}")
+    ana.sh(f"echo 'soft_bounce = yes' >>{main_cf}")
     wait_until("main.cf is as before", lambda: ana.read(main_cf) == original)
 
 
