@@ -56,7 +56,7 @@ revert_parameter() {
 
 # queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
 queued_domains() {
-	listing=$(postqueue -c "$relay_config" -j) || return
+	listing=$(postqueue -c "$relay_config" -j 2>/dev/null) || return # it warns that the relay is down
 	routed=$(as_meshd cut -d ' ' -f 1 "$var/tables/routes" 2>/dev/null || :)
 	printf '%s\n' "$listing" | jq -r --arg routed "$routed" '.sender as $sender
 		| .recipients[].address | split("@")[-1] | ascii_downcase

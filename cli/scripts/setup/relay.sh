@@ -35,7 +35,7 @@ install_postfix() {
 		echo 'postfix postfix/main_mailer_type select No configuration' | debconf-set-selections
 		for unit in postfix.service postfix@-.service; do
 			journal mask $unit
-			systemctl mask --quiet $unit
+			systemctl mask --quiet $unit 2>/dev/null # it would say that the unit does not exist
 		done
 	fi
 	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
