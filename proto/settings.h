@@ -10,6 +10,11 @@
 
 enum { ALERT_COMMAND_SIZE = 500 };
 
+enum {
+	RELAY_PORT = 25,
+	RELAY_LOOPBACK_PORT = 2527, /* where the relay takes mail from the operator's own Postfix */
+};
+
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
 	uint32_t messages; /* 0: not set */
@@ -141,6 +146,12 @@ struct queue_quota settings_queue_quota(const struct settings *settings, const u
 static inline bool settings_has_relay_mta(const struct settings *settings)
 {
 	return settings->relay || settings->has_relay_queue;
+}
+
+/* Returns true for a port at which the relay takes mail. */
+static inline bool settings_is_relay_port(uint16_t port)
+{
+	return port == RELAY_PORT || port == RELAY_LOOPBACK_PORT;
 }
 
 /* Returns true if we claim the domain. */

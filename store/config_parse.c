@@ -13,8 +13,6 @@ enum {
 	DEFAULT_INGRESS_PORT = 2525,
 	DEFAULT_QUARANTINE_DAYS = 30,
 	DEFAULT_QUARANTINE_MIB = 1024,
-	RELAY_PORT = 25,
-	RELAY_LOOPBACK_PORT = 2527, /* where the relay takes mail from the operator's own Postfix */
 };
 
 /* --- friends, domains, blocked --- */
@@ -267,7 +265,7 @@ static bool check_home_is_not_relay(struct parser *p)
 	uint16_t port = settings->home_server.port != 0 ? settings->home_server.port : RELAY_PORT;
 
 	if (settings->relay && settings->domain_count > 0 && home_is_at_own_address(settings) &&
-	        (port == RELAY_PORT || port == RELAY_LOOPBACK_PORT))
+	        settings_is_relay_port(port))
 		return reject_detail(p, CONFIG_HOME_IS_RELAY, "", port);
 	return true;
 }

@@ -321,6 +321,18 @@ static const struct address *next_candidate(struct upstream *upstream)
 	return upstream->tried < upstream->candidate_count ? &upstream->candidates[upstream->tried++] : NULL;
 }
 
+/*
+ * The configuration cannot tell where a host name leads. The relay would pass each recipient back to us, even
+ * a probe's, until all its processes are taken.
+ */
+static bool is_own_relay(const struct upstream *upstream, const struct address *server)
+{
+	const struct settings *settings = upstream->ingress->settings;
+
+	return settings->relay && settings_is_relay_port(upstream->server.port) &&
+	       (sockaddr_is_local(server) || address_compare(server, &settings->public4) == 0);
+}
+
 /* Tries the next address. `error` is the errno of the last attempt. */
 static void connect_next(struct upstream *upstream, int error)
 {
@@ -336,6 +348,10 @@ static void connect_next(struct upstream *upstream, int error)
 	while ((server = next_candidate(upstream)) != NULL) {
 		int fd;
 
+		if (is_own_relay(upstream, server)) {
+			end(upstream, failure_reason(FAILURE_OWN_RELAY));
+			return;
+		}
 		if (is_transparent && server->length != upstream->client.length)
 			continue;
 		fd = transparent_connect(

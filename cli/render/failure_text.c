@@ -15,6 +15,7 @@ static const struct code_text failure_texts[] = {
                 N_("small packets were answered, and a large one was not. Check the MTU of the VPN")},
         {"no-routing-rule", N_("the routing rule of the ingress is missing")},
         {"port-shared", N_("another program listens at port 25, beside the relay")},
+        {"own-relay", N_("the setting home names your relay, so mail would loop")},
         {"not-smtp", N_("its reply is not SMTP")},
         {"bad-command", N_("our SMTP command was too long, or had a control character")},
         {"no-starttls", N_("it offers no STARTTLS")},

@@ -19,6 +19,7 @@ static const struct {
         [FAILURE_LARGE_PACKETS_LOST] = FAILURE("large-packets-lost"),
         [FAILURE_NO_ROUTING_RULE] = FAILURE("no-routing-rule"),
         [FAILURE_PORT_SHARED] = FAILURE("port-shared"),
+        [FAILURE_OWN_RELAY] = FAILURE("own-relay"),
         [FAILURE_NOT_SMTP] = FAILURE("not-smtp"),
         [FAILURE_BAD_COMMAND] = FAILURE("bad-command"),
         [FAILURE_NO_STARTTLS] = FAILURE("no-starttls"),

@@ -101,6 +101,17 @@ def test_the_quarantine_names_the_own_relay(home, moved):
     assert (entry["relay"], entry["client"]) == ("luz", rig.CLIENT)
 
 
+def test_a_host_name_does_not_lead_back_to_the_relay(home):
+    relay = rig.Server(2527)
+    (rig.ETC.parents[1] / "hosts").write_text("127.0.0.1 mail.luz.test\n")
+    home.stop()
+    home.configure(RELAY.replace("localhost 2526", "mail.luz.test 2527"))
+    home.start()
+    home.wait_for(server="down", server_reason="(own-relay)")
+    relay.stop()
+    assert relay.dialogues == []
+
+
 def test_only_a_net_with_a_relay_takes_the_port_at_loopback(home):
     """Another net on this machine may need it. After `relay no` the relay's queue still has to empty."""
     socket.create_server((rig.LOOPBACK, 2525)).close()
