@@ -281,7 +281,7 @@ enum route_state {
 	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
 	ROUTE_UNVERIFIED, /* the home is down: accept without verifying; deliver */
 	ROUTE_OVER_QUOTA, /* defer new mail; deliver what is queued */
-	ROUTE_PAUSED,     /* the queue cannot be listed; in a request it is ROUTE_EXPIRED, which acts alike */
+	ROUTE_PAUSED,     /* the queue cannot be listed; in a request it is ROUTE_OVER_QUOTA */
 	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.7): defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
 	ROUTE_DELETED,    /* remove the domain from the tables */

@@ -91,12 +91,13 @@ const struct message_template warning_templates[] = {
         {
                 .code = "draining",
                 .text = N_("This relay is draining: it accepts no new mail for friends."),
-                .remedy = N_("meshctl drain off    if it is to accept mail again"),
+                .remedy = N_("meshctl drain off    if it is to accept mail again\nIf it is leaving, this "
+                             "says what is left to do: meshctl leave"),
         },
         {
                 .code = "queue_listing_failed",
                 .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
-                           "the relay may defer all new mail."),
+                           "the relay may defer all mail for a home that is away."),
                 .quote = N_("The error was:"),
                 .remedy = N_("systemctl restart meshd-relay@{net}\nIf that doesn't help, type: journalctl -u "
                              "meshd-relay@{net}; meshctl doctor"),

@@ -40,7 +40,7 @@ static const struct code_text route_texts[] = {
         {"active", N_("mail is accepted and relayed")},
         {"unverified", N_("the home is down, so mail is accepted and queued")},
         {"over_quota", N_("the queue quota is used up, so new mail is deferred")},
-        {"paused", N_("the queue can't be listed, so new mail is deferred")},
+        {"paused", N_("the queue can't be listed, so no more mail is queued")},
         {"expired", N_("new mail is deferred; queued mail is delivered")},
         {"on_hold", N_("new mail is deferred; queued mail is on hold")},
         {"deleted", N_("the route is being deleted")},

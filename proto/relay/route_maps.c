@@ -58,7 +58,7 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 			continue;
 		entry = &entries[request->count++];
 		text_set(&entry->domain, text_bytes(route->domain));
-		entry->state = route->state == ROUTE_PAUSED ? ROUTE_EXPIRED : route->state;
+		entry->state = route->state == ROUTE_PAUSED ? ROUTE_OVER_QUOTA : route->state;
 		entry->next_hop = routes_next_hop(routes, route);
 	}
 }

@@ -51,7 +51,7 @@ static void a_failed_listing_keeps_the_counts_and_proves_no_queue_empty(void **s
 }
 
 /* SPEC 8.12 */
-static void new_mail_is_deferred_until_the_queue_can_be_listed_again(void **state)
+static void nothing_is_queued_until_the_queue_can_be_listed_again(void **state)
 {
 	(void)state;
 	rig.world.hangs[JOB_QUEUE] = true;
@@ -62,7 +62,7 @@ static void new_mail_is_deferred_until_the_queue_can_be_listed_again(void **stat
 	rig_finish_job(JOB_QUEUE);
 	rig_pass(HOUR_MS);
 	assert_int_equal(rig_state("luz.test"), ROUTE_PAUSED);
-	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_EXPIRED);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_OVER_QUOTA);
 	rig.world.fails[JOB_QUEUE] = false;
 	rig_pass(15 * SECOND_MS);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
@@ -90,6 +90,6 @@ static void a_listing_goes_stale_after_ten_minutes(void **state)
 
 UNIT_MAIN(RIG_TEST(lists_nothing_without_routes), RIG_TEST(keeps_only_the_domains_that_it_asked_for),
         RIG_TEST(a_failed_listing_keeps_the_counts_and_proves_no_queue_empty),
-        RIG_TEST(new_mail_is_deferred_until_the_queue_can_be_listed_again),
+        RIG_TEST(nothing_is_queued_until_the_queue_can_be_listed_again),
         RIG_TEST(one_bad_entry_does_not_stop_the_counting_of_the_others),
         RIG_TEST(a_listing_goes_stale_after_ten_minutes))

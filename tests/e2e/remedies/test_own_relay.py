@@ -6,7 +6,7 @@ import pytest
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
-from tests.support.community import RELAY, RELAY_LOG, SECONDS
+from tests.support.community import INGRESS, RELAY, RELAY_LOG, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -63,12 +63,15 @@ def test_no_mail_is_queued_while_the_queue_cannot_be_listed(community):
     luz = community["luz"]
 
     def is_deferred():
-        return smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("4")
+        return smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("452")
 
     luz.sh(f"rm /var/spool/meshd-relay/{NET}/public/showq; meshctl check", check=False)
     finding = community.wait_for_finding("luz", "queue_listing_failed")
     wait_for_route(community, "paused")
-    wait_until("the relay defers new mail", is_deferred, SECONDS, interval=1)
+    luz.sh(f"systemctl stop {INGRESS}")
+    wait_until("the relay defers what it would have to queue", is_deferred, SECONDS, interval=1)
+    luz.sh(f"systemctl start {INGRESS}")
+    assert smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("250")
     community.type("luz", finding["remedy"].partition("\n")[0])
     wait_for_route(community, "active")
     send_through(community, "luz")
