@@ -40,7 +40,6 @@ static void send_beacon(const struct person *person, const struct beacon *beacon
 /* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
 static void probe_all(const struct person *odd_one, enum relay_probe_status status)
 {
-
 	reachability_refresh(&reachability);
 	reachability_run(&reachability, &ctx, &members);
 	for (unsigned i = 0; reachability_is_busy(&reachability); i = (i + 1) % PROBES_MAX) {

@@ -147,7 +147,8 @@ print_change() {
 			Then restart it." "$2" "$1"
 		;;
 	mox/*)
-		info "In mox.conf, write \"Port: %s\" under SMTP of the listener public. Then restart it." "$2"
+		info "In mox.conf, write \"Port: %s\" under SMTP of the listener public. Then restart it." \
+			"$2"
 		;;
 	maddy/*)
 		info "In maddy.conf, change \"smtp tcp://0.0.0.0:%s\" to \"smtp tcp://0.0.0.0:%s\". Then \
