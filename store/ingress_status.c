@@ -27,13 +27,12 @@ static json_t *json_of_canaries(const struct ingress_status *status)
 	return list;
 }
 
-#define STREAK_FORMAT "{s:I,s:I,s:I,s:s}"
-#define EVIDENCE_FORMAT "{s:I,s:o,s:o,s:b}"
+#define STREAK_FORMAT "{s:I,s:I,s:s}"
+#define EVIDENCE_FORMAT "{s:I,s:o,s:o}"
 
 static json_t *json_of_streak(const struct streak *streak)
 {
-	return json_pack(STREAK_FORMAT, "count", (json_int_t)streak->count, "first",
-	        (json_int_t)streak->first_s, "last", (json_int_t)streak->last_s, "reason", streak->reason);
+	return json_pack(STREAK_FORMAT, "count", (json_int_t)streak->count, "last", (json_int_t)streak->last_s, "reason", streak->reason);
 }
 
 static json_t *json_of_evidence(const struct ingress_status *status)
@@ -41,8 +40,7 @@ static json_t *json_of_evidence(const struct ingress_status *status)
 	const struct streaks *streaks = &status->streaks;
 
 	return json_pack(EVIDENCE_FORMAT, "probed_ms", (json_int_t)status->probed_ms, "deferred",
-	        json_of_streak(&streaks->deferred), "refused", json_of_streak(&streaks->refused), "is_fault",
-	        streaks->is_fault);
+	        json_of_streak(&streaks->deferred), "refused", json_of_streak(&streaks->refused));
 }
 
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status)
@@ -113,13 +111,13 @@ static bool parse_canaries(const json_t *list, struct ingress_status *out)
 
 static bool parse_streak(json_t *object, struct streak *out)
 {
-	json_int_t count, first_s, last_s;
+	json_int_t count, last_s;
 	const char *reason;
 
-	if (json_unpack(object, STREAK_FORMAT, "count", &count, "first", &first_s, "last", &last_s, "reason",
+	if (json_unpack(object, STREAK_FORMAT, "count", &count, "last", &last_s, "reason",
 	            &reason) != 0)
 		return false;
-	*out = (struct streak){.count = (uint64_t)count, .first_s = first_s, .last_s = last_s};
+	*out = (struct streak){.count = (uint64_t)count, .last_s = last_s};
 	sanitize_text(text_bytes(reason), out->reason);
 	return true;
 }
@@ -128,13 +126,11 @@ static bool parse_evidence(json_t *object, struct ingress_status *out)
 {
 	json_int_t probed_ms;
 	json_t *deferred, *refused;
-	int is_fault;
 
 	if (json_unpack(object, EVIDENCE_FORMAT, "probed_ms", &probed_ms, "deferred", &deferred, "refused",
-	            &refused, "is_fault", &is_fault) != 0)
+	            &refused) != 0)
 		return false;
 	out->probed_ms = probed_ms;
-	out->streaks.is_fault = is_fault;
 	return parse_streak(deferred, &out->streaks.deferred) && parse_streak(refused, &out->streaks.refused);
 }
 

@@ -155,8 +155,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 
 	/* server_monitor.c reports an outage, and notices its end. */
 	if (postmaster != POSTMASTER_UNREACHABLE && (has_message(transaction) || result->code / 100 != 2)) {
-		streaks_record(
-		        &ingress->status.streaks, result, postmaster != POSTMASTER_REFUSED, time(NULL));
+		streaks_record(&ingress->status.streaks, result, time(NULL));
 		ingress->is_status_dirty = true;
 	}
 	apply_verdict(transaction, verdict, result->text);

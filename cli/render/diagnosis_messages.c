@@ -36,29 +36,17 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mta_defers_messages",
-                .headline = N_("YOUR MAIL SERVER DEFERS MESSAGES"),
-                .text = N_("Your mail server passes the test for postmaster, but takes no real messages. "
-                           "They stay "
-                           "queued at your relays. Attempts since it last accepted one: {count}."),
+                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
+                .text = N_("Your mail server has deferred several attempts in a row, and has accepted no message since. Their number: {count}. With greylisting, or if they were spam, that is normal."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("read the log of your mail server. Does its content filter run?\nThen type: "
-                             "meshctl check"),
-        },
-        {
-                .code = "mta_deferred_last",
-                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGE"),
-                .text = N_("Your mail server has deferred a message, and has accepted none since. With "
-                           "greylisting that is normal, and it accepts the next attempt."),
-                .quote = N_("Its reply was:"),
+                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of your mail server. Do its DNS resolver and its content filter work?"),
         },
         {
                 .code = "mta_refuses_messages",
                 .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
-                .text = N_("Your mail server has refused several messages in a row, and has accepted none "
-                           "since. Their number: {count}. Those from outsiders are in quarantine."),
+                .text = N_("Your mail server has refused several messages in a row, and has accepted none since. Their number: {count}. If they were spam, that is normal."),
                 .quote = N_("Its last reply was:"),
-                .remedy = N_("meshctl quarantine list    shows them\nIf they are not spam, read the log of "
-                             "your mail server."),
+                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of your mail server."),
         },
         {
                 .code = "mta_queue_stuck",

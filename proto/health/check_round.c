@@ -45,7 +45,6 @@ static bool depends_on_a_report(const struct path_checks *checks)
 
 		if (diagnosis->code == FINDING_RELAY_NOT_ACCEPTING ||
 		        diagnosis->code == FINDING_MTA_DEFERS_MESSAGES ||
-		        diagnosis->code == FINDING_MTA_DEFERRED_LAST ||
 		        finding_type(diagnosis->code)->stage == STAGE_HOME)
 			return true;
 	}

@@ -49,8 +49,7 @@ enum finding_code {
 	FINDING_MTA_PENDING,          /* the first probe has not ended */
 	FINDING_MTA_DOWN,             /* reason */
 	FINDING_MTA_DEFERS,           /* the home's server answers the probe with 4xx; reason */
-	FINDING_MTA_DEFERS_MESSAGES,  /* the server keeps deferring real messages; count, reason */
-	FINDING_MTA_DEFERRED_LAST,    /* a recent deferral, which may be greylisting; count, reason */
+	FINDING_MTA_DEFERS_MESSAGES,  /* the server has deferred the last real messages; count, reason */
 	FINDING_MTA_REFUSES_MESSAGES, /* count, reason */
 	FINDING_MTA_QUEUE_STUCK,      /* mail is stuck in the home server's own queue; count, reason */
 	FINDING_MTA_QUEUE_HELD,       /* count */

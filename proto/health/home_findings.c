@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/home_findings.h"
 
+#include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
-
-enum {
-	DEFERRAL_REPORTED_S = 180, /* by then a relay has reported a deferred message as queued */
-	DEFERRAL_MEMORY_S = 7200,  /* how long a deferral counts while mail is queued; retries are hourly */
-	REFUSAL_MEMORY_S = 3600,
-};
 
 /* What the diagnosis of one domain reads. */
 struct home_facts {
@@ -82,48 +77,17 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return finding;
 }
 
-static bool is_queued_at_a_relay(const struct home_facts *facts)
+/* Diagnoses the server's replies to real messages. An outsider can provoke them, so they are no failure. */
+static struct finding diagnose_streaks(const struct home_facts *facts)
 {
-	const struct health_inputs *inputs = facts->inputs;
-	const struct route_owner *self = routes_find_owner(inputs->routes, facts->ctx->key);
-
-	if (self != NULL && self->queued_messages > 0)
-		return true;
-	for (unsigned i = 0; i < inputs->relay_status->report_count; i++) {
-		const struct relay_report *report = &inputs->relay_status->reports[i];
-
-		for (unsigned k = 0; k < report->queued_count; k++) {
-			if (report->queued[k].count > 0)
-				return true;
-		}
-	}
-	return false;
-}
-
-/*
- * Diagnoses the server's 4xx replies to real messages. They are forgotten sooner if no relay has mail queued
- * for us, because then no retry will come to show that the server has recovered.
- */
-static struct finding diagnose_deferrals(const struct home_facts *facts)
-{
-	const struct streaks *streaks = &facts->report->streaks;
-	const struct streak *deferred = &streaks->deferred;
-	int64_t memory_s = is_queued_at_a_relay(facts) ? DEFERRAL_MEMORY_S : DEFERRAL_REPORTED_S;
-	bool is_broken = streaks->is_fault || deferred->last_s - DEFERRALS_BROKEN_S >= deferred->first_s;
-
-	if (deferred->count == 0 || facts->now_s - memory_s > deferred->last_s)
-		return plain(FINDING_NONE);
-	return quoting(is_broken ? FINDING_MTA_DEFERS_MESSAGES : FINDING_MTA_DEFERRED_LAST, deferred->reason,
-	        deferred->count);
-}
-
-static struct finding diagnose_refusals(const struct home_facts *facts)
-{
+	const struct streak *deferred = &facts->report->streaks.deferred;
 	const struct streak *refused = &facts->report->streaks.refused;
 
-	if (refused->count < REFUSALS_SUSPECT || facts->now_s - REFUSAL_MEMORY_S > refused->last_s)
-		return plain(FINDING_NONE);
-	return quoting(FINDING_MTA_REFUSES_MESSAGES, refused->reason, refused->count);
+	if (streak_count(deferred, facts->now_s) >= DEFERRALS_SUSPECT)
+		return quoting(FINDING_MTA_DEFERS_MESSAGES, deferred->reason, deferred->count);
+	if (streak_count(refused, facts->now_s) >= REFUSALS_SUSPECT)
+		return quoting(FINDING_MTA_REFUSES_MESSAGES, refused->reason, refused->count);
+	return plain(FINDING_NONE);
 }
 
 const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain)
@@ -159,7 +123,7 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 
 /*
  * Checks that our own relay gets the domain's mail to the ingress. Mail that the server has deferred is left
- * to diagnose_deferrals(), since greylisting does that.
+ * to diagnose_streaks(), since greylisting does that.
  */
 static struct finding diagnose_own_relay(const struct home_facts *facts)
 {
@@ -182,7 +146,7 @@ struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	static struct finding (*const parts[])(const struct home_facts *facts) = {diagnose_machine,
-	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_deferrals, diagnose_refusals,
+	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks,
 	        diagnose_own_relay};
 	const struct home_facts facts = {
 	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};

@@ -13,8 +13,8 @@
 #include "proto/health/inputs.h"
 
 enum {
-	DEFERRALS_BROKEN_S = 15 * 60, /* deferrals for this long are a fault; greylisting ends sooner */
-	REFUSALS_SUSPECT = 4,         /* this many refusals in a row make the server suspect */
+	DEFERRALS_SUSPECT = 2, /* this many deferrals in a row make the server suspect */
+	REFUSALS_SUSPECT = 4, /* likewise refusals, which are more common */
 	QUEUE_STALLED_S = 10 * 60,    /* a message that has not even been tried for so long is stuck */
 };
 

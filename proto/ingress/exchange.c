@@ -57,7 +57,6 @@ static enum exchange_action finish(struct exchange *exchange)
 	if (!is_unverified(exchange) && !is_repeating(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
 		result->is_unknown_user = names_unknown_user(reply);
-		result->is_system_fault = smtp_reply_is_system_fault(reply);
 	}
 	return finish_without_reply(exchange);
 }

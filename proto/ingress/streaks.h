@@ -4,8 +4,8 @@
  * it last accepted one (doc/diagnosis.md).
  *
  * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
- * content filter is dead, or refuses everything. Replies about one address or one mailbox do not count: on a
- * quiet domain, one piece of spam from an unknown domain would look like an outage.
+ * content filter is dead, or refuses everything. But it proves nothing: on a quiet domain, greylisting or a
+ * little spam gets the same replies, and anybody can send that.
  *
  * No I/O, clock, global state or allocation.
  */
@@ -14,11 +14,10 @@
 #include "proto/ingress/exchange.h"
 #include "proto/jobs/ingress_status.h"
 
-enum { REFUSAL_GAP_S = 15 * 60 }; /* after a longer pause, refusals are counted anew */
+enum { STREAK_GAP_S = 3600 }; /* a longer pause ends a streak; senders retry at least hourly */
 
-/*
- * Records the server's answer to a message. `accepts_postmaster` (the server accepts RCPT for postmaster)
- * matters only if verdict_needs_postmaster(). `now_s` is the wall clock.
- */
-void streaks_record(struct streaks *streaks, const struct exchange_result *result, bool accepts_postmaster,
-        int64_t now_s);
+/* Records the server's answer to a message, or a negative one to a recipient. `now_s` is the wall clock. */
+void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);
+
+/* Returns the length of the streak, or 0 if it has ended. */
+uint64_t streak_count(const struct streak *streak, int64_t now_s);

@@ -56,14 +56,13 @@ struct canary_arrival {
 /* A run of deferrals, or of refusals, with which the home's server has answered real messages. */
 struct streak {
 	uint64_t count;           /* 0: there is none, and the rest means nothing */
-	int64_t first_s, last_s;  /* since 1970 */
+	int64_t last_s;  /* since 1970 */
 	char reason[REASON_SIZE]; /* the last reply */
 };
 
 /* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
-	bool is_fault; /* the last deferral was a failure of the server, not a policy such as greylisting */
 };
 
 struct ingress_status {

@@ -24,7 +24,7 @@ static void expect(const char *code, enum evidence_state state)
 
 static void answer_message(struct exchange_result result)
 {
-	streaks_record(&luz->ingress.report.streaks, &result, true, cluster.now.wall_ms / 1000);
+	streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
 }
 
 static void set_queue(enum deferral deferral, const char *reason)
@@ -35,47 +35,45 @@ static void set_queue(enum deferral deferral, const char *reason)
 	snprintf(luz->queued.reason, REASON_SIZE, "%s", reason);
 }
 
-static void deferrals_are_an_outage_when_they_outlast_greylisting(void **state)
+static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **state)
 {
-	const struct exchange_result deferred = {.step = STEP_MESSAGE, .code = 451};
+	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
 
 	(void)state;
-	cluster.nodes[ANA].queued.count = 1;
 	answer_message(deferred);
-	expect("mta_deferred_last", EVIDENCE_UNTESTED);
-	cluster_wait(DEFERRALS_BROKEN_S);
+	cluster_wait(300);
 	answer_message(deferred);
-	expect("mta_defers_messages", EVIDENCE_BROKEN);
+	expect("mta_defers_messages", EVIDENCE_UNTESTED);
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
 	expect("ok", EVIDENCE_PROVEN);
 }
 
-static void a_fault_is_an_outage_at_once_and_until_no_message_is_left(void **state)
+static void one_deferred_spam_changes_nothing(void **state)
 {
 	(void)state;
-	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451, .is_system_fault = true});
-	expect("mta_defers_messages", EVIDENCE_BROKEN);
-	cluster_wait(200);
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
 	expect("ok", EVIDENCE_PROVEN);
 }
 
-static void a_domain_whose_postmaster_is_refused_too_is_an_outage(void **state)
+static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 {
-	const struct exchange_result refused = {.step = STEP_RCPT, .code = 550, .is_unknown_user = true};
-
 	(void)state;
-	streaks_record(&luz->ingress.report.streaks, &refused, false, cluster.now.wall_ms / 1000);
-	expect("mta_defers_messages", EVIDENCE_BROKEN);
+	for (unsigned i = 0; i < 100; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
+	expect("mta_refuses_messages", EVIDENCE_UNTESTED);
+	for (unsigned i = 0; i < 100; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
+	expect("mta_defers_messages", EVIDENCE_UNTESTED);
+	cluster_wait(STREAK_GAP_S);
+	expect("ok", EVIDENCE_PROVEN);
 }
 
-static void replies_about_addresses_prove_nothing(void **state)
+static void unknown_users_prove_nothing(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++) {
-		answer_message((struct exchange_result){.step = STEP_RCPT, .code = 450});
+	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
 		answer_message(
 		        (struct exchange_result){.step = STEP_RCPT, .code = 550, .is_unknown_user = true});
-	}
 	expect("ok", EVIDENCE_PROVEN);
 }
 
@@ -142,10 +140,9 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 }
 
-UNIT_MAIN(CLUSTER_TEST(deferrals_are_an_outage_when_they_outlast_greylisting),
-        CLUSTER_TEST(a_fault_is_an_outage_at_once_and_until_no_message_is_left),
-        CLUSTER_TEST(a_domain_whose_postmaster_is_refused_too_is_an_outage),
-        CLUSTER_TEST(replies_about_addresses_prove_nothing),
+UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accepted),
+        CLUSTER_TEST(one_deferred_spam_changes_nothing), CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
+        CLUSTER_TEST(unknown_users_prove_nothing),
         CLUSTER_TEST(a_message_that_is_never_tried_is_stuck), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
         CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),

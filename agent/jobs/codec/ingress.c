@@ -57,7 +57,7 @@ const struct job_format relay_roster_format = {
 /* --- ingress-status ---
  *
  * Result:	port open|closed
- *		any of: disk-full; probed TIME_MS; fault; deferred|refused COUNT FIRST_S LAST_S REASON
+ *		any of: disk-full; probed TIME_MS; deferred|refused COUNT LAST_S REASON
  *		then, if the ingress has ever reported, all of these:
  *		report TIME_S listening|not-listening [REASON]
  *		server unknown|ok|no-postmaster|down|defers [REASON]
@@ -75,7 +75,7 @@ static void put_streak(struct buffer *w, const char *keyword, const struct strea
 {
 	if (streak->count == 0)
 		return;
-	buffer_printf(w, "%s %" PRIu64 " %" PRId64 " %" PRId64, keyword, streak->count, streak->first_s,
+	buffer_printf(w, "%s %" PRIu64 " %" PRId64, keyword, streak->count,
 	        streak->last_s);
 	put_reason(w, streak->reason);
 }
@@ -91,7 +91,6 @@ static void put_evidence(struct buffer *w, const struct ingress_result *ingress)
 	buffer_append_texts(w, ingress->is_disk_full ? "disk-full\n" : "");
 	if (ingress->report.probed_ms != 0)
 		buffer_printf(w, "probed %" PRId64 "\n", ingress->report.probed_ms);
-	buffer_append_texts(w, streaks->is_fault ? "fault\n" : "");
 	put_streak(w, "deferred", &streaks->deferred);
 	put_streak(w, "refused", &streaks->refused);
 }
@@ -99,7 +98,6 @@ static void put_evidence(struct buffer *w, const struct ingress_result *ingress)
 static void take_streak(struct fields *fields, struct streak *streak)
 {
 	streak->count = fields_number(fields, INT64_MAX);
-	streak->first_s = (int64_t)fields_number(fields, INT64_MAX);
 	streak->last_s = (int64_t)fields_number(fields, INT64_MAX);
 	fields_reason(fields, streak->reason);
 }
@@ -113,8 +111,6 @@ static bool take_evidence(struct fields *fields, struct ingress_result *ingress)
 		ingress->is_disk_full = true;
 	else if (fields_accept(fields, "probed"))
 		ingress->report.probed_ms = (int64_t)fields_number(fields, INT64_MAX);
-	else if (fields_accept(fields, "fault"))
-		streaks->is_fault = true;
 	else if (fields_accept(fields, "deferred"))
 		take_streak(fields, &streaks->deferred);
 	else if (fields_accept(fields, "refused"))
