@@ -11,7 +11,8 @@
 #define STATUS_FORMAT "{s:o,s:I,s:b,s:s,s:s,s:s,s:s,s:b,s:I,s:I,s:I,s:o,s:o}"
 
 const char *const server_state_names[SERVER_STATES] = {"unknown", "ok", "no-postmaster", "down", "defers"};
-const char *const client_visibility_names[CLIENT_VISIBILITIES] = {"visible", "no-rule", "proxied", "remote"};
+const char *const client_visibility_names[CLIENT_VISIBILITIES] = {
+        "visible", "no-rule", "rewritten", "proxied", "remote"};
 
 static json_t *json_of_canaries(const struct ingress_status *status)
 {
@@ -28,18 +29,20 @@ static json_t *json_of_canaries(const struct ingress_status *status)
 }
 
 #define STREAK_FORMAT "{s:I,s:I,s:s}"
-#define EVIDENCE_FORMAT "{s:I,s:o,s:o}"
+#define EVIDENCE_FORMAT "{s:I,s:s,s:s,s:o,s:o}"
 
 static json_t *json_of_streak(const struct streak *streak)
 {
-	return json_pack(STREAK_FORMAT, "count", (json_int_t)streak->count, "last", (json_int_t)streak->last_s, "reason", streak->reason);
+	return json_pack(STREAK_FORMAT, "count", (json_int_t)streak->count, "last",
+	        (json_int_t)streak->last_s, "reason", streak->reason);
 }
 
 static json_t *json_of_evidence(const struct ingress_status *status)
 {
 	const struct streaks *streaks = &status->streaks;
 
-	return json_pack(EVIDENCE_FORMAT, "probed_ms", (json_int_t)status->probed_ms, "deferred",
+	return json_pack(EVIDENCE_FORMAT, "probed_ms", (json_int_t)status->probed_ms, "lacking",
+	        status->lacking.domain.text, "lacking_reason", status->lacking.reason, "deferred",
 	        json_of_streak(&streaks->deferred), "refused", json_of_streak(&streaks->refused));
 }
 
@@ -114,8 +117,7 @@ static bool parse_streak(json_t *object, struct streak *out)
 	json_int_t count, last_s;
 	const char *reason;
 
-	if (json_unpack(object, STREAK_FORMAT, "count", &count, "last", &last_s, "reason",
-	            &reason) != 0)
+	if (json_unpack(object, STREAK_FORMAT, "count", &count, "last", &last_s, "reason", &reason) != 0)
 		return false;
 	*out = (struct streak){.count = (uint64_t)count, .last_s = last_s};
 	sanitize_text(text_bytes(reason), out->reason);
@@ -126,11 +128,15 @@ static bool parse_evidence(json_t *object, struct ingress_status *out)
 {
 	json_int_t probed_ms;
 	json_t *deferred, *refused;
+	const char *lacking, *lacking_reason;
 
-	if (json_unpack(object, EVIDENCE_FORMAT, "probed_ms", &probed_ms, "deferred", &deferred, "refused",
-	            &refused) != 0)
+	if (json_unpack(object, EVIDENCE_FORMAT, "probed_ms", &probed_ms, "lacking", &lacking,
+	            "lacking_reason", &lacking_reason, "deferred", &deferred, "refused", &refused) != 0)
 		return false;
 	out->probed_ms = probed_ms;
+	if (domain_check(lacking, strlen(lacking)) == RESULT_OK)
+		out->lacking.domain = domain_name_of(text_bytes(lacking));
+	sanitize_text(text_bytes(lacking_reason), out->lacking.reason);
 	return parse_streak(deferred, &out->streaks.deferred) && parse_streak(refused, &out->streaks.refused);
 }
 

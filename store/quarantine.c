@@ -17,6 +17,8 @@
 
 #define RECORD_TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999, so that no age overflows */
 
+enum { HEADER_SCANNED_MAX = 65536 };
+
 json_t *message_record_to_json(const struct message_record *record)
 {
 	return json_pack("{s:s,s:I,s:s,s:s,s:o,s:o,s:o,s:I,s:s,s:s,s:s}", "id", record->id, "time",
@@ -171,6 +173,17 @@ bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void
 int quarantine_open_message(const struct paths *paths, const char *id)
 {
 	return open(path_in(paths, "new", id).text, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
+void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE])
+{
+	uint8_t start[HEADER_SCANNED_MAX];
+	int fd = quarantine_open_message(paths, id);
+	ssize_t length = fd >= 0 ? read(fd, start, sizeof start) : 0;
+
+	if (fd >= 0)
+		close(fd);
+	subject_extract(bytes_of(start, length > 0 ? (size_t)length : 0), out);
 }
 
 static bool delete_file(const char *path)

@@ -17,6 +17,10 @@
 #include "proto/ingress/eviction.h"
 #include "proto/util/reason.h"
 #include "store/paths.h"
+#include "store/subject.h"
+
+/* Beside the quarantine, and readable by meshd: id, sender, recipient and subject of the newest messages. */
+#define QUARANTINE_SUMMARY_FILE "quarantine-summary.json"
 
 /* What happened to one message. Stored as a line of messages.log, and as the file envelopes/ID. */
 struct message_record {
@@ -68,6 +72,9 @@ bool quarantine_read_record(const struct paths *paths, const char *id, struct me
 
 /* Returns a descriptor to read the message, or -1. */
 int quarantine_open_message(const struct paths *paths, const char *id);
+
+/* Reads the message's Subject; "" if it has none, or was evicted. */
+void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
 
 /* Deletes the message, and with EVICT_ALL its envelope. A file that is missing is no error. */
 bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what);

@@ -5,7 +5,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/ingress/recipient_probe.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transaction.h"
@@ -99,12 +98,12 @@ static void report_health(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
 
-	if (ingress->settings->domain_count == 0 || !server_monitor_check_rule(ingress))
+	if (ingress->settings->domain_count == 0 || !server_monitor_check_transparency(ingress))
 		answer(connection, ANSWER_SERVER_DOWN);
 	else if (ingress->status.server == SERVER_STATE_OK)
 		answer_health(connection);
 	else
-		recipient_probe_postmaster(
+		server_monitor_probe(
 		        ingress, ingress->settings->domains[0].text, on_health_probe, connection);
 }
 

@@ -7,8 +7,9 @@
  *   connection.c      one relay's connection: TLS, admission, and the bytes of the session
  *   transaction.c     one transaction of that session: the spool file, and the way to each verdict
  *   upstream.c        one connection to the home's server
- *   recipient_probe.c asks that server whether a recipient exists
- *   server_monitor.c  probes that server, for the greeting and for `meshctl status`
+ *   server_monitor.c  probes that server, for the relays and for `meshctl status`
+ *   domain_survey.c   asks that server whether it has each claimed domain
+ *   nat_check.c       notices a firewall that rewrites the client's address
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
@@ -46,11 +47,16 @@ struct ingress {
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;
 	uint64_t quarantine_stamp; /* quarantine_stamp() when the index was last up to date */
+	uint64_t summary_stamp;    /* likewise, when the summary was last written */
 	struct ingress_status status;
 	bool is_status_dirty;
 	bool is_monitor_busy;
-	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
-	bool is_proxied;          /* a container's port proxy took the last test connection */
+	int64_t round_started_ms;  /* wall clock: when server_monitor.c began its latest probes */
+	bool is_proxied;           /* a container's port proxy took the last test connection */
+	bool is_rewritten;         /* the firewall changed the source of the last transparent connection */
+	bool wants_survey;         /* the next round of probes is to include domain_survey.c */
+	int64_t surveyed_ms;       /* monotonic: when the last survey ended */
+	int64_t survey_backoff_ms; /* until the next one, while a domain is lacking; else 0 */
 
 	struct log log;
 	struct event_limit event_limit;

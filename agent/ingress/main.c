@@ -321,13 +321,16 @@ static void log_suppressed_events(struct ingress *ingress)
 }
 
 /*
- * Exits, if run by systemd, when the routing rule for transparent connections (transparent.h) has gone. Only
- * root can add the rule, and systemd has that done before it restarts us.
+ * Exits, if run by systemd, when the routing rule for transparent connections (transparent.h) has gone, or
+ * another has been put ahead of it. Only root can add the rule, and systemd has that done before it restarts
+ * us.
  */
 static void restart_if_rule_is_lost(struct service *service)
 {
-	bool has_rule = server_monitor_check_rule(&service->ingress);
+	bool has_rule;
 
+	server_monitor_check_transparency(&service->ingress);
+	has_rule = service->ingress.status.visibility != CLIENT_NO_RULE;
 	if (service->had_rule && !has_rule && service->notify.socket_fd >= 0) {
 		service->exit_status = EXIT_FAILURE;
 		uv_stop(&service->ingress.loop);
@@ -340,7 +343,7 @@ static void on_tick(uv_timer_t *timer)
 	struct service *service = timer->data;
 	struct ingress *ingress = &service->ingress;
 	int64_t now_ms = ingress_now_ms(ingress);
-	int64_t interval_ms = ingress->status.server == SERVER_STATE_OK ? PROBE_INTERVAL_MS : PROBE_RETRY_MS;
+	int64_t interval_ms = server_monitor_has_fault(ingress) ? PROBE_RETRY_MS : PROBE_INTERVAL_MS;
 
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
@@ -348,6 +351,7 @@ static void on_tick(uv_timer_t *timer)
 	restart_if_rule_is_lost(service);
 	if (!ingress->is_monitor_busy &&
 	        (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms)) {
+		ingress->wants_survey |= service->probed_ms == 0;
 		service->probed_ms = now_ms;
 		server_monitor_run(ingress);
 	}

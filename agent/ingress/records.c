@@ -10,11 +10,13 @@
 
 #include "proto/ingress/canary_token.h"
 #include "proto/util/alloc.h"
+#include "store/json_file.h"
 #include "store/message_log.h"
 
 enum {
 	HOUR_S = 3600,
 	DAY_S = 86400,
+	SUMMARY_COUNT = 10,                 /* messages that the notice names */
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
 };
 
@@ -51,6 +53,26 @@ static void reindex_if_changed(struct ingress *ingress)
 	quarantine_list(&ingress->paths, index_message, &ingress->quarantine);
 }
 
+static void write_summary(struct ingress *ingress)
+{
+	const struct quarantine_index *index = &ingress->quarantine;
+	json_t *list = json_array();
+
+	for (unsigned i = index->count; i-- > 0 && json_array_size(list) < SUMMARY_COUNT;) {
+		struct message_record record;
+		char subject[SUBJECT_SIZE];
+
+		if (!quarantine_read_record(&ingress->paths, index->items[i].id, &record))
+			continue;
+		quarantine_read_subject(&ingress->paths, record.id, subject);
+		json_array_append_new(
+		        list, json_pack("{s:s, s:s, s:s, s:s}", "id", record.id, "sender", record.sender,
+		                      "recipient", record.recipient, "subject", subject));
+	}
+	if (json_file_write(ingress->paths.ingress, QUARANTINE_SUMMARY_FILE, list, 0640))
+		ingress->summary_stamp = ingress->quarantine_stamp;
+}
+
 static void drop_old_counts(struct ingress_status *status)
 {
 	int64_t today = time(NULL) / DAY_S;
@@ -67,6 +89,8 @@ void records_maintain(struct ingress *ingress)
 {
 	reindex_if_changed(ingress);
 	enforce_limits(ingress);
+	if (ingress->summary_stamp != ingress->quarantine_stamp)
+		write_summary(ingress);
 	drop_old_counts(&ingress->status);
 }
 

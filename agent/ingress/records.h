@@ -8,7 +8,8 @@
 #include "agent/ingress/ingress.h"
 #include "store/quarantine.h"
 
-/* Reads the quarantine again if `meshctl quarantine` has changed it, and drops what has expired. */
+/* Reads the quarantine again if `meshctl quarantine` has changed it, drops what has expired, and updates the
+ * summary. */
 void records_maintain(struct ingress *ingress);
 
 /*

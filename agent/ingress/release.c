@@ -3,10 +3,15 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "agent/ingress/recipient_probe.h"
+#include <sodium.h>
+
+#include "agent/ingress/upstream.h"
 #include "store/quarantine.h"
+
+enum { BASE64_LINE_BYTES = 57, BASE64_LINE_SIZE = 76 + 1 }; /* RFC 2045 6.8 */
 
 static bool fail(const char *reason)
 {
@@ -14,59 +19,160 @@ static bool fail(const char *reason)
 	return false;
 }
 
-/*
- * Fills `envelope` from a quarantine record. Returns false if the recipient is unsafe, or not in one of our
- * domains. A sender that is not safe becomes the null sender.
- */
+/* Fills `envelope` from a quarantine record. Returns false if the recipient is unsafe, or not one of ours. */
 static bool restore_envelope(
         const struct settings *settings, const struct message_record *record, struct envelope *envelope)
 {
-	memcpy(envelope->sender, record->sender, sizeof envelope->sender);
 	memcpy(envelope->recipient, record->recipient, sizeof envelope->recipient);
 	envelope->is_8bit = true;
-	envelope->is_utf8 = mailbox_needs_utf8(envelope->sender) || mailbox_needs_utf8(envelope->recipient);
-	if (!sender_is_safe(envelope))
-		envelope->sender[0] = '\0';
+	envelope->is_utf8 = mailbox_needs_utf8(envelope->recipient);
 	return envelope_set_domain(envelope) && settings_claims(settings, envelope->domain) &&
 	       recipient_is_safe(envelope);
 }
+
+/* --- The attachment --- */
+
+/* Writes all that precedes the attachment. It repeats nothing of the message that a filter could refuse. */
+static void write_cover(FILE *out, const char *id, const struct envelope *envelope)
+{
+	time_t now = time(NULL);
+	struct tm utc;
+	char date[sizeof "Thu, 01 Jan 1970 00:00:00 +0000"] = "";
+
+	strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S +0000", gmtime_r(&now, &utc));
+	fprintf(out, "From: <postmaster@%s>\nTo: <%s>\nDate: %s\n", envelope->domain, envelope->recipient,
+	        date);
+	fprintf(out, "Subject: Released from quarantine: %s\nMessage-ID: <%s@%s>\n", id, id,
+	        envelope->domain);
+	fputs("Auto-Submitted: auto-generated\n"
+	      "MIME-Version: 1.0\n"
+	      "Content-Type: multipart/mixed; boundary=\"=_released\"\n"
+	      "\n--=_released\n"
+	      "Content-Type: text/plain\n"
+	      "\nThe mail server refused the attached message. Your postmaster has released it.\n"
+	      "\n--=_released\n"
+	      "Content-Type: application/octet-stream\n"
+	      "Content-Disposition: attachment; filename=message.eml\n"
+	      "Content-Transfer-Encoding: base64\n\n",
+	        out);
+}
+
+/* Returns a temporary file with a new message, to which `message` is attached; or NULL with errno. */
+static FILE *wrap(const struct paths *paths, FILE *message, const char *id, const struct envelope *envelope)
+{
+	char spool_id[QUARANTINE_ID_SIZE], line[BASE64_LINE_SIZE];
+	uint8_t piece[BASE64_LINE_BYTES];
+	size_t length;
+	int fd;
+	FILE *out;
+
+	quarantine_new_id(time(NULL), spool_id);
+	fd = quarantine_open_spool(paths, spool_id);
+	out = fd >= 0 ? fdopen(fd, "w") : NULL;
+	if (out == NULL)
+		return NULL;
+	quarantine_discard_spool(paths, spool_id);
+	write_cover(out, id, envelope);
+	while ((length = fread(piece, 1, sizeof piece, message)) > 0) {
+		fprintf(out, "%s\n",
+		        sodium_bin2base64(line, sizeof line, piece, length, sodium_base64_VARIANT_ORIGINAL));
+		if (length < sizeof piece)
+			break;
+	}
+	fputs("--=_released--\n", out);
+	if (fflush(out) == 0 && !ferror(out) && !ferror(message))
+		return out;
+	fclose(out);
+	return NULL;
+}
+
+/* --- Submitting --- */
 
 static void on_result(void *context, const struct exchange_result *result)
 {
 	*(struct exchange_result *)context = *result;
 }
 
+static struct exchange_result submit(struct ingress *ingress, const struct envelope *envelope, FILE *message)
+{
+	struct upstream_request request = upstream_probe_of(envelope->domain);
+	struct exchange_result result = {.code = 0};
+	struct upstream *upstream = upstream_open(ingress);
+	struct mailbox recipient;
+
+	memcpy(recipient.text, envelope->recipient, sizeof recipient.text);
+	request.plan.envelope = *envelope;
+	request.plan.wants_tls = true;
+	request.message_fd = fileno(message);
+	upstream_ask(upstream, &request, on_result, &result);
+	while (upstream_is_busy(upstream))
+		uv_run(&ingress->loop, UV_RUN_ONCE);
+	if (result.code / 100 == 2) {
+		request.plan.has_message = true;
+		request.plan.accepted = &recipient;
+		request.plan.accepted_count = 1;
+		upstream_ask(upstream, &request, on_result, &result);
+	}
+	upstream_close(upstream);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	return result;
+}
+
+/* Returns true if the server has turned the message away, and might take it in another form. */
+static bool is_worth_changing(const struct exchange_result *result)
+{
+	return result->code >= 400 && result->step >= STEP_MAIL &&
+	       !(result->step == STEP_RCPT && result->is_unknown_user);
+}
+
+/* Submits `message` from postmaster, and if need be from the null sender. */
+static struct exchange_result submit_as_either(
+        struct ingress *ingress, struct envelope envelope, FILE *message)
+{
+	struct exchange_result result;
+
+	snprintf(envelope.sender, sizeof envelope.sender, "postmaster@%s", envelope.domain);
+	result = submit(ingress, &envelope, message);
+	envelope.sender[0] = '\0';
+	return is_worth_changing(&result) ? submit(ingress, &envelope, message) : result;
+}
+
+static bool deliver(struct ingress *ingress, const char *id, const struct envelope *envelope, FILE *message)
+{
+	struct exchange_result result = submit_as_either(ingress, *envelope, message);
+
+	if (is_worth_changing(&result)) {
+		FILE *wrapped = wrap(&ingress->paths, message, id, envelope);
+
+		if (wrapped == NULL)
+			return fail(strerror(errno));
+		result = submit_as_either(ingress, *envelope, wrapped);
+		fclose(wrapped);
+		if (result.code / 100 == 2)
+			puts("attached");
+	}
+	return result.code / 100 == 2 || fail(result.text);
+}
+
 bool release_message(struct ingress *ingress, const char *id)
 {
-	struct upstream_request request = {.plan.wants_tls = true};
-	struct mailbox recipient;
-	struct exchange_result result = {.code = 0};
+	struct envelope envelope = {.size = 0};
 	struct message_record record;
+	FILE *message;
+	bool is_delivered;
+	int fd;
 
 	if (!quarantine_id_is_valid(id) || !quarantine_read_record(&ingress->paths, id, &record))
 		return fail("no such message");
-	if (!restore_envelope(ingress->settings, &record, &request.plan.envelope))
+	if (!restore_envelope(ingress->settings, &record, &envelope))
 		return fail("its recipient is not a plain address in a claimed domain");
 	if (record.size > INGRESS_MESSAGE_MAX)
 		return fail("only its beginning was kept");
-	/* Probe first: the server may accept an unknown recipient from this machine, and then bounce. */
-	recipient_probe_start(ingress, &request.plan.envelope, on_result, &result);
-	uv_run(&ingress->loop, UV_RUN_DEFAULT);
-	if (result.is_unknown_user)
-		return fail(result.text);
-	request.message_fd = quarantine_open_message(&ingress->paths, id);
-	if (request.message_fd < 0)
+	fd = quarantine_open_message(&ingress->paths, id);
+	message = fd >= 0 ? fdopen(fd, "r") : NULL;
+	if (message == NULL)
 		return fail(strerror(errno));
-	snprintf(recipient.text, sizeof recipient.text, "%s", request.plan.envelope.recipient);
-	request.plan.envelope.size = record.size;
-	request.plan.has_message = true;
-	request.plan.accepted = &recipient;
-	request.plan.accepted_count = 1;
-	snprintf(request.plan.helo, sizeof request.plan.helo, "ingress.%.240s", request.plan.envelope.domain);
-	upstream_start(ingress, &request, on_result, &result);
-	uv_run(&ingress->loop, UV_RUN_DEFAULT);
-	close(request.message_fd);
-	if (result.code / 100 != 2)
-		return fail(result.text);
-	return quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno));
+	is_delivered = deliver(ingress, id, &envelope, message);
+	fclose(message);
+	return is_delivered && (quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno)));
 }

@@ -2,15 +2,21 @@
  *
  * `meshd-ingress --release ID`, which `meshctl quarantine release` runs beside the daemon.
  *
- * The message is submitted from this machine's own address, which a mail server trusts. It goes by SMTP, not
- * by sendmail(1): so it reaches a server in a container too, and a second refusal causes no bounce.
+ * The message is submitted from this machine's own address. It goes by SMTP, not by sendmail(1): so it
+ * reaches a server in a container too, and a second refusal causes no bounce.
+ *
+ * The original sender would fail SPF from here, and may be forged. So the sender is postmaster, who also gets
+ * the bounce if the server accepts an unknown recipient; or else it is the null sender. If the server refuses
+ * both, the message goes as an attachment. That is base64, because header and body checks look into
+ * message/rfc822, and would refuse it again.
  */
 #pragma once
 
 #include "agent/ingress/ingress.h"
 
 /*
- * Submits a quarantined message, and deletes it if the server accepts it. Otherwise prints one line with the
- * reason to standard error, and returns false. Runs `ingress->loop`.
+ * Submits a quarantined message, and deletes it if the server accepts it; prints "attached" if it went as an
+ * attachment. Otherwise prints one line with the reason to standard error, and returns false. Runs
+ * `ingress->loop`.
  */
 bool release_message(struct ingress *ingress, const char *id);

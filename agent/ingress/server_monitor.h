@@ -1,20 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Probes the home's server, and records the results in `ingress->status`: is it up, does it accept
- * postmaster, can it see the original client, and does it listen on IPv6.
+ * postmaster at each domain, can it see the original client, and does it listen on IPv6. No result keeps a
+ * message from being tried.
  */
 #pragma once
 
-#include "agent/ingress/ingress.h"
+#include "agent/ingress/upstream.h"
 
 /* Starts a round of probes, unless no domain is claimed. Don't call it while `is_monitor_busy` is set. */
 void server_monitor_run(struct ingress *ingress);
+
+/* Returns true if the last round has found a fault. */
+bool server_monitor_has_fault(const struct ingress *ingress);
+
+/* Probes postmaster at `domain` from this machine's own address. `done` is called as by upstream_start(). */
+void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context);
 
 /* Records the result of a probe for postmaster, whether a relay or the ingress started it. */
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result);
 
 /*
  * Checks whether the server can see original client addresses, and records the result. Returns false if the
- * routing rule for that (transparent.h) is needed but missing: then no message can be passed on.
+ * routing rule for that (transparent.h) is needed but missing, or the firewall rewrites them: then no message
+ * can be passed on.
  */
-bool server_monitor_check_rule(struct ingress *ingress);
+bool server_monitor_check_transparency(struct ingress *ingress);

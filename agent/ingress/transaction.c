@@ -7,7 +7,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/ingress/recipient_probe.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/transparent.h"
@@ -177,15 +176,23 @@ static struct domain_name asked_domain(const struct transaction *transaction)
 	                                                    : transaction->session->envelope.recipient);
 }
 
+static bool is_first_domain(const struct settings *settings, const char *domain)
+{
+	return settings->domain_count > 0 && strcmp(settings->domains[0].text, domain) == 0;
+}
+
 static void on_postmaster_result(void *context, const struct exchange_result *probe)
 {
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
+	struct domain_name domain = asked_domain(transaction);
 
-	server_monitor_record(ingress, probe);
+	/* The server's state is that of the first domain. domain_survey.c reports on the others. */
+	if (probe->step < STEP_RCPT || is_first_domain(ingress->settings, domain.text))
+		server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED)
-		transaction->known_domain = asked_domain(transaction);
+		transaction->known_domain = domain;
 	decide(transaction, postmaster);
 }
 
@@ -194,17 +201,21 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
 	struct domain_name domain = asked_domain(transaction);
+	bool is_lacking =
+	        result->is_relay_denied || strcmp(ingress->status.lacking.domain.text, domain.text) == 0;
 
 	transaction->result = *result;
 	if (!verdict_needs_postmaster(result))
 		decide(transaction,
 		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
-	else if (result->code == 0 && !server_monitor_check_rule(ingress))
+	else if (result->code == 0 && !server_monitor_check_transparency(ingress))
 		decide(transaction, POSTMASTER_UNREACHABLE);
+	else if (result->code != 0 && is_lacking)
+		decide(transaction, POSTMASTER_REFUSED);
 	else if (result->code != 0 && strcmp(transaction->known_domain.text, domain.text) == 0)
 		decide(transaction, POSTMASTER_ACCEPTED);
 	else
-		recipient_probe_postmaster(ingress, domain.text, on_postmaster_result, transaction);
+		server_monitor_probe(ingress, domain.text, on_postmaster_result, transaction);
 }
 
 /* Asks the server about the pending recipient, or sends it the message. */

@@ -77,15 +77,15 @@ static int close_keeping_errno(int fd)
 	return -1;
 }
 
-/* Returns a socket, bound to `source` and `port` unless `source` is NULL; or -1. */
-static int open_socket(int family, const struct address *source, uint16_t port)
+int transparent_open(int type, const struct address *source, uint16_t port)
 {
-	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int family = family_of(source);
+	int fd = socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int level = family == AF_INET ? IPPROTO_IP : IPPROTO_IPV6;
 	int option = family == AF_INET ? IP_TRANSPARENT : IPV6_TRANSPARENT;
 	struct sockaddr_storage address;
 
-	if (fd < 0 || source == NULL)
+	if (fd < 0)
 		return fd;
 	sockaddr_of(source, port, &address);
 	if (setsockopt(fd, level, option, &(int){1}, sizeof(int)) != 0 ||
@@ -97,7 +97,7 @@ static int open_socket(int family, const struct address *source, uint16_t port)
 
 bool transparent_is_ready(const struct address *client, uint16_t server_port)
 {
-	int fd = open_socket(family_of(client), client, TRANSPARENT_PORT_FIRST);
+	int fd = transparent_open(SOCK_STREAM, client, TRANSPARENT_PORT_FIRST);
 
 	if (fd >= 0)
 		close(fd);
@@ -114,7 +114,9 @@ int transparent_connect(const struct address *source, const struct address *serv
 	sockaddr_of(server, port, &target);
 	for (unsigned i = 0; i < PORT_COUNT; i++) {
 		uint16_t source_port = (uint16_t)(TRANSPARENT_PORT_FIRST + (first + i) % PORT_COUNT);
-		int fd = open_socket(family_of(server), source, source_port);
+		int fd = source != NULL
+		                 ? transparent_open(SOCK_STREAM, source, source_port)
+		                 : socket(family_of(server), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 		if (fd >= 0 &&
 		        (connect(fd, (struct sockaddr *)&target, sizeof target) == 0 || errno == EINPROGRESS))

@@ -25,6 +25,9 @@ extern const struct address transparent_target4, transparent_target6;
  */
 bool transparent_is_ready(const struct address *client, uint16_t server_port);
 
+/* Returns a non-blocking socket of `type` that is bound to any address; or -1 with errno. */
+int transparent_open(int type, const struct address *source, uint16_t port);
+
 /*
  * Starts a non-blocking connect. `source` NULL: from an address of this machine. Returns the socket, or -1
  * with errno; EADDRINUSE if all source ports of that client are in use.

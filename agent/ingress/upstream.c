@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/ingress/nat_check.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
@@ -59,6 +60,7 @@ struct upstream {
 	unsigned candidate_count, tried;
 
 	struct stream *stream;
+	int fd; /* of `stream` */
 	enum phase phase;
 	struct exchange exchange;
 	off_t message_offset;
@@ -85,12 +87,12 @@ uint16_t upstream_port(const struct settings *settings)
 	return settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
 }
 
-struct upstream_request upstream_probe_of(const char *local_part, const char *domain)
+struct upstream_request upstream_probe_of(const char *domain)
 {
 	struct upstream_request request = {.plan.wants_tls = false};
 	struct exchange_plan *plan = &request.plan;
 
-	snprintf(plan->envelope.recipient, sizeof plan->envelope.recipient, "%s@%s", local_part, domain);
+	snprintf(plan->envelope.recipient, sizeof plan->envelope.recipient, "postmaster@%s", domain);
 	snprintf(plan->helo, sizeof plan->helo, "ingress.%.240s", domain);
 	return request;
 }
@@ -333,11 +335,15 @@ static bool is_own_relay(const struct upstream *upstream, const struct address *
 	       (sockaddr_is_local(server) || address_compare(server, &settings->public4) == 0);
 }
 
+static bool connects_transparently(const struct upstream *upstream)
+{
+	return upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
+}
+
 /* Tries the next address. `error` is the errno of the last attempt. */
 static void connect_next(struct upstream *upstream, int error)
 {
-	bool is_transparent =
-	        upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
+	bool is_transparent = connects_transparently(upstream);
 	const struct address *server;
 
 	disconnect(upstream);
@@ -357,6 +363,7 @@ static void connect_next(struct upstream *upstream, int error)
 		fd = transparent_connect(
 		        is_transparent ? &upstream->client : NULL, server, upstream->server.port);
 		if (fd >= 0) {
+			upstream->fd = fd;
 			upstream->stream = stream_open(&upstream->ingress->loop, fd, on_stream, upstream);
 			stream_set_timeout(upstream->stream, CONNECT_TIMEOUT_MS);
 			stream_wait_writable(upstream->stream);
@@ -367,7 +374,22 @@ static void connect_next(struct upstream *upstream, int error)
 	end(upstream, sockaddr_error(error));
 }
 
-/* Returns false if the connection has failed, and the next address is being tried. */
+/*
+ * Gives up a connection whose source the firewall has rewritten, before anything is sent: the server may
+ * trust the new address. A rule for one network, such as a LAN, leaves the fallback client usable.
+ */
+static void abandon_rewritten(struct upstream *upstream)
+{
+	if (upstream->fallback.length > 0) {
+		upstream->tried = upstream->candidate_count;
+		connect_next(upstream, ENETUNREACH);
+		return;
+	}
+	upstream->ingress->is_rewritten = true;
+	end(upstream, failure_reason(FAILURE_SOURCE_REWRITTEN));
+}
+
+/* Returns false if the connection is of no use; then the next address is being tried, if there is one. */
 static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 {
 	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
@@ -375,6 +397,13 @@ static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 	if (error != 0) {
 		connect_next(upstream, error);
 		return false;
+	}
+	if (connects_transparently(upstream)) {
+		if (nat_check_rewrites_connection(upstream->fd)) {
+			abandon_rewritten(upstream);
+			return false;
+		}
+		upstream->ingress->is_rewritten = false;
 	}
 	upstream->phase = PHASE_DIALOGUE;
 	if (upstream->server.uses_proxy)
@@ -428,10 +457,6 @@ static void add_local_candidates(struct upstream *upstream)
 	const struct address *const for_messages[] = {&transparent_target4, &transparent_target6,
 	        &settings->public4, &settings->public6, &loopback_address, &loopback6};
 
-	if (address_is_loopback(&upstream->client)) {
-		add_candidate(upstream, &loopback_address);
-		return;
-	}
 	for (size_t i = 0; i < ARRAY_COUNT(for_probes); i++) {
 		const struct address *address = upstream->client.length > 0 ? for_messages[i] : for_probes[i];
 
@@ -538,6 +563,11 @@ void upstream_ask(struct upstream *upstream, const struct upstream_request *requ
 	if (upstream->stream != NULL)
 		stream_set_timeout(upstream->stream, 0);
 	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}
+
+bool upstream_is_busy(const struct upstream *upstream)
+{
+	return upstream->done != NULL;
 }
 
 void upstream_close(struct upstream *upstream)

@@ -38,8 +38,11 @@ struct upstream *upstream_open(struct ingress *ingress);
 void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
         void *context);
 
+/* Returns true until the last exchange has its result. */
+bool upstream_is_busy(const struct upstream *upstream);
+
 /* Says QUIT and frees the handle, once a running exchange has its result. NULL is allowed. */
 void upstream_close(struct upstream *upstream);
 
-/* Returns a request that probes the recipient `local_part`@`domain` from this machine's own address. */
-struct upstream_request upstream_probe_of(const char *local_part, const char *domain);
+/* Returns a request that probes postmaster at `domain` from this machine's own address. */
+struct upstream_request upstream_probe_of(const char *domain);

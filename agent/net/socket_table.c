@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/net/sockaddr.h"
+
 enum { DUMP_PART_SIZE = 32768 }; /* the most that the kernel sends at once */
 
 /* Returns the state of the socket that a packet from `client` to `server` reaches; TCP_CLOSE if none. */
@@ -58,30 +60,13 @@ bool socket_table_has_connection(const struct endpoint *client, const struct end
 	int state = find_socket(client, server);
 
 	/* Without such a connection, the kernel returns the listening socket. */
-	return state != TCP_CLOSE && state != TCP_LISTEN;
+	return state != TCP_CLOSE && state != TCP_LISTEN && state != TCP_TIME_WAIT;
 }
 
-/* The listeners of one family at one port. */
-struct listeners {
-	unsigned wildcard, specific; /* without those at loopback */
-};
+typedef void visit_fn(void *context, const struct inet_diag_msg *socket);
 
-static void count_listener(const struct inet_diag_msg *socket, struct listeners *listeners)
-{
-	static const uint8_t any[ADDRESS_V6_BYTES], mapped_loopback[] = {[10] = 0xff, 0xff, 127};
-	struct address address = {
-	        .length = socket->idiag_family == AF_INET ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES};
-
-	memcpy(address.bytes, socket->id.idiag_src, address.length);
-	if (memcmp(address.bytes, any, sizeof any) == 0)
-		listeners->wildcard++;
-	else if (!address_is_loopback(&address) &&
-	         memcmp(address.bytes, mapped_loopback, sizeof mapped_loopback) != 0)
-		listeners->specific++;
-}
-
-/* Counts the listeners at `port` in the next part of a dump. Returns false after the last part. */
-static bool read_listeners(int fd, uint16_t port, struct listeners *listeners)
+/* Visits the sockets at `port` in the next part of a dump. Returns false after the last part. */
+static bool read_dump(int fd, uint16_t port, visit_fn *visit, void *context)
 {
 	uint8_t part[DUMP_PART_SIZE];
 	ssize_t length = recv(fd, part, sizeof part, MSG_DONTWAIT);
@@ -96,12 +81,13 @@ static bool read_listeners(int fd, uint16_t port, struct listeners *listeners)
 		if (entry.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || entry.header.nlmsg_len < sizeof entry)
 			return false;
 		if (entry.socket.id.idiag_sport == htons(port))
-			count_listener(&entry.socket, listeners);
+			visit(context, &entry.socket);
 	}
 	return length >= (ssize_t)sizeof entry;
 }
 
-static bool is_shared_in(uint8_t family, uint16_t port)
+/* Visits the sockets of one family at the local `port`. `states` has a bit for each TCP state wanted. */
+static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_fn *visit, void *context)
 {
 	const struct {
 		struct nlmsghdr header;
@@ -110,20 +96,71 @@ static bool is_shared_in(uint8_t family, uint16_t port)
 	        .header = {.nlmsg_len = sizeof message,
 	                .nlmsg_type = SOCK_DIAG_BY_FAMILY,
 	                .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-	        .request = {.sdiag_family = family,
-	                .sdiag_protocol = IPPROTO_TCP,
-	                .idiag_states = 1U << TCP_LISTEN},
+	        .request = {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = states},
 	};
 	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-	struct listeners listeners = {0, 0};
 	bool has_more;
 
 	if (fd < 0)
-		return false;
+		return;
 	has_more = send(fd, &message, sizeof message, 0) > 0;
 	while (has_more)
-		has_more = read_listeners(fd, port, &listeners);
+		has_more = read_dump(fd, port, visit, context);
 	close(fd);
+}
+
+/* Converts an address of `socket`. One that is IPv4-mapped becomes IPv4. */
+static struct address address_in(const struct inet_diag_msg *socket, const void *bytes)
+{
+	static const uint8_t mapped[] = {[10] = 0xff, 0xff};
+	bool is_mapped = socket->idiag_family == AF_INET6 && memcmp(bytes, mapped, sizeof mapped) == 0;
+	struct address address = {
+	        .length = socket->idiag_family == AF_INET || is_mapped ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES};
+
+	memcpy(address.bytes, (const uint8_t *)bytes + (is_mapped ? sizeof mapped : 0), address.length);
+	return address;
+}
+
+static void find_privileged_local_client(void *is_found, const struct inet_diag_msg *socket)
+{
+	struct address client = address_in(socket, socket->id.idiag_dst);
+
+	if (ntohs(socket->id.idiag_dport) < IPPORT_RESERVED && sockaddr_is_local(&client))
+		*(bool *)is_found = true;
+}
+
+bool socket_table_has_privileged_local_client(uint16_t port)
+{
+	const uint32_t states = 1U << TCP_ESTABLISHED | 1U << TCP_SYN_RECV;
+	bool is_found = false;
+
+	visit_sockets(AF_INET, states, port, find_privileged_local_client, &is_found);
+	visit_sockets(AF_INET6, states, port, find_privileged_local_client, &is_found);
+	return is_found;
+}
+
+/* The listeners of one family at one port. */
+struct listeners {
+	unsigned wildcard, specific; /* without those at loopback */
+};
+
+static void count_listener(void *context, const struct inet_diag_msg *socket)
+{
+	static const uint8_t any[ADDRESS_V6_BYTES];
+	struct address address = address_in(socket, socket->id.idiag_src);
+	struct listeners *listeners = context;
+
+	if (memcmp(address.bytes, any, sizeof any) == 0)
+		listeners->wildcard++;
+	else if (!address_is_loopback(&address))
+		listeners->specific++;
+}
+
+static bool is_shared_in(uint8_t family, uint16_t port)
+{
+	struct listeners listeners = {0, 0};
+
+	visit_sockets(family, 1U << TCP_LISTEN, port, count_listener, &listeners);
 	return listeners.wildcard > 1 || listeners.specific > 0;
 }
 

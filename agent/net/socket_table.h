@@ -18,3 +18,6 @@ bool socket_table_is_shared(uint16_t port);
 
 /* Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. */
 bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server);
+
+/* Returns true if it holds one to `port` from an address of its own, and a port below 1024. */
+bool socket_table_has_privileged_local_client(uint16_t port);

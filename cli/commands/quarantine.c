@@ -22,7 +22,7 @@
 #include "store/process.h"
 #include "store/quarantine.h"
 
-enum { PIECE_SIZE = 4096 };
+enum { PIECE_SIZE = 4096, ID_PART_MIN = 4 };
 
 enum exit_status become_ingress_user(const struct cli *cli)
 {
@@ -41,6 +41,12 @@ enum exit_status become_ingress_user(const struct cli *cli)
 
 /* --- list --- */
 
+struct listing {
+	const struct paths *paths;
+	unsigned count;
+	json_t *entries; /* with --json */
+};
+
 static const char *reason_of(const struct message_record *record)
 {
 	const char *cause = refusal_cause_text(record->cause);
@@ -50,26 +56,37 @@ static const char *reason_of(const struct message_record *record)
 
 static void print_entry(void *context, const struct message_record *record, bool has_content)
 {
-	++*(unsigned *)context;
+	struct listing *listing = context;
+	char subject[SUBJECT_SIZE];
+
+	listing->count++;
+	quarantine_read_subject(listing->paths, record->id, subject);
 	print(_("%s  %s ago, from %s through %s\n"), record->id, age_text(time(NULL) - record->time_s).text,
 	        record->client.length > 0 ? address_text(&record->client).text : "?", record->relay);
-	print("  <%s> -> <%s>\n  %s\n", record->sender, record->recipient, reason_of(record));
+	print("  <%s> -> <%s>\n", record->sender, record->recipient);
+	if (subject[0] != '\0')
+		print(_("  Subject: %s\n"), subject);
+	print("  %s\n", reason_of(record));
 	if (!has_content)
 		print("%s", _("  Only the envelope is left: the quarantine was full.\n"));
 }
 
 static void append_entry(void *context, const struct message_record *record, bool has_content)
 {
+	struct listing *listing = context;
 	json_t *entry = message_record_to_json(record);
+	char subject[SUBJECT_SIZE];
 
+	quarantine_read_subject(listing->paths, record->id, subject);
+	json_object_set_new(entry, "subject", json_string(subject));
 	json_object_set_new(entry, "has_content", json_boolean(has_content));
-	json_array_append_new(context, entry);
+	json_array_append_new(listing->entries, entry);
 }
 
 static enum exit_status list_as_json(const struct cli *cli)
 {
 	json_t *entries = json_array();
-	bool is_read = quarantine_list(&cli->paths, append_entry, entries);
+	bool is_read = quarantine_list(&cli->paths, append_entry, &(struct listing){&cli->paths, 0, entries});
 	enum exit_status status = is_read ? EXIT_OK : fail_file(cli->paths.ingress);
 
 	if (is_read)
@@ -81,12 +98,13 @@ static enum exit_status list_as_json(const struct cli *cli)
 
 static enum exit_status list(const struct cli *cli)
 {
-	unsigned count = 0;
+	struct listing listing = {.paths = &cli->paths};
 
-	if (!quarantine_list(&cli->paths, print_entry, &count))
+	if (!quarantine_list(&cli->paths, print_entry, &listing))
 		return fail_file(cli->paths.ingress);
-	print("%s", count == 0 ? _("The quarantine is empty.\n")
-	                       : _("To read one, type: meshctl quarantine show ID\n"));
+	print("%s", listing.count == 0 ? _("The quarantine is empty.\n")
+	                               : _("To read one, type: meshctl quarantine show ID\nThe last few "
+	                                   "characters of an ID are enough.\n"));
 	return EXIT_OK;
 }
 
@@ -160,17 +178,21 @@ static enum exit_status release(const struct cli *cli, const char *id)
 	        "--release", id, NULL};
 	int fd = quarantine_open_message(&cli->paths, id);
 	struct process_result result;
-	bool is_released;
+	bool is_released, is_attached;
 
 	if (fd < 0)
 		return fail_to_open(cli, id);
 	close(fd);
 	is_released = process_run(&(struct process_options){.argv = argv}, &result);
+	is_attached = strcmp(result.output, "attached\n") == 0;
 	free(result.output);
 	if (!is_released)
 		return fail(_("to save it as a file, type: meshctl quarantine show ID >message.eml"),
 		        _("%s stays in the quarantine: %s"), id, result.message);
-	print(_("The mail server has accepted %s.\n"), id);
+	if (is_attached)
+		print(_("The mail server refused %s again, and has accepted it as an attachment.\n"), id);
+	else
+		print(_("The mail server has accepted %s.\n"), id);
 	return EXIT_OK;
 }
 
@@ -184,29 +206,58 @@ static enum exit_status discard(const struct cli *cli, const char *id)
 
 typedef enum exit_status action_fn(const struct cli *cli, const char *id);
 
-/* Applies `action` to each message ID on the command line. Does nothing if one of the IDs is unknown. */
+/* The search for the message whose ID contains `part`. */
+struct search {
+	const char *part;
+	unsigned match_count;
+	char id[QUARANTINE_ID_SIZE]; /* of the last match */
+};
+
+static void match_entry(void *context, const struct message_record *record, bool has_content)
+{
+	struct search *search = context;
+
+	(void)has_content;
+	if (strstr(record->id, search->part) != NULL) {
+		search->match_count++;
+		memcpy(search->id, record->id, sizeof search->id);
+	}
+}
+
+/* Completes `search`, or prints why it does not name one message. */
+static enum exit_status find_message(const struct cli *cli, struct search *search)
+{
+	if (strlen(search->part) < ID_PART_MIN)
+		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
+		        _("\"%s\" is too short: type at least 4 characters of the ID"), search->part);
+	if (!quarantine_list(&cli->paths, match_entry, search) && errno != ENOENT)
+		return fail_file(cli->paths.ingress);
+	if (search->match_count == 0)
+		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
+		        _("there is no message %s in the quarantine"), search->part);
+	if (search->match_count > 1)
+		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
+		        _("several messages have %s in their ID: type more of it"), search->part);
+	return EXIT_OK;
+}
+
+/* Applies `action` to each message named on the command line. Does nothing unless all are found. */
 static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
 {
 	enum exit_status status = become_ingress_user(cli);
+	struct search *searches = allocate(cli->argc, sizeof *searches);
+	bool are_found;
 
-	if (status != EXIT_OK)
-		return status;
-	for (unsigned i = 0; i < cli->argc; i++) {
-		const char *id = cli->argv[i];
-		struct message_record record;
-
-		errno = 0;
-		if (quarantine_id_is_valid(id) && quarantine_read_record(&cli->paths, id, &record))
-			continue;
-		if (errno == EACCES)
-			return fail_file(cli->paths.ingress);
-		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
-		        _("there is no message %s in the quarantine"), id);
+	for (unsigned i = 0; i < cli->argc && status == EXIT_OK; i++) {
+		searches[i].part = cli->argv[i];
+		status = find_message(cli, &searches[i]);
 	}
-	for (unsigned i = 0; i < cli->argc; i++) {
-		if (action(cli, cli->argv[i]) != EXIT_OK)
+	are_found = status == EXIT_OK;
+	for (unsigned i = 0; i < cli->argc && are_found; i++) {
+		if (action(cli, searches[i].id) != EXIT_OK)
 			status = EXIT_FAILED;
 	}
+	free(searches);
 	return status;
 }
 

@@ -14,6 +14,8 @@
 #include "proto/health/finding.h"
 #include "proto/util/assert.h"
 #include "proto/util/failure.h"
+#include "store/json_file.h"
+#include "store/quarantine.h"
 
 enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view)
 {
@@ -89,8 +91,14 @@ enum exit_status command_quarantine_notice(struct cli *cli)
 {
 	json_t *view;
 	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
+	json_t *newest;
 
-	return status == EXIT_OK ? query_print(cli, render_quarantine_notice, view) : status;
+	if (status != EXIT_OK)
+		return status;
+	newest = json_file_read(cli->paths.ingress, QUARANTINE_SUMMARY_FILE);
+	if (newest != NULL)
+		json_object_set_new(view, "quarantine_newest", newest);
+	return query_print(cli, render_quarantine_notice, view);
 }
 
 enum exit_status command_policy(struct cli *cli)

@@ -37,16 +37,21 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_defers_messages",
                 .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
-                .text = N_("Your mail server has deferred several attempts in a row, and has accepted no message since. Their number: {count}. With greylisting, or if they were spam, that is normal."),
+                .text = N_("Your mail server has deferred several attempts in a row, and has accepted no "
+                           "message since. Their number: {count}. With greylisting, or if they were spam, "
+                           "that is normal."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of your mail server. Do its DNS resolver and its content filter work?"),
+                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of "
+                             "your mail server.\nDo its DNS resolver and its content filter work?"),
         },
         {
                 .code = "mta_refuses_messages",
                 .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
-                .text = N_("Your mail server has refused several messages in a row, and has accepted none since. Their number: {count}. If they were spam, that is normal."),
+                .text = N_("Your mail server has refused several messages in a row, and has accepted none "
+                           "since. Their number: {count}. If they were spam, that is normal."),
                 .quote = N_("Its last reply was:"),
-                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of your mail server."),
+                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of "
+                             "your mail server."),
         },
         {
                 .code = "mta_queue_stuck",
@@ -84,9 +89,8 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_no_postmaster",
                 .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT POSTMASTER"),
-                .text = N_(
-                        "Your mail server doesn't accept postmaster@{host}. So it may be only half working. "
-                        "What it refuses stays queued at your relays, and they can't verify recipients."),
+                .text = N_("Your mail server doesn't accept postmaster@{host}. So it may lack that domain, "
+                           "or be only half working. What it refuses is deferred meanwhile."),
                 .quote = N_("Its reply was:"),
                 .remedy = N_("add {host} to your mail server's own domains, and give postmaster@{host} a "
                              "mailbox or an alias. If it has one, read the log of your mail server.\nIf the "
@@ -120,9 +124,19 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "ingress_rule_missing",
                 .headline = N_("YOUR INGRESS HAS LOST ITS ROUTING RULE"),
-                .text = N_("Without that rule the ingress can't show your mail server the sender's address. "
-                           "So it accepts nothing. Relays queue your mail meanwhile."),
+                .text = N_("That rule is missing, or another, such as a tunnel's, is ahead of it. Then the "
+                           "ingress can't show your mail server the sender's address. So it accepts nothing. "
+                           "Relays queue your mail meanwhile."),
                 .remedy = "systemctl restart meshd-ingress@{net}",
+        },
+        {
+                .code = "client_rewritten",
+                .headline = N_("YOUR FIREWALL HIDES THE SENDERS' ADDRESSES"),
+                .text = N_("A MASQUERADE or SNAT rule gives every sender an address of this machine. Your "
+                           "mail server may trust that address, and accept forged mail. So the ingress "
+                           "passes nothing on. Relays queue your mail meanwhile."),
+                .remedy = N_("find the rule: nft list ruleset; iptables -t nat -S\nLimit it to the outgoing "
+                             "interface: oifname eth0, or -o eth0.\nThen type: meshctl check"),
         },
         {
                 .code = "identity_cloned",

@@ -252,6 +252,19 @@ static void print_quarantine(FILE *out, const json_t *view)
 	fprintf(out, "  %s\n", _("To see the list, type as root: meshctl quarantine list"));
 }
 
+static void print_newest_in_quarantine(FILE *out, const json_t *newest)
+{
+	if (json_array_size(newest) > 0)
+		fprintf(out, "%s\n\n", _("The newest, with the sender and Subject that they claim:"));
+	for (size_t i = 0; i < json_array_size(newest); i++) {
+		const json_t *message = json_array_get(newest, i);
+
+		fprintf(out, "%s  <%s> -> <%s>\n  > %s\n\n", field_text(message, "id"),
+		        field_text(message, "sender"), field_text(message, "recipient"),
+		        field_text(message, "subject"));
+	}
+}
+
 void render_quarantine_notice(FILE *out, const json_t *view)
 {
 	fprintf(out, _("New mail in quarantine at %s\n\n"), field_text(view, "name"));
@@ -259,6 +272,7 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 	        _("Your relays brought messages that your mail server did not accept. Their senders got no "
 	          "bounce, because the sender's address may be forged. Most such messages are spam."));
 	fputc('\n', out);
+	print_newest_in_quarantine(out, json_object_get(view, "quarantine_newest"));
 	print_quarantine(out, view);
 	fprintf(out, "  %s\n\n", _("To deliver one, type as root: meshctl quarantine release ID"));
 	fprintf(out, _("Days until a message is deleted: %lld. This notice comes at most once a day.\n"),

@@ -11,21 +11,32 @@ TABLE=109
 TARGET4=169.254.25.25/32
 TARGET6=fd42:6d65:7368:ffff::25/128
 
-# add_rules -4|-6 TARGET
+# rule -4|-6 add|del SOURCE_PORT
+rule() {
+	ip "$1" rule "$2" ipproto tcp sport "$3" dport 954-988 lookup $TABLE protocol kernel
+}
+
+# add_rules -4|-6 TARGET SAMPLE_CLIENT
+#
+# A rule without a preference goes just ahead of all others. So do those of a tunnel that starts later; the
+# ingress then exits, and this script moves ours ahead again. Preference 0 would always win, but then all
+# later rules get 0 too, which reverses their order and breaks wg-quick.
 add_rules() {
 	ip "$1" address replace "$2" dev lo || return
 	ip "$1" route replace local default dev lo table $TABLE || return
 	# A container's replies are routed before NAT gives them the published port: they have port 25.
 	for source_port in "$port" 25; do
-		ip "$1" rule list table $TABLE | grep -q " sport $source_port " ||
-			ip "$1" rule add pref $TABLE ipproto tcp sport "$source_port" dport 954-988 \
-				lookup $TABLE protocol kernel || return
+		if ! ip "$1" route get "$3" ipproto tcp sport "$source_port" dport 954 2>/dev/null |
+			grep -q '^local '; then
+			rule "$1" del "$source_port" 2>/dev/null || :
+			rule "$1" add "$source_port" || return
+		fi
 	done
 }
 
 # remove_rules -4|-6 TARGET
 remove_rules() {
-	while ip "$1" rule del pref $TABLE lookup $TABLE; do :; done
+	while ip "$1" rule del lookup $TABLE; do :; done
 	ip "$1" route del local default dev lo table $TABLE || :
 	ip "$1" address del "$2" dev lo || :
 }
@@ -35,6 +46,6 @@ if [ "$1" = --remove ]; then
 	remove_rules -6 $TARGET6 2>/dev/null
 else
 	port=$(meshd-ingress --net "$1" --server-port)
-	add_rules -4 $TARGET4
-	add_rules -6 $TARGET6 2>/dev/null || :
+	add_rules -4 $TARGET4 192.0.2.1
+	add_rules -6 $TARGET6 2001:db8::1 2>/dev/null || :
 fi

@@ -23,6 +23,7 @@ static const struct finding_type types[FINDING_CODES] = {
         [FINDING_NO_TLS_KEY] = {"no_tls_key", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_INGRESS_DOWN] = {"ingress_down", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_INGRESS_RULE_MISSING] = {"ingress_rule_missing", STAGE_MTA, SEVERITY_ACTION},
+        [FINDING_CLIENT_REWRITTEN] = {"client_rewritten", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_IDENTITY_CLONED] = {"identity_cloned", STAGE_MTA, SEVERITY_ACTION},
         [FINDING_VPN_DOWN] = {"vpn_down", STAGE_MTA, SEVERITY_ACTION},
 

@@ -60,8 +60,9 @@ enum finding_code {
 	FINDING_NO_TLS_KEY,           /* tls.pem cannot be read */
 	FINDING_INGRESS_DOWN,         /* reason */
 	FINDING_INGRESS_RULE_MISSING,
-	FINDING_IDENTITY_CLONED, /* another machine signs with our key */
-	FINDING_VPN_DOWN,        /* this machine lacks its VPN address */
+	FINDING_CLIENT_REWRITTEN, /* by source NAT on this machine */
+	FINDING_IDENTITY_CLONED,  /* another machine signs with our key */
+	FINDING_VPN_DOWN,         /* this machine lacks its VPN address */
 
 	/* Diagnoses of STAGE_RELAYS */
 	FINDING_NO_FRIENDS,

@@ -58,6 +58,8 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 		return finding_make(FINDING_INGRESS_DOWN, NULL, ingress->reason);
 	if (report->visibility == CLIENT_NO_RULE)
 		return plain(FINDING_INGRESS_RULE_MISSING);
+	if (report->visibility == CLIENT_REWRITTEN)
+		return plain(FINDING_CLIENT_REWRITTEN);
 	if (report->server == SERVER_STATE_UNKNOWN)
 		return plain(FINDING_MTA_PENDING);
 	if (report->server == SERVER_STATE_DOWN)
@@ -65,16 +67,25 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	return plain(FINDING_NONE);
 }
 
-/* Checks that the server accepts postmaster at our first domain. */
+static struct finding no_postmaster(const char *domain, const char *reason)
+{
+	struct finding finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, reason);
+
+	finding_set_name(finding.host, domain);
+	return finding;
+}
+
+/* Checks that the server accepts postmaster at each of our domains. The probes stop at the first failure. */
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
-	struct finding finding;
+	const struct settings *settings = facts->ctx->settings;
+	const struct ingress_status *report = facts->report;
 
-	if (facts->report->server != SERVER_STATE_NO_POSTMASTER)
-		return plain(FINDING_NONE);
-	finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, facts->report->server_reason);
-	finding_set_name(finding.host, facts->ctx->settings->domains[0].text);
-	return finding;
+	if (report->server == SERVER_STATE_NO_POSTMASTER)
+		return no_postmaster(settings->domains[0].text, report->server_reason);
+	if (settings_claims(settings, report->lacking.domain.text))
+		return no_postmaster(report->lacking.domain.text, report->lacking.reason);
+	return plain(FINDING_NONE);
 }
 
 /* Diagnoses the server's replies to real messages. An outsider can provoke them, so they are no failure. */
@@ -146,8 +157,7 @@ struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	static struct finding (*const parts[])(const struct home_facts *facts) = {diagnose_machine,
-	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks,
-	        diagnose_own_relay};
+	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks, diagnose_own_relay};
 	const struct home_facts facts = {
 	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};
 	struct finding diagnosis = plain(FINDING_NONE);

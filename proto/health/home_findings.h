@@ -13,9 +13,9 @@
 #include "proto/health/inputs.h"
 
 enum {
-	DEFERRALS_SUSPECT = 2, /* this many deferrals in a row make the server suspect */
-	REFUSALS_SUSPECT = 4, /* likewise refusals, which are more common */
-	QUEUE_STALLED_S = 10 * 60,    /* a message that has not even been tried for so long is stuck */
+	DEFERRALS_SUSPECT = 2,     /* this many deferrals in a row make the server suspect */
+	REFUSALS_SUSPECT = 4,      /* likewise refusals, which are more common */
+	QUEUE_STALLED_S = 10 * 60, /* a message that has not even been tried for so long is stuck */
 };
 
 /*

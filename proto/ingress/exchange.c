@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "proto/util/alloc.h"
+
 enum {
 	SMTP_READY = 220,
 	SMTP_SEND_DATA = 354,
@@ -32,8 +34,23 @@ static bool names_unknown_user(const struct smtp_reply *reply)
 	if (reply->has_enhanced_code)
 		return reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
 	return strcmp(reply->text, "550 Unrouteable address") == 0 ||
-	       strcmp(reply->text, "550 Unknown user") == 0 ||
-	       strcmp(reply->text, "550 relay not permitted") == 0;
+	       strcmp(reply->text, "550 Unknown user") == 0;
+}
+
+/*
+ * Returns true if the reply refuses to relay. Its codes are those of any other policy, so the text decides:
+ * that of Postfix, Exim, sendmail and Courier, or chasquid.
+ */
+static bool denies_relay(const struct smtp_reply *reply)
+{
+	static const char *const texts[] = {
+	        "Relay access denied", "relay not permitted", "Relaying denied", "Relay not allowed"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+		if (reply->code >= 400 && strstr(reply->text, texts[i]) != NULL)
+			return true;
+	}
+	return false;
 }
 
 /* Ends the exchange without setting a result code. The text of the last reply is kept as the explanation. */
@@ -57,6 +74,7 @@ static enum exchange_action finish(struct exchange *exchange)
 	if (!is_unverified(exchange) && !is_repeating(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
 		result->is_unknown_user = names_unknown_user(reply);
+		result->is_relay_denied = denies_relay(reply);
 	}
 	return finish_without_reply(exchange);
 }
@@ -142,7 +160,6 @@ static enum exchange_action on_reply(struct exchange *exchange)
 
 	switch (exchange->result.step) {
 	case STEP_GREETING:
-		exchange->result.is_exim = strstr(exchange->reply.text, " Exim ") != NULL;
 		return is_positive ? send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo)
 		                   : finish(exchange);
 	case STEP_EHLO:
@@ -183,8 +200,7 @@ bool exchange_can_continue(const struct exchange *exchange)
 enum exchange_action exchange_continue(struct exchange *exchange, const struct exchange_plan *plan)
 {
 	exchange->plan = *plan;
-	exchange->result = (struct exchange_result){
-	        .is_exim = exchange->result.is_exim, .saw_fallback = exchange->result.saw_fallback};
+	exchange->result = (struct exchange_result){.saw_fallback = exchange->result.saw_fallback};
 	return send_next(exchange);
 }
 

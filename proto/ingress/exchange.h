@@ -52,11 +52,11 @@ struct exchange_result {
 	enum exchange_step step;         /* the step at which the exchange ended */
 	unsigned code;                   /* of the decisive reply; 0: there is none */
 	bool is_unknown_user;            /* that reply has the enhanced code X.1.1, or Exim's words for it */
+	bool is_relay_denied;            /* that reply says that the recipient's domain is not the server's */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for display */
 	bool is_ours;                    /* we made that reply up, since the server lacks SMTPUTF8 */
 	bool is_silent;                  /* there is none, since the server has taken too long */
 	bool saw_fallback;               /* the connection came from the fallback of struct client */
-	bool is_exim;                    /* the server's greeting names Exim */
 };
 
 struct exchange {

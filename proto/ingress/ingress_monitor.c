@@ -68,7 +68,7 @@ static void store_report(
 static bool is_well(const struct ingress_monitor *monitor)
 {
 	return monitor->is_running && monitor->status.server == SERVER_STATE_OK &&
-	       monitor->status.visibility != CLIENT_NO_RULE;
+	       !visibility_stops_mail(monitor->status.visibility);
 }
 
 /* Records when the ingress last probed the server. If a later probe is awaited, schedules an early read. */
@@ -110,7 +110,7 @@ bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
 {
 	enum server_state server = monitor->status.server;
 
-	return monitor->is_running && monitor->status.visibility != CLIENT_NO_RULE &&
+	return monitor->is_running && !visibility_stops_mail(monitor->status.visibility) &&
 	       server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN;
 }
 

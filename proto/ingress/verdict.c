@@ -121,6 +121,13 @@ enum postmaster verdict_on_postmaster(
 	return POSTMASTER_UNKNOWN;
 }
 
+bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign)
+{
+	if (probe->step != STEP_RCPT)
+		return false;
+	return probe->is_relay_denied || (probe->code / 100 == 5 && (!is_foreign || probe->is_unknown_user));
+}
+
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts)
 {

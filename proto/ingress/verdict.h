@@ -100,6 +100,12 @@ bool verdict_needs_postmaster(const struct exchange_result *result);
 enum postmaster verdict_on_postmaster(
         const struct exchange_result *result, const struct exchange_result *probe);
 
+/*
+ * Returns true if the result of a probe for postmaster shows that the server lacks the domain, or its
+ * postmaster. `is_foreign`: the probe came from an address that the server may refuse for other reasons.
+ */
+bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign);
+
 /* Decides after the server was asked about a recipient or a message, and records a deferral. */
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts);

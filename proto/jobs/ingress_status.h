@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "proto/types/domain.h"
 #include "proto/types/key.h"
 #include "proto/util/reason.h"
 #include "proto/wire/canary.h"
@@ -30,10 +31,23 @@ enum server_state {
 /* Whether the home's server sees the original client's address. */
 enum client_visibility {
 	CLIENT_VISIBLE,
-	CLIENT_NO_RULE, /* the routing rule or a capability is missing: relays get 421 */
-	CLIENT_PROXIED, /* a proxy on this machine, such as docker-proxy, hides it */
-	CLIENT_REMOTE,  /* the server is on another machine, without the PROXY protocol */
+	CLIENT_NO_RULE,   /* the routing rule or a capability is missing: relays get 421 */
+	CLIENT_REWRITTEN, /* the firewall gives each client an address of this machine: relays get 421 */
+	CLIENT_PROXIED,   /* a proxy on this machine, such as docker-proxy, hides it */
+	CLIENT_REMOTE,    /* the server is on another machine, without the PROXY protocol */
 	CLIENT_VISIBILITIES
+};
+
+/* Returns true if no message can be passed to the server. */
+static inline bool visibility_stops_mail(enum client_visibility visibility)
+{
+	return visibility == CLIENT_NO_RULE || visibility == CLIENT_REWRITTEN;
+}
+
+/* The first claimed domain for whose postmaster the server takes no mail from outside. */
+struct lacking_domain {
+	struct domain_name domain; /* "": none was found */
+	char reason[REASON_SIZE];  /* the server's reply */
 };
 
 /* Messages that one relay has brought on one day, delivered or quarantined. */
@@ -56,7 +70,7 @@ struct canary_arrival {
 /* A run of deferrals, or of refusals, with which the home's server has answered real messages. */
 struct streak {
 	uint64_t count;           /* 0: there is none, and the rest means nothing */
-	int64_t last_s;  /* since 1970 */
+	int64_t last_s;           /* since 1970 */
 	char reason[REASON_SIZE]; /* the last reply */
 };
 
@@ -72,6 +86,7 @@ struct ingress_status {
 	enum server_state server;
 	char server_reason[REASON_SIZE]; /* its reply, or why there is none; "" if SERVER_STATE_OK */
 	int64_t probed_ms;               /* wall clock: start of the last finished round of probes; 0: none */
+	struct lacking_domain lacking;
 	struct streaks streaks;
 	enum client_visibility visibility;
 	bool accepts_ipv6; /* the server can see an IPv6 client */

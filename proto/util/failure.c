@@ -18,6 +18,7 @@ static const struct {
         [FAILURE_CLOSED] = FAILURE("closed"),
         [FAILURE_LARGE_PACKETS_LOST] = FAILURE("large-packets-lost"),
         [FAILURE_NO_ROUTING_RULE] = FAILURE("no-routing-rule"),
+        [FAILURE_SOURCE_REWRITTEN] = FAILURE("source-rewritten"),
         [FAILURE_PORT_SHARED] = FAILURE("port-shared"),
         [FAILURE_OWN_RELAY] = FAILURE("own-relay"),
         [FAILURE_NOT_SMTP] = FAILURE("not-smtp"),

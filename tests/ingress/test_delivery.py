@@ -123,7 +123,7 @@ def test_nothing_is_final_while_exim_does_not_know_the_domain(home, server):
     server.replies = {"greeting": "220 home.test ESMTP Exim 4.96", "RCPT": "550 relay not permitted"}
     server.replies_to = {"127.0.0.1": {"RCPT": "250 Accepted"}}
     assert home.connect().send().startswith("4")
-    home.wait_for(server="no-postmaster")
+    assert not home.quarantine()
 
 
 def test_a_server_that_is_down_defers_until_it_is_back(home, server):
@@ -144,7 +144,7 @@ def test_a_server_that_is_down_defers_until_it_is_back(home, server):
 
 def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     session = home.connect()
-    sandbox.run("ip", "rule", "del", "pref", "109")
+    sandbox.run("ip", "rule", "del", "table", "109")
     assert session.send().startswith("4")
     assert home.connect().command("NOOP").startswith("421")
     home.wait_for(client="no-rule")

@@ -2,6 +2,8 @@
 """`meshctl quarantine` beside a running ingress."""
 
 import base64
+import email
+import json
 import os
 
 import pytest
@@ -31,7 +33,8 @@ def refused(home, server):
 
 def test_list_and_show(quarantine, refused):
     listing = quarantine("list").stdout
-    assert f"from {rig.CLIENT} through ana\n  <x@out.test> -> <luz@luz.test>\n  554 5.7.1 Listed?" in listing
+    assert f"from {rig.CLIENT} through ana\n  <x@out.test> -> <luz@luz.test>\n" in listing
+    assert "  Subject: wanted\n  554 5.7.1 Listed?" in listing
     assert [entry["id"] for entry in schema.check("quarantine list", quarantine("--json").stdout)] == [
         refused
     ]
@@ -40,7 +43,33 @@ def test_list_and_show(quarantine, refused):
     assert quarantine("show", refused).stdout.endswith("Subject: wanted\n\n.x\n")
 
 
+def test_a_subject_is_decoded_and_cleaned(home, server, quarantine):
+    subjects = {
+        b"=?UTF-8?B?UmV1bmnD?=\r\n =?utf-8?b?s24=?= del =?iso-8859-1?Q?s=E1bado_3?=": "Reunión del sábado 3",
+        b"=?utf-8?q?a=0A=1B[2J=C2=9B=E2=80=AE=FF=?=": "a??[2J??????=",
+        b"=?koi8-r?q?a=C1?= =?utf-8?b?*?= =?": "a? =?utf-8?b?*?= =?",
+        "ñ".encode() * 400: "ñ" * 79,
+    }
+    server.replies = {".": "554 5.7.1 No"}
+    for subject in subjects:
+        home.connect().send(b"X-Subject: no\r\nsubject: " + subject + b"\r\n\r\nx")
+    home.connect().send(b"To: x\r\n\r\nSubject: in the body")
+    home.wait_for(quarantine_count=len(subjects) + 1)
+    for_the_notice = (rig.STATE / "quarantine-summary.json").read_text()
+    for listing in (quarantine("--json").stdout, for_the_notice):
+        assert {entry["subject"] for entry in json.loads(listing)} == {*subjects.values(), ""}
+
+
+def test_an_id_can_be_shortened_while_it_names_one_message(home, quarantine, refused):
+    home.connect().send()
+    assert "several messages" in quarantine("delete", refused[:4]).stdout
+    assert "too short" in quarantine("delete", refused[-3:]).stdout
+    assert quarantine("delete", refused[-6:]).stdout == f"{refused} is deleted.\n"
+    assert len(home.quarantine()) == 1
+
+
 def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, refused):
+    server.replies = {"MAIL": "554 5.7.1 Listed"}
     failure = quarantine("release", refused)
     assert failure.returncode == 1 and "stays in the quarantine: 554 5.7.1 Listed" in failure.stdout
     error = quarantine("--json", "release", refused).stdout.splitlines()[-1]  # after the text on stderr
@@ -58,11 +87,28 @@ def test_release_does_not_route_to_an_outsider(home, server, quarantine):
     assert not server.deliveries
 
 
-def test_release_keeps_what_exim_would_bounce(server, quarantine, refused):
-    server.replies = {"greeting": "220 home.test ESMTP Exim 4.96"}
-    server.replies_to = {"127.25.25.25": {"RCPT TO:<luz@": "550 Unrouteable address"}}
-    assert "Unrouteable" in quarantine("release", refused).stdout
-    assert not server.deliveries
+def test_release_does_not_use_the_original_sender(server, quarantine, refused):
+    """It would fail SPF, and get the bounce of a server that accepts any recipient from loopback."""
+    assert quarantine("release", refused).returncode == 0
+    assert "MAIL FROM:<postmaster@luz.test> BODY=8BITMIME" in server.deliveries[0].commands
+
+
+def test_release_attaches_what_a_content_rule_refuses(home, server, quarantine, refused):
+    def check_content():
+        return "550 5.7.1 No" if b"wanted" in server.deliveries[-1].messages[-1] else "250 Ok"
+
+    server.replies = {"MAIL FROM:<postmaster": "550 5.7.23 SPF", ".": check_content}
+    original = home.quarantine()[0]["content"]
+    assert "as an attachment" in quarantine("release", refused).stdout
+    _, attachment = email.message_from_bytes(server.deliveries[-1].messages[0]).get_payload()
+    assert attachment.get_payload(decode=True) == original
+    assert not home.quarantine()
+
+
+def test_release_gives_up_at_an_unknown_user(server, quarantine, refused):
+    server.replies = {"RCPT TO:<luz@": "550 5.1.1 Unknown"}
+    assert "550 5.1.1 Unknown" in quarantine("release", refused).stdout
+    assert sum("RCPT TO:<luz@luz.test>" in seen.commands for seen in server.dialogues) == 1
 
 
 def test_delete(home, quarantine, refused):

@@ -113,8 +113,9 @@ static void results_survive_a_round_trip(void **state)
 	                         "b.test not-delegated\nc.test failed SERVFAIL\n"},
 	        {JOB_RECIPIENTS, "@ana.test\n@luz.test\nmarta\n"},
 	        {JOB_INGRESS_STATUS, "port closed\n"},
-	        {JOB_INGRESS_STATUS, "port open\ndisk-full\nprobed 5\ndeferred 2 4 451 No\nrefused "
-	                             "1 3 550 No\n"},
+	        {JOB_INGRESS_STATUS,
+	                "port open\ndisk-full\nprobed 5\nlacking a.test 454 No\ndeferred 2 4 451 No\nrefused "
+	                "1 3 550 No\n"},
 	        {JOB_MTA_PROBE, "defers 452 4.3.1 Insufficient system storage\n"},
 	        {JOB_INGRESS_STATUS,
 	                "port open\nreport 1800000000 listening\nserver no-postmaster 550 No\n"

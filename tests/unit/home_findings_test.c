@@ -141,9 +141,10 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 }
 
 UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accepted),
-        CLUSTER_TEST(one_deferred_spam_changes_nothing), CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
-        CLUSTER_TEST(unknown_users_prove_nothing),
-        CLUSTER_TEST(a_message_that_is_never_tried_is_stuck), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
+        CLUSTER_TEST(one_deferred_spam_changes_nothing),
+        CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
+        CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
+        CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
         CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server))

@@ -55,6 +55,11 @@ static void only_a_server_that_accepts_postmaster_is_green(void **state)
 	report->server = SERVER_STATE_OK;
 	report->visibility = CLIENT_NO_RULE;
 	expect("ingress_rule_missing");
+	report->visibility = CLIENT_REWRITTEN;
+	expect("client_rewritten");
+	report->visibility = CLIENT_VISIBLE;
+	strcpy(report->lacking.domain.text, "luz.test");
+	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
 }
 
 static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state)

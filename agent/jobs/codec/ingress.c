@@ -57,11 +57,12 @@ const struct job_format relay_roster_format = {
 /* --- ingress-status ---
  *
  * Result:	port open|closed
- *		any of: disk-full; probed TIME_MS; deferred|refused COUNT LAST_S REASON
+ *		any of: disk-full; probed TIME_MS; lacking DOMAIN REASON;
+ *		        deferred|refused COUNT LAST_S REASON
  *		then, if the ingress has ever reported, all of these:
  *		report TIME_S listening|not-listening [REASON]
  *		server unknown|ok|no-postmaster|down|defers [REASON]
- *		client visible|no-rule|proxied|remote ipv4|ipv6
+ *		client visible|no-rule|rewritten|proxied|remote ipv4|ipv6
  *		quarantine MESSAGES BYTES NEWEST_S
  *		relay KEY DAY MESSAGES CANARY_HOURS ...
  *		canary KEY TOKEN ...
@@ -75,8 +76,7 @@ static void put_streak(struct buffer *w, const char *keyword, const struct strea
 {
 	if (streak->count == 0)
 		return;
-	buffer_printf(w, "%s %" PRIu64 " %" PRId64, keyword, streak->count,
-	        streak->last_s);
+	buffer_printf(w, "%s %" PRIu64 " %" PRId64, keyword, streak->count, streak->last_s);
 	put_reason(w, streak->reason);
 }
 
@@ -91,6 +91,10 @@ static void put_evidence(struct buffer *w, const struct ingress_result *ingress)
 	buffer_append_texts(w, ingress->is_disk_full ? "disk-full\n" : "");
 	if (ingress->report.probed_ms != 0)
 		buffer_printf(w, "probed %" PRId64 "\n", ingress->report.probed_ms);
+	if (ingress->report.lacking.domain.text[0] != '\0') {
+		buffer_append_texts(w, "lacking ", ingress->report.lacking.domain.text);
+		put_reason(w, ingress->report.lacking.reason);
+	}
 	put_streak(w, "deferred", &streaks->deferred);
 	put_streak(w, "refused", &streaks->refused);
 }
@@ -102,6 +106,12 @@ static void take_streak(struct fields *fields, struct streak *streak)
 	fields_reason(fields, streak->reason);
 }
 
+static void take_lacking(struct fields *fields, struct lacking_domain *lacking)
+{
+	fields_domain(fields, lacking->domain.text);
+	fields_reason(fields, lacking->reason);
+}
+
 /* Parses one of the lines that put_evidence() writes. For any other line returns false, and takes nothing. */
 static bool take_evidence(struct fields *fields, struct ingress_result *ingress)
 {
@@ -111,6 +121,8 @@ static bool take_evidence(struct fields *fields, struct ingress_result *ingress)
 		ingress->is_disk_full = true;
 	else if (fields_accept(fields, "probed"))
 		ingress->report.probed_ms = (int64_t)fields_number(fields, INT64_MAX);
+	else if (fields_accept(fields, "lacking"))
+		take_lacking(fields, &ingress->report.lacking);
 	else if (fields_accept(fields, "deferred"))
 		take_streak(fields, &streaks->deferred);
 	else if (fields_accept(fields, "refused"))

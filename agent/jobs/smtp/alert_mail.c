@@ -2,7 +2,7 @@
  *
  * JOB_ALERT: gives the output of `meshctl status` to the setting alert_command, or mails it to alert_to.
  * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
- * JOB_QUARANTINE_NOTICE: tells the postmaster how many messages are in quarantine.
+ * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
  *
  * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
  * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
@@ -271,8 +271,8 @@ void job_absence_notice(
 }
 
 /*
- * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, because a
- * quarantine notice reveals only a number of messages.
+ * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, as for any
+ * mail between servers; a quarantine notice reveals senders and subjects, but no message.
  */
 static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
 {

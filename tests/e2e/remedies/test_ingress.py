@@ -7,7 +7,7 @@ import pytest
 
 from tests.e2e import homes
 from tests.e2e.homes import CONTAINER_ADDRESS
-from tests.e2e.scenario import LUZ
+from tests.e2e.scenario import LUZ, SHOP
 from tests.support.community import INGRESS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, mailbox_messages
@@ -45,7 +45,30 @@ def test_the_ingress_has_stopped(luz, operator):
 @pytest.mark.remedy("ingress_rule_missing")
 def test_the_routing_rule_is_lost(luz, operator):
     """Under systemd the ingress restarts by itself."""
-    luz.sh("ip rule del pref 109")
+    luz.sh("ip rule del table 109")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("client_rewritten")
+def test_the_firewall_masquerades_on_all_interfaces(luz, operator):
+    luz.run("nft", "add table ip vpn; add chain ip vpn out { type nat hook postrouting priority 100; }")
+    luz.run("nft", "add rule ip vpn out masquerade")
+    limited = "flush chain ip vpn out; add rule ip vpn out oifname eth9 masquerade"
+    operator.by_hand("client_rewritten", lambda _: luz.run("nft", limited))
+    operator.repair("luz")
+    luz.run("nft", "delete table ip vpn")
+
+
+@pytest.mark.remedy("mta_no_postmaster")
+def test_the_server_lacks_a_further_domain(community, luz, operator):
+    """From loopback, Postfix accepts any domain."""
+
+    def remove_the_domain(finding):
+        assert SHOP in finding.command
+        luz.sh(finding.command)
+
+    community.type("luz", f"meshctl domain add {SHOP}")
+    operator.by_hand("mta_no_postmaster", remove_the_domain)
     operator.repair("luz")
 
 

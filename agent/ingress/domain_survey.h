@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Asks the home's server for postmaster at each claimed domain, to find one that it lacks.
+ *
+ * Postfix and Exim accept any domain from this machine, so we also ask as a foreign client, which tests the
+ * transparent connection too. A server may greylist or refuse that client for many reasons. So only a reply
+ * about the recipient counts. The address is drawn from 192.0.2.0/24 (RFC 5737): no sender has it, and
+ * fail2ban sees too little of each to ban it.
+ */
+#pragma once
+
+#include "agent/ingress/ingress.h"
+
+typedef void domain_survey_done_fn(struct ingress *ingress);
+
+/*
+ * Sets `ingress->status.lacking`, and then calls `done`, from the loop. A domain must be claimed, and the
+ * server must just have accepted postmaster at the first from this machine.
+ */
+void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done);

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the ingress finds out about its way to the server: the firewall, routing rules, and the domains."""
+
+import json
+import time
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.sandbox(seconds=30)
+
+FOREIGN_PROBES = [f"192.0.2.{host}" for host in range(256)]
+
+
+def evidence():
+    return json.loads((rig.STATE / "status.json").read_text())["evidence"]
+
+
+def probe_again(home):
+    """Has a whole round of probes run, as `meshctl check` does."""
+    now_ms = int(time.time() * 1000)
+    home.admit(until=0)
+    sandbox.wait_until("a new round has ended", lambda: evidence()["probed_ms"] >= now_ms, interval=0.02)
+
+
+@pytest.fixture
+def nat():
+    """A function that sets the one rule of source NAT."""
+    sandbox.run("nft", "add table ip t; add chain ip t out { type nat hook postrouting priority 100; }")
+    yield lambda rule: sandbox.run("nft", f"flush chain ip t out; add rule ip t out {rule}")
+    sandbox.run("nft", "delete table ip t")
+
+
+@pytest.mark.parametrize("rule", ["masquerade", "tcp dport 25 masquerade random"])
+def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule):
+    client = f"203.0.113.{len(rule)}"  # conntrack remembers those of other tests
+    nat(f"ip daddr != {rig.HOME_VPN} {rule}")
+    assert home.connect().send(client=client).startswith("421")
+    assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in server.dialogues)
+    home.wait_for(client="rewritten")
+    nat("oifname eth0 masquerade")
+    assert home.connect().send().startswith("250")
+    assert [seen.client for seen in server.deliveries] == [rig.CLIENT]
+    home.wait_for(client="visible")
+
+
+def test_masquerading_is_noticed_without_mail_and_in_front_of_a_container(home, server, nat):
+    """Behind a redirection the server's end of the connection cannot be found, as in a container."""
+    sandbox.run("nft", "add chain ip t docker { type nat hook output priority -100; }")
+    sandbox.run("nft", "add rule ip t docker tcp dport 2626 dnat to :25")
+    home.configure("home localhost 2626")
+    home.add_rules()
+    for rule, expected in (("masquerade", "rewritten"), ("oifname eth0 masquerade", "visible")):
+        nat(rule)
+        probe_again(home)
+        home.wait_for(client=expected)
+    assert any(seen.client in FOREIGN_PROBES for seen in server.dialogues)
+
+
+def test_the_routing_rule_gets_ahead_of_a_tunnels(home, server):
+    """As wg-quick adds them: without a preference, so that the second comes first."""
+    rules = ["not fwmark 51820 table 51820", "table main suppress_prefixlength 0"]
+    sandbox.run("ip", *"route add unreachable default table 51820".split())
+    for _ in range(2):
+        for rule in rules:
+            sandbox.run("ip", "rule", "add", *rule.split())
+        home.wait_for(client="no-rule")
+        home.add_rules()
+        assert home.connect().send().startswith("250")
+        listed = sandbox.run("ip", "rule").stdout
+        assert listed.index("lookup 109") < listed.index("suppress") < listed.index("lookup 51820")
+        assert listed.count(" sport 25 ") == 1
+        home.wait_for(client="visible")
+        for rule in rules:
+            sandbox.run("ip", "rule", "del", *rule.split())
+
+
+@pytest.mark.parametrize(
+    "clients, reply, is_lacking",
+    [
+        (FOREIGN_PROBES, "454 4.7.1 <postmaster@shop.test>: Relay access denied", True),
+        (FOREIGN_PROBES, "550 relay not permitted", True),
+        (FOREIGN_PROBES, "550 Unrouteable address", True),
+        ([*FOREIGN_PROBES, rig.LOOPBACK], "550 Invalid recipient", True),
+        (FOREIGN_PROBES, "450 4.2.0 Greylisted", False),
+        (FOREIGN_PROBES, "554 5.7.1 Client host blocked using relays.test", False),
+    ],
+    ids=["postfix", "exim", "no postmaster", "trusts nobody", "greylisting", "blocklist"],
+)
+def test_each_domain_is_asked_for(home, server, clients, reply, is_lacking):
+    server.replies_to = {client: {"RCPT TO:<postmaster@shop": reply} for client in clients}
+    (rig.ETC / "domains").write_text("luz.test\nshop.test\n")
+    probe_again(home)
+    assert evidence()["lacking"] == is_lacking * "shop.test"
+    assert home.connect().send().startswith("250")
+    if is_lacking:
+        server.replies_to = {}
+        probe_again(home)
+        assert not evidence()["lacking"]
