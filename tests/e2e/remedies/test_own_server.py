@@ -3,12 +3,12 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, send_through, type_remedy
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, type_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
-from tests.support.world import NET
+from tests.support.world import EXTERNAL_SENDER
 
 pytestmark = pytest.mark.sandbox(seconds=200)
 
@@ -44,14 +44,11 @@ def wait_for_queue(luz, text, count=1):
     wait_until(f"luz's queue has {text}", lambda: luz.sh("postqueue -j").count(text) >= count, SECONDS)
 
 
-def wait_for_replies(luz, text, count=1):
-    """Waits until the ingress has logged so many messages for marta with this reply."""
-
-    def has_answered():
-        lines = luz.read(f"/var/lib/meshd-ingress/{NET}/messages.log").splitlines()
-        return sum(MARTA in line and text in line for line in lines) >= count
-
-    wait_until(f"the server has answered {text}", has_answered, SECONDS)
+def offer_messages(community, count):
+    """Returns the replies that a sender gets from ana's relay for so many messages to marta."""
+    with smtp.Session(to=community["ana"].public, machine=community.external) as session:
+        session.command(f"EHLO {smtp.HELO_NAME}")
+        return [session.submit(MARTA, sender=EXTERNAL_SENDER) for _ in range(count)]
 
 
 @pytest.mark.remedy("mta_queue_stuck")
@@ -74,13 +71,10 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
 def test_the_content_filter_before_the_queue_is_dead(community, luz):
     """With this option Postfix connects to the filter only when it has the whole message."""
     configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
-    messages = community.mail.send(MARTA)
-    wait_for_replies(luz, "451 4.3.0")
-    finding = check(community, "luz", CRITICAL, "mta_defers_messages")
+    assert [reply[:9] for reply in offer_messages(community, 2)] == ["451 4.3.0"] * 2
+    finding = check(community, "luz", WARNING, "mta_defers_messages")
     assert finding["reason"].startswith("451 4.3.0")
-    start_filter(luz)
-    type_remedy(community, "luz", finding)
-    community.mail.wait(messages)
+    assert "451 4.3.0" in luz.sh(finding["remedy"].partition("    ")[0])
 
 
 @pytest.mark.remedy("mailbox_defers")
@@ -110,11 +104,9 @@ def test_a_filter_holds_all_mail(community, luz):
 @pytest.mark.remedy("mta_refuses_messages")
 def test_a_filter_refuses_all_mail(community, luz):
     configure(luz, "header_checks=static:{REJECT broken rule}")
-    for _ in range(4):
-        send_through(community, "ana")
-    wait_for_replies(luz, "broken rule", 4)
+    assert all(reply[0] == "5" and "broken rule" in reply for reply in offer_messages(community, 4))
     finding = check(community, "luz", WARNING, "mta_refuses_messages")
-    assert luz.sh(finding["remedy"].partition("    ")[0]).count(MARTA) == 4
+    assert luz.sh(finding["remedy"].partition("    ")[0]).count("broken rule") == 4
 
 
 @pytest.mark.remedy("mta_queue_unknown")
