@@ -26,21 +26,21 @@
 #include "proto/wire/queued_message.h"
 
 enum job {
-	JOB_MX_LOOKUP,      /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
-	JOB_RELAY_PROBE,    /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
-	JOB_CANARY,         /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
-	JOB_HOME_PROBE,     /* `home_probe`: test whether a next hop accepts RCPT for postmaster (SPEC 9.2) */
-	JOB_MTA_PROBE,      /* nothing -> `mta_probe`: state of the relay's MTA */
-	JOB_QUEUE,          /* `domains` -> `queue`: mail that is queued for them at the relay */
-	JOB_HOME_QUEUE,     /* `domains` -> `queue`: the same in the queue of the home's own server */
-	JOB_FLUSH,          /* `domains` -> nothing: retry their queued mail now */
-	JOB_DELEGATION,     /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
-	JOB_RECIPIENTS,     /* `domains` -> `recipients`: list local recipients, where the MTA can */
-	JOB_LIST_MESSAGES,  /* `domains`, `listed_address` -> `messages`: their queued envelopes */
-	JOB_RECIPIENT_MAPS, /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
-	JOB_ROUTE_MAPS,     /* `route_maps`: write the routes into the MTA's lookup tables */
-	JOB_RELAY_ROSTER,   /* `roster` -> nothing: write the list of relays that the ingress admits */
-	JOB_INGRESS_STATUS, /* nothing -> `ingress`: read the status of our own ingress */
+	JOB_MX_LOOKUP,         /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
+	JOB_RELAY_PROBE,       /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
+	JOB_CANARY,            /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
+	JOB_HOME_PROBE,        /* `home_probe`: ask a next hop how its server is (SPEC 9.2) */
+	JOB_MTA_PROBE,         /* nothing -> `mta_probe`: state of the relay's MTA */
+	JOB_QUEUE,             /* `domains` -> `queue`: mail that is queued for them at the relay */
+	JOB_HOME_QUEUE,        /* `domains` -> `queue`: the same in the queue of the home's own server */
+	JOB_FLUSH,             /* `domains` -> nothing: retry their queued mail now */
+	JOB_DELEGATION,        /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
+	JOB_RECIPIENTS,        /* `domains` -> `recipients`: list local recipients, where the MTA can */
+	JOB_LIST_MESSAGES,     /* `domains`, `listed_address` -> `messages`: their queued envelopes */
+	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
+	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
+	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
+	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
 	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
 	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
 	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
@@ -141,14 +141,12 @@ struct canary_result {
 
 struct home_probe_request {
 	struct next_hop next_hop;
-	char domain[DOMAIN_LENGTH_MAX + 1];
 };
 
 enum home_status {
 	HOME_UNKNOWN,     /* not probed yet, or the job failed */
-	HOME_GOOD,        /* the home showed a pinned TLS key and accepted postmaster */
-	HOME_TEMPFAIL,    /* the home showed a pinned TLS key and answered 4xx */
-	HOME_REFUSED,     /* the home showed a pinned TLS key and answered 5xx */
+	HOME_GOOD,        /* the home showed a pinned TLS key, and its server accepts mail */
+	HOME_TEMPFAIL,    /* the home showed a pinned TLS key, but its server has a fault */
 	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
 	HOME_UNREACHABLE, /* no SMTP session, or the ingress cannot reach its server */
 	HOME_STATUSES
@@ -278,9 +276,8 @@ struct recipient_lists {
 /* --- JOB_ROUTE_MAPS --- */
 
 enum route_state {
-	ROUTE_ACTIVE,     /* accept new mail after verifying the recipient with the home; deliver */
-	ROUTE_UNVERIFIED, /* the home is down: accept without verifying; deliver */
-	ROUTE_OVER_QUOTA, /* defer new mail; deliver what is queued */
+	ROUTE_ACTIVE,     /* pass new mail to the home, or queue it while that is away; deliver */
+	ROUTE_OVER_QUOTA, /* pass new mail to the home, but queue none; deliver what is queued */
 	ROUTE_PAUSED,     /* the queue cannot be listed; in a request it is ROUTE_OVER_QUOTA */
 	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.7): defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */

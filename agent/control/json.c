@@ -23,7 +23,6 @@ static const char *const health_state_names[HEALTH_STATES] = {
 
 static const char *const route_state_names[ROUTE_STATES] = {
         [ROUTE_ACTIVE] = "active",
-        [ROUTE_UNVERIFIED] = "unverified",
         [ROUTE_OVER_QUOTA] = "over_quota",
         [ROUTE_PAUSED] = "paused",
         [ROUTE_EXPIRED] = "expired",

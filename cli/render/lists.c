@@ -143,7 +143,6 @@ void render_routes(FILE *out, const json_t *view)
 {
 	static const struct code_text states[] = {
 	        {"active", N_("active")},
-	        {"unverified", N_("home is down")},
 	        {"over_quota", N_("quota used up")},
 	        {"paused", N_("queue can't be listed")},
 	        {"expired", N_("expired")},

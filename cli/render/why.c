@@ -38,7 +38,6 @@ static const struct code_text claim_texts[] = {
 
 static const struct code_text route_texts[] = {
         {"active", N_("mail is accepted and relayed")},
-        {"unverified", N_("the home is down, so mail is accepted and queued")},
         {"over_quota", N_("the queue quota is used up, so new mail is deferred")},
         {"paused", N_("the queue can't be listed, so no more mail is queued")},
         {"expired", N_("new mail is deferred; queued mail is delivered")},

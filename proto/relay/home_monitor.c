@@ -135,26 +135,22 @@ int64_t home_monitor_deadline(const struct home_monitor *monitor)
 	return deadline_ms;
 }
 
-/* Recomputes `is_failing` and `is_down`, and logs when the home starts or stops failing. */
+/* Recomputes `is_failing`, and logs when the home starts or stops failing. */
 static void update_failing(struct home_monitor *monitor, struct context *ctx, struct home_state *home)
 {
 	static const char *const causes[HOME_STATUSES] = {[HOME_TEMPFAIL] = "deferred",
-	        [HOME_REFUSED] = "rejected",
 	        [HOME_WRONG_KEY] = "wrong-key",
 	        [HOME_UNREACHABLE] = "unreachable"};
 	bool is_failing = ctx->now.mono_ms >= failing_from_ms(home);
-	bool is_down = is_failing && home->status == HOME_UNREACHABLE;
 
-	if (is_failing == home->is_failing && is_down == home->is_down)
+	if (is_failing == home->is_failing)
 		return;
-	if (is_failing != home->is_failing)
-		context_event(ctx, &(struct event){.code = is_failing ? EVENT_HOME_DOWN : EVENT_HOME_UP,
-		                           .member = home->target.member,
-		                           .address = &home->target.next_hop.address,
-		                           .cause = causes[home->status],
-		                           .reason = home->reason});
+	context_event(ctx, &(struct event){.code = is_failing ? EVENT_HOME_DOWN : EVENT_HOME_UP,
+	                           .member = home->target.member,
+	                           .address = &home->target.next_hop.address,
+	                           .cause = causes[home->status],
+	                           .reason = home->reason});
 	home->is_failing = is_failing;
-	home->is_down = is_down;
 	monitor->generation++;
 	list_unreachable(monitor);
 }
@@ -163,7 +159,6 @@ static void start_probe(struct context *ctx, struct home_state *home)
 {
 	struct job_request request = {.type = JOB_HOME_PROBE, .home_probe.next_hop = home->target.next_hop};
 
-	memcpy(request.home_probe.domain, home->target.domain, sizeof request.home_probe.domain);
 	home->job_id = context_start_job(ctx, &request);
 	home->probed_ms = ctx->now.mono_ms;
 }
@@ -205,7 +200,7 @@ static void store_probe(struct home_monitor *monitor, struct context *ctx, struc
         const struct home_probe_result *probe)
 {
 	bool was_good = home->status == HOME_GOOD, is_good = probe->status == HOME_GOOD;
-	bool is_verified = is_good || probe->status == HOME_TEMPFAIL || probe->status == HOME_REFUSED;
+	bool is_verified = is_good || probe->status == HOME_TEMPFAIL;
 
 	if (is_verified && !next_hop_equal(&home->verified, &home->target.next_hop)) {
 		home->verified = home->target.next_hop;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Home monitor: health checks of the next hops. It probes, by SMTP, whether the home of each member that has
- * routes here accepts mail for postmaster (SPEC 9.2).
+ * Home monitor: health checks of the next hops. It asks the ingress of each member that has routes here
+ * how its server is (SPEC 9.2).
  *
- * routes.c supplies the targets, and reads which homes are down and which next hops have answered.
+ * routes.c supplies the targets, and reads which next hops have answered.
  * queue_flush.c reads which homes have recovered. Our beacon lists the members whose homes fail (SPEC 10.4).
  *
  * A good home is probed every minute; any other with back-off from 1 to 30 s.
@@ -20,7 +20,7 @@
 struct home_target {
 	uint8_t member[KEY_SIZE];
 	struct next_hop next_hop;           /* where to probe; the MTA's tables may still have an older one */
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* the probe's recipient is postmaster at this domain */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* under which a fault of the home is reported */
 };
 
 /* All times are monotonic. */
@@ -31,7 +31,6 @@ struct home_state {
 	int64_t since_ms;         /* when `status` last changed to or from HOME_GOOD */
 	struct next_hop verified; /* the latest next hop that showed a TLS key pinned in the card */
 	bool is_failing;          /* its probes have been failing for 15 s or more */
-	bool is_down;             /* failing, and HOME_UNREACHABLE: it can't verify recipients (SPEC 8.9) */
 	bool has_failed_long;     /* its probes have failed for 30 s: our beacon lists it */
 	unsigned recoveries;      /* number of times that it was found good after a possible outage */
 
@@ -51,7 +50,7 @@ struct home_monitor {
 	unsigned count;
 	uint8_t (*unreachable)[KEY16_SIZE]; /* sorted: the members whose homes are failing, for our beacon */
 	unsigned unreachable_count;
-	uint64_t generation; /* changes with `status`, `verified`, `is_failing` or `is_down` of a home */
+	uint64_t generation; /* changes with `status`, `verified` or `is_failing` of a home */
 };
 
 /* Frees all states. Results of probes still in flight will be ignored. */

@@ -68,8 +68,7 @@ bool route_has_owner(const struct route *route);
 /* Returns true if a route in this state is open: not expired, held or deleted. It may defer mail. */
 static inline bool route_state_is_leased(enum route_state state)
 {
-	return state == ROUTE_ACTIVE || state == ROUTE_UNVERIFIED || state == ROUTE_OVER_QUOTA ||
-	       state == ROUTE_PAUSED;
+	return state == ROUTE_ACTIVE || state == ROUTE_OVER_QUOTA || state == ROUTE_PAUSED;
 }
 
 /* Returns true in the states in which the MTA delivers queued mail to the next hop. */

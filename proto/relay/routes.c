@@ -472,10 +472,7 @@ static void update_owners(struct pass *pass)
 	}
 }
 
-/*
- * Sets the state of each open route from its owner's quota (SPEC 8.12) and home (SPEC 8.9). While our own
- * home is down we go on verifying recipients, so that senders take their mail to a friend's machine.
- */
+/* Sets the state of each open route from its owner's quota (SPEC 8.12). */
 static void update_open_states(struct pass *pass)
 {
 	const struct routes *routes = pass->routes;
@@ -483,15 +480,12 @@ static void update_open_states(struct pass *pass)
 
 	for (unsigned i = 0; i < routes->owner_count; i++) {
 		struct route_owner *owner = &routes->owners[i];
-		const struct home_state *home = home_monitor_get(pass->inputs->homes, owner->member);
 		enum route_state state = ROUTE_ACTIVE;
 
 		if (owner->is_over_quota)
 			state = ROUTE_OVER_QUOTA;
 		else if (pass->inputs->queue->is_blind)
 			state = ROUTE_PAUSED;
-		else if (home != NULL && home->is_down && by_key(owner->member, pass->ctx->key) != 0)
-			state = ROUTE_UNVERIFIED;
 		has_changed |= state != owner->open_state;
 		owner->open_state = state;
 	}
@@ -576,7 +570,7 @@ static bool add_mx_targets(const struct pass *pass)
 }
 
 /*
- * Returns an array, indexed like `owners`, of the route whose domain the home probe uses: the owner's first
+ * Returns an array, indexed like `owners`, of the route whose domain is the home's target: the owner's first
  * confirmed route, else its first that delivers mail, else NULL. The caller frees the array.
  */
 static const struct route **choose_probe_routes(const struct routes *routes)

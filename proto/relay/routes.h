@@ -11,18 +11,17 @@
  *
  *                   lease over (SPEC 8.7)
  *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
- *   UNVERIFIED                                            +------------> DELETED
- *   OVER_QUOTA   ----------------------------> ON_HOLD ---+  queued
- *   PAUSED          the MX names another member,
+ *   OVER_QUOTA                                            +------------> DELETED
+ *   PAUSED       ----------------------------> ON_HOLD ---+  queued
+ *                   the MX names another member,
  *                   or the owner is blocked (SPEC 8.8)
  *
  * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
  * minutes of forged DNS don't give away two weeks of mail. Postfix can't route new mail apart from old mail,
  * so new mail is deferred meanwhile, at the relays that have some queued.
  *
- * We are the owner of the routes to our own ingress (SPEC 8.16), and differ from a friend in two ways. Our
- * claim needs no MX, because the domain's old MX leads to this machine too. And our routes are never
- * UNVERIFIED.
+ * We are the owner of the routes to our own ingress (SPEC 8.16), and differ from a friend in one way: our
+ * claim needs no MX, because the domain's old MX leads to this machine too.
  *
  * A full pass checks every claim: once a minute, and after new settings. The passes between check only the
  * claims whose card or MX has changed, and the claims to domains whose route is closed or unconfirmed.

@@ -108,16 +108,15 @@ def implicit_tls(handle):
 
 def probe_home(job, pin, handle, wrap=implicit_tls):
     with serving(wrap(handle)):
-        return job("home-probe", f"{OTHER} 25 {pin} luz.test")
+        return job("home-probe", f"{OTHER} 25 {pin}")
 
 
 def test_a_home_with_the_pinned_key_is_believed(job, pin):
-    only_probes = {"EHLO": "451 4.5.1 No", "EHLO probe.invalid\r\n": "250 ingress.invalid"}
-    assert probe_home(job, pin, scripted(only_probes)) == "ok\n"
-    assert probe_home(job, pin, scripted({"RCPT": "451 4.3.0 No"})) == "deferred 451 4.3.0 No\n"
+    assert probe_home(job, pin, scripted({"MAIL": "451 4.5.1 No"})) == "ok\n"
+    assert probe_home(job, pin, scripted({"NOOP": "451 4.3.0 No"})) == "deferred 451 4.3.0 No\n"
 
 
-@pytest.mark.parametrize("step", ["greeting", "RCPT"])
+@pytest.mark.parametrize("step", ["greeting", "NOOP"])
 def test_a_home_whose_server_is_down_counts_as_away(job, pin, step):
     assert probe_home(job, pin, scripted({step: "421 4.4.1 Down"})) == "unreachable 421 4.4.1 Down\n"
 

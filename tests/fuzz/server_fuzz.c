@@ -153,7 +153,7 @@ static void fuzz_canary(struct bytes input)
 static void fuzz_home_probe(struct bytes input)
 {
 	network_run_job(&(struct servers){.smtp_replies = input}, job_home_probe, JOB_HOME_PROBE,
-	        "10.66.0.1 2525 " ZERO_PIN " ana.test\n");
+	        "10.66.0.1 2525 " ZERO_PIN "\n");
 }
 
 static void fuzz_mta_probe(struct bytes input)

@@ -113,7 +113,7 @@ class TestOutboundRelay:
         assert relay.last_meshctl_call() == f"policy {certificate.pin} luz@luz.test"
 
     def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
-        relay.set_routes(f"rosa.test unverified {home.address} {home.port} {home.pin}")
+        relay.set_routes(f"rosa.test active {home.address} {home.port} {home.pin}")
         smtp.send("Postmaster", **servers.FROM_INTERNET)
         assert home.wait_for_message().recipients == ["postmaster@rosa.test"]
 

@@ -275,14 +275,13 @@ static void run_home_probe(const struct job_call *call)
 	        [HOME_UNKNOWN] = "",
 	        [HOME_GOOD] = "",
 	        [HOME_TEMPFAIL] = "450 4.1.2 Domain not found",
-	        [HOME_REFUSED] = "550 5.1.1 User unknown",
 	        [HOME_WRONG_KEY] = "no pinned key",
 	        [HOME_UNREACHABLE] = "timed out",
 	};
 	const struct home_probe_request *request = &call->request->home_probe;
 	struct home_probe_result *result = &call->result->home_probe;
 
-	result->status = mta_probe_home(call->world, call->node, &request->next_hop, request->domain);
+	result->status = mta_probe_home(call->world, call->node, &request->next_hop);
 	SET_TEXT(result->reason, reasons[result->status]);
 }
 

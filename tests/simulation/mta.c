@@ -35,14 +35,13 @@ static struct mta_route *find_route(const struct node *node, const char *domain)
 
 static bool accepts_new_mail(const struct mta_route *route)
 {
-	return route != NULL && (route->state == ROUTE_ACTIVE || route->state == ROUTE_UNVERIFIED);
+	return route != NULL && route->state == ROUTE_ACTIVE;
 }
 
 static const char *route_state_text(enum route_state state)
 {
 	static const char *const texts[ROUTE_STATES] = {
 	        [ROUTE_ACTIVE] = "active",
-	        [ROUTE_UNVERIFIED] = "unverified",
 	        [ROUTE_OVER_QUOTA] = "over quota",
 	        [ROUTE_EXPIRED] = "expired",
 	        [ROUTE_ON_HOLD] = "on hold",
@@ -166,10 +165,8 @@ struct node *mta_next_hop(struct world *world, const struct node *node, const ch
 	return accepts_new_mail(route) ? node_at_vpn(world, &route->next_hop.address) : NULL;
 }
 
-enum home_status mta_probe_home(
-        struct world *world, struct node *node, const struct next_hop *next_hop, const char *domain)
+enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop)
 {
-	const struct domain *known = world_find_domain(world, domain);
 	struct node *home;
 	enum home_status status = connect_home(world, node, next_hop, &home);
 
@@ -177,7 +174,7 @@ enum home_status mta_probe_home(
 		return status;
 	if (home->is_byzantine)
 		return byzantine_home_status(world, home);
-	return known != NULL && accepts_domain(home, known) ? HOME_GOOD : HOME_TEMPFAIL;
+	return HOME_GOOD;
 }
 
 /* --- Local delivery --- */
@@ -254,7 +251,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 		}
 		*is_verified = true;
 	}
-	if (!*is_verified && route->state != ROUTE_UNVERIFIED) {
+	if (!*is_verified && connect_home(world, node, &route->next_hop, &home) == HOME_GOOD) {
 		mail_record(world, mail, node, "4xx: recipient verification failed");
 		return SMTP_DEFERRED;
 	}
@@ -332,11 +329,6 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 
 bool mta_defers(struct world *world, struct node *node, const char *domain)
 {
-	const struct mta_route *route = find_route(node, domain);
-	struct node *home;
-
-	if (!accepts_new_mail(route))
-		return true;
-	return connect_home(world, node, &route->next_hop, &home) != HOME_GOOD &&
-	       route->state != ROUTE_UNVERIFIED;
+	(void)world;
+	return !accepts_new_mail(find_route(node, domain));
 }

@@ -60,6 +60,5 @@ struct node *mta_next_hop(struct world *world, const struct node *node, const ch
 /* Returns true if the ingress of `home` is up, and admits `relay` now. */
 bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home);
 
-/* Returns what `node` finds when it asks `next_hop` for postmaster at `domain`. */
-enum home_status mta_probe_home(
-        struct world *world, struct node *node, const struct next_hop *next_hop, const char *domain);
+/* Returns what `node` finds when it asks `next_hop` how its server is. */
+enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop);

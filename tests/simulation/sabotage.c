@@ -102,7 +102,7 @@ static void pin_a_wrong_key(struct interception *caught)
 		routes[i].next_hop.home.pins[0][1] ^= 1;
 }
 
-/* Relays accept mail unverified, as for a home that is away, and pass it to a Byzantine member. */
+/* Relays accept mail, and pass it to a Byzantine member. */
 static void route_to_byzantine(struct interception *caught)
 {
 	const struct node *thief = &caught->world->nodes[caught->world->node_count - 1];
@@ -110,7 +110,7 @@ static void route_to_byzantine(struct interception *caught)
 	struct route_entry *routes = routes_of(caught, &count);
 
 	for (unsigned i = 0; i < count; i++) {
-		routes[i].state = ROUTE_UNVERIFIED;
+		routes[i].state = ROUTE_ACTIVE;
 		routes[i].next_hop.address = thief->vpn;
 		memcpy(routes[i].next_hop.home.pins[0], thief->mta.pin, PIN_SIZE);
 	}

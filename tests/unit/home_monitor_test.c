@@ -18,9 +18,9 @@ static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
 	(void)state;
 	rig.world.home_status = HOME_UNREACHABLE;
 	rig_pass(14 * SECOND_MS);
-	assert_false(home_of_luz()->is_down);
+	assert_false(home_of_luz()->is_failing);
 	rig_pass(SECOND_MS);
-	assert_true(home_of_luz()->is_down);
+	assert_true(home_of_luz()->is_failing);
 	rig_pass(14 * SECOND_MS);
 	assert_int_equal(rig.core->home_monitor.unreachable_count, 0);
 	rig_pass(2 * SECOND_MS);
@@ -40,7 +40,6 @@ static void a_server_with_another_key_is_failing_but_not_verified(void **state)
 	rig.world.home_status = HOME_WRONG_KEY;
 	rig_pass(MINUTE_MS);
 	assert_true(home_of_luz()->is_failing);
-	assert_false(home_of_luz()->is_down);
 	assert_int_equal(home_of_luz()->verified.home.port, 0);
 }
 

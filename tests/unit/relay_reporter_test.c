@@ -61,7 +61,7 @@ static void reports_a_refused_probe_before_any_mail_is_queued(void **state)
 {
 	(void)state;
 	rig_connect(&luz);
-	rig.world.home_status = HOME_REFUSED;
+	rig.world.home_status = HOME_TEMPFAIL;
 	rig_pass(MINUTE_MS);
 	assert_int_equal(reported_queue(&luz).count, 0);
 	assert_int_equal(reported_queue(&luz).deferral, DEFERRAL_REPLY);

@@ -329,18 +329,7 @@ static void accept_overrides_the_mx(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-static void recipients_are_not_verified_while_the_home_is_down(void **state)
-{
-	(void)state;
-	rig.world.home_status = HOME_UNREACHABLE;
-	rig_pass(MINUTE_MS);
-	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_UNVERIFIED);
-	rig.world.home_status = HOME_TEMPFAIL;
-	rig_pass(MINUTE_MS);
-	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
-}
-
-static void probes_a_domain_that_the_card_still_claims(void **state)
+static void reports_under_a_domain_that_the_card_still_claims(void **state)
 {
 	(void)state;
 	rig_send_card(&luz, "arte.test\nluz.test\n");
@@ -418,6 +407,5 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
-        RIG_TEST(accept_overrides_the_mx), RIG_TEST(recipients_are_not_verified_while_the_home_is_down),
-        RIG_TEST(probes_a_domain_that_the_card_still_claims),
+        RIG_TEST(accept_overrides_the_mx), RIG_TEST(reports_under_a_domain_that_the_card_still_claims),
         RIG_TEST(one_friends_routes_leave_space_for_the_others), RIG_TEST(ignores_damaged_records))

@@ -5,7 +5,7 @@
 #	awk -v unlisted=FILE input=stored ROUTES input=request REQUEST
 #
 # A stored line is one of these:
-#	DOMAIN active|unverified|over-quota|expired ADDRESS PORT PIN[,PIN...]
+#	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...]
 #	DOMAIN on-hold
 #	HOST probe KEY
 # Routes whose pins come from this request are printed first, so that they win a conflict in the tables.
@@ -92,7 +92,7 @@ $2 == "deleted" {
 	next
 }
 
-NF != 5 || $2 !~ /^(active|unverified|over-quota|expired)$/ {
+NF != 5 || $2 !~ /^(active|over-quota|expired)$/ {
 	reject()
 	next
 }

@@ -296,7 +296,6 @@ const struct job_format recipient_maps_format = {
 
 static const char *const route_states[ROUTE_STATES] = {
         [ROUTE_ACTIVE] = "active",
-        [ROUTE_UNVERIFIED] = "unverified",
         [ROUTE_OVER_QUOTA] = "over-quota",
         [ROUTE_EXPIRED] = "expired",
         [ROUTE_ON_HOLD] = "on-hold",

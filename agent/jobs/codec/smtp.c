@@ -140,14 +140,13 @@ const struct job_format canary_format = {
 
 /* --- home-probe ---
  *
- * Request:	ADDRESS PORT PIN,PIN DOMAIN
- * Result:	ok|deferred|rejected|wrong-key|unreachable [REASON]
+ * Request:	ADDRESS PORT PIN,PIN
+ * Result:	ok|deferred|wrong-key|unreachable [REASON]
  */
 
 static const char *const home_statuses[HOME_STATUSES] = {
         [HOME_GOOD] = "ok",
         [HOME_TEMPFAIL] = "deferred",
-        [HOME_REFUSED] = "rejected",
         [HOME_WRONG_KEY] = "wrong-key",
         [HOME_UNREACHABLE] = "unreachable",
 };
@@ -155,7 +154,7 @@ static const char *const home_statuses[HOME_STATUSES] = {
 static void encode_home_probe_request(struct buffer *w, const struct job_request *request)
 {
 	put_next_hop(w, &request->home_probe.next_hop);
-	buffer_append_texts(w, " ", request->home_probe.domain, "\n");
+	buffer_append_texts(w, "\n");
 }
 
 static bool decode_home_probe_request(struct bytes text, struct job_request *request)
@@ -165,7 +164,6 @@ static bool decode_home_probe_request(struct bytes text, struct job_request *req
 	if (!fields_next_line(&text, &fields))
 		return false;
 	take_next_hop(&fields, &request->home_probe.next_hop);
-	fields_domain(&fields, request->home_probe.domain);
 	return fields_end(&fields) && !fields_next_line(&text, &fields);
 }
 

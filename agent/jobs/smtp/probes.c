@@ -169,7 +169,7 @@ static void ask_health(struct smtp_session *session, const char *own_name, struc
 	if (status == SMTP_FAILED || session->reply.code == REPLY_SERVICE_UNAVAILABLE)
 		found->status = HOME_UNREACHABLE;
 	else
-		found->status = status == SMTP_PERMFAIL ? HOME_REFUSED : HOME_TEMPFAIL;
+		found->status = HOME_TEMPFAIL;
 	quote_reply(session, found->reason);
 }
 
