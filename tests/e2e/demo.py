@@ -25,6 +25,7 @@ SHOWN_WITH_OUTPUT = (
     "meshctl quarantine list",
     "meshctl setup relay",
     "meshctl dnssec",
+    scenario.FORGERY,
     scenario.RELAYED,
     scenario.VERIFIED,
 )

@@ -21,8 +21,13 @@ from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
-RELAYED = f"grep -o 'to=<marta@.*status=sent' {RELAY_LOG}"
+RELAYED = f"meshctl trace marta@{ROSA}"
 VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
+BANK, FORGER = "service@bank.example", "203.0.113.66"
+FORGERY = (
+    f"curl -sv --interface {FORGER} smtp://203.0.113.11 --mail-from {BANK} --mail-rcpt marta@{LUZ} "
+    "-T /tmp/forgery 2>&1 | grep -A 3 '^> MAIL'"
+)
 
 
 def wait_for_pool(community, name):
@@ -55,7 +60,8 @@ def rosa_relays_in_front_of_her_postfix(community):
     community.type("rosa", f"meshctl domain add {ROSA}")
     community.setup_relay("rosa")
     community.mail.deliver(f"marta@{ROSA}")
-    wait_until("her relay has passed it on", lambda: community.type("rosa", RELAYED))
+    community.wait_for_output("rosa", RELAYED, "Delivered")
+    community.type("rosa", RELAYED)
     community.set_mx(ROSA, f"10 {community.mx('rosa')}.")
 
 
@@ -110,32 +116,20 @@ def eva_joins_without_a_public_address(community):
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
 
 
-def a_forgery_ends_in_quarantine(community):
+def a_forger_is_refused(community):
     """luz's Postfix checks SPF. Her bank writes to her through ana, and so does a forger in the bank's name.
-    Her Postfix sees each original client, and refuses the forgery. A bounce would go to the bank, so the
-    message goes into luz's quarantine."""
-    luz, external, forger = community["luz"], community.external, "203.0.113.66"
+    Her Postfix sees each original client. The forger hears its refusal from ana, in his own session."""
+    luz, external = community["luz"], community.external
     luz.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(luz)}")
     luz.sh("systemctl restart postfix")
     community.set_zone("bank.example", f'@ MX 10 mail.outside.example.\n@ TXT "v=spf1 ip4:{EXTERNAL} -all"')
-    external.sh(f"ip address add {forger}/24 dev wan")
+    external.sh(f"ip address add {FORGER}/24 dev wan")
+    external.write("/tmp/forgery", "Subject: Your account\r\n\r\nSend us your password.\r\n")
 
-    def send(source, body):
-        connection = {"to": community["ana"].public, "source": source, "machine": external}
-        smtp.send(f"marta@{LUZ}", body, "service@bank.example", **connection)
-        return True
-
-    for source, body in ((EXTERNAL, "Your statement is ready."), (forger, "Send us your password.")):
-        wait_until("ana accepts the message", lambda: send(source, body), interval=1)
+    smtp.send(f"marta@{LUZ}", "Your statement is ready.", BANK, to=community["ana"].public, machine=external)
     wait_until("the bank's message arrives", lambda: luz.sh("grep -rl statement /var/home/marta"), SECONDS)
-    (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
-    assert envelope["client"] == forger and "SPF" in community.type("luz", "meshctl quarantine list")
-    assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
-    # With -s, since the quarantine notice may be moving within the Maildir.
-    assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
-    wait_until("ana has passed both on", lambda: f"marta@{LUZ}" not in community.queue("ana"))
-    bounces = community["ana"].sh(f"grep -F marta@{LUZ} {RELAY_LOG} | grep bounced", check=False)
-    assert not bounces, bounces
+    assert re.search(r"^< 550 .*SPF", community.type("external", FORGERY), re.M)
+    assert BANK not in community.queue("ana") and not community.quarantine("luz")
 
 
 def the_community_turns_dane_on(community):
@@ -178,6 +172,7 @@ def luz_has_a_power_cut(community):
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.mail.wait_until_relayed()
+    community.external.sh(FORGERY)  # for the next step
     relay = max(("ana", "rosa"), key=lambda name: len(community.queue(name)))
     community[relay].sh("meshctl check")
     wait_until(f"{relay} counts the queue", lambda: community.status(relay)["queued_messages"], SECONDS)
@@ -185,6 +180,20 @@ def luz_has_a_power_cut(community):
     assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
     community["luz"].sh(f"systemctl start postfix meshd@{NET}")
     community.mail.wait(numbers)  # sooner than Postfix would retry by itself, after five minutes
+
+
+def a_forgery_ends_in_quarantine(community):
+    """The forger has tried again during the power cut, and ana has queued his message. Now luz's Postfix
+    refuses it. A bounce would go to the bank, so the message goes into luz's quarantine."""
+    luz = community["luz"]
+    (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
+    assert envelope["client"] == FORGER and "SPF" in community.type("luz", "meshctl quarantine list")
+    assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
+    # With -s, since the quarantine notice may be moving within the Maildir.
+    assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
+    wait_until("ana has passed it on", lambda: BANK not in community.queue("ana"))
+    bounces = community["ana"].sh(f"grep -F marta@{LUZ} {RELAY_LOG} | grep bounced", check=False)
+    assert not bounces, bounces
 
 
 def a_domain_moves(community):
@@ -288,11 +297,12 @@ FOUNDING_STEPS = (
     eva_joins_without_a_public_address,
 )
 DEMO_STEPS = FOUNDING_STEPS + (
-    a_forgery_ends_in_quarantine,
+    a_forger_is_refused,
     the_community_turns_dane_on,
     eva_sends_through_rosa,
     paz_relay_crashes,
     luz_has_a_power_cut,
+    a_forgery_ends_in_quarantine,
     a_domain_moves,
     ana_meshd_is_killed,
     rosa_blocks_eva,

@@ -273,7 +273,7 @@ def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
     ana, rosa = community["ana"], community["rosa"]
     assert "meshctl leave" in refused(ana, "meshctl undo relay")
     rosa.sh("systemctl stop meshd-ingress@libre")
-    subject = send_through(community, "ana", "marta@rosa.example")  # a verified recipient
+    subject = send_through(community, "ana", "marta@rosa.example")
     way_back = printed_commands(ana.sh("meshctl leave"))
     assert "1 rosa.example" in refused(ana, "meshctl undo relay")
     received(ana, send_through(community, "ana", "postmaster@ana.example"))
