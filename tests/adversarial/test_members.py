@@ -30,7 +30,6 @@ HONEST = {"ana", "rosa", "paz"}
 PUBLISHERS = ("ana", "rosa")
 LEO = "leo.example"
 QUOTA = 20  # messages, for each friend at ana
-END_OF_DATA = "smtpd_end_of_data_restrictions"
 WATCH_SECONDS = 45  # publishers act on a new card or beacon within half a minute
 INVENTED_COUNT = 120  # BIND refuses a zone with more than 100 records of one name and type
 INVENTED_ADDRESS = re.compile(r"\b203\.0\.113\.[12]\d\d\b")
@@ -57,8 +56,8 @@ def community(build):
 
 
 def rcpt(community, relay, user, domain=LUZ):
-    """Returns a relay's reply to the external sender. A new extension defeats Postfix's verify cache."""
-    recipient = f"{user}+{time.monotonic_ns()}@{domain}"
+    """Returns a relay's reply to the external sender."""
+    recipient = f"{user}@{domain}"
     return smtp.rcpt(recipient, EXTERNAL_SENDER, to=community[relay].public, machine=community.external)
 
 
@@ -160,16 +159,15 @@ def test_a_liar_cannot_send_from_anothers_domain(community):
 # --- quotas ---
 
 
-def use_up_quota(community, domain):
-    """Sends ana as many messages as the quota allows. Returns her reply to the next recipient."""
+def use_up_quota(community, home, domain):
+    """Stops a home's server, and sends ana as many messages as the quota allows. Returns her next reply."""
     ana = community["ana"]
     community.configure("ana", "queue_quota", f"{QUOTA} 100")
+    community[home].sh("systemctl stop postfix")
     wait_for_reply(community, "ana", "250", "pepe", domain)
 
     def is_used_up():
-        """Counts only what stays in the queue. A canary or an address probe passes through."""
-        listing = community.queue("ana")
-        for _ in range(QUOTA - listing.count(f"pepe@{domain}") - listing.count(f"postmaster@{domain}")):
+        for _ in range(QUOTA - community.queue("ana").count(f"pepe@{domain}")):
             smtp.send(f"pepe@{domain}", sender=EXTERNAL_SENDER, to=ana.public, machine=community.external)
         return True
 
@@ -178,10 +176,11 @@ def use_up_quota(community, domain):
     return wait_for_reply(community, "ana", "452 4.2.2", "pepe", domain)
 
 
-def empty_queue(community, home):
-    community["ana"].sh(f"postsuper -c {RELAY_CONFIG} -d ALL")
-    community[home].sh(f"postconf -X {END_OF_DATA}; systemctl restart postfix")
-    community["ana"].sh("meshctl check")
+def answer_pepe_with(community, action):
+    """Has luz's server answer mail for pepe with an action of access(5)."""
+    rule = f"check_recipient_access inline:{{pepe@{LUZ}={action}}}"
+    community["luz"].run("postconf", "-e", f"smtpd_recipient_restrictions = {rule}")
+    community["luz"].sh("systemctl restart postfix")
 
 
 def test_a_friends_friend_gets_no_share_of_a_queue(community):
@@ -193,56 +192,45 @@ def test_a_friends_friend_gets_no_share_of_a_queue(community):
 
 
 def test_a_friend_uses_up_only_its_own_quota(community):
-    community["leo"].sh(f"postconf -e {END_OF_DATA}=defer; systemctl restart postfix")
-    use_up_quota(community, LEO)
+    use_up_quota(community, "leo", LEO)
+    community["luz"].sh("systemctl stop postfix")
     assert rcpt(community, "ana", "marta").startswith("250")
     assert "quota" not in " ".join(finding["code"] for finding in community.findings("luz"))
-    empty_queue(community, "leo")
+    community["ana"].sh(f"postsuper -c {RELAY_CONFIG} -d ALL")
+    community["leo"].sh("systemctl start postfix")
 
 
-def test_refused_messages_use_up_no_quota(community):
-    """A spammer sends ana more than luz's quota. luz's MTA refuses each message, and nothing bounces."""
-    ana, senders = community["ana"], {f"spam{number}.{EXTERNAL_SENDER}" for number in range(2 * QUOTA)}
-    community["luz"].sh(f"postconf -e {END_OF_DATA}=reject; systemctl restart postfix")
-    wait_for_reply(community, "ana", "250", "pepe")
-
-    def is_accepted(sender):
-        """ana may accept faster than she forwards. Then the quota is used up until her next listing."""
-        smtp.send(f"pepe@{LUZ}", sender=sender, to=ana.public, machine=community.external)
-        return True
-
-    for sender in senders:
-        wait_until(f"ana accepts the message of {sender}", lambda: is_accepted(sender), SECONDS, interval=1)
-    wait_until(
-        "all are in luz's quarantine",
-        lambda: senders <= {envelope["sender"] for envelope in community.quarantine("luz")},
-        SECONDS,
-    )
-    wait_until("ana's queue is empty", lambda: not community.queue("ana"))
-    wait_for_reply(community, "ana", "250")
-    assert not community.mail.bounces()
-
-
-def test_a_home_that_defers_messages_fills_no_disk(community):
-    """luz's MTA accepts recipients, and defers each message. Sender, relay and home read of the quota."""
-    community["luz"].sh(f"postconf -e {END_OF_DATA}=check_client_access,static:defer")
-    community["luz"].sh("systemctl restart postfix")
-    assert "queue quota" in use_up_quota(community, LUZ)
+def test_sender_relay_and_home_read_of_a_full_quota(community):
+    assert "queue quota" in use_up_quota(community, "luz", LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
     assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]
-    community.wait_for_finding("luz", "messages_refused")
-    community.wait_for_status("luz", "451")
+
+
+def test_a_full_quota_stops_no_live_mail(community):
+    """luz is back, and defers what is queued for her."""
+    answer_pepe_with(community, "defer")
+    smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
     def has_the_quota():
         """During a flush, a listing can miss a message, or show it twice."""
-        listing = community.queue("ana")
-        assert listing.count(f"pepe@{LUZ}") <= QUOTA <= listing.count(f"@{LUZ}")
-        return True
+        return community.queue("ana").count(f"pepe@{LUZ}") == QUOTA
 
-    wait_until(f"ana's queue has {QUOTA} messages", has_the_quota)
-    empty_queue(community, "luz")
-    wait_for_reply(community, "ana", "250")
-    # After a deferral, only a message that it accepts proves luz's MTA again (doc/diagnosis.md).
+    wait_until(f"ana's queue still has {QUOTA} messages", has_the_quota)
+
+
+def test_refused_messages_leave_the_queue_without_a_bounce(community):
+    answer_pepe_with(community, "reject")
+
+    def is_flushed():
+        community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
+        return f"pepe@{LUZ}" not in community.queue("ana")
+
+    wait_until("ana has passed all on", is_flushed, SECONDS, interval=2)
+    assert [each["recipient"] for each in community.quarantine("luz")] == [f"pepe@{LUZ}"] * QUOTA
+    assert not community.mail.bounces()
+    answer_pepe_with(community, "dunno")
+    community["ana"].sh("meshctl check")
+    # After refusals, only a message that it accepts proves luz's MTA again (doc/diagnosis.md).
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
 

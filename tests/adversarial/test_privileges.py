@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A compromised meshd or ingress cannot become root.
+"""A compromised meshd, ingress or milter cannot become root.
 
 User meshd plants symbolic links where root's scripts pass, answers meshctl with hostile text, and looks
 for root's terminal. A friend's key line tries injections too.
 """
 
+import functools
 import json
 import os
 import re
@@ -71,14 +72,12 @@ def target_stays_unchanged(rosa):
     assert describe() == before
 
 
-def as_meshd(machine, line):
-    machine.run("setpriv", "--reuid=meshd", "--regid=meshd", "--clear-groups", "sh", "-ec", line)
+def as_user(user, machine, line):
+    machine.run("setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups", "sh", "-ec", line)
 
 
-def as_ingress(machine, line):
-    machine.run(
-        "setpriv", "--reuid=meshd-ingress", "--regid=meshd-ingress", "--clear-groups", "sh", "-ec", line
-    )
+as_meshd = functools.partial(as_user, "meshd")
+as_ingress = functools.partial(as_user, "meshd-ingress")
 
 
 def plant_links(machine, links):
@@ -99,7 +98,7 @@ def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchange
     files = table_files(rosa)
     assert "transport.lmdb" in files
     paths = [f"tables/{name}" for name in files]
-    for links in ({"tables": TARGET}, dict.fromkeys(paths, f"{TARGET}/secret")):
+    for links in ({"tables": TARGET}, {"tables/milter": TARGET}, dict.fromkeys(paths, f"{TARGET}/secret")):
         plant_links(rosa, links)
         rosa.sh("meshctl relay-config; meshctl setup relay --yes; meshctl doctor", check=False)
         rosa.sh("for action in hold release flush; do meshctl queue $action luz.test; done", check=False)
@@ -124,13 +123,14 @@ def test_user_meshd_cannot_write_to_roots_terminal(rosa, build):
     assert not os.path.exists(rosa.path("/tmp/typed"))
 
 
-def test_the_ingress_reads_neither_the_key_nor_the_state(rosa):
+@pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
+def test_who_handles_mail_reads_neither_the_key_nor_the_state(rosa, user):
     rosa.sh(f"systemctl start meshd@{NET}", check=False)
     stop_meshd(rosa)
     as_ingress(rosa, f"cat {ETC}/tls.pem")
     for path in rosa.sh(f"find {ETC}/key {VAR}/state* -type f").split():
         with pytest.raises(AssertionError, match="Permission denied"):
-            as_ingress(rosa, f"cat {path}")
+            as_user(user, rosa, f"cat {path}")
 
 
 def test_user_meshd_reads_no_quarantined_mail(rosa):
@@ -154,8 +154,9 @@ def test_a_link_reveals_none_of_roots_tables(rosa):
     tables = [name for name in table_files(rosa) if name.endswith(".lmdb")]
     rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
     rosa.sh("postmap lmdb:/etc/postfix/secret")
-    plant_links(rosa, {f"tables/{name}": "/etc/postfix/secret.lmdb" for name in tables})
-    rosa.sh(f"chgrp postfix {VAR}/tables; chmod 2750 {VAR}/tables; systemctl restart {RELAY}")
+    for name in tables:  # the other files stay, or the relay would write all tables anew when it starts
+        as_meshd(rosa, f"ln -sf /etc/postfix/secret.lmdb {VAR}/tables/{name}")
+    rosa.sh(f"systemctl restart {RELAY}")
     assert smtp.rcpt("x@luz.test", to=ADDRESS, machine=rosa).startswith("451")
     rosa.sh(f"systemctl stop {RELAY}; sed -i 's/^relay .*/relay no/' {ETC}/meshd.conf")
     rosa.sh("meshctl undo", check=False)
