@@ -5,12 +5,14 @@ Each function takes a member's machine and a domain, starts a server with a mail
 the machine on which that server runs.
 """
 
+from tests.support.acme import create_web_certificate
 from tests.support.machine import Machine
 from tests.support.world import RESOLVER, attach
 
 BLOCKLIST = "blocklist.example"  # a DNSBL
 LISTED_ADDRESS = "203.0.113.6"  # its only entry
 GTUBE = "XJS*C4JDBQADN1.NSBN3*2IDNEN*GTUBE-STANDARD-ANTI-UBE-TEST-EMAIL*C.34X"
+FAILURES_BEFORE_BAN = 6
 DOCKER_GATEWAY, CONTAINER_ADDRESS = "172.17.0.1", "172.17.0.2"
 
 _RSPAMD = {
@@ -22,7 +24,8 @@ _RSPAMD = {
     "worker-proxy.inc": 'count = 1; upstream "local" { default = yes; self_scan = yes; }',
     "fuzzy_check.conf": "enabled = false;",  # needs the Internet
     "dmarc.conf": 'actions { reject = "reject"; }',
-    "rbl.conf": f'rbls {{ LISTED {{ rbl = "{BLOCKLIST}"; checks = ["from"]; }} }}',
+    "rbl.conf": f'rbls {{ LISTED {{ rbl = "{BLOCKLIST}"; checks = ["from", "received"]; }} }}',
+    "milter_headers.conf": 'use = ["x-spamd-result"];',
     "groups.conf": "symbols { LISTED { weight = 9; } }",
 }
 _OPENDKIM = "Mode v\nSocket inet:8891@127.0.0.1\nUserID nobody\n"
@@ -37,6 +40,41 @@ filter all chain {{ listed, nameless }}
 listen on 0.0.0.0 filter all
 action "local" maildir alias <aliases>
 match from any for domain "{domain}" action "local"
+"""
+# chasquid and sendmail leave local delivery to a program, such as maildrop or procmail.
+_DELIVERY_AGENT = """#!/bin/sh
+cd /var/home/marta/Maildir && cat >tmp/$$ && mv tmp/$$ new
+"""
+_CHASQUID = """smtp_address: ":25"
+submission_address: ":587"
+submission_over_tls_address: ":465"
+mail_delivery_agent_bin: "/usr/local/bin/deliver"
+mail_log_path: "/var/log/mail.log"
+"""
+# With its default limits for the load average, it would turn mail away on a busy machine.
+_SENDMAIL = f"""include(`/usr/share/sendmail/cf/m4/cf.m4')
+OSTYPE(`linux')
+define(`LOCAL_MAILER_PATH', `/usr/local/bin/deliver')
+FEATURE(`use_cw_file')
+FEATURE(`delay_checks')
+FEATURE(`dnsbl', `{BLOCKLIST}')
+define(`ALIAS_FILE', `/etc/aliases')
+define(`confQUEUE_LA', `1000')
+define(`confREFUSE_LA', `1000')
+MAILER(`local')
+MAILER(`smtp')
+"""
+# Like docker-mailserver's jail. The machine's own addresses can be banned too, as its gateway's can.
+_FAIL2BAN = f"""[sshd]
+enabled = false
+[postfix]
+enabled = true
+backend = polling
+banaction = nftables-allports
+bantime = 1w
+findtime = 1w
+maxretry = {FAILURES_BEFORE_BAN}
+ignoreself = false
 """
 # What Docker sets up for `-p 25:25`, without its proxy for loopback and IPv6.
 _DOCKER_NAT = f"""table ip nat {{
@@ -54,6 +92,12 @@ _DOCKER_NAT = f"""table ip nat {{
 
 def _add_marta(machine):
     machine.sh("useradd -m -d /var/home/marta marta")
+
+
+def _add_delivery_agent(machine):
+    _add_marta(machine)
+    machine.sh("cd /var/home/marta; install -d -o marta Maildir Maildir/tmp Maildir/new")
+    machine.write("/usr/local/bin/deliver", _DELIVERY_AGENT, 0o755)
 
 
 def _start_postfix(machine, domain, *parameters):
@@ -78,6 +122,14 @@ def postfix_with_rspamd(machine, domain):
         machine.write(f"/etc/rspamd/local.d/{name}", text + "\n")
     machine.sh("useradd -r -U _rspamd; systemctl start rspamd")
     return _start_postfix(machine, domain, "smtpd_milters=inet:127.0.0.1:11332")
+
+
+def postfix_with_rspamd_and_fail2ban(machine, domain):
+    postfix_with_rspamd(machine, domain)
+    machine.add_packages("fail2ban")
+    machine.write("/etc/fail2ban/jail.local", _FAIL2BAN)
+    machine.sh("systemctl start fail2ban")
+    return machine
 
 
 def postfix_with_classic_filters(machine, domain):
@@ -128,6 +180,31 @@ def opensmtpd(machine, domain):
     machine.write("/etc/smtpd.conf", _OPENSMTPD.format(listed=LISTED_ADDRESS, domain=domain))
     machine.sh("rm -r /etc/postfix; useradd -r opensmtpd; useradd -r opensmtpq")
     machine.sh("install -d -m 711 /var/lib/opensmtpd/empty; systemctl start opensmtpd")
+    return machine
+
+
+def chasquid(machine, domain):
+    """It checks SPF, and insists on TLS from each domain that has used it before."""
+    certificates, users = f"/etc/chasquid/certs/mail.{domain}", f"/etc/chasquid/domains/{domain}"
+    machine.add_packages("chasquid")
+    _add_delivery_agent(machine)
+    create_web_certificate(machine, certificates, f"mail.{domain}")
+    machine.write("/etc/chasquid/chasquid.conf", _CHASQUID)
+    machine.write(f"{users}/aliases", "postmaster: marta\n")
+    machine.sh(f"cd {certificates}; mv key privkey.pem; mv cert fullchain.pem")
+    machine.sh(f"chasquid-util user-add marta@{domain} --password=unused")
+    machine.sh("rm -r /etc/postfix /etc/chasquid/hooks; systemctl start chasquid")
+    return machine
+
+
+def sendmail(machine, domain):
+    """With a DNSBL. By default it refuses a sender whose domain does not exist."""
+    machine.add_packages("sendmail-bin", "sendmail-cf", "m4")
+    _add_delivery_agent(machine)
+    machine.write("/etc/mail/local-host-names", f"{domain}\n")
+    machine.write("/etc/mail/sendmail.cf", machine.run("m4", input=_SENDMAIL))
+    machine.sh("rm -r /etc/postfix /etc/aliases.db; install -d -m 700 /var/spool/mqueue")
+    machine.sh("/usr/libexec/sendmail/sendmail -bi && systemctl start sendmail")
     return machine
 
 

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A message through a relay gets the verdict that it gets directly, at homes that are not changed (SPEC 9).
+"""A sender hears the same verdict through a relay as directly, at homes that are not changed (SPEC 8, 9).
 
-Each kind of message goes to each home on two paths: directly, and through ana's relay. Quarantine stands
-for a refusal.
+Each kind of message goes to each home on three paths: directly, through ana's relay while the home is up,
+and through her queue while it is away. Of queued mail, the home quarantines what it would have refused.
+
+Replies are compared with their text, but not by the command that they answer: a relay asks the home only
+at RCPT. A 250 has the relay's own text. The other exceptions have a section below.
 """
 
 import base64
+import concurrent.futures
 import contextlib
 import dataclasses
 import email.utils
@@ -16,57 +20,67 @@ import pytest
 
 from tests.e2e import homes, scenario
 from tests.support import sandbox, smtp
-from tests.support.community import RELAY_CONFIG, RELAY_LOG, Community
+from tests.support.community import INGRESS, RELAY_CONFIG, RELAY_LOG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, mailbox_messages
 
-pytestmark = pytest.mark.sandbox(seconds=180)
+pytestmark = pytest.mark.sandbox(seconds=200)
 
-PATHS = ("direct", "relayed")
 HOMES = {  # name: (server, the setting `mta`)
-    "rspamd": (homes.postfix_with_rspamd, "postfix"),
+    "rspamd": (homes.postfix_with_rspamd_and_fail2ban, "postfix"),
     "classic": (homes.postfix_with_classic_filters, "postfix"),
     "exim": (homes.exim, "exim"),
     "opensmtpd": (homes.opensmtpd, "other"),
     "dnat": (homes.postfix_in_a_container, "other"),
+    "chasquid": (homes.chasquid, "other"),
+    "sendmail": (homes.sendmail, "other"),
 }
-RECIPIENT = rf"marta@(?:{'|'.join(HOMES)})\.example"  # of the test's messages; not of notices or canaries
+RECIPIENT = rf"(?:marta|juan)@(?:{'|'.join(HOMES)})\.example"  # of the test's messages; not of notices
 INBOX, JUNK, REFUSED, MISSING = "inbox", "junk", "refused", "missing"
 # The verdicts on direct mail. They show that each home's filters work.
 EXPECTED = {
-    # kind: rspamd, classic, exim, opensmtpd, dnat
-    "forged": (REFUSED, REFUSED, INBOX, JUNK, REFUSED),
-    "forged-header": (REFUSED, REFUSED, INBOX, JUNK, INBOX),
-    "listed": (JUNK, REFUSED, REFUSED, REFUSED, REFUSED),
-    "spf-only": (INBOX, INBOX, INBOX, INBOX, INBOX),
-    "dkim-signed": (INBOX, INBOX, INBOX, INBOX, INBOX),
-    "gtube": (REFUSED, INBOX, REFUSED, INBOX, REFUSED),
+    # kind: rspamd, classic, exim, opensmtpd, dnat, chasquid, sendmail
+    "forged": (REFUSED, REFUSED, INBOX, JUNK, REFUSED, REFUSED, INBOX),
+    "forged-no-dmarc": (JUNK, REFUSED, INBOX, JUNK, REFUSED, REFUSED, INBOX),
+    "forged-header": (REFUSED, REFUSED, INBOX, JUNK, INBOX, INBOX, INBOX),
+    "listed": (JUNK, REFUSED, REFUSED, REFUSED, REFUSED, INBOX, REFUSED),
+    "spf-only": (INBOX, INBOX, INBOX, INBOX, INBOX, INBOX, INBOX),
+    "dkim-signed": (INBOX, INBOX, INBOX, INBOX, INBOX, INBOX, INBOX),
+    "gtube": (REFUSED, INBOX, REFUSED, INBOX, REFUSED, INBOX, INBOX),
+    "unknown-user": (REFUSED, REFUSED, REFUSED, REFUSED, REFUSED, REFUSED, REFUSED),
 }
 
-FORGER = "203.0.113.5"  # has no PTR record
+FORGER, GUESSER = "203.0.113.5", "203.0.113.7"  # have no PTR records
 HOST_NAMES = {EXTERNAL: "mail.outside.example", homes.LISTED_ADDRESS: "mail.bulk.example"}
 STRICT_DMARC = '_dmarc TXT "v=DMARC1; p=reject"'
 DKIM_KEY = f"{sandbox.SCRATCH}/dkim.pem"
-SERVER_CONFIGURATION = "postfix exim4 rspamd smtpd.conf opendkim.conf opendmarc.conf postgrey aliases"
+SERVER_CONFIGURATION = (
+    "postfix exim4 rspamd smtpd.conf opendkim.conf opendmarc.conf postgrey aliases chasquid mail fail2ban"
+)
 
 
 @dataclasses.dataclass(frozen=True)
-class Origin:
-    """Where a kind of message comes from. The From header has `author_domain`, or else `domain`."""
+class Kind:
+    """Where a message comes from, and for whom. The From header has `author_domain`, or else `domain`."""
 
     address: str
     helo: str
     domain: str
     author_domain: str = ""
+    user: str = "marta"
+    uses_tls: bool = True  # where it is offered
 
 
-OUTSIDERS = {
-    "forged": Origin(FORGER, "mail.forger.example", "bank.example"),
-    "forged-header": Origin(FORGER, "mail.forger.example", "forger.example", "bank.example"),
-    "listed": Origin(homes.LISTED_ADDRESS, "mail.bulk.example", "bulk.example"),
-    "spf-only": Origin(EXTERNAL, "mail.outside.example", "bank.example"),
-    "dkim-signed": Origin(EXTERNAL, "mail.outside.example", "signed.example"),  # only DKIM satisfies DMARC
-    "gtube": Origin(EXTERNAL, "mail.outside.example", "outside.example"),
+HONEST = Kind(EXTERNAL, "mail.outside.example", "bank.example")
+KINDS = {
+    "forged": Kind(FORGER, "mail.forger.example", "bank.example"),
+    "forged-no-dmarc": Kind(FORGER, "mail.forger.example", "shop.example"),
+    "forged-header": Kind(FORGER, "mail.forger.example", "forger.example", "bank.example"),
+    "listed": Kind(homes.LISTED_ADDRESS, "mail.bulk.example", "bulk.example"),
+    "spf-only": HONEST,
+    "dkim-signed": Kind(EXTERNAL, "mail.outside.example", "signed.example"),  # only DKIM satisfies DMARC
+    "gtube": Kind(EXTERNAL, "mail.outside.example", "outside.example"),
+    "unknown-user": dataclasses.replace(HONEST, user="juan"),
 }
 
 
@@ -90,13 +104,14 @@ def register_senders(community):
     zones = {
         "bank.example": f"{only_from(EXTERNAL)}\n{STRICT_DMARC}",
         "signed.example": f'test._domainkey TXT "{create_dkim_key()}"\n{STRICT_DMARC}',
+        "shop.example": only_from(EXTERNAL),
         "forger.example": only_from(FORGER),
         "bulk.example": only_from(homes.LISTED_ADDRESS),
     }
     for zone, records in zones.items():
         community.set_zone(zone, f"@ MX 10 mail.outside.example.\n{records}")
     community.set_zone(homes.BLOCKLIST, f"{'.'.join(reversed(homes.LISTED_ADDRESS.split('.')))} A 127.0.0.2")
-    for address in (FORGER, homes.LISTED_ADDRESS):
+    for address in (FORGER, GUESSER, homes.LISTED_ADDRESS):
         community.external.sh(f"ip address add {address}/24 dev wan")
     community.external.sh(
         f"postconf -e 'mydestination = outside.example {' '.join(zones)}' local_recipient_maps= "
@@ -125,23 +140,48 @@ def compose(tag, author, recipient):
     return text
 
 
-def hand_over(machine, origin, to, tag, recipient):
-    """Sends a message as an MTA does, again after each 4xx. Returns whether it was accepted."""
-    text = compose(tag, f"{tag}@{origin.author_domain or origin.domain}", recipient)
+def attempt(community, name, path, label, kind):
+    """Makes one attempt to send a message to a home. Returns the deciding reply, in a form to compare."""
+    tag, recipient = f"{label}.{path}", f"{kind.user}@{name}.example"
+    text = compose(tag, f"{tag}@{kind.author_domain or kind.domain}", recipient)
+    server = community[name if path == "direct" else "ana"]
+    with smtp.Session(server.public, kind.address, machine=community.external) as session:
+        reply = session.greeting
+        if reply.startswith("2"):
+            if "STARTTLS" in session.command(f"EHLO {kind.helo}") and kind.uses_tls:
+                session.start_tls()
+                session.command(f"EHLO {kind.helo}")
+            reply = session.submit_text(f"{tag}@{kind.domain}", recipient, text)
+    return "250" if reply.startswith("250") else re.sub(r"\r\n\d+[- ]", " ", reply.replace(tag, label))
 
-    def final_reply():
-        with smtp.Session(to, origin.address, machine=machine) as session:
-            reply = session.greeting
-            if reply.startswith("2"):
-                session.command(f"EHLO {origin.helo}")
-                reply = session.submit_text(f"{tag}@{origin.domain}", recipient, text)
-        assert reply.startswith(("2", "5")), reply
-        return reply
 
-    return wait_until(f"{to} decides on {tag}", final_reply, interval=1).startswith("2")
+def hand_over(*arguments):
+    """Repeats attempt() after each 4xx, as an MTA does. Returns the different replies, in their order."""
+    replies = []
+
+    def is_final():
+        replies.append(attempt(*arguments))
+        assert replies[-1].startswith(("2", "5")), replies[-1]
+        return True
+
+    wait_until(f"there is a verdict on {arguments[1:4]}", is_final, interval=1.1)
+    return list(dict.fromkeys(replies))
+
+
+def same_reply(community, name, label, kind):
+    """Returns the reply to one attempt, and fails unless it is the same directly and through the relay."""
+    direct = attempt(community, name, "direct", label, kind)
+    assert attempt(community, name, "relayed", label, kind) == direct
+    return direct
 
 
 # --- the community ---
+
+
+def at_each_home(function):
+    """Returns {name: function(name)}. The calls run side by side, since some homes make a client wait."""
+    with concurrent.futures.ThreadPoolExecutor(len(HOMES)) as pool:
+        return dict(zip(HOMES, pool.map(function, HOMES)))
 
 
 def configuration_of(server):
@@ -178,62 +218,207 @@ def delivered(community, name):
 
 
 def verdicts_at(community, name):
-    """Returns {tag: verdict} for the messages in a home's mailbox and in its quarantine."""
-    verdicts = {envelope["sender"].partition("@")[0]: REFUSED for envelope in community.quarantine(name)}
-    for tag, text in delivered(community, name).items():
-        assert tag not in verdicts, f"{tag} is in the mailbox and in the quarantine"
-        verdicts[tag] = JUNK if re.search(r"^X-Spam: yes$", text, re.M | re.I) else INBOX
-    return verdicts
+    """Returns {tag: verdict} for the messages in a home's mailbox."""
+    texts = delivered(community, name).items()
+    return {tag: JUNK if re.search(r"^X-Spam: yes$", text, re.M | re.I) else INBOX for tag, text in texts}
 
 
-def send_all(community, name):
-    """Sends each kind of message on each path to a home. Returns the tags of those that it has refused."""
-    home, recipient, refused = community[name], f"marta@{name}.example", []
-    for kind, origin in OUTSIDERS.items():
-        if not hand_over(community.external, origin, home.public, f"{kind}.direct", recipient):
-            refused.append(f"{kind}.direct")
-        assert hand_over(community.external, origin, community["ana"].public, f"{kind}.relayed", recipient)
-    return refused
+def queued_mail(community):
+    return re.findall(RECIPIENT, community.queue("ana"))
+
+
+def send_all(community, path, send):
+    """Sends each kind of message to each home. Returns {home: {kind: what `send` returns}}."""
+    return at_each_home(
+        lambda name: {label: send(community, name, path, label, kind) for label, kind in KINDS.items()}
+    )
+
+
+def assert_expected_verdicts(community, name, path, refused):
+    """`refused`: the kinds that must not be in the mailbox."""
+    expected = {label: row[list(HOMES).index(name)] for label, row in EXPECTED.items()}
+
+    def find():
+        verdicts = verdicts_at(community, name)
+        return {
+            label: verdicts.get(f"{label}.{path}", REFUSED if label in refused else MISSING)
+            for label in KINDS
+        }
+
+    with contextlib.suppress(AssertionError):  # the assertion below names what is missing
+        wait_until("all that was accepted is delivered", lambda: MISSING not in find().values(), 60)
+    assert find() == expected
+    assert set(refused) == {label for label in expected if expected[label] == REFUSED}
 
 
 @pytest.fixture(scope="module")
-def verdicts(community):
-    """{home: {"KIND.PATH": verdict}}, once all messages have been sent and have arrived."""
-    refused = {name: dict.fromkeys(send_all(community, name), REFUSED) for name in HOMES}
-    result = {}
+def replies(community):
+    """{path: {home: {kind: replies}}}, while the homes are up. Nothing is queued or quarantined then."""
+    replies = {path: send_all(community, path, hand_over) for path in ("direct", "relayed")}
+    assert not re.search(rf"to=<{RECIPIENT}>, relay=", community["ana"].read(RELAY_LOG))
+    assert not any(map(community.quarantine, HOMES))
+    return replies
 
-    def is_complete():
+
+@contextlib.contextmanager
+def postfix_rules(server, *parameters):
+    """Gives a home's Postfix these parameters for a while."""
+    original = server.read("/etc/postfix/main.cf")
+    server.run("postconf", "-e", *parameters)
+    server.sh("systemctl restart postfix")
+    try:
+        yield
+    finally:
+        server.write("/etc/postfix/main.cf", original)
+        server.sh("systemctl restart postfix")
+
+
+# --- while the home is up ---
+
+
+@pytest.mark.parametrize("name", HOMES)
+def test_the_sender_gets_the_same_replies(replies, name):
+    assert replies["relayed"][name] == replies["direct"][name]
+
+
+@pytest.mark.parametrize("path", ["direct", "relayed"])
+@pytest.mark.parametrize("name", HOMES)
+def test_what_is_accepted_lands_in_the_same_place(community, replies, name, path):
+    refused = [label for label, heard in replies[path][name].items() if heard[-1] != "250"]
+    assert_expected_verdicts(community, name, path, refused)
+
+
+@pytest.mark.parametrize("name", HOMES)
+def test_the_home_sees_the_original_client(community, replies, name):
+    text = wait_until("it is delivered", lambda: delivered(community, name).get("spf-only.relayed"))
+    (received,) = re.findall(r"^Received: from .*(?:\n\s.*)*", text, re.M)
+    assert HONEST.helo in received and HONEST.address in received
+
+
+def test_greylisting_stops_who_does_not_retry(community, replies):
+    first, final = replies["relayed"]["classic"]["spf-only"]
+    assert "Greylisted" in first and final == "250"
+    assert same_reply(community, "classic", "bot", HONEST).startswith("450")
+    assert not queued_mail(community)
+
+
+@pytest.mark.parametrize("label", ["forged-no-dmarc", "listed", "spf-only", "dkim-signed"])
+def test_rspamd_gives_the_direct_score(community, replies, label):
+    def scores(path):
+        """Returns the total, and the symbols that count."""
+        text = wait_until("it is delivered", lambda: delivered(community, "rspamd").get(f"{label}.{path}"))
+        header = re.search(r"^X-Spamd-Result: .*(?:\n\s.*)*", text, re.M)[0]
+        symbols = re.findall(r"(\w+)\((-?[\d.]+)\)", header)
+        return re.search(r"\[(\S+) /", header)[1], {name: score for name, score in symbols if float(score)}
+
+    assert scores("relayed") == scores("direct")
+    assert ("VIOLATED_DIRECT_SPF" in scores("relayed")[1]) == (label == "forged-no-dmarc")
+
+
+def test_chasquid_sees_whether_an_earlier_correspondent_uses_tls(community, replies):
+    assert same_reply(community, "chasquid", "encrypted", HONEST) == "250"
+    reply = same_reply(community, "chasquid", "plain", dataclasses.replace(HONEST, uses_tls=False))
+    assert reply.startswith("550") and "Security level" in reply
+
+
+def test_junk_that_the_home_defers_fills_no_queue(community):
+    unresolvable = dataclasses.replace(HONEST, domain="nowhere.example")
+    connection = {"to": community["ana"].public, "machine": community.external}
+    with postfix_rules(community["dnat"].server, "smtpd_sender_restrictions = reject_unknown_sender_domain"):
+        for _ in range(5):
+            assert same_reply(community, "dnat", "junk", unresolvable).startswith("450")
+            # Postfix folds the long s to an s.
+            folded = "EHLO x.example", "MAIL FROM:<> SMTPUTF8", "RCPT TO:<marta@cha\u017fquid.example>"
+            assert smtp.converse(*folded, **connection)[-1].startswith("4")
+        assert same_reply(community, "dnat", "honest", HONEST) == "250"
+    assert "marta@" not in community.queue("ana")
+
+
+def test_a_list_takes_mail_from_its_members_only(community):
+    rules = (
+        "smtpd_restriction_classes = members_only",
+        "members_only = check_sender_access inline:{bank.example=OK}, reject",
+        "smtpd_sender_restrictions = check_recipient_access inline:{marta@dnat.example=members_only}",
+    )
+    with postfix_rules(community["dnat"].server, *rules):
+        stranger = dataclasses.replace(HONEST, domain="shop.example")
+        assert same_reply(community, "dnat", "stranger", stranger).startswith("554")
+        assert same_reply(community, "dnat", "member", HONEST) == "250"
+
+
+# --- the exceptions ---
+
+
+def test_no_refusal_is_final_while_the_server_refuses_postmaster_too(community):
+    """A rule about HELO names refuses the ingress' probe. That stops no mail which the server wants."""
+    rules = "smtpd_helo_restrictions = reject_unknown_helo_hostname", "unknown_hostname_reject_code = 550"
+    nameless = dataclasses.replace(HONEST, helo="nowhere.example")
+    with postfix_rules(community["dnat"].server, *rules):
+        assert attempt(community, "dnat", "direct", "nameless", nameless).startswith("550")
+        assert attempt(community, "dnat", "relayed", "nameless", nameless).startswith("451")
+        assert same_reply(community, "dnat", "named", HONEST) == "250"
+    assert not queued_mail(community)
+
+
+def test_a_banned_client_gets_451_instead_of_no_connection_and_nobody_else_is_banned(community, replies):
+    home = community["rspamd"]
+    guesser = Kind(GUESSER, "mail.forger.example", "forger.example")
+    for number in range(homes.FAILURES_BEFORE_BAN):
+        guess = dataclasses.replace(guesser, user=f"guess{number}")
+        assert attempt(community, "rspamd", "relayed", "guess", guess).startswith("550 5.1.1")
+    bans = wait_until(
+        "fail2ban acts", lambda: home.sh("nft list set inet f2b-table addr-set-postfix | grep elem")
+    )
+    assert re.findall(r"[\d.]{7,}", bans) == [GUESSER]
+
+    with pytest.raises(ConnectionRefusedError):
+        attempt(community, "rspamd", "direct", "banned", guesser)
+    assert attempt(community, "rspamd", "relayed", "banned", guesser).startswith("451")
+    assert same_reply(community, "rspamd", "innocent", HONEST) == "250"
+    assert not queued_mail(community)
+
+
+def test_a_recipient_of_another_member_needs_another_transaction(community):
+    commands = (
+        "EHLO x.example",
+        "MAIL FROM:<>",
+        "RCPT TO:<marta@exim.example>",
+        "RCPT TO:<marta@dnat.example>",
+    )
+    *_, first, second = smtp.converse(*commands, to=community["ana"].public, machine=community.external)
+    assert first.startswith("250") and second.startswith("452")
+
+
+# --- while the home is away, and afterwards ---
+
+
+@pytest.fixture(scope="module")
+def queued_replies(community, replies):
+    """{home: {kind: reply}}, while no ingress runs. Then the homes are back, and ana's queue is empty."""
+
+    def is_flushed():
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")  # else greylisting would cost minutes
-        result.update({name: refused[name] | verdicts_at(community, name) for name in HOMES})
-        return all(
-            f"{kind}.{path}" in each for each in result.values() for kind in EXPECTED for path in PATHS
-        )
+        return not queued_mail(community)
 
-    with contextlib.suppress(AssertionError):  # the tests name what is missing
-        wait_until("each message has a verdict", is_complete, interval=2)
-    return result
-
-
-# --- the tests ---
-
-
-@pytest.mark.parametrize("path", PATHS)
-@pytest.mark.parametrize("name", HOMES)
-def test_the_verdicts_are_the_same_on_each_path(verdicts, name, path):
-    column = list(HOMES).index(name)
-    found = {kind: verdicts[name].get(f"{kind}.{path}", MISSING) for kind in EXPECTED}
-    assert found == {kind: row[column] for kind, row in EXPECTED.items()}
+    at_each_home(lambda name: community[name].sh(f"systemctl stop {INGRESS}"))
+    queued_replies = send_all(community, "queued", attempt)
+    assert queued_mail(community)
+    at_each_home(lambda name: community[name].sh(f"systemctl start {INGRESS}"))
+    wait_until("the messages have left the relay", is_flushed, interval=2)
+    return queued_replies
 
 
 @pytest.mark.parametrize("name", HOMES)
-def test_the_home_sees_the_original_client(community, verdicts, name):
-    origin = OUTSIDERS["spf-only"]
-    received = re.search(r"^Received: from .*", delivered(community, name)["spf-only.relayed"], re.M)[0]
-    assert origin.helo in received and f"[{origin.address}]" in received
+def test_queued_mail_is_delivered_or_quarantined(community, queued_replies, name):
+    """A home with a driver has given ana a list of its recipients. She defers all others."""
+    deferred = [] if HOMES[name][1] == "other" else ["unknown-user"]
+    codes = {label: reply[:3] for label, reply in queued_replies[name].items()}
+    assert codes == {label: "450" if label in deferred else "250" for label in KINDS}
+    quarantined = [envelope["sender"].partition(".queued@")[0] for envelope in community.quarantine(name)]
+    assert_expected_verdicts(community, name, "queued", quarantined + deferred)
 
 
-def test_nobody_gets_a_bounce(community, verdicts):
-    wait_until("the messages have left the relay", lambda: not re.search(RECIPIENT, community.queue("ana")))
+def test_nobody_gets_a_bounce(community, queued_replies):
     assert not re.findall(rf"to=<{RECIPIENT}>.*status=bounced.*", community["ana"].read(RELAY_LOG))
     assert not [text for text in community.mail.inbox() if re.search(RECIPIENT, text)]
 
@@ -241,14 +426,3 @@ def test_nobody_gets_a_bounce(community, verdicts):
 @pytest.mark.parametrize("name", HOMES)
 def test_the_server_is_unchanged(community, name):
     assert configuration_of(community[name].server) == community[name].before
-
-
-@pytest.mark.parametrize("name", HOMES)
-def test_an_unknown_recipient_is_rejected_at_the_relay(community, name):
-    def is_rejected():
-        connection = {"to": community["ana"].public, "machine": community.external}
-        reply = smtp.rcpt(f"juan@{name}.example", "nico@outside.example", **connection)
-        assert reply.startswith("550 5.1.1")
-        return True
-
-    wait_until("ana rejects the recipient", is_rejected, interval=1)

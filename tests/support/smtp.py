@@ -6,6 +6,7 @@ All functions take the keyword arguments of Session.
 
 import contextlib
 import socket
+import ssl
 
 HELO_NAME = "sender.example"
 SENDER = f"x@{HELO_NAME}"
@@ -41,6 +42,16 @@ class Session:
         """Sends a line, and returns the reply."""
         self._socket.sendall(line.encode() + b"\r\n")
         return self._read_reply()
+
+    def start_tls(self):
+        """Sends STARTTLS, and accepts any certificate, as MTAs do. EHLO has to follow."""
+        reply = self.command("STARTTLS")
+        assert reply.startswith("220"), reply
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        self._stream.close()
+        self._socket = context.wrap_socket(self._socket)
+        self._stream = self._socket.makefile("rb")
 
     def submit(self, recipient, body="x", sender=SENDER, subject="x"):
         """Runs one transaction, after EHLO. Returns the first negative reply, or else the final one."""
