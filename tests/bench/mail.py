@@ -23,7 +23,7 @@ from tests.bench.report import Figure, number
 from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib, wait_until_idle
 from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, UNITS
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET
+from tests.support.world import EXTERNAL_SENDER, NET
 
 BATCH = 300
 ROUNDS = 21  # the ratio of one pair of batches varies by a sixth
@@ -139,14 +139,14 @@ def deferred_junk(lab):
     yield Figure("of those, the relay has queued", lab.count_queued("ana", "luz"), "messages", at_most=0)
 
 
-def begin_message(lab, relay):
+def begin_message(lab, relay, client):
     """Returns a connection to paz's ingress, as the MTA of `relay` makes it, after the reply to DATA."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(lab[relay].path(f"/etc/meshd/{NET}/tls.pem"))
     with lab[relay].network():
         connection = context.wrap_socket(socket.create_connection((lab["paz"].vpn, INGRESS_PORT), 60))
-    commands = f"EHLO {lab[relay].host}", f"XFORWARD ADDR={EXTERNAL}", "MAIL FROM:<>"
+    commands = f"EHLO {lab[relay].host}", f"XFORWARD ADDR={client}", "MAIL FROM:<>"
     connection.recv(4096)
     for command in (*commands, "RCPT TO:<marta@paz.example>", "DATA"):
         connection.sendall(f"{command}\r\n".encode())
@@ -156,7 +156,7 @@ def begin_message(lab, relay):
 
 
 def ingress_memory(lab):
-    """Four relays hold 25 connections each, within a message. Six send 50 MB: a relay may spool 256 MiB."""
+    """Four relays have 25 clients each, within a message. Six send 50 MB: a relay may spool 256 MiB."""
     megabyte = (b"x" * 998 + b"\r\n") * 1000
 
     def send_50_megabytes(connection):
@@ -165,13 +165,16 @@ def ingress_memory(lab):
         connection.sendall(b".\r\n")
         return connection.recv(4096)
 
-    lab["paz"].sh("postconf -e default_process_limit=200 smtpd_client_connection_count_limit=0")
+    lab["paz"].sh("postconf -e default_process_limit=200")
     lab["paz"].sh("postconf -e message_size_limit=0 virtual_mailbox_limit=0; systemctl reload postfix")
     lab["paz"].sh(f"systemctl restart {INGRESS}")
     pid = lab.pid("paz")
     idle_mib = memory_mib(pid)
     with contextlib.ExitStack() as stack:
-        connections = [stack.enter_context(begin_message(lab, lab.relays[i % 4])) for i in range(100)]
+        connections = [
+            stack.enter_context(begin_message(lab, lab.relays[i % 4], f"203.0.113.{100 + i}"))
+            for i in range(100)
+        ]
         for connection in connections:
             connection.sendall(b"Subject: large\r\n\r\n" + megabyte[:100_000])
         replies = in_parallel(send_50_megabytes, connections[:6])
