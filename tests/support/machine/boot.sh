@@ -37,9 +37,11 @@ rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* /etc/wiregua
 	/etc/systemd/system/*.d /etc/nsd/nsd.conf.d/*
 sed -i '/^meshd\(-ingress\|-milter\)\?:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
 printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd meshd-milter:x:64323: >>/etc/group
-echo 'meshd:x:64321:64321::/var/lib/meshd:/usr/sbin/nologin' >>/etc/passwd
-echo 'meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin' >>/etc/passwd
-echo 'meshd-milter:x:64323:64323::/:/usr/sbin/nologin' >>/etc/passwd
+cat >>/etc/passwd <<END
+meshd:x:64321:64321::/var/lib/meshd:/usr/sbin/nologin
+meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin
+meshd-milter:x:64323:64323::/:/usr/sbin/nologin
+END
 
 # Postfix as the package configures it for an "Internet Site"
 find /var/spool/postfix /var/mail -type f -delete
