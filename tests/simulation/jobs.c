@@ -372,19 +372,23 @@ static void run_recipients(const struct job_call *call)
 	buffer_fini(&local_parts);
 }
 
-/* Treats the listed recipients as verified. */
 static void run_recipient_maps(const struct job_call *call)
 {
 	const struct recipient_lists *lists = &call->request->recipients;
+	struct mta *mta = &call->node->mta;
 
+	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	for (unsigned i = 0; i < lists->count; i++) {
 		const struct domain *domain = world_find_domain(call->world, lists->lists[i].domain);
 		struct bytes left = bytes_of(lists->lists[i].local_parts, lists->lists[i].length), local_part;
 
+		for (unsigned user = 0; domain != NULL && user < WORLD_USERS; user++)
+			mta->is_unlisted[domain->index][user] = true;
 		while (domain != NULL && domains_next(&left, &local_part)) {
 			for (unsigned user = 0; user < WORLD_USERS; user++) {
-				if (bytes_equal(local_part, text_bytes(mta_local_parts[user])))
-					call->node->mta.is_verified[domain->index][user] = true;
+				if (bytes_equal(local_part, text_bytes(mta_local_parts[user])) ||
+				        bytes_equal(local_part, text_bytes("*")))
+					mta->is_unlisted[domain->index][user] = false;
 			}
 		}
 	}

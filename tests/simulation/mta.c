@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/milter/policy.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "tests/simulation/byzantine.h"
@@ -35,7 +36,7 @@ static struct mta_route *find_route(const struct node *node, const char *domain)
 
 static bool accepts_new_mail(const struct mta_route *route)
 {
-	return route != NULL && route->state == ROUTE_ACTIVE;
+	return route != NULL && (route->state == ROUTE_ACTIVE || route->state == ROUTE_OVER_QUOTA);
 }
 
 static const char *route_state_text(enum route_state state)
@@ -93,7 +94,7 @@ void mta_wipe(struct mta *mta)
 {
 	mta->route_count = 0;
 	mta->roster_count = 0;
-	memset(mta->is_verified, 0, sizeof mta->is_verified);
+	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
 	memset(mta->backlog, 0, sizeof mta->backlog);
 }
@@ -227,12 +228,29 @@ static enum outcome explain_broken_relay(const struct world *world, const struct
 	return refuses ? OUTCOME_REFUSED_LATE : OUTCOME_DISCARDED_LATE;
 }
 
-/* Accepts a message if its recipient is in the cache or the home confirms it, or if the home is away. */
+/* Returns what the milter hears about a domain's mail. Sets `*home` unless that is away. */
+static enum home_answer ask_home(struct world *world, const struct node *node, const struct mta_route *route,
+        const struct domain *domain, struct node **home)
+{
+	if (connect_home(world, node, &route->next_hop, home) != HOME_GOOD)
+		return HOME_IS_AWAY;
+	return (*home)->is_byzantine || accepts_domain(*home, domain) ? HOME_ACCEPTS : HOME_OBJECTS;
+}
+
+static enum milter_decision decide(const struct mta_route *route, bool is_listed, enum home_answer answer)
+{
+	const struct milter_route facts = {route->next_hop, route->state == ROUTE_OVER_QUOTA, is_listed};
+
+	return milter_decide(&facts, answer);
+}
+
+/* Does what the relay's milter decides: passes the home's verdict on, queues the message, or defers it. */
 static enum smtp_reply receive_as_relay(struct world *world, struct node *node, struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
 	const struct mta_route *route = find_route(node, domain->name);
-	bool *is_verified = &node->mta.is_verified[domain->index][mail->user];
+	enum milter_decision decision;
+	enum home_answer answer;
 	struct node *home;
 
 	if (mta_loses_mail(world, node, domain)) {
@@ -243,16 +261,14 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 		mail_record(world, mail, node, route == NULL ? "4xx: no route" : "4xx: the route is closed");
 		return SMTP_DEFERRED;
 	}
-	if (!*is_verified && connect_home(world, node, &route->next_hop, &home) == HOME_GOOD &&
-	        accepts_domain(home, domain)) {
-		if (mail->user == UNKNOWN_USER) {
-			mail_finish(world, mail, node, OUTCOME_UNKNOWN_USER);
-			return SMTP_REJECTED;
-		}
-		*is_verified = true;
-	}
-	if (!*is_verified && connect_home(world, node, &route->next_hop, &home) == HOME_GOOD) {
-		mail_record(world, mail, node, "4xx: recipient verification failed");
+	answer = ask_home(world, node, route, domain, &home);
+	decision = decide(route, !node->mta.is_unlisted[domain->index][mail->user], answer);
+	if (decision == MILTER_PASS_ON && answer == HOME_ACCEPTS)
+		return deliver(world, home, mail);
+	if (decision != MILTER_QUEUE) {
+		mail_record(world, mail, node,
+		        answer == HOME_OBJECTS ? "4xx: the home does not accept the domain"
+		                               : "4xx: the home is away; over quota, or not listed");
 		return SMTP_DEFERRED;
 	}
 	mail_record(world, mail, node, "queued");
@@ -285,9 +301,11 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 bool mta_receive_bulk(
         struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib)
 {
+	const struct mta_route *route = find_route(node, domain->name);
 	struct backlog *backlog = &node->mta.backlog[domain->index];
 
-	if (!mta_is_reachable(world, node) || mta_defers(world, node, domain->name))
+	if (!mta_is_reachable(world, node) || !accepts_new_mail(route) ||
+	        decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE)
 		return false;
 	if (backlog->count == 0)
 		backlog->since_ms = world->now_ms;
@@ -329,6 +347,11 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 
 bool mta_defers(struct world *world, struct node *node, const char *domain)
 {
-	(void)world;
-	return !accepts_new_mail(find_route(node, domain));
+	const struct mta_route *route = find_route(node, domain);
+	struct node *home;
+
+	if (!accepts_new_mail(route))
+		return true;
+	return connect_home(world, node, &route->next_hop, &home) != HOME_GOOD &&
+	       decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * A member's relay, as `meshctl setup` configures it. It has no local domains. It relays the
- * domains in its lookup tables, also its own, after verifying the recipient with the home (SPEC 8.9), and
+ * domains in its lookup tables, also its own, as the milter's real policy decides (SPEC 8.9), and
  * hands mail only to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
  *
  * The next hop is an ingress, which admits the relays on its roster and the domains that are claimed
@@ -38,7 +38,7 @@ void mta_wipe(struct mta *mta);
 /* Offers a message at the node's public address. It may get its outcome, or move to the node's queue. */
 enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail *mail);
 
-/* Offers `count` messages of `kib` each. Returns true if they are in the node's backlog now. */
+/* Offers `count` messages of `kib` each, whose home pretends to be away. Returns true if they are queued. */
 bool mta_receive_bulk(
         struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib);
 

@@ -106,7 +106,7 @@ struct mta {
 	unsigned route_count;
 	uint8_t pin[PIN_SIZE];                              /* of its TLS key */
 	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1]; /* where it answers the probe (SPEC 11.2) */
-	bool is_verified[WORLD_DOMAINS_MAX][WORLD_USERS];   /* cache of recipient verification */
+	bool is_unlisted[WORLD_DOMAINS_MAX][WORLD_USERS];   /* the home's recipient list lacks that user */
 	int64_t accepts_since_ms[WORLD_DOMAINS_MAX];        /* 0: no route that accepts new mail */
 	struct backlog {
 		uint64_t count, kib;
