@@ -501,8 +501,9 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "quota_used_up",
                 .headline = N_("YOUR QUEUE QUOTA AT {member} IS USED UP"),
-                .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
-                           "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
+                .text = N_("{member} queues no more mail for {domain}: your queue quota there is used up. "
+                           "Messages queued there for this domain: {count}. While it cannot reach your "
+                           "server, senders get a 4xx reply and try again."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
                              "ask {member} to type: meshctl status"),
         },

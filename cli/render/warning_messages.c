@@ -373,8 +373,9 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "own_quota_used_up",
-                .text = N_("{member} defers mail for {domain}: your queue quota there is used up. Messages "
-                           "queued there for this domain: {count}. Senders get a 4xx reply and try again."),
+                .text = N_("{member} queues no more mail for {domain}: your queue quota there is used up. "
+                           "Messages queued there for this domain: {count}. While it cannot reach your "
+                           "server, senders get a 4xx reply and try again."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
                              "ask {member} to type: meshctl status"),
         },
@@ -398,8 +399,8 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_quota_used_up",
-                .text = N_("This relay defers new mail for {member}: the queue quota of {member} is used up. "
-                           "Messages queued here for {member}: {count}."),
+                .text = N_("This relay queues no more mail for {member}: the queue quota of {member} is used "
+                           "up. Messages queued here for {member}: {count}."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
                              "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
