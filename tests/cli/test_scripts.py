@@ -40,12 +40,12 @@ def test_doctor_and_undo_get_the_settings_and_their_argument(server):
     assert server.fails("undo", "dns") == "libre dns\n"
 
 
-def test_queue_runs_the_mta_driver(server):
+def test_queue_runs_the_relays_driver(server):
     log = server.prefix / "log"
-    server.stub_script("postfix/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\n')
+    server.stub_script("relay/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\n')
     server.ok("queue", "hold", "Rosa.Example")
     var = server.prefix / "var/lib/meshd/libre"
-    assert log.read_text() == f"hold {var} {server.etc} 10.66.0.21\nrosa.example\n"
+    assert log.read_text() == f"hold {var} {server.etc}\nrosa.example\n"
 
 
 @pytest.fixture
