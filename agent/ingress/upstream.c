@@ -360,6 +360,9 @@ static void connect_next(struct upstream *upstream, int error)
 		}
 		if (is_transparent && server->length != upstream->client.length)
 			continue;
+		/* A client must not get to loopback, where a proxy may hide it, by using up its ports. */
+		if (error == EADDRINUSE && address_is_loopback(server))
+			continue;
 		fd = transparent_connect(
 		        is_transparent ? &upstream->client : NULL, server, upstream->server.port);
 		if (fd >= 0) {

@@ -164,6 +164,15 @@ def test_a_silent_probe_holds_up_no_mail(home, server):
     is_released.set()
 
 
+def test_a_client_that_uses_up_its_source_ports_is_deferred(home, server):
+    """At loopback, a container's port proxy would hide its address."""
+    sessions = [begin(home, "luz", client="203.0.113.99") for _ in range(75)]
+    assert sessions[0][1][0].startswith("250") and sessions[-1][1][0].startswith("451")
+    held = [dialogue for dialogue in server.dialogues if dialogue.client == "203.0.113.99"]
+    assert not any("127.0.0.1" in dialogue.connection.getsockname()[0] for dialogue in held)
+    assert home.connect().send(live=True).startswith("250")
+
+
 def test_slow_clients_delay_nobody(home, server):
     """Some are idle after RCPT, and for the others the server hangs, at each step."""
     is_released = threading.Event()
