@@ -93,13 +93,15 @@ static void route_to_a_stranger(struct interception *caught)
 		routes[i].next_hop.address = internet_address(UNUSED_ADDRESS);
 }
 
-static void pin_a_wrong_key(struct interception *caught)
+static void close_routes(struct interception *caught)
 {
 	unsigned count;
 	struct route_entry *routes = routes_of(caught, &count);
 
-	for (unsigned i = 0; i < count; i++)
-		routes[i].next_hop.home.pins[0][1] ^= 1;
+	for (unsigned i = 0; i < count; i++) {
+		if (routes[i].state == ROUTE_ACTIVE)
+			routes[i].state = ROUTE_EXPIRED;
+	}
 }
 
 /* Relays accept mail, and pass it to a Byzantine member. */
@@ -274,10 +276,10 @@ static const struct saboteur {
         [RULE_DNSKEY_HAS_DS] = {forge_dnskey, QUIET, FOUNDERS_ONLY},
 
         [RULE_NAME_HAS_ADDRESS] = {drop_addresses, QUIET, FOUNDERS_ONLY},
-        [RULE_RELAY_ACCEPTS] = {pin_a_wrong_key, QUIET, FOUNDERS_ONLY},
+        [RULE_RELAY_ACCEPTS] = {close_routes, QUIET, FOUNDERS_ONLY},
         [RULE_RELAY_PUBLISHED] = {lose_one_relay, QUIET, FOUNDERS_ONLY},
         [RULE_SOME_RELAY_WORKS] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
-        [RULE_NEWCOMER_ACCEPTED] = {pin_a_wrong_key, QUIET, WITH_NEWCOMERS},
+        [RULE_NEWCOMER_ACCEPTED] = {close_routes, QUIET, WITH_NEWCOMERS},
         [RULE_NEWCOMER_PUBLISHED] = {lose_one_relay, QUIET, WITH_NEWCOMERS},
         [RULE_NO_MINORITY_TAKEOVER] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_BYZANTINE_ADDRESSES] = {give_one_relay_to_byzantine, QUIET, WITH_BYZANTINE},
