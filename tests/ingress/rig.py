@@ -9,6 +9,7 @@ import base64
 import hashlib
 import json
 import os
+import re
 import socket
 import socketserver
 import ssl
@@ -255,6 +256,13 @@ class Home:
             return True
 
         sandbox.wait_until(f"the status has {expected}", matches, interval=0.02)
+
+    @staticmethod
+    def wait_for_first_probes():
+        def have_ended():
+            return re.search(r'"probed_ms": ?[1-9]', (STATE / "status.json").read_text())
+
+        sandbox.wait_until("the first round of probes has ended", have_ended, interval=0.02)
 
     def connect(self, **options):
         return Relay(self.ana, **options)

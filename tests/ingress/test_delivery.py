@@ -111,6 +111,7 @@ def test_a_refused_message_from_the_queue_is_quarantined(home, server, step):
 
 
 def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
+    home.wait_for_first_probes()  # or they find that the server lacks the domain, which is another state
     server.replies = {"RCPT": UNKNOWN}
     assert home.connect().send().startswith("4")
     assert home.connect().send(live=True).startswith("4")
