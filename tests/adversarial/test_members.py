@@ -24,7 +24,7 @@ from tests.support.community import RELAY_CONFIG, SECONDS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL
 
-pytestmark = [pytest.mark.sandbox(seconds=550), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
 
 HONEST = {"ana", "rosa", "paz"}
 PUBLISHERS = ("ana", "rosa")

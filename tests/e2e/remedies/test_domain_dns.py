@@ -11,7 +11,7 @@ from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, REGISTRAR, RESOLVER
 
-pytestmark = pytest.mark.sandbox(seconds=280)
+pytestmark = pytest.mark.sandbox(seconds=210)
 
 OUTSIDE = "mail.outside.example"  # the external sender's machine
 

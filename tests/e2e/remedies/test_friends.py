@@ -9,7 +9,7 @@ from tests.e2e.scenario import LUZ
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("unknown_peer")

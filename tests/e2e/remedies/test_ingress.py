@@ -12,7 +12,7 @@ from tests.support.community import INGRESS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=180), pytest.mark.ordered]
 
 TLS_KEY = f"/etc/meshd/{NET}/tls.pem"
 PROXY_PORT = 10025

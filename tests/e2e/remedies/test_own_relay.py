@@ -10,7 +10,7 @@ from tests.support.community import INGRESS, RELAY, RELAY_LOG, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
 
 MARTA = f"marta@{LUZ}"
 

@@ -9,7 +9,7 @@ from tests.support.community import RELAY
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK, RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=280), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=560), pytest.mark.ordered]
 
 REFUSE_THE_INTERNET = f"check_client_access cidr:{{{{{PUBLIC_NETWORK} 550 5.7.1 Go away}}}}"
 

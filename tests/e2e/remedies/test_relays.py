@@ -8,7 +8,7 @@ from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET
 
-pytestmark = [pytest.mark.sandbox(seconds=550), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=260), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("no_relay_offered")

@@ -18,7 +18,7 @@ from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
 
-pytestmark = pytest.mark.sandbox(seconds=550)
+pytestmark = pytest.mark.sandbox(seconds=190)
 
 MARTA = f"marta@{LUZ}"
 
