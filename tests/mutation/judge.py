@@ -37,10 +37,16 @@ class Test:
     reached: frozenset = frozenset()  # the numbers of the mutants whose functions it calls
 
 
+def _from_anywhere(argument):
+    """Meson names a built program that is an argument by its path from the build directory."""
+    path = tree.BUILD.resolve() / argument
+    return str(path) if path.is_file() else argument
+
+
 def _c_tests():
     for test in json.loads(tree.run("meson", "introspect", "--tests", tree.BUILD, check=True).stdout):
         if any(suite.endswith(":unit") for suite in test["suite"]):
-            yield Test(test["name"], test["cmd"], test["env"])
+            yield Test(test["name"], list(map(_from_anywhere, test["cmd"])), test["env"])
 
 
 def _python_tests():
