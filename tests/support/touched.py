@@ -49,13 +49,19 @@ def _contains(program, names):
     return bool(names) and not names.isdisjoint(re.findall(r" a (.*)", _output("nm", "-a", "-p", program)))
 
 
+def _program(command, build):
+    """Returns the compiled program of a test's command, which a script may precede."""
+    paths = (build / word for word in command)
+    return next(path for path in paths if path.is_file() and path.read_bytes().startswith(b"\x7fELF"))
+
+
 def c_tests(changed, build):
     """Returns the names of meson's quick tests, and of its other ones, that contain changed code."""
     names = {Path(file).name for file in c_sources(changed)}
     wants_all = any(map(READ_BY_C_TESTS.fullmatch, changed))
     quick, others = [], []
     for test in json.loads((build / "meson-info/intro-tests.json").read_text()):
-        if wants_all or _contains(test["cmd"][0], names):
+        if wants_all or _contains(_program(test["cmd"], build), names):
             (quick if any(suite.endswith(":unit") for suite in test["suite"]) else others).append(
                 test["name"]
             )
