@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/agent.h"
 
+#include "agent/control/json.h"
+#include "agent/log.h"
 #include "agent/net/tls.h"
+#include "proto/context.h"
 #include "store/vpn_config.h"
 
 struct timestamp agent_now(void)
@@ -20,6 +23,19 @@ void agent_log(struct agent *agent, const struct event *event)
 	core_log(agent->core, agent_now(), event);
 }
 
+void agent_log_now(struct agent *agent, const struct event *event)
+{
+	struct event_record record = event_record_of(event);
+
+	agent_write_log(agent, &record);
+}
+
+void agent_write_log(struct agent *agent, const struct event_record *record)
+{
+	log_write(record);
+	event_history_add(&agent->history, json_log_entry(record, agent_now().wall_ms / 1000));
+}
+
 /*
  * Reads the pins (public key hashes) of our TLS keys: that of the ingress, and the current and next MX key.
  */
@@ -34,27 +50,21 @@ static void read_pins(const struct paths *paths, struct settings *settings)
 		mx_pins_add(&settings->mx_pins, pin);
 }
 
-/* Loads the files in `directory` and, if they are valid, puts them into force. */
-static bool apply_config(
-        struct agent *agent, const char *directory, const char *backup_directory, struct config_error *error)
+/* Takes `config`, adds what follows from the other files on this machine, and puts it into force. */
+static void apply_config(struct agent *agent, struct config *config)
 {
-	struct config config;
+	struct settings *settings = &agent->config.settings;
 
-	if (config_load(directory, backup_directory, &config, error) != RESULT_OK) {
-		config_fini(&config);
-		return false;
-	}
-	config.settings.vpn_key = vpn_config_read_key(&agent->paths, &config.settings.vpn.address);
-	config.settings.has_relay_queue = config_has_relay_queue(&agent->paths);
-	config.settings.ingress.port = config.ingress_port;
-	memcpy(config.settings.dnskey, agent->dnskey, DNSKEY_SIZE);
-	read_pins(&agent->paths, &config.settings);
-	tls_derive_canary_secret(&agent->paths, config.settings.canary_secret);
 	config_fini(&agent->config);
-	agent->config = config;
+	agent->config = *config;
 	agent->has_config = true;
-	core_settings(agent->core, agent_now(), &agent->config.settings);
-	return true;
+	settings->vpn_key = vpn_config_read_key(&agent->paths, &settings->vpn.address);
+	settings->has_relay_queue = config_has_relay_queue(&agent->paths);
+	settings->ingress.port = config->ingress_port;
+	memcpy(settings->dnskey, agent->dnskey, DNSKEY_SIZE);
+	read_pins(&agent->paths, settings);
+	tls_derive_canary_secret(&agent->paths, settings->canary_secret);
+	core_settings(agent->core, agent_now(), settings);
 }
 
 bool agent_reload(struct agent *agent)
@@ -65,23 +75,27 @@ bool agent_reload(struct agent *agent)
 	 * changed. */
 	bool has_changed = !agent->has_config || stamp != agent->config_stamp;
 	bool is_first = !agent->has_config;
-	struct config_error error_in_backup;
-	bool is_valid;
+	struct config config;
+	enum config_source source =
+	        config_load_in_force(paths, CONFIG_FOR_MESHD, &config, &agent->config_error);
+	bool is_valid = source == CONFIG_FROM_FILES;
 
 	agent->config_stamp = stamp;
-	is_valid = apply_config(agent, paths->etc, paths->last, &agent->config_error);
-	if (!is_valid && is_first)
-		apply_config(agent, paths->last, NULL, &error_in_backup);
+	/* What is in force is never older than the copy, and is newer if the disk was full. */
+	if (is_valid || (is_first && source == CONFIG_FROM_COPY))
+		apply_config(agent, &config);
+	else
+		config_fini(&config);
 	agent->host.has_config_error = !is_valid;
 	core_set_host_status(agent->core, &agent->host);
 
 	/* These two events bypass the log's rate limit, because only the operator can cause them. */
 	if (has_changed && !is_valid)
-		log_event(
-		        &agent->log, &(struct event){.code = EVENT_CONFIG_ERROR,
-		                             .cause = config_error_name(agent->config_error.code),
-		                             .reason = config_error_text(paths, &agent->config_error).text});
+		agent_log_now(agent,
+		        &(struct event){.code = EVENT_CONFIG_ERROR,
+		                .cause = config_error_name(agent->config_error.code),
+		                .reason = text_reason(config_error_text(paths, &agent->config_error).text)});
 	else if (has_changed && !is_first)
-		log_event(&agent->log, &(struct event){.code = EVENT_CONFIG_RELOADED});
+		agent_log_now(agent, &(struct event){.code = EVENT_CONFIG_RELOADED});
 	return is_valid;
 }

@@ -13,16 +13,17 @@
 
 #include <uv.h>
 
-#include "agent/log.h"
 #include "proto/core.h"
+#include "proto/event.h"
 #include "proto/health/host_status.h"
 #include "store/config_files.h"
+#include "store/event_history.h"
 
 struct agent {
 	struct paths paths;
 	uv_loop_t loop;
 	struct core *core;
-	struct log log;
+	struct event_history history;
 
 	struct config config;             /* in force: the last one that was valid */
 	bool has_config;                  /* false only during the start */
@@ -42,6 +43,12 @@ struct timestamp agent_now(void);
 
 /* Logs an event, which is borrowed, through the core's rate limit. */
 void agent_log(struct agent *agent, const struct event *event);
+
+/* Like agent_log(), but at once and without a rate limit. Not for what can repeat, or a peer can cause. */
+void agent_log_now(struct agent *agent, const struct event *event);
+
+/* Writes an event, such as the data of an EFFECT_LOG, to the log and the history. */
+void agent_write_log(struct agent *agent, const struct event_record *record);
 
 /*
  * Reads the configuration files, and passes them to the core. Returns false if they have an error, which is

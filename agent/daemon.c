@@ -64,6 +64,7 @@ static void daemon_init(struct daemon *daemon, const uint8_t *secret)
 	uint8_t seed[CORE_SEED_SIZE];
 
 	sd_notify_open(&daemon->service_manager);
+	event_history_open(&agent->history, agent->paths.var);
 	randombytes_buf(seed, sizeof seed);
 	agent->core = core_create(secret, seed);
 	sodium_memzero(seed, sizeof seed);
@@ -97,7 +98,7 @@ static void daemon_fini(struct daemon *daemon)
 	state_db_close(agent->state_db);
 	core_destroy(agent->core);
 	config_fini(&agent->config);
-	log_fini(&agent->log);
+	event_history_close(&agent->history);
 }
 
 /* Opens the control socket, loads the configuration, and runs the loop. Returns the exit status. */
@@ -117,13 +118,13 @@ static int serve(struct daemon *daemon)
 	if (!agent->has_config)
 		return EXIT_MISCONFIGURED;
 
-	log_event(&agent->log, &(struct event){.code = EVENT_STARTED});
+	agent_log_now(agent, &(struct event){.code = EVENT_STARTED});
 	host_monitor_poll(&daemon->host_monitor, agent);
 	uv_timer_start(&daemon->poll_timer, on_poll, HOST_POLL_MS, HOST_POLL_MS);
 	sd_notify_send(&daemon->service_manager, "READY=1\n");
 	uv_run(&agent->loop, UV_RUN_DEFAULT);
 	sd_notify_send(&daemon->service_manager, "STOPPING=1\n");
-	log_event(&agent->log, &(struct event){.code = EVENT_STOPPED});
+	agent_log_now(agent, &(struct event){.code = EVENT_STOPPED});
 	return EXIT_SUCCESS;
 }
 

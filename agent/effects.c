@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/pool.h"
 #include "agent/net/path_watch.h"
 #include "agent/net/transport.h"
@@ -24,7 +23,7 @@ enum {
 static void log_job_result(struct effects *effects, const struct job_result *result)
 {
 	bool is_failing = result->error != JOB_OK || result->rejected > 0;
-	struct event event = {.job = codec_job_name(result->type), .reason = result->reason};
+	struct event event = {.job = job_types[result->type].name, .reason = result->reason};
 
 	if (is_failing == effects->is_failing[result->type])
 		return;
@@ -60,7 +59,8 @@ static void on_zone_done(void *context, uint64_t id, const char *reason)
 
 static void on_bad_record(void *context, const char *zone, const char *owner)
 {
-	agent_log(context, &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = owner});
+	agent_log(context,
+	        &(struct event){.code = EVENT_RECORD_SKIPPED, .domain = zone, .reason = text_reason(owner)});
 }
 
 /*
@@ -112,7 +112,7 @@ static void carry_out(struct effects *effects, struct effect *effect)
 		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
 		break;
 	case EFFECT_LOG:
-		log_write(&agent->log, (const void *)effect->data);
+		agent_write_log(agent, (const void *)effect->data);
 		break;
 	}
 }

@@ -43,14 +43,14 @@ static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 	static const struct address any_address;
 	const struct endpoint *vpn = &agent->config.settings.vpn;
 	int error = agent->host.lacks_vpn_address ? 0 : transport_listen(agent->transport, vpn);
-	const char *reason = error != 0 ? sockaddr_error(error) : "";
+	struct reason reason = error != 0 ? sockaddr_error(error) : NO_REASON;
 	bool is_listening = !agent->host.lacks_vpn_address && error == 0;
 
-	if (error != 0 && agent->host.listen_error[0] == '\0')
+	if (error != 0 && !reason_is_set(&agent->host.listen_error))
 		agent_log(agent,
 		        &(struct event){
 		                .code = EVENT_LISTEN_FAILED, .address = &vpn->address, .reason = reason});
-	snprintf(agent->host.listen_error, sizeof agent->host.listen_error, "%s", reason);
+	agent->host.listen_error = reason;
 	/* When the VPN is back, all peers and homes are tried at once. */
 	if (is_listening != monitor->is_listening)
 		core_route_hint(agent->core, agent_now(), &any_address);

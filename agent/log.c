@@ -5,13 +5,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "proto/context.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
 static const struct {
@@ -29,7 +28,6 @@ static const struct {
 
         [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
         [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
-        [EVENT_MEMBER_TURNED_AWAY] = {LOG_WARNING, "member not admitted"},
         [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document deferred"},
         [EVENT_PUBLIC_ADDRESS_FOUND] = {LOG_NOTICE, "new public address"},
         [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server signs with our key"},
@@ -63,13 +61,10 @@ static const struct {
         [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
         [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "canaries arrive through relay"},
         [EVENT_CANARIES_FAIL] = {LOG_WARNING, "canaries fail at relay"},
-        [EVENT_CANARIES_UNSENT] = {LOG_NOTICE, "nobody can send canaries to relay"},
-        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay added to our published list"},
-        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay removed from our published list"},
-        [EVENT_CANARY_NOT_ACCEPTED] = {LOG_NOTICE, "friend could not hand us a canary"},
+        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay listed for DNS in our card"},
+        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay left out of DNS by our card"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
         [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay probe changed"},
-        [EVENT_INTERCEPTION_CHANGED] = {LOG_WARNING, "outgoing port 25 changed"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
         [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record left out of the zone"},
         [EVENT_DS_ADDED] = {LOG_NOTICE, "DS record found"},
@@ -153,7 +148,10 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE])
 		fprintf(out, " count=%" PRIu64, record->count);
 	print_field(out, "job", record->job);
 	print_field(out, "cause", record->cause);
-	print_quoted_field(out, "reason", record->reason);
+	if (record->reason.failure != FAILURE_NONE)
+		fprintf(out, " failure=%s", failure_names[record->reason.failure]);
+	print_quoted_field(
+	        out, record->reason.failure != FAILURE_NONE ? "subject" : "reason", record->reason.text);
 	print_quoted_field(out, "software", record->software);
 	fclose(out);
 	return events[record->code].priority;
@@ -172,38 +170,22 @@ static bool stderr_is_journal(void)
 	return strcmp(own, journal) == 0;
 }
 
-void log_write(struct log *log, const struct event_record *record)
+void log_write(const struct event_record *record)
 {
-	struct log_entry *entry = &log->entries[log->written++ % LOG_ENTRIES_MAX];
 	char line[LOG_LINE_SIZE];
+	int priority = log_format(record, line);
 
-	entry->priority = log_format(record, line);
-	entry->time_s = time(NULL);
-	if (entry->record == NULL)
-		entry->record = allocate(1, sizeof *entry->record);
-	*entry->record = *record;
-	text_set(&entry->line, text_bytes(line));
 	if (stderr_is_journal())
-		fprintf(stderr, "<%d>%s\n", entry->priority, line);
+		fprintf(stderr, "<%d>%s\n", priority, line);
 	else
-		fprintf(stderr, "%s: %s\n", log_priority_name(entry->priority), line);
+		fprintf(stderr, "%s: %s\n", log_priority_name(priority), line);
 }
 
-void log_event(struct log *log, const struct event *event)
+void log_event(const struct event *event)
 {
 	struct event_record record = event_record_of(event);
 
-	log_write(log, &record);
-}
-
-size_t log_count(const struct log *log)
-{
-	return log->written < LOG_ENTRIES_MAX ? log->written : LOG_ENTRIES_MAX;
-}
-
-const struct log_entry *log_get(const struct log *log, size_t index)
-{
-	return &log->entries[(log->written - log_count(log) + index) % LOG_ENTRIES_MAX];
+	log_write(&record);
 }
 
 struct event_name log_event_name(enum event_code code)
@@ -231,13 +213,5 @@ const char *log_priority_name(int priority)
 		return "notice";
 	default:
 		return "info";
-	}
-}
-
-void log_fini(struct log *log)
-{
-	for (size_t i = 0; i < log_count(log); i++) {
-		free(log->entries[i].line);
-		free(log->entries[i].record);
 	}
 }

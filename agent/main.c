@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd(8): parses the options, and runs either the daemon or one job.
+ * meshd(8): parses the options, and runs the daemon, one job, or a policy server.
  */
 #include <getopt.h>
 #include <signal.h>
@@ -10,11 +10,13 @@
 
 #include "agent/daemon.h"
 #include "agent/jobs/worker.h"
+#include "agent/policy_server.h"
 
 static const struct option options[] = {
         {"net", required_argument, NULL, 'n'},
         {"prefix", required_argument, NULL, 'p'}, /* for tests */
         {"job", required_argument, NULL, 'j'},    /* for the daemon itself, and for scripts */
+        {"policy", required_argument, NULL, 'P'}, /* for the relay's Postfix */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -29,7 +31,7 @@ static int usage(FILE *out, int status)
 
 int main(int argc, char **argv)
 {
-	const char *net = NULL, *prefix = "", *job = NULL;
+	const char *net = NULL, *prefix = "", *job = NULL, *policy = NULL;
 	struct paths paths;
 	int option;
 
@@ -43,6 +45,9 @@ int main(int argc, char **argv)
 			break;
 		case 'j':
 			job = optarg;
+			break;
+		case 'P':
+			policy = optarg;
 			break;
 		case 'v':
 			puts("meshd " CORREOMESH_VERSION);
@@ -61,5 +66,7 @@ int main(int argc, char **argv)
 	}
 	signal(SIGPIPE, SIG_IGN); /* a peer that closes its connection must not kill us */
 	paths_init(&paths, prefix, net);
+	if (policy != NULL)
+		return policy_server_main(&paths, policy);
 	return job != NULL ? worker_main(&paths, job) : daemon_run(&paths);
 }

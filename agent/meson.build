@@ -4,27 +4,14 @@ ldns = dependency('ldns')
 unbound = meson.get_compiler('c').find_library('unbound', has_headers: 'unbound.h')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
-# The line formats of jobs need only the core, so tests link them without the rest.
-codec_lib = static_library('codec',
-  'jobs/codec/codec.c',
-  'jobs/codec/dns.c',
-  'jobs/codec/dnssec.c',
-  'jobs/codec/domain_audit.c',
-  'jobs/codec/fields.c',
-  'jobs/codec/format.c',
-  'jobs/codec/ingress.c',
-  'jobs/codec/mta_driver.c',
-  'jobs/codec/smtp.c',
-  dependencies: store_dep)
-codec_dep = declare_dependency(link_with: codec_lib, dependencies: store_dep)
-
-agent_deps = [store_dep, codec_dep, libuv, ldns, unbound, openssl, jansson]
+agent_deps = [store_dep, libuv, ldns, unbound, openssl, jansson]
 agent_lib = static_library('agent',
   'agent.c',
   'control/commands.c',
   'control/json.c',
   'control/json_dnssec.c',
   'control/json_fields.c',
+  'control/json_outage.c',
   'control/server.c',
   'daemon.c',
   'effects.c',
@@ -66,6 +53,7 @@ agent_lib = static_library('agent',
   'net/xfr_server.c',
   'net/zone_rr.c',
   'net/zone_signer.c',
+  'policy_server.c',
   'sd_notify.c',
   'state_restore.c',
   include_directories: root_inc,

@@ -88,8 +88,8 @@ void state_restore(struct agent *agent)
 
 	agent->state_db = state_db_create(path_join(paths->var, STATE_DB_FILE).text);
 	if (!process_run(&options, &reader))
-		log_event(&agent->log,
-		        &(struct event){.code = EVENT_STATE_DB_DAMAGED, .reason = reader.message});
+		agent_log_now(agent, &(struct event){.code = EVENT_STATE_DB_DAMAGED,
+		                             .reason = text_reason(reader.message)});
 	dump = bytes_of(reader.output, reader.output_length);
 	while (take_entry(&dump, name, &value)) {
 		core_restore(agent->core, name, value);

@@ -15,14 +15,19 @@ const char *cli_option(const struct cli *cli, const char *name)
 	return NULL;
 }
 
+enum exit_status fail_config(const struct cli *cli, const struct config_error *error)
+{
+	return fail_as(ERROR_CONFIG_INVALID, config_error_remedy(&cli->paths, error).text, "%s",
+	        config_error_text(&cli->paths, error).text);
+}
+
 bool load_config(const struct cli *cli, struct config *out)
 {
 	struct config_error error;
 
-	if (config_load(cli->paths.etc, NULL, out, &error) == RESULT_OK)
+	if (config_load(cli->paths.etc, out, &error) == RESULT_OK)
 		return true;
-	fail_as(ERROR_CONFIG_INVALID, config_error_remedy(&cli->paths, &error).text, "%s",
-	        config_error_text(&cli->paths, &error).text);
+	fail_config(cli, &error);
 	return false;
 }
 

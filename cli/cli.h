@@ -35,6 +35,9 @@ const char *cli_option(const struct cli *cli, const char *name);
 /* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
 
+/* Prints an error in the configuration files, with its remedy. */
+enum exit_status fail_config(const struct cli *cli, const struct config_error *error);
+
 /* Loads this member's public key, or prints the error and returns false. */
 bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 
@@ -101,6 +104,8 @@ enum exit_status command_config_unset(struct cli *cli);
 enum exit_status command_backup(struct cli *cli);
 enum exit_status command_restore(struct cli *cli);
 enum exit_status command_friend_add(struct cli *cli);
+enum exit_status command_friend_allow(struct cli *cli);
+enum exit_status command_friend_deny(struct cli *cli);
 enum exit_status command_friend_remove(struct cli *cli);
 enum exit_status command_friend_list(struct cli *cli);
 enum exit_status command_block(struct cli *cli);
@@ -113,9 +118,8 @@ enum exit_status command_route_remove(struct cli *cli);
 enum exit_status command_route_list(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
-enum exit_status command_policy(struct cli *cli);
-enum exit_status command_deferred(struct cli *cli);
 enum exit_status command_outbound_pins(struct cli *cli);
+enum exit_status command_alert(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_absence_notice(struct cli *cli);
 enum exit_status command_explain(struct cli *cli);

@@ -21,8 +21,7 @@ const struct command command_table[] = {
 	{
 		.name = "doctor", .run = command_doctor, .group = GROUP_INSPECT, .is_plugin = true,
 		.summary = N_("check this machine for problems"),
-		.options = {{"--list", NULL, N_("print the ids of all possible findings")},
-			{"--mta-sts", NULL, N_("offer an MTA-STS policy to domains that have none")}},
+		.options = {{"--mta-sts", NULL, N_("offer an MTA-STS policy to domains that have none")}},
 		.examples = {"doctor", "doctor --mta-sts"},
 	},
 	{
@@ -46,7 +45,8 @@ const struct command command_table[] = {
 		.name = "log", .run = command_log, .group = GROUP_INSPECT,
 		.synopsis = N_("[WORD]"), .max_arguments = 1,
 		.summary = N_("show recent events"),
-		.examples = {"log", "log luz.example"},
+		.options = {{"--follow", NULL, N_("go on, and print each new event; for short: -f")}},
+		.examples = {"log", "log luz.example", "log --follow"},
 	},
 	{
 		.name = "metrics", .run = command_metrics, .group = GROUP_INSPECT,
@@ -58,7 +58,7 @@ const struct command command_table[] = {
 		.synopsis = N_("[PORT]"), .max_arguments = 1,
 		.summary = N_("serve the status page and the metrics at 127.0.0.1"),
 		.details = N_("The default port is 10656. To keep it running, type: "
-			"systemctl enable --now meshd-web@NET"),
+			"meshctl setup web"),
 		.examples = {"serve", "serve 8080"},
 	},
 
@@ -123,13 +123,16 @@ const struct command command_table[] = {
 	/* --- Set up --- */
 	{
 		.name = "init", .run = command_init, .group = GROUP_SET_UP, .needs_no_net = true,
-		.synopsis = N_("[--SETTING VALUE]..."), .max_arguments = MANY_ARGUMENTS,
+		.synopsis = N_("[--SETTING VALUE]... [LINE]"), .max_arguments = MANY_ARGUMENTS,
 		.parses_own_options = true,
 		.summary = N_("create this server's key and configuration"),
-		.details = N_("It asks for the main settings, and starts meshd. Every setting of "
-			"meshd.conf(5) is also an option, with - for _."),
+		.details = N_("It asks for the main settings, and starts meshd. With a friend's key "
+			"line, it takes the pool and the kind of VPN from that, and adds the friend. Every "
+			"setting of meshd.conf(5) is also an option, with - for _."),
 		.options = {{"--yes", NULL, N_("do not ask")},
-			{"--vpn", "tinc|wireguard", N_("create a VPN with your friends")}},
+			{"--vpn", "tinc|wireguard", N_("create a VPN with your friends")},
+			{"--allow", NULL, N_("let this friend carry your mail")},
+			{"--deny", NULL, N_("do not let this friend carry your mail")}},
 		.examples = {"init", "init --vpn wireguard --public-address auto",
 			"init --yes --name luz --vpn-address 10.66.0.21"},
 	},
@@ -148,6 +151,7 @@ const struct command command_table[] = {
 			"  out     send your own mail through friends\n"
 			"  dns     publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
+			"  web     serve the status page and the metrics at 127.0.0.1\n"
 			"  mx-key  change the TLS key that senders see at port 25\n"
 			"  certificate  get a CA's certificate for that key, for MTA-STS"),
 		.options = {
@@ -201,7 +205,8 @@ const struct command command_table[] = {
 		.name = "restore", .run = command_restore, .group = GROUP_SET_UP, .needs_no_net = true,
 		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("make this machine the server of a backup"),
-		.details = N_("It replaces nothing. Never run two servers with the same key."),
+		.details = N_("It installs the packages of the VPN, and replaces nothing. Never run two "
+			"servers with the same key."),
 		.examples = {"restore /root/luz.tar"},
 	},
 
@@ -211,8 +216,27 @@ const struct command command_table[] = {
 		.synopsis = N_("[LINE | MEMBER [as NAME]]"), .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("add a friend, by key line or as a known member"),
 		.details = N_("Without an argument it waits for you to paste the line that meshctl key "
-			"prints at your friend's server. Your friend has to add you, too."),
-		.examples = {"friend add", "friend add rosa", "friend add kx4t7m2qv5wd3ayz as rosita"},
+			"prints at your friend's server. Your friend has to add you, too. It asks whether "
+			"a new friend may carry your mail. Without a terminal, the answer is no."),
+		.options = {{"--allow", NULL, N_("let this friend carry your mail")},
+			{"--deny", NULL, N_("do not let this friend carry your mail")}},
+		.examples = {"friend add", "friend add --allow rosa",
+			"friend add kx4t7m2qv5wd3ayz as rosita"},
+	},
+	{
+		.name = "friend allow", .run = command_friend_allow, .group = GROUP_CONFIGURE,
+		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("let a friend carry your mail, in and out"),
+		.details = N_("As your relay, a friend can read, change or drop its share of your incoming "
+			"mail. As your exit, it can send mail that passes your SPF record."),
+		.examples = {"friend allow rosa"},
+	},
+	{
+		.name = "friend deny", .run = command_friend_deny, .group = GROUP_CONFIGURE,
+		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("stop a friend from carrying your mail"),
+		.details = N_("You stay friends, and can go on carrying that friend's mail."),
+		.examples = {"friend deny rosa"},
 	},
 	{
 		.name = "friend remove", .run = command_friend_remove, .group = GROUP_CONFIGURE,
@@ -300,15 +324,6 @@ const struct command command_table[] = {
 		.synopsis = "-- WORD...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
 	},
 	{
-		.name = "policy", .run = command_policy, .group = GROUP_HIDDEN,
-		.synopsis = "KEY [SENDER]", .min_arguments = 1, .max_arguments = 2,
-		.parses_own_options = true, /* a sender may begin with a hyphen */
-	},
-	{
-		.name = "deferred", .run = command_deferred, .group = GROUP_HIDDEN,
-		.synopsis = "DOMAIN", .min_arguments = 1, .max_arguments = 1,
-	},
-	{
 		.name = "explain", .run = command_explain, .group = GROUP_HIDDEN, .needs_no_net = true,
 		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
 	},
@@ -316,6 +331,10 @@ const struct command command_table[] = {
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
 	{.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN},
 	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
+	{
+		.name = "alert", .run = command_alert, .group = GROUP_HIDDEN,
+		.synopsis = "KIND [SUBJECT...]", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+	},
 	{
 		.name = "absence-notice", .run = command_absence_notice, .group = GROUP_HIDDEN,
 		.synopsis = "away|expiring NAME SECONDS", .min_arguments = 3, .max_arguments = 3,

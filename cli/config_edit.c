@@ -167,11 +167,10 @@ static enum exit_status fail_invalid_result(const struct edit *edit, const struc
 	struct config config;
 	struct config_error old;
 
-	config_load(paths->etc, NULL, &config, &old);
+	config_load(paths->etc, &config, &old);
 	config_fini(&config);
 	if (old.code == error->code && old.file == error->file && strcmp(old.subject, error->subject) == 0)
-		return fail_as(ERROR_CONFIG_INVALID, config_error_remedy(paths, &old).text, "%s",
-		        config_error_text(paths, &old).text);
+		return fail_config(edit->cli, &old);
 	return fail_as(
 	        ERROR_INVALID_VALUE, "", _("nothing was changed: %s"), config_error_reason(error).text);
 }

@@ -2,127 +2,28 @@
 #include "cli/control_client.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include "cli/render/config_error.h"
 #include "cli/render/text.h"
-#include "proto/util/assert.h"
+#include "store/control_socket.h"
 
-enum {
-	TIMEOUT_S = 60,                        /* for each read or write on the socket */
-	RESPONSE_SIZE_MAX = 128 * 1024 * 1024, /* `members` lists the domains of up to 64 MiB of cards */
-};
-
-/* Returns a connected socket, or -1 with errno set. */
-static int connect_to_meshd(const struct cli *cli)
-{
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	struct timeval timeout = {.tv_sec = cli->timeout_s != 0 ? cli->timeout_s : TIMEOUT_S};
-	int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", cli->paths.run);
-	int fd, error;
-
-	if (length < 0 || (size_t)length >= sizeof address.sun_path) {
-		errno = ENAMETOOLONG;
-		return -1;
-	}
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -1;
-	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-	if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
-		return fd;
-	error = errno;
-	close(fd);
-	errno = error;
-	return -1;
-}
-
-/* Returns the request as a line to free(). An argument that is not UTF-8 becomes "?", which matches nothing.
- */
-static char *encode_request(const char *command, unsigned count, char *const *arguments)
-{
-	json_t *list = json_array();
-	json_t *request = json_pack("{s:s, s:o}", "command", command, "arguments", list);
-	char *text, *line;
-
-	MEMORY(request != NULL);
-	for (unsigned i = 0; i < count; i++) {
-		json_t *argument = json_string(arguments[i]);
-
-		json_array_append_new(list, argument != NULL ? argument : json_string("?"));
-	}
-	text = json_dumps(request, JSON_COMPACT);
-	MEMORY(text != NULL && asprintf(&line, "%s\n", text) > 0);
-	free(text);
-	json_decref(request);
-	return line;
-}
-
-struct response_reader {
-	int fd;
-	size_t total;
-	int error; /* errno of the read that failed; 0: none did */
-};
-
-/* Reads from the socket, as the callback of json_load_callback(). Fails after RESPONSE_SIZE_MAX bytes. */
-static size_t read_response(void *buffer, size_t size, void *context)
-{
-	struct response_reader *reader = context;
-	ssize_t length = read(reader->fd, buffer, size);
-
-	if (length < 0)
-		reader->error = errno == EAGAIN ? ETIMEDOUT : errno;
-	else
-		reader->total += (size_t)length;
-	if (reader->total > RESPONSE_SIZE_MAX)
-		reader->error = EMSGSIZE;
-	return reader->error == 0 ? (size_t)length : (size_t)-1;
-}
-
-/* Sends `line` and closes `fd`. Returns the response, or NULL with errno set. */
-static json_t *exchange(int fd, const char *line)
-{
-	struct response_reader reader = {.fd = fd};
-	json_t *response = NULL;
-
-	if (send(fd, line, strlen(line), MSG_NOSIGNAL) == (ssize_t)strlen(line))
-		response = json_load_callback(read_response, &reader, 0, NULL);
-	close(fd);
-	if (reader.error != 0)
-		errno = reader.error;
-	else
-		errno = reader.total == 0 ? ECONNRESET : EPROTO;
-	return response;
-}
+enum { TIMEOUT_S = 60 }; /* for each read or write on the socket */
 
 enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer)
 {
-	int fd = connect_to_meshd(cli);
+	unsigned timeout_s = cli->timeout_s != 0 ? cli->timeout_s : TIMEOUT_S;
+	json_t *response = control_socket_call(&cli->paths, timeout_s, command, count, arguments);
 	enum exit_status status = EXIT_OK;
-	json_t *response;
-	char *line;
-	int error;
+	int error = errno;
 
-	*answer = NULL;
-	if (fd < 0)
-		return EXIT_NO_DAEMON;
-	line = encode_request(command, count, arguments);
-	response = exchange(fd, line);
-	error = errno;
 	*answer = json_incref(json_object_get(response, "result"));
 	if (*answer == NULL) {
 		*answer = json_incref(field_object(response, "error"));
 		status = *answer != NULL ? EXIT_FAILED : EXIT_NO_DAEMON;
 	}
 	json_decref(response);
-	free(line);
 	errno = error;
 	return status;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The client of meshd's control socket (doc/control-protocol.md).
+ * meshctl's calls to meshd (store/control_socket.h), and what it says when they fail.
  */
 #pragma once
 

@@ -14,7 +14,7 @@
 #define MAGIC_FAMILY "correomesh"
 #define MAGIC MAGIC_FAMILY "1"
 
-enum position { AT_MAGIC, AT_NAME, AT_KEY, AT_ADDRESS, AT_PORT, AT_HOSTS, AT_VPN_KEY, POSITIONS };
+enum position { AT_MAGIC, AT_NAME, AT_KEY, AT_ADDRESS, AT_PORT, AT_POOL, AT_HOSTS, AT_VPN_KEY, POSITIONS };
 
 /* Each parse_ function stores one field in `out` and returns NULL, or returns what is wrong with it. */
 
@@ -65,6 +65,18 @@ static const char *parse_port(struct bytes field, struct keyline *out)
 	return NULL;
 }
 
+static const char *parse_pool(struct bytes field, struct keyline *out)
+{
+	if (field_is(field, "-"))
+		return NULL;
+	enum domain_error error = domain_diagnose((const char *)field.data, field.length);
+
+	if (error != DOMAIN_VALID)
+		return domain_error_text(error);
+	out->pool = domain_name_of(field);
+	return NULL;
+}
+
 static const char *parse_hosts(struct bytes field, struct keyline *out)
 {
 	const uint8_t *comma = memchr(field.data, ',', field.length);
@@ -99,6 +111,7 @@ static const struct {
         [AT_KEY] = {"KEY", parse_key},
         [AT_ADDRESS] = {"ADDRESS", parse_address},
         [AT_PORT] = {"PORT", parse_port},
+        [AT_POOL] = {"POOL", parse_pool},
         [AT_HOSTS] = {"HOSTS", parse_hosts},
         [AT_VPN_KEY] = {"VPN_KEY", parse_vpn_key},
 };
@@ -190,8 +203,9 @@ void keyline_render(const struct keyline *line, char out[KEYLINE_BYTES_MAX])
 	const char *no_host = hosts->has_none ? "-" : "auto";
 
 	INVARIANT(member_name_check(line->name, strnlen(line->name, sizeof line->name)) == RESULT_OK);
-	int length = snprintf(out, KEYLINE_BYTES_MAX, MAGIC " %s %s %s %u", line->name,
-	        key_text(line->key).text, address_text(&line->address).text, line->port);
+	int length = snprintf(out, KEYLINE_BYTES_MAX, MAGIC " %s %s %s %u %s", line->name,
+	        key_text(line->key).text, address_text(&line->address).text, line->port,
+	        line->pool.text[0] != '\0' ? line->pool.text : "-");
 
 	if (line->vpn_key.length > 0)
 		length += snprintf(out + length, KEYLINE_BYTES_MAX - (size_t)length, " %s%s%s %s",

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The key line, which two operators exchange to become friends (SPEC 3.7). No I/O.
+ * The key line, which two operators exchange to become friends (SPEC 3.5). No I/O.
  *
- *   correomesh1 NAME KEY ADDRESS PORT [HOSTS VPN_KEY]
+ *   correomesh1 NAME KEY ADDRESS PORT POOL [HOSTS VPN_KEY]
  *
- * ADDRESS and PORT are where the member's meshd listens in the VPN. The last two fields are present if
+ * It is an invitation too: it has all that the members of a community must agree on, for `meshctl init`.
+ *
+ * ADDRESS and PORT are where the member's meshd listens in the VPN. POOL is its first pool, or "-" if it has
+ * none. The last two fields are present if
  * `meshctl init` made the VPN. HOSTS is one or two public addresses or host names of the member, separated by
  * a comma; "-" if it has none; "auto" if they aren't known yet. VPN_KEY is its public key for tinc or
  * WireGuard, in base64.
@@ -16,13 +19,14 @@
 
 #include "proto/settings.h"
 
-#define KEYLINE_BYTES_MAX 1100 /* a valid line has 1025 bytes at most; the rest lets us see trailing text */
+#define KEYLINE_BYTES_MAX 1360 /* a valid line has 1279 bytes at most; the rest lets us see trailing text */
 
 struct keyline {
 	char name[MEMBER_NAME_BYTES];
 	uint8_t key[KEY_SIZE];
 	struct address address;
 	uint16_t port;
+	struct domain_name pool; /* "": none */
 	struct vpn_hosts hosts;
 	struct vpn_key vpn_key; /* length 0: the VPN is the operator's own */
 };

@@ -78,9 +78,17 @@ static void take_global_options(char **argv, struct invocation *call)
 	}
 }
 
+/* Expands the two short options, which are those of apt and of tail. */
+static const char *long_form_of(const char *word)
+{
+	if (strcmp(word, "-y") == 0)
+		return "--yes";
+	return strcmp(word, "-f") == 0 ? "--follow" : word;
+}
+
 static bool take_command_option(const struct command *command, char ***at, struct cli *cli)
 {
-	const char *word = strcmp(**at, "-y") == 0 ? "--yes" : **at; /* as in apt */
+	const char *word = long_form_of(**at);
 
 	for (unsigned i = 0; i < COMMAND_OPTIONS_MAX && command->options[i].name != NULL; i++) {
 		const struct command_option *option = &command->options[i];
@@ -162,8 +170,7 @@ static enum exit_status fail_unknown_command(const struct invocation *call)
 /* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
 static enum exit_status select_net(struct cli *cli, const struct invocation *call)
 {
-	/* `doctor --list` prints a fixed list, so it needs no net. */
-	bool needs_net = !call->command->needs_no_net && cli_option(cli, "--list") == NULL;
+	bool needs_net = !call->command->needs_no_net;
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
 		return fail_as(ERROR_INVALID_VALUE, "",
@@ -193,7 +200,7 @@ static void select_language(const struct cli *cli)
 	struct config config;
 	struct config_error error;
 
-	config_load(cli->paths.etc, NULL, &config, &error);
+	config_load(cli->paths.etc, &config, &error);
 	if (config.language[0] != '\0')
 		i18n_init(config.language);
 	config_fini(&config);

@@ -101,26 +101,34 @@ void print(const char *format, ...)
 	free(text);
 }
 
-bool confirm(const char *question, const char *remedy)
+enum reply ask_yes_or_no(const char *question)
 {
 	char answer[16] = "";
-	bool is_answered = false;
+	bool is_answered;
 
-	if (!output.is_json) {
-		print(STYLE_STRONG "%s" STYLE_END " %s ", question, _("[y/N]"));
-		fflush(stdout);
-		is_answered = fgets(answer, sizeof answer, stdin) != NULL;
-		if (!is_answered || !isatty(STDIN_FILENO))
-			print("\n");
-	}
+	if (output.is_json)
+		return REPLY_NONE;
+	print(STYLE_STRONG "%s" STYLE_END " %s ", question, _("[y/N]"));
+	fflush(stdout);
+	is_answered = fgets(answer, sizeof answer, stdin) != NULL;
+	if (!is_answered || !isatty(STDIN_FILENO))
+		print("\n");
 	answer[strcspn(answer, " \r\n")] = '\0';
 	for (const char *const *yes = (const char *const[]){"y", "yes", "s", "si", "sí", NULL}; *yes != NULL;
 	        yes++) {
 		if (strcasecmp(answer, *yes) == 0)
-			return true;
+			return REPLY_YES;
 	}
-	fail_as(ERROR_DECLINED, is_answered ? "" : remedy, "%s", _("nothing was changed"));
-	return false;
+	return is_answered ? REPLY_NO : REPLY_NONE;
+}
+
+bool confirm(const char *question, const char *remedy)
+{
+	enum reply reply = ask_yes_or_no(question);
+
+	if (reply != REPLY_YES)
+		fail_as(ERROR_DECLINED, reply == REPLY_NO ? "" : remedy, "%s", _("nothing was changed"));
+	return reply == REPLY_YES;
 }
 
 /* --- JSON --- */

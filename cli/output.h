@@ -77,6 +77,11 @@ void print_json(json_t *result);
 /* Returns true with --json. A child process's output must then stay out of standard output. */
 bool output_is_json(void);
 
+enum reply { REPLY_NONE, REPLY_NO, REPLY_YES };
+
+/* Asks a `question`, already translated. The default is no. REPLY_NONE: the input has ended, or --json. */
+enum reply ask_yes_or_no(const char *question);
+
 /*
  * Asks a yes/no `question`, already translated, and returns true for yes. Any other answer, the end of input,
  * and --json are reported as ERROR_DECLINED. `remedy` is shown only if no answer could be read.

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/public_address.h"
+#include "proto/health/finding.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"
@@ -88,9 +89,11 @@ static void define_domains(FILE *out, const char *name, const struct domain_name
 	define_list(out, name, &list);
 }
 
-/* Defines the variables name, key and host. The last two are empty if this user cannot read the key file. */
-static void define_identity(FILE *out, const struct paths *paths, const char *name)
+/* Defines the variables name, key, host and labels. They lack our key if this user cannot read its file. */
+static void define_identity(FILE *out, const struct paths *paths, const struct settings *settings)
 {
+	const char *name = settings->name;
+	struct buffer labels = {.max = SIZE_MAX};
 	uint8_t key[KEY_SIZE];
 	struct key_text text = {""};
 	char host[HOST_LABEL_BYTES] = "";
@@ -101,6 +104,10 @@ static void define_identity(FILE *out, const struct paths *paths, const char *na
 	define(out, "name", name);
 	define(out, "key", text.text);
 	define(out, "host", host);
+	for (unsigned i = 0; i < settings->friend_count; i++)
+		buffer_append_texts(&labels, key16_text(settings->friends[i].key).text, " ");
+	buffer_append(&labels, text.text, strnlen(text.text, KEY_POOL_LENGTH));
+	define_list(out, "labels", &labels);
 }
 
 /* Writes the scripts' configuration variables to `out`, or exports them if `out` is NULL. */
@@ -121,7 +128,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define(out, "wireguard", path_join(paths->prefix, "etc/wireguard").text);
 	define(out, "vpn", vpn_kind_names[vpn_config_kind(paths)]);
 
-	define_identity(out, paths, settings->name);
+	define_identity(out, paths, settings);
 	define(out, "mta", mta_names[config->mta]);
 	define_address(out, "vpn_address", &settings->vpn.address);
 	define_number(out, "port", settings->vpn.port);
@@ -134,6 +141,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define_number(out, "outbound_limit", settings->outbound_limit);
 	define_domains(out, "pools", settings->pools, settings->pool_count);
 	define_domains(out, "domains", settings->domains, settings->domain_count);
+	define_number(out, "disk_free_min_mb", DISK_FREE_MIN_MB);
 	define(out, "home_host", settings->home_server.host);
 	define_number(out, "home_port", settings->home_server.port);
 	define(out, "certificate", config->certificate);
@@ -205,21 +213,6 @@ bool run_program(const char *const *argv, const char *input)
 	return run_for_status(argv, input) == 0;
 }
 
-/*
- * Maps a script's exit status to ours. doctor.sh reports "warning" and "critical" as 101 and 102, because a
- * shell that fails exits with 1 or 2.
- */
-static enum exit_status result_of_script(int status)
-{
-	enum { SCRIPT_WARNING = 101, SCRIPT_CRITICAL = 102 };
-
-	if (status == SCRIPT_WARNING)
-		return EXIT_WARNING;
-	if (status == SCRIPT_CRITICAL)
-		return EXIT_CRITICAL;
-	return status == 0 ? EXIT_OK : EXIT_FAILED;
-}
-
 enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments)
 {
@@ -240,7 +233,7 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 	}
 	if (config != NULL)
 		define_variables(NULL, cli, config);
-	return result_of_script(run_for_status(argv, input));
+	return run_program(argv, input) ? EXIT_OK : EXIT_FAILED;
 }
 
 char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input)
@@ -255,21 +248,21 @@ char *script_output(const struct cli *cli, const struct config *config, const ch
 	return result.output;
 }
 
-enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
-        const char *argument, json_t **answer)
+json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
+        const char *argument, const char *input, bool may_fail_aloud)
 {
 	struct path path = script_path(name);
 	const char *const argv[] = {"sh", path.text, argument, NULL};
 	struct process_result result;
+	json_t *answer = NULL;
 
-	if (config != NULL)
-		define_variables(NULL, cli, config);
-	process_run(&(struct process_options){.argv = argv}, &result);
-	*answer = result.outcome == PROCESS_EXITED ? json_loads(result.output, 0, NULL) : NULL;
-	if (*answer == NULL)
+	define_variables(NULL, cli, config);
+	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &result))
+		answer = json_loads(result.output, 0, NULL);
+	if (answer == NULL && may_fail_aloud)
 		fail("", "%s", result.message);
 	free(result.output);
-	return *answer != NULL ? result_of_script(result.exit_status) : EXIT_FAILED;
+	return answer;
 }
 
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)

@@ -25,11 +25,11 @@ enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
 
 /*
- * Runs the script `name`, which prints JSON, and returns like script_run(). `*answer` is its output, for
- * json_decref(), or NULL after an error has been printed.
+ * Runs the script `name`, which reads `input` and prints JSON. Returns that, for json_decref(); or NULL,
+ * after printing the script's error if `may_fail_aloud`.
  */
-enum exit_status script_query(const struct cli *cli, const struct config *config, const char *name,
-        const char *argument, json_t **answer);
+json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
+        const char *argument, const char *input, bool may_fail_aloud);
 
 /* Runs the script `name` with `input`, and prints nothing. Returns its output, to be freed; "" if it fails.
  */

@@ -54,6 +54,12 @@ enum exit_status vpn_create(
 	        (const char *const[]){"create", vpn_kind_names[kind], may_install ? "yes" : "ask", NULL});
 }
 
+enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind)
+{
+	return script_run(
+	        cli, config, "vpn.sh", (const char *const[]){"install", vpn_kind_names[kind], NULL});
+}
+
 static void add_address(struct vpn_hosts *hosts, const struct address *address)
 {
 	if (address->length > 0)
@@ -82,6 +88,7 @@ void vpn_print_key_line(const struct cli *cli, const struct config *config, cons
 	const struct settings *settings = &config->settings;
 	struct keyline line = {.address = settings->vpn.address,
 	        .port = settings->vpn.port,
+	        .pool = settings->pools[0],
 	        .hosts = own_hosts(cli, settings),
 	        .vpn_key = vpn_config_read_key(&cli->paths, &settings->vpn.address)};
 	char text[KEYLINE_BYTES_MAX];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The managed VPN: a tinc or WireGuard network that `init` creates for a community that has none. It links
- * friends only (SPEC 3.9). Each address is derived from a member's key, so nobody assigns addresses. A
+ * friends only (SPEC 3.6). Each address is derived from a member's key, so nobody assigns addresses. A
  * network that the operator set up is never changed. cli/scripts/vpn.sh does the work.
  *
  * Functions that return EXIT_FAILED or false have printed the error.
@@ -23,7 +23,10 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);
 
-/* Prints this server's key line (SPEC 3.7), with the last two fields if the VPN is managed. */
+/* Installs the packages that a VPN of this kind needs, without asking. */
+enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind);
+
+/* Prints this server's key line (SPEC 3.5), with the last two fields if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 /*

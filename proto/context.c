@@ -37,15 +37,6 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 	return effect;
 }
 
-uint64_t context_start_job(struct context *ctx, struct job_request *request)
-{
-	struct effect *effect = context_emit(ctx, EFFECT_JOB, NULL);
-
-	effect->request = memcpy(allocate(1, sizeof *request), request, sizeof *request);
-	*request = (struct job_request){.type = request->type};
-	return effect->id = ++ctx->last_id;
-}
-
 void context_persist(struct context *ctx, const char *name, struct bytes value)
 {
 	struct buffer data = {.max = value.length + 1};
@@ -69,8 +60,7 @@ struct event_record event_record_of(const struct event *event)
 		snprintf(record.domain, sizeof record.domain, "%s", event->domain);
 	if (event->address != NULL)
 		record.address = *event->address;
-	if (event->reason != NULL)
-		sanitize_text(text_bytes(event->reason), record.reason);
+	record.reason = event->reason;
 	if (event->software != NULL)
 		sanitize_text(text_bytes(event->software), record.software);
 	return record;

@@ -22,6 +22,7 @@ struct context {
 	int64_t started_ms;           /* monotonic time of the first core_settings() */
 	struct rng rng;
 	struct event_limit event_limit;
+	struct tasks *tasks;    /* the scheduler (task.h) */
 	uint64_t last_id;       /* id of the newest effect that expects an answer */
 	struct effect *effects; /* oldest first; those below `effects_taken` have been moved out */
 	unsigned effect_count, effects_taken;
@@ -35,9 +36,6 @@ void context_fini(struct context *ctx);
  * is queued. Takes the content of `data`, and leaves it empty. NULL: the effect has no data.
  */
 struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *data);
-
-/* Queues an EFFECT_JOB and returns its id, which is never 0. Takes the lists of `request`, and empties it. */
-uint64_t context_start_job(struct context *ctx, struct job_request *request);
 
 /* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);

@@ -9,6 +9,7 @@
 
 #include <sodium.h>
 
+#include "proto/membership/grace_period.h"
 #include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
@@ -26,6 +27,7 @@ struct core *core_create(const uint8_t *secret, const uint8_t seed[32])
 	identity_init(&core->peers.identity, secret, session_secret);
 	sodium_memzero(session_secret, sizeof session_secret);
 	members_init(&core->members, core->ctx.key);
+	tasks_init(&core->ctx, core_task_hooks, core);
 	core->deadline_ms = NEVER_MS;
 	return core;
 }
@@ -40,7 +42,6 @@ void core_destroy(struct core *core)
 	former_friends_fini(&core->former_friends);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
-	name_routes_fini(&core->route_maps.names);
 	queue_monitor_fini(&core->queue);
 	queue_monitor_fini(&core->own_queue);
 	queue_flush_fini(&core->queue_flush);
@@ -56,8 +57,6 @@ void core_destroy(struct core *core)
 	relay_roster_fini(&core->roster);
 	ingress_monitor_fini(&core->ingress);
 	reachability_fini(&core->reachability);
-	canary_sender_fini(&core->canary_sender);
-	canary_feedback_fini(&core->canary_feedback);
 	delegation_fini(&core->delegation);
 	dnssec_monitor_fini(&core->dnssec);
 	dane_monitor_fini(&core->dane);
@@ -66,6 +65,7 @@ void core_destroy(struct core *core)
 	path_checks_fini(&core->path_checks);
 	warnings_fini(&core->warnings);
 	alerts_fini(&core->alerts);
+	tasks_fini(&core->ctx);
 	context_fini(&core->ctx);
 	sodium_memzero(core, sizeof *core);
 	free(core);
@@ -85,8 +85,12 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 			mta_monitor_restore(&core->mta, &author->card);
 			gossip_set_last_card(&core->gossip, &author->card);
 		}
+	} else if (has_prefix(name, PERSIST_TENURE)) {
+		grace_period_restore(&core->members, value);
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
+	} else if (has_prefix(name, PERSIST_ALERT_DESTINATION)) {
+		alerts_restore_destination(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ALERT)) {
 		alerts_restore(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ABSENCE)) {
@@ -120,13 +124,10 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings = copy;
 	core->ctx.settings_generation++;
 	members_invalidate(&core->members);
-	mta_monitor_refresh(&core->mta);
-	ingress_monitor_refresh(&core->ingress);
+	tasks_trigger(&core->ctx, ON_RELOAD);
+	task_restart(&core->ctx, JOB_HOST_LOOKUP, NO_SUBJECT); /* the name may have changed */
+	mta_monitor_follow_settings(&core->mta, copy);
 	queue_monitor_watch_own_domains(&core->own_queue, copy);
-	delegation_refresh(&core->delegation);
-	dnssec_monitor_refresh(&core->dnssec);
-	dane_monitor_refresh(&core->dane);
-	public_address_refresh(&core->public_address);
 	core_run_all(core);
 }
 
@@ -148,64 +149,37 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
-/*
- * Dispatches a CANARY_REPORT: a friend tells us the outcome of a test message that it sent through a relay.
- * Either we are that relay, or we are the member that requested the test.
- */
-static void dispatch_canary_report(struct core *core, const struct peer *peer, const struct message *message)
+/* These two messages concern more than one module. */
+static bool on_recipients(struct core *core, const struct received *received)
 {
-	struct canary canary = {.outcome = message->outcome};
+	if (received->sender != NULL)
+		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, received->sender,
+		        received->message);
+	return true;
+}
 
-	if (memcmp(message->key, core->ctx.key, KEY_SIZE) == 0) {
-		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
-		return;
-	}
-	memcpy(canary.relay, message->key, KEY_SIZE);
-	memcpy(canary.token, message->token, CANARY_TOKEN_SIZE);
-	sanitize_text(message->text, canary.reply);
-	canary_monitor_on_report(&core->canaries, &core->ctx, peer->key, &canary);
+static bool on_accept_status(struct core *core, const struct received *received)
+{
+	local_recipients_on_accept_status(&core->local_recipients, &core->relay_status, received->peer->key);
+	return relay_status_on_message(&core->relay_status, received);
 }
 
 /*
- * Passes a peer's message to the module that handles it. Returns false if the message has changed nothing.
- * That is common, because the same beacon arrives from every peer.
+ * Passes a peer's message to the receiver in its row of MESSAGES. Returns false if the message has changed
+ * nothing. That is common, because the same beacon arrives from every peer.
  */
 static bool dispatch_message(struct core *core, struct peer *peer, const struct message *message)
 {
 	struct member *member = members_find(&core->members, peer->key);
+	const struct received received = {message, peer, member, &core->ctx, &core->peers, &core->members};
 
 	if (member != NULL)
 		member->heard_ms = max_ms(core->ctx.now.mono_ms, 1);
-	if (message->type <= MESSAGE_BEACON)
-		return gossip_on_message(
-		        &core->gossip, &core->ctx, &core->peers, &core->members, peer, message);
-	if (message->type == MESSAGE_REFRESH) {
-		if (peer->wants_refresh)
-			return false;
-		peer->wants_refresh = true;
-	} else if (message->type == MESSAGE_SEEN_AT) {
-		peer->sees_us_at = message->address;
-	} else if (message->type == MESSAGE_CANARY_REQUEST) {
-		canary_sender_on_request(&core->canary_sender, &core->ctx, &core->members, peer, message);
-	} else if (message->type == MESSAGE_CANARY_REPORT) {
-		dispatch_canary_report(core, peer, message);
-	} else if (message->type == MESSAGE_CANARY_VERDICT) {
-		canary_feedback_on_message(&core->canary_feedback, &core->ctx, peer->key, message);
-	} else if (member != NULL && message->type == MESSAGE_ALERT_ADDRESS) {
-		absence_notices_on_message(&core->absences, &core->ctx, member, message);
-	} else if (member != NULL && message->type == MESSAGE_LIST_QUEUE) {
-		queue_listings_on_message(&core->listings, member, message);
-	} else if (message->type == MESSAGE_QUEUE_LIST) {
-		queue_queries_on_message(&core->queries, peer->key, message);
-	} else if (member != NULL && message->type == MESSAGE_RECIPIENTS) {
-		recipient_maps_on_message(&core->recipient_maps, &core->ctx, &core->routes, member, message);
-	} else if (member != NULL) {
-		if (message->type == MESSAGE_ACCEPT_STATUS)
-			local_recipients_on_accept_status(
-			        &core->local_recipients, &core->relay_status, member->key);
-		relay_status_on_message(&core->relay_status, &core->ctx, &core->members, member, message);
-	}
-	return true;
+#define AS_CALL(name, number, receiver, state, ...)                                                          \
+	if (message->type == MESSAGE_##name)                                                                 \
+		return receiver(state, &received);
+	MESSAGES(AS_CALL)
+	return false;
 }
 
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes)
@@ -236,112 +210,10 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	core->deadline_ms = min_ms(core->deadline_ms, now.mono_ms + BATCH_MS);
 }
 
-static void dispatch_canary_result(struct core *core, const struct job_result *result)
-{
-	struct canary own;
-
-	if (canary_sender_on_result(
-	            &core->canary_sender, &core->ctx, &core->peers, &core->reachability, result, &own))
-		canary_monitor_on_report(&core->canaries, &core->ctx, core->ctx.key, &own);
-}
-
-static void dispatch_dns_result(struct core *core, const struct job_result *result)
-{
-	struct context *ctx = &core->ctx;
-
-	if (result->type == JOB_MX_LOOKUP)
-		mx_monitor_on_result(&core->mx_monitor, ctx, &core->members, result);
-	else if (result->type == JOB_DELEGATION)
-		delegation_on_result(&core->delegation, ctx, result);
-	else if (result->type == JOB_POOL_DNSSEC)
-		dnssec_monitor_on_result(&core->dnssec, ctx, &core->members, &core->delegation, result);
-	else if (result->type == JOB_DOMAIN_AUDIT)
-		domain_auditor_on_result(&core->auditor, ctx, result);
-	else if (result->type == JOB_DANE_LOOKUP)
-		dane_monitor_on_result(&core->dane, ctx, result);
-	else if (result->type == JOB_MX_HERE)
-		unclaimed_domains_on_result(&core->unclaimed, ctx, result);
-	else
-		public_address_on_result(&core->public_address, ctx, result);
-}
-
-static void dispatch_queue_result(struct core *core, const struct job_result *result)
-{
-	struct context *ctx = &core->ctx;
-
-	if (result->type == JOB_QUEUE) {
-		queue_monitor_on_result(&core->queue, ctx, result);
-		queue_monitor_on_result(&core->route_maps.names.queue, ctx, result);
-	} else if (result->type == JOB_HOME_QUEUE) {
-		queue_monitor_on_result(&core->own_queue, ctx, result);
-	} else {
-		queue_listings_on_result(&core->listings, ctx, &core->peers, &core->routes, result);
-		queue_queries_on_result(&core->queries, ctx, result);
-	}
-}
-
 void core_job_done(struct core *core, struct timestamp now, const struct job_result *result)
 {
-	struct context *ctx = &core->ctx;
-
-	ctx->now = now;
-	switch (result->type) {
-	case JOB_MX_LOOKUP:
-	case JOB_DELEGATION:
-	case JOB_POOL_DNSSEC:
-	case JOB_DOMAIN_AUDIT:
-	case JOB_DANE_LOOKUP:
-	case JOB_HOST_LOOKUP:
-	case JOB_MX_HERE:
-		dispatch_dns_result(core, result);
-		break;
-	case JOB_RELAY_PROBE:
-		reachability_on_result(&core->reachability, ctx, &core->members, result);
-		break;
-	case JOB_CANARY:
-		dispatch_canary_result(core, result);
-		break;
-	case JOB_HOME_PROBE:
-		home_monitor_on_result(&core->home_monitor, ctx, result);
-		break;
-	case JOB_MTA_PROBE:
-		mta_monitor_on_result(&core->mta, ctx, result);
-		break;
-	case JOB_QUEUE:
-	case JOB_HOME_QUEUE:
-	case JOB_LIST_MESSAGES:
-		dispatch_queue_result(core, result);
-		break;
-	case JOB_RECIPIENTS:
-		local_recipients_on_result(&core->local_recipients, ctx, result);
-		break;
-	case JOB_RECIPIENT_MAPS:
-		recipient_maps_on_result(&core->recipient_maps, ctx, result);
-		break;
-	case JOB_ROUTE_MAPS:
-		route_maps_on_result(&core->route_maps, ctx, &core->routes, result);
-		break;
-	case JOB_RELAY_ROSTER:
-		relay_roster_on_result(&core->roster, ctx, result);
-		break;
-	case JOB_INGRESS_STATUS:
-		ingress_monitor_on_result(&core->ingress, ctx, result);
-		break;
-	case JOB_QUARANTINE_NOTICE:
-		quarantine_notice_on_result(&core->notice, ctx, result);
-		break;
-	case JOB_ABSENCE_NOTICE:
-		absence_notices_on_result(&core->absences, ctx, result);
-		break;
-	case JOB_ALERT:
-		alerts_on_result(&core->alerts, ctx, result);
-		break;
-	case JOB_FLUSH:
-	case JOB_SIGN_ZONE:
-	case JOB_SOA_SERIAL:
-	case JOBS:
-		break; /* nothing depends on the outcome; the agent logs a failure */
-	}
+	core->ctx.now = now;
+	tasks_on_result(&core->ctx, result);
 	core_run_all(core);
 }
 
@@ -363,10 +235,9 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
 {
 	core->ctx.now = now;
-	mta_monitor_refresh(&core->mta);
-	ingress_monitor_refresh(&core->ingress);
+	tasks_trigger(&core->ctx, ON_SERVER_HINT);
 	if (has_begun) {
-		queue_monitor_refresh(&core->queue, now.mono_ms);
+		task_refresh(&core->ctx, JOB_QUEUE, NO_SUBJECT);
 		home_monitor_recheck(&core->home_monitor, &core->ctx, core->ctx.key);
 	}
 	for (unsigned i = 0; i < core->peers.count && has_begun; i++) {
@@ -392,19 +263,10 @@ void core_check(struct core *core, struct timestamp now)
 
 	ctx->now = now;
 	check_round_start(&core->check_round, now.mono_ms);
-	mta_monitor_refresh(&core->mta);
+	tasks_trigger(ctx, ON_CHECK);
 	if (ctx->settings->domain_count > 0)
 		ingress_monitor_await_probe(&core->ingress, now);
-	queue_monitor_refresh(&core->own_queue, now.mono_ms);
-	relay_roster_refresh(&core->roster);
-	queue_monitor_refresh(&core->queue, now.mono_ms);
-	mx_monitor_refresh_all(&core->mx_monitor, ctx);
-	domain_auditor_refresh(&core->auditor);
-	delegation_refresh(&core->delegation);
-	dnssec_monitor_refresh(&core->dnssec);
-	dane_monitor_refresh(&core->dane);
-	public_address_refresh(&core->public_address);
-	reachability_refresh(&core->reachability);
+	reachability_refresh(&core->reachability, ctx);
 	canary_monitor_refresh(&core->canaries, ctx, NULL);
 	home_monitor_hint(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {
@@ -417,18 +279,20 @@ void core_check(struct core *core, struct timestamp now)
 uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address)
 {
 	struct query_inputs inputs = {&core->peers, &core->routes, &core->roster};
+	uint32_t id;
 
 	core->ctx.now = now;
 	if (!listing_address_is_valid(text_bytes(address)))
 		return 0;
-	return queue_queries_start(&core->queries, &core->ctx, &inputs, address);
+	id = queue_queries_start(&core->queries, &core->ctx, &inputs, address);
+	core_run_all(core);
+	return id;
 }
 
 void core_check_dnssec(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;
-	delegation_refresh(&core->delegation);
-	dnssec_monitor_refresh(&core->dnssec);
+	tasks_trigger(&core->ctx, ON_DNSSEC_CHECK);
 	core_run_all(core);
 }
 

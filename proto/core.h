@@ -68,7 +68,7 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
  */
 void core_server_hint(struct core *core, struct timestamp now, bool has_begun);
 
-/* Tells the peers that this node stops (SPEC 7.9). Carry out the effects, then destroy the core. */
+/* Tells the peers that this node stops (SPEC 5.6). Carry out the effects, then destroy the core. */
 void core_stop(struct core *core, struct timestamp now);
 
 /* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h tracks their progress. */

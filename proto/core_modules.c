@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The table of the core's modules, and the scheduler that runs them.
+ * The table of the core's modules, and the loop that runs them.
  *
  * A module has two entry points. run() does whatever is due and may be called at any time. deadline() is
  * pure: it returns the monotonic time at which run() next has work if no input arrives, or NEVER_MS.
@@ -27,13 +27,10 @@ static struct announce_inputs announce_inputs_of(const struct core *core)
 	        .mta = &core->mta,
 	        .queue = queue_level_of(&core->ctx, &core->queue, &core->routes),
 	        .serves = bytes_of(core->routes.serves, core->routes.serves_count * (size_t)KEY16_SIZE),
-	        .published = bytes_of(
-	                core->canaries.published, core->canaries.published_count * (size_t)KEY16_SIZE),
-	        .unreachable = bytes_of(core->home_monitor.unreachable,
-	                core->home_monitor.unreachable_count * (size_t)KEY16_SIZE),
-	        .attested = bytes_of(core->reachability.attested,
-	                core->reachability.attested_count * (size_t)ATTESTATION_SIZE),
-	        .heard = liveness_heard(&core->liveness),
+	        .wanted =
+	                bytes_of(core->relay_list.wanted, core->relay_list.wanted_count * (size_t)KEY16_SIZE),
+	        .reached = bytes_of(core->reachability.reached,
+	                core->reachability.reached_count * (size_t)REACHED_ENTRY_SIZE),
 	        .peer_card_seq = core->gossip.own_card_seq,
 	};
 }
@@ -43,13 +40,11 @@ static void run_announce(struct core *core)
 	struct announce_inputs inputs = announce_inputs_of(core);
 
 	/*
-	 * Only the card needs these two inputs. announce_due() omits them, because the deadline depends on
+	 * Only the card needs this input. announce_due() omits it, because the deadline depends on
 	 * the beacon alone.
 	 */
 	inputs.is_ipv4_only =
 	        ingress_monitor_is_ipv4_only(&core->ingress, core->members.self->card.is_ipv4_only);
-	inputs.is_reached = relay_is_reachable(&core->reachability, &core->ctx, &core->members,
-	        &core->delegation, core->members.self, FAMILY_IPV4);
 	announce_run(&core->announce, &core->ctx, &core->members, &core->peers, &inputs);
 }
 
@@ -65,13 +60,11 @@ struct zone_view core_zone_view(const struct core *core)
 	return (struct zone_view){.members = &core->members,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
-	        .dnssec = &core->dnssec,
-	        .is_mta_known = core->mta.is_known,
-	        .is_mta_up = core->mta.is_up};
+	        .dnssec = &core->dnssec};
 }
 
 /*
- * Carries out the peers' REFRESH requests to recheck their MX and home (SPEC 6.5). Each costs DNS queries and
+ * Carries out the peers' REFRESH requests to recheck their MX and home (SPEC 6.4). Each costs DNS queries and
  * a probe, so a request within REFRESH_INTERVAL_MS of the peer's previous one is delayed.
  */
 static void run_refresh_requests(struct core *core)
@@ -136,45 +129,10 @@ static int64_t gossip_due(const struct core *core)
 	return gossip_deadline(&core->gossip, &core->members);
 }
 
-static void run_liveness(struct core *core)
-{
-	if (liveness_run(&core->liveness, &core->ctx, &core->peers, &core->members))
-		core->is_dirty = true;
-}
-
-static int64_t liveness_due(const struct core *core)
-{
-	return liveness_deadline(&core->liveness, &core->peers);
-}
-
-static void run_mta_monitor(struct core *core)
-{
-	mta_monitor_run(&core->mta, &core->ctx);
-}
-
-static int64_t mta_monitor_due(const struct core *core)
-{
-	return mta_monitor_deadline(&core->mta);
-}
-
-static void run_ingress_monitor(struct core *core)
-{
-	ingress_monitor_run(&core->ingress, &core->ctx);
-}
-
-static int64_t ingress_monitor_due(const struct core *core)
-{
-	return ingress_monitor_deadline(&core->ingress, &core->ctx);
-}
-
 static void run_delegation(struct core *core)
 {
-	delegation_run(&core->delegation, &core->ctx);
-}
-
-static int64_t delegation_due(const struct core *core)
-{
-	return delegation_deadline(&core->delegation, &core->ctx);
+	delegation_find_publishers(&core->delegation, &core->members);
+	delegation_follow_card(&core->delegation, &core->ctx, core->members.self->card.seq);
 }
 
 static void run_dnssec_monitor(struct core *core)
@@ -182,29 +140,14 @@ static void run_dnssec_monitor(struct core *core)
 	dnssec_monitor_run(&core->dnssec, &core->ctx, &core->members, &core->delegation);
 }
 
-static int64_t dnssec_monitor_due(const struct core *core)
-{
-	return dnssec_monitor_deadline(&core->dnssec, &core->delegation);
-}
-
 static void run_domain_auditor(struct core *core)
 {
 	domain_auditor_run(&core->auditor, &core->ctx, &core->mx_monitor);
 }
 
-static int64_t domain_auditor_due(const struct core *core)
-{
-	return domain_auditor_deadline(&core->auditor);
-}
-
 static void run_dane_monitor(struct core *core)
 {
 	dane_monitor_run(&core->dane, &core->ctx, &core->mx_monitor);
-}
-
-static int64_t dane_monitor_due(const struct core *core)
-{
-	return dane_monitor_deadline(&core->dane, &core->ctx);
 }
 
 static void run_unclaimed_domains(struct core *core)
@@ -223,12 +166,7 @@ static void run_public_address(struct core *core)
 	        &core->public_address, &core->ctx, &core->members, &core->peers, &core->delegation);
 }
 
-static int64_t public_address_due(const struct core *core)
-{
-	return public_address_deadline(&core->public_address, &core->ctx);
-}
-
-static struct route_inputs route_inputs_of(struct core *core)
+struct route_inputs core_route_inputs(struct core *core)
 {
 	return (struct route_inputs){
 	        &core->members, &core->mta, &core->mx_monitor, &core->home_monitor, &core->queue};
@@ -236,7 +174,7 @@ static struct route_inputs route_inputs_of(struct core *core)
 
 static void run_routes(struct core *core)
 {
-	struct route_inputs inputs = route_inputs_of(core);
+	struct route_inputs inputs = core_route_inputs(core);
 
 	routes_run(&core->routes, &core->ctx, &inputs);
 }
@@ -248,14 +186,7 @@ static int64_t routes_due(const struct core *core)
 
 static void run_route_maps(struct core *core)
 {
-	name_routes_run(&core->route_maps.names, &core->ctx, &core->members, &core->routes);
 	route_maps_run(&core->route_maps, &core->ctx, &core->routes);
-}
-
-static int64_t route_maps_due(const struct core *core)
-{
-	return min_ms(name_routes_deadline(&core->route_maps.names),
-	        route_maps_deadline(&core->route_maps, &core->ctx, &core->routes));
 }
 
 static void run_recipient_maps(struct core *core)
@@ -266,17 +197,7 @@ static void run_recipient_maps(struct core *core)
 
 static int64_t recipient_maps_due(const struct core *core)
 {
-	return recipient_maps_deadline(&core->recipient_maps, &core->ctx);
-}
-
-static void run_mx_monitor(struct core *core)
-{
-	mx_monitor_run(&core->mx_monitor, &core->ctx);
-}
-
-static int64_t mx_monitor_due(const struct core *core)
-{
-	return mx_monitor_deadline(&core->mx_monitor);
+	return recipient_maps_deadline(&core->recipient_maps);
 }
 
 static void run_home_monitor(struct core *core)
@@ -301,38 +222,20 @@ static int64_t never_due(const struct core *core)
 	return NEVER_MS;
 }
 
-static void run_queue_monitor(struct core *core)
-{
-	queue_monitor_run(&core->queue, &core->ctx);
-	queue_monitor_run(&core->own_queue, &core->ctx);
-}
-
-static int64_t queue_monitor_due(const struct core *core)
-{
-	return min_ms(queue_monitor_deadline(&core->queue), queue_monitor_deadline(&core->own_queue));
-}
-
 static void run_reachability(struct core *core)
 {
 	reachability_run(&core->reachability, &core->ctx, &core->members);
-	reachability_follow_attestations(&core->reachability, &core->ctx, &core->members, &core->delegation);
-}
-
-static int64_t reachability_due(const struct core *core)
-{
-	return reachability_deadline(&core->reachability);
 }
 
 static void run_canaries(struct core *core)
 {
 	struct gossip *gossip = &core->gossip;
-	struct canary_inputs inputs = {&core->members, &core->peers, &core->mx_monitor, &core->relay_status,
-	        &core->ingress, &core->canary_sender};
+	struct canary_inputs inputs = {&core->members, &core->mx_monitor, &core->ingress};
 
-	if (gossip->last_published_length > 0) {
+	if (gossip->last_left_out_length > 0) {
 		canary_monitor_adopt(
-		        &core->canaries, bytes_of(gossip->last_published, gossip->last_published_length));
-		gossip->last_published_length = 0;
+		        &core->canaries, bytes_of(gossip->last_left_out, gossip->last_left_out_length));
+		gossip->last_left_out_length = 0;
 	}
 	canary_monitor_run(&core->canaries, &core->ctx, &inputs);
 }
@@ -342,9 +245,19 @@ static int64_t canaries_due(const struct core *core)
 	return canary_monitor_deadline(&core->canaries);
 }
 
+static void run_relay_list(struct core *core)
+{
+	relay_list_run(&core->relay_list, &core->ctx, &core->members, &core->peers, &core->canaries);
+}
+
+static int64_t relay_list_due(const struct core *core)
+{
+	return relay_list_deadline(&core->relay_list, &core->peers);
+}
+
 static void run_relay_reporter(struct core *core)
 {
-	struct route_inputs inputs = route_inputs_of(core);
+	struct route_inputs inputs = core_route_inputs(core);
 
 	relay_reporter_run(&core->report_feeds, &core->ctx, &core->peers, &core->routes, &inputs);
 }
@@ -356,7 +269,7 @@ static int64_t relay_reporter_due(const struct core *core)
 
 static void run_absence_notices(struct core *core)
 {
-	struct route_inputs inputs = route_inputs_of(core);
+	struct route_inputs inputs = core_route_inputs(core);
 
 	absence_notices_run(&core->absences, &core->ctx, &core->peers, &core->routes, &inputs);
 }
@@ -366,16 +279,6 @@ static int64_t absence_notices_due(const struct core *core)
 	return absence_notices_deadline(&core->absences);
 }
 
-static void run_queue_listings(struct core *core)
-{
-	queue_listings_run(&core->listings, &core->ctx, &core->peers, &core->routes);
-}
-
-static int64_t queue_listings_due(const struct core *core)
-{
-	return queue_listings_deadline(&core->listings);
-}
-
 static void run_local_recipients(struct core *core)
 {
 	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
@@ -383,7 +286,7 @@ static void run_local_recipients(struct core *core)
 
 static int64_t local_recipients_due(const struct core *core)
 {
-	return local_recipients_deadline(&core->local_recipients, &core->ctx);
+	return feeds_deadline(&core->local_recipients.feeds);
 }
 
 static void run_relay_status(struct core *core)
@@ -399,11 +302,6 @@ static int64_t relay_status_due(const struct core *core)
 static void run_relay_roster(struct core *core)
 {
 	relay_roster_run(&core->roster, &core->ctx, &core->members);
-}
-
-static int64_t relay_roster_due(const struct core *core)
-{
-	return relay_roster_deadline(&core->roster);
 }
 
 static void run_zone(struct core *core)
@@ -422,7 +320,7 @@ static int64_t zone_due(const struct core *core)
 static uint64_t shared_generation(const struct core *core)
 {
 	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
-	       core->home_monitor.generation + core->canaries.generation;
+	       core->home_monitor.generation + core->canaries.generation + core->relay_list.generation;
 }
 
 struct health_inputs core_health_inputs(const struct core *core)
@@ -448,7 +346,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
 	        .canaries = &core->canaries,
-	        .canary_feedback = &core->canary_feedback,
+	        .relay_list = &core->relay_list,
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
 	        .auditor = &core->auditor,
@@ -498,11 +396,6 @@ static void run_quarantine_notice(struct core *core)
 	quarantine_notice_run(&core->notice, &core->ctx, &core->ingress);
 }
 
-static int64_t quarantine_notice_due(const struct core *core)
-{
-	return quarantine_notice_deadline(&core->notice, &core->ctx, &core->ingress);
-}
-
 static void run_event_log(struct core *core)
 {
 	context_log_summaries(&core->ctx);
@@ -513,6 +406,16 @@ static int64_t event_log_due(const struct core *core)
 	return event_limit_deadline(&core->ctx.event_limit);
 }
 
+static void run_tasks(struct core *core)
+{
+	tasks_run(&core->ctx);
+}
+
+static int64_t tasks_due(const struct core *core)
+{
+	return tasks_deadline(&core->ctx);
+}
+
 static const struct module {
 	void (*run)(struct core *core);
 	int64_t (*deadline)(const struct core *core);
@@ -521,47 +424,45 @@ static const struct module {
         {run_members, members_due},
         {run_peers, peers_due},
         {run_gossip, gossip_due},
-        {run_liveness, liveness_due},
         {run_refresh_requests, refresh_requests_due},
 
-        /* Monitors of the relay's MTA, the ingress and public DNS */
-        {run_mta_monitor, mta_monitor_due},
-        {run_ingress_monitor, ingress_monitor_due},
-        {run_delegation, delegation_due},
-        {run_dnssec_monitor, dnssec_monitor_due},
-        {run_domain_auditor, domain_auditor_due},
-        {run_dane_monitor, dane_monitor_due},
+        /* Monitors of public DNS */
+        {run_delegation, never_due},
+        {run_dnssec_monitor, never_due},
+        {run_domain_auditor, never_due},
+        {run_dane_monitor, never_due},
         {run_unclaimed_domains, unclaimed_domains_due},
-        {run_public_address, public_address_due},
+        {run_public_address, never_due},
 
         /* Relaying */
         {run_routes, routes_due},
-        {run_route_maps, route_maps_due},
+        {run_route_maps, never_due},
         {run_recipient_maps, recipient_maps_due},
-        {run_mx_monitor, mx_monitor_due},
         {run_home_monitor, home_monitor_due},
         {run_queue_flush, never_due},
-        {run_queue_monitor, queue_monitor_due},
 
         /* Output to other members */
-        {run_reachability, reachability_due},
+        {run_reachability, never_due},
         {run_canaries, canaries_due},
+        {run_relay_list, relay_list_due},
         {run_relay_reporter, relay_reporter_due},
         {run_absence_notices, absence_notices_due},
-        {run_queue_listings, queue_listings_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
-        {run_relay_roster, relay_roster_due},
+        {run_relay_roster, never_due},
         {run_zone, zone_due},
 
         /* Output to the operator */
         {run_relay_status, relay_status_due},
         {run_path_checks, path_checks_due},
-        {run_check_round, never_due},
         {run_warnings, warnings_due},
         {run_alerts, warnings_due},
-        {run_quarantine_notice, quarantine_notice_due},
+        {run_quarantine_notice, never_due},
         {run_event_log, event_log_due},
+
+        /* The jobs that are due, or that the modules above have asked for */
+        {run_tasks, tasks_due},
+        {run_check_round, never_due},
 };
 enum { MODULES = sizeof modules / sizeof *modules };
 _Static_assert((int)MODULES <= (int)CORE_MODULES_MAX, "each module needs a deadline in struct core");

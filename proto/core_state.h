@@ -13,7 +13,6 @@
 #include "proto/health/warnings.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/membership/trust_graph.h"
-#include "proto/peer/liveness.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
@@ -32,7 +31,6 @@ struct core {
 	struct former_friends former_friends;     /* friends that the operator has removed */
 	struct peers peers;                       /* sessions with friends */
 	struct gossip gossip;                     /* exchange of cards and beacons */
-	struct liveness liveness;                 /* which members are connected */
 	struct announce announce;                 /* our own card and beacon */
 	struct public_address public_address;     /* our public address, if it is dynamic */
 	struct mta_monitor mta;                   /* the relay's MTA */
@@ -59,8 +57,7 @@ struct core {
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct canary_monitor canaries;           /* test messages through our relays */
-	struct canary_sender canary_sender;       /* the canaries that we send */
-	struct canary_feedback canary_feedback;   /* friends' reports of canaries through us */
+	struct relay_list relay_list;             /* which of them our card leaves out of DNS */
 	struct zone_publisher zone;               /* the pool zone for our name server, if we publish */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
@@ -75,11 +72,16 @@ struct core {
 	int64_t deadline_ms;                    /* monotonic; what core_deadline() returns */
 };
 
+extern const struct task_hooks core_task_hooks[JOBS];
+
 /* Runs the modules whose deadline has passed, or all if the core is dirty; then sets the next deadline. */
 void core_run_due(struct core *core);
 
 /* Marks the core dirty and runs all modules. Call it after each input that changed a module's state. */
 void core_run_all(struct core *core);
+
+/* Returns pointers to the modules that routes follow. */
+struct route_inputs core_route_inputs(struct core *core);
 
 /* Returns pointers to the modules that the zone is built from. */
 struct zone_view core_zone_view(const struct core *core);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/core_state.h"
+#include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
 /* --- This server --- */
@@ -42,17 +43,27 @@ struct node_view core_view_node(const struct core *core)
 	        .warning_count = core->warnings.count,
 	        .check_round = &core->check_round,
 	        .ingress_port = core->members.self->card.home.port,
-	        .is_publishing =
-	                core->ctx.settings->publish && core->zone.is_ready && core->zone.reason[0] == '\0',
+	        .is_publishing = core->ctx.settings->publish && core->zone.is_ready &&
+	                         !reason_is_set(&core->zone.reason),
 	        .connected_count = health_connected_count(&inputs),
 	        .route_count = core->routes.count,
+	        .publishers = delegation_publishers(&core->delegation),
 	};
+	const struct member *only_link = trust_graph_sole_link(&core->members, node.publishers);
 
 	for (unsigned i = 0; i < core->members.count; i++)
 		node.member_count += core->members.list[i]->is_member;
+	for (unsigned i = 0; i < core->delegation.count; i++)
+		node.name_server_count += core->delegation.list[i].is_authoritative;
 	if (core->ingress.is_known && core->ctx.settings->domain_count > 0)
 		node.ingress = &core->ingress;
 	node.relay_count = relay_health_list(&core->ctx, &inputs, node.relays);
+	for (unsigned i = 0; i < node.relay_count; i++) {
+		if (static_mx_wants(&core->ctx, &inputs, &node.relays[i]))
+			node.mx_addresses[node.mx_address_count++] =
+			        node.relays[i].relay->public[FAMILY_IPV4];
+	}
+	node.only_link = only_link != NULL ? only_link->key : NULL;
 	add_queue_totals(core, &node);
 	return node;
 }
@@ -107,6 +118,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 
 	if (member != NULL && member_has_card(member)) {
 		view.card = &member->card;
+		view.names_us = member_names(member, core->ctx.key);
 		view.serves_us = member_serves(member, core->members.self);
 		view.is_served = member->card.domains.length > 0 && member_is_friend(member) &&
 		                 member_serves(core->members.self, member);
@@ -118,7 +130,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.is_parted_by_nat = health_is_parted_by_nat(&core->ctx, &inputs, member);
 		view.is_self = member_is_self(member);
 		view.is_friend = member_is_friend(member);
-		view.requests_friendship = member->is_member && member->distance > 1 &&
+		view.requests_friendship = member_is_admitted(member) && member->distance > 1 &&
 		                           member_names(member, core->ctx.key) &&
 		                           !former_friends_has(&core->former_friends, member->key);
 		view.in_grace_period = member->in_grace_period;
@@ -288,12 +300,40 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 	return count;
 }
 
+unsigned core_view_listings(const struct core *core, const char *domain, struct listing_view **list)
+{
+	struct zone_view view = core_zone_view(core);
+	unsigned count = 0;
+
+	*list = NULL;
+	for (unsigned i = 0; core->ctx.settings->publish && i < core->members.ranked_count; i++) {
+		const struct member *member = core->members.ranked[i];
+		struct relay_verdict verdicts[CARD_SELECTED_MAX];
+		unsigned relay_count;
+
+		if (member->card.domains.length == 0 ||
+		        (domain != NULL && !domains_contain(member->card.domains, domain)))
+			continue;
+		relay_count = zone_relays(&view, member, verdicts);
+		for (unsigned k = 0; k < relay_count; k++)
+			*(struct listing_view *)array_add(list, &count, sizeof **list) =
+			        (struct listing_view){
+			                member->key, verdicts[k].relay->key, verdicts[k].listing};
+	}
+	return count;
+}
+
 struct mx_view core_view_mx(const struct core *core, const char *domain)
 {
 	const struct mx_status *status = mx_monitor_get(&core->mx_monitor, domain);
+	const struct audited_domain *audited = domain_auditor_get(&core->auditor, domain);
 	struct mx_view view = {
-	        .record = health_mx_record(status), .error = status != NULL ? status->reason : ""};
+	        .record = health_mx_record(status), .error = status != NULL ? status->reason : &no_reason};
 
+	for (unsigned i = 0; audited != NULL && i < audited->audit.server_count; i++) {
+		if (audited->audit.servers[i].ttl_s > view.ttl_s)
+			view.ttl_s = audited->audit.servers[i].ttl_s;
+	}
 	for (unsigned i = 0; status != NULL && i < status->preferred_count; i++) {
 		size_t length = strlen(view.preferred_hosts);
 
@@ -317,5 +357,5 @@ struct guard_view core_view_dnssec(const struct core *core, unsigned pool)
 
 bool core_view_dnssec_is_pending(const struct core *core)
 {
-	return dnssec_monitor_is_busy(&core->dnssec, &core->delegation);
+	return task_is_busy(&core->ctx, JOB_DELEGATION) || task_is_busy(&core->ctx, JOB_POOL_DNSSEC);
 }

@@ -29,7 +29,12 @@ struct node_view {
 
 	struct relay_health relays[CARD_SELECTED_MAX]; /* relays that serve us, in DNS or not */
 	unsigned relay_count;
-	uint16_t ingress_port;                 /* at which relays deliver to us; 0: none yet */
+	struct address mx_addresses[CARD_SELECTED_MAX]; /* that a static MX should have (static_mx.h) */
+	unsigned mx_address_count;
+	unsigned name_server_count; /* of our pools, those that answer */
+	struct bytes publishers;    /* their keys, sorted */
+	const uint8_t *only_link; /* key of the one friend through whom we reach them; NULL: no such friend */
+	uint16_t ingress_port;    /* at which relays deliver to us; 0: none yet */
 	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or have no ingress status yet */
 	bool is_publishing;                    /* the zone is being served */
 	unsigned member_count;                 /* including this server */
@@ -52,7 +57,8 @@ struct member_view {
 	bool is_parted_by_nat; /* see health_is_parted_by_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */
 	bool requests_friendship;
-	bool in_grace_period;                     /* only a blocked member connects it to us */
+	bool names_us;                            /* its card lists us as a friend */
+	bool in_grace_period;                     /* no longer admitted; its name is still in our zone */
 	bool serves_us;                           /* its card says that it relays for us */
 	bool is_served;                           /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
@@ -60,6 +66,12 @@ struct member_view {
 	/* It is in DNS as our relay, but real mail arrives only through other relays. */
 	bool brings_no_mail;
 	uint64_t delivered_messages; /* messages it brought to our ingress in the last RELAY_COUNT_DAYS */
+};
+
+/* This publisher's decision on one relay of a member (SPEC 10.4). */
+struct listing_view {
+	const uint8_t *member, *relay;
+	enum listing listing;
 };
 
 struct route_view {
@@ -87,7 +99,8 @@ struct claim_view {
 struct mx_view {
 	struct mx_record record;           /* the one that decides who owns the domain; host "": none */
 	char preferred_hosts[REASON_SIZE]; /* hosts that senders try before the member's name; "": none */
-	const char *error;                 /* why the last lookup failed; "": no failure */
+	const struct reason *error;        /* why the last lookup failed; else empty */
+	uint32_t ttl_s; /* only of an own domain: the longest that a name server gives; 0: unknown */
 };
 
 /* Returns the settings in force, with the current public addresses. */
@@ -135,3 +148,9 @@ struct guard_view core_view_dnssec(const struct core *core, unsigned pool);
 
 /* Returns true until the lookups of core_check_dnssec() have ended. */
 bool core_view_dnssec_is_pending(const struct core *core);
+
+/*
+ * Lists this publisher's decisions on the relays of each member that claims `domain`; with NULL, of each
+ * member that claims any. Members with a greater share come first. Lists nothing unless we publish.
+ */
+unsigned core_view_listings(const struct core *core, const char *domain, struct listing_view **list);

@@ -27,12 +27,10 @@ enum event_code {
 	/* Membership (SPEC 4, 7) */
 	EVENT_MEMBER_ADDED,
 	EVENT_MEMBER_REMOVED,
-	/* A chain of friends leads to `member`, but the member table has no space for it (SPEC 7.5). */
-	EVENT_MEMBER_TURNED_AWAY,
 	EVENT_DOCUMENT_REJECTED,
 	EVENT_DOCUMENT_DEFERRED,
 	EVENT_CLONE_DETECTED,
-	EVENT_PUBLIC_ADDRESS_FOUND, /* a dynamic address of ours has changed to `address` (SPEC 4.10) */
+	EVENT_PUBLIC_ADDRESS_FOUND, /* a dynamic address of ours has changed to `address` (SPEC 4.6) */
 	EVENT_CARD_TRUNCATED,       /* our own card has no space for all claimed domains */
 
 	/* Relaying (SPEC 8) */
@@ -70,15 +68,12 @@ enum event_code {
 	EVENT_DS_REMOVED,     /* a DS has left the parent zone; same fields */
 	EVENT_DNSKEY_ADDED,   /* we have found the DNSKEY that a DS record refers to */
 	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
-	EVENT_INTERCEPTION_CHANGED,
 
-	/* Canaries (SPEC 11.5); `member` is our relay, `cause` an outcome and `reason` the reply */
+	/* Canaries (SPEC 11.4); `member` is our relay, `cause` an outcome and `reason` the reply */
 	EVENT_CANARIES_ARRIVE,
 	EVENT_CANARIES_FAIL,
-	EVENT_CANARIES_UNSENT,
-	EVENT_RELAY_LISTED, /* the relay was added to the `published` list of our card */
+	EVENT_RELAY_LISTED, /* our card no longer leaves the relay out of DNS; `cause` is its status */
 	EVENT_RELAY_UNLISTED,
-	EVENT_CANARY_NOT_ACCEPTED, /* `member` reports that our MTA did not accept its canary */
 
 	/* Health */
 	EVENT_HEALTH_OK,
@@ -89,7 +84,7 @@ enum event_code {
 	EVENT_ALERT_CLEARED, /* `reason` is the alert's subject */
 	EVENT_ALERT_FAILED,
 	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn its address for absence notices */
-	EVENT_ABSENCE_NOTICE,        /* we have mailed `member` that its home is down (SPEC 8.17) */
+	EVENT_ABSENCE_NOTICE,        /* we have mailed `member` that its home is down (SPEC 8.14) */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */
@@ -131,8 +126,8 @@ struct event {
 	const struct address *address; /* length 0 also means "not set" */
 	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
-	const char *reason;            /* another party's text, such as an SMTP reply; any bytes */
-	const char *software;          /* name and version that a peer reports; any bytes */
+	struct reason reason;
+	const char *software; /* name and version that a peer reports; any bytes */
 	uint64_t count;
 };
 
@@ -153,7 +148,7 @@ struct event_record {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
 	const char *job, *cause;
-	char reason[REASON_SIZE];   /* printable ASCII */
+	struct reason reason;       /* printable ASCII */
 	char software[REASON_SIZE]; /* printable ASCII */
 	uint64_t count;
 };

@@ -36,12 +36,10 @@ bool event_limit_admit(struct event_limit *limit, int64_t now_ms, enum event_cod
         enum event_source source, const uint8_t *friend)
 {
 	struct event_bucket *bucket = get_or_add_bucket(limit, code, source, friend);
-	int64_t refilled_ms = max_ms(bucket->refilled_ms, now_ms) + EVENT_INTERVAL_MS;
 
-	if (refilled_ms <= now_ms + (int64_t)EVENT_BURST * EVENT_INTERVAL_MS) {
-		bucket->refilled_ms = refilled_ms;
+	if (token_bucket_admit(
+	            &bucket->tokens, now_ms, EVENT_INTERVAL_MS, (int64_t)EVENT_BURST * EVENT_INTERVAL_MS))
 		return true;
-	}
 	if (bucket->dropped++ == 0) {
 		bucket->summary_ms = now_ms + EVENT_SUMMARY_MS;
 		limit->dropping_count++;

@@ -2,7 +2,7 @@
  *
  * Rate limit of the event log, so that a hostile peer can neither flood it nor hide other events in it.
  *
- * Each pair of event code and source has a token bucket (GCRA). A source is one friend, or all other keys
+ * Each pair of event code and source has a token bucket. A source is one friend, or all other keys
  * together, or this node itself. So the number of buckets is bounded by the operator's own configuration.
  * Dropped events are counted, and the count is logged later. No I/O, clock or global state.
  */
@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "proto/event.h"
+#include "proto/util/token_bucket.h"
 
 enum {
 	EVENT_BURST = 50,          /* events that one bucket admits in a burst */
@@ -28,9 +29,9 @@ struct event_bucket {
 	enum event_code code;
 	enum event_source source;
 	uint8_t friend[KEY_SIZE]; /* zeroes unless EVENT_SOURCE_FRIEND */
-	int64_t refilled_ms;      /* monotonic time at which the whole burst is available again */
-	uint64_t dropped;         /* events dropped since the last summary */
-	int64_t summary_ms;       /* monotonic time at which `dropped` is due to be logged */
+	struct token_bucket tokens;
+	uint64_t dropped;   /* events dropped since the last summary */
+	int64_t summary_ms; /* monotonic time at which `dropped` is due to be logged */
 };
 
 /* All zeroes is a limit that has seen no event. */

@@ -4,13 +4,13 @@
  * queries, SMTP probes, calls of the MTA's tools). This file owns the request
  * and the result of each job.
  *
- * A module fills a struct job_request and passes it to context_start_job(). The
+ * The scheduler (task.h) decides when a job starts. The
  * agent answers each request exactly once, by core_job_done(). Every job is
  * idempotent, and may fail.
  *
- * Results are validated (agent/jobs/codec/): domains pass domain_check(), and each `reason` is printable
- * ASCII. A reason is text of another party or of a tool. It is for display only: no decision may depend on
- * it.
+ * Results are validated by their schemas (jobs.c): domains pass domain_check(), and each `reason` is
+ * printable ASCII. A reason is text of another party or of a tool. It is for display only: no decision may
+ * depend on it.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -20,55 +20,83 @@
 #include "proto/jobs/dnssec.h"
 #include "proto/jobs/domain_audit.h"
 #include "proto/jobs/ingress_status.h"
+#include "proto/jobs/schedule.h"
+#include "proto/types/domain_list.h"
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
 #include "proto/wire/queued_message.h"
+#include "proto/wire/record.h"
 
-enum job {
-	JOB_MX_LOOKUP,         /* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */
-	JOB_RELAY_PROBE,       /* `relay_probe`: connect to a relay as an external sender (SPEC 11) */
-	JOB_CANARY,            /* `relay_probe`, `canary`: probe a relay, then send a canary (SPEC 11.6) */
-	JOB_HOME_PROBE,        /* `home_probe`: ask a next hop how its server is (SPEC 9.2) */
-	JOB_MTA_PROBE,         /* nothing -> `mta_probe`: state of the relay's MTA */
-	JOB_QUEUE,             /* `domains` -> `queue`: mail that is queued for them at the relay */
-	JOB_HOME_QUEUE,        /* `domains` -> `queue`: the same in the queue of the home's own server */
-	JOB_FLUSH,             /* `domains` -> nothing: retry their queued mail now */
-	JOB_DELEGATION,        /* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */
-	JOB_RECIPIENTS,        /* `domains` -> `recipients`: list local recipients, where the MTA can */
-	JOB_LIST_MESSAGES,     /* `domains`, `listed_address` -> `messages`: their queued envelopes */
-	JOB_RECIPIENT_MAPS,    /* `recipients` -> nothing: replace the friends' recipient lists in the MTA */
-	JOB_ROUTE_MAPS,        /* `route_maps`: write the routes into the MTA's lookup tables */
-	JOB_RELAY_ROSTER,      /* `roster` -> nothing: write the list of relays that the ingress admits */
-	JOB_INGRESS_STATUS,    /* nothing -> `ingress`: read the status of our own ingress */
-	JOB_QUARANTINE_NOTICE, /* `domains` -> nothing: mail the first domain's postmaster */
-	JOB_POOL_DNSSEC, /* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.14) */
-	JOB_DANE_LOOKUP, /* `domains` -> `dane`: which of their MX hosts have TLSA records */
-	JOB_HOST_LOOKUP, /* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.10) */
-	JOB_MX_HERE,     /* `domains` -> `mx`: only the records that name a member, or this machine */
-	JOB_SIGN_ZONE,   /* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */
-	JOB_SOA_SERIAL,  /* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */
-	JOB_ALERT,       /* `alert` -> nothing: tell the operator */
-	JOB_ABSENCE_NOTICE, /* `absence` -> nothing: mail a friend whose home is away (SPEC 8.17) */
-	JOB_DOMAIN_AUDIT,   /* `zone` -> `domain_audit`: test its name servers and MX hosts */
-	JOBS
-};
+/*
+ * All jobs. X(NAME, name) is JOB_NAME, which the function job_name() in agent/jobs/ carries out. DRIVER(NAME)
+ * is a verb of the MTA driver. The comments name the fields of struct job_request and struct job_result.
+ */
+/* clang-format off */
+#define JOB_LIST(X, DRIVER)                                                                                  \
+	/* `domains` -> `mx`: ask each domain's name servers for its MX (SPEC 8.4) */                        \
+	X(MX_LOOKUP, mx_lookup)                                                                              \
+	/* `relay_probe`: connect to a relay as an external sender (SPEC 11) */                              \
+	X(RELAY_PROBE, relay_probe)                                                                          \
+	/* `canary`: send a canary to a relay, over the VPN (SPEC 11.5) */                                   \
+	X(CANARY, canary)                                                                                    \
+	/* `home_probe`: ask a next hop how its server is (SPEC 9.2) */                                      \
+	X(HOME_PROBE, home_probe)                                                                            \
+	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
+	X(MTA_PROBE, mta_probe)                                                                              \
+	/* `domains` -> `queue`: mail that is queued for them at the relay */                                \
+	DRIVER(QUEUE)                                                                                        \
+	/* `domains` -> `queue`: the same in the queue of the home's own server */                           \
+	DRIVER(HOME_QUEUE)                                                                                   \
+	/* `domains` -> nothing: retry their queued mail now */                                              \
+	DRIVER(FLUSH)                                                                                        \
+	/* `delegation`: the pools' name servers, and what each answers (SPEC 10.1) */                       \
+	X(DELEGATION, delegation)                                                                            \
+	/* `domains` -> `recipients`: list local recipients, where the MTA can */                            \
+	DRIVER(RECIPIENTS)                                                                                   \
+	/* `domains`, `listed_address` -> `messages`: their queued envelopes */                              \
+	DRIVER(LIST_MESSAGES)                                                                                \
+	/* `recipients` -> nothing: replace the friends' recipient lists in the MTA */                       \
+	DRIVER(RECIPIENT_MAPS)                                                                               \
+	/* `route_maps`: write the routes into the MTA's lookup tables */                                    \
+	DRIVER(ROUTE_MAPS)                                                                                   \
+	/* `roster` -> nothing: write the list of relays that the ingress admits */                          \
+	X(RELAY_ROSTER, relay_roster)                                                                        \
+	/* nothing -> `ingress`: read the status of our own ingress */                                       \
+	X(INGRESS_STATUS, ingress_status)                                                                    \
+	/* `domains` -> nothing: mail the first domain's postmaster */                                       \
+	X(QUARANTINE_NOTICE, quarantine_notice)                                                              \
+	/* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.8) */                  \
+	X(POOL_DNSSEC, pool_dnssec)                                                                          \
+	/* `domains` -> `dane`: which of their MX hosts have TLSA records */                                 \
+	X(DANE_LOOKUP, dane_lookup)                                                                          \
+	/* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.6) */                            \
+	X(HOST_LOOKUP, host_lookup)                                                                          \
+	/* `domains` -> `mx`: only the records that name a member, or this machine */                        \
+	X(MX_HERE, mx_here)                                                                                  \
+	/* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */                   \
+	X(SIGN_ZONE, sign_zone)                                                                              \
+	/* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */                \
+	X(SOA_SERIAL, soa_serial)                                                                            \
+	/* `alert` -> nothing: tell the operator */                                                          \
+	X(ALERT, alert)                                                                                      \
+	/* `absence` -> nothing: mail a friend whose home is away (SPEC 8.14) */                             \
+	X(ABSENCE_NOTICE, absence_notice)                                                                    \
+	/* `zone`, `own_label` -> `domain_audit`: test its name servers and MX hosts */                      \
+	X(DOMAIN_AUDIT, domain_audit)
+
+#define JOB_ENUM(NAME, name) JOB_##NAME,
+#define DRIVER_JOB_ENUM(NAME) JOB_##NAME,
+enum job { JOB_LIST(JOB_ENUM, DRIVER_JOB_ENUM) JOBS };
+/* clang-format on */
 
 enum job_error {
 	JOB_OK,
 	JOB_ERROR_FAILED,    /* the worker or its tool reported a failure; `reason` has its message */
 	JOB_ERROR_TIMEOUT,   /* it was killed at its time limit */
 	JOB_ERROR_SPAWN,     /* no process could be started */
-	JOB_ERROR_MALFORMED, /* its output is not understood; `reason` has the first bad line */
+	JOB_ERROR_MALFORMED, /* its output is not understood; `reason` has the first bad value */
 	JOB_ERRORS
-};
-
-/* Domain names in the order in which they were added. The list owns them. */
-struct domain_list {
-	char **names;
-	unsigned count;
-	/* Storage for the strings, in blocks because there can be tens of thousands. */
-	struct name_block *blocks;
 };
 
 /* --- JOB_MX_LOOKUP, JOB_MX_HERE --- */
@@ -89,7 +117,7 @@ enum sts_record { STS_RECORD_ABSENT, STS_RECORD_PRESENT, STS_RECORD_UNKNOWN };
 struct mx_answer {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum mx_lookup_status status;
-	char reason[REASON_SIZE]; /* why the lookup failed; unset if MX_LOOKUP_OK */
+	struct reason reason;     /* why the lookup failed; unset if MX_LOOKUP_OK */
 	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
 	enum sts_record sts;
 	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
@@ -105,36 +133,39 @@ struct mx_result {
 /* --- JOB_RELAY_PROBE --- */
 
 struct relay_probe_request {
-	struct address address;             /* public; the port is 25 */
-	char host[DOMAIN_LENGTH_MAX + 1];   /* the relay's host name in the pool (SPEC 3.6) */
-	uint8_t key[KEY_SIZE];              /* expected in the reply to mesh-probe@host (SPEC 11.2) */
-	struct mx_pins pins;                /* TLS keys that the relay may show for `host` */
-	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name expected in the greeting; "": unknown */
+	struct address address;           /* public; the port is 25 */
+	char host[DOMAIN_LENGTH_MAX + 1]; /* the relay's host name in the pool (SPEC 3.4) */
+	uint8_t key[KEY_SIZE];            /* expected in the reply to mesh-probe@host (SPEC 11.2) */
+	struct mx_pins pins;              /* TLS keys that the relay may show for `host` */
 };
 
 enum relay_probe_status {
 	RELAY_PROBE_UNREACHABLE,   /* no SMTP session */
-	RELAY_PROBE_INCONCLUSIVE,  /* a server answers, but refuses the session or does not name the key */
-	RELAY_PROBE_WRONG_HOST,    /* the greeting names another host, which is in `reason` */
+	RELAY_PROBE_INCONCLUSIVE,  /* a server defers, or ends the session, without naming the key */
+	RELAY_PROBE_WRONG_HOST,    /* a server accepts or refuses, without naming the key */
 	RELAY_PROBE_CONFIRMED,     /* the server named the key, and showed a pinned TLS key */
-	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.10) */
+	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.2) */
 };
 
 struct relay_probe_result {
 	enum relay_probe_status status;
-	char reason[REASON_SIZE]; /* what went wrong; unset if RELAY_PROBE_CONFIRMED */
+	struct reason reason; /* what went wrong; unset if RELAY_PROBE_CONFIRMED */
 };
 
 /* --- JOB_CANARY --- */
 
 struct canary_request {
+	struct address address;             /* the relay's in the VPN, or loopback for our own */
+	char host[DOMAIN_LENGTH_MAX + 1];   /* the MX host, for SNI */
+	struct mx_pins pins;                /* TLS keys that the relay may show */
+	bool is_queued;                     /* it is to come back through the relay's queue */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the recipient */
 	uint8_t token[CANARY_TOKEN_SIZE];
 };
 
 struct canary_result {
 	enum canary_outcome outcome; /* CANARY_UNREACHABLE to CANARY_ACCEPTED */
-	char reply[REASON_SIZE];     /* the last SMTP reply, with its code; or why there is none */
+	struct reason reply;         /* the last SMTP reply, with its code; or why there is none */
 };
 
 /* --- JOB_HOME_PROBE --- */
@@ -154,7 +185,7 @@ enum home_status {
 
 struct home_probe_result {
 	enum home_status status;
-	char reason[REASON_SIZE]; /* what went wrong; unset if HOME_GOOD */
+	struct reason reason; /* what went wrong; unset if HOME_GOOD */
 };
 
 /* --- JOB_MTA_PROBE --- */
@@ -163,22 +194,12 @@ struct mta_probe_result {
 	bool is_up; /* the MTA lets a mail transaction begin at port 25 of our VPN address */
 	/* The MTA is not up, but answers with a 4xx for a local problem, such as a full disk. */
 	bool is_deferring;
-	char reason[REASON_SIZE]; /* why the MTA is not up */
+	struct reason reason; /* why the MTA is not up */
 
-	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its greeting; "": unknown */
-	struct mx_pins default_key;         /* the MTA's TLS key without SNI; at most one pin */
+	struct mx_pins default_key; /* the MTA's TLS key without SNI; at most one pin */
 };
 
 /* --- JOB_QUEUE, JOB_HOME_QUEUE --- */
-
-/* Why queued mail has not left. The numbers are sent in QUEUE messages (SPEC 6.2). */
-enum deferral {
-	DEFERRAL_NONE,       /* not tried yet, or the MTA does not record why */
-	DEFERRAL_HELD,       /* the relay itself holds it */
-	DEFERRAL_REPLY,      /* the next hop answered with `reply_code` */
-	DEFERRAL_CONNECTION, /* no session with the next hop: no connection, no TLS, or a wrong key */
-	DEFERRAL_LOCAL,      /* no attempt: the route is on hold, or there is none yet */
-};
 
 struct queue_stats {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -186,8 +207,8 @@ struct queue_stats {
 	uint64_t kib;     /* their size together */
 	int64_t oldest_s; /* arrival of the oldest, wall clock */
 	enum deferral deferral;
-	uint16_t reply_code;      /* if DEFERRAL_REPLY: 400 to 599 */
-	char reason[REASON_SIZE]; /* the reply or the MTA's message; may be "" */
+	uint16_t reply_code;  /* if DEFERRAL_REPLY: 400 to 599 */
+	struct reason reason; /* the reply or the MTA's message; may be "" */
 };
 
 /*
@@ -197,6 +218,9 @@ struct queue_stats {
 struct queue_result {
 	struct queue_stats *domains;
 	unsigned count;
+	/* Only of JOB_HOME_QUEUE: deferred mail that is to leave through friends, by the sender's domain. */
+	struct queue_stats *outbound;
+	unsigned outbound_count;
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
 	bool has_free_kib;
 	uint64_t free_kib; /* on the file system of the queue */
@@ -227,12 +251,13 @@ struct name_server_answer {
 	struct address address; /* length 0: it has no usable IPv4 address */
 	/* The server answered authoritatively for the pool. If not, only `reason` is set below. */
 	bool is_authoritative;
-	char reason[REASON_SIZE]; /* why there was no authoritative answer */
+	struct reason reason; /* why there was no authoritative answer */
 	uint32_t serial;
-	uint8_t publisher[KEY_SIZE]; /* from the TXT record _by.POOL; zeroes: none */
-	bool lacks_own_name;         /* it answered that `own_name` has no A record: mail bounces */
+	uint16_t key_tag;    /* of the signature on its SOA record; 0: none */
+	bool lacks_own_name; /* it answered that `own_name` has no A record: mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for `own_name` */
 	unsigned own_address_count;
+	struct address address6; /* its IPv6 address, also if it was not asked there; length 0: none */
 };
 
 enum pool_status {
@@ -244,7 +269,7 @@ enum pool_status {
 struct pool_answer {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	enum pool_status status;
-	char reason[REASON_SIZE]; /* if POOL_LOOKUP_FAILED */
+	struct reason reason; /* if POOL_LOOKUP_FAILED */
 	/*
 	 * The address of a server that serves both the parent zone and the pool, and so returns the pool's
 	 * own NS set instead of the parent's delegation. Length 0: `servers` are from the parent.
@@ -263,8 +288,7 @@ struct delegation_result {
 
 struct recipient_list {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	char *local_parts; /* as in the RECIPIENTS message (SPEC 6.1); never NULL; owned */
-	size_t length;     /* of `local_parts`, in bytes */
+	char *local_parts; /* as in the RECIPIENTS message (SPEC 8.10); never NULL; owned */
 };
 
 /* A domain whose recipients cannot be listed is absent. */
@@ -279,7 +303,7 @@ enum route_state {
 	ROUTE_ACTIVE,     /* pass new mail to the home, or queue it while that is away; deliver */
 	ROUTE_OVER_QUOTA, /* pass new mail to the home, but queue none; deliver what is queued */
 	ROUTE_PAUSED,     /* the queue cannot be listed; in a request it is ROUTE_OVER_QUOTA */
-	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.7): defer new mail; deliver what is queued */
+	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.5): defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
 	ROUTE_DELETED,    /* remove the domain from the tables */
 	ROUTE_STATES
@@ -306,13 +330,6 @@ struct route_maps_result {
 	unsigned count;
 };
 
-/* --- JOB_RELAY_ROSTER --- */
-
-struct roster_request {
-	struct admitted_relay *relays; /* owned */
-	unsigned count;
-};
-
 /* --- JOB_INGRESS_STATUS --- */
 
 struct ingress_result {
@@ -330,10 +347,20 @@ struct host_lookup_result {
 
 /* --- JOB_ALERT --- */
 
-/* The alert quotes `meshctl status`. It goes to the setting alert_command, or else to alert_to. */
+enum alert_kind {
+	ALERT_FIRING,
+	ALERT_RESOLVED, /* these problems have ended */
+	ALERT_TEST,     /* it only shows that alerts arrive */
+	ALERT_KINDS
+};
+
+/* The names of the kinds, in requests and for alert_command. */
+extern const char *const alert_kind_names[ALERT_KINDS];
+
+/* meshctl words the alert. It goes to the setting alert_command, or else to alert_to. */
 struct alert_request {
-	struct domain_list subjects; /* one or more: own domains, and names of warnings */
-	bool is_recovery;            /* the alert says that these problems have ended */
+	enum alert_kind kind;
+	struct domain_list subjects; /* own domains, and names of warnings; none only if ALERT_TEST */
 };
 
 /* --- JOB_ABSENCE_NOTICE --- */
@@ -353,7 +380,7 @@ struct absence_request {
 
 /* --- any job --- */
 
-/* Initialise with {.type = ...}; enum job names the fields that each type uses. */
+/* Initialise with {.type = ...}; JOB_LIST names the fields that each type uses. */
 struct job_request {
 	enum job type;
 	struct domain_list domains;
@@ -370,14 +397,15 @@ struct job_request {
 	struct absence_request absence;
 	char listed_address[QUEUED_ADDRESS_SIZE]; /* a sender or recipient, "@DOMAIN", or "" for all */
 	char zone[DOMAIN_LENGTH_MAX + 1];
+	char own_label[KEY_POOL_LENGTH + 1]; /* our KEY16 */
 };
 
 /* Initialise with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */
 struct job_result {
 	enum job type;
-	uint64_t id; /* from context_start_job() */
+	uint64_t id; /* of the EFFECT_JOB */
 	enum job_error error;
-	char reason[REASON_SIZE]; /* describes the error, or quotes the first rejected entry */
+	struct reason reason; /* describes the error, or quotes the first rejected entry */
 	/* Number of entries in the job's output that could not be parsed, and were skipped. */
 	unsigned rejected;
 
@@ -400,18 +428,44 @@ struct job_result {
 	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
 };
 
+/* A request or a result: its schema, and where it is in struct job_request or struct job_result. */
+struct job_part {
+	const struct schema *schema;
+	size_t offset;
+};
+
+struct job_type {
+	const char *name; /* in `meshd --job NAME` and the log. For a job of the MTA driver, also its verb */
+	struct job_part request, result;
+	struct task task;
+};
+
+extern const struct job_type job_types[JOBS];
+
+/* The entries of results that have one for each domain or pool. */
+extern const struct schema mx_answer_schema, queue_stats_schema, pool_answer_schema, recipient_list_schema;
+
+/* Finds a job by its name. Returns false if there is none. */
+bool job_find(const char *name, enum job *type);
+
+/* Return the record that job_types[] describes, within `request` or `result`. */
+void *job_request_record(const struct job_request *request);
+void *job_result_record(const struct job_result *result);
+
+/* Overwrite `out`, which must own nothing, with a deep copy. */
+void job_request_copy(struct job_request *out, const struct job_request *request);
+void job_result_copy(struct job_result *out, const struct job_result *result);
+
+/* Return true if type and record are equal. The `id` and the error of a result do not count. */
+bool job_request_equal(const struct job_request *a, const struct job_request *b);
+bool job_result_equal(const struct job_result *a, const struct job_result *b);
+
 /* Free the lists of a request or a result, and zero all its fields except `type` and `id`. */
 void job_request_fini(struct job_request *request);
 void job_result_fini(struct job_result *result);
 
-/* Empties `result`, and marks it as failed. Stores the first line of `reason`, sanitized. */
-void job_result_fail(struct job_result *result, enum job_error error, struct bytes reason);
-
-/* Appends a copy of `name`, which needs no NUL. */
-void domain_list_add(struct domain_list *list, struct bytes name);
-
-/* Frees the names and empties the list. */
-void domain_list_fini(struct domain_list *list);
+/* Empties `result`, and marks it as failed. */
+void job_result_fail(struct job_result *result, enum job_error error, struct reason reason);
 
 /* Appends a list with copies of `domain` and `local_parts`. */
 void recipient_lists_add(struct recipient_lists *lists, const char *domain, struct bytes local_parts);

@@ -52,6 +52,15 @@ const struct friend *settings_friend(const struct settings *settings, const uint
 	return sorted_find(settings->friends, settings->friend_count, sizeof *settings->friends, key, by_key);
 }
 
+const struct friend *settings_friend16(const struct settings *settings, const uint8_t key16[KEY16_SIZE])
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (memcmp(settings->friends[i].key, key16, KEY16_SIZE) == 0)
+			return &settings->friends[i];
+	}
+	return NULL;
+}
+
 const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
 	return sorted_find(

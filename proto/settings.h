@@ -47,7 +47,7 @@ enum address_source {
 
 enum { VPN_HOSTS_MAX = 2 }; /* an address of each family */
 
-/* Where the managed VPN of a member is found in the Internet, by its key line (SPEC 3.7). */
+/* Where the managed VPN of a member is found in the Internet, by its key line (SPEC 3.5). */
 struct vpn_hosts {
 	struct domain_name list[VPN_HOSTS_MAX]; /* host names or addresses */
 	unsigned count;
@@ -63,6 +63,7 @@ struct friend
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
 	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
 	struct vpn_hosts vpn_hosts;
+	bool is_allowed; /* our operator lets it carry our mail, as a relay and as an exit (SPEC 9.8) */
 };
 
 /* A line of `blocked`: a member that gets no session, route or DNS record from us. */
@@ -169,9 +170,12 @@ const uint8_t *settings_static_route(const struct settings *settings, const char
 /* Returns true if the address is global, or in one of the test networks. */
 bool settings_is_public(const struct settings *settings, const struct address *address);
 
-/* Returns KEY16.POOL for this key and the pool with this index (SPEC 3.5); "" if that is too long. */
+/* Returns KEY16.POOL for this key and the pool with this index (SPEC 3.4); "" if that is too long. */
 struct domain_name settings_name_in_pool(
         const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE]);
+
+/* Stands for the pool in the host name of a relay that has none (SPEC 3.4). It never resolves (RFC 6761). */
+#define NO_POOL "invalid"
 
 /* The names of the pools, encoded as in a card's `pools` field. */
 struct pools_text {
@@ -184,5 +188,14 @@ struct pools_text settings_pools_text(const struct settings *settings);
 /* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);
 
+/* Returns the friend whose KEY16 this is, or NULL. */
+const struct friend *settings_friend16(const struct settings *settings, const uint8_t key16[KEY16_SIZE]);
+
 /* Returns true if `host` is one label below one of our pools, and not KEY16.POOL: a single server's name. */
 bool settings_is_pool_host(const struct settings *settings, const char *host);
+
+/* Tests whether alert_to or alert_command is set. */
+static inline bool settings_want_alerts(const struct settings *settings)
+{
+	return settings->alert_to[0] != '\0' || settings->alert_command[0] != '\0';
+}

@@ -120,7 +120,8 @@ static const struct description {
         [CONFIG_TOO_MANY_POOLS] = {"too_many_pools", N_("there can be only two pools"),
                 N_("delete one of the lines")},
 
-        [CONFIG_BAD_FRIEND_LINE] = {"bad_friend_line", N_("expected: NAME KEY ADDRESS [PORT [HOST...]]"),
+        [CONFIG_BAD_FRIEND_LINE] = {"bad_friend_line",
+                N_("expected: NAME KEY ADDRESS [PORT [HOST...]] [allowed]"),
                 N_("delete this line, then type: meshctl friend add")},
         [CONFIG_BAD_DOMAIN_LINE] = {"bad_domain_line",
                 N_("expected one domain per line: DOMAIN, or DOMAIN from NAME"), NULL},

@@ -60,15 +60,18 @@ static bool parse_friend_line(struct parser *p)
 	struct settings *settings = p->settings;
 	struct friend friend = {.endpoint.port = DEFAULT_MESH_PORT};
 	bool is_pasted_key_line = is(p->fields[0], "correomesh1");
+	unsigned count = p->field_count;
 
-	if (p->field_count < 3 || is_pasted_key_line)
+	friend.is_allowed = is(p->fields[count - 1], "allowed");
+	count -= friend.is_allowed;
+	if (count < 3 || is_pasted_key_line)
 		return reject(p, CONFIG_BAD_FRIEND_LINE, "");
 	if (!parse_name(p, p->fields[0], friend.name) || !parse_key(p, p->fields[1], friend.key) ||
 	        !parse_host_address(p, p->fields[2], &friend.endpoint.address))
 		return false;
-	if (p->field_count > 3 && !parse_port(p, p->fields[3], &friend.endpoint.port))
+	if (count > 3 && !parse_port(p, p->fields[3], &friend.endpoint.port))
 		return false;
-	for (unsigned i = FIRST_HOST; i < p->field_count; i++) {
+	for (unsigned i = FIRST_HOST; i < count; i++) {
 		if (!config_add_vpn_host(&friend.vpn_hosts, text_bytes(p->fields[i])))
 			return reject(p, CONFIG_BAD_FRIEND_LINE, "");
 	}

@@ -23,7 +23,7 @@ enum result config_parse(
         const char *const texts[CONFIG_FILE_COUNT], struct config *out, struct config_error *error);
 
 /*
- * Adds a friend's public address or host name in the managed VPN: a HOST field of a key line (SPEC 3.7) or of
+ * Adds a friend's public address or host name in the managed VPN: a HOST field of a key line (SPEC 3.5) or of
  * the file `friends`. Returns false if it is malformed, or one too many.
  */
 bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text);

@@ -9,7 +9,7 @@
 #include "store/paths.h"
 
 /* Replaces the file atomically. Returns false and sets errno. */
-bool ingress_relays_write(const struct paths *paths, const struct admitted_relay *relays, unsigned count);
+bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster);
 
 /* Reads the file into an array for free(). Returns false, and sets nothing, if it is missing or malformed. */
 bool ingress_relays_read(const struct paths *paths, struct admitted_relay **relays, unsigned *count);

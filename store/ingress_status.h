@@ -10,17 +10,9 @@
 
 #define INGRESS_STATUS_FILE "status.json"
 
-/*
- * The stable names of the states: in this file, in a worker process' output, and in `meshctl --json status`.
- */
-extern const char *const server_state_names[SERVER_STATES];
-extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
-
 /* Replaces the file atomically. Returns false and sets errno. */
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
 
-/*
- * Reads the file. Returns false, and leaves `*out` zeroed, if it is missing or malformed. Otherwise the
- * caller frees `out->counts` and `out->canaries`.
+/* Reads the file, for record_fini(). Returns false, and leaves `*out` zeroed, if it is missing or malformed.
  */
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

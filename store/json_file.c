@@ -19,9 +19,18 @@ json_t *json_file_read(const char *directory, const char *name)
 	return value;
 }
 
-bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode)
+bool json_file_read_record(const char *directory, const char *name, const struct schema *schema, void *out)
 {
-	char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+	json_t *value = json_file_read(directory, name);
+	bool is_valid = record_from_json(schema, value, memset(out, 0, schema->size), NULL);
+
+	json_decref(value);
+	return is_valid;
+}
+
+/* Takes `text`; NULL is an error. */
+static bool write_text(const char *directory, const char *name, char *text, mode_t mode)
+{
 	int fd = text != NULL ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 	bool is_written = fd >= 0 && file_replace(fd, name, text, FILE_ACCESS(mode));
 	int error = errno;
@@ -31,9 +40,22 @@ bool json_file_write(const char *directory, const char *name, json_t *value, mod
 	if (fd >= 0)
 		close(fd);
 	free(text);
-	json_decref(value);
 	errno = error;
 	return is_written;
+}
+
+bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode)
+{
+	char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+
+	json_decref(value);
+	return write_text(directory, name, text, mode);
+}
+
+bool json_file_write_record(
+        const char *directory, const char *name, const struct schema *schema, const void *record, mode_t mode)
+{
+	return write_text(directory, name, record_to_json(schema, record), mode);
 }
 
 json_t *json_of_address(const struct address *address)

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <sys/types.h>
 
-#include "proto/types/address.h"
+#include "store/record_json.h"
 
 /* Reads a regular file; a symbolic link is refused. Returns NULL if it is missing or is not JSON. */
 json_t *json_file_read(const char *directory, const char *name);
@@ -18,6 +18,11 @@ json_t *json_file_read(const char *directory, const char *name);
  * sets errno.
  */
 bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode);
+
+/* The same two for a record (record_json.h). Reading returns false, and zeroes `out`, unless it is valid. */
+bool json_file_read_record(const char *directory, const char *name, const struct schema *schema, void *out);
+bool json_file_write_record(const char *directory, const char *name, const struct schema *schema,
+        const void *record, mode_t mode);
 
 /* Returns a new string for the address, or null if its length is 0. */
 json_t *json_of_address(const struct address *address);

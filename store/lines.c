@@ -82,3 +82,12 @@ bool field_hex(struct bytes field, uint8_t *out, size_t size)
 	return field.length == 2 * size &&
 	       sodium_hex2bin(out, size, (const char *)field.data, field.length, NULL, NULL, NULL) == 0;
 }
+
+struct bytes line_take(struct bytes *text)
+{
+	const uint8_t *end = text->length > 0 ? memchr(text->data, '\n', text->length) : NULL;
+	struct bytes line = bytes_of(text->data, end != NULL ? (size_t)(end - text->data) : text->length);
+
+	*text = end != NULL ? bytes_of(end + 1, text->length - line.length - 1) : bytes_of("", 0);
+	return line;
+}

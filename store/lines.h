@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A tokenizer for line-based text: the configuration files, key lines, and the input and output of worker
- * processes. Pure; all results are views into the input.
+ * A tokenizer for line-based text: the configuration files, key lines, the milter's table, and the input of
+ * the scripts' tools. Pure; all results are views into the input.
  *
  * Spaces, tabs and carriage returns separate fields. There is no quoting.
  */
@@ -28,6 +28,9 @@ struct lines lines_of(struct bytes text);
 
 /* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */
 bool lines_next(struct lines *lines, struct line *out);
+
+/* Removes the first line from `text`, and returns it without its line feed. */
+struct bytes line_take(struct bytes *text);
 
 /* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character. */
 void line_split(const char *at, const char *end, struct line *out);

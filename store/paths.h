@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #define TLS_KEY_FILE "tls.pem" /* in paths.etc: this member's TLS key and certificate */
-/* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.18). */
+/* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.7). */
 #define MX_KEY_FILE "mx.pem"
 #define NEXT_MX_KEY_FILE "mx-next.pem"
 
@@ -22,7 +22,6 @@ struct paths {
 	char net[NET_NAME_MAX + 1]; /* name of the instance */
 	char etc[PATH_SIZE];        /* /etc/meshd/NET: configuration and key; only root writes here */
 	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
-	char last[PATH_SIZE];       /* VAR/last: copy of the last valid configuration; root never reads it */
 	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and status of the ingress */
 	char relay_queue[PATH_SIZE]; /* /var/spool/meshd-relay/NET: exists as long as the relay does */
 	char run[PATH_SIZE];         /* /run/meshd/NET: the control socket */

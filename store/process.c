@@ -187,7 +187,7 @@ struct process *process_start(
 	struct process *process = allocate(1, sizeof *process);
 	int error;
 
-	*process = (struct process){.leads_group = !options->is_interactive,
+	*process = (struct process){.leads_group = !options->is_interactive && !options->shares_group,
 	        .files = {-1, -1, -1},
 	        .done = done,
 	        .context = context};

@@ -26,9 +26,14 @@ struct process_options {
 	/* The child shares our standard output and error and our process group, so nothing is captured. */
 	bool is_interactive;
 
-	/* After so long the child is killed; 0: never. Unless `is_interactive`, the child leads a session,
-	 * and its process group is killed when it ends or times out. */
-	unsigned timeout_ms;
+	/*
+	 * The child stays in our process group. Otherwise, unless `is_interactive`, it leads a session, and
+	 * its group is killed when it ends or times out. A worker sets this, so that nothing outlives its own
+	 * group.
+	 */
+	bool shares_group;
+
+	unsigned timeout_ms; /* after so long the child is killed; 0: never */
 };
 
 enum process_outcome {

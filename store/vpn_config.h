@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reads the files of the managed VPN (SPEC 3.9), which cli/scripts/vpn.sh writes. A VPN that the operator set
+ * Reads the files of the managed VPN (SPEC 3.6), which cli/scripts/vpn.sh writes. A VPN that the operator set
  * up is never read or changed.
  */
 #pragma once

@@ -6,6 +6,7 @@
 #include "agent/agent.h"
 #include "agent/control/json.h"
 #include "agent/control/json_dnssec.h"
+#include "agent/control/json_outage.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
@@ -33,7 +34,7 @@ static json_t *failure(const char *code)
 static struct instance fresh_instance(struct agent *agent, const struct call *call)
 {
 	core_refresh_health(agent->core, call->now);
-	return (struct instance){agent->core, &agent->paths, &agent->config_error};
+	return (struct instance){agent->core, &agent->paths, &agent->config_error, agent->config.mta};
 }
 
 static json_t *run_status(struct agent *agent, const struct call *call)
@@ -42,6 +43,8 @@ static json_t *run_status(struct agent *agent, const struct call *call)
 	json_t *status = json_status(&instance);
 
 	json_object_set_new(status, "signed_pools", json_signed_pools(agent->core));
+	json_object_set_new(status, "waiting", json_waiting_mail(agent->core));
+	json_object_set_new(status, "kept", json_kept_mail(agent->core));
 	return success(status);
 }
 
@@ -109,15 +112,20 @@ static json_t *run_queue_answers(struct agent *agent, const struct call *call)
 
 static json_t *run_log(struct agent *agent, const struct call *call)
 {
-	json_t *list = json_array();
+	const char *word = call->arguments[0] != NULL ? call->arguments[0] : "";
+	uint64_t after = 0;
+	json_t *events;
 
-	for (size_t i = 0; i < log_count(&agent->log); i++) {
-		const struct log_entry *entry = log_get(&agent->log, i);
+	if (call->arguments[1] != NULL && !field_number(text_bytes(call->arguments[1]), INT64_MAX, &after))
+		return failure("bad_arguments");
+	events = event_history_after(&agent->history, after);
+	for (size_t i = json_array_size(events); i-- > 0;) {
+		const char *line = json_string_value(json_object_get(json_array_get(events, i), "line"));
 
-		if (call->arguments[0] == NULL || strstr(entry->line, call->arguments[0]) != NULL)
-			json_array_append_new(list, json_log_entry(entry));
+		if (line == NULL || strstr(line, word) == NULL)
+			json_array_remove(events, i);
 	}
-	return success(list);
+	return success(events);
 }
 
 static json_t *run_reload(struct agent *agent, const struct call *call)
@@ -180,7 +188,7 @@ static const struct command {
         {"queue", 0, 0, run_queue},
         {"ask-queues", 0, 1, run_ask_queues},
         {"queue-answers", 1, 1, run_queue_answers},
-        {"log", 0, 1, run_log},
+        {"log", 0, 2, run_log},
         {"reload", 0, 0, run_reload},
         {"policy", 1, 2, run_policy},
         {"deferred", 1, 1, run_deferred},

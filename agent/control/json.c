@@ -72,6 +72,7 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "is_behind_nat", member->is_parted_by_nat);
 	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
 	set_flag(object, "is_publisher", member->is_publisher);
+	set_flag(object, "names_us", member->names_us);
 	set_flag(object, "serves_us", member->serves_us);
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
@@ -152,9 +153,9 @@ static json_t *finding_object(
 	type = finding_type(finding->code);
 	object = json_object();
 	set_text(object, "code", type->name);
-	if (type->stage != STAGE_NONE)
-		set_text(object, "stage", stage_name(type->stage));
-	set_flag(object, "needs_action", type->severity == SEVERITY_ACTION);
+	if (finding_stage(finding) != STAGE_NONE)
+		set_text(object, "stage", stage_name(finding_stage(finding)));
+	set_flag(object, "needs_action", type->severity >= SEVERITY_ACTION);
 	set_integer(object, "age_s", (node->now.mono_ms - finding->since_ms) / 1000);
 	if (finding->has_member) {
 		json_t *member = key_reference(core, finding->member);
@@ -162,8 +163,6 @@ static json_t *finding_object(
 		set_text(member, "handle", core_view_member_handle(core, finding->member).text);
 		set(object, "member", member);
 	}
-	if (finding->has_witness)
-		set(object, "witness", key_reference(core, finding->witness));
 	set_optional_text(object, "domain", finding->domain);
 	set_optional_text(object, "pool", finding->pool);
 	set_optional_text(object, "host", finding->host);
@@ -172,13 +171,13 @@ static json_t *finding_object(
 	set_address(object, "address", &finding->address);
 	if (finding->count > 0)
 		set_count(object, "count", finding->count);
-	if (finding->code == FINDING_CLOCK_SKEW)
-		set_integer(object, "friends_time", finding->friends_time_s);
 	if (finding->expired_s != 0)
 		set_integer(object, "expired", finding->expired_s);
+	if (finding->is_removable)
+		set_flag(object, "is_removable", true);
 	if (finding->detail != NULL)
 		set_text(object, "detail", finding->detail);
-	set_reason(object, finding->reason);
+	set_reason(object, &finding->reason);
 	return object;
 }
 
@@ -204,11 +203,19 @@ static json_t *pending_tests(const struct check_round *round)
 	return list;
 }
 
+static void add_mx_record(json_t *object, const struct mx_record *record)
+{
+	if (record->host[0] != '\0')
+		set(object, "mx_record",
+		        json_pack("{s:i, s:s}", "preference", record->preference, "host", record->host));
+}
+
 static json_t *own_domain_object(
         const struct core *core, const struct node_view *node, const struct path_check *check)
 {
 	json_t *object = json_object();
 	json_t *stages = json_array();
+	struct mx_view mx = core_view_mx(core, check->domain);
 
 	set_text(object, "domain", check->domain);
 	set_text(object, "state", evidence_state_name(check->state));
@@ -216,17 +223,25 @@ static json_t *own_domain_object(
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++)
 		append(stages, stage_object(node, stage, check->stages[stage]));
 	set(object, "stages", stages);
-	set_optional_text(object, "preferred_mx", core_view_mx(core, check->domain).preferred_hosts);
+	add_mx_record(object, &mx.record);
+	set_optional_text(object, "preferred_mx", mx.preferred_hosts);
+	if (mx.ttl_s > 0)
+		set_integer(object, "mx_ttl_s", mx.ttl_s);
+	if (check->is_static)
+		set(object, "static_mx",
+		        json_pack("{s:i, s:s, s:b}", "preference", check->mx.preference, "host",
+		                check->mx.host, "is_pool_ready", check->is_pool_ready));
 	return object;
 }
 
-json_t *json_log_entry(const struct log_entry *entry)
+json_t *json_log_entry(const struct event_record *record, int64_t time_s)
 {
-	const struct event_record *record = entry->record;
+	char line[LOG_LINE_SIZE];
+	int priority = log_format(record, line);
 	json_t *object = json_object();
 
-	set_integer(object, "time", entry->time_s);
-	set_text(object, "priority", log_priority_name(entry->priority));
+	set_integer(object, "time", time_s);
+	set_text(object, "priority", log_priority_name(priority));
 	set_text(object, "event", log_event_name(record->code).text);
 	if (record->code == EVENT_SUPPRESSED)
 		set_text(object, "suppressed", log_event_name(record->suppressed).text);
@@ -240,8 +255,8 @@ json_t *json_log_entry(const struct log_entry *entry)
 		set_count(object, "count", record->count);
 	set_optional_text(object, "job", record->job != NULL ? record->job : "");
 	set_optional_text(object, "cause", record->cause != NULL ? record->cause : "");
-	set_reason(object, record->reason);
-	set_text(object, "line", entry->line);
+	set_reason(object, &record->reason);
+	set_text(object, "line", line);
 	return object;
 }
 
@@ -272,12 +287,15 @@ static json_t *server_object(const struct instance *instance, const struct node_
 		set_text(object, "pool", settings->pools[0].text);
 		set(object, "mx", json_sprintf("%s.%s", key16_text(node->key).text, settings->pools[0].text));
 	}
+	set_text(object, "mx_label", key16_text(node->key).text);
 	set_address(object, "vpn_address", &settings->vpn.address);
 	if (settings->vpn_key.length > 0)
 		set_text(object, "vpn", vpn_kind_names[vpn_kind_of_key(settings->vpn_key.length)]);
 	set_address(object, "public_address", &settings->public4);
 	set_address(object, "public_address6", &settings->public6);
 	set_integer(object, "ingress_port", node->ingress_port);
+	if (settings->home_server.host[0] == '\0')
+		set_text(object, "mta", mta_names[instance->mta]);
 	return object;
 }
 
@@ -356,8 +374,9 @@ static json_t *relay_path_object(
 
 	add_relay_host(object, node->settings, relay->relay);
 	set_flag(object, "in_dns", relay->is_in_dns);
-	if (!relay->is_in_dns)
-		set_text(object, "exclusion", exclusion_name(relay->exclusion));
+	set_integer(object, "name_servers", relay->name_servers);
+	set_text(object, "standing", standing_names[relay->decision.standing]);
+	set_flag(object, "is_left_out", relay->decision.is_left_out);
 	set_text(object, "state", evidence_state_name(relay->evidence.state));
 	if (relay->evidence.at_ms != 0)
 		set_integer(object, "canary_age_s", (node->now.mono_ms - relay->evidence.at_ms) / 1000);
@@ -368,19 +387,24 @@ static json_t *relay_path_object(
 		json_t *failure = json_object();
 
 		set_text(failure, "outcome", canary_outcome_names[relay->failure->outcome]);
-		set(failure, "witness", key_reference(core, relay->failure->sender));
-		set_reason(failure, relay->failure->reply);
+		set_reason(failure, &relay->failure->reply);
 		set_integer(failure, "age_s", (node->now.mono_ms - relay->failure->at_ms) / 1000);
 		set(object, "failure", failure);
 	}
 	return object;
 }
 
-/* Adds "relays": our relays that are published in DNS; and "relay_paths": test results for all our relays. */
+/*
+ * Adds "relays": our relays that are published in DNS; "relay_paths": test results for all our relays; and
+ * "mx_addresses": those that a static MX should have.
+ */
 static void add_relays(json_t *object, const struct core *core, const struct node_view *node)
 {
-	json_t *in_dns = json_array(), *paths = json_array();
+	json_t *in_dns = json_array(), *paths = json_array(), *addresses = json_array();
 
+	for (unsigned i = 0; i < node->mx_address_count; i++)
+		append(addresses, json_string(address_text(&node->mx_addresses[i]).text));
+	set(object, "mx_addresses", addresses);
 	for (unsigned i = 0; i < node->relay_count; i++) {
 		if (node->relays[i].is_in_dns)
 			append(in_dns, key_reference(core, node->relays[i].relay->key));
@@ -389,6 +413,42 @@ static void add_relays(json_t *object, const struct core *core, const struct nod
 	}
 	set(object, "relays", in_dns);
 	set(object, "relay_paths", paths);
+	set_integer(object, "name_server_count", node->name_server_count);
+}
+
+/* Adds the members who could redirect all our mail: "publishers", and "only_link" if there is one. */
+static void add_trusted(json_t *object, const struct core *core, const struct node_view *node)
+{
+	json_t *publishers = json_array();
+
+	for (size_t offset = 0; offset < node->publishers.length; offset += KEY_SIZE)
+		append(publishers, key_reference(core, node->publishers.data + offset));
+	set(object, "publishers", publishers);
+	if (node->only_link != NULL)
+		set(object, "only_link", key_reference(core, node->only_link));
+}
+
+/* Adds "listings": our decisions as a publisher for `domain`; with NULL, all but those on reached relays. */
+static void add_listings(json_t *object, const struct core *core, const char *domain)
+{
+	enum { LISTINGS_SHOWN_MAX = 64 };
+	struct listing_view *views;
+	unsigned count = core_view_listings(core, domain, &views);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count && json_array_size(list) < LISTINGS_SHOWN_MAX; i++) {
+		json_t *entry;
+
+		if (domain == NULL && views[i].listing == LISTING_REACHED)
+			continue;
+		entry = json_object();
+		set(entry, "member", key_reference(core, views[i].member));
+		set(entry, "relay", key_reference(core, views[i].relay));
+		set_text(entry, "listing", listing_name(views[i].listing));
+		append(list, entry);
+	}
+	free(views);
+	set(object, "listings", list);
 }
 
 json_t *json_status(const struct instance *instance)
@@ -411,6 +471,8 @@ json_t *json_status(const struct instance *instance)
 	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
 	add_relays(object, core, &node);
+	add_trusted(object, core, &node);
+	add_listings(object, core, NULL);
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);
@@ -462,10 +524,8 @@ static bool add_relayed_domain(json_t *object, const struct core *core, const ch
 	struct mx_view mx = core_view_mx(core, domain);
 
 	set(object, "claims", claims);
-	if (mx.record.host[0] != '\0')
-		set(object, "mx_record",
-		        json_pack("{s:i, s:s}", "preference", mx.record.preference, "host", mx.record.host));
-	if (mx.error[0] != '\0') {
+	add_mx_record(object, &mx.record);
+	if (reason_is_set(mx.error)) {
 		json_t *error = json_object();
 
 		set_reason(error, mx.error);
@@ -481,11 +541,13 @@ json_t *json_why(const struct instance *instance, const char *domain)
 	const char *route_state = route_state_of(instance->core, domain);
 
 	set_text(object, "domain", domain);
+	add_listings(object, instance->core, domain);
 	if (route_state != NULL)
 		set_text(object, "route_state", route_state);
 	for (unsigned i = 0; i < node.domain_count; i++) {
 		if (strcmp(node.domains[i].domain, domain) == 0) {
 			set(object, "own", own_domain_object(instance->core, &node, &node.domains[i]));
+			add_relays(object, instance->core, &node);
 			return object;
 		}
 	}
@@ -535,7 +597,7 @@ json_t *json_queue(const struct core *core)
 		set_integer(object, "oldest_age_s", is_past ? now_s - stats->oldest_s : 0);
 		set_flag(object, "on_hold", stats->deferral == DEFERRAL_HELD);
 		if (stats->deferral != DEFERRAL_HELD)
-			set_reason(object, stats->reason);
+			set_reason(object, &stats->reason);
 		append(list, object);
 	}
 	free(entries);
@@ -552,7 +614,7 @@ static json_t *queued_message_object(const struct queued_message *message, int64
 	set_text(object, "sender", message->sender);
 	set_text(object, "recipient", message->recipient);
 	set_flag(object, "on_hold", message->deferral == DEFERRAL_HELD);
-	set_optional_text(object, "reason", message->reason);
+	set_optional_text(object, "reason", message->reason.text);
 	return object;
 }
 

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "proto/core_view.h"
+#include "proto/event.h"
 #include "store/config_files.h"
 
 /* What the agent adds to the core's view of this server. The pointers are borrowed. */
@@ -17,6 +18,7 @@ struct instance {
 	const struct core *core;
 	const struct paths *paths;
 	const struct config_error *config_error; /* CONFIG_OK if there is none */
+	enum mta mta;                            /* the operator's own mail server */
 };
 
 /* Describes this server: its roles, health, diagnoses and warnings. */
@@ -48,5 +50,5 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 
 struct log_entry;
 
-/* Describes one log event, for the command `log`. */
-json_t *json_log_entry(const struct log_entry *entry);
+/* Describes one log event, for the command `log`. `time_s` is since 1970. */
+json_t *json_log_entry(const struct event_record *record, int64_t time_s);

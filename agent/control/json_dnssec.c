@@ -75,7 +75,7 @@ static json_t *pool_object(const struct core *core, const struct guard_view *vie
 	        "records", record_list(core, &advice), "wait_s", (json_int_t)((advice.wait_ms + 999) / 1000),
 	        "may_add_own_ns", advice.may_add_own_ns);
 
-	set_reason(object, view->pool->reason);
+	set_reason(object, &view->pool->reason);
 	return object;
 }
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/util/alloc.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 void set_text(json_t *object, const char *name, const char *text)
 {
@@ -25,16 +25,11 @@ void set_optional_text(json_t *object, const char *name, const char *text)
 		set_text(object, name, text);
 }
 
-void set_reason(json_t *object, const char *reason)
+void set_reason(json_t *object, const struct reason *reason)
 {
-	struct parsed_reason parsed = reason_parse(reason);
-
-	if (parsed.failure == FAILURE_NONE) {
-		set_optional_text(object, "reason", reason);
-		return;
-	}
-	set_text(object, "failure", failure_name(parsed.failure));
-	set_optional_text(object, "subject", parsed.subject);
+	if (reason->failure != FAILURE_NONE)
+		set_text(object, "failure", failure_names[reason->failure]);
+	set_optional_text(object, reason->failure != FAILURE_NONE ? "subject" : "reason", reason->text);
 }
 
 void set_address(json_t *object, const char *name, const struct address *address)

@@ -29,11 +29,8 @@ void set_text(json_t *object, const char *name, const char *text);
 /* Sets a string unless it is empty. */
 void set_optional_text(json_t *object, const char *name, const char *text);
 
-/*
- * Sets "failure" and "subject" if `reason` is one of our own failure codes (see reason_parse()). Sets
- * "reason" if it is any other text, such as a server's reply. Sets nothing for "".
- */
-void set_reason(json_t *object, const char *reason);
+/* Sets "failure" and "subject" for a failure, or "reason" for a quotation. Sets nothing that is empty. */
+void set_reason(json_t *object, const struct reason *reason);
 
 /* Sets an address unless its length is 0. */
 void set_address(json_t *object, const char *name, const struct address *address);

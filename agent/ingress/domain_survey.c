@@ -41,7 +41,7 @@ static void ask_next(struct domain_survey *survey)
 		survey->next = 1;
 	}
 	if (survey->next >= settings->domain_count) {
-		finish(survey, &(struct lacking_domain){.reason = ""});
+		finish(survey, &(struct lacking_domain){.reason = NO_REASON});
 		return;
 	}
 	survey->domain = settings->domains[survey->next++];
@@ -56,7 +56,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct lacking_domain lacking = {.domain = survey->domain};
 
 	if (verdict_lacks_domain(result, survey->client.length > 0)) {
-		sanitize_text(text_bytes(result->text), lacking.reason);
+		lacking.reason = exchange_reason(result);
 		finish(survey, &lacking);
 		return;
 	}

@@ -58,7 +58,6 @@ struct ingress {
 	int64_t surveyed_ms;       /* monotonic: when the last survey ended */
 	int64_t survey_backoff_ms; /* until the next one, while a domain is lacking; else 0 */
 
-	struct log log;
 	struct event_limit event_limit;
 };
 
@@ -73,5 +72,5 @@ static inline void ingress_log(struct ingress *ingress, const struct event *even
 {
 	if (event_limit_admit(
 	            &ingress->event_limit, ingress_now_ms(ingress), event->code, EVENT_SOURCE_LOCAL, NULL))
-		log_event(&ingress->log, event);
+		log_event(event);
 }

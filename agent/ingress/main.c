@@ -60,22 +60,24 @@ struct service {
 
 /* --- Configuration --- */
 
-/* Loads the configuration. After an error the last good one stays in use; meshd reports the details. */
-static void load_config(struct service *service)
+/* Loads the configuration. After an error the last valid one is used; meshd reports the details. */
+static void load_config(struct service *service, enum config_reader reader)
 {
 	struct ingress *ingress = &service->ingress;
 	struct config config;
 	struct config_error error;
+	enum config_source source;
 
 	service->config_stamp = config_stamp(&ingress->paths);
-	if (config_load(ingress->paths.etc, NULL, &config, &error) == RESULT_OK) {
+	source = config_load_in_force(&ingress->paths, reader, &config, &error);
+	if (source != CONFIG_FROM_FILES)
+		ingress_log(ingress, &(struct event){.code = EVENT_INGRESS_CONFIG_INVALID});
+	if (source == CONFIG_FROM_FILES || (source == CONFIG_FROM_COPY && ingress->settings == NULL)) {
 		config.settings.has_relay_queue = config_has_relay_queue(&ingress->paths);
 		settings_destroy(ingress->settings);
 		ingress->settings = settings_copy(&config.settings);
 		ingress->port = config.ingress_port;
 		service->probed_ms = 0;
-	} else {
-		ingress_log(ingress, &(struct event){.code = EVENT_INGRESS_CONFIG_INVALID});
 	}
 	config_fini(&config);
 }
@@ -168,7 +170,7 @@ static bool init_tls(struct ingress *ingress)
 static void reload_if_changed(struct service *service)
 {
 	if (service->config_stamp != config_stamp(&service->ingress.paths)) {
-		load_config(service);
+		load_config(service, CONFIG_FOR_INGRESS);
 		load_tls_key(&service->ingress); /* `meshctl init` may have replaced a lost key */
 	}
 	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
@@ -235,15 +237,15 @@ static void set_listen_status(struct ingress *ingress, const struct address *add
 	struct ingress_status *status = &ingress->status;
 	bool is_listening = failure[0] == '\0';
 
-	if (status->is_listening == is_listening && strcmp(status->listen_reason, failure) == 0)
+	if (status->is_listening == is_listening && strcmp(status->listen_reason.text, failure) == 0)
 		return;
 	status->is_listening = is_listening;
-	sanitize_text(text_bytes(failure), status->listen_reason);
+	status->listen_reason = text_reason(failure);
 	ingress->is_status_dirty = true;
 	ingress_log(ingress,
 	        &(struct event){.code = is_listening ? EVENT_INGRESS_LISTENING : EVENT_INGRESS_LISTEN_FAILED,
 	                .address = address,
-	                .reason = failure});
+	                .reason = status->listen_reason});
 }
 
 static void close_listener(struct listener *listener)
@@ -316,7 +318,7 @@ static void log_suppressed_events(struct ingress *ingress)
 		struct event_record summary = {
 		        .code = EVENT_SUPPRESSED, .suppressed = bucket.code, .count = bucket.dropped};
 
-		log_write(&ingress->log, &summary);
+		log_write(&summary);
 	}
 }
 
@@ -379,6 +381,7 @@ static bool prepare(struct service *service)
 	if (ingress_status_read(&ingress->paths, &last)) {
 		ingress->status.counts = last.counts;
 		ingress->status.count_count = last.count_count;
+		ingress->status.kept_last_s = last.kept_last_s;
 		ingress->status.canaries = last.canaries;
 		ingress->status.canary_count = last.canary_count;
 		ingress->status.accepts_ipv6 = last.accepts_ipv6;
@@ -405,14 +408,14 @@ static int run(struct service *service)
 	uv_timer_init(&ingress->loop, &service->tick);
 	service->tick.data = service;
 	uv_timer_start(&service->tick, on_tick, TICK_MS, TICK_MS);
-	log_event(&ingress->log, &(struct event){.code = EVENT_STARTED});
+	log_event(&(struct event){.code = EVENT_STARTED});
 	on_tick(&service->tick);
 	sd_notify_send(&service->notify, "READY=1\n");
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
 	ingress->status.is_listening = false;
 	ingress->is_status_dirty = true;
 	write_status(ingress);
-	log_event(&ingress->log, &(struct event){.code = EVENT_STOPPED});
+	log_event(&(struct event){.code = EVENT_STOPPED});
 	return service->exit_status;
 }
 
@@ -464,7 +467,7 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	signal(SIGPIPE, SIG_IGN);
 	paths_init(&service.ingress.paths, prefix, net);
-	load_config(&service);
+	load_config(&service, wants_port ? CONFIG_FOR_ROOT : CONFIG_FOR_INGRESS);
 	if (service.ingress.settings == NULL)
 		return EXIT_FAILURE;
 	if (wants_port)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "proto/ingress/canary_token.h"
+#include "proto/ingress/kept_mail.h"
 #include "proto/util/alloc.h"
 #include "store/json_file.h"
 #include "store/message_log.h"
@@ -99,7 +100,8 @@ bool records_quarantine(
 {
 	reindex_if_changed(ingress);
 	if (!quarantine_commit(&ingress->paths, spool_fd, spool_id, record)) {
-		ingress_log(ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+		ingress_log(ingress,
+		        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = text_reason(strerror(errno))});
 		return false;
 	}
 	index_message(&ingress->quarantine, record, true);
@@ -151,7 +153,7 @@ static char *append_record(const struct paths *paths, const struct message_recor
 }
 
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
-        enum outcome outcome)
+        enum outcome outcome, bool was_queued)
 {
 	char *line = append_record(&ingress->paths, record);
 
@@ -159,7 +161,11 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 		fprintf(stderr, "message %s %s\n", record->outcome, line);
 	free(line);
 	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED) {
-		get_count(&ingress->status, relay, record->time_s)->messages++;
+		struct relay_count *count = get_count(&ingress->status, relay, record->time_s);
+
+		count->messages++;
+		if (was_queued)
+			kept_mail_record(&ingress->status, count, record->time_s);
 		ingress->is_status_dirty = true;
 	}
 }

@@ -21,7 +21,7 @@ bool records_quarantine(
 
 /* Logs a message to standard error and messages.log. If it has arrived, it counts for `relay`. */
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
-        enum outcome outcome);
+        enum outcome outcome, bool was_queued);
 
 /* Logs a canary to messages.log, and lists it in the status for meshd, unless its token is made up or
  * repeated. It does not count as mail. */

@@ -151,7 +151,7 @@ static bool deliver(struct ingress *ingress, const char *id, const struct envelo
 		if (result.code / 100 == 2)
 			puts("attached");
 	}
-	return result.code / 100 == 2 || fail(result.text);
+	return result.code / 100 == 2 || fail(reason_as_text(exchange_reason(&result)).text);
 }
 
 bool release_message(struct ingress *ingress, const char *id)

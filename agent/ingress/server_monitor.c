@@ -32,7 +32,7 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 	struct ingress_status *status = &ingress->status;
 	enum server_state state = state_of(result);
 
-	sanitize_text(text_bytes(state == SERVER_STATE_OK ? "" : result->text), status->server_reason);
+	status->server_reason = state == SERVER_STATE_OK ? NO_REASON : exchange_reason(result);
 	if (state == status->server)
 		return;
 	status->server = state;

@@ -69,6 +69,13 @@ static struct message_record make_record(const struct transaction *transaction, 
 	return record;
 }
 
+static void log_record(
+        const struct transaction *transaction, const struct message_record *record, enum outcome outcome)
+{
+	records_log(transaction->ingress, record, transaction->relay->key, outcome,
+	        !transaction->session->envelope.origin.is_live);
+}
+
 /* Logs a verdict about one recipient, or notes that its copy has to be quarantined. */
 static void record_verdict(
         struct transaction *transaction, const char *recipient, struct verdict verdict, const char *reply)
@@ -79,7 +86,7 @@ static void record_verdict(
 		*(struct message_record *)array_add(
 		        &transaction->withheld, &transaction->withheld_count, sizeof record) = record;
 	else
-		records_log(transaction->ingress, &record, transaction->relay->key, verdict.outcome);
+		log_record(transaction, &record, verdict.outcome);
 }
 
 /* Returns false if a copy could not be stored. */
@@ -93,7 +100,7 @@ static bool quarantine_withheld(struct transaction *transaction)
 		record->size = spool->size;
 		if (!records_quarantine(transaction->ingress, spool->fd, spool->id, record))
 			return false;
-		records_log(transaction->ingress, record, transaction->relay->key, OUTCOME_QUARANTINED);
+		log_record(transaction, record, OUTCOME_QUARANTINED);
 	}
 	return true;
 }
@@ -157,7 +164,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 		streaks_record(&ingress->status.streaks, result, time(NULL));
 		ingress->is_status_dirty = true;
 	}
-	apply_verdict(transaction, verdict, result->text);
+	apply_verdict(transaction, verdict, reason_as_text(exchange_reason(result)).text);
 	if (verdict.outcome == OUTCOME_DELIVERED || verdict.outcome == OUTCOME_QUARANTINED) {
 		accept_request(transaction);
 	} else if (verdict.outcome == OUTCOME_REFUSED || result->code / 100 == 4) {
@@ -263,8 +270,8 @@ void transaction_add_recipient(struct transaction *transaction)
 
 static void log_spool_failure(struct transaction *transaction)
 {
-	ingress_log(
-	        transaction->ingress, &(struct event){.code = EVENT_SPOOL_FAILED, .reason = strerror(errno)});
+	ingress_log(transaction->ingress,
+	        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = text_reason(strerror(errno))});
 }
 
 /* Appends `data` to the spool file. Of an oversized message only the start is kept, for the quarantine. */

@@ -13,7 +13,7 @@
 #include "agent/net/tls.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "store/local_addresses.h"
 
 enum {
@@ -123,13 +123,14 @@ static void disconnect(struct upstream *upstream)
 
 /*
  * Ends the connection, and frees `upstream` if its owner has closed it. If no result was reported yet,
- * reports one with `reason` as text.
+ * reports one with `reason`.
  */
-static enum progress end(struct upstream *upstream, const char *reason)
+static enum progress end(struct upstream *upstream, struct reason reason)
 {
 	struct exchange_result *result = &upstream->exchange.result;
 
-	snprintf(result->text, sizeof result->text, "%s", reason);
+	result->failure = reason.failure;
+	memcpy(result->text, reason.text, sizeof reason.text);
 	disconnect(upstream);
 	report(upstream);
 	if (upstream->is_closed)
@@ -240,7 +241,7 @@ static enum progress step_message(struct upstream *upstream)
 	ssize_t length = pread(upstream->request.message_fd, piece, sizeof piece, upstream->message_offset);
 
 	if (length < 0)
-		return end(upstream, strerror(errno));
+		return end(upstream, text_reason(strerror(errno)));
 	upstream->message_offset += length;
 	if (length > 0) {
 		size_t encoded = data_encode(
@@ -480,7 +481,7 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
 	}
 	uv_freeaddrinfo(results);
 	if (status != 0)
-		end(upstream, uv_strerror(status));
+		end(upstream, text_reason(uv_strerror(status)));
 	else
 		connect_next(upstream, ENETUNREACH);
 }
@@ -528,7 +529,7 @@ static void on_start(uv_timer_t *timer)
 		if (upstream->phase == PHASE_HELD)
 			quit(upstream);
 		else if (upstream->stream == NULL)
-			end(upstream, "");
+			end(upstream, NO_REASON);
 	} else if (can_reuse_connection(upstream)) {
 		upstream->phase = PHASE_DIALOGUE;
 		start_exchange_timeout(upstream);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_DOMAIN_AUDIT: asks every name server of one of our own domains for its MX records, checks their
- * signatures, and tests each MX host outside the pools (doc/diagnosis.md).
+ * signatures, and tests each MX host outside the pools (doc/diagnosis.md). Of a host that is our own name,
+ * it only reads the addresses.
  *
  * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
  * have a cache, or an inside view of the domain. The parent's DS set is not validated, because the result
@@ -19,7 +20,7 @@
 #include "agent/jobs/smtp/mx_host_probe.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 enum {
 	/* With the 35 s of mx_host_probe() these stay within WORKER_TIMEOUT_MS. */
@@ -33,6 +34,7 @@ enum {
 struct audit {
 	struct dns_client client;
 	const char *domain;
+	const char *own_label; /* our KEY16 */
 	struct dns_zone zone;
 	ldns_pkt *ds_response; /* the parent's; NULL: there is none */
 	struct domain_audit *found;
@@ -42,7 +44,7 @@ struct audit {
 static ldns_pkt *ask(
         struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
 {
-	const char *first_error = client->error;
+	struct reason first_error = client->error;
 
 	for (unsigned i = 0; i < UDP_ATTEMPTS * server->address_count; i++) {
 		ldns_pkt *response = dns_ask_server(
@@ -104,7 +106,7 @@ static void find_ds(struct audit *audit)
 		audit->ds_response = ask_any(&audit->client, &parent, audit->zone.name, LDNS_RR_TYPE_DS);
 	if (audit->ds_response == NULL) {
 		audit->found->security = DELEGATION_UNKNOWN;
-		snprintf(audit->found->reason, REASON_SIZE, "%.120s: %s", parent.name, audit->client.error);
+		audit->found->reason = reason_about(parent.name, audit->client.error);
 	} else if (has_usable_ds(ldns_pkt_answer(audit->ds_response), audit->zone.name)) {
 		audit->found->security = DELEGATION_SIGNED;
 	}
@@ -170,8 +172,15 @@ static void check_signatures(const struct audit *audit, const ldns_rr_list *keys
 	        dns_find_record(mx_section, audit->domain, LDNS_RR_TYPE_MX) != NULL)
 		check = dns_check_rrset(mx_section, audit->domain, LDNS_RR_TYPE_MX, keys);
 	found->signature = check.status;
-	found->expires_s = check.status == SIGNATURE_EXPIRED ? check.expires_s : 0;
+	found->expires_s = check.status == SIGNATURE_EXPIRED && check.expires_s > 0 ? check.expires_s : 0;
 	ldns_rr_list_free(entry_keys);
+}
+
+static uint32_t mx_ttl_s(const ldns_pkt *response)
+{
+	const ldns_rr *record = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_MX);
+
+	return record != NULL ? ldns_rr_ttl(record) : 0;
 }
 
 static void audit_server(void *context, unsigned index)
@@ -195,13 +204,14 @@ static void audit_server(void *context, unsigned index)
 	if (mx != NULL && client.wants_dnssec)
 		keys = ask(&client, server, audit->zone.name, LDNS_RR_TYPE_DNSKEY);
 	if (mx == NULL || (client.wants_dnssec && keys == NULL)) {
-		sanitize_text(text_bytes(client.error), found->reason);
+		found->reason = client.error;
 	} else if (!dns_read_mx(ldns_pkt_answer(mx), audit->domain, &rrset)) {
-		sanitize_text(text_bytes(failure_reason(FAILURE_BAD_RESPONSE)), found->reason);
+		found->reason = failure_reason(FAILURE_BAD_RESPONSE);
 	} else {
 		found->has_answered = true;
 		found->records = array_copy(rrset.records, rrset.count, sizeof *rrset.records);
 		found->record_count = rrset.count;
+		found->ttl_s = mx_ttl_s(mx);
 		if (keys != NULL)
 			check_signatures(audit, ldns_pkt_answer(keys), ldns_pkt_answer(mx), found);
 	}
@@ -237,11 +247,52 @@ static void add_host(struct audit *audit, const struct mx_record *record)
 	host->preference = record->preference;
 }
 
+/* Adds the host's records of this type to its addresses. Returns false if no name server answers. */
+static bool add_addresses(
+        struct dns_client *client, struct dns_zone *zone, ldns_rr_type type, struct audited_host *host)
+{
+	ldns_pkt *response = ask_any(client, zone, host->name, type);
+
+	if (response == NULL)
+		return false;
+	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
+
+		if (host->address_count < AUDIT_ADDRESSES_MAX && dns_record_is(record, host->name, type) &&
+		        dns_record_address(record, &host->addresses[host->address_count]))
+			host->address_count++;
+	}
+	ldns_pkt_free(response);
+	return true;
+}
+
+/* Reads all addresses of a static MX. dns_find_host() keeps fewer, and takes silence for "none". */
+static void resolve_static_host(struct dns_client client, struct audited_host *host)
+{
+	struct dns_zone zone;
+
+	client.deadline_ms = blocking_now_ms() + ZONE_TIMEOUT_MS + SERVER_TIMEOUT_MS;
+	host->status = MX_HOST_STATIC;
+	if (dns_find_zone(&client, host->name, &zone) &&
+	        add_addresses(&client, &zone, LDNS_RR_TYPE_A, host) &&
+	        add_addresses(&client, &zone, LDNS_RR_TYPE_AAAA, host))
+		return;
+	host->status = MX_HOST_STATIC_UNRESOLVED;
+	host->address_count = 0;
+	host->reason = client.error;
+}
+
 static void audit_host(void *context, unsigned index)
 {
 	struct audit *audit = context;
+	struct audited_host *host = &audit->found->hosts[index];
+	uint8_t key[KEY16_SIZE];
 
-	mx_host_probe(audit->client, audit->domain, &audit->found->hosts[index]);
+	if (domain_check(host->name, strlen(host->name)) == RESULT_OK && key16_parse_label(host->name, key) &&
+	        strcmp(key16_text(key).text, audit->own_label) == 0)
+		resolve_static_host(audit->client, host);
+	else
+		mx_host_probe(audit->client, audit->domain, host);
 }
 
 /* --- The job --- */
@@ -263,7 +314,7 @@ void job_domain_audit(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	struct domain_audit *found = &result->domain_audit;
-	struct audit audit = {.domain = request->zone, .found = found};
+	struct audit audit = {.domain = request->zone, .own_label = request->own_label, .found = found};
 	bool has_answer = false;
 
 	if (!dns_client_start(&audit.client, worker->config, ZONE_TIMEOUT_MS, result))
@@ -276,8 +327,7 @@ void job_domain_audit(
 		parallel_for(found->server_count, audit_server, &audit);
 		ldns_pkt_free(audit.ds_response);
 	} else {
-		snprintf(found->reason, sizeof found->reason, "%.120s: %s", audit.zone.name,
-		        audit.client.error);
+		found->reason = reason_about(audit.zone.name, audit.client.error);
 	}
 	for (unsigned i = 0; i < found->server_count; i++) {
 		has_answer |= found->servers[i].has_answered;

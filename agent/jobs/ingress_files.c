@@ -10,14 +10,15 @@
 
 #include "agent/jobs/job.h"
 #include "agent/net/sockaddr.h"
+#include "proto/health/finding.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
 
 void job_relay_roster(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	if (!ingress_relays_write(worker->paths, request->roster.relays, request->roster.count))
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(strerror(errno)));
+	if (!ingress_relays_write(worker->paths, &request->roster))
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason(strerror(errno)));
 }
 
 /*
@@ -45,13 +46,12 @@ static bool has_listener(const struct address *address, uint16_t port)
 
 static bool is_disk_full(const char *directory)
 {
-	enum { FREE_BYTES_MIN = 4 * 1024 * 1024 };
 	struct statvfs disk;
 
 	if (statvfs(directory, &disk) != 0)
 		return false;
 	/* Some file systems have no fixed number of inodes, and report 0 of 0. */
-	return (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN ||
+	return (uint64_t)disk.f_bavail * disk.f_frsize / (1024 * 1024) < DISK_FREE_MIN_MB ||
 	       (disk.f_files > 0 && disk.f_favail == 0);
 }
 
@@ -61,13 +61,12 @@ void job_ingress_status(
 	const struct config *config = worker->config;
 	const struct path file = path_join(worker->paths->ingress, INGRESS_STATUS_FILE);
 	int error = access(file.text, R_OK) == 0 ? 0 : errno;
-	char reason[REASON_SIZE];
 
 	(void)request;
 	result->ingress.is_disk_full = is_disk_full(worker->paths->ingress);
 	result->ingress.has_listener = has_listener(&config->settings.vpn.address, config->ingress_port);
 	if (ingress_status_read(worker->paths, &result->ingress.report) || error == ENOENT)
 		return;
-	snprintf(reason, sizeof reason, "%.120s: %s", file.text, error != 0 ? strerror(error) : "malformed");
-	job_result_fail(result, JOB_ERROR_FAILED, text_bytes(reason));
+	job_result_fail(result, JOB_ERROR_FAILED,
+	        reason_about(file.text, text_reason(error != 0 ? strerror(error) : "malformed")));
 }

@@ -22,21 +22,7 @@ struct worker {
 typedef void job_fn(
         const struct worker *worker, const struct job_request *request, struct job_result *result);
 
-job_fn job_mx_lookup;         /* dns/mx.c */
-job_fn job_domain_audit;      /* domain_audit.c */
-job_fn job_delegation;        /* dns/delegation.c */
-job_fn job_soa_serial;        /* dns/delegation.c */
-job_fn job_pool_dnssec;       /* dns/pool_dnssec.c */
-job_fn job_dane_lookup;       /* dns/dane.c */
-job_fn job_sign_zone;         /* dns/sign.c */
-job_fn job_host_lookup;       /* dns/host.c */
-job_fn job_mx_here;           /* dns/mx_here.c */
-job_fn job_relay_probe;       /* smtp/probes.c */
-job_fn job_canary;            /* smtp/probes.c */
-job_fn job_home_probe;        /* smtp/probes.c */
-job_fn job_mta_probe;         /* smtp/probes.c */
-job_fn job_relay_roster;      /* ingress_files.c */
-job_fn job_ingress_status;    /* ingress_files.c */
-job_fn job_quarantine_notice; /* smtp/alert_mail.c */
-job_fn job_alert;             /* smtp/alert_mail.c */
-job_fn job_absence_notice;    /* smtp/alert_mail.c */
+/* Declares job_mx_lookup() and the others. */
+#define JOB_FUNCTION(NAME, name) job_fn job_##name;
+#define NO_JOB_FUNCTION(NAME)
+JOB_LIST(JOB_FUNCTION, NO_JOB_FUNCTION)

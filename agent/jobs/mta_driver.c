@@ -5,12 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "agent/jobs/codec/codec.h"
-
-/*
- * Less than the worker's own limit, so that the worker is still alive to kill a driver that hangs. The driver
- * has a process group of its own, and would survive the killing of the worker.
- */
+/* Less than the worker's own limit, so that the failure names the driver. */
 enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 
 /* Tests and the demo point MESHD_SHARE at the build directory. */
@@ -34,7 +29,7 @@ bool mta_driver_run(
 {
 	const struct paths *paths = worker->paths;
 	char driver[PATH_MAX];
-	const char *const argv[] = {driver, codec_job_name(type), paths->var, paths->etc, NULL};
+	const char *const argv[] = {driver, job_types[type].name, paths->var, paths->etc, NULL};
 	const char *const environment[] = {
 	        "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	        "LC_ALL=C",
@@ -45,6 +40,7 @@ bool mta_driver_run(
 	return process_run(&(struct process_options){.argv = argv,
 	                           .environment = environment,
 	                           .input = input,
+	                           .shares_group = true,
 	                           .timeout_ms = DRIVER_TIMEOUT_MS},
 	        result);
 }

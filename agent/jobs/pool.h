@@ -3,9 +3,7 @@
  * The job pool: runs each job of proto/jobs.h in a worker process (worker.h), so
  * that the daemon's loop never blocks.
  *
- * There are two lanes, each with its own limit and its own first-in, first-out
- * queue. Probes of other parties' servers use one, all else the other. So slow servers cannot delay the MTA's
- * tables.
+ * It has no queue and no limit: the core's scheduler decides when a job starts (proto/task.h).
  */
 #pragma once
 
@@ -22,11 +20,11 @@ typedef void job_done_fn(void *context, const struct job_result *result);
 /* Returns an empty pool, never NULL. `loop` and `paths` are borrowed for its life. */
 struct job_pool *job_pool_create(uv_loop_t *loop, const struct paths *paths);
 
-/* Frees the pool; NULL is allowed. Waiting jobs are dropped. Running ones finish, without a callback. */
+/* Frees the pool; NULL is allowed. Running jobs finish, without a callback. */
 void job_pool_destroy(struct job_pool *pool);
 
 /*
- * Queues a job. `request` is borrowed for the call. `done` is called exactly once, from the loop and never
+ * Starts a job. `request` is borrowed for the call. `done` is called exactly once, from the loop and never
  * from within this call, with a result that carries `id`.
  */
 void job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id, job_done_fn *done,

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "agent/jobs/codec/fields.h"
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
+#include "store/lines.h"
 
 enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 
@@ -21,11 +21,12 @@ static int fail(const char *message)
 
 static bool read_domain(struct bytes input, char domain[DOMAIN_LENGTH_MAX + 1])
 {
-	struct fields fields = {.failed = true};
+	struct bytes line = line_take(&input);
 
-	if (fields_next_line(&input, &fields))
-		fields_domain(&fields, domain);
-	return fields_end(&fields);
+	if (domain_check((const char *)line.data, line.length) != RESULT_OK)
+		return false;
+	snprintf(domain, DOMAIN_LENGTH_MAX + 1, "%s", domain_name_of(line).text);
+	return true;
 }
 
 /* Prints the character-strings of a TXT record without separators, as SPF reads them (RFC 7208 3.3). */
@@ -54,7 +55,7 @@ static int txt_lookup(const struct worker *worker, struct bytes input)
 	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
 	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
-		return fail(client.error);
+		return fail(reason_as_text(client.error).text);
 	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
 		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
 
@@ -106,7 +107,7 @@ static int tlsa_lookup(const struct worker *worker, struct bytes input)
 	snprintf(owner, sizeof owner, "_25._tcp.%s", host);
 	dns_client_init(&client, worker->config, TLSA_TIMEOUT_MS);
 	if (!dns_find_zone(&client, host, &zone))
-		return fail(client.error);
+		return fail(reason_as_text(client.error).text);
 	for (unsigned i = 0; i < zone.server_count; i++) {
 		const struct dns_server *server = dns_zone_server(&client, &zone, i);
 
@@ -129,14 +130,17 @@ static bool starts_message(struct bytes command)
 static int run_commands(struct smtp_session *session, struct bytes commands)
 {
 	const struct smtp_reply *reply = &session->reply;
-	struct fields fields;
 
-	while (fields_next_line(&commands, &fields)) {
-		if (starts_message(fields.rest))
+	while (commands.length > 0) {
+		struct bytes command = line_take(&commands);
+
+		if (command.length == 0)
+			continue;
+		if (command.data[0] <= ' ' || starts_message(command))
 			return fail("this job sends no messages");
-		if (smtp_command(session, "%.*s", (int)fields.rest.length, (const char *)fields.rest.data) ==
+		if (smtp_command(session, "%.*s", (int)command.length, (const char *)command.data) ==
 		        SMTP_FAILED)
-			return fail(reply->text);
+			return fail(reason_as_text(smtp_reply_reason(reply)).text);
 		if (reply->has_enhanced_code)
 			printf("%u %u.%u.%u ", reply->code, reply->code / 100, reply->subject, reply->detail);
 		else
@@ -146,25 +150,34 @@ static int run_commands(struct smtp_session *session, struct bytes commands)
 	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* Parses "ADDRESS PORT". */
+static bool read_server(struct bytes text, struct endpoint *server)
+{
+	struct lines lines = lines_of(text);
+	struct line line;
+	uint64_t port;
+
+	if (!lines_next(&lines, &line) || line.count != 2 || !field_number(line.fields[1], UINT16_MAX, &port))
+		return false;
+	server->port = (uint16_t)port;
+	return address_parse((const char *)line.fields[0].data, line.fields[0].length, &server->address) ==
+	       RESULT_OK;
+}
+
 static int smtp_dialogue(const struct worker *worker, struct bytes input)
 {
-	struct fields fields = {.failed = true};
 	struct endpoint server = {.port = 0};
 	struct smtp_session session;
 	int status = EXIT_FAILURE;
 
-	if (fields_next_line(&input, &fields)) {
-		fields_address(&fields, &server.address);
-		server.port = (uint16_t)fields_number(&fields, UINT16_MAX);
-	}
-	if (!fields_end(&fields))
+	if (!read_server(line_take(&input), &server))
 		return fail("malformed request");
 	if (smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
 	        smtp_hello(&session, smtp_own_name(&worker->config->settings).text) == SMTP_OK)
 		status = run_commands(&session, input);
 	else
 		fprintf(stderr, "%s: %s\n", endpoint_text(&server.address, server.port).text,
-		        session.reply.text);
+		        reason_as_text(smtp_reply_reason(&session.reply)).text);
 	smtp_close(&session);
 	return status;
 }

@@ -6,33 +6,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
 #include "store/current_address.h"
+#include "store/job_codec.h"
+#include "store/record_json.h"
 
 /* The function of each job type. Types without an entry are run by the MTA driver script. */
-static job_fn *const jobs[JOBS] = {
-        [JOB_MX_LOOKUP] = job_mx_lookup,
-        [JOB_RELAY_PROBE] = job_relay_probe,
-        [JOB_CANARY] = job_canary,
-        [JOB_HOME_PROBE] = job_home_probe,
-        [JOB_MTA_PROBE] = job_mta_probe,
-        [JOB_DELEGATION] = job_delegation,
-        [JOB_POOL_DNSSEC] = job_pool_dnssec,
-        [JOB_DOMAIN_AUDIT] = job_domain_audit,
-        [JOB_DANE_LOOKUP] = job_dane_lookup,
-        [JOB_SIGN_ZONE] = job_sign_zone,
-        [JOB_SOA_SERIAL] = job_soa_serial,
-        [JOB_HOST_LOOKUP] = job_host_lookup,
-        [JOB_MX_HERE] = job_mx_here,
-        [JOB_RELAY_ROSTER] = job_relay_roster,
-        [JOB_INGRESS_STATUS] = job_ingress_status,
-        [JOB_QUARANTINE_NOTICE] = job_quarantine_notice,
-        [JOB_ALERT] = job_alert,
-        [JOB_ABSENCE_NOTICE] = job_absence_notice,
-};
+#define JOB_ENTRY(NAME, name) [JOB_##NAME] = job_##name,
+static job_fn *const jobs[JOBS] = {JOB_LIST(JOB_ENTRY, NO_JOB_FUNCTION)};
 
 static int fail(const char *message)
 {
@@ -47,8 +30,21 @@ static int print_output(struct bytes output)
 	return EXIT_SUCCESS;
 }
 
+/* Prints why a job has failed: a failure as JSON, and text as any tool does. Returns the exit status. */
+static int print_reason(const struct reason *reason)
+{
+	char *json;
+
+	if (reason->failure == FAILURE_NONE)
+		return fail(reason->text);
+	json = record_to_json(&reason_schema, reason);
+	fputs(json, stdout);
+	free(json);
+	return EXIT_FAILURE;
+}
+
 /*
- * Runs a job in the MTA driver. The driver reads and writes the line formats of codec/ itself, so input and
+ * Runs a job in the MTA driver. The driver reads and writes the JSON itself, so input and
  * output pass through unparsed; the daemon validates the output.
  */
 static int run_driver_job(const struct worker *worker, enum job type, struct bytes input)
@@ -74,14 +70,14 @@ static int run_typed_job(const struct worker *worker, enum job type, struct byte
 	if (codec_decode_request(input, &request))
 		jobs[type](worker, &request, &result);
 	else
-		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes("malformed request"));
+		job_result_fail(&result, JOB_ERROR_FAILED, text_reason("malformed request"));
 	if (result.error == JOB_OK) {
 		char *output = codec_encode_result(&result);
 
 		status = print_output(text_bytes(output));
 		free(output);
 	} else {
-		status = fail(result.reason);
+		status = print_reason(&result.reason);
 	}
 	job_request_fini(&request);
 	job_result_fini(&result);
@@ -105,7 +101,7 @@ static int run_job(const struct worker *worker, const char *name)
 	enum job type = JOBS;
 	int status;
 
-	if (tool == NULL && !codec_find_job(name, &type))
+	if (tool == NULL && !job_find(name, &type))
 		return fail("no such job");
 	if (!read_input(&input))
 		status = fail("cannot read the request");
@@ -119,32 +115,19 @@ static int run_job(const struct worker *worker, const char *name)
 	return status;
 }
 
-/*
- * Loads the configuration. If it is invalid, loads the last valid copy, which the daemon is then using too.
- */
-static bool load_config(const struct paths *paths, struct config *config)
-{
-	struct config_error error, error_in_copy;
-
-	if (config_load(paths->etc, NULL, config, &error) == RESULT_OK)
-		return true;
-	config_fini(config);
-	if (config_load(paths->last, NULL, config, &error_in_copy) == RESULT_OK)
-		return true;
-	fail(config_error_text(paths, &error).text);
-	return false;
-}
-
 int worker_main(const struct paths *paths, const char *name)
 {
 	struct config config;
-	int status = EXIT_FAILURE;
+	struct config_error error;
+	int status;
 
 	/* Close inherited descriptors: LMDB opens the daemon's state DB without O_CLOEXEC. */
 	closefrom(STDERR_FILENO + 1);
 	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);
-	if (load_config(paths, &config)) {
+	if (config_load_in_force(paths, CONFIG_FOR_WORKER, &config, &error) == CONFIG_FROM_NOWHERE) {
+		status = fail(config_error_text(paths, &error).text);
+	} else {
 		current_address_load(paths, &config.settings);
 		status = run_job(&(struct worker){.paths = paths, .config = &config}, name);
 	}

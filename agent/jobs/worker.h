@@ -3,8 +3,8 @@
  * The worker: `meshd --job NAME` runs one job in a process of its own, where it
  * may block, and where a crash in a parser costs one result and nothing else.
  *
- * The request comes on standard input and the result goes to standard output, in
- * the formats of codec/. A job that fails prints one line on standard error and
+ * The request comes on standard input and the result goes to standard output, as
+ * JSON (store/job_codec.h). A job that fails prints one line on standard error and
  * exits with 1.
  */
 #pragma once

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/jobs/codec/fields.h"
 #include "proto/ingress/envelope.h"
 #include "proto/util/alloc.h"
+#include "store/lines.h"
 
 enum { PATTERN_SIZE = MAILBOX_SIZE + DOMAIN_LENGTH_MAX + sizeof "\n@\n" };
 
@@ -32,28 +32,51 @@ static bool has_address(struct bytes table, const char *local_part, size_t lengt
 	return find(table, pattern).data != NULL;
 }
 
+/* Parses "PIN,PIN...". */
+static bool parse_pins(struct bytes list, struct home *home)
+{
+	enum { HEX_LENGTH = 2 * PIN_SIZE };
+
+	for (size_t at = 0; at + HEX_LENGTH <= list.length && home->pin_count < PINS_MAX;
+	        at += HEX_LENGTH + 1) {
+		if (!field_hex(bytes_of(list.data + at, HEX_LENGTH), home->pins[home->pin_count++], PIN_SIZE))
+			return false;
+		if (at + HEX_LENGTH == list.length || list.data[at + HEX_LENGTH] != ',')
+			return at + HEX_LENGTH == list.length;
+	}
+	return false;
+}
+
 bool route_file_parse(
         struct bytes table, const char *local_part, const char *domain, struct milter_route *out)
 {
-	static const char *const states[] = {[false] = "open", [true] = "over-quota"};
-	static const char *const lists[] = {[false] = "listed", [true] = "any"};
-	struct home *home = &out->next_hop.home;
+	enum { STATE, RECIPIENTS, ADDRESS, PORT, PINS, COLUMNS };
 	char pattern[PATTERN_SIZE];
-	struct fields fields;
-	struct bytes rest;
+	struct line line;
+	struct bytes rest, text;
+	uint64_t port;
 
 	snprintf(pattern, sizeof pattern, "\n%s ", domain);
 	rest = find(table, pattern);
-	if (rest.data == NULL || !fields_next_line(&rest, &fields))
+	if (rest.data == NULL)
 		return false;
-	*out = (struct milter_route){.is_over_quota = fields_keyword(&fields, states, ARRAY_COUNT(states))};
-	out->is_listed = fields_keyword(&fields, lists, ARRAY_COUNT(lists)) ||
-	                 has_address(table, local_part, strlen(local_part), domain) ||
+	text = line_take(&rest);
+	line_split((const char *)text.data, (const char *)text.data + text.length, &line);
+	if (line.count != COLUMNS || !field_number(line.fields[PORT], UINT16_MAX, &port))
+		return false;
+	*out = (struct milter_route){
+	        .is_over_quota = field_is(line.fields[STATE], "over-quota"),
+	        .is_listed = field_is(line.fields[RECIPIENTS], "any"),
+	        .next_hop.home.port = (uint16_t)port,
+	};
+	if ((!out->is_over_quota && !field_is(line.fields[STATE], "open")) ||
+	        (!out->is_listed && !field_is(line.fields[RECIPIENTS], "listed")))
+		return false;
+	out->is_listed = out->is_listed || has_address(table, local_part, strlen(local_part), domain) ||
 	                 has_address(table, local_part, strcspn(local_part, "+"), domain);
-	fields_address(&fields, &out->next_hop.address);
-	home->port = (uint16_t)fields_number(&fields, UINT16_MAX);
-	home->pin_count = fields_pins(&fields, home->pins, PINS_MAX);
-	return fields_end(&fields);
+	text = line.fields[ADDRESS];
+	return address_parse((const char *)text.data, text.length, &out->next_hop.address) == RESULT_OK &&
+	       parse_pins(line.fields[PINS], &out->next_hop.home);
 }
 
 bool route_file_find(

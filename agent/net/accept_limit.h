@@ -7,6 +7,7 @@
 #pragma once
 
 #include "proto/types/address.h"
+#include "proto/util/token_bucket.h"
 
 enum {
 	ACCEPT_BURST = 8, /* from one address at once; a peer that backs off dials 5 times in 4 s */
@@ -14,26 +15,25 @@ enum {
 	ACCEPT_INTERVAL_MS = 1000,
 	ACCEPT_SOURCES_MAX = 128, /* addresses that are tracked; the one that was quiet longest is dropped */
 
-	/* From all addresses: 800 a second, which cost 1 % of a CPU core. */
-	ACCEPT_WINDOW_MS = 20,
-	ACCEPT_WINDOW_MAX = 16,
+	/* From all addresses: 1,000 a second, which cost about 1 % of a CPU core. */
+	ACCEPT_ANY_BURST = 20,
+	ACCEPT_ANY_INTERVAL_MS = 1,
 };
 
 struct accept_source {
 	struct address address;
-	/* When this address may use its whole burst again (generic cell rate algorithm). */
-	int64_t refilled_ms;
+	struct token_bucket tokens;
 };
 
 /* Zero is the initial state. */
 struct accept_limit {
 	struct accept_source sources[ACCEPT_SOURCES_MAX];
 	unsigned source_count;
-	int64_t window_start_ms;
-	unsigned window_count;
+	struct token_bucket all;
 };
 
-/* Counts one more accept() in the current window. Returns false, counting nothing, if the window is full. */
+/* Counts one more accept(). Returns false, counting nothing, if all addresses together are over their rate.
+ */
 bool accept_limit_admit_any(struct accept_limit *limit, int64_t now_ms);
 
 /* Counts one more connection from `address`. Returns false, counting nothing, if that is over its rate. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 const struct address loopback_address = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
 
@@ -66,7 +66,7 @@ bool sockaddr_is_local(const struct address *address)
 	return can_bind;
 }
 
-const char *sockaddr_error(int error)
+struct reason sockaddr_error(int error)
 {
 	const char *description;
 
@@ -82,6 +82,6 @@ const char *sockaddr_error(int error)
 		return failure_reason(FAILURE_NO_VPN_ADDRESS);
 	default:
 		description = strerrordesc_np(error);
-		return description != NULL ? description : "unknown error";
+		return text_reason(description != NULL ? description : "unknown error");
 	}
 }

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "proto/types/address.h"
+#include "proto/util/reason.h"
 
 enum { SMTP_PORT = 25 };
 
@@ -36,8 +37,5 @@ struct endpoint_text endpoint_text(const struct address *address, uint16_t port)
  */
 bool sockaddr_is_local(const struct address *address);
 
-/*
- * Returns a text for the errno of a failed connection: a failure_reason() (failure.h) for the common errors,
- * else the C library's description. Static storage; thread-safe.
- */
-const char *sockaddr_error(int error);
+/* Returns the reason for the errno of a failed connection: a failure for the common ones, else its text. */
+struct reason sockaddr_error(int error);

@@ -7,16 +7,18 @@
 #include "agent/net/accept_limit.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
+#include "proto/util/clock.h"
 
 enum {
 	LISTEN_BACKLOG = 64,
 	LINGER_MS = 1000, /* for the last bytes of a connection that we close */
 	READ_BUFFER_SIZE = 16 * 1024,
 
-	/* If a connection's input costs more than 2 % of a CPU core within one window, we stop reading from
-	 * it for the length of a window. */
-	CPU_WINDOW_MS = 1000,
-	CPU_TICKS_PER_WINDOW = CLOCKS_PER_SEC / 50,
+	ACCEPT_PAUSE_MS = ACCEPT_ANY_BURST * ACCEPT_ANY_INTERVAL_MS,
+
+	/* A connection's input may cost 2 % of a CPU core, and 20 ms at once. Then we pause reading it. */
+	CPU_TICKS_PER_MS = CLOCKS_PER_SEC / 1000 / 50,
+	CPU_BURST_MS = 1000,
 };
 
 /* A connection, or the listener. */
@@ -31,8 +33,7 @@ struct connection {
 	bool is_established;
 	bool is_lingering; /* after transport_close(): no more callbacks */
 	enum disconnect deferred_cause;
-	clock_t cpu_ticks; /* CPU time spent on this connection's input since cpu_window_start_ms */
-	uint64_t cpu_window_start_ms;
+	struct token_bucket cpu;
 };
 
 struct transport {
@@ -203,19 +204,18 @@ static void on_read_pause_over(uv_timer_t *timer)
 /* Charges CPU time to the connection, and pauses it when it is over its budget. */
 static void charge_cpu(struct connection *connection, clock_t ticks)
 {
-	uint64_t now_ms = uv_now(connection->transport->loop);
+	int64_t now_ms = (int64_t)uv_now(connection->transport->loop);
+	int64_t pause_ms;
 
-	if (now_ms >= connection->cpu_window_start_ms + CPU_WINDOW_MS) {
-		connection->cpu_window_start_ms = now_ms;
-		connection->cpu_ticks = 0;
-	}
-	connection->cpu_ticks += ticks;
-	if (connection->cpu_ticks <= CPU_TICKS_PER_WINDOW || is_destroyed(connection))
+	/* The cap keeps each pause short, so that one slow read cannot make the session time out. */
+	token_bucket_charge(&connection->cpu, now_ms, min_ms(ticks / CPU_TICKS_PER_MS, CPU_BURST_MS));
+	pause_ms = token_bucket_ready_ms(&connection->cpu, CPU_BURST_MS) - now_ms;
+	if (pause_ms <= 0 || is_destroyed(connection))
 		return;
 	uv_read_stop((uv_stream_t *)&connection->tcp);
 	/* A running timer is about to end the connection, and must not be replaced. */
 	if (!uv_is_active((uv_handle_t *)&connection->timer))
-		uv_timer_start(&connection->timer, on_read_pause_over, CPU_WINDOW_MS, 0);
+		uv_timer_start(&connection->timer, on_read_pause_over, (uint64_t)pause_ms, 0);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
@@ -401,7 +401,7 @@ static void accept_pending(struct connection *listener)
 static void on_accept_pause_over(uv_timer_t *timer);
 
 /*
- * Accepts a connection, or leaves it pending for ACCEPT_WINDOW_MS if the overall rate limit is reached.
+ * Accepts a connection, or leaves it pending for ACCEPT_PAUSE_MS if the overall rate limit is reached.
  * Without that pause a flood would starve the loop: libuv keeps accepting for as long as connections come.
  */
 static void on_incoming(uv_stream_t *stream, int status)
@@ -414,7 +414,7 @@ static void on_incoming(uv_stream_t *stream, int status)
 	if (accept_limit_admit_any(&transport->accept_limit, (int64_t)uv_now(transport->loop)))
 		accept_pending(listener);
 	else
-		uv_timer_start(&listener->timer, on_accept_pause_over, ACCEPT_WINDOW_MS, 0);
+		uv_timer_start(&listener->timer, on_accept_pause_over, ACCEPT_PAUSE_MS, 0);
 }
 
 static void on_accept_pause_over(uv_timer_t *timer)

@@ -68,6 +68,16 @@ struct xfr_server {
 	uint8_t datagram[QUERY_SIZE_MAX];
 };
 
+/* Returns true if the settings still ask us to publish `pool`. */
+static bool is_configured(const struct settings *settings, const char *pool)
+{
+	for (unsigned i = 0; settings->publish && i < settings->pool_count; i++) {
+		if (strcmp(settings->pools[i].text, pool) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void respond(const struct xfr_server *server, struct buffer *out, struct bytes query, bool is_tcp)
 {
 	const struct xfr_zone *zones[POOLS_MAX];
@@ -76,7 +86,8 @@ static void respond(const struct xfr_server *server, struct buffer *out, struct 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		/* Each answer lets the secondary serve its copy for another ZONE_EXPIRE_S. So answer only for
 		 * zones whose signatures last longer than that. */
-		if (time(NULL) + ZONE_EXPIRE_S < server->zones[i].expires_s)
+		if (time(NULL) + ZONE_EXPIRE_S < server->zones[i].expires_s &&
+		        is_configured(server->settings, server->zones[i].name))
 			zones[count++] = &server->zones[i].current;
 	}
 	*out = (struct buffer){.max = SIZE_MAX};
@@ -301,7 +312,7 @@ static void on_signed(void *context, const struct job_result *result)
 	zone->is_signing = false;
 	zone->effect_id = 0;
 	if (result->error != JOB_OK)
-		reason = result->reason;
+		reason = result->reason.text;
 	else if (!install(zone, &result->signed_zone))
 		reason = "the signer's output is malformed";
 	if (effect_id != 0)
@@ -364,21 +375,13 @@ static void on_tick(uv_timer_t *timer)
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		struct served_zone *zone = &server->zones[i];
 
-		if (zone->current.soa == NULL || zone->is_signing)
+		if (zone->current.soa == NULL || zone->is_signing ||
+		        !is_configured(server->settings, zone->name))
 			continue;
 		zone->ticks++;
 		if (!zone->is_polling && is_poll_due(zone))
 			poll_serial(zone);
 	}
-}
-
-static bool is_configured(const struct settings *settings, const char *pool)
-{
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (strcmp(settings->pools[i].text, pool) == 0)
-			return true;
-	}
-	return false;
 }
 
 const char *xfr_server_pending_zone(const struct xfr_server *server)

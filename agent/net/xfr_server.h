@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The hidden primary (SPEC 10.11, 12.4): serves the pool zones to this machine's
+ * The hidden primary (SPEC 10.6): serves the pool zones to this machine's
  * name server, which is an ordinary secondary. It answers SOA and AXFR at 127.0.0.1,
  * and sends NOTIFY (RFC 1996) until the secondary serves the current serial. While
  * meshd is down, or has no zone yet, the secondary goes on with its last copy.
  *
  * JOB_SIGN_ZONE signs each version of a zone. Its serial is the clock in seconds, raised above the
  * secondary's if necessary, because a secondary ignores a lower one. If signing keeps failing we stop
- * answering for the zone, so that the secondary's copy expires before its signatures do.
+ * answering for the zone, so that the secondary's copy expires before its signatures do. So we do after
+ * `publish no`, and for a pool that has left the settings.
  */
 #pragma once
 

@@ -103,9 +103,6 @@ static bool set_data(ldns_rr *rr, const struct zone_record *record)
 		ldns_rr_set_type(rr, LDNS_RR_TYPE_SRV);
 		return push_uint16(rr, SRV_PRIORITY) && push_uint16(rr, SRV_WEIGHT) &&
 		       push_uint16(rr, SMTP_PORT) && push_name(rr, record->target);
-	case ZONE_PUBLISHER:
-		ldns_rr_set_type(rr, LDNS_RR_TYPE_TXT);
-		return push_text(rr, key_text(record->publisher).text);
 	case ZONE_SPF:
 		ldns_rr_set_type(rr, LDNS_RR_TYPE_TXT);
 		return push_spf(rr, record);
@@ -202,13 +199,4 @@ bool zone_rr_dnskey(const ldns_rr *rr, uint8_t dnskey[DNSKEY_SIZE])
 		return false;
 	memcpy(dnskey, ldns_rdf_data(ldns_rr_dnskey_key(rr)), DNSKEY_SIZE);
 	return true;
-}
-
-void zone_rr_publisher(const ldns_rr *rr, uint8_t key[KEY_SIZE])
-{
-	const ldns_rdf *string = rr != NULL ? ldns_rr_rdf(rr, 0) : NULL;
-
-	/* Byte 0 is the string's length. */
-	if (string != NULL && ldns_rdf_size(string) > 0)
-		(void)key_parse((const char *)ldns_rdf_data(string) + 1, ldns_rdf_size(string) - 1, key);
 }

@@ -34,9 +34,3 @@ bool zone_rr_list_decode(struct bytes wire, ldns_rr_list *list);
  * those that publishers use.
  */
 bool zone_rr_dnskey(const ldns_rr *rr, uint8_t dnskey[DNSKEY_SIZE]);
-
-/*
- * Reads the publisher's key from the TXT record `_by.POOL`, which says who wrote this copy of the zone.
- * Leaves `key` unchanged if `rr` is NULL, or holds no key.
- */
-void zone_rr_publisher(const ldns_rr *rr, uint8_t key[KEY_SIZE]);

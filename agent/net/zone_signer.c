@@ -61,15 +61,29 @@ bool zone_signer_public_key(const uint8_t secret[IDENTITY_SECRET_SIZE], uint8_t 
 
 /* --- The zone --- */
 
-/* Returns a new SOA record. Returns NULL if `zone` is too long for a name below it, such as a member's. */
-static ldns_rr *create_soa(const char *zone, uint32_t serial)
+/*
+ * Returns a new SOA record. Its primary server (MNAME) is the first name server among `records`, since zone
+ * checkers expect one of those. Returns NULL if `zone` is too long for a name below it, such as a member's.
+ */
+static ldns_rr *create_soa(const char *zone, uint32_t serial, const ldns_rr_list *records)
 {
 	char text[4 * DOMAIN_LENGTH_MAX];
 	ldns_rr *soa = NULL;
 
-	snprintf(text, sizeof text, "%s. %d IN SOA _by.%s. hostmaster.%s. %u %d %d %d %d", zone, ZONE_TTL_S,
-	        zone, zone, serial, SOA_REFRESH_S, SOA_RETRY_S, ZONE_EXPIRE_S, ZONE_TTL_S);
-	return ldns_rr_new_frm_str(&soa, text, ZONE_TTL_S, NULL, NULL) == LDNS_STATUS_OK ? soa : NULL;
+	snprintf(text, sizeof text, "%s. %d IN SOA %s. hostmaster.%s. %u %d %d %d %d", zone, ZONE_TTL_S, zone,
+	        zone, serial, SOA_REFRESH_S, SOA_RETRY_S, ZONE_EXPIRE_S, ZONE_TTL_S);
+	if (ldns_rr_new_frm_str(&soa, text, ZONE_TTL_S, NULL, NULL) != LDNS_STATUS_OK)
+		return NULL;
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+
+		if (ldns_rr_get_type(record) == LDNS_RR_TYPE_NS && ldns_rr_ns_nsdname(record) != NULL) {
+			ldns_rdf_deep_free(
+			        ldns_rr_set_rdf(soa, ldns_rdf_clone(ldns_rr_ns_nsdname(record)), 0));
+			break;
+		}
+	}
+	return soa;
 }
 
 /* Returns a key list that holds and owns only `key`. Sets the validity period of signatures from `now_s`. */
@@ -87,7 +101,7 @@ static ldns_key_list *prepare_key(ldns_key *key, int64_t now_s)
 	return keys;
 }
 
-/* Appends to `records`, of which the first is the SOA, their NSEC3 chain and all signatures. */
+/* Appends to `records`, which include the SOA, their NSEC3 chain and all signatures. */
 static ldns_status add_signatures(ldns_rr_list *records, ldns_key_list *keys)
 {
 	ldns_dnssec_zone *tree = ldns_dnssec_zone_new(); /* borrows the records */
@@ -121,20 +135,25 @@ static const char *sign_records(
 const char *zone_sign(const uint8_t secret[IDENTITY_SECRET_SIZE], const char *zone, struct bytes records,
         int64_t now_s, struct wire_zone *out)
 {
-	ldns_rr *soa = create_soa(zone, out->serial);
-	const char *error = "malformed records";
-	ldns_rr_list *list;
+	ldns_rr_list *list = ldns_rr_list_new();
+	ldns_rr *soa = NULL;
+	const char *error = NULL;
 
-	if (soa == NULL)
-		return "the name of the pool is too long";
-	list = ldns_rr_list_new();
-	MEMORY(list != NULL && ldns_rr_list_push_rr(list, soa));
-	if (zone_rr_list_decode(records, list))
+	MEMORY(list != NULL);
+	if (!zone_rr_list_decode(records, list))
+		error = "malformed records";
+	else if ((soa = create_soa(zone, out->serial, list)) == NULL)
+		error = "the name of the pool is too long";
+	size_t soa_index = ldns_rr_list_rr_count(list);
+
+	if (error == NULL) {
+		MEMORY(ldns_rr_list_push_rr(list, soa));
 		error = sign_records(secret, zone, list, now_s);
+	}
 	if (error == NULL) {
 		out->expires_s = now_s + ZONE_SIGNATURE_LIFETIME_S;
-		/* Move the SOA to the end of the list, where the caller can pop it. */
-		ldns_rr_list_set_rr(list, ldns_rr_list_pop_rr(list), 0);
+		/* Move the SOA behind the signatures, where the caller can pop it. */
+		ldns_rr_list_set_rr(list, ldns_rr_list_pop_rr(list), soa_index);
 		MEMORY(ldns_rr_list_push_rr(list, soa));
 		out->records = zone_rr_list_encode(list);
 	}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Signs a pool zone with this publisher's own key (RFC 8901, model 2; SPEC 10.13).
+ * Signs a pool zone with this publisher's own key (RFC 8901, model 2; SPEC 10.8).
  *
  * The DNSSEC key is derived from the member's Ed25519 secret key, so there is no second secret to store or
  * back up. Denial of existence is by NSEC3 without salt or iterations (RFC 9276), which keeps outsiders from

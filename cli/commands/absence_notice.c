@@ -2,7 +2,7 @@
  *
  * `meshctl absence-notice away|expiring NAME SECONDS`: prints the subject and body of the mail that a relay
  * sends to a friend's alert address while that friend's home is down. The address may be anybody's, so the
- * mail contains no text that the friend has chosen (SPEC 8.17).
+ * mail contains no text that the friend has chosen (SPEC 8.14).
  */
 #include <string.h>
 

@@ -12,6 +12,7 @@
 
 #include "cli/autodetect.h"
 #include "cli/script.h"
+#include "cli/vpn.h"
 #include "proto/util/alloc.h"
 #include "store/identity.h"
 #include "store/process.h"
@@ -64,7 +65,7 @@ static void print_instructions(const char *archive, bool has_vpn)
 {
 	print(_("%s holds this server's secret key. Store it elsewhere, where nobody else can read it.\n"
 	        "It does not hold your mailboxes or the configuration of your mail server.\n"
-	        "To restore: install the same packages on a new server, and configure its mail server. "
+	        "To restore: install meshd on a new server, and configure its mail server. "
 	        "There, type as root:\n"
 	        "  meshctl restore %s\n"
 	        "  meshctl doctor\n"
@@ -118,12 +119,12 @@ enum exit_status command_backup(struct cli *cli)
 
 /*
  * Unpacks the archive into `scratch`, and checks that it has the valid configuration and key of exactly one
- * net. Points `paths` at the unpacked files.
+ * net. Points `paths` at the unpacked files. Release `config` with config_fini(), also after a failure.
  */
-static bool unpack_member(const char *archive, const char *scratch, struct paths *paths)
+static bool unpack_member(
+        const char *archive, const char *scratch, struct paths *paths, struct config *config)
 {
 	const char *const tar[] = {"tar", "--force-local", "-C", scratch, "-xf", archive, NULL};
-	struct config config;
 	struct config_error error;
 	uint8_t key[KEY_SIZE];
 
@@ -134,10 +135,8 @@ static bool unpack_member(const char *archive, const char *scratch, struct paths
 	if (nets.count != 1)
 		return false;
 	paths_init(paths, scratch, nets.names);
-	bool is_valid = config_load(paths->etc, NULL, &config, &error) == RESULT_OK;
-
-	config_fini(&config);
-	return is_valid && identity_load(paths, key, NULL) == RESULT_OK;
+	return config_load(paths->etc, config, &error) == RESULT_OK &&
+	       identity_load(paths, key, NULL) == RESULT_OK;
 }
 
 static bool start_unit(const struct location *location, const char *net)
@@ -187,22 +186,48 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 	return EXIT_OK;
 }
 
-/* Validates the archive by unpacking it into the directory `scratch`, and then installs it. */
+/* Installs the packages of each VPN that the archive has, unless this is a test's directory tree. */
+static bool install_vpn(const struct cli *target, const struct paths *copy, const struct config *config)
+{
+	static const enum vpn_kind kinds[] = {VPN_TINC, VPN_WIREGUARD};
+
+	for (unsigned i = 0; i < ARRAY_COUNT(kinds) && target->paths.prefix[0] == '\0'; i++) {
+		if (vpn_config_exists(copy, kinds[i]) && vpn_install(target, config, kinds[i]) != EXIT_OK)
+			return false;
+	}
+	return true;
+}
+
+/* Restores a valid archive. Packages come first, so that the command can be repeated if apt fails. */
+static enum exit_status restore_member(
+        const struct cli *cli, const char *archive, const struct paths *copy, const struct config *config)
+{
+	struct cli target = *cli;
+
+	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, copy->net) != 0)
+		return fail_as(
+		        ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), archive, copy->net);
+	paths_init(&target.paths, cli->paths.prefix, copy->net);
+	if (access(target.paths.etc, F_OK) == 0)
+		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
+		        _("this server is already in the net %s. Its files are in %s"), copy->net,
+		        target.paths.etc);
+	return install_vpn(&target, copy, config) ? install_member(cli, archive, copy) : EXIT_FAILED;
+}
+
+/* Validates the archive by unpacking it into the directory `scratch`, and then restores it. */
 static enum exit_status restore_by_way_of(const struct cli *cli, const char *archive, const char *scratch)
 {
-	struct paths copy, target;
+	struct paths copy;
+	struct config config = {0};
+	enum exit_status status =
+	        unpack_member(archive, scratch, &copy, &config)
+	                ? restore_member(cli, archive, &copy, &config)
+	                : fail_as(ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"),
+	                          archive);
 
-	if (!unpack_member(archive, scratch, &copy))
-		return fail_as(
-		        ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"), archive);
-	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, copy.net) != 0)
-		return fail_as(ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), archive, copy.net);
-	paths_init(&target, cli->paths.prefix, copy.net);
-	if (access(target.etc, F_OK) == 0)
-		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
-		        _("this server is already in the net %s. Its files are in %s"), target.net,
-		        target.etc);
-	return install_member(cli, archive, &copy);
+	config_fini(&config);
+	return status;
 }
 
 enum exit_status command_restore(struct cli *cli)

@@ -71,13 +71,12 @@ static bool is_routed_to(const json_t *routes, const char *domain, const uint8_t
  */
 static bool has_real_mail(const json_t *entry)
 {
-	static const char canary[] = CANARY_LOCAL_PART "@";
 	const json_t *messages = json_object_get(entry, "messages");
 	long long count = field_integer(entry, "count");
 
 	for (size_t i = 0; i < json_array_size(messages); i++)
-		count -= strncmp(field_text(json_array_get(messages, i), "recipient"), canary,
-		                 sizeof canary - 1) == 0;
+		count -= canary_kind_of(field_text(json_array_get(messages, i), "recipient")) !=
+		         CANARY_KIND_NONE;
 	return count > 0;
 }
 
@@ -207,10 +206,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        memcmp(own_key, key, KEY_SIZE) == 0)
 		return fail_as(ERROR_INVALID_VALUE, _("to leave the mesh, type: meshctl leave"), "%s",
 		        _("this is this server's own key"));
-	/*
-	 * Keep the existing line in the file `blocked`. A new date would restart the grace period of the
-	 * members known only through this one, and mail that the operator has released would be held again.
-	 */
+	/* Keep the existing line in the file `blocked`, or released mail would be held again. */
 	if (find_blocked(&edit->config.settings, key_text(key).text, &blocked) > 0) {
 		print(_("%s was blocked already.\n"), typed);
 		return EXIT_OK;
@@ -223,8 +219,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 		return EXIT_FAILED;
 	print(_("%s is blocked. This server accepts no new mail for it.\n"
 	        "Its queued messages stay here until you type: meshctl queue release %s\n"
-	        "Members that you know only through it are forgotten after 14 days. To see them, type: "
-	        "meshctl members\n"
+	        "Members that you know only through it keep their names in the pool for 14 days.\n"
 	        "Was that server stolen? Then ask your friends to type: meshctl block %s\n"),
 	        typed, typed, key_text(key).text);
 	return EXIT_OK;

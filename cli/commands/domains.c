@@ -9,6 +9,7 @@
 #include "cli/config_edit.h"
 #include "cli/script.h"
 #include "proto/util/buffer.h"
+#include "store/job_codec.h"
 #include "store/lines.h"
 
 enum { REMEDY_SIZE = 2 * DOMAIN_LENGTH_MAX };
@@ -51,45 +52,27 @@ static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *
 
 /* --- domain --- */
 
-static const struct friend *friend_by_key16(const struct settings *settings, const uint8_t key16[KEY16_SIZE])
+/* Returns the friend whom the MX records name (SPEC 8.3), or NULL. They are in order of preference. */
+static const struct friend *find_owner(const struct settings *settings, const struct mx_answer *answer)
 {
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (memcmp(settings->friends[i].key, key16, KEY16_SIZE) == 0)
-			return &settings->friends[i];
-	}
-	return NULL;
-}
-
-/*
- * Returns the friend whom the MX of `domain` names (SPEC 8.3), or NULL. `answers` is the output of the job
- * mx-lookup, whose records are in order of preference. Sets `*is_known` to whether that lookup succeeded.
- */
-static const struct friend *find_owner(
-        const struct settings *settings, const char *answers, const char *domain, bool *is_known)
-{
-	struct lines lines = lines_of(text_bytes(answers));
-	struct line line; /* DOMAIN mx PREFERENCE HOST, or DOMAIN none */
 	uint8_t key16[KEY16_SIZE];
 
-	*is_known = false;
-	while (lines_next(&lines, &line)) {
-		if (line.count < 2 || !field_is(line.fields[0], domain))
-			continue;
-		bool is_record = line.count == 4 && field_is(line.fields[1], "mx") &&
-		                 line.fields[3].length <= DOMAIN_LENGTH_MAX;
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		const char *host = answer->records[i].host;
 
-		*is_known |= is_record || field_is(line.fields[1], "none");
-		if (is_record && settings_member_name(settings, domain_name_of(line.fields[3]).text, key16))
-			return friend_by_key16(settings, key16);
+		if (settings_member_name(settings, host, key16) ||
+		        (key16_parse_label(host, key16) && settings_friend16(settings, key16) != NULL))
+			return settings_friend16(settings, key16);
 	}
 	return NULL;
 }
 
 /* Returns false, after printing an error, if the MX of `domain` names a friend. */
-static bool check_owner(const struct settings *settings, const char *answers, const char *domain)
+static bool check_owner(const struct settings *settings, const struct mx_result *mx, const char *domain)
 {
-	bool is_known;
-	const struct friend *owner = find_owner(settings, answers, domain, &is_known);
+	const struct mx_answer *answer = mx_result_find(mx, domain);
+	bool is_known = answer != NULL && answer->status == MX_LOOKUP_OK;
+	const struct friend *owner = is_known ? find_owner(settings, answer) : NULL;
 	char remedy[REMEDY_SIZE];
 
 	if (!is_known)
@@ -109,36 +92,38 @@ static bool check_owner(const struct settings *settings, const char *answers, co
 static bool check_owners(const struct cli *cli, const struct config *config)
 {
 	const struct settings *settings = &config->settings;
-	struct buffer request = {.max = SIZE_MAX};
+	struct job_request request = {.type = JOB_MX_LOOKUP};
+	struct job_result result = {.type = JOB_MX_LOOKUP};
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	bool is_good = true;
 
 	for (unsigned i = 0; is_good && i < cli->argc; i++) {
 		is_good = read_domain(cli->argv[i], domain);
 		if (is_good && !config_claims(settings, domain))
-			buffer_append_texts(&request, domain, "\n");
+			domain_list_add(&request.domains, text_bytes(domain));
 	}
-	if (is_good && request.length > 0) {
-		char *answers = script_output(cli, config, "mx-lookup.sh", buffer_bytes(&request));
-		struct bytes rest = buffer_bytes(&request);
-		struct domain_name next;
+	if (is_good && request.domains.count > 0) {
+		char *input = codec_encode_request(&request);
+		char *output = script_output(cli, config, "mx-lookup.sh", text_bytes(input));
 
-		while (is_good && domains_next_name(&rest, &next))
-			is_good = check_owner(settings, answers, next.text);
-		free(answers);
+		codec_decode_result(text_bytes(output), &result);
+		free(output);
+		free(input);
 	}
-	buffer_fini(&request);
+	for (unsigned i = 0; is_good && i < request.domains.count; i++)
+		is_good = check_owner(settings, &result.mx, request.domains.names[i]);
+	job_request_fini(&request);
+	job_result_fini(&result);
 	return is_good;
 }
 
-/* Returns false after printing an error, if an argument is a friend's domain. Without a pool no MX can say
- * so. */
+/* Returns false after printing an error, if an argument is a friend's domain. */
 static bool may_claim(const struct cli *cli)
 {
 	struct edit edit;
 	bool is_good = edit_open(&edit, cli);
 
-	if (is_good && edit.config.settings.friend_count > 0 && edit.config.settings.pool_count > 0)
+	if (is_good && edit.config.settings.friend_count > 0)
 		is_good = check_owners(cli, &edit.config);
 	edit_fini(&edit);
 	return is_good;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl friend add` and `friend list`. Adding edits the file `friends`, and the managed VPN with it.
+ * `meshctl friend add`, `allow`, `deny` and `list`. They edit the file `friends`; adding edits the managed
+ * VPN with it.
  *
  * A friend is added from a pasted key line, or from the card of a member that meshd knows. Either comes from
  * another party, so it never replaces what belongs to a different friend.
  */
+#include "cli/commands/friends.h"
+
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,24 +45,29 @@ static void read_paste(char *text, size_t size)
 	text[used] = '\0';
 }
 
-/* Reads a key line from the arguments or, without any, from standard input. */
-static bool read_key_line(const struct cli *cli, struct keyline *line)
+bool friend_parse_key_line(const char *pasted, struct keyline *line)
 {
-	char pasted[4 * KEYLINE_BYTES_MAX] = "";
-	struct keyline_fault fault;
-	size_t used = 0;
+	struct keyline_fault fault = paste_parse_key_line(pasted, line);
 
-	for (unsigned i = 0; i < cli->argc && used < sizeof pasted; i++)
-		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
-	if (cli->argc == 0)
-		read_paste(pasted, sizeof pasted);
-	fault = paste_parse_key_line(pasted, line);
 	if (fault.what == NULL)
 		return true;
 	fail_as(ERROR_INVALID_VALUE,
 	        _("ask your friend for the line that meshctl key prints there. Copy all of it"), "%s: %s",
 	        fault.field, fault.what);
 	return false;
+}
+
+/* Reads a key line from the arguments or, without any, from standard input. */
+static bool read_key_line(const struct cli *cli, struct keyline *line)
+{
+	char pasted[PASTE_BYTES_MAX] = "";
+	size_t used = 0;
+
+	for (unsigned i = 0; i < cli->argc && used < sizeof pasted; i++)
+		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
+	if (cli->argc == 0)
+		read_paste(pasted, sizeof pasted);
+	return friend_parse_key_line(pasted, line);
 }
 
 /* --- A member's card --- */
@@ -78,7 +86,7 @@ static bool key_line_of_member(const json_t *member, struct keyline *line)
 	else if (vpn_key[0] != '\0')
 		snprintf(hosts, sizeof hosts, "%s%s",
 		        public4[0] == '\0' && public6[0] == '\0' ? no_host : public4, public6);
-	snprintf(text, sizeof text, "correomesh1 %s %s %s %d %s %s",
+	snprintf(text, sizeof text, "correomesh1 %s %s %s %d - %s %s",
 	        field_text(member, is_friend ? "name" : "card_name"), field_text(member, "key"),
 	        field_text(member, "vpn_address"), (int)json_integer_value(json_object_get(member, "port")),
 	        hosts, vpn_key);
@@ -141,6 +149,71 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 	return is_good && confirm_key(line);
 }
 
+/* --- Consent (SPEC 9.8) --- */
+
+static enum reply ask_consent(const char *name)
+{
+	print(_("%s can carry your mail, if you allow it.\n"), name);
+	print("%s", _("  In:  as your relay, it queues your mail while your server is away.\n"
+	              "       It can read, change or drop its share of your incoming mail.\n"
+	              "  Out: as your exit, it can send mail that passes your SPF record.\n"
+	              "You can carry its mail either way, and can change your answer later.\n"));
+	return ask_yes_or_no(_("May this friend carry your mail?"));
+}
+
+static void print_consent(const struct friend *friend)
+{
+	if (friend->is_allowed)
+		print(_("%s may carry your mail. To change that, type: meshctl friend deny %s\n"),
+		        friend->name, friend->name);
+	else
+		print(_("%s may not carry your mail. To change that, type: meshctl friend allow %s\n"),
+		        friend->name, friend->name);
+}
+
+/* Adds or replaces the friend's line in the file `friends`. */
+static enum exit_status save_friend(struct edit *edit, const struct friend *friend)
+{
+	const struct vpn_hosts *hosts = &friend->vpn_hosts;
+	struct key_text key = key_text(friend->key);
+	char entry[KEYLINE_BYTES_MAX];
+
+	snprintf(entry, sizeof entry, "%s %s %s %u%s%s%s%s%s%s", friend->name, key.text,
+	        address_text(&friend->endpoint.address).text, friend->endpoint.port,
+	        hosts->has_none ? " -" : "", hosts->count > 0 ? " " : "", hosts->list[0].text,
+	        hosts->count > 1 ? " " : "", hosts->list[1].text, friend->is_allowed ? " allowed" : "");
+	edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
+	return edit_save(edit);
+}
+
+static enum exit_status set_consent(const struct cli *cli, bool is_allowed)
+{
+	struct edit edit;
+	const struct friend *known = edit_open(&edit, cli) ? read_friend(&edit.config, cli->argv[0]) : NULL;
+	enum exit_status status = EXIT_FAILED;
+
+	if (known != NULL) {
+		struct friend friend = *known;
+
+		friend.is_allowed = is_allowed;
+		status = save_friend(&edit, &friend);
+		if (status == EXIT_OK)
+			print_consent(&friend);
+	}
+	edit_fini(&edit);
+	return status;
+}
+
+enum exit_status command_friend_allow(struct cli *cli)
+{
+	return set_consent(cli, true);
+}
+
+enum exit_status command_friend_deny(struct cli *cli)
+{
+	return set_consent(cli, false);
+}
+
 /* --- friend add --- */
 
 /*
@@ -186,29 +259,41 @@ static enum exit_status check_identity(
 	return EXIT_OK;
 }
 
-static enum exit_status add_friend(
-        struct edit *edit, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
+static enum exit_status add_friend(struct edit *edit, const struct keyline *line,
+        const uint8_t own_key[KEY_SIZE], enum reply consent, bool may_ask)
 {
-	const struct vpn_hosts *hosts = &line->hosts;
-	struct key_text key = key_text(line->key);
-	char entry[KEYLINE_BYTES_MAX];
-	bool was_friend;
+	const struct friend *known = friend_by_key(&edit->config.settings, line->key);
+	struct friend friend = {.endpoint = {line->address, line->port}, .vpn_hosts = line->hosts};
 
 	if (check_identity(&edit->config.settings, line, own_key) != EXIT_OK ||
 	        !vpn_check_peer(edit->cli, &edit->config, line))
 		return EXIT_FAILED;
-	snprintf(entry, sizeof entry, "%s %s %s %u%s%s%s%s%s", line->name, key.text,
-	        address_text(&line->address).text, line->port, hosts->has_none ? " -" : "",
-	        hosts->count > 0 ? " " : "", hosts->list[0].text, hosts->count > 1 ? " " : "",
-	        hosts->list[1].text);
-	was_friend = edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
-	if (edit_save(edit) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
+	memcpy(friend.key, line->key, KEY_SIZE);
+	snprintf(friend.name, sizeof friend.name, "%s", line->name);
+	if (consent == REPLY_NONE && known == NULL && may_ask)
+		consent = ask_consent(line->name);
+	friend.is_allowed = consent == REPLY_NONE ? known != NULL && known->is_allowed : consent == REPLY_YES;
+	if (save_friend(edit, &friend) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
 		return EXIT_FAILED;
-	if (was_friend)
+	if (known != NULL)
 		print(_("%s was your friend already. The addresses are updated.\n"), line->name);
 	else
 		print(_("%s is your friend now.\n"), line->name);
+	print_consent(&friend);
 	return EXIT_OK;
+}
+
+enum exit_status friend_add(
+        const struct cli *cli, const struct keyline *line, enum reply consent, bool may_ask)
+{
+	struct edit edit;
+	uint8_t own_key[KEY_SIZE];
+	enum exit_status status = EXIT_FAILED;
+
+	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
+		status = add_friend(&edit, line, own_key, consent, may_ask);
+	edit_fini(&edit);
+	return status;
 }
 
 /* Tests whether the arguments are "NAME" or "NAME as OTHER", and not a key line. */
@@ -222,15 +307,18 @@ static bool names_a_member(const struct cli *cli)
 enum exit_status command_friend_add(struct cli *cli)
 {
 	bool is_by_name = names_a_member(cli), has_asked_us = false;
+	enum reply consent = cli_option(cli, "--allow") != NULL ? REPLY_YES : REPLY_NONE;
 	struct keyline line;
 	struct edit edit;
 	uint8_t own_key[KEY_SIZE];
 	enum exit_status status = EXIT_FAILED;
 
+	if (cli_option(cli, "--deny") != NULL)
+		consent = REPLY_NO;
 	if (is_by_name ? !read_member(cli, &line, &has_asked_us) : !read_key_line(cli, &line))
 		return EXIT_FAILED;
 	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
-		status = add_friend(&edit, &line, own_key);
+		status = add_friend(&edit, &line, own_key, consent, isatty(STDIN_FILENO));
 	if (status == EXIT_OK)
 		print_json(json_pack("{s:s, s:s}", "name", line.name, "key", key_text(line.key).text));
 	if (status == EXIT_OK && !is_by_name && !cli->is_json) {
@@ -258,10 +346,12 @@ static json_t *list_friends(const struct settings *settings)
 		const struct friend *friend = &settings->friends[i];
 		struct address_text address = address_text(&friend->endpoint.address);
 
-		print("%-16s %s  %s\n", friend->name, key16_text(friend->key).text, address.text);
-		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i}", "name", friend->name, "key",
-		                                    key_text(friend->key).text, "vpn_address", address.text,
-		                                    "port", friend->endpoint.port));
+		print("%-16s %s  %-15s  %s\n", friend->name, key16_text(friend->key).text, address.text,
+		        friend->is_allowed ? _("may carry your mail") : _("may not carry your mail"));
+		json_array_append_new(
+		        list, json_pack("{s:s, s:s, s:s, s:i, s:b}", "name", friend->name, "key",
+		                      key_text(friend->key).text, "vpn_address", address.text, "port",
+		                      friend->endpoint.port, "is_allowed", friend->is_allowed));
 	}
 	if (settings->friend_count == 0)
 		print("%s", _("You have no friend yet. To add one, type: meshctl friend add\n"));

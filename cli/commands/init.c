@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl init` creates a member: its keys, its configuration and, on request, its VPN.
+ * `meshctl init` creates a member: its keys, its configuration and, on request, its VPN. Given a friend's key
+ * line, it takes the pool and the kind of VPN from that, and adds the friend.
  * `meshctl key` prints its key line.
  */
 #include <fcntl.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/autodetect.h"
+#include "cli/commands/friends.h"
 #include "cli/config_edit.h"
 #include "cli/script.h"
 #include "cli/tls_key.h"
@@ -43,7 +45,7 @@ static const struct question {
                 N_("Its public IP address (if it changes: \"auto\" or a host name; empty if it has none)"),
                 N_("where senders reach this server"), false},
         [ASK_POOL] = {"pool",
-                N_("Your community's pool zone, such as mx.libre.example (empty if there is none yet)"),
+                N_("Your community's pool zone, such as mx.libre.example (empty to start without one)"),
                 N_("the DNS zone with a name for each member"), false},
 };
 
@@ -54,6 +56,9 @@ struct answers {
 	bool has_mta;                  /* --mta was given */
 	bool is_interactive;
 	bool is_approved; /* --yes */
+	bool is_invited;  /* a key line was given */
+	struct keyline inviter;
+	enum reply consent; /* --allow or --deny: whether the inviter may carry our mail */
 };
 
 /* --- Options and questions --- */
@@ -115,27 +120,51 @@ static enum exit_status take_option(
 	return EXIT_OK;
 }
 
+/* Answers the questions on which all members must agree, unless an option has. */
+static bool take_invitation(struct answers *answers, const char *pasted)
+{
+	const struct keyline *line = &answers->inviter;
+
+	if (!friend_parse_key_line(pasted, &answers->inviter))
+		return false;
+	answers->is_invited = true;
+	if (!answers->is_given[ASK_POOL])
+		snprintf(answers->values[ASK_POOL], VALUE_SIZE, "%s", line->pool.text);
+	answers->is_given[ASK_POOL] = true;
+	if (!answers->is_given[ASK_VPN_ADDRESS] && line->vpn_key.length > 0) {
+		snprintf(answers->values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s",
+		        vpn_kind_names[vpn_kind_of_key(line->vpn_key.length)]);
+		answers->is_given[ASK_VPN_ADDRESS] = true;
+	}
+	return true;
+}
+
 /*
- * getopt_long()'s codes for --yes, --vpn and the settings. The option of a setting has "-" in place of "_".
+ * getopt_long()'s codes for a word that is no option, for our own options and for the settings. The option of
+ * a setting has "-" in place of "_".
  */
-enum { OPTION_YES = 'y', OPTION_VPN = 256, OPTION_FIRST_SETTING = OPTION_VPN + 1 };
+enum { NO_OPTION = 1, OPTION_YES = 'y' };
+enum { OPTION_VPN = 256, OPTION_ALLOW, OPTION_DENY, OPTION_FIRST_SETTING };
+enum { OWN_OPTIONS = 4 }; /* those that are no settings */
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
-	struct option options[SETTINGS_MAX + 3];
+	struct option options[OWN_OPTIONS + SETTINGS_MAX + 1];
 };
 
 static void build_option_table(struct option_table *table)
 {
 	*table = (struct option_table){.options = {{"yes", no_argument, NULL, OPTION_YES},
-	                                       {"vpn", required_argument, NULL, OPTION_VPN}}};
+	                                       {"vpn", required_argument, NULL, OPTION_VPN},
+	                                       {"allow", no_argument, NULL, OPTION_ALLOW},
+	                                       {"deny", no_argument, NULL, OPTION_DENY}}};
 	for (unsigned i = 0; i < SETTINGS_MAX && config_setting_name(i) != NULL; i++) {
 		char *name = table->names[i];
 
 		snprintf(name, SETTING_NAME_SIZE, "%s", config_setting_name(i));
 		for (char *at = strchr(name, '_'); at != NULL; at = strchr(at, '_'))
 			*at = '-';
-		table->options[i + 2] =
+		table->options[OWN_OPTIONS + i] =
 		        (struct option){name, required_argument, NULL, OPTION_FIRST_SETTING + (int)i};
 	}
 }
@@ -144,6 +173,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 {
 	char **argv = cli->argv - 1; /* from the command's name, as getopt_long() expects */
 	struct option_table table;
+	char pasted[PASTE_BYTES_MAX] = "";
 	size_t size;
 	FILE *extra = open_memstream(&answers->extra_lines, &size);
 	enum exit_status status = EXIT_OK;
@@ -154,8 +184,13 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 	optind = 0;
 	while (status == EXIT_OK &&
 	        (option = getopt_long((int)cli->argc + 1, argv, "-:y", table.options, NULL)) != -1) {
-		if (option == OPTION_YES)
+		if (option == NO_OPTION)
+			snprintf(pasted + strlen(pasted), sizeof pasted - strlen(pasted), "%s ", optarg);
+		else if (option == OPTION_YES)
 			answers->is_approved = true;
+		else if (option == OPTION_ALLOW || option == OPTION_DENY)
+			answers->consent =
+			        option == OPTION_DENY || answers->consent == REPLY_NO ? REPLY_NO : REPLY_YES;
 		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_OWN)
 			status = fail_as(ERROR_INVALID_VALUE, "meshctl init --vpn tinc|wireguard",
 			        _("meshctl cannot create the VPN \"%s\""), optarg);
@@ -172,6 +207,8 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			        _("init has no option \"%s\""), argv[optind - 1]);
 	}
 	MEMORY(fclose(extra) == 0);
+	if (status == EXIT_OK && pasted[0] != '\0' && !take_invitation(answers, pasted))
+		status = EXIT_FAILED;
 	answers->is_interactive = isatty(STDIN_FILENO) && !answers->is_approved && !cli->is_json;
 	return status;
 }
@@ -230,7 +267,7 @@ static void detect(
 		autodetect_public_address(given, value, VALUE_SIZE);
 	else if (id == ASK_VPN_ADDRESS)
 		autodetect_vpn_address(&cli->paths, value, VALUE_SIZE);
-	if (id == ASK_VPN_ADDRESS && value[0] == '\0' && answers->is_interactive &&
+	if (id == ASK_VPN_ADDRESS && value[0] == '\0' && answers->is_interactive && !answers->is_invited &&
 	        !vpn_config_exists(&cli->paths, VPN_TINC))
 		snprintf(value, VALUE_SIZE, "%s", vpn_kind_names[VPN_TINC]);
 }
@@ -294,8 +331,8 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 {
 	const char *const texts[CONFIG_FILE_COUNT] = {
 	        [FILE_CONF] = conf,
-	        [FILE_FRIENDS] =
-	                _("# One friend per line: NAME KEY ADDRESS PORT. Added by: meshctl friend add\n"),
+	        [FILE_FRIENDS] = _("# One friend per line: NAME KEY ADDRESS PORT [allowed]. Added by: "
+	                           "meshctl friend add\n"),
 	        [FILE_DOMAINS] =
 	                _("# One domain per line, with its mailboxes here. Added by: meshctl domain add\n"),
 	        [FILE_BLOCKED] = _("# One blocked key per line. Added by: meshctl block\n"),
@@ -406,7 +443,37 @@ static void start_daemon(const struct cli *cli)
 		print(_("meshd did not start. To see why, type: journalctl -u %s\n"), unit);
 }
 
-/* Creates the VPN if asked to, starts meshd, and prints the next steps. */
+static bool print_own_key_line(const struct cli *cli)
+{
+	struct config config;
+	uint8_t key[KEY_SIZE];
+	bool is_loaded = load_config(cli, &config) && load_public_key(cli, key);
+
+	if (is_loaded)
+		vpn_print_key_line(cli, &config, key);
+	config_fini(&config);
+	return is_loaded;
+}
+
+/* Adds the inviting friend, if there is one, and prints our key line with what to do with it. */
+static enum exit_status exchange_keys(const struct cli *cli, const struct answers *answers)
+{
+	if (!answers->is_invited)
+		print("%s", _("Give this key line to a friend. A new member types: meshctl init LINE\n"
+		              "Any other pastes it into: meshctl friend add\n"));
+	else if (friend_add(cli, &answers->inviter, answers->consent, answers->is_interactive) == EXIT_OK)
+		print(_("%s needs your line, too. Type there: meshctl friend add, and paste this:\n"),
+		        answers->inviter.name);
+	else
+		return EXIT_FAILED;
+	if (!print_own_key_line(cli))
+		return EXIT_FAILED;
+	print("%s", answers->is_invited ? _("Then type here: meshctl status\n")
+	                                : _("Then paste your friend's key line into: meshctl friend add\n"));
+	return EXIT_OK;
+}
+
+/* Creates the VPN if asked to, and starts meshd. */
 static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, bool is_approved)
 {
 	struct config config;
@@ -420,9 +487,6 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 		print(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
 		        cli->paths.net, cli->paths.etc);
 		start_daemon(cli);
-		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend add\n"));
-		vpn_print_key_line(cli, &config, key);
-		print("%s", _("Then paste your friend's key line into: meshctl friend add\n"));
 	}
 	config_fini(&config);
 	return status;
@@ -444,7 +508,7 @@ static enum exit_status create_member(const struct cli *cli)
 			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
 	}
 	free(answers.extra_lines);
-	return status;
+	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
 
 static bool member_exists(const struct cli *cli)
@@ -494,7 +558,7 @@ static enum exit_status complete_member(const struct cli *cli)
 		status = add_tls_key(cli);
 	if (status == EXIT_OK)
 		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_OWN, answers.is_approved);
-	return status;
+	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
 
 enum exit_status command_init(struct cli *cli)
@@ -524,14 +588,10 @@ enum exit_status command_init(struct cli *cli)
 
 enum exit_status command_key(struct cli *cli)
 {
-	struct config config;
-	uint8_t key[KEY_SIZE];
-	bool is_loaded = load_config(cli, &config) && load_public_key(cli, key);
-
-	if (is_loaded)
-		vpn_print_key_line(cli, &config, key);
-	if (is_loaded && isatty(STDOUT_FILENO))
-		print("%s", _("Give this key line to a friend, who pastes it into: meshctl friend add\n"));
-	config_fini(&config);
-	return is_loaded ? EXIT_OK : EXIT_FAILED;
+	if (!print_own_key_line(cli))
+		return EXIT_FAILED;
+	if (isatty(STDOUT_FILENO))
+		print("%s", _("Give this key line to a friend. A new member types: meshctl init LINE\n"
+		              "Any other pastes it into: meshctl friend add\n"));
+	return EXIT_OK;
 }

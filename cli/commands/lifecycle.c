@@ -8,8 +8,12 @@
 #include <unistd.h>
 
 #include "cli/config_edit.h"
+#include "cli/control_client.h"
+#include "cli/render/text.h"
+#include "cli/script.h"
 #include "cli/vpn.h"
 #include "store/file.h"
+#include "store/job_codec.h"
 
 /*
  * Wait before the VPN is stopped, so that friends learn of the drain: meshd signs the beacon that announces
@@ -29,9 +33,15 @@ enum exit_status command_drain(struct cli *cli)
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
 	}
+	bool has_pool = edit.config.settings.pool_count > 0;
+
 	edit_fini(&edit);
 	if (status == EXIT_OK && is_off)
 		print("%s", _("Done. In some minutes senders find this server again.\n"));
+	else if (status == EXIT_OK && !has_pool)
+		print("%s", _("Done. Without a pool this server stays in DNS, until your friends delete its "
+		              "address.\n"
+		              "When this server is back, type: meshctl drain off\n"));
 	else if (status == EXIT_OK)
 		print("%s", _("Done. In 5 minutes this server is out of DNS. Queued mail is still delivered: "
 		              "meshctl queue\n"
@@ -117,19 +127,92 @@ static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct c
 	return vpn_stop(cli, config);
 }
 
+/* Lists the domains that we route for friends. Lists none if meshd does not answer. */
+static void list_friends_domains(
+        const struct cli *cli, const struct settings *settings, struct domain_list *out)
+{
+	json_t *routes;
+
+	if (client_call(cli, "routes", 0, NULL, &routes) == EXIT_NO_DAEMON)
+		print("%s", _("meshd doesn't answer. Make sure that no friend's MX has the address of this "
+		              "server.\n"));
+	for (size_t i = 0; i < json_array_size(routes); i++) {
+		const char *domain = field_text(json_array_get(routes, i), "domain");
+
+		if (domain_check(domain, strlen(domain)) == RESULT_OK && !config_claims(settings, domain))
+			domain_list_add(out, text_bytes(domain));
+	}
+	json_decref(routes);
+}
+
+/* Returns true, and says why, if a static MX of `domain` may still lead here. `answer` is of JOB_MX_HERE. */
+static bool may_lead_here(const struct settings *settings, const char *domain, const struct mx_answer *answer)
+{
+	if (answer == NULL || answer->status != MX_LOOKUP_OK) {
+		print(_("The MX of %s can't be looked up now.\n"), domain);
+		return settings->pool_count == 0;
+	}
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		const char *host = answer->records[i].host;
+		uint8_t key[KEY16_SIZE];
+
+		if (key16_parse_label(host, key) && !settings_member_name(settings, host, key)) {
+			print(_("%s, an MX of %s, still has the address of this server.\n"), host, domain);
+			return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * Tests whether a friend has set our address by hand (SPEC 9.10). Whatever gets port 25 after the relay would
+ * bounce that friend's mail. It asks the resolver, so an old answer counts until its TTL is over.
+ */
+static bool is_in_a_static_mx(const struct cli *cli, const struct config *config)
+{
+	struct job_request request = {.type = JOB_MX_HERE};
+	struct job_result result = {.type = JOB_MX_HERE};
+	bool is_listed = false;
+
+	list_friends_domains(cli, &config->settings, &request.domains);
+	if (request.domains.count > 0) {
+		char *input = codec_encode_request(&request);
+		char *output = script_output(cli, config, "mx-here.sh", text_bytes(input));
+
+		codec_decode_result(text_bytes(output), &result);
+		free(output);
+		free(input);
+	}
+	for (unsigned i = 0; i < request.domains.count; i++) {
+		const char *domain = request.domains.names[i];
+
+		is_listed |= may_lead_here(&config->settings, domain, mx_result_find(&result.mx, domain));
+	}
+	job_request_fini(&request);
+	job_result_fini(&result);
+	return is_listed;
+}
+
 /* Turns relaying off, and prints the steps that are still to be done. Can be repeated at any time. */
 enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;
 	enum exit_status status = EXIT_FAILED;
+	bool stays = false;
 
 	if (edit_open(&edit, cli)) {
-		if (!edit.config.settings.publish) /* a publisher is always a relay */
+		stays = edit.config.settings.relay && is_in_a_static_mx(cli, &edit.config);
+		if (!stays && !edit.config.settings.publish) /* a publisher is always a relay */
 			edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
 		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
 		status = edit_save(&edit);
 	}
-	if (status == EXIT_OK) {
+	if (status == EXIT_OK && stays) {
+		print("%s", _("So this server goes on relaying. Ask those friends to delete its address.\n"
+		              "Their meshctl status says how. Then type again: meshctl leave\n"
+		              "To leave although their mail may bounce, first type: meshctl config set relay "
+		              "no\n"));
+	} else if (status == EXIT_OK) {
 		print_remaining_steps(cli, &edit.config.settings);
 		status = stop_vpn_if_unused(cli, &edit.config);
 	}

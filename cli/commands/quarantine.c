@@ -147,8 +147,8 @@ static enum exit_status show_as_json(const struct cli *cli, const char *id, int 
  */
 static enum exit_status show(const struct cli *cli, const char *id)
 {
-	int fd = quarantine_open_message(&cli->paths, id);
 	bool is_terminal = isatty(STDOUT_FILENO) == 1;
+	int fd = quarantine_open_message(&cli->paths, id);
 	char piece[PIECE_SIZE + 1];
 	ssize_t length;
 

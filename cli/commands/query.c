@@ -6,14 +6,17 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "cli/control_client.h"
+#include "cli/render/alert.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "store/json_file.h"
 #include "store/quarantine.h"
 
@@ -44,8 +47,10 @@ enum exit_status query_fetch(
 
 	if (status == EXIT_NO_DAEMON)
 		return client_fail(cli);
-	if (status == EXIT_OK)
+	if (status == EXIT_OK) {
+		json_object_del(*view, "facts"); /* they have commands for root, so only root may make them */
 		return EXIT_OK;
+	}
 	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
 		fail_as(ERROR_NOT_FOUND, "",
 		        _("no member claims %s. Is it yours? Then type: meshctl domain add %s"), arguments[0],
@@ -75,6 +80,43 @@ enum exit_status command_route_list(struct cli *cli)
 	return query(cli, "routes", render_routes);
 }
 
+static enum exit_status print_events(const struct cli *cli, json_t *events)
+{
+	for (size_t i = 0; i < json_array_size(events) && cli->is_json && !cli->is_explained; i++)
+		json_object_del(json_array_get(events, i), "line");
+	return query_print(cli, render_log, events);
+}
+
+/* Prints the last few of `events`, which it releases, and then each new event, also after a restart of meshd.
+ */
+static enum exit_status follow_log(const struct cli *cli, json_t *events)
+{
+	enum { SHOWN_FIRST = 10, POLL_MS = 500 };
+	char no_word[] = "", after[sizeof "-9223372036854775808"] = "0";
+	char *arguments[] = {cli->argc > 0 ? cli->argv[0] : no_word, after};
+
+	while (json_array_size(events) > SHOWN_FIRST)
+		json_array_remove(events, 0);
+	for (;;) {
+		size_t count = json_array_size(events);
+
+		if (count > 0) {
+			snprintf(after, sizeof after, "%lld",
+			        field_integer(json_array_get(events, count - 1), "number"));
+			print_events(cli, json_incref(events));
+		}
+		json_decref(events);
+		if (fflush(stdout) != 0)
+			return EXIT_FAILED;
+		nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+		if (client_call(cli, "log", ARRAY_COUNT(arguments), arguments, &events) == EXIT_FAILED) {
+			client_fail_with(cli, events);
+			json_decref(events);
+			return EXIT_FAILED;
+		}
+	}
+}
+
 enum exit_status command_log(struct cli *cli)
 {
 	json_t *events;
@@ -82,9 +124,19 @@ enum exit_status command_log(struct cli *cli)
 
 	if (status != EXIT_OK)
 		return status;
-	for (size_t i = 0; i < json_array_size(events) && cli->is_json && !cli->is_explained; i++)
-		json_object_del(json_array_get(events, i), "line");
-	return query_print(cli, render_log, events);
+	return cli_option(cli, "--follow") != NULL ? follow_log(cli, events) : print_events(cli, events);
+}
+
+enum exit_status command_alert(struct cli *cli)
+{
+	json_t *answer, *view;
+	enum exit_status status = query_fetch(cli, "status", 0, NULL, &answer);
+
+	if (status != EXIT_OK)
+		return status;
+	view = alert_view_new(answer, cli->argv[0], cli->argc - 1, cli->argv + 1);
+	json_decref(answer);
+	return query_print(cli, render_alert, view);
 }
 
 enum exit_status command_quarantine_notice(struct cli *cli)
@@ -101,49 +153,21 @@ enum exit_status command_quarantine_notice(struct cli *cli)
 	return query_print(cli, render_quarantine_notice, view);
 }
 
-enum exit_status command_policy(struct cli *cli)
-{
-	json_t *view;
-	enum exit_status status = query_fetch(cli, "policy", cli->argc, cli->argv, &view);
-	bool is_permitted;
-
-	if (status != EXIT_OK)
-		return status;
-	is_permitted = strcmp(field_text(view, "verdict"), "permit") == 0;
-	query_print(cli, render_policy, view);
-	return is_permitted ? EXIT_OK : EXIT_FAILED;
-}
-
-/* Passes a domain from the relay's deferred-policy to meshd. */
-enum exit_status command_deferred(struct cli *cli)
-{
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	json_t *answer = NULL;
-	enum exit_status status = EXIT_USAGE;
-
-	if (read_domain(cli->argv[0], domain))
-		status = client_call(cli, "deferred", 1, (char *[]){domain}, &answer);
-	json_decref(answer);
-	return status;
-}
-
 enum exit_status command_outbound_pins(struct cli *cli)
 {
 	return query(cli, "outbound-pins", render_outbound_pins);
 }
 
 /*
- * Translates the argument, a failure reason as meshd's jobs print it, into the operator's language. The shell
- * scripts call this command.
+ * Translates the argument, a reason in a job's output as `jq -r` prints it, into the operator's language. The
+ * shell scripts call this command.
  */
 enum exit_status command_explain(struct cli *cli)
 {
-	struct parsed_reason parsed = reason_parse(cli->argv[0]);
+	json_t *failure = json_loads(cli->argv[0], 0, NULL);
 
-	if (parsed.failure == FAILURE_NONE)
-		print("%s\n", cli->argv[0]);
-	else
-		print("%s\n", failure_label(failure_name(parsed.failure), parsed.subject).text);
+	print("%s\n", json_is_object(failure) ? reason_label(failure).text : cli->argv[0]);
+	json_decref(failure);
 	return EXIT_OK;
 }
 
@@ -154,13 +178,13 @@ enum exit_status command_codes(struct cli *cli)
 
 	for (enum finding_code code = FINDING_NONE + 1; code < FINDING_CODES; code++) {
 		const struct finding_type *type = finding_type(code);
-		const struct message_template *template = message_template_find(type->name, "");
+		struct message_template template = message_template_find(type->name, "", "");
 
-		INVARIANT(
-		        template != NULL && (template->remedy == NULL) == (type->severity == SEVERITY_INFO));
+		INVARIANT(template.code != NULL &&
+		          (template.remedy == NULL) == (type->severity == SEVERITY_INFO));
 		json_array_append_new(list, json_pack("{s:s, s:s, s:b}", "code", type->name, "kind",
 		                                    type->stage != STAGE_NONE ? "diagnosis" : "warning",
-		                                    "has_remedy", template->remedy != NULL));
+		                                    "has_remedy", template.remedy != NULL));
 	}
 	(void)cli;
 	output_init(true, false); /* this command prints JSON even without --json */

@@ -13,9 +13,10 @@
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "proto/util/assert.h"
+#include "store/job_codec.h"
 
-/* Writes the domains that are routed to the member `name`, one per line. Reports a failure. */
-static enum exit_status write_member_domains(const struct cli *cli, char *name, FILE *out)
+/* Adds the domains that are routed to the member `name`, one per line. Reports a failure. */
+static enum exit_status add_member_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
 	json_t *member, *routes = NULL;
 	enum exit_status status = client_find_member(cli, name, &member);
@@ -36,41 +37,38 @@ static enum exit_status write_member_domains(const struct cli *cli, char *name, 
 		/* The domains go to a script that root runs, and root does not trust meshd. */
 		if (strcmp(owner, field_text(member, "key")) == 0 &&
 		        domain_check(domain, strlen(domain)) == RESULT_OK)
-			fprintf(out, "%s\n", domain);
+			domain_list_add(out, text_bytes(domain));
 	}
 	json_decref(routes);
 	json_decref(member);
 	return status;
 }
 
-/* Writes `name` itself if it is a domain, which works without meshd; else the domains of that member. */
-static enum exit_status write_domains(const struct cli *cli, char *name, FILE *out)
+/* Adds `name` itself if it is a domain, which works without meshd; else the domains of that member. */
+static enum exit_status add_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 
 	if (strchr(name, '.') == NULL)
-		return write_member_domains(cli, name, out);
+		return add_member_domains(cli, name, out);
 	if (!read_domain(name, domain))
 		return EXIT_FAILED;
-	fprintf(out, "%s\n", domain);
+	domain_list_add(out, text_bytes(domain));
 	return EXIT_OK;
 }
 
 static enum exit_status run_queue_action(const struct cli *cli, const char *action, char *name)
 {
-	char *domains = NULL;
-	size_t length = 0;
-	FILE *out = open_memstream(&domains, &length);
-	enum exit_status status;
+	struct job_request request = {.type = JOB_FLUSH}; /* hold and release take the same request */
+	enum exit_status status = add_domains(cli, name, &request.domains);
+	char *input = codec_encode_request(&request);
 
-	MEMORY(out != NULL);
-	status = write_domains(cli, name, out);
-	MEMORY(fclose(out) == 0);
 	if (status == EXIT_OK)
-		status = script_run_driver(cli, action, domains);
+		status = script_run_driver(cli, action, input);
 	if (status == EXIT_OK)
 		print("%s\n", _("Done. To see what is queued, type: meshctl queue"));
-	free(domains);
+	free(input);
+	job_request_fini(&request);
 	return status;
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/commands/status.h"
 #include "cli/control_client.h"
 #include "cli/web/http_server.h"
 #include "cli/web/metrics.h"
@@ -21,7 +22,8 @@ enum {
 };
 
 static const char *const metrics_commands[] = {"status", "queue", "routes", NULL};
-static const char *const page_commands[] = {"status", "queue", "log", NULL};
+static const char *const page_commands[] = {"status", "queue", "log", "members", NULL};
+static const char *const health_commands[] = {"status", NULL};
 
 struct server {
 	const struct cli *cli;
@@ -96,6 +98,25 @@ static bool write_metrics(void *context, FILE *body, const char *accept_language
 	return true;
 }
 
+/* Writes one word for an uptime monitor. Fails where `meshctl status` is critical, or cannot tell. */
+static bool write_health(void *context, FILE *body, const char *accept_language)
+{
+	const struct server *server = context;
+	json_t *answers = ask_meshd(server->cli, health_commands);
+	enum plugin_status status = plugin_status_of(status_exit_status(json_object_get(answers, "status")));
+	static const char *const words[] = {
+	        [PLUGIN_OK] = "ok",
+	        [PLUGIN_WARNING] = "warning",
+	        [PLUGIN_CRITICAL] = "critical",
+	        [PLUGIN_UNKNOWN] = "unknown",
+	};
+
+	(void)accept_language;
+	fprintf(body, "%s\n", words[status]);
+	json_decref(answers);
+	return status == PLUGIN_OK || status == PLUGIN_WARNING;
+}
+
 enum exit_status command_metrics(struct cli *cli)
 {
 	json_t *answers = ask_meshd(cli, metrics_commands);
@@ -123,6 +144,7 @@ enum exit_status command_serve(struct cli *cli)
 	static const struct http_resource resources[] = {
 	        {"/", "text/html; charset=utf-8", write_page},
 	        {"/metrics", "text/plain; version=0.0.4; charset=utf-8", write_metrics},
+	        {"/health", "text/plain; charset=utf-8", write_health},
 	        {NULL, NULL, NULL},
 	};
 	struct server server = {.cli = cli};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl setup`, `doctor`, `undo` and `relay-config`: the commands that are shell scripts, in cli/scripts/.
+ * `meshctl setup`, `undo` and `relay-config`: the commands that are shell scripts, in cli/scripts/.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,8 @@ enum {
 	SCRIPT_WORDS_MAX = 16, /* enough for sh, its options, 7 arguments of `setup`, and NULL */
 };
 
-const char *const setup_parts[] = {"home", "relay", "out", "dns", "vpn", "mx-key", "certificate", NULL};
+const char *const setup_parts[] = {
+        "home", "relay", "out", "dns", "vpn", "mx-key", "certificate", "web", NULL};
 
 static bool is_part(const char *name)
 {
@@ -134,7 +135,7 @@ enum exit_status command_setup(struct cli *cli)
 	return status;
 }
 
-/* --- doctor and undo --- */
+/* --- undo and relay-config --- */
 
 static enum exit_status run_with_arguments(
         const struct cli *cli, const char *script, const char *const *arguments)
@@ -148,40 +149,6 @@ static enum exit_status run_with_arguments(
 	return status;
 }
 
-static enum exit_status print_doctor_json(
-        const struct cli *cli, const struct config *config, const char *mode)
-{
-	json_t *findings;
-	enum exit_status status = script_query(cli, config, "doctor.sh", mode, &findings);
-
-	if (findings == NULL)
-		return EXIT_FAILED;
-	for (size_t i = 0; i < json_array_size(findings) && !cli->is_explained; i++) {
-		json_object_del(json_array_get(findings, i), "text");
-		json_object_del(json_array_get(findings, i), "remedy");
-	}
-	print_json(findings);
-	return status;
-}
-
-enum exit_status command_doctor(struct cli *cli)
-{
-	/* --list only prints the IDs of all findings, so it needs no configuration. */
-	if (cli_option(cli, "--list") != NULL && cli->is_json)
-		return print_doctor_json(cli, NULL, "--list-json");
-	if (cli_option(cli, "--list") != NULL)
-		return script_run(cli, NULL, "doctor.sh", (const char *[]){"--list", NULL});
-	MEMORY(setenv("MESHD_OFFER_MTA_STS", cli_option(cli, "--mta-sts") != NULL ? "yes" : "", 1) == 0);
-	if (!cli->is_json)
-		return run_with_arguments(cli, "doctor.sh", (const char *[]){NULL});
-	struct config config;
-	enum exit_status status =
-	        load_config(cli, &config) ? print_doctor_json(cli, &config, "--json") : EXIT_FAILED;
-
-	config_fini(&config);
-	return status;
-}
-
 enum exit_status command_undo(struct cli *cli)
 {
 	if (cli->argc > 0 && !is_part(cli->argv[0]) && strcmp(cli->argv[0], "vpn") != 0)
@@ -189,7 +156,17 @@ enum exit_status command_undo(struct cli *cli)
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }
 
+/* Runs unattended, so an error in the operator's files is left for meshd to report. */
 enum exit_status command_relay_config(struct cli *cli)
 {
-	return run_with_arguments(cli, "instance/configure.sh", (const char *[]){NULL});
+	struct config config;
+	struct config_error error;
+	enum exit_status status;
+
+	if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) == CONFIG_FROM_NOWHERE)
+		status = fail_config(cli, &error);
+	else
+		status = script_run(cli, &config, "instance/configure.sh", (const char *[]){NULL});
+	config_fini(&config);
+	return status;
 }

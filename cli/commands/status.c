@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl status`, `check` and `why`: the commands that show meshd's diagnoses.
+ * `meshctl status`, `check`, `why` and `doctor`: the commands that show findings.
  */
+#include "cli/commands/status.h"
+
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "cli/commands/query.h"
 #include "cli/control_client.h"
+#include "cli/facts.h"
 #include "cli/render/text.h"
+#include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 
 enum {
@@ -35,17 +39,6 @@ static const json_t *pending_tests(const json_t *view)
 
 /* --- The exit status --- */
 
-static bool needs_action(const json_t *view)
-{
-	const json_t *warnings = json_object_get(view, "warnings");
-
-	for (size_t i = 0; i < json_array_size(warnings); i++) {
-		if (field_flag(json_array_get(warnings, i), "needs_action"))
-			return true;
-	}
-	return false;
-}
-
 /* Maps a state of the server or of a domain to an exit status. An unknown state gives EXIT_FAILED. */
 static enum exit_status exit_status_of_state(const char *state)
 {
@@ -71,13 +64,37 @@ static enum exit_status exit_status_of_state(const char *state)
 	return EXIT_FAILED;
 }
 
-/* Prints meshd's answer to `status`, releases it, and returns the exit status for a monitoring system. */
-static enum exit_status report_status(const struct cli *cli, json_t *view)
+enum exit_status status_exit_status(const json_t *view)
 {
+	static const char *const lists[] = {"warnings", "facts"};
 	enum exit_status status = exit_status_of_state(field_text(view, "state"));
 
-	if (status == EXIT_OK && needs_action(view))
-		status = EXIT_WARNING;
+	for (size_t k = 0; k < ARRAY_COUNT(lists); k++) {
+		const json_t *list = json_object_get(view, lists[k]);
+
+		for (size_t i = 0; i < json_array_size(list); i++) {
+			const json_t *finding = json_array_get(list, i);
+
+			if (finding_type(finding_code_named(field_text(finding, "code")))->severity ==
+			        SEVERITY_FAILING)
+				return EXIT_CRITICAL;
+			if (status == EXIT_OK && field_flag(finding, "needs_action"))
+				status = EXIT_WARNING;
+		}
+	}
+	return status;
+}
+
+/* Prints meshd's answer to `status`, with the facts that root sees, and releases it. Returns the exit status.
+ */
+static enum exit_status report_status(const struct cli *cli, json_t *view)
+{
+	enum exit_status status;
+
+	/* Below a prefix, the configuration is not that of this machine. */
+	if (geteuid() == 0 && cli->paths.prefix[0] == '\0')
+		json_object_set_new(view, "facts", facts_gather(cli, view, FACTS_QUICK, false));
+	status = status_exit_status(view);
 	if (cli->is_explained)
 		annotate_status(view);
 	query_print(cli, render_status, view);
@@ -248,4 +265,36 @@ enum exit_status command_check(struct cli *cli)
 			status = report_domain(cli, view);
 	}
 	return status == EXIT_OK && !is_fresh ? EXIT_WARNING : status;
+}
+
+/* --- doctor --- */
+
+enum exit_status command_doctor(struct cli *cli)
+{
+	enum facts_depth depth = cli_option(cli, "--mta-sts") != NULL ? FACTS_OFFER_MTA_STS : FACTS_ALL;
+	enum exit_status status;
+	json_t *view, *facts;
+
+	if (client_call(cli, "status", 0, NULL, &view) != EXIT_OK || !json_is_object(view)) {
+		json_decref(view);
+		view = NULL; /* the facts will say that meshd is down */
+	}
+	facts = facts_gather(cli, view, depth, true);
+	if (facts == NULL) {
+		json_decref(view);
+		return EXIT_FAILED;
+	}
+	if (view == NULL)
+		view = json_pack("{s:s, s:I}", "net", cli->paths.net, "time", (json_int_t)time(NULL));
+	json_object_set_new(view, "facts", facts);
+	status = status_exit_status(view);
+	if (cli->is_explained)
+		annotate_status(view);
+	if (cli->is_json) {
+		print_json(doctor_findings_new(view));
+		json_decref(view);
+	} else {
+		query_print(cli, render_doctor, view);
+	}
+	return status;
 }

@@ -32,7 +32,7 @@ struct trace {
 };
 
 /*
- * Tests whether `address` matches `wanted`, an address or "@DOMAIN", by the same rule as a relay (SPEC 8.19):
+ * Tests whether `address` matches `wanted`, an address or "@DOMAIN", by the same rule as a relay (SPEC 8.13):
  * case is ignored, and so is an extension ("+...") unless `wanted` has one.
  */
 static bool is_wanted(const char *wanted, const char *address)

@@ -105,7 +105,7 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		struct config_error error;
 
 		/* Skip this round silently if the configuration is invalid: meshd reports that error. */
-		if (config_load(cli->paths.etc, NULL, &config, &error) == RESULT_OK)
+		if (config_load(cli->paths.etc, &config, &error) == RESULT_OK)
 			follow_friends(cli, &config, kind);
 		config_fini(&config);
 		sleep(ROUND_S);

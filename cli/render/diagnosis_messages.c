@@ -9,22 +9,51 @@
 
 static const char dane_caveat[] =
         N_("Caution: this machine can't validate the DNSSEC records of {domain}. If DANE protects its mail "
-           "today, an MX in {pool} ends that. Then wait until {pool} has a DS record.");
+           "today, the new MX ends that. Then wait until you have a pool with a DS record.");
 
 const struct message_template diagnosis_templates[] = {
 
         /* Diagnoses of STAGE_MTA */
         {
-                .code = "mta_pending",
+                .code = "pending",
                 .headline = N_("YOUR MAIL SERVER IS BEING TESTED"),
                 .text = N_("meshd is testing your mail server. This takes some seconds."),
+        },
+        {
+                .code = "pending",
+                .detail = "relays",
+                .headline = N_("YOUR FRIENDS ARE BEING ASKED"),
+                .text = N_("meshd asks your friends to relay for you. This takes some seconds."),
+        },
+        {
+                .code = "pending",
+                .detail = "dns",
+                .headline = N_("THE DNS OF {domain} IS BEING TESTED"),
+                .text = N_("meshd asks each name server of {domain}, and tests its other MX hosts."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
+                .code = "pending",
+                .detail = "inside_view",
+                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
+                .text = N_("The name server on this machine gives meshd an MX for {domain} that doesn't name "
+                           "you. Your relays report that it does name you. With split-horizon DNS that is "
+                           "normal, but meshd can't test what senders see."),
+        },
+        {
+                .code = "pending",
+                .detail = "mx",
+                .headline = N_("YOUR MX IS BEING LOOKED UP"),
+                .text = N_("meshd asks the name servers of {domain}."),
+                .quote = N_("The last attempt ended with:"),
         },
         {
                 .code = "mta_down",
                 .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
                 .text = N_("Mail for {domain} can't be delivered. Your mail server doesn't answer."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("{start_mta}\nIf it is not at port 25 of this machine, type: meshctl setup home "
+                             "HOST PORT"),
         },
         {
                 .code = "mta_defers",
@@ -32,10 +61,19 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Your mail server answers, but accepts no mail at present. Relays queue your mail "
                            "meanwhile."),
                 .quote = N_("Its reply was:"),
-                .remedy = N_("meshctl doctor\nIf nothing is wrong here, read the log of your mail server."),
+                .remedy =
+                        N_("journalctl -u meshd-ingress@{net}    shows the replies of your mail server\nIts "
+                           "own log says why. When you have changed something, type: meshctl check"),
         },
         {
-                .code = "mta_defers_messages",
+                .code = "mta_defers",
+                .detail = "reported",
+                .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
+                           "queued there, and are tried again. With greylisting that is normal."),
+                .quote = N_("{member} reports this reply:"),
+        },
+        {
+                .code = "mta_rejects_messages",
                 .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
                 .text = N_("Your mail server has deferred several attempts in a row, and has accepted no "
                            "message since. Their number: {count}. With greylisting, or if they were spam, "
@@ -45,13 +83,12 @@ const struct message_template diagnosis_templates[] = {
                              "your mail server.\nDo its DNS resolver and its content filter work?"),
         },
         {
-                .code = "mta_refuses_messages",
+                .code = "mta_rejects_messages",
+                .detail = "refused",
                 .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
                 .text = N_("Your mail server has refused several messages in a row, and has accepted none "
                            "since. Their number: {count}. If they were spam, that is normal."),
                 .quote = N_("Its last reply was:"),
-                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of "
-                             "your mail server."),
         },
         {
                 .code = "mta_queue_stuck",
@@ -59,8 +96,15 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Your mail server has accepted mail for {domain}, but has not put it into the "
                            "mailboxes. Messages in its own queue: {count}."),
                 .quote = N_("It gives this reason:"),
-                .remedy = N_("repair what it names, such as a content filter. mailq lists the "
-                             "messages.\nThen type: sendmail -q; meshctl check"),
+                .remedy = N_("repair what it names, such as a content filter or a full mailbox. mailq lists "
+                             "the messages.\nThen type: sendmail -q; meshctl check"),
+        },
+        {
+                .code = "mta_queue_stuck",
+                .detail = "mailbox",
+                .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
+                           "queue: {count}."),
+                .quote = N_("The reply was:"),
         },
         {
                 .code = "mta_queue_held",
@@ -82,9 +126,9 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "disk_full",
                 .headline = N_("YOUR DISK IS FULL"),
-                .text = N_("The disk with /var/lib/meshd-ingress is full. So the ingress can't receive "
-                           "messages. Relays queue your mail meanwhile."),
-                .remedy = "meshctl doctor",
+                .text = N_("The disk with {path} is full. Mail that needs space there is deferred."),
+                .remedy = N_("delete what you don't need. To see what is large, type: du -axh $(findmnt -no "
+                             "TARGET -T {path}) | sort -h | tail"),
         },
         {
                 .code = "mta_no_postmaster",
@@ -111,7 +155,7 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("THIS SERVER HAS NO TLS KEY"),
                 .text = N_("meshd can't read /etc/meshd/{net}/tls.pem. Friends identify this server by that "
                            "key."),
-                .remedy = "meshctl doctor",
+                .remedy = N_("meshctl init    makes a new one, if the file is lost"),
         },
         {
                 .code = "ingress_down",
@@ -119,15 +163,16 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("The ingress receives your mail from your relays, on port {port}. It doesn't run, "
                            "or doesn't report. Relays queue your mail meanwhile."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("systemctl restart meshd-ingress@{net}\nIf that doesn't help, type: journalctl "
+                             "-u meshd-ingress@{net}"),
         },
         {
-                .code = "ingress_rule_missing",
+                .code = "ingress_down",
+                .detail = "no_rule",
                 .headline = N_("YOUR INGRESS HAS LOST ITS ROUTING RULE"),
                 .text = N_("That rule is missing, or another, such as a tunnel's, is ahead of it. Then the "
                            "ingress can't show your mail server the sender's address. So it accepts nothing. "
                            "Relays queue your mail meanwhile."),
-                .remedy = "systemctl restart meshd-ingress@{net}",
         },
         {
                 .code = "client_rewritten",
@@ -150,7 +195,8 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("YOUR VPN IS DOWN"),
                 .text = N_("This machine doesn't have its VPN address, {vpn_address}. Relays queue your mail "
                            "meanwhile."),
-                .remedy = "meshctl doctor",
+                .remedy = N_("systemctl restart {vpn_unit}@{net}\nIf your VPN has another name, start that. "
+                             "If it has another address, type: meshctl config set vpn_address ADDRESS"),
         },
 
         /* Diagnoses of STAGE_RELAYS */
@@ -159,11 +205,6 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("YOU HAVE NO FRIEND YET"),
                 .text = N_("You and a friend give each other the line that meshctl key prints."),
                 .remedy = N_("meshctl friend add 'LINE'    with the line of your friend"),
-        },
-        {
-                .code = "relays_pending",
-                .headline = N_("YOUR FRIENDS ARE BEING ASKED"),
-                .text = N_("meshd asks your friends to relay for you. This takes some seconds."),
         },
         {
                 .code = "key_not_accepted",
@@ -176,10 +217,16 @@ const struct message_template diagnosis_templates[] = {
                 .code = "relay_not_connected",
                 .headline = N_("NO RELAY IS CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. Relays queue your mail meanwhile."),
-                .remedy =
-                        N_("meshctl doctor\nIf nothing is wrong here, ask your friends to type the same.\nIf "
-                           "that doesn't help, {member} may not have your line yet. There type: meshctl "
-                           "friend add"),
+                .remedy = N_("ask your friends to type: meshctl doctor\nIf nothing is wrong there, type "
+                             "here: systemctl restart {vpn_unit}@{net}\nIf the VPN has never connected, "
+                             "compare the lines of meshctl key: each of you needs the other's."),
+        },
+        {
+                .code = "relay_not_allowed",
+                .headline = N_("NO FRIEND MAY CARRY YOUR MAIL YET"),
+                .text = N_("{member} offers to be your relay, but you have not allowed it. A relay can read "
+                           "the mail that it carries."),
+                .remedy = N_("meshctl friend allow {handle}    if you trust {member} with your mail"),
         },
         {
                 .code = "no_relay_offered",
@@ -187,22 +234,39 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Your friends are connected, but none of them is a relay."),
                 .remedy = N_("ask a friend with a public address to type: meshctl setup relay"),
         },
+        {
+                .code = "no_relay_offered",
+                .detail = "none_fixed",
+                .headline = N_("NO FRIEND WITH A FIXED ADDRESS RELAYS"),
+                .text = N_("Without a pool, you set the addresses of your MX by hand. That needs a relay "
+                           "with a fixed address. Yours have addresses that change, or they are draining."),
+        },
 
         /* Diagnoses of STAGE_DNS */
         {
-                .code = "dns_no_answer",
+                .code = "domain_ns_faulty",
                 .headline = N_("THE NAME SERVERS OF {domain} DON'T ANSWER"),
                 .text = N_("No name server of {domain} answers this machine, and its resolver has no MX "
                            "either. Senders that get no answer try again for some days."),
                 .quote = N_("The error was:"),
                 .remedy = N_("report this to the provider where you edit the DNS of {domain}. Are the name "
-                             "servers your own? Then start them.\nThen type: meshctl check"),
+                             "servers your own? Then repair them.\nThen type: meshctl check"),
         },
         {
-                .code = "dns_pending",
-                .headline = N_("THE DNS OF {domain} IS BEING TESTED"),
-                .text = N_("meshd asks each name server of {domain}, and tests its other MX hosts."),
-                .quote = N_("The last attempt ended with:"),
+                .code = "domain_ns_faulty",
+                .detail = "disagree",
+                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
+                .text = N_("The name server {host} gives other MX records for {domain} than the rest. Each "
+                           "sender asks only one. After a change that is normal for some minutes."),
+                .quote = N_("{host} answers:"),
+        },
+        {
+                .code = "domain_ns_faulty",
+                .detail = "one_down",
+                .headline = N_("A NAME SERVER OF {domain} DOESN'T ANSWER"),
+                .text = N_("{host}, a name server of {domain}, doesn't answer. Senders ask another. But "
+                           "relays need the answers of two name servers to trust your MX."),
+                .quote = N_("The error was:"),
         },
         {
                 .code = "dns_only_by_resolver",
@@ -216,54 +280,22 @@ const struct message_template diagnosis_templates[] = {
                         "this to the provider where you edit the DNS of {domain}.\nThen type: meshctl check"),
         },
         {
-                .code = "dns_inside_view",
-                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
-                .text = N_("The name server on this machine gives meshd an MX for {domain} that doesn't name "
-                           "you. Your relays report that it does name you. With split-horizon DNS that is "
-                           "normal, but meshd can't test what senders see."),
-        },
-        {
-                .code = "dns_servers_disagree",
-                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
-                .text = N_("The name server {host} gives other MX records for {domain} than the rest. Each "
-                           "sender asks only one. After a change that is normal for some minutes."),
-                .quote = N_("{host} answers:"),
-                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Is {host} your "
-                             "own? Then repair it.\nThen type: meshctl check"),
-        },
-        {
-                .code = "dns_expired_signatures",
-                .headline = N_("THE DNSSEC SIGNATURES OF {domain} HAVE EXPIRED"),
-                .text = N_("The DNSSEC signatures that {host} gives for {domain} expired at {expired}. "
-                           "Senders that validate can't look up your MX there. They try again for some days, "
-                           "and then the mail bounces."),
-                .remedy = N_("sign the zone again, or report this to its DNS provider. To do without DNSSEC, "
-                             "delete the DS record of {domain} at your registrar.\nThen type: meshctl check"),
-        },
-        {
-                .code = "dns_bad_signatures",
+                .code = "domain_bogus",
                 .headline = N_("THE DNSSEC SIGNATURES OF {domain} ARE NOT VALID"),
                 .text = N_("{domain} has a DS record, but {host} gives no signatures that are valid for it "
                            "now. Senders that validate can't look up your MX there. They try again for some "
                            "days, and then the mail bounces."),
-                .remedy = N_("sign the zone again, or report this to its DNS provider. To do without DNSSEC, "
-                             "delete the DS record of {domain} at your registrar.\nThen type: meshctl check"),
+                .remedy = N_("is this machine's clock right? Then sign the zone again, or report this to its "
+                             "DNS provider. After a change of provider, the registrar needs the new DS "
+                             "record.\nThen type: meshctl check"),
         },
         {
-                .code = "domain_ns_down",
-                .headline = N_("A NAME SERVER OF {domain} DOESN'T ANSWER"),
-                .text = N_("{host}, a name server of {domain}, doesn't answer. Senders ask another. But "
-                           "relays need the answers of two name servers to trust your MX."),
-                .quote = N_("The error was:"),
-                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Is {host} your "
-                             "own? Then repair it.\nThen type: meshctl check"),
-        },
-        {
-                .code = "pool_not_configured",
-                .headline = N_("THE NAME OF YOUR COMMUNITY'S ZONE IS MISSING"),
-                .text = N_("meshd.conf doesn't name the pool, the DNS zone of your community. Your friends "
-                           "know its name."),
-                .remedy = N_("with that name, type: meshctl config set pool NAME"),
+                .code = "domain_bogus",
+                .detail = "expired",
+                .headline = N_("THE DNSSEC SIGNATURES OF {domain} HAVE EXPIRED"),
+                .text = N_("The DNSSEC signatures that {host} gives for {domain} expired at {expired}. "
+                           "Senders that validate can't look up your MX there. They try again for some days, "
+                           "and then the mail bounces."),
         },
         {
                 .code = "pool_not_delegated",
@@ -274,117 +306,183 @@ const struct message_template diagnosis_templates[] = {
                              "that publishes it: meshctl setup dns"),
         },
         {
-                .code = "pool_publisher_down",
+                .code = "pool_down",
                 .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
                 .text = N_("Mail for the whole community stays queued at the senders."),
                 .quote = N_("The error was:"),
-                .remedy = "{ask}meshctl doctor",
+                .remedy = N_("{ask}meshctl setup dns\nIf the name servers of {parent} don't answer either, "
+                             "tell the friend who has that domain."),
+                .unknown_member = N_("the friends who publish the zone"),
         },
         {
-                .code = "pool_no_answer",
-                .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
-                .text = N_("Mail for the whole community stays queued at the senders."),
-                .quote = N_("The error was:"),
-                .remedy = N_("meshctl doctor\nIf nothing is wrong here, ask the friends who publish {pool} "
-                             "to type the same."),
-        },
-        {
-                .code = "pool_name_missing",
-                .headline = N_("A NAME SERVER DOESN'T KNOW YOUR MX"),
-                .text = N_("The name server {host} has no address for {mx}. Mail bounces when its sender "
-                           "asks that server."),
-                .remedy = N_(
-                        "ask who runs {host} to type: meshctl doctor\nUntil then take {mx} out of your MX"),
-        },
-        {
-                .code = "pool_bogus",
+                .code = "ds_wrong",
                 .headline = N_("SENDERS REJECT THE SIGNATURES OF YOUR POOL"),
                 .text = N_("{pool} has a DS record, but no name server has a copy that validates. Senders "
                            "who check DNSSEC defer the mail of all members. Some bounce it after a day."),
                 .remedy = "meshctl dnssec",
+                .unknown_member = N_("a former publisher"),
         },
         {
-                .code = "pool_foreign_address",
+                .code = "ds_wrong",
+                .detail = "missing",
+                .text = N_("No DS record names the key of the name server {host}. Resolvers that validate "
+                           "reject its answers, and some don't try another server."),
+        },
+        {
+                .code = "ds_wrong",
+                .detail = "unknown_key",
+                .text = N_(
+                        "{parent} has a DS record for {pool} whose key no publisher has. If it is mistyped, "
+                        "a name server fails. If it is somebody else's, that key can forge the zone."),
+        },
+        {
+                .code = "ds_wrong",
+                .detail = "unused",
+                .text = N_("{parent} still has a DS record for the key of {member}, who runs no name server "
+                           "of {pool}. That key can still sign the zone."),
+        },
+        {
+                .code = "ns_misleads",
                 .headline = N_("A NAME SERVER SENDS YOUR MAIL TO A FOREIGN ADDRESS"),
                 .text = N_(
                         "The name server {host} gives the address {address} for {mx}. That is none of your "
                         "relays. Whoever has that address can receive your mail. If it is a publisher's, "
                         "that name server may have an old copy, or its publisher doesn't know you."),
-                .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
-                             "NS {host}.\nUntil then take {mx} out of your MX"),
+                .remedy = N_("ask who runs {host} to type: meshctl doctor\nIf no member runs it, check the "
+                             "setting pool. It must name a zone of its own, which only meshd fills.\nUntil "
+                             "then, use your old MX in place of {mx}"),
+                .removal = N_("ask who runs {host} to type: meshctl doctor\nIf that doesn't help, ask the "
+                              "friend who has the domain {parent} to delete this DNS record: {pool}. NS "
+                              "{host}.\nUntil then, use your old MX in place of {mx}"),
+        },
+        {
+                .code = "ns_misleads",
+                .detail = "no_address",
+                .headline = N_("A NAME SERVER DOESN'T KNOW YOUR MX"),
+                .text = N_("The name server {host} has no address for {mx}. Mail bounces when its sender "
+                           "asks that server."),
         },
 
         /* Diagnoses of STAGE_MX */
         {
-                .code = "mx_pending",
-                .headline = N_("YOUR MX IS BEING LOOKED UP"),
-                .text = N_("meshd asks the name servers of {domain}."),
-                .quote = N_("The last attempt ended with:"),
-        },
-        {
                 .code = "mx_absent",
                 .headline = N_("{domain} HAS NO MX YET"),
                 .text = N_("Without an MX, mail goes to the address of {domain} itself. That ends with the "
-                           "first MX. So add these two records together."),
-                .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 10 {domain}.\n{domain}. MX 50 "
-                             "{mx}.\nThen type: meshctl check"),
+                           "first MX. So add these records together."),
+                .remedy =
+                        N_("add in the DNS of {domain}:\n{records}{domain}. MX 10 {domain}.\n{domain}. MX 50 "
+                           "{mx}.\nThen type: meshctl check"),
                 .caveat = dane_caveat,
         },
         {
                 .code = "mx_elsewhere",
                 .headline = N_("THE MX OF {domain} DOESN'T NAME YOUR RELAYS YET"),
                 .text = N_("The MX is {preference} {host}, and mail arrives as before. Leave that record, "
-                           "and add one more."),
-                .remedy = N_("add in the DNS of {domain}:\n{domain}. MX 50 {mx}.\nThen type: meshctl check"),
+                           "and add another MX."),
+                .remedy = N_("add in the DNS of {domain}:\n{records}{domain}. MX 50 {mx}.\nThen type: "
+                             "meshctl check"),
                 .caveat = dane_caveat,
         },
         {
-                .code = "mx_missing_dot",
-                .headline = N_("YOUR MAIL BOUNCES NOW. END THE NAME WITH A DOT"),
-                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
-                           "added to it."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
-                             "{mx}.\nThen type: meshctl check"),
-        },
-        {
-                .code = "mx_backup_missing_dot",
-                .headline = N_("THE MX OF {domain} LACKS ITS FINAL DOT"),
-                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
-                           "added to it. Mail still arrives through the other MX."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
-                             "{mx}.\nThen type: meshctl check"),
-        },
-        {
-                .code = "mx_unknown_member",
+                .code = "mx_wrong_name",
                 .headline = N_("THE MX OF {domain} NAMES NOBODY"),
                 .text = N_("The MX is {preference} {host}. No member has this name. Mail sent there is "
                            "deferred, and bounces after some days."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
+                .remedy = N_("in the DNS of {domain} change this MX to:\n{records}{domain}. MX {preference} "
                              "{mx}.\nThen type: meshctl check"),
         },
         {
-                .code = "mx_old_server",
+                .code = "mx_wrong_name",
+                .detail = "missing_dot",
+                .headline = N_("YOUR MAIL BOUNCES NOW. END THE NAME WITH A DOT"),
+                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
+                           "added to it."),
+        },
+        {
+                .code = "mx_wrong_name",
+                .detail = "backup_missing_dot",
+                .headline = N_("THE MX OF {domain} LACKS ITS FINAL DOT"),
+                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
+                           "added to it. Mail still arrives through the other MX."),
+        },
+        {
+                .code = "mx_wrong_name",
+                .detail = "alias",
+                .headline = N_("THE MX OF {domain} IS AN ALIAS"),
+                .text = N_("The MX is {preference} {host}. That is a CNAME that leads to relays. They accept "
+                           "mail only if the MX itself has your name. So they defer it, and it bounces after "
+                           "some days."),
+        },
+        {
+                .code = "mx_wrong_name",
+                .detail = "old_server",
                 .headline = N_("YOUR MAIL STILL GOES TO YOUR OLD SERVER"),
                 .text = N_("The MX of {domain} is {preference} {host}. That name belongs to another server, "
                            "probably your old one. Whoever has that server gets your mail."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
-                             "{mx}.\nThen type: meshctl check"),
         },
         {
-                .code = "mx_other_member",
+                .code = "mx_wrong_name",
+                .detail = "other_member",
                 .headline = N_("YOUR MX NAMES {member}, NOT YOU"),
                 .text = N_("The MX of {domain} is {preference} {host}. That is the name of another member. "
                            "Mail sent there doesn't reach you."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{domain}. MX {preference} "
-                             "{mx}.\nThen type: meshctl check"),
         },
         {
-                .code = "mx_former_relay",
-                .headline = N_("YOUR MX NAMES A RELAY THAT YOU NO LONGER USE"),
-                .text = N_("{domain} has the MX {preference} {host}. That server is not a friend's, or it "
-                           "refuses or loses test messages. Senders still deliver there."),
-                .remedy = N_("delete this DNS record: {domain}. MX {preference} {host}.\nThen type: meshctl "
-                             "doctor"),
+                .code = "mx_addresses_wrong",
+                .headline = N_("YOUR MX HAS AN ADDRESS THAT IS NO RELAY'S"),
+                .text = N_("Your MX {host} has the address {address}. That is none of your relays. Whoever "
+                           "has that address can receive your mail, or bounce it."),
+                .remedy =
+                        N_("give {host} these addresses, and no others:\n{records}Then type: meshctl check"),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "wrong_host",
+                .headline = N_("YOUR MX HAS AN ADDRESS THAT IS NO RELAY'S"),
+                .text = N_("Your MX {host} has the address {address}. {member} no longer answers there. "
+                           "Whoever has that address can receive your mail, or bounce it."),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "none",
+                .headline = N_("YOUR MX HAS NO ADDRESS"),
+                .text = N_("Your MX {host} has no A record. Senders skip it. If they find no other MX, the "
+                           "mail bounces."),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "missing",
+                .text = N_("{member} relays for you, but your MX {host} lacks its address. So it gets none "
+                           "of your mail."),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "draining",
+                .text = N_("{member} is draining, or wants to leave. Your MX {host} still has its address, "
+                           "{address}. If {member} is back soon, you need not change that."),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "dynamic",
+                .text = N_("Your MX {host} has the address of {member}, {address}. That address can change, "
+                           "and then somebody else may get your mail."),
+        },
+        {
+                .code = "pool_not_configured",
+                .headline = N_("{domain} NEEDS A POOL"),
+                .text = N_("DANE protects the mail for {domain} today. An MX without TLSA records would end "
+                           "that. Your relays have those only in a pool: a signed zone that two of you "
+                           "publish. Your mail arrives as before."),
+                .remedy = N_("agree with your friends on a name for the pool, such as "
+                             "mx.libre.example.\nWith that name, type: meshctl config set pool NAME"),
+        },
+        {
+                .code = "pool_not_configured",
+                .detail = "mta_sts",
+                .headline = N_("{domain} NEEDS A POOL"),
+                .text = N_("{domain} has an MTA-STS policy. Senders such as Gmail deliver only to hosts with "
+                           "a certificate. Your relays can get one only in a pool: a zone that two of you "
+                           "publish. Your mail arrives as before."),
         },
         {
                 .code = "mx_would_lose_dane",
@@ -411,7 +509,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = "meshctl doctor",
         },
         {
-                .code = "mx_host_refuses",
+                .code = "mx_host_harmful",
                 .headline = N_("AN MX OF {domain} REFUSES YOUR MAIL"),
                 .text = N_("{domain} also has the MX {preference} {host}. That host refused mail for "
                            "postmaster@{domain} in a test from this machine. Mail that it refuses bounces: "
@@ -421,32 +519,42 @@ const struct message_template diagnosis_templates[] = {
                              "meshctl check"),
         },
         {
-                .code = "mx_host_unknown",
+                .code = "mx_host_harmful",
+                .detail = "former_relay",
+                .headline = N_("YOUR MX NAMES A RELAY THAT YOU NO LONGER USE"),
+                .text = N_("{domain} has the MX {preference} {host}. That server is not a friend's, or it "
+                           "refuses or loses test messages. Senders still deliver there."),
+        },
+        {
+                .code = "mx_host_untested",
+                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .text = N_(
+                        "{domain} also has the MX {preference} {host}. This machine gets no SMTP session "
+                        "there, or is itself turned away. So meshd doesn't know what it answers to senders. "
+                        "Some providers block outgoing port 25, and some routers their own address."),
+                .quote = N_("The test ended with:"),
+                .remedy = N_(
+                        "does {host} lead to this server, through a router? Then keep it, and type: meshctl "
+                        "config set public_address {host}\nIf it is another server, ask who runs it whether "
+                        "it passes your mail on. Only one that you have given up needs no MX record."),
+                .removal = N_("if it is mistyped, delete this record in the DNS of {domain}: MX {preference} "
+                              "{host}\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_host_untested",
+                .detail = "foreign",
+                .headline = N_("MAIL FOR {domain} ALSO GOES TO ANOTHER SERVER"),
+                .text = N_("{domain} also has the MX {preference} {host}. That is not an address of this "
+                           "machine, and senders try it no later than your relays. meshd can't test whether "
+                           "the mail that it takes reaches you."),
+                .quote = N_("The test ended with:"),
+        },
+        {
+                .code = "mx_host_untested",
+                .detail = "unknown",
                 .headline = N_("AN MX OF {domain} NAMES NOBODY"),
                 .text = N_("{domain} also has the MX {preference} {host}. No member has this name, so it "
                            "takes no mail. Is it mistyped?"),
-                .remedy = N_("correct or delete this record in the DNS of {domain}: MX {preference} "
-                             "{host}\nThen type: meshctl check"),
-        },
-        {
-                .code = "mx_host_foreign",
-                .headline = N_("MAIL FOR {domain} ALSO GOES TO ANOTHER SERVER"),
-                .text = N_("{domain} also has the MX {preference} {host}. That is another machine, and "
-                           "senders try it no later than your relays. meshd can't test whether the mail that "
-                           "it takes reaches you."),
-                .quote = N_("The test ended with:"),
-                .remedy = N_("is it your old MX? Then delete this record in the DNS of {domain}: MX "
-                             "{preference} {host}\nThen type: meshctl check"),
-        },
-        {
-                .code = "mx_host_unreachable",
-                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
-                .text = N_("{domain} also has the MX {preference} {host}. This machine gets no SMTP session "
-                           "there, so meshd doesn't know what it answers to senders. Some providers block "
-                           "outgoing port 25."),
-                .quote = N_("The test ended with:"),
-                .remedy = N_("is it your old MX? Then delete this record in the DNS of {domain}: MX "
-                             "{preference} {host}\nThen type: meshctl check"),
         },
 
         /* Diagnoses of STAGE_REACHABILITY */
@@ -454,27 +562,54 @@ const struct message_template diagnosis_templates[] = {
                 .code = "canary_pending",
                 .headline = N_("YOUR RELAYS ARE BEING TESTED"),
                 .text = N_("A test message, a canary, is sent through each relay as any sender would send "
-                           "it. This takes some seconds; with greylisting, some minutes."),
-                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+                           "it. This takes some seconds."),
+                .quote = N_("The last one through {member} ended with:"),
         },
         {
                 .code = "relay_fails",
                 .headline = N_("MAIL THROUGH {member} DOESN'T ARRIVE"),
-                .text = N_("Test messages through {member} fail: {detail}. And {member} is still in DNS. A "
-                           "relay that fails leaves DNS within some minutes, but only if half of your relays "
-                           "are left."),
-                .quote = N_("The last one that {witness} sent to {member} ended with:"),
-                .remedy = N_("ask {member} to type: meshctl status\nIf that isn't mended, and you have "
-                             "another relay, type: meshctl friend remove {handle}"),
+                .text = N_(
+                        "Test messages through {member} fail: {detail}. And {member} is still in DNS. A "
+                        "relay that fails leaves a pool within some minutes, but only if half of your relays "
+                        "are left. An address that you have set by hand stays."),
+                .quote = N_("The last one through {member} ended with:"),
+                .remedy = N_("ask {member} to type: meshctl status"),
+                .removal = N_("ask {member} to type: meshctl status\nIf that isn't mended, type: meshctl "
+                              "friend deny {handle}"),
         },
         {
-                .code = "canary_unsent",
+                .code = "canary_pending",
+                .detail = "unsent",
                 .headline = N_("YOUR RELAYS ARE UNTESTED"),
-                .text = N_(
-                        "Nobody can send a test message to {member}. Neither this server nor another friend "
-                        "of yours gets out by port 25. Mail may well arrive, but nothing proves it."),
-                .remedy = N_("allow outgoing connections to port 25 here, or add a friend who has "
-                             "them.\nThen type: meshctl check"),
+                .text = N_("Relays accept your mail only when your MX names you. So no test message can pass "
+                           "yet."),
+        },
+        {
+                .code = "pending",
+                .detail = "answers",
+                .headline = N_("A NAME SERVER IS NOT UP TO DATE YET"),
+                .text = N_("The answer of {host} for {mx} doesn't match your relays yet. After a change, "
+                           "this can take a minute."),
+        },
+        {
+                .code = "pool_relays_missing",
+                .headline = N_("A NAME SERVER LEAVES OUT YOUR RELAYS"),
+                .text = N_("The name server {host} gives fewer than half of your relays for {mx}, or a "
+                           "server that doesn't relay for you. So your mail is delayed, or too few relays "
+                           "get all of it."),
+                .remedy = N_("ask its publisher why. There, meshctl why {domain} shows the reason for each "
+                             "relay."),
+                .removal = N_("ask its publisher why. There, meshctl why {domain} shows the reason for each "
+                              "relay.\nIf that lists your relays, ask the friend who has the domain {parent} "
+                              "to delete this DNS record: {pool}. NS {host}."),
+        },
+        {
+                .code = "relay_unreached",
+                .headline = N_("{member} IS UNTESTED FROM THE INTERNET"),
+                .text = N_("{member} is in DNS, and test messages pass through it in the VPN. But neither "
+                           "this server nor another publisher has reached its port 25 from the Internet."),
+                .remedy = N_("allow outgoing connections to port 25 here, or find a second publisher.\nIf "
+                             "that doesn't help, {ask}meshctl doctor"),
         },
         {
                 .code = "relay_unreachable",
@@ -486,9 +621,9 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "relay_wrong_host",
                 .headline = N_("{member} HAS A WRONG PUBLIC ADDRESS"),
-                .text = N_("Another mail server answers at the public address of {member}. So the zone "
-                           "leaves {member} out."),
-                .quote = N_("That server greets as:"),
+                .text = N_("Another mail server answers at the public address of {member}. So {member} "
+                           "must stay out of DNS."),
+                .quote = N_("That server replies:"),
                 .remedy = N_("ask {member} to type, with the right address: meshctl config set "
                              "public_address ADDRESS"),
         },
@@ -516,7 +651,9 @@ const struct message_template diagnosis_templates[] = {
                            "{port}. It queues your mail meanwhile. Have you changed the port? Then {member} "
                            "uses the new one once it answers."),
                 .quote = N_("{member} reports this reason:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("let the addresses of your VPN reach port {port}. Does a firewall block or "
+                             "redirect them? To see its rules, type: nft list ruleset\nIf nothing is wrong "
+                             "here, ask {member} to type: meshctl doctor"),
         },
 
         {.code = NULL},

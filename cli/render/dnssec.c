@@ -17,8 +17,8 @@ const struct code_text copy_verdict_texts[] = {
         {"invalid", N_("its signatures are wrong")},
         {"expired", N_("its signatures have expired")},
         {"not-yet-valid", N_("its signatures are dated in the future")},
-        {"foreign-key", N_("it signs with a key that its publisher has not announced")},
-        {"stale", N_("the meshd of its publisher is silent, or has stopped signing")},
+        {"foreign-key", N_("it doesn't sign with the key of this server")},
+        {"stale", N_("the meshd of its publisher has stopped signing")},
         {"no-ds", N_("no DS record names its key")},
         {"lacks-key", N_("it lacks the key of another publisher")},
         {NULL, NULL},
@@ -41,10 +41,12 @@ static const struct code_text step_texts[] = {
                                "change that, its holder turns DNSSEC on at the registrar.")},
         {"repair-servers", N_("Add no record to %s now. First every name server has to serve a good copy. "
                               "On each that doesn't, type: meshctl doctor")},
-        {"turn-on",
-                N_("Every name server serves a good copy. Ask each publisher to confirm its record: "
-                   "meshctl dnssec shows the same there. Then, to turn DNSSEC and DANE on for all members, "
-                   "ask whoever manages %s to add all these records in one change:")},
+        {"turn-on", N_("Every name server serves a good copy. To turn DNSSEC and DANE on for all members, "
+                       "each publisher types this command, and sends its own record to whoever manages %s. "
+                       "That person adds the records of ALL publishers in one change. With one missing, mail "
+                       "is deferred.")},
+        {"ask-for-ds", N_("Ask the publisher whose key no DS record names to type this command, and to send "
+                          "the record to whoever manages %s.")},
         {"add-ds", N_("Ask whoever manages %s to add this, and then type this command again:")},
         {"wait-to-add-ns", N_("Don't add the NS record of this server yet. The other name servers and the "
                               "resolvers first have to learn its key. Type this command again in %s.")},

@@ -43,7 +43,7 @@ static const struct code_text failure_texts[] = {
         {NULL, NULL},
 };
 
-struct reason_label failure_label(const char *name, const char *subject)
+static struct reason_label failure_label(const char *name, const char *subject)
 {
 	struct reason_label label;
 

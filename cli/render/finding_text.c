@@ -10,6 +10,7 @@
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
+#include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -36,13 +37,11 @@ static const struct code_text details[] = {
         {"too_many_domains", N_("you have too many domains there")},
 
         /* Of the findings about canaries */
-        {"unreachable", N_("port 25 doesn't answer")},
-        {"wrong_host", N_("another server answers at its address")},
+        {"unreachable", N_("port 25 doesn't answer in the VPN")},
         {"wrong_tls_key", N_("it doesn't show its MX key in TLS")},
         {"deferred", N_("they are deferred")},
         {"refused", N_("they are refused, so real mail bounces")},
         {"accepted", N_("they are accepted, but they don't arrive")},
-        {"unreported", N_("they don't arrive, and their senders report nothing")},
         {NULL, NULL},
 };
 
@@ -65,11 +64,80 @@ static void set_member_values(json_t *values, const json_t *member, const struct
 		        values, "ask", json_sprintf(_("ask %s to type: "), field_text(values, "member")));
 }
 
+static const char *start_mta(const json_t *view)
+{
+	if (field_equals(view, "mta", "postfix"))
+		return "systemctl restart postfix";
+	return field_equals(view, "mta", "exim") ? "systemctl restart exim4" : _("start your mail server");
+}
+
+/* Tests whether root's own checks have made `finding`. meshd can't add one: query_fetch() drops the list. */
+static bool is_fact(const json_t *view, const json_t *finding)
+{
+	const json_t *facts = json_object_get(view, "facts");
+
+	for (size_t i = 0; i < json_array_size(facts); i++) {
+		if (json_array_get(facts, i) == finding)
+			return true;
+	}
+	return false;
+}
+
+const json_t *finding_cause(const json_t *view, const json_t *finding)
+{
+	const json_t *facts = json_object_get(view, "facts");
+	enum finding_code code = finding_code_named(field_text(finding, "code"));
+
+	for (size_t i = 0; i < json_array_size(facts) && !is_fact(view, finding); i++) {
+		const json_t *fact = json_array_get(facts, i);
+		const char *domain = field_text(fact, "domain");
+
+		if (finding_code_explains(finding_code_named(field_text(fact, "code")), code) &&
+		        (domain[0] == '\0' || field_equals(finding, "domain", domain)))
+			return fact;
+	}
+	return NULL;
+}
+
+/* Returns a line with an A record of `host` for each address that a static MX should have. */
+static json_t *address_records_new(const json_t *view, const char *host)
+{
+	const json_t *addresses = json_object_get(view, "mx_addresses");
+	json_t *lines = json_string("");
+
+	for (size_t i = 0; i < json_array_size(addresses); i++) {
+		const char *address = json_string_value(json_array_get(addresses, i));
+		json_t *longer = json_sprintf(
+		        "%s%s. A %s\n", json_string_value(lines), host, address != NULL ? address : "");
+
+		json_decref(lines);
+		lines = longer;
+	}
+	return lines;
+}
+
+/* Sets {mx} and {records}. Without a pool, our name is in the domain itself. */
+static void set_mx_values(json_t *values, const json_t *view, const json_t *finding)
+{
+	bool has_pool = json_object_get(view, "mx") != NULL;
+
+	if (has_pool)
+		set_text(values, "mx", field_text(view, "mx"));
+	else
+		json_object_set_new(values, "mx",
+		        json_sprintf("%s.%s", field_text(view, "mx_label"), field_text(finding, "domain")));
+	if (field_equals(finding, "code", "mx_addresses_wrong"))
+		json_object_set_new(
+		        values, "records", address_records_new(view, field_text(finding, "host")));
+	else if (!has_pool)
+		json_object_set_new(values, "records", address_records_new(view, field_text(values, "mx")));
+}
+
 /* Returns a new object that maps each placeholder of messages.h to its text. */
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"net", "mx", "vpn_address", "public_address"};
+	static const char *const from_view[] = {"net", "vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_text(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *dot = strchr(pool, '.');
@@ -81,9 +149,9 @@ static json_t *placeholder_values(
 	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
 		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
-	set_text(values, "witness", member_label(field_object(finding, "witness")).text);
+	set_mx_values(values, view, finding);
 	set_text(values, "detail",
-	        code_text_get(field_equals(finding, "code", "ns_bogus") ? copy_verdict_texts : details,
+	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
 	set_text(values, "pool", pool);
 	set_text(values, "vpn_unit", strcmp(field_text(view, "vpn"), "wireguard") == 0 ? "wg-quick" : "tinc");
@@ -92,9 +160,12 @@ static json_t *placeholder_values(
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
 	json_object_set_new(values, "preference", json_sprintf("%lld", field_integer(finding, "preference")));
 	json_object_set_new(values, "count", json_sprintf("%lld", field_integer(finding, "count")));
-	set_text(values, "time", time_label(field_integer(view, "time"), false).text);
 	set_text(values, "expired", time_label(field_integer(finding, "expired"), false).text);
-	set_text(values, "friends_time", time_label(field_integer(finding, "friends_time"), false).text);
+	set_text(values, "time", time_label(field_integer(view, "time"), false).text);
+	set_text(values, "start_mta", start_mta(view));
+	set_text(values, "path", "/var/lib/meshd-ingress");
+	if (is_fact(view, finding))
+		json_object_update_new(values, json_deep_copy(finding));
 	if (config_error != NULL) {
 		struct rendered_config_error error =
 		        render_config_error(config_error, field_text(view, "net"));
@@ -105,8 +176,7 @@ static json_t *placeholder_values(
 	return values;
 }
 
-/* Translates `template` (NULL: "") and replaces each {name} by its value. Returns a string to free(). */
-static char *fill(const char *template, const json_t *values)
+char *fill_template(const char *template, const json_t *values)
 {
 	const char *rest = template != NULL ? _(template) : "";
 	char *text = NULL;
@@ -140,9 +210,9 @@ static char *fill_text(const struct message_template *template, const json_t *fi
 	char *text;
 
 	if (template->caveat == NULL || field_text(finding, "detail")[0] == '\0')
-		return fill(template->text, values);
+		return fill_template(template->text, values);
 	joined = json_sprintf("%s %s", _(template->text), _(template->caveat));
-	text = fill(json_string_value(joined), values);
+	text = fill_template(json_string_value(joined), values);
 	json_decref(joined);
 	return text;
 }
@@ -153,21 +223,20 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	        .text = N_("meshd reports {code}, which this meshctl doesn't know."),
 	        .remedy = "systemctl restart meshd@{net}",
 	};
-	const struct message_template *template =
-	        message_template_find(field_text(finding, "code"), field_text(finding, "failure"));
+	struct message_template known = message_template_find(
+	        field_text(finding, "code"), field_text(finding, "detail"), field_text(finding, "failure"));
+	const struct message_template *template = known.code != NULL ? &known : &unknown;
 	bool has_reason = reason_label(finding).text[0] != '\0';
+	bool is_removable = template->removal != NULL && field_flag(finding, "is_removable");
 	struct finding_text text;
 	json_t *values;
 
-	if (template == NULL)
-		template = &unknown;
 	values = placeholder_values(view, finding, template);
 	set_text(values, "code", field_text(finding, "code"));
-	text.headline =
-	        fill(template->headline != NULL ? template->headline : N_("THIS SERVER NEEDS YOU"), values);
+	text.headline = fill_template(template->headline, values);
 	text.text = fill_text(template, finding, values);
-	text.quote = fill(has_reason ? template->quote : NULL, values);
-	text.remedy = fill(template->remedy, values);
+	text.quote = fill_template(has_reason ? template->quote : NULL, values);
+	text.remedy = fill_template(is_removable ? template->removal : template->remedy, values);
 	json_decref(values);
 	return text;
 }
@@ -182,6 +251,7 @@ void finding_text_free(struct finding_text *text)
 
 void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent)
 {
+	const json_t *cause = finding_cause(view, finding);
 	struct finding_text text = finding_text_new(view, finding);
 
 	print_wrapped(out, column, text.text);
@@ -190,7 +260,12 @@ void finding_print(FILE *out, const json_t *view, const json_t *finding, int col
 		print_wrapped(out, indent, text.quote);
 		print_quotation(out, indent, reason_label(finding).text);
 	}
-	print_remedy(out, indent, text.remedy);
+	if (cause == NULL) {
+		print_remedy(out, indent, text.remedy);
+	} else {
+		fprintf(out, "%*s", indent, "");
+		finding_print(out, view, cause, indent, indent);
+	}
 	finding_text_free(&text);
 }
 
@@ -207,6 +282,7 @@ static json_t *text_with_quotation(const struct finding_text *text, const char *
 
 void finding_annotate(const json_t *view, json_t *finding)
 {
+	const json_t *cause = finding_cause(view, finding);
 	struct finding_text text;
 
 	if (!json_is_object(finding))
@@ -216,6 +292,11 @@ void finding_annotate(const json_t *view, json_t *finding)
 		json_object_set_new(finding, "text", text_with_quotation(&text, reason_label(finding).text));
 	else
 		set_text(finding, "text", text.text);
+	if (cause != NULL) {
+		finding_text_free(&text);
+		text = finding_text_new(view, cause);
+		set_text(finding, "explained_by", field_text(cause, "code"));
+	}
 	set_text(finding, "remedy", text.remedy);
 	finding_text_free(&text);
 }

@@ -21,11 +21,22 @@ struct finding_text {
 struct finding_text finding_text_new(const json_t *view, const json_t *finding);
 void finding_text_free(struct finding_text *text);
 
+/* Translates `template` (NULL: "") and replaces each {name} by that field of `values`. The caller frees it.
+ */
+char *fill_template(const char *template, const json_t *values);
+
+/* Returns the first of the view's "facts" that explains one of meshd's findings (findings.def), or NULL. */
+const json_t *finding_cause(const json_t *view, const json_t *finding);
+
 /*
- * Prints a finding's text, quoted reason and remedy. The text starts at `column`, where the cursor must be;
+ * Prints a finding's text, quoted reason and remedy; if a fact explains it, that fact in place of the remedy.
+ * The text starts at `column`, where the cursor must be;
  * the quotation and the remedy are indented by `indent`.
  */
 void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent);
 
-/* Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. */
+/*
+ * Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. If a
+ * fact explains it, the remedy is that of the fact, and "explained_by" has its code.
+ */
 void finding_annotate(const json_t *view, json_t *finding);

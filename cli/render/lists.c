@@ -87,7 +87,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 	if (field_flag(member, "requests_friendship"))
 		fprintf(out, ", %s", _("asks to be your friend"));
 	if (field_flag(member, "in_grace_period"))
-		fprintf(out, ", %s", _("known only through a blocked member"));
+		fprintf(out, ", %s", _("no longer connected; its name stays for up to 14 days"));
 	if (!is_friend && !field_flag(member, "is_self"))
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
@@ -95,6 +95,9 @@ static void print_member(FILE *out, const json_t *member, double total)
 	print_queue_level(out, field_object(member, "queue"));
 	if (field_flag(member, "is_behind_nat"))
 		fprintf(out, "  %s\n", _("Both of you are behind NAT. For the remedy, type: meshctl status"));
+	else if (is_friend && !field_flag(member, "connected") && field_flag(member, "names_us"))
+		fprintf(out, "  %s\n",
+		        _("It has your line. If it is running, type at both servers: meshctl doctor"));
 	else if (is_friend && !field_flag(member, "connected"))
 		fprintf(out, "  %s\n",
 		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));

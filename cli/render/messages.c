@@ -4,20 +4,34 @@
 #include <stddef.h>
 #include <string.h>
 
-static const struct message_template *find_in(
-        const struct message_template *table, const char *code, const char *failure)
+/* Returns the entry of `code` whose detail is exactly `detail` ("": none), or NULL. */
+static const struct message_template *find(const char *code, const char *detail, const char *failure)
 {
-	for (; table->code != NULL; table++) {
-		if (strcmp(table->code, code) == 0 &&
-		        (table->failure == NULL || strcmp(table->failure, failure) == 0))
-			return table;
+	static const struct message_template *const tables[] = {
+	        diagnosis_templates, warning_templates, fact_templates, NULL};
+
+	for (size_t i = 0; tables[i] != NULL; i++) {
+		for (const struct message_template *entry = tables[i]; entry->code != NULL; entry++) {
+			if (strcmp(entry->code, code) == 0 &&
+			        strcmp(entry->detail != NULL ? entry->detail : "", detail) == 0 &&
+			        (entry->failure == NULL || strcmp(entry->failure, failure) == 0))
+				return entry;
+		}
 	}
 	return NULL;
 }
 
-const struct message_template *message_template_find(const char *code, const char *failure)
+struct message_template message_template_find(const char *code, const char *detail, const char *failure)
 {
-	const struct message_template *diagnosis = find_in(diagnosis_templates, code, failure);
+	const struct message_template *general = find(code, "", failure);
+	const struct message_template *special = find(code, detail, failure);
+	struct message_template template = {.code = NULL};
 
-	return diagnosis != NULL ? diagnosis : find_in(warning_templates, code, failure);
+	if (general == NULL)
+		return template;
+	template = special != NULL ? *special : *general;
+	template.remedy = general->remedy;
+	template.removal = general->removal;
+	template.unknown_member = general->unknown_member;
+	return template;
 }

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The wording of every diagnosis and warning, by its code (proto/health/finding.h).
+ * The wording of every diagnosis and warning, by its code (proto/health/findings.def).
  *
  * Each text is an untranslated template. finding_text.c translates it and replaces these placeholders:
  *
  *   {member}       the member concerned, as a label for people
- *   {witness}      the member that sent the canary whose reply is quoted
  *   {handle}       {member} as the argument of a command: its name, or a prefix of its key
  *   {as}           " as OTHER_NAME" if that member's name is too like another's to be used; else nothing
  *   {key}          that member's whole key
  *   {ask}          "ask MEMBER to type: ", or nothing if the member is this server
  *   {domain} {host} {address} {preference} {count}     the finding's fields of the same meaning
  *   {pool}         the pool zone, and {parent} the zone that delegates it
+ *   {records}      the A records of a static MX, each with a line feed; nothing if the MX is in a pool
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
- *   {time} {friends_time}                              our clock and our friends', as local time
- *   {expired}      when a signature expired, as local time
+ *   {expired}      when a signature expired, as local time; {time} is the present
  *   {net} {mx} {vpn_address} {public_address} {port}   facts about this server
  *   {vpn_unit}     the name of the VPN's systemd unit, before the "@"
+ *   {start_mta}    the command that starts the home's mail server, if it is known; else words
+ *   {path}         the directory of the ingress, unless a fact names another
  *   {config_error} {config_remedy}                     what is wrong in a configuration file
  *
  * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`.
@@ -26,6 +27,8 @@
 
 struct message_template {
 	const char *code;
+	/* If set, the entry only words this case of its code: it has no remedy, removal or unknown_member. */
+	const char *detail;
 	const char *failure;  /* it is only for findings with this failure, and precedes the code's other; or
 	                         NULL */
 	const char *headline; /* first line of `status`; NULL if the code never makes the headline */
@@ -33,14 +36,16 @@ struct message_template {
 	const char *caveat;   /* follows the text if the finding has a detail; or NULL */
 	const char *quote;    /* introduces the finding's quoted `reason`; NULL if it has none */
 	const char *remedy;   /* one step per line; NULL if the operator can only wait */
+	/* Replaces the remedy if the finding "is_removable". For advice to delete something. */
+	const char *removal;
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
 };
 
-/* The tables of diagnosis_messages.c and warning_messages.c. Each ends with a NULL code. */
-extern const struct message_template diagnosis_templates[], warning_templates[];
+/* The tables of the three *_messages.c. Each ends with a NULL code. */
+extern const struct message_template diagnosis_templates[], warning_templates[], fact_templates[];
 
 /*
- * Returns the template (static storage) for a finding with `code` and `failure` ("": none), or NULL if this
- * version does not know the code.
+ * Returns the template for a finding with `code`, `detail` and `failure` ("": none). It has the remedy of the
+ * code, whatever the detail. Its own `code` is NULL if this version does not know the code.
  */
-const struct message_template *message_template_find(const char *code, const char *failure);
+struct message_template message_template_find(const char *code, const char *detail, const char *failure);

@@ -8,17 +8,31 @@
 
 enum { NAME_COLUMNS = 16, DNS_COLUMNS = 17, STATE_COLUMNS = 12, CANARY_COLUMNS = 16 };
 
-/* Texts for the column "in DNS" of a relay that is left out of DNS, by the code of the reason. */
-static const struct code_text exclusions[] = {
-        {"not-listed", N_("no")},
-        {"stepped-back", N_("no: stepped back")},
-        {"not-alive", N_("no: silent")},
-        {"not-reached", N_("no: unreached")},
-        {"unverified", N_("no: unreached")},
-        {"home-unreachable", N_("no: cut off")},
-        {"wrong-host", N_("no: wrong host")},
+/* Why we count a relay as failing, by its status (proto/membership/relay_decision.h). */
+static const struct code_text faults[] = {
+        {"not_serving", N_("it has not agreed to relay for you yet")},
+        {"draining", N_("it is draining")},
+        {"no_session", N_("it is not connected")},
+        {"mta_down", N_("it says that its Postfix is down")},
+        {"canaries_fail", N_("test messages through it fail")},
+        {"not_retested", N_("it failed before meshd started, and has not passed a test since")},
         {NULL, NULL},
 };
+
+/* Prints our own decision on a relay that fails. */
+static void print_decision(FILE *out, const json_t *relay)
+{
+	const char *standing = field_text(relay, "standing");
+
+	if (standing[0] == '\0' || strcmp(standing, "good") == 0)
+		return;
+	fputs("    ", out);
+	if (field_flag(relay, "is_left_out"))
+		fprintf(out, _("Left out: %s.\n"), code_text_get(faults, standing));
+	else
+		fprintf(out, _("Kept, since most of your relays fail: %s.\n"),
+		        code_text_get(faults, standing));
+}
 
 /* Prints `text`, padded to `columns` with at least one blank. printf() would pad by bytes, not characters. */
 static void print_cell(FILE *out, const char *text, int columns)
@@ -28,28 +42,35 @@ static void print_cell(FILE *out, const char *text, int columns)
 	fprintf(out, "%s%*s", text, gap > 1 ? gap : 1, "");
 }
 
-static void print_relay(FILE *out, const json_t *relay, double total)
+static void print_in_dns(FILE *out, const json_t *view, const json_t *relay)
+{
+	long long giving = field_integer(relay, "name_servers"),
+	          all = field_integer(view, "name_server_count");
+	char text[64];
+
+	if (giving > 0 && giving < all)
+		snprintf(text, sizeof text, _("at %lld of %lld"), giving, all);
+	else
+		snprintf(text, sizeof text, "%s", field_flag(relay, "in_dns") ? _("yes") : _("no"));
+	print_cell(out, text, DNS_COLUMNS);
+}
+
+static void print_relay(FILE *out, const json_t *view, const json_t *relay, double total)
 {
 	long long messages = field_integer(relay, "messages");
 	bool has_canary = json_object_get(relay, "canary_age_s") != NULL;
 
 	fputs("  ", out);
 	print_cell(out, member_label(relay).text, NAME_COLUMNS - 2);
-	print_cell(out,
-	        field_flag(relay, "in_dns") ? _("yes")
-	                                    : code_text_get(exclusions, field_text(relay, "exclusion")),
-	        DNS_COLUMNS);
+	print_in_dns(out, view, relay);
 	print_cell(out, evidence_word(field_text(relay, "state")), STATE_COLUMNS);
-	if (field_flag(relay, "is_self")) {
-		fprintf(out, "%s\n", _("this server"));
-		return;
-	}
 	print_cell(out, has_canary ? ago_label(field_integer(relay, "canary_age_s")).text : _("none yet"),
 	        CANARY_COLUMNS);
 	if (messages > 0 && total > 0)
 		fprintf(out, "%.0f %% (%lld)\n", 100 * (double)messages / total, messages);
 	else
 		fprintf(out, "%s\n", _("none"));
+	print_decision(out, relay);
 }
 
 void print_relay_lines(FILE *out, const json_t *view)
@@ -67,5 +88,42 @@ void print_relay_lines(FILE *out, const json_t *view)
 	print_cell(out, _("last canary"), CANARY_COLUMNS);
 	fprintf(out, "%s\n", _("mail in 30 days"));
 	for (size_t i = 0; i < json_array_size(relays); i++)
-		print_relay(out, json_array_get(relays, i), total);
+		print_relay(out, view, json_array_get(relays, i), total);
+}
+
+/* A publisher's decision on a relay, by its status (proto/pool/relay_filter.h). */
+static const struct code_text listings[] = {
+        {"reached", N_("listed: it answers")},
+        {"kept", N_("listed: it doesn't answer, but neither do most of the others")},
+        {"last_resort", N_("listed: the member leaves it out, but no other answers")},
+        {"left_out", N_("not listed: the member leaves it out")},
+        {"silent", N_("not listed: it doesn't answer")},
+        {"unprobed", N_("not listed: its address is not tested yet")},
+        {"wrong_host", N_("not listed: another server answers at its address")},
+        {NULL, NULL},
+};
+
+const char *listing_text(const char *listing)
+{
+	return code_text_get(listings, listing);
+}
+
+void print_listing_lines(FILE *out, const json_t *view, size_t max)
+{
+	const json_t *entries = json_object_get(view, "listings");
+	const char *previous = "";
+
+	for (size_t i = 0; i < json_array_size(entries) && i < max; i++) {
+		const json_t *entry = json_array_get(entries, i), *member = field_object(entry, "member");
+
+		if (!field_equals(member, "key", previous))
+			fprintf(out, _("In your copy of the zone, under the name of %s:\n"),
+			        member_label(member).text);
+		previous = field_text(member, "key");
+		fputs("  ", out);
+		print_cell(out, member_label(field_object(entry, "relay")).text, NAME_COLUMNS - 2);
+		fprintf(out, "%s\n", listing_text(field_text(entry, "listing")));
+	}
+	if (json_array_size(entries) > max)
+		fprintf(out, "%s\n", _("There are more. For one domain, type: meshctl why DOMAIN"));
 }

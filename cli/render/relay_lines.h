@@ -10,3 +10,9 @@
 
 /* Prints a table of the "relay_paths" in the answer to `status`; nothing if there are none. */
 void print_relay_lines(FILE *out, const json_t *view);
+
+/* Returns the translated text for a publisher's decision; an unknown `listing` as it is. */
+const char *listing_text(const char *listing);
+
+/* Prints the first `max` "listings" in the answer to `status` or `why`: our decisions as a publisher. */
+void print_listing_lines(FILE *out, const json_t *view, size_t max);

@@ -12,15 +12,14 @@
 
 typedef void render_fn(FILE *out, const json_t *view);
 
-void render_status(FILE *out, const json_t *view);  /* status.c */
-void render_why(FILE *out, const json_t *view);     /* why.c */
-void render_members(FILE *out, const json_t *view); /* lists.c */
-void render_routes(FILE *out, const json_t *view);  /* lists.c */
-void render_queue(FILE *out, const json_t *view);   /* lists.c */
-void render_dnssec(FILE *out, const json_t *view);  /* dnssec.c */
-void render_log(FILE *out, const json_t *view);     /* lists.c */
-void render_trace(FILE *out, const json_t *view);   /* trace.c */
-void render_policy(FILE *out, const json_t *view);  /* outbound.c: "OK", or "DEFER" and the reason */
+void render_status(FILE *out, const json_t *view);            /* status.c */
+void render_why(FILE *out, const json_t *view);               /* why.c */
+void render_members(FILE *out, const json_t *view);           /* lists.c */
+void render_routes(FILE *out, const json_t *view);            /* lists.c */
+void render_queue(FILE *out, const json_t *view);             /* lists.c */
+void render_dnssec(FILE *out, const json_t *view);            /* dnssec.c */
+void render_log(FILE *out, const json_t *view);               /* lists.c */
+void render_trace(FILE *out, const json_t *view);             /* trace.c */
 void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
 void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
 
@@ -45,3 +44,12 @@ const char *stage_description(const char *stage);
  * for any other code; the caller then shows the mail server's reply.
  */
 const char *refusal_cause_text(const char *cause);
+
+/*
+ * Returns a new array of what `doctor` lists: the "facts" of a status, then those of meshd's findings that
+ * need action, and that no fact explains.
+ */
+json_t *doctor_findings_new(const json_t *view);
+
+/* Prints that list. */
+void render_doctor(FILE *out, const json_t *view);

@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/render/age.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/outage.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
@@ -48,7 +49,7 @@ json_t *status_headline_new(const json_t *view)
 	if (cause == NULL)
 		return json_string(calm != NULL ? calm : _("THIS SERVER NEEDS YOU"));
 	text = finding_text_new(view, cause);
-	headline = json_string(text.headline);
+	headline = json_string(text.headline[0] != '\0' ? text.headline : _("THIS SERVER NEEDS YOU"));
 	finding_text_free(&text);
 	return headline;
 }
@@ -98,6 +99,9 @@ static bool is_same_condition(const json_t *a, const json_t *b)
 
 	if (strcmp(code, field_text(field_object(b, "diagnosis"), "code")) != 0)
 		return false;
+	if (code[0] == '\0' && a != b &&
+	        (field_object(a, "static_mx") != NULL || field_object(b, "static_mx") != NULL))
+		return false; /* each has a host of its own */
 	return code[0] != '\0' || strcmp(field_text(a, "preferred_mx"), field_text(b, "preferred_mx")) == 0;
 }
 
@@ -112,6 +116,31 @@ static long long oldest_test_age_s(const json_t *domain)
 		oldest_s = age_s > oldest_s ? age_s : oldest_s;
 	}
 	return oldest_s;
+}
+
+/* Says that the addresses of the MX are set by hand, and what the next step towards a pool is. */
+static void print_static_mx(FILE *out, const json_t *view, const json_t *domain)
+{
+	const json_t *mx = field_object(domain, "static_mx");
+	const char *pool = field_text(view, "pool");
+
+	if (mx == NULL)
+		return;
+	fprintf(out, "  %s\n",
+	        _("You set the addresses of your MX by hand. A pool would keep them up to date."));
+	if (pool[0] == '\0')
+		fprintf(out, "  %s\n", _("To begin one, each of you types: meshctl config set pool NAME"));
+	else if (!field_flag(mx, "is_pool_ready"))
+		fprintf(out,
+		        _("  %s is not ready yet. Two relays publish it, and type there:\n  meshctl setup "
+		          "dns\n"),
+		        pool);
+	else
+		fprintf(out,
+		        _("  %s is ready. Replace the MX %s by:\n    %s. MX %lld %s.\n  Keep the A records "
+		          "of the old name for two more days.\n"),
+		        pool, field_text(mx, "host"), field_text(domain, "domain"),
+		        field_integer(mx, "preference"), field_text(view, "mx"));
 }
 
 static void print_working_path(FILE *out, const json_t *view, const json_t *domain)
@@ -130,9 +159,8 @@ static void print_working_path(FILE *out, const json_t *view, const json_t *doma
 	if (preferred_mx[0] != '\0')
 		fprintf(out,
 		        _("  Mail takes this path only while %s doesn't answer.\n  That MX has a lower "
-		          "preference number. Is it the old MX? You can delete it\n  when meshctl doctor "
-		          "finds nothing wrong.\n"),
-		        preferred_mx);
+		          "preference number. To see what it does for you, type:\n  meshctl why %s\n"),
+		        preferred_mx, field_text(domain, "domain"));
 }
 
 /* Prints the stages before that of the diagnosis, then the diagnosis. */
@@ -197,6 +225,26 @@ static void print_domain_group(FILE *out, const json_t *view, size_t index)
 		print_working_path(out, view, first);
 	else
 		print_failed_path(out, view, first);
+	/* Until a new pool is published, nobody reports on our own relay, so the domain may be untested. */
+	if (!field_equals(first, "state", "broken"))
+		print_static_mx(out, view, first);
+}
+
+/* Names those against whom several relays are no protection (SPEC 16.1). */
+static void print_trusted(FILE *out, const json_t *view)
+{
+	const json_t *publishers = json_object_get(view, "publishers");
+	const json_t *only_link = field_object(view, "only_link");
+
+	if (json_array_size(json_object_get(view, "relay_paths")) == 0 || json_array_size(publishers) == 0)
+		return;
+	fprintf(out, "%s\n", _("You have to trust these. Each could take or stop all your mail:"));
+	fprintf(out, _("  the registrars of your domains and of %s\n"), field_text(view, "pool"));
+	fputs(_("  the publishers: "), out);
+	print_members(out, publishers);
+	fputc('\n', out);
+	if (only_link != NULL)
+		fprintf(out, _("  %s, your only link to the publishers\n"), member_label(only_link).text);
 }
 
 static void print_signed_pools(FILE *out, const json_t *view)
@@ -258,10 +306,13 @@ static void print_newest_in_quarantine(FILE *out, const json_t *newest)
 		fprintf(out, "%s\n\n", _("The newest, with the sender and Subject that they claim:"));
 	for (size_t i = 0; i < json_array_size(newest); i++) {
 		const json_t *message = json_array_get(newest, i);
+		char claims[2048];
 
-		fprintf(out, "%s  <%s> -> <%s>\n  > %s\n\n", field_text(message, "id"),
-		        field_text(message, "sender"), field_text(message, "recipient"),
-		        field_text(message, "subject"));
+		snprintf(claims, sizeof claims, "<%s> -> <%s>\n%s", field_text(message, "sender"),
+		        field_text(message, "recipient"), field_text(message, "subject"));
+		fprintf(out, "%s\n", field_text(message, "id"));
+		print_quotation(out, 2, claims);
+		fputc('\n', out);
 	}
 }
 
@@ -279,32 +330,93 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 	        field_integer(view, "quarantine_days"));
 }
 
+/* Returns a new array of the diagnoses of the view's domains, then its warnings. */
+static json_t *findings_of_meshd(const json_t *view)
+{
+	const json_t *domains = json_object_get(view, "domains");
+	json_t *findings = json_array();
+
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		json_array_append(findings, field_object(json_array_get(domains, i), "diagnosis"));
+	json_array_extend(findings, json_object_get(view, "warnings"));
+	return findings;
+}
+
+/* Prints the facts that are not shown as the cause of another finding. */
+static void print_other_facts(FILE *out, const json_t *view)
+{
+	const json_t *facts = json_object_get(view, "facts");
+	json_t *findings = findings_of_meshd(view);
+
+	for (size_t i = 0; i < json_array_size(facts); i++) {
+		const json_t *fact = json_array_get(facts, i);
+		bool is_shown = false;
+
+		for (size_t k = 0; k < json_array_size(findings); k++)
+			is_shown |= finding_cause(view, json_array_get(findings, k)) == fact;
+		if (!is_shown)
+			finding_print(out, view, fact, 0, 2);
+	}
+	json_decref(findings);
+}
+
+json_t *doctor_findings_new(const json_t *view)
+{
+	json_t *list = json_array(), *findings = findings_of_meshd(view);
+
+	json_array_extend(list, json_object_get(view, "facts"));
+	for (size_t i = 0; i < json_array_size(findings); i++) {
+		json_t *finding = json_array_get(findings, i);
+
+		if (field_flag(finding, "needs_action") && finding_cause(view, finding) == NULL)
+			json_array_append(list, finding);
+	}
+	json_decref(findings);
+	return list;
+}
+
+void render_doctor(FILE *out, const json_t *view)
+{
+	json_t *findings = doctor_findings_new(view);
+
+	if (json_array_size(json_object_get(view, "facts")) == 0)
+		fprintf(out, "%s\n",
+		        _("Nothing is wrong that only root can see. For the rest, type: meshctl status"));
+	for (size_t i = 0; i < json_array_size(findings); i++)
+		finding_print(out, view, json_array_get(findings, i), 0, 2);
+	json_decref(findings);
+}
+
 void render_status(FILE *out, const json_t *view)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
 
 	print_headline(out, view);
+	print_outage(out, view);
 	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
 		print_domain_group(out, view, i);
 	print_relay_lines(out, view);
+	print_trusted(out, view);
 	print_quarantine(out, view);
 	print_services(out, view);
+	print_listing_lines(out, view, NAMES_SHOWN);
 	print_signed_pools(out, view);
+	print_other_facts(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		finding_print(out, view, json_array_get(warnings, i), 0, 2);
-	if (json_array_size(warnings) == 0 && calm_headline(view) != NULL)
+	if (json_array_size(warnings) + json_array_size(json_object_get(view, "facts")) == 0 &&
+	        calm_headline(view) != NULL)
 		print_remedy(out, 0, _("nothing"));
 }
 
 void annotate_status(json_t *view)
 {
-	const json_t *domains = json_object_get(view, "domains");
-	const json_t *warnings = json_object_get(view, "warnings");
+	json_t *findings = findings_of_meshd(view);
 
 	json_object_set_new(view, "headline", status_headline_new(view));
-	finding_annotate(view, field_object(view, "cause"));
-	for (size_t i = 0; i < json_array_size(domains); i++)
-		finding_annotate(view, field_object(json_array_get(domains, i), "diagnosis"));
-	for (size_t i = 0; i < json_array_size(warnings); i++)
-		finding_annotate(view, json_array_get(warnings, i));
+	json_array_append(findings, field_object(view, "cause"));
+	json_array_extend(findings, json_object_get(view, "facts"));
+	for (size_t i = 0; i < json_array_size(findings); i++)
+		finding_annotate(view, json_array_get(findings, i));
+	json_decref(findings);
 }

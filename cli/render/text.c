@@ -130,7 +130,10 @@ static size_t quotation_line_length(const char *text, size_t width)
 		if (text[length] == ' ')
 			return length;
 	}
-	return width;
+	length = width;
+	while (length > 1 && is_continuation_byte(text[length]))
+		length--;
+	return length;
 }
 
 void print_quotation(FILE *out, int column, const char *text)

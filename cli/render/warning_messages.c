@@ -11,12 +11,6 @@ const struct message_template warning_templates[] = {
 
         /* Warnings about this server */
         {
-                .code = "clock_skew",
-                .text = N_("The clock of this machine says {time}. Your friends' clocks say {friends_time}."),
-                .remedy =
-                        N_("timedatectl set-ntp true\nIf that doesn't help, type: date -s '{friends_time}'"),
-        },
-        {
                 .code = "no_role",
                 .text = N_("This server has no role yet. It can have one of these, or both."),
                 .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here\n"
@@ -24,9 +18,9 @@ const struct message_template warning_templates[] = {
                              "for friends"),
         },
         {
-                .code = "no_domains",
+                .code = "no_role",
+                .detail = "no_domains",
                 .text = N_("This server has no domain of its own yet."),
-                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here"),
         },
         {
                 .code = "config_invalid",
@@ -38,12 +32,31 @@ const struct message_template warning_templates[] = {
                 .code = "listen_failed",
                 .text = N_("Friends can't connect: meshd can't listen at {vpn_address}."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("ss -lntp    shows which program has the port\nStop that one, or type: meshctl "
+                             "config set port PORT"),
         },
         {
                 .code = "resolver_down",
                 .text = N_("This machine's DNS resolver doesn't answer. So your outgoing mail is deferred."),
-                .remedy = "meshctl doctor",
+                .remedy = N_("write a resolver that answers, such as your provider's, into /etc/resolv.conf: "
+                             "nameserver ADDRESS"),
+        },
+        {
+                .code = "alert_not_sent",
+                .text = N_("The last alert could not be sent. So you may not hear of a fault. meshd keeps "
+                           "trying."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("correct alert_to or alert_command in meshd.conf. A mail leaves by port 25 of "
+                             "this machine, or else goes straight to the MX.\nThen type: meshctl check"),
+        },
+        {
+                .code = "outbound_stuck",
+                .headline = N_("MAIL THAT YOU SEND IS STUCK"),
+                .text = N_("Your mail server can't hand mail from {domain} to the friends who send it out. "
+                           "Messages in its queue: {count}. After some days they bounce."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("ask those friends to type: meshctl doctor\nThey need a running relay, and an "
+                             "outbound_limit that is not used up.\nThen type: sendmail -q; meshctl check"),
         },
         {
                 .code = "relay_mta_down",
@@ -62,26 +75,18 @@ const struct message_template warning_templates[] = {
                              "meshd-relay@{net}; meshctl doctor"),
         },
         {
-                .code = "relay_mta_defers",
+                .code = "relay_mta_down",
+                .detail = "defers",
                 .headline = N_("YOUR RELAY DEFERS ALL MAIL"),
                 .text = N_("Your relay answers, but accepts no mail at present. Meanwhile mail goes through "
                            "other relays."),
                 .quote = N_("Its reply was:"),
-                .remedy = N_("meshctl doctor\nIf it finds nothing, type: journalctl -u meshd-relay@{net}"),
         },
         {
                 .code = "domain_unclaimed",
                 .text = N_("Mail for {domain} is deferred. Its MX leads to this machine, but it is not one "
                            "of your domains. If its mailboxes are not here, ignore this."),
                 .remedy = "meshctl domain add {domain}",
-        },
-        {
-                .code = "mailbox_defers",
-                .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
-                           "queue: {count}."),
-                .quote = N_("The reply was:"),
-                .remedy = N_("mailq    shows the recipients\nWhen the mailbox has space again, type: "
-                             "sendmail -q; meshctl check"),
         },
         {
                 .code = "observe_mode",
@@ -103,10 +108,17 @@ const struct message_template warning_templates[] = {
                              "meshd-relay@{net}; meshctl doctor"),
         },
         {
-                .code = "maps_write_failed",
+                .code = "state_not_writable",
                 .text = N_("The relay's lookup tables can't be written."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = "chown -hR meshd /var/lib/meshd/{net}",
+        },
+        {
+                .code = "state_not_writable",
+                .detail = "roster",
+                .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
+                           "which queues your mail."),
+                .quote = N_("The error was:"),
         },
         {
                 .code = "zone_update_failed",
@@ -142,28 +154,17 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("let your router or your client for dynamic DNS update {host}"),
         },
         {
-                .code = "port25_pending",
+                .code = "pending",
+                .detail = "port25",
                 .text = N_("The publishers are testing whether the Internet reaches this server. This takes "
                            "some minutes."),
         },
         {
                 .code = "port25_unreachable",
                 .text = N_("Your relay is not reachable from the Internet at {public_address}, port 25."),
-                .remedy = "meshctl doctor",
-        },
-        {
-                .code = "port25_refuses",
-                .text = N_("The Internet reaches port 25 here, but your friends' tests are turned away "
-                           "before they can name a recipient. Another server at that port can do that."),
-                .quote = N_("{witness} got this reply:"),
-                .remedy = N_("meshctl doctor\nIf it finds nothing, type: journalctl -u meshd-relay@{net}"),
-        },
-        {
-                .code = "roster_write_failed",
-                .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
-                           "which queues your mail."),
-                .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
+                .remedy = N_("is that your public address? Then let port 25 through at your firewall and "
+                             "your router, and ask whether your provider blocks it.\nIf it is not, type: "
+                             "meshctl config set public_address ADDRESS"),
         },
         {
                 .code = "client_hidden_by_proxy",
@@ -194,14 +195,33 @@ const struct message_template warning_templates[] = {
 
         /* Warnings about the pool's name servers */
         {
-                .code = "zone_transfer_pending",
-                .text = N_("Your name server doesn't transfer the zone {pool} from meshd."),
-                .remedy = "meshctl doctor",
-        },
-        {
-                .code = "own_ns_not_delegated",
+                .code = "own_ns_not_set_up",
                 .text = N_("{pool} has no NS record for your name server yet."),
                 .remedy = "meshctl setup dns",
+        },
+        {
+                .code = "own_ns_frozen",
+                .text = N_("You no longer publish {pool}, but senders still ask your name server {host}. Its "
+                           "copy of the zone is getting old."),
+                .remedy = N_("ask a friend who runs a relay to type: meshctl setup dns\nYours is the only "
+                             "name server that answers. Keep it and its NS record until another does."),
+                .removal = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
+                              "NS {host}."),
+        },
+        {
+                .code = "publisher_reaches_nobody",
+                .headline = N_("THIS PUBLISHER REACHES NO RELAY"),
+                .text = N_(
+                        "This server reaches no other relay on port 25, although {member} says that its "
+                        "relay is up. So your copy of the zone may lack working relays, or keep dead ones."),
+                .quote = N_("The test of {member} ended with:"),
+                .remedy = N_("allow outgoing connections to port 25 here.\nIf they are allowed, ask {member} "
+                             "to type: meshctl doctor"),
+        },
+        {
+                .code = "own_ns_not_set_up",
+                .detail = "no_transfer",
+                .text = N_("Your name server doesn't transfer the zone {pool} from meshd."),
         },
         {
                 .code = "single_name_server",
@@ -214,22 +234,8 @@ const struct message_template warning_templates[] = {
                 .code = "own_ns_down",
                 .text = N_("Your name server doesn't answer."),
                 .quote = N_("The error was:"),
-                .remedy = "meshctl doctor",
-        },
-        {
-                .code = "ns_down",
-                .text = N_("The name server {host} doesn't answer."),
-                .quote = N_("The error was:"),
-                .remedy = N_(
-                        "ask {member} to type: meshctl doctor\nIs that server gone for good? Then ask the "
-                        "friend who has the domain {parent} to delete this DNS record: {pool}. NS {host}."),
-                .unknown_member = N_("its operator"),
-        },
-        {
-                .code = "ns_abandoned",
-                .text = N_("The name server {host} doesn't answer any more. It was run by {member}."),
-                .remedy = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
-                             "NS {host}."),
+                .remedy = N_("meshctl setup dns\nIf that doesn't help, let port 53 through at your firewall "
+                             "and your router, for UDP and TCP."),
         },
         {
                 .code = "ns_stale",
@@ -237,12 +243,6 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("ask who runs {host} to let it transfer the zone from the name server of "
                              "{member} again"),
                 .unknown_member = N_("its publisher"),
-        },
-        {
-                .code = "publisher_silent",
-                .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
-                           "{pool} gets old. Mail can be deferred, or bounce."),
-                .remedy = N_("ask {member} to type: meshctl doctor"),
         },
         {
                 .code = "dnssec_ready",
@@ -253,53 +253,50 @@ const struct message_template warning_templates[] = {
         {
                 .code = "ds_not_validated",
                 .text = N_("This server can't validate the DS records of {pool}. So it keeps the keys that "
-                           "it has: it learns no new publisher's, and drops no stolen one."),
+                           "it has: it learns no new publisher's, and drops no stolen one. If its clock is "
+                           "more than a week off, it signs no new zone."),
                 .quote = N_("The error was:"),
                 .remedy = N_("check the clock, and the resolver in /etc/resolv.conf. For the root's key, "
                              "type: apt install --reinstall dns-root-data"),
         },
         {
-                .code = "publisher_without_ds",
-                .text = N_("No DS record names the key of the name server {host}. Resolvers that validate "
-                           "reject its answers, and some don't try another server."),
-                .remedy = "meshctl dnssec",
-        },
-        {
-                .code = "ns_bogus",
+                .code = "ns_faulty",
                 .text = N_("Resolvers that validate reject answers of the name server {host}: {detail}. Some "
                            "don't try another server."),
-                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
-                             "{parent} to delete this DNS record: {pool}. NS {host}."),
+                .remedy = "{ask}meshctl doctor",
                 .unknown_member = N_("its operator"),
+                .removal = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
+                              "NS {host}."),
         },
         {
-                .code = "signatures_expiring",
+                .code = "ns_faulty",
+                .detail = "down",
+                .text = N_("The name server {host} doesn't answer."),
+                .quote = N_("The error was:"),
+        },
+        {
+                .code = "ns_faulty",
+                .detail = "abandoned",
+                .text = N_("The name server {host} doesn't answer any more. It was run by {member}."),
+        },
+        {
+                .code = "ns_faulty",
+                .detail = "publisher_silent",
+                .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
+                           "{pool} gets old. Mail can be deferred, or bounce."),
+        },
+        {
+                .code = "ns_faulty",
+                .detail = "expiring",
                 .text = N_("The name server {host} has an old copy of {pool}. Days until its signatures "
                            "expire: {count}."),
-                .remedy = N_("{ask}meshctl doctor\nIf that doesn't help, ask the friend who has the domain "
-                             "{parent} to delete this DNS record: {pool}. NS {host}."),
-                .unknown_member = N_("its operator"),
-        },
-        {
-                .code = "ds_without_key",
-                .text = N_(
-                        "{parent} has a DS record for {pool} whose key no publisher has. If it is mistyped, "
-                        "a name server fails. If it is somebody else's, that key can forge the zone."),
-                .remedy = "meshctl dnssec",
-        },
-        {
-                .code = "ds_unused",
-                .text = N_("{parent} still has a DS record for the key of {member}, who runs no name server "
-                           "of {pool}. That key can still sign the zone."),
-                .remedy = "meshctl dnssec",
-                .unknown_member = N_("a former publisher"),
         },
         {
                 .code = "mx_without_tlsa",
                 .text = N_("{host}, an MX of {domain}, has no TLSA record that senders can validate. An "
                            "attacker on the path can pose as that host, so DANE doesn't protect the domain."),
-                .remedy = N_("if that host is in the pool, type: meshctl dnssec\nIf not, delete that MX "
-                             "record, or publish a TLSA record at _25._tcp.{host} in a signed zone"),
+                .remedy = N_("if that host is in the pool, type: meshctl dnssec\nIf not, publish a TLSA "
+                             "record at _25._tcp.{host} in a signed zone"),
         },
         {
                 .code = "single_path_to_publishers",
@@ -338,7 +335,7 @@ const struct message_template warning_templates[] = {
                 .code = "relay_withdrawn",
                 .text = N_("{member} is out of DNS, because test messages through it fail: {detail}. It "
                            "returns by itself when one arrives."),
-                .quote = N_("The last one that {witness} sent to {member} ended with:"),
+                .quote = N_("The last one through {member} ended with:"),
                 .remedy = N_("ask {member} to type: meshctl status"),
         },
         {
@@ -347,45 +344,6 @@ const struct message_template warning_templates[] = {
                            "{count} messages all came through your other relays."),
                 .remedy = N_("ask {member} what its relay does with your mail.\nIf you don't trust the "
                              "answer, type: meshctl friend remove {handle}"),
-        },
-        {
-                .code = "canaries_fail_here",
-                .text = N_("{member} reports that test messages through your relay fail: {detail}. While "
-                           "that lasts, {member} takes this server out of DNS if it can."),
-                .quote = N_("The last one that {witness} sent here ended with:"),
-                .remedy = N_("journalctl -u meshd-relay@{net} -g mesh-canary    shows what became of "
-                             "them\nThen type: systemctl restart meshd-relay@{net}; meshctl check"),
-        },
-        {
-                .code = "canaries_cannot_connect",
-                .text = N_("{member} reports that test messages don't reach your relay at "
-                           "{public_address}: {detail}. A firewall or a router can do that. While it lasts, "
-                           "{member} takes this server out of DNS if it can."),
-                .quote = N_("The last one that {witness} sent here ended with:"),
-                .remedy = N_("meshctl doctor\nThen type: meshctl check"),
-        },
-        {
-                .code = "relay_cannot_deliver",
-                .text = N_("{member} reports that it can't deliver to your mail server. Mail that it accepts "
-                           "stays queued there. Your other relays report no such problem."),
-                .quote = N_("{member} reports this reason:"),
-                .remedy = N_("meshctl doctor\nIf nothing is wrong here, ask {member} to type the same."),
-        },
-        {
-                .code = "own_quota_used_up",
-                .text = N_("{member} queues no more mail for {domain}: your queue quota there is used up. "
-                           "Messages queued there for this domain: {count}. While it cannot reach your "
-                           "server, senders get a 4xx reply and try again."),
-                .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
-                             "ask {member} to type: meshctl status"),
-        },
-        {
-                .code = "messages_refused",
-                .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
-                           "queued there, and are tried again. With greylisting that is normal."),
-                .quote = N_("{member} reports this reply:"),
-                .remedy = N_("journalctl -u meshd-ingress@{net}    shows the replies of your mail server\nIf "
-                             "you have changed something, type: meshctl check"),
         },
         {
                 .code = "messages_on_hold",

@@ -2,12 +2,15 @@
  *
  * `meshctl why DOMAIN`: all stages of an own domain, or why this relay accepts or defers another's.
  */
+#include <stdint.h>
 #include <string.h>
 
 #include "cli/i18n.h"
 #include "cli/output.h"
+#include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 
@@ -87,6 +90,29 @@ static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
 	}
 }
 
+/* Says what the operator would give up with the MX that senders prefer to the relays. */
+static void print_old_mx(FILE *out, const json_t *own)
+{
+	if (!field_equals(own, "state", "proven") || field_text(own, "preferred_mx")[0] == '\0')
+		return;
+	print_wrapped_with(out, 0,
+	        _("Senders try %s first. You can keep that MX. Without it, all mail is spread over your "
+	          "relays, and this changes:"),
+	        field_text(own, "preferred_mx"));
+	fputs("  - ", out);
+	print_wrapped(out, 4,
+	        _("Senders no longer see its CA certificate. Those that remember one, such as chasquid, "
+	          "defer your mail and then bounce it."));
+	fputs("  - ", out);
+	print_wrapped(out, 4, _("Relays offer no REQUIRETLS. Mail that demands it bounces."));
+	fputs("  - ", out);
+	print_wrapped_with(out, 4,
+	        _("Senders still come there until the TTL is over: %s. Keep its address and port 25 for that "
+	          "long."),
+	        age_text(field_integer(own, "mx_ttl_s")).text);
+	fprintf(out, "%s\n", _("Before you delete it, and again afterwards, type: meshctl doctor"));
+}
+
 static void print_claim(FILE *out, const char *domain, const json_t *claim)
 {
 	char remedy[1024];
@@ -131,6 +157,9 @@ void render_why(FILE *out, const json_t *view)
 		print_relayed_domain(out, view);
 	if (route_state[0] != '\0')
 		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));
+	print_relay_lines(out, view);
+	print_listing_lines(out, view, SIZE_MAX);
+	print_old_mx(out, own);
 }
 
 void annotate_why(json_t *view)

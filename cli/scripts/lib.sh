@@ -10,6 +10,7 @@
 #   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
 #   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
 #                        key and host are empty if the user cannot read the key file
+#   labels               the KEY16 of each friend and of the member, separated by spaces
 #   mta                  the operator's own mail server: postfix, exim or other
 #   vpn_address, port    where meshd listens
 #   ingress_port         where relays deliver our mail
@@ -18,6 +19,7 @@
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
+#   disk_free_min_mb     with less space, a disk counts as full
 #   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
 #   certificate          that setting: "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty: not set
 #
@@ -72,22 +74,58 @@ explain() {
 
 # --- Privileges ---
 
+# unprivileged OPTION... PROGRAM [ARGUMENT...]: runs PROGRAM with these options of setpriv(1), and returns its
+# status. Another process of that user could take PROGRAM over, and keep its descriptors. So PROGRAM gets none
+# of our terminal, not even for output, since such a descriptor can be read too. It writes to pipes, and
+# loses control characters in its errors. The new session keeps it from opening /dev/tty.
+unprivileged() (
+	set +e
+	[ ! -t 0 ] || exec </dev/null
+	exec 3>&1
+	helper_status=$(
+		{
+			{
+				{
+					setsid -w setpriv --no-new-privs "$@" \
+						3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-
+					echo $? >&4
+				} 2>&1 >&5 | tr -d '\000-\010\013-\037\177' >&2
+			} 5>&1 | cat >&3
+		} 4>&1
+	)
+	exit "${helper_status:-1}"
+)
+
 # as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd
-# can write only in this way. The new session keeps PROGRAM from typing into root's terminal (TIOCSTI).
+# can write only in this way.
 as_meshd() {
 	if getent group meshd-ingress >/dev/null; then
 		set -- --groups meshd-ingress "$@"
 	else
 		set -- --clear-groups "$@"
 	fi
-	setsid -w setpriv --no-new-privs \
-		--reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" \
+	unprivileged --reuid "$(stat -c %u "$var" 2>/dev/null || id -u nobody)" \
 		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }
 
-# meshd_job NAME <REQUEST: runs a job of meshd, with its rights. agent/jobs/codec/ describes the lines.
+# meshd_job NAME <REQUEST: runs a job of meshd, with its rights. proto/jobs.c has the fields of its JSON.
 meshd_job() {
 	as_meshd meshd --net "$net" --job "$1"
+}
+
+# mx_of DOMAIN: prints the answer of the job mx-lookup.
+mx_of() {
+	printf '{"domains": ["%s"]}' "$1" | meshd_job mx-lookup | jq -c '.answers[0]'
+}
+
+# delegation_of POOL: prints the result of the job delegation. Its answer is .pools[0].
+delegation_of() {
+	printf '{"pools": [{"pool": "%s"}]}' "$1" | meshd_job delegation
+}
+
+# lacks_zone POOL: succeeds if this machine's name server doesn't answer for the pool.
+lacks_zone() {
+	[ "$(printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial)" = 0 ]
 }
 
 # --- Changes and their journal ---
@@ -334,7 +372,7 @@ create_mx_key() (
 	mv "$1.new" "$1"
 )
 
-# ensure_mx_key: creates the key that this server shows at port 25 for names in the pool (SPEC 8.18). It
+# ensure_mx_key: creates the key that this server shows at port 25 for names in the pool (SPEC 8.7). It
 # stays after undo: copies of the zone may name it for weeks.
 ensure_mx_key() {
 	[ ! -e "$etc/mx.pem" ] || return 0

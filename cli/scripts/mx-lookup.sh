@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck disable=SC2154 # meshctl sets the variables of lib.sh
 #
-# For `meshctl domain add`: looks up the MX records of the domains on standard input, without root's rights.
+# For `meshctl domain add`: runs the job mx-lookup on standard input, without root's rights.
 set -eu
 # shellcheck source=cli/scripts/lib.sh
 . "$share/lib.sh"

@@ -124,6 +124,7 @@ revert_entry() {
 	notice) [ ! -e "$2" ] || { cat "$2" && rm "$2"; } ;;          # FILE
 	instance) remove_relay "$2" ;;                                # NET
 	mask) systemctl unmask --quiet "$2" ;;                        # UNIT
+	unit) systemctl disable --now "$2" 2>/dev/null || : ;;        # UNIT
 	file) rm -f "$2" ;;                                           # FILE
 	powerdns) pdnsutil delete-zone "$2" >/dev/null 2>&1 || : ;;   # ZONE
 	group) gpasswd -d "$2" "$3" >/dev/null 2>&1 || : ;;           # USER GROUP

@@ -4,6 +4,7 @@
 # The managed VPN (see cli/vpn.h). PEER is a friend's VPN address, and each HOST a name or an address at which
 # the Internet may find that friend; empty ones are ignored.
 #	vpn.sh create tinc|wireguard yes|ask	whether missing packages may be installed
+#	vpn.sh install tinc|wireguard		installs its packages, for a restored backup
 #	vpn.sh check-peer PEER KEY		fails if add-peer would harm another link
 #	vpn.sh add-peer PEER KEY HOST...
 #	vpn.sh remove-peer PEER
@@ -15,7 +16,7 @@ set -eu
 verb=$1
 shift
 former=$vpn
-[ "$verb" != create ] || vpn=$1
+case $verb in create | install) vpn=$1 ;; esac
 # shellcheck source=/dev/null
 . "$share/lib.sh"
 # shellcheck source=/dev/null
@@ -52,6 +53,13 @@ install_packages() {
 		die "Install these packages first: %s" "$packages"
 }
 
+# install_all yes|ask
+install_all() {
+	packages='' may_install=$1
+	require_program nft nftables
+	install_programs
+}
+
 # destroy_former: deletes the managed VPN of the other kind, which an earlier init has made.
 destroy_former() (
 	vpn=$former
@@ -74,13 +82,12 @@ start_vpn() {
 . "$share/vpn/$vpn.sh"
 case $verb in
 create)
-	packages='' may_install=$2
-	require_program nft nftables
-	install_programs
+	install_all "$2"
 	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_former
 	[ "$former" = "$vpn" ] || create
 	start_vpn
 	;;
+install) install_all yes ;;
 check-peer) check_peer "$@" ;;
 add-peer)
 	add_peer "$@"

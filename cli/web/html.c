@@ -72,3 +72,9 @@ void html_text(FILE *out, const char *format, ...)
 	write_escaped(out, text);
 	free(text);
 }
+
+void html_quotation(FILE *out, const char *text)
+{
+	if (text[0] != '\0')
+		html(out, "<q>%s</q>", text);
+}

@@ -15,3 +15,6 @@ void html(FILE *out, const char *markup, ...) __attribute__((format(printf, 2, 3
 
 /* Like fprintf(), but escapes the whole result. For translated formats. */
 void html_text(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Writes what another party said, set off from our own words; nothing for "". */
+void html_quotation(FILE *out, const char *text);

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/web/page.h"
 
-#include <string.h>
-
 #include "cli/i18n.h"
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/outage.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
+#include "cli/web/page_community.h"
+#include "cli/web/page_events.h"
 #include "cli/web/page_relays.h"
 #include "cli/web/tone.h"
 
 enum {
 	REFRESH_S = 30,
-	EVENTS_SHOWN = 12,
 	QUEUES_SHOWN = 8,
 	MIB = 1024 * 1024,
 };
@@ -57,17 +57,18 @@ static void write_header(FILE *out, const json_t *status)
 	json_decref(headline);
 }
 
+static void write_outage(FILE *out, const json_t *status)
+{
+	const struct outage_sentence waiting = waiting_sentence(status), kept = kept_sentence(status);
+
+	if (waiting.text[0] != '\0' || kept.text[0] != '\0')
+		html(out, "<section id='outage'><p>%s</p><p>%s</p></section>\n", waiting.text, kept.text);
+}
+
 static void write_footer(FILE *out)
 {
 	html(out, "<footer><span>correomesh %s</span><a href='metrics'>%s</a></footer>\n</html>\n",
 	        CORREOMESH_VERSION, _("Metrics"));
-}
-
-/* Writes what another party said, set off from our own words. */
-static void write_quotation(FILE *out, const char *text)
-{
-	if (text[0] != '\0')
-		html(out, "<q>%s</q>", text);
 }
 
 /* --- Findings --- */
@@ -85,7 +86,7 @@ static void write_finding(FILE *out, const json_t *status, const json_t *finding
 	html(out, "<div class='finding %s'><p>%s %s</p>",
 	        field_flag(finding, "needs_action") ? TONE_BAD : TONE_UNSURE, text.text, text.quote);
 	if (text.quote[0] != '\0')
-		write_quotation(out, reason_label(finding).text);
+		html_quotation(out, reason_label(finding).text);
 	if (text.remedy[0] != '\0')
 		html(out, "<pre>%s%s</pre>", _("To do: "), text.remedy);
 	html(out, "</div>\n");
@@ -106,7 +107,7 @@ static void write_findings(FILE *out, const json_t *status)
 		html(out, "</section>\n");
 }
 
-/* --- Queues, quarantine, friends --- */
+/* --- Queues and quarantine --- */
 
 /* Opens a section that shows a title and one prominent number. */
 static void open_figure(FILE *out, const char *id, const char *title, double number)
@@ -129,7 +130,7 @@ static void write_queue_entry(FILE *out, const json_t *entry)
 	        count, age_text(field_integer(entry, "oldest_age_s")).text);
 	if (field_flag(entry, "on_hold"))
 		html(out, ", %s", _("on hold"));
-	write_quotation(out, reason_label(entry).text);
+	html_quotation(out, reason_label(entry).text);
 	html(out, "</li>\n");
 }
 
@@ -170,78 +171,26 @@ static void write_quarantine(FILE *out, const json_t *status)
 	html(out, "</small></section>\n");
 }
 
-static void write_friends(FILE *out, const json_t *status)
-{
-	const json_t *serves = json_object_get(status, "serves");
-	size_t count = json_array_size(serves);
-
-	html(out, "<section id='friends'><h2>%s</h2><p class='figure'>%lld / %lld</p>\n",
-	        _("Friends connected"), field_integer(status, "friends_connected"),
-	        field_integer(status, "friend_count"));
-	for (size_t i = 0; i < count; i++) {
-		if (i == 0)
-			html(out, "<small>%s", _("You relay for "));
-		html(out, "%s%s", member_label(json_array_get(serves, i)).text, i + 1 < count ? ", " : ".");
-		if (i + 1 == count)
-			html(out, "</small>");
-	}
-	if (field_flag(status, "is_publishing")) {
-		html(out, "<small>");
-		html_text(
-		        out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
-		html(out, "</small>");
-	}
-	html(out, "</section>\n");
-}
-
-/* --- Events --- */
-
-static const char *tone_of_priority(const char *priority)
-{
-	if (strcmp(priority, "error") == 0)
-		return TONE_BAD;
-	return strcmp(priority, "warning") == 0 ? TONE_UNSURE : "";
-}
-
-/*
- * Writes the latest log events, newest first. Includes all priorities, since the event that ends a warning
- * has only the priority `info`.
- */
-static void write_events(FILE *out, const json_t *log)
-{
-	unsigned shown = 0;
-
-	html(out, "<section id='events'><h2>%s</h2>\n<ol class='events' lang='en'>\n", _("Recent events"));
-	for (size_t i = json_array_size(log); i > 0 && shown < EVENTS_SHOWN; i--) {
-		const json_t *event = json_array_get(log, i - 1);
-		const char *priority = field_text(event, "priority");
-
-		html(out, "<li><time>%s</time><span class='%s' title='%s'>%s</span></li>\n",
-		        time_label(field_integer(event, "time"), true).text, tone_of_priority(priority),
-		        priority, field_text(event, "line"));
-		shown++;
-	}
-	html(out, "</ol></section>\n");
-}
-
 void page_write(FILE *out, const json_t *answers)
 {
 	const json_t *status = json_object_get(answers, "status");
 	bool is_home = json_array_size(json_object_get(status, "domains")) > 0;
 
 	write_header(out, status);
+	write_outage(out, status);
 	write_findings(out, status);
 	if (is_home) {
 		page_write_mail_path(out, status);
 		page_write_relay_week(out, status);
 	}
+	page_write_friends(out, answers);
 	html(out, "<div class='columns'>\n");
 	write_queues(out, json_object_get(answers, "queue"));
 	if (is_home)
 		write_quarantine(out, status);
-	write_friends(out, status);
 	html(out, "</div>\n");
-	write_events(out, json_object_get(answers, "log"));
+	page_write_dns(out, status);
+	page_write_events(out, json_object_get(answers, "log"));
 	write_footer(out);
 }
 
@@ -253,7 +202,7 @@ void page_write_unavailable(FILE *out, const char *net, const char *reason)
 	html(out, "<header><h1 class='%s'>%s</h1><p><b>%s</b></p></header>\n", TONE_UNSURE, headline, net);
 	html(out, "<section><p>%s</p>",
 	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
-	write_quotation(out, reason);
+	html_quotation(out, reason);
 	html(out, "<pre>%ssystemctl enable --now meshd@%s; meshctl doctor</pre></section>\n", _("To do: "),
 	        net);
 	write_footer(out);

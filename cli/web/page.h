@@ -8,7 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Writes the page. `answers` has meshd's results under "status", "queue" and "log". They are untrusted. */
+/* Writes the page. `answers` has meshd's untrusted results under "status", "queue", "log" and "members". */
 void page_write(FILE *out, const json_t *answers);
 
 /* Writes the page that says that meshd does not answer, and why. */

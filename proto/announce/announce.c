@@ -20,19 +20,14 @@ enum {
 	 */
 	CARD_CHECK_INTERVAL_MS = 60000,
 	/*
-	 * Our own MTA stays selected as a relay for this long after it was last known to be reachable. That
-	 * bridges the restart of a publisher, which at first attests no relay.
-	 */
-	OWN_MX_HOLD_MS = 120000,
-	/*
 	 * Two servers with the same key keep outbidding each other's beacons. The gap is at most the slowest
-	 * rate limit, 60 s (SPEC 7.7), plus transit time.
+	 * rate limit, 60 s (SPEC 7.3), plus transit time.
 	 */
 	CONFLICT_WINDOW_MS = 150000,
 	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
 };
 
-/* Returns a seq above `last`: the wall clock, unless that was set back (SPEC 4.4). */
+/* Returns a seq above `last`: the wall clock, unless that was set back (SPEC 4.3). */
 static uint64_t next_seq(const struct context *ctx, uint64_t last)
 {
 	uint64_t wall_ms = (uint64_t)max_ms(ctx->now.wall_ms, 0);
@@ -49,23 +44,9 @@ struct draft {
 	struct buffer domains;
 	struct pools_text pools;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
-	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE];
+	uint8_t left_out[CARD_SELECTED_MAX][KEY16_SIZE];
 	bool is_truncated; /* not all domains fit */
 };
-
-static int64_t own_mx_hold_end_ms(const struct announce *announce, const struct context *ctx)
-{
-	return max_ms(announce->reached_ms, ctx->started_ms) + OWN_MX_HOLD_MS;
-}
-
-/* Decides whether our own MTA is one of our relays. */
-static bool selects_own_mta(const struct announce *announce, const struct context *ctx,
-        const struct member *self, const struct announce_inputs *inputs)
-{
-	if (inputs->is_reached)
-		return true;
-	return member_selects(self, self) && ctx->now.mono_ms < own_mx_hold_end_ms(announce, ctx);
-}
 
 static void write_lists(struct draft *draft, const struct settings *settings)
 {
@@ -83,36 +64,36 @@ static void write_lists(struct draft *draft, const struct settings *settings)
 	}
 }
 
-/* Returns those of `selected` that we want in DNS, stored in `out`. Our own MTA needs no canary. */
-static struct bytes choose_published(const struct context *ctx, const struct announce_inputs *inputs,
-        struct bytes selected, uint8_t out[CARD_SELECTED_MAX][KEY16_SIZE])
+/* Returns those of `selected` that we leave out of DNS, stored in `out`. */
+static struct bytes choose_left_out(const struct announce_inputs *inputs, struct bytes selected,
+        uint8_t out[CARD_SELECTED_MAX][KEY16_SIZE])
 {
 	size_t count = 0;
 
 	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
 		const uint8_t *relay = selected.data + offset;
 
-		if (memcmp(relay, ctx->key, KEY16_SIZE) == 0 ||
-		        sorted_set_contains(inputs->published, KEY16_SIZE, relay, KEY16_SIZE))
+		if (!sorted_set_contains(inputs->wanted, KEY16_SIZE, relay, KEY16_SIZE))
 			memcpy(out[count++], relay, KEY16_SIZE);
 	}
 	return bytes_of(out, count * KEY16_SIZE);
 }
 
-static bool has_other_published(
-        const struct context *ctx, const struct announce_inputs *inputs, const struct card *card)
+static bool has_other_left_out(const struct announce_inputs *inputs, const struct card *card)
 {
-	uint8_t published[CARD_SELECTED_MAX][KEY16_SIZE];
+	uint8_t left_out[CARD_SELECTED_MAX][KEY16_SIZE];
 
-	return !bytes_equal(card->published, choose_published(ctx, inputs, card->selected, published));
+	return !bytes_equal(card->left_out, choose_left_out(inputs, card->selected, left_out));
 }
 
 static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
-        const struct announce_inputs *inputs, bool include_self)
+        const struct announce_inputs *inputs)
 {
 	const struct settings *settings = ctx->settings;
 	const struct mta_monitor *mta = inputs->mta;
 	struct card *card = &draft->card;
+	bool include_self =
+	        settings->relay && !settings->observe && settings_is_public(settings, &settings->public4);
 	size_t selected_count = relays_select(members, ctx, include_self, draft->selected);
 
 	write_lists(draft, settings);
@@ -133,10 +114,9 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .mx_pins = mta_announced_pins(mta, settings),
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
-	card->published = choose_published(ctx, inputs, card->selected, draft->published);
+	card->left_out = choose_left_out(inputs, card->selected, draft->left_out);
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
-	snprintf(card->banner, sizeof card->banner, "%s", mta->banner);
 	/*
 	 * Friends accept our mail only if our card has a pin (SPEC 8.1). So if the TLS key cannot be read,
 	 * keep the previous card's `home`.
@@ -186,12 +166,10 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 {
 	const struct member *self = members->self;
 	uint64_t generation = members->generation + inputs->mta->generation + ctx->settings_generation;
-	bool include_self = selects_own_mta(announce, ctx, self, inputs);
 	bool is_superseded = !member_has_card(self) || self->card.seq < inputs->peer_card_seq;
 	bool may_differ = announce->inputs_generation != generation ||
-	                  member_selects(self, self) != include_self ||
 	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
-	                  has_other_published(ctx, inputs, &self->card) ||
+	                  has_other_left_out(inputs, &self->card) ||
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 
@@ -203,7 +181,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	announce->inputs_generation = generation;
 	announce->card_check_ms = ctx->now.mono_ms + CARD_CHECK_INTERVAL_MS;
 
-	draft_init(&draft, ctx, members, inputs, include_self);
+	draft_init(&draft, ctx, members, inputs);
 	if (!draft.card.relays)
 		announce->offers_ms = 0;
 	else if (announce->offers_ms == 0)
@@ -227,9 +205,7 @@ static struct beacon draft_beacon(const struct context *ctx, const struct announ
 	        .queued_step = inputs->queue.queued_step,
 	        .oldest_step = inputs->queue.oldest_step,
 	        .is_full = inputs->queue.is_full,
-	        .unreachable = inputs->unreachable,
-	        .heard = inputs->heard,
-	        .attested = inputs->attested};
+	        .reached = inputs->reached};
 }
 
 /* Returns true if the installed beacon has our key, but came from a peer. */
@@ -251,13 +227,13 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 	 * down.
 	 */
 	if (announce->beacon_seq == 0)
-		return inputs->mta->banner[0] != '\0' && !inputs->mta->is_known
+		return inputs->mta->default_key.count > 0 && !inputs->mta->is_known
 		               ? ctx->started_ms + MTA_PROBE_WAIT_MS
 		               : 0;
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
 		interval_ms = BEACON_INTERVAL_MIN_MS;
 	/*
-	 * Only members that neither relay nor publish slow down as the community grows. DNS depends on the
+	 * Only members that neither relay nor publish slow down as the community grows. Members rely on the
 	 * others' beacons, and any member can inflate the member count.
 	 */
 	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
@@ -305,8 +281,6 @@ static void publish_beacon(struct announce *announce, struct context *ctx, struc
 void announce_run(struct announce *announce, struct context *ctx, struct members *members,
         const struct peers *peers, const struct announce_inputs *inputs)
 {
-	if (inputs->is_reached)
-		announce->reached_ms = ctx->now.mono_ms;
 	update_card(announce, ctx, members, peers, inputs);
 	if (next_beacon_ms(announce, ctx, members, inputs) <= ctx->now.mono_ms)
 		publish_beacon(announce, ctx, members, peers, inputs);
@@ -315,10 +289,5 @@ void announce_run(struct announce *announce, struct context *ctx, struct members
 int64_t announce_deadline(const struct announce *announce, const struct context *ctx,
         const struct members *members, const struct announce_inputs *inputs)
 {
-	int64_t deadline_ms = min_ms(announce->card_check_ms, next_beacon_ms(announce, ctx, members, inputs));
-	int64_t hold_end_ms = own_mx_hold_end_ms(announce, ctx);
-
-	if (member_selects(members->self, members->self) && hold_end_ms > ctx->now.mono_ms)
-		deadline_ms = min_ms(deadline_ms, hold_end_ms);
-	return deadline_ms;
+	return min_ms(announce->card_check_ms, next_beacon_ms(announce, ctx, members, inputs));
 }

@@ -4,7 +4,7 @@
  *
  * The card is signed whenever its content changes; the beacon also every two minutes. Peers may hold a newer
  * document of ours, from before a disk was lost or the clock was set back. Then we sign one with a higher
- * seq. If that happens again and again, a clone of this server is running (SPEC 4.8).
+ * seq. If that happens again and again, a clone of this server is running (SPEC 4.3).
  *
  * Log events: EVENT_CARD_TRUNCATED, EVENT_CLONE_DETECTED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -23,7 +23,6 @@ struct announce {
 	uint64_t beacon_seq;        /* its seq */
 	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
 	int64_t conflict_ms;        /* when the latest such beacon was noticed */
-	int64_t reached_ms;         /* when our own MTA was last known to be reached from the Internet */
 	int64_t offers_ms;          /* since when our card says that we relay */
 };
 
@@ -31,14 +30,11 @@ struct announce {
 struct announce_inputs {
 	const struct mta_monitor *mta;
 	struct queue_level queue;
-	struct bytes serves;      /* KEY16s of the friends whose mail we accept */
-	struct bytes published;   /* KEY16s of the friends' relays that we want in DNS */
-	struct bytes unreachable; /* KEY16s of the members whose homes we cannot reach */
-	struct bytes attested;    /* relays that we have reached as a publisher */
-	struct bytes heard;       /* friends that we have heard from recently (SPEC 7.9) */
-	uint64_t peer_card_seq;   /* the highest seq of a card of ours that a peer has shown */
-	bool is_ipv4_only;        /* the home's server cannot be shown an IPv6 client (SPEC 10.8) */
-	bool is_reached;          /* our own MTA is reached from the Internet */
+	struct bytes serves;    /* KEY16s of the friends whose mail we accept */
+	struct bytes wanted;    /* KEY16s of the selected relays that are not left out of DNS */
+	struct bytes reached;   /* relays that we have reached as a publisher */
+	uint64_t peer_card_seq; /* the highest seq of a card of ours that a peer has shown */
+	bool is_ipv4_only;      /* the home's server cannot be shown an IPv6 client (SPEC 10.5) */
 };
 
 /* Signs, installs and pushes the documents that are due. Calling it early is harmless. */

@@ -3,10 +3,7 @@
 
 #include "proto/util/sorted.h"
 
-enum {
-	LOOKUP_INTERVAL_MS = 60000, /* the usual TTL of dynamic DNS */
-	WITNESSES_MIN = 2,
-};
+enum { WITNESSES_MIN = 2 };
 
 static bool is_same(const struct address *a, const struct address *b)
 {
@@ -93,36 +90,10 @@ static struct address witnessed_address(
 
 /* --- The host name --- */
 
-int64_t public_address_deadline(const struct public_address *state, const struct context *ctx)
+bool public_address_prepare(const struct context *ctx, struct job_request *request)
 {
-	bool is_waiting = ctx->settings->public_source == ADDRESS_BY_NAME && state->job_id == 0;
-
-	return is_waiting ? state->lookup_ms : NEVER_MS;
-}
-
-void public_address_refresh(struct public_address *state)
-{
-	state->job_id = 0;
-	state->lookup_ms = 0;
-}
-
-static void start_lookup(struct public_address *state, struct context *ctx)
-{
-	struct job_request request = {.type = JOB_HOST_LOOKUP};
-
-	domain_list_add(&request.domains, text_bytes(ctx->settings->public_host.text));
-	state->job_id = context_start_job(ctx, &request);
-}
-
-void public_address_on_result(
-        struct public_address *state, const struct context *ctx, const struct job_result *result)
-{
-	if (!claim_pending(&state->job_id, result->id))
-		return;
-	state->lookup_ms = ctx->now.mono_ms + LOOKUP_INTERVAL_MS;
-	memcpy(state->reason, result->reason, REASON_SIZE);
-	if (result->error == JOB_OK)
-		state->resolved = result->host_lookup;
+	domain_list_add(&request->domains, text_bytes(ctx->settings->public_host.text));
+	return ctx->settings->public_source == ADDRESS_BY_NAME;
 }
 
 /* --- The addresses in force --- */
@@ -137,9 +108,11 @@ static void follow(struct context *ctx, struct address *current, const struct ad
 static void find_addresses(struct public_address *state, struct context *ctx, const struct peers *peers,
         const struct delegation *delegation)
 {
+	const struct host_lookup_result *value = task_get(ctx, JOB_HOST_LOOKUP, NO_SUBJECT)->value;
+	struct host_lookup_result resolved = value != NULL ? *value : (struct host_lookup_result){0};
 	bool is_by_name = ctx->settings->public_source == ADDRESS_BY_NAME;
-	struct address found4 = is_by_name ? state->resolved.address4 : state->network.local4;
-	struct address found6 = is_by_name ? state->resolved.address6 : state->network.local6;
+	struct address found4 = is_by_name ? resolved.address4 : state->network.local4;
+	struct address found6 = is_by_name ? resolved.address6 : state->network.local6;
 	bool is_known;
 
 	if (!is_by_name && found4.length == 0)
@@ -173,8 +146,6 @@ void public_address_run(struct public_address *state, struct context *ctx, const
 		state->current4 = last_card->public4;
 		state->current6 = last_card->public6;
 	}
-	if (public_address_deadline(state, ctx) <= ctx->now.mono_ms)
-		start_lookup(state, ctx);
 	find_addresses(state, ctx, peers, delegation);
 	if (is_same(&settings->public4, &state->current4) && is_same(&settings->public6, &state->current6))
 		return;

@@ -1,31 +1,30 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/canary/canary_monitor.h"
 
-#include "proto/canary/published_list.h"
+#include <stdio.h>
+
 #include "proto/ingress/canary_token.h"
 #include "proto/util/sorted.h"
 
 enum {
-	/*
-	 * Wait for the sender's report. Long, because postscreen(8), verify(8) and filters delay the relay's
-	 * reply.
-	 */
-	REPORT_WAIT_MS = 30 * 1000,
 	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
 	/*
-	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are in
-	 * DNS. By chance that happens at most once in three million times.
+	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are
+	 * selected. By chance that happens at most once in three million times.
 	 */
 	MISSED_PER_RELAY_MAX = 15,
 	REFRESH_GAP_MS = 2000, /* minimum gap between a relay's canaries when a retest is requested */
-	/* `meshctl check` must not wait for greylisting. After this long, 4xx or "not sent" is conclusive. */
-	STALLED_ANSWER_MS = 10 * 1000,
 };
 
 static struct tested_relay *find_relay(const struct canary_monitor *monitor, const uint8_t key[KEY_SIZE])
 {
 	return sorted_find(monitor->relays, monitor->count, sizeof *monitor->relays, key, by_key);
+}
+
+static struct bytes subject_of(const struct tested_relay *relay)
+{
+	return bytes_of(relay->key, KEY_SIZE);
 }
 
 const struct tested_relay *canary_monitor_get(
@@ -34,7 +33,7 @@ const struct tested_relay *canary_monitor_get(
 	return find_relay(monitor, key);
 }
 
-/* --- Our relays --- */
+/* --- Our relays and domains --- */
 
 static bool is_adopted(const struct canary_monitor *monitor, const uint8_t key[KEY_SIZE])
 {
@@ -43,177 +42,90 @@ static bool is_adopted(const struct canary_monitor *monitor, const uint8_t key[K
 	return sorted_set_contains(adopted, KEY16_SIZE, key, KEY16_SIZE);
 }
 
-void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes published)
+void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes left_out)
 {
-	monitor->adopted_count = (unsigned)(published.length / KEY16_SIZE);
-	for (unsigned i = 0; i < monitor->adopted_count; i++)
-		memcpy(monitor->adopted[i], published.data + (size_t)i * KEY16_SIZE, KEY16_SIZE);
+	monitor->adopted_count = (unsigned)(left_out.length / KEY16_SIZE);
+	memcpy(monitor->adopted, left_out.data, left_out.length);
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct trial *trial = &monitor->relays[i].trial;
 
-		trial->has_passed |= !trial->is_broken && is_adopted(monitor, monitor->relays[i].key);
+		trial->was_left_out = trial->arrived_ms == 0 && is_adopted(monitor, monitor->relays[i].key);
 	}
 }
 
-/*
- * Removes a relay from `adopted`, so that it counts as untested if it serves us again. Otherwise a withdrawn
- * relay could get back into DNS by ceasing to serve us for a moment.
- */
-static void end_adoption(struct canary_monitor *monitor, const uint8_t key[KEY_SIZE])
+void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)
 {
-	unsigned remaining = 0;
-
-	for (unsigned i = 0; i < monitor->adopted_count; i++) {
-		if (memcmp(monitor->adopted[i], key, KEY16_SIZE) != 0)
-			memmove(monitor->adopted[remaining++], monitor->adopted[i], KEY16_SIZE);
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (key != NULL && by_key(monitor->relays[i].key, key) != 0)
+			continue;
+		monitor->relays[i].wanted_ms = max_ms(ctx->now.mono_ms, 1);
+		task_refresh(ctx, JOB_CANARY, subject_of(&monitor->relays[i]));
 	}
-	monitor->adopted_count = remaining;
 }
 
-static void want_evidence(struct tested_relay *relay, const struct context *ctx)
-{
-	relay->wanted_ms = max_ms(ctx->now.mono_ms, 1);
-	relay->trial.due_ms = min_ms(relay->trial.due_ms, relay->last_asked_ms + REFRESH_GAP_MS);
-	relay->trial.backoff_ms = 0;
-}
-
-/* A new address may be the repair of a broken relay, whose canaries are otherwise minutes apart. */
-static void follow_address(
-        struct tested_relay *relay, const struct context *ctx, const struct address *address)
-{
-	if (relay->trial.is_broken && address_compare(&relay->address, address) != 0)
-		want_evidence(relay, ctx);
-	relay->address = *address;
-}
-
-/* Rebuilds the list of the relays that we select and that serve us. Relays that stay keep their state. */
+/* Rebuilds the list from the relays that our card selects. Relays that stay keep their state. */
 static void follow_cards(
-        struct canary_monitor *monitor, const struct context *ctx, const struct canary_inputs *inputs)
+        struct canary_monitor *monitor, const struct context *ctx, const struct members *members)
 {
-	const struct member *self = inputs->members->self;
+	const struct member *self = members->self;
 	struct tested_relay relays[CARD_SELECTED_MAX];
 	unsigned count = 0;
 
 	/* Includes card_counter, since members->generation grows only some time after a card is installed. */
-	uint64_t generation = inputs->members->generation + inputs->members->card_counter;
+	uint64_t generation = members->generation + members->card_counter;
 
 	if (monitor->members_generation == generation)
 		return;
 	monitor->members_generation = generation;
 	for (size_t offset = 0; offset < self->card.selected.length; offset += KEY16_SIZE) {
-		const struct member *relay =
-		        members_find16(inputs->members, self->card.selected.data + offset);
+		const struct member *relay = members_find16(members, self->card.selected.data + offset);
 		const struct tested_relay *known;
+		struct tested_relay *entry;
 
-		if (relay == NULL || !member_is_friend(relay) || !member_serves(relay, self))
+		if (relay == NULL || (relay != self && !member_is_friend(relay)))
 			continue;
 		known = find_relay(monitor, relay->key);
-		if (known != NULL) {
-			relays[count] = *known;
-			follow_address(&relays[count++], ctx, &relay->card.public4);
-			continue;
-		}
-		relays[count] = (struct tested_relay){.address = relay->card.public4,
-		        .trial.has_passed = is_adopted(monitor, relay->key),
-		        .wanted_ms = max_ms(ctx->now.mono_ms, 1)};
-		memcpy(relays[count++].key, relay->key, KEY_SIZE);
-	}
-	for (unsigned i = 0; i < monitor->count; i++) {
-		if (sorted_find(relays, count, sizeof *relays, monitor->relays[i].key, by_key) == NULL)
-			end_adoption(monitor, monitor->relays[i].key);
+		entry = &relays[count++];
+		*entry = known != NULL ? *known
+		                       : (struct tested_relay){
+		                                 .trial.was_left_out = is_adopted(monitor, relay->key)};
+		memcpy(entry->key, relay->key, KEY_SIZE);
+		if (!entry->is_serving)
+			entry->wanted_ms = max_ms(ctx->now.mono_ms, 1);
+		entry->is_serving = relay == self || member_serves(relay, self);
 	}
 	memcpy(monitor->relays, relays, count * sizeof *relays);
 	monitor->count = count;
 }
 
-static bool can_test(const struct context *ctx, const struct canary_inputs *inputs)
+/* Returns the MX of our domain with this index if it names us, so that relays route the domain; else NULL. */
+static const struct mx_status *own_mx(const struct context *ctx, const struct mx_monitor *mx, unsigned index)
 {
-	bool is_connected = false;
+	const struct mx_status *status = mx_monitor_get(mx, ctx->settings->domains[index].text);
 
-	for (unsigned i = 0; i < inputs->peers->count; i++)
-		is_connected |= inputs->peers->list[i]->is_up;
-	return is_connected && ctx->settings->domain_count > 0 && ctx->settings->pool_count > 0 &&
-	       ingress_monitor_takes_mail(inputs->ingress);
+	return status != NULL && mx_names_member(status, ctx->key) ? status : NULL;
 }
 
-/* --- Starting a canary --- */
-
-/* Returns true if `relay` should have a route for our `domain`: by its own report, or else by our MX. */
-static bool is_routed(const struct context *ctx, const struct canary_inputs *inputs,
-        const struct tested_relay *relay, const char *domain)
+static void follow_domains(
+        struct canary_monitor *monitor, const struct context *ctx, const struct mx_monitor *mx)
 {
-	const struct relay_report *report = relay_status_get(inputs->relay_status, relay->key);
-	const struct mx_status *mx = mx_monitor_get(inputs->mx, domain);
-	enum accept_status status = relay_status_accepts(inputs->relay_status, relay->key, domain);
+	uint64_t generation = mx->generation + ctx->settings_generation;
+	bool is_known = true;
 
-	if (report != NULL && report->refusals_expire_ms != 0)
-		return status == ACCEPT_OK || status == ACCEPT_OVER_QUOTA;
-	return mx != NULL && mx_names_member(mx, ctx->key);
-}
+	if (monitor->domains_generation == generation)
+		return;
+	monitor->domains_generation = generation;
+	monitor->has_mx = false;
+	for (unsigned i = 0; i < ctx->settings->domain_count && !monitor->has_mx; i++) {
+		const struct mx_status *status = mx_monitor_get(mx, ctx->settings->domains[i].text);
 
-/*
- * Returns the next of our domains, round-robin, that the relay has a route for; or NULL. Retries keep the
- * same domain, so that they pass greylisting.
- */
-static const char *find_routed_domain(
-        const struct context *ctx, const struct canary_inputs *inputs, const struct tested_relay *relay)
-{
-	const struct settings *settings = ctx->settings;
-
-	for (unsigned i = 0; i < settings->domain_count; i++) {
-		const char *domain = settings->domains[(relay->round + i) % settings->domain_count].text;
-
-		if (is_routed(ctx, inputs, relay, domain))
-			return domain;
+		is_known &= status != NULL && status->verdict != MX_VERDICT_UNKNOWN;
+		monitor->has_mx = own_mx(ctx, mx, i) != NULL;
 	}
-	return NULL;
+	monitor->lacks_mx = is_known && !monitor->has_mx;
 }
 
-/* Returns the canary's recipient domain: one that the relay has a route for, or else our KEY16.POOL. */
-static struct domain_name choose_domain(
-        const struct context *ctx, const struct canary_inputs *inputs, const struct tested_relay *relay)
-{
-	const char *domain = find_routed_domain(ctx, inputs, relay);
-
-	if (domain != NULL)
-		return domain_name_of(text_bytes(domain));
-	/*
-	 * The relay may know only one of our pools, so retries rotate through them. Each pool is used twice
-	 * in a row, so that both of the senders between which choose_sender() alternates try it.
-	 */
-	return settings_name_in_pool(
-	        ctx->settings, relay->trial.retries / 2 % ctx->settings->pool_count, ctx->key);
-}
-
-/* Returns the next connected friend, round-robin, to send a canary to `relay`; NULL if it is our own turn. */
-static struct peer *take_turn(struct tested_relay *relay, const struct peers *peers)
-{
-	for (;;) {
-		unsigned index = relay->turn++ % (peers->count + 1);
-
-		if (index == peers->count)
-			return NULL;
-		if (peers->list[index]->is_up && by_key(peers->list[index]->key, relay->key) != 0 &&
-		        peer_handles(peers->list[index], MESSAGE_CANARY_REQUEST))
-			return peers->list[index];
-	}
-}
-
-/* Returns the friend who is to send the next canary, or NULL for ourselves. */
-static struct peer *choose_sender(
-        struct tested_relay *relay, const struct context *ctx, const struct peers *peers)
-{
-	const struct trial *trial = &relay->trial;
-	const uint8_t *likely =
-	        trial->series.is_deferred ? trial->series.deferred_sender : relay->good_sender;
-
-	if (!relay->has_asked_self && (trial->retries > 0 || trial->arrived_ms == 0))
-		return NULL;
-	if (trial->retries > 0 && trial->retries % 2 == 0 &&
-	        (by_key(likely, ctx->key) == 0 || peers_up(peers, likely) != NULL))
-		return peers_up(peers, likely);
-	return take_turn(relay, peers);
-}
+/* --- Sending --- */
 
 static void keep_token(struct tested_relay *relay, const uint8_t token[CANARY_TOKEN_SIZE])
 {
@@ -222,87 +134,68 @@ static void keep_token(struct tested_relay *relay, const uint8_t token[CANARY_TO
 	memcpy(relay->tokens[relay->token_count++], token, CANARY_TOKEN_SIZE);
 }
 
-static void start_attempt(struct tested_relay *relay, struct context *ctx, const struct canary_inputs *inputs)
+/* Addresses the canary to the next of our domains, round-robin, whose MX names us. */
+static void choose_domain(
+        struct canary_request *canary, const struct context *ctx, const struct mx_monitor *mx, unsigned turn)
 {
-	struct canary_attempt *attempt = &relay->attempt;
-	struct domain_name domain = choose_domain(ctx, inputs, relay);
-	struct peer *peer = choose_sender(relay, ctx, inputs->peers);
-	struct canary canary = {.outcome = CANARY_NONE};
+	const struct settings *settings = ctx->settings;
 
-	*attempt = (struct canary_attempt){.asked_ms = max_ms(ctx->now.mono_ms, 1),
-	        .ends_ms = ctx->now.mono_ms + REPORT_WAIT_MS,
-	        .poll_ms = ctx->now.mono_ms + REPORT_WAIT_MS / 2,
-	        .failure.outcome = peer != NULL ? CANARY_UNREPORTED : CANARY_UNSENT};
-	memcpy(attempt->failure.sender, peer != NULL ? peer->key : ctx->key, KEY_SIZE);
-	canary_token_make(
-	        attempt->token, ctx->settings->canary_secret, relay->key, ctx->now.wall_ms / 1000, &ctx->rng);
-	keep_token(relay, attempt->token);
-	relay->last_asked_ms = attempt->asked_ms;
-	relay->has_routed_domain = settings_claims(ctx->settings, domain.text);
-	if (peer != NULL) {
-		peer_send(peer, ctx,
-		        &(struct message){.type = MESSAGE_CANARY_REQUEST,
-		                .key = relay->key,
-		                .token = attempt->token,
-		                .domain = text_bytes(domain.text)});
-		return;
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		unsigned index = (turn + i) % settings->domain_count;
+		const struct mx_status *status = own_mx(ctx, mx, index);
+
+		if (status != NULL) {
+			snprintf(canary->domain, sizeof canary->domain, "%s", settings->domains[index].text);
+			snprintf(canary->host, sizeof canary->host, "%s", status->host);
+			return;
+		}
 	}
-	relay->has_asked_self = true;
-	memcpy(canary.member, ctx->key, KEY_SIZE);
-	memcpy(canary.relay, relay->key, KEY_SIZE);
-	memcpy(canary.token, attempt->token, CANARY_TOKEN_SIZE);
-	if (!canary_sender_start(inputs->sender, ctx, inputs->members, &canary, domain.text))
-		attempt->ends_ms = ctx->now.mono_ms;
 }
 
-void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)
+bool canary_monitor_prepare(struct canary_monitor *monitor, struct context *ctx,
+        const struct canary_inputs *inputs, const uint8_t key[KEY_SIZE], struct job_request *request)
 {
-	for (unsigned i = 0; i < monitor->count; i++) {
-		if (key == NULL || by_key(monitor->relays[i].key, key) == 0)
-			want_evidence(&monitor->relays[i], ctx);
-	}
+	struct tested_relay *relay = find_relay(monitor, key);
+	static const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
+	const struct friend *friend = settings_friend(ctx->settings, relay->key);
+	const struct member *member = members_find(inputs->members, relay->key);
+	struct canary_request *canary = &request->canary;
+
+	/* The address comes from our `friends` file, since a card could name any host (SPEC 5.1). */
+	canary->address = friend != NULL ? friend->endpoint.address : loopback;
+	if (member != NULL)
+		canary->pins = member->card.mx_pins;
+	canary->is_queued = relay->round % 2 == 1;
+	choose_domain(canary, ctx, inputs->mx, relay->round / 2);
+	/* The ingress checks the token against the key by which it knows the relay. */
+	canary_token_make(canary->token, ctx->settings->canary_secret,
+	        by_key(relay->key, ctx->key) == 0 ? own_relay_key : relay->key, ctx->now.wall_ms / 1000,
+	        &ctx->rng);
+	keep_token(relay, canary->token);
+	relay->sent_ms = max_ms(ctx->now.mono_ms, 1);
+	relay->attempt = (struct canary_attempt){.is_open = true};
+	return true;
+}
+
+/* Returns when a canary that the relay has accepted next needs attention. */
+static int64_t due_ms(const struct canary_attempt *attempt)
+{
+	return attempt->accepted_ms != 0 ? min_ms(attempt->poll_ms, attempt->accepted_ms + ARRIVAL_WAIT_MS)
+	                                 : NEVER_MS;
 }
 
 bool canary_monitor_is_busy(const struct canary_monitor *monitor)
 {
 	for (unsigned i = 0; i < monitor->count && monitor->can_test; i++) {
-		if (tested_relay_is_awaited(&monitor->relays[i]))
+		const struct tested_relay *relay = &monitor->relays[i];
+
+		if (relay->is_serving && relay->evidence_ms < relay->wanted_ms)
 			return true;
 	}
 	return false;
 }
 
 /* --- The end of a canary --- */
-
-void canary_monitor_on_report(struct canary_monitor *monitor, const struct context *ctx,
-        const uint8_t sender[KEY_SIZE], const struct canary *canary)
-{
-	struct tested_relay *relay = find_relay(monitor, canary->relay);
-	struct canary_attempt *attempt = relay != NULL ? &relay->attempt : NULL;
-
-	if (attempt == NULL || attempt->asked_ms == 0 || attempt->reported_ms != 0 ||
-	        by_key(attempt->failure.sender, sender) != 0 ||
-	        memcmp(attempt->token, canary->token, CANARY_TOKEN_SIZE) != 0)
-		return;
-	if (canary->outcome == CANARY_NONE || canary->outcome > CANARY_ACCEPTED)
-		return;
-	attempt->failure.outcome = canary->outcome;
-	memcpy(attempt->failure.reply, canary->reply, REASON_SIZE);
-	attempt->reported_ms = max_ms(ctx->now.mono_ms, 1);
-	attempt->ends_ms = ctx->now.mono_ms + (canary->outcome == CANARY_ACCEPTED ? ARRIVAL_WAIT_MS : 0);
-	attempt->poll_ms = ctx->now.mono_ms + POLL_FIRST_MS;
-}
-
-/*
- * Requests a read of the ingress' status, which lists the canaries that arrived. The poll interval doubles.
- */
-static void poll_ingress(struct canary_attempt *attempt, int64_t now_ms, struct ingress_monitor *ingress)
-{
-	int64_t waited_ms = now_ms - max_ms(attempt->reported_ms, attempt->asked_ms);
-
-	ingress_monitor_refresh(ingress);
-	attempt->poll_ms = now_ms + max_ms(waited_ms, POLL_FIRST_MS);
-}
 
 static bool has_arrived(const struct tested_relay *relay, const struct ingress_status *status)
 {
@@ -317,118 +210,106 @@ static bool has_arrived(const struct tested_relay *relay, const struct ingress_s
 	return false;
 }
 
-static void log_trial(struct context *ctx, const struct tested_relay *relay, enum event_code code)
+static void report_change(struct canary_monitor *monitor, struct context *ctx,
+        const struct tested_relay *relay, enum event_code code)
 {
-	const struct canary_failure *failure = &relay->trial.series.last;
-
+	monitor->generation++;
 	context_event(ctx, &(struct event){.code = code,
 	                           .member = relay->key,
-	                           .cause = canary_outcome_names[failure->outcome],
-	                           .reason = failure->reply});
+	                           .cause = canary_outcome_names[relay->trial.failure.outcome],
+	                           .reason = relay->trial.failure.reply});
 }
 
-static void pass_relay(struct tested_relay *relay, struct context *ctx)
+/* Closes the attempt, and schedules the next canary for `next_ms`. */
+static void end_attempt(struct tested_relay *relay, const struct context *ctx, int64_t next_ms)
 {
-	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken || relay->trial.is_untestable;
+	relay->attempt = (struct canary_attempt){.is_open = false};
+	task_pause(ctx, JOB_CANARY, subject_of(relay), relay->sent_ms + REFRESH_GAP_MS);
+	task_schedule(ctx, JOB_CANARY, subject_of(relay), next_ms);
+}
+
+/* Returns when a failed canary is repeated. The wait doubles, from the first failure or a later retest. */
+static int64_t retry_ms(const struct tested_relay *relay)
+{
+	int64_t failed_ms = relay->sent_ms - max_ms(relay->trial.failing_ms, relay->wanted_ms);
+
+	if (relay->attempt.failure.outcome == CANARY_NONE)
+		return NEVER_MS; /* the job has failed, and the scheduler retries it */
+	return relay->sent_ms + min_ms(failed_ms + REFRESH_GAP_MS, CANARY_INTERVAL_MS);
+}
+
+static void pass_relay(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
+{
+	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken;
 
 	trial_pass(&relay->trial, ctx);
 	if (is_news)
-		log_trial(ctx, relay, EVENT_CANARIES_ARRIVE);
-	memcpy(relay->good_sender, relay->attempt.failure.sender, KEY_SIZE);
-	relay->evidence_ms = relay->last_asked_ms;
-	relay->attempt.asked_ms = 0;
+		report_change(monitor, ctx, relay, EVENT_CANARIES_ARRIVE);
+	relay->evidence_ms = relay->sent_ms;
+	end_attempt(relay, ctx, ctx->now.mono_ms + context_jitter(ctx, CANARY_INTERVAL_MS));
 	relay->token_count = 0;
-	relay->has_asked_self = false;
 	relay->round++;
-	relay->is_verdict_due = true;
 }
 
-static void fail_attempt(struct tested_relay *relay, struct context *ctx)
+static void fail_attempt(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
-	struct canary_attempt *attempt = &relay->attempt;
-	struct trial *trial = &relay->trial;
-	const struct trial before = *trial;
-	bool was_sent = attempt->failure.outcome != CANARY_UNSENT;
+	bool was_broken = relay->trial.is_broken;
 
-	attempt->failure.at_ms = ctx->now.mono_ms;
-	trial_fail(trial, ctx, &attempt->failure, attempt->asked_ms);
-	if (trial->is_broken && !before.is_broken)
-		log_trial(ctx, relay, EVENT_CANARIES_FAIL);
-	if (trial->is_untestable && !before.is_untestable)
-		log_trial(ctx, relay, EVENT_CANARIES_UNSENT);
-	/* A relay that is known to be broken needs only one more failure to show that it still is. */
-	if (trial->is_untestable || (trial->is_broken && was_sent) ||
-	        (attempt->asked_ms >= relay->wanted_ms + STALLED_ANSWER_MS &&
-	                (trial->series.is_deferred || !was_sent)))
-		relay->evidence_ms = attempt->asked_ms;
-	relay->is_verdict_due |= trial->is_broken;
-	attempt->asked_ms = 0;
+	relay->attempt.failure.at_ms = ctx->now.mono_ms;
+	trial_fail(&relay->trial, &relay->attempt.failure, relay->sent_ms);
+	if (relay->trial.is_broken && !was_broken)
+		report_change(monitor, ctx, relay, EVENT_CANARIES_FAIL);
+	if (relay->trial.is_broken || relay->attempt.failure.outcome == CANARY_NONE)
+		relay->evidence_ms = relay->sent_ms;
+	end_attempt(relay, ctx, retry_ms(relay));
 }
 
-static void run_trial(struct tested_relay *relay, struct context *ctx, const struct canary_inputs *inputs)
+void canary_monitor_on_result(struct canary_monitor *monitor, struct context *ctx,
+        const uint8_t key[KEY_SIZE], const struct job_result *result)
 {
+	struct tested_relay *relay = find_relay(monitor, key);
 	struct canary_attempt *attempt = &relay->attempt;
-	int64_t now_ms = ctx->now.mono_ms;
 
-	if (attempt->asked_ms != 0 && now_ms >= attempt->ends_ms)
-		fail_attempt(relay, ctx);
-	if (attempt->asked_ms != 0) {
-		if (now_ms >= attempt->poll_ms)
-			poll_ingress(attempt, now_ms, inputs->ingress);
+	if (!attempt->is_open) /* a canary has arrived meanwhile */
+		return;
+	if (result->error == JOB_OK) {
+		attempt->failure.outcome = result->canary.outcome;
+		attempt->failure.reply = result->canary.reply;
+	}
+	if (attempt->failure.outcome != CANARY_ACCEPTED) {
+		fail_attempt(monitor, ctx, relay);
 		return;
 	}
-	/*
-	 * Retest as soon as the relay has a route for a real domain: the last canary went to our KEY16.POOL,
-	 * which the relay's rules may treat differently.
-	 */
-	if (!relay->has_routed_domain && relay->wanted_ms <= relay->last_asked_ms &&
-	        find_routed_domain(ctx, inputs, relay) != NULL)
-		want_evidence(relay, ctx);
-	/* A retest was requested after the last canary had started, so send another one soon. */
-	if (relay->wanted_ms > relay->last_asked_ms)
-		relay->trial.due_ms = min_ms(relay->trial.due_ms, relay->last_asked_ms + REFRESH_GAP_MS);
-	if (now_ms >= relay->trial.due_ms)
-		start_attempt(relay, ctx, inputs);
+	attempt->accepted_ms = max_ms(ctx->now.mono_ms, 1);
+	attempt->poll_ms = ctx->now.mono_ms + POLL_FIRST_MS;
+	task_pause(ctx, JOB_CANARY, subject_of(relay), attempt->accepted_ms + ARRIVAL_WAIT_MS);
 }
 
-/* --- What follows from the trials --- */
-
-static void update_published(
-        struct canary_monitor *monitor, struct context *ctx, const struct members *members)
+/* Does what due_ms() has announced. */
+static void await_arrival(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
-	struct candidate candidates[CARD_SELECTED_MAX + 1];
-	unsigned count = monitor->count;
+	struct canary_attempt *attempt = &relay->attempt;
+	int64_t waited_ms = ctx->now.mono_ms - attempt->accepted_ms;
 
-	for (unsigned i = 0; i < monitor->count; i++) {
-		/* Without an own domain we cannot test relays, and have no mail to lose: trust all. */
-		candidates[i].standing = ctx->settings->domain_count > 0
-		                                 ? standing_of(&monitor->relays[i].trial)
-		                                 : STANDING_TRUSTED;
-	}
-	if (member_selects(members->self, members->self))
-		candidates[count++].standing = STANDING_TRUSTED;
-	published_list_choose(candidates, count);
-
-	monitor->published_count = 0;
-	for (unsigned i = 0; i < monitor->count; i++) {
-		struct tested_relay *relay = &monitor->relays[i];
-
-		if (relay->is_listed != candidates[i].is_listed) {
-			relay->is_listed = candidates[i].is_listed;
-			monitor->generation++;
-			log_trial(ctx, relay, relay->is_listed ? EVENT_RELAY_LISTED : EVENT_RELAY_UNLISTED);
-		}
-		if (relay->is_listed)
-			memcpy(monitor->published[monitor->published_count++], relay->key, KEY16_SIZE);
+	if (waited_ms >= ARRIVAL_WAIT_MS) {
+		fail_attempt(monitor, ctx, relay);
+	} else {
+		/* The ingress' status lists the canaries that have arrived. The poll interval doubles. */
+		task_refresh(ctx, JOB_INGRESS_STATUS, NO_SUBJECT);
+		attempt->poll_ms = ctx->now.mono_ms + waited_ms;
 	}
 }
+
+/* --- Real mail --- */
 
 /*
- * Updates `missed`: the real mail that other relays have brought since each relay's last message. The ingress
- * counts over a sliding window of days, so its totals can also fall; a fall counts as no mail.
+ * Updates `missed`: the real mail that other friends have brought since each relay's last message. The
+ * ingress counts over a sliding window of days, so its totals can also fall; a fall counts as no mail. Our
+ * own relay does not count, since it also brings mail that has not followed the MX.
  */
 static void count_real_mail(struct canary_monitor *monitor, const struct canary_inputs *inputs)
 {
+	const struct member *self = inputs->members->self;
 	uint64_t brought[CARD_SELECTED_MAX], total = 0;
 
 	for (unsigned i = 0; i < monitor->count; i++) {
@@ -437,14 +318,15 @@ static void count_real_mail(struct canary_monitor *monitor, const struct canary_
 
 		brought[i] = relay->is_counted && messages > relay->messages ? messages - relay->messages : 0;
 		relay->messages = messages;
-		relay->is_counted = inputs->ingress->is_running;
+		relay->is_counted = inputs->ingress->is_running && by_key(relay->key, self->key) != 0;
 		total += brought[i];
 	}
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
-		const struct beacon *beacon = &members_find(inputs->members, relay->key)->beacon;
+		const struct member *member = members_find(inputs->members, relay->key);
 
-		if (brought[i] > 0 || !relay->is_listed || relay->trial.is_broken || beacon->draining)
+		if (brought[i] > 0 || member == NULL || member == self || member_leaves_out(self, member) ||
+		        relay->trial.is_broken)
 			relay->missed = 0;
 		else
 			relay->missed += total;
@@ -455,61 +337,59 @@ uint64_t canary_monitor_missed(const struct canary_monitor *monitor, const uint8
 {
 	const struct tested_relay *relay = find_relay(monitor, key);
 
-	if (relay == NULL || relay->missed < MISSED_PER_RELAY_MAX * (uint64_t)monitor->published_count)
+	if (relay == NULL || relay->missed < MISSED_PER_RELAY_MAX * (uint64_t)monitor->count)
 		return 0;
 	return relay->missed;
 }
 
-static void send_verdict(struct tested_relay *relay, struct context *ctx, const struct peers *peers)
-{
-	const struct canary_failure *failure = &relay->trial.series.last;
-	struct peer *peer = relay->is_verdict_due ? peers_up(peers, relay->key) : NULL;
+/* --- Which relays are tested --- */
 
-	if (peer == NULL)
-		return;
-	relay->is_verdict_due = false;
-	peer_send(peer, ctx,
-	        &(struct message){.type = MESSAGE_CANARY_VERDICT,
-	                .key = failure->sender,
-	                .outcome = relay->trial.is_broken ? failure->outcome : CANARY_ARRIVED,
-	                .text = text_bytes(failure->reply)});
+static void list_subjects(const struct canary_monitor *monitor, const struct context *ctx)
+{
+	struct subject subjects[CARD_SELECTED_MAX] = {0};
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < monitor->count && monitor->can_test; i++) {
+		const struct tested_relay *relay = &monitor->relays[i];
+
+		if (relay->is_serving)
+			subjects[count++] = (struct subject){.name = subject_of(relay), .owner = relay->key};
+	}
+	task_set_subjects(ctx, JOB_CANARY, subjects, count);
 }
 
 void canary_monitor_run(
         struct canary_monitor *monitor, struct context *ctx, const struct canary_inputs *inputs)
 {
-	follow_cards(monitor, ctx, inputs);
-	monitor->can_test = can_test(ctx, inputs);
+	follow_cards(monitor, ctx, inputs->members);
+	follow_domains(monitor, ctx, inputs->mx);
+	monitor->can_test =
+	        monitor->has_mx && !ctx->settings->observe && ingress_monitor_takes_mail(inputs->ingress);
+	list_subjects(monitor, ctx);
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
 
 		if (has_arrived(relay, &inputs->ingress->status))
-			pass_relay(relay, ctx);
-		if (monitor->can_test) {
-			run_trial(relay, ctx, inputs);
-		} else if (relay->attempt.asked_ms != 0 || relay->trial.retries > 0) {
-			relay->attempt.asked_ms = 0;
+			pass_relay(monitor, ctx, relay);
+		if (monitor->lacks_mx)
+			relay->trial = (struct trial){.is_broken = false};
+		if (!monitor->can_test || !relay->is_serving) {
+			relay->attempt = (struct canary_attempt){.is_open = false};
 			trial_suspend(&relay->trial);
+		} else if (!relay->attempt.is_open) {
+			task_want(ctx, JOB_CANARY, subject_of(relay));
+		} else if (ctx->now.mono_ms >= due_ms(&relay->attempt)) {
+			await_arrival(monitor, ctx, relay);
 		}
 	}
-	update_published(monitor, ctx, inputs->members);
 	count_real_mail(monitor, inputs);
-	for (unsigned i = 0; i < monitor->count; i++)
-		send_verdict(&monitor->relays[i], ctx, inputs->peers);
 }
 
 int64_t canary_monitor_deadline(const struct canary_monitor *monitor)
 {
 	int64_t deadline_ms = NEVER_MS;
 
-	for (unsigned i = 0; i < monitor->count && monitor->can_test; i++) {
-		const struct tested_relay *relay = &monitor->relays[i];
-		const struct canary_attempt *attempt = &relay->attempt;
-
-		if (attempt->asked_ms != 0)
-			deadline_ms = min_ms(deadline_ms, min_ms(attempt->ends_ms, attempt->poll_ms));
-		else
-			deadline_ms = min_ms(deadline_ms, relay->trial.due_ms);
-	}
+	for (unsigned i = 0; i < monitor->count && monitor->can_test; i++)
+		deadline_ms = min_ms(deadline_ms, due_ms(&monitor->relays[i].attempt));
 	return deadline_ms;
 }

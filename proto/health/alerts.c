@@ -15,6 +15,14 @@ static const struct field record_fields[] = {
 };
 static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
 
+static const struct field destination_fields[] = {
+        FIELD(FIELD_STRING, struct alert_destination, to, 0),
+        FIELD(FIELD_COPY, struct alert_destination, command, ALERT_COMMAND_SIZE),
+};
+static const struct schema destination_schema = {SCHEMA(struct alert_destination, destination_fields)};
+
+static const struct alert_destination nowhere;
+
 void alerts_fini(struct alerts *alerts)
 {
 	free(alerts->list);
@@ -61,6 +69,41 @@ static void drop_ended(struct alerts *alerts, struct context *ctx)
 	alerts->count = count;
 }
 
+/* --- The destination --- */
+
+void alerts_restore_destination(struct alerts *alerts, struct bytes value)
+{
+	struct alert_destination record = {.to = ""};
+
+	if (persist_decode(value, &destination_schema, &record))
+		alerts->proven = record;
+}
+
+/* Returns the destination in `settings`, padded with zeroes. */
+static struct alert_destination destination_of(const struct settings *settings)
+{
+	struct alert_destination destination = {.to = ""};
+
+	snprintf(destination.to, sizeof destination.to, "%s", settings->alert_to);
+	snprintf(destination.command, sizeof destination.command, "%s", settings->alert_command);
+	return destination;
+}
+
+static void set_proven(struct alerts *alerts, struct context *ctx, const struct alert_destination *proven)
+{
+	if (memcmp(&alerts->proven, proven, sizeof *proven) == 0)
+		return;
+	alerts->proven = *proven;
+	persist_put(ctx, PERSIST_ALERT_DESTINATION, text_bytes(""), &destination_schema, proven);
+}
+
+static bool is_test_due(const struct alerts *alerts, const struct context *ctx)
+{
+	struct alert_destination wanted = destination_of(ctx->settings);
+
+	return settings_want_alerts(ctx->settings) && memcmp(&alerts->proven, &wanted, sizeof wanted) != 0;
+}
+
 /* --- What fails --- */
 
 static void note_failing(struct alerts *alerts, struct context *ctx, const char *subject)
@@ -76,12 +119,16 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	}
 }
 
-/* Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. */
+/*
+ * Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. That
+ * alerts fail cannot be told by an alert.
+ */
 static bool deserves_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
-	return finding_type(warning->code)->severity == SEVERITY_ACTION && !is_chosen;
+	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
+	       warning->code != FINDING_ALERT_NOT_SENT;
 }
 
 static void follow_findings(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
@@ -115,7 +162,8 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 
 	if (alert->is_failing)
 		return false;
-	if (check != NULL && check->state == EVIDENCE_PROVEN)
+	/* The notice of an outage's end waits like any other, so that it can count what the relays kept. */
+	if (check != NULL && check->state == EVIDENCE_PROVEN && (!alert->is_raised || alert->failing_ms == 0))
 		return true;
 	/* A warning may be missing only because a broken domain's diagnosis suppresses it. */
 	if (check == NULL && has_broken_domain(checks))
@@ -135,45 +183,48 @@ static bool is_due(const struct alert *alert, const struct context *ctx, const s
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
 
-/* Starts one job for all due alerts of the same kind (failure or recovery) as the first due alert. */
-static void start_job(struct alerts *alerts, struct context *ctx, const struct path_checks *checks)
+bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
+        struct job_request *request)
 {
-	struct job_request request = {.type = JOB_ALERT};
-	struct alert_request *joint = &request.alert;
+	struct alert_request *joint = &request->alert;
 
+	joint->kind = ALERT_TEST;
+	alerts->in_request = destination_of(ctx->settings);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
+		enum alert_kind kind = alert->is_raised ? ALERT_RESOLVED : ALERT_FIRING;
 
 		if (!is_due(alert, ctx, checks))
 			continue;
 		if (joint->subjects.count == 0)
-			joint->is_recovery = alert->is_raised;
-		alert->is_in_flight = alert->is_raised == joint->is_recovery;
-		if (alert->is_in_flight)
+			joint->kind = kind;
+		alert->is_in_request = kind == joint->kind;
+		if (alert->is_in_request)
 			domain_list_add(&joint->subjects, text_bytes(alert->subject));
 	}
-	if (joint->subjects.count > 0)
-		alerts->job = context_start_job(ctx, &request);
+	return joint->subjects.count > 0 || is_test_due(alerts, ctx);
 }
 
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
         const struct warnings *warnings)
 {
-	bool is_wanted = ctx->settings->alert_to[0] != '\0' || ctx->settings->alert_command[0] != '\0';
+	bool is_wanted = settings_want_alerts(ctx->settings);
 
-	if (alerts->job != 0)
-		return;
 	if (is_wanted)
 		follow_findings(alerts, ctx, checks, warnings);
+	else
+		set_proven(alerts, ctx, &nowhere);
+	if (is_test_due(alerts, ctx))
+		task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		if (!is_wanted || (!alert->is_raised && is_over(alert, ctx, checks)))
+		if (!is_wanted || (!alert->is_raised && !alert->is_in_request && is_over(alert, ctx, checks)))
 			alert->since_s = 0;
+		else if (!alert->is_in_request && is_due(alert, ctx, checks))
+			task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	}
 	drop_ended(alerts, ctx);
-	if (ctx->now.mono_ms >= alerts->retry_ms)
-		start_job(alerts, ctx, checks);
 }
 
 static void on_sent(struct alert *alert, struct context *ctx)
@@ -181,7 +232,7 @@ static void on_sent(struct alert *alert, struct context *ctx)
 	alert->is_raised = !alert->is_raised;
 	context_event(
 	        ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
-	                     .reason = alert->subject});
+	                     .reason = text_reason(alert->subject)});
 	if (alert->is_raised)
 		persist(ctx, alert);
 	else
@@ -192,17 +243,13 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 {
 	bool is_sent = result->error == JOB_OK;
 
-	if (!claim_pending(&alerts->job, result->id))
-		return;
 	for (unsigned i = 0; i < alerts->count; i++) {
-		if (alerts->list[i].is_in_flight && is_sent)
+		if (alerts->list[i].is_in_request && is_sent)
 			on_sent(&alerts->list[i], ctx);
-		alerts->list[i].is_in_flight = false;
+		alerts->list[i].is_in_request = false;
 	}
 	drop_ended(alerts, ctx);
-	alerts->backoff_ms =
-	        is_sent ? 0 : backoff_next(alerts->backoff_ms, ALERT_RETRY_FIRST_MS, ALERT_RETRY_MAX_MS);
-	alerts->retry_ms = ctx->now.mono_ms + alerts->backoff_ms;
+	set_proven(alerts, ctx, is_sent ? &alerts->in_request : &nowhere);
 	if (!is_sent)
 		context_event(ctx, &(struct event){.code = EVENT_ALERT_FAILED, .reason = result->reason});
 }

@@ -4,15 +4,19 @@
  * `alert_command` is set.
  *
  * The subject of an alert is an own domain that is broken, or the code of a warning that needs action. One
- * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. Each alert
- * quotes `meshctl status`, so a single alert covers all subjects that are due together.
+ * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. A single
+ * alert covers all subjects that are due together.
  *
  * A subject is persisted with the wall time at which it began to fail. So restarts neither repeat an alert,
  * nor lose or postpone one. After a start the checks need time to find a fault again, so a restored alert is
  * not cleared for ALERT_RELEARN_MS. The exception is a domain whose path check passes: its alert is cleared
  * at once.
  *
- * Effects: JOB_ALERT (one in flight, retried with back-off); EFFECT_PERSIST.
+ * A destination is proven by an alert that was sent there, and no longer after one that has failed. While it
+ * is not proven, a test is due. So a new setting is tested at once, and the warning of a failure (warnings.c)
+ * lasts exactly until something can be sent.
+ *
+ * Task: JOB_ALERT. Effects:  EFFECT_PERSIST.
  * Log events: EVENT_ALERT_RAISED, EVENT_ALERT_CLEARED, EVENT_ALERT_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -21,14 +25,13 @@
 #include "proto/health/warnings.h"
 
 #define PERSIST_ALERT "alert "
+#define PERSIST_ALERT_DESTINATION "alert-destination "
 
 enum {
-	ALERT_DELAY_S = 600,              /* outlasts a reboot or a restart of the VPN */
-	ALERT_START_MS = 60 * 1000,       /* after a start, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000,    /* after a start, the slowest warnings reappear within this time */
-	ALERT_CLEAR_MS = 60 * 1000,       /* a fault must be gone for this long to count as over */
-	ALERT_RETRY_FIRST_MS = 60 * 1000, /* doubles after each failure */
-	ALERT_RETRY_MAX_MS = 3600 * 1000,
+	ALERT_DELAY_S = 600,           /* outlasts a reboot or a restart of the VPN */
+	ALERT_START_MS = 60 * 1000,    /* after a start, other services may still be coming up */
+	ALERT_RELEARN_MS = 600 * 1000, /* after a start, the slowest warnings reappear within this time */
+	ALERT_CLEAR_MS = 60 * 1000,    /* a fault must be gone for this long to count as over */
 };
 
 struct alert {
@@ -39,16 +42,21 @@ struct alert {
 	/* Not persisted */
 	bool is_failing;    /* the subject was failing in the latest alerts_run() */
 	int64_t failing_ms; /* monotonic: when it last failed; 0: not since meshd started */
-	bool is_in_flight;  /* the pending job covers it */
+	bool is_in_request; /* the pending job covers it */
+};
+
+/* The two settings that say where alerts go. */
+struct alert_destination {
+	char to[MAIL_ADDRESS_MAX + 1];
+	char command[ALERT_COMMAND_SIZE];
 };
 
 /* All zeroes is a valid state without alerts. */
 struct alerts {
 	struct alert *list; /* sorted by subject */
 	unsigned count;
-	uint64_t job;     /* id of the pending job; 0: none */
-	int64_t retry_ms; /* monotonic: no job before then */
-	int64_t backoff_ms;
+	struct alert_destination proven;     /* where the latest alert went; empty if it failed */
+	struct alert_destination in_request; /* of the pending job; not persisted */
 };
 
 /* Frees the memory that `alerts` owns. */
@@ -57,9 +65,19 @@ void alerts_fini(struct alerts *alerts);
 /* Restores a record of kind PERSIST_ALERT. Ignores one that it does not understand. */
 void alerts_restore(struct alerts *alerts, struct bytes value);
 
-/* Notes which subjects fail, and starts an alert if one is due. Call it after each warnings_run(). */
+/* Works like alerts_restore(), for PERSIST_ALERT_DESTINATION. */
+void alerts_restore_destination(struct alerts *alerts, struct bytes value);
+
+/* Notes which subjects fail, and asks for an alert if one is due. Call it after each warnings_run(). */
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
         const struct warnings *warnings);
+
+/*
+ * Fills in all due alerts of the same kind (failure or recovery) as the first; or else a test. Returns false
+ * if nothing is due.
+ */
+bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
+        struct job_request *request);
 
 /* Takes the result of JOB_ALERT. `result` is borrowed. */
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result);

@@ -12,6 +12,7 @@ enum {
 
 /* The arguments of the *_pending() functions below. */
 struct progress {
+	const struct context *ctx;
 	const struct health_inputs *inputs;
 	const struct path_checks *checks;
 	int64_t started_ms, elapsed_ms;
@@ -19,22 +20,7 @@ struct progress {
 
 static bool server_is_pending(const struct progress *progress)
 {
-	const struct health_inputs *inputs = progress->inputs;
-
-	return inputs->mta->job_id != 0 || inputs->roster->job_id != 0 || inputs->queue->job_id != 0 ||
-	       inputs->own_queue->job_id != 0 || ingress_monitor_is_busy(inputs->ingress);
-}
-
-static bool dns_is_pending(const struct progress *progress)
-{
-	const struct health_inputs *inputs = progress->inputs;
-
-	for (unsigned i = 0; i < MX_JOBS_MAX; i++) {
-		if (inputs->mx_monitor->jobs[i] != 0)
-			return true;
-	}
-	return dnssec_monitor_is_busy(inputs->dnssec, inputs->delegation) || inputs->dane->job_id != 0 ||
-	       domain_auditor_is_busy(inputs->auditor);
+	return ingress_monitor_awaits_probe(progress->inputs->ingress);
 }
 
 /* Tests whether a domain has a diagnosis that a relay's next report or delivery attempt could clear. */
@@ -44,7 +30,7 @@ static bool depends_on_a_report(const struct path_checks *checks)
 		const struct finding *diagnosis = &checks->list[i].diagnosis;
 
 		if (diagnosis->code == FINDING_RELAY_NOT_ACCEPTING ||
-		        diagnosis->code == FINDING_MTA_DEFERS_MESSAGES ||
+		        diagnosis->code == FINDING_MTA_REJECTS_MESSAGES ||
 		        finding_type(diagnosis->code)->stage == STAGE_HOME)
 			return true;
 	}
@@ -55,14 +41,14 @@ static bool depends_on_a_report(const struct path_checks *checks)
  * Tests whether probes are running while one of our own relays still lacks a result. Other relays are
  * ignored: a publisher of a large community is always probing some relay.
  */
-static bool is_probing_our_relay(const struct health_inputs *inputs)
+static bool is_probing_our_relay(const struct context *ctx, const struct health_inputs *inputs)
 {
 	const struct member *relays[CARD_SELECTED_MAX];
 	unsigned count = health_selected_relays(inputs, relays);
 
 	for (unsigned i = 0; i < count; i++) {
 		if (reachability_get(inputs->reachability, relays[i], FAMILY_IPV4)->probed_ms == 0)
-			return reachability_is_busy(inputs->reachability);
+			return task_is_busy(ctx, JOB_RELAY_PROBE);
 	}
 	return false;
 }
@@ -85,29 +71,19 @@ static bool relays_are_pending(const struct progress *progress)
 {
 	int64_t wait_ms = depends_on_a_report(progress->checks) ? BAD_REPORT_WAIT_MS : REPORT_WAIT_MS;
 
-	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->inputs) ||
+	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->ctx, progress->inputs) ||
 	       awaits_canaries(progress);
-}
-
-static bool homes_are_pending(const struct progress *progress)
-{
-	const struct home_monitor *monitor = progress->inputs->home_monitor;
-
-	for (unsigned i = 0; i < monitor->count; i++) {
-		if (monitor->list[i].job_id != 0)
-			return true;
-	}
-	return false;
 }
 
 static const struct {
 	const char *name;
-	bool (*is_pending)(const struct progress *progress);
+	enum lane lane;
+	bool (*is_pending)(const struct progress *progress); /* for more than its jobs; may be NULL */
 } tests[CHECK_TESTS] = {
-        [TEST_SERVER] = {"server", server_is_pending},
-        [TEST_DNS] = {"dns", dns_is_pending},
-        [TEST_RELAYS] = {"relays", relays_are_pending},
-        [TEST_HOMES] = {"homes", homes_are_pending},
+        [TEST_SERVER] = {"server", LANE_THIS_MACHINE, server_is_pending},
+        [TEST_DNS] = {"dns", LANE_NAME_SERVERS, NULL},
+        [TEST_RELAYS] = {"relays", LANE_RELAYS, relays_are_pending},
+        [TEST_HOMES] = {"homes", LANE_HOMES, NULL},
 };
 
 void check_round_start(struct check_round *round, int64_t now_ms)
@@ -120,10 +96,14 @@ void check_round_start(struct check_round *round, int64_t now_ms)
 void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks)
 {
-	struct progress progress = {inputs, checks, round->started_ms, ctx->now.mono_ms - round->started_ms};
+	struct progress progress = {
+	        ctx, inputs, checks, round->started_ms, ctx->now.mono_ms - round->started_ms};
 
-	for (enum check_test test = 0; test < CHECK_TESTS; test++)
-		round->is_pending[test] = round->is_pending[test] && tests[test].is_pending(&progress);
+	for (enum check_test test = 0; test < CHECK_TESTS; test++) {
+		if (round->is_pending[test] && !tasks_are_checking(ctx, tests[test].lane))
+			round->is_pending[test] =
+			        tests[test].is_pending != NULL && tests[test].is_pending(&progress);
+	}
 }
 
 const char *check_test_name(enum check_test test)

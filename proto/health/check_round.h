@@ -2,9 +2,8 @@
  *
  * Check round: which of the tests that `meshctl check` has started are still under way.
  *
- * core_check() makes all lookups and probes due, and each monitor repeats one that was already in flight. So
- * once the monitors of a test are idle, their results are newer than the request. A test that has ended is
- * not pending again in this round, although its monitors go on with their periodic work.
+ * Each test is a lane of the scheduler (task.h), which knows when all its results are newer than the request.
+ * Some tests also wait for what no job brings, such as a relay's report.
  *
  * No I/O, clock or global state.
  */

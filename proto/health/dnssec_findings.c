@@ -50,7 +50,7 @@ struct finding dnssec_diagnose(const struct context *ctx, const struct health_in
 		struct guard_view view = dnssec_guard_view(ctx, inputs, i);
 
 		if (is_validated_with_ds(view.pool) && is_bogus_everywhere(&view)) {
-			finding.code = FINDING_POOL_BOGUS;
+			finding.code = FINDING_DS_WRONG;
 			finding_set_name(finding.pool, view.pool->pool);
 		}
 	}
@@ -77,6 +77,15 @@ static struct finding *add_server(struct survey *survey, const struct guard_view
 	return finding;
 }
 
+static void add_expiring(struct survey *survey, const struct guard_view *view,
+        const struct name_server *server, int64_t days_left)
+{
+	struct finding *finding = add_server(survey, view, FINDING_NS_FAULTY, server);
+
+	finding->detail = "expiring";
+	finding->count = (uint64_t)days_left;
+}
+
 static bool is_key_exchange_overdue(const struct guard_view *view)
 {
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
@@ -95,12 +104,11 @@ static void check_server(
 	const struct zone_copy *copy = pool_find_copy(view->pool, &server->address);
 
 	if (verdict == COPY_NO_DS)
-		add_server(survey, view, FINDING_PUBLISHER_WITHOUT_DS, server);
+		add_server(survey, view, FINDING_DS_WRONG, server)->detail = "missing";
 	else if (copy_is_bogus(verdict) || (verdict == COPY_LACKS_KEY && is_key_exchange_overdue(view)))
-		add_server(survey, view, FINDING_NS_BOGUS, server)->detail = copy_verdict_name(verdict);
+		add_server(survey, view, FINDING_NS_FAULTY, server)->detail = copy_verdict_name(verdict);
 	else if (verdict != COPY_NO_ANSWER && copy_days_left(view->ctx, copy) < COPY_DAYS_LEFT_MIN)
-		add_server(survey, view, FINDING_SIGNATURES_EXPIRING, server)->count =
-		        (uint64_t)copy_days_left(view->ctx, copy);
+		add_expiring(survey, view, server, copy_days_left(view->ctx, copy));
 }
 
 static void check_ds_set(struct survey *survey, const struct guard_view *view)
@@ -109,12 +117,12 @@ static void check_ds_set(struct survey *survey, const struct guard_view *view)
 
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
 		if (!view->pool->keys[i].is_known) {
-			add(survey, view, FINDING_DS_WITHOUT_KEY, NULL);
+			add(survey, view, FINDING_DS_WRONG, NULL)->detail = "unknown_key";
 			return;
 		}
 	}
 	for (unsigned i = 0; i < advice.record_count && advice.step == STEP_REMOVE_DS; i++)
-		add(survey, view, FINDING_DS_UNUSED, advice.records[i].publisher);
+		add(survey, view, FINDING_DS_WRONG, advice.records[i].publisher)->detail = "unused";
 }
 
 /*
@@ -127,7 +135,7 @@ static void check_publisher(struct survey *survey, const struct guard_view *view
 
 	if (pool->status == DS_NOT_VALIDATED && (pool_has_ds(pool) || pool->seems_to_have_ds) &&
 	        pool->checked_ms >= pool->failing_ms + VALIDATION_GRACE_MS)
-		memcpy(add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason, pool->reason, REASON_SIZE);
+		add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason = pool->reason;
 	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
 		add(survey, view, FINDING_DNSSEC_READY, NULL);
 }
@@ -152,7 +160,8 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
 {
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		const struct pool_dnssec *pool = dnssec_guard_view(ctx, inputs, i).pool;
-		int64_t delay_ms = (int64_t)pool->ds_ttl_s * 1000 + 2 * (int64_t)DANE_POLL_INTERVAL_MS;
+		int64_t delay_ms =
+		        (int64_t)pool->ds_ttl_s * 1000 + 2 * job_types[JOB_DANE_LOOKUP].task.interval_ms;
 
 		for (unsigned k = 0; k < pool->key_count && is_validated_with_ds(pool); k++) {
 			if (ctx->now.mono_ms > pool->keys[k].seen_ms + delay_ms)

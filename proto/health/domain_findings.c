@@ -3,16 +3,17 @@
 
 #include <stdio.h>
 
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 static struct finding plain(enum finding_code code)
 {
 	return finding_make(code, NULL, NULL);
 }
 
-static struct finding about_host(enum finding_code code, const char *host, const char *reason)
+static struct finding about_host(
+        enum finding_code code, const char *detail, const char *host, const struct reason *reason)
 {
-	struct finding finding = finding_make(code, NULL, reason);
+	struct finding finding = finding_with_detail(finding_make(code, NULL, reason), detail);
 
 	finding_set_name(finding.host, host);
 	return finding;
@@ -42,7 +43,7 @@ static bool is_our_name(const struct context *ctx, const char *host)
 {
 	uint8_t key16[KEY16_SIZE];
 
-	return settings_member_name(ctx->settings, host, key16) && memcmp(key16, ctx->key, KEY16_SIZE) == 0;
+	return key16_parse_label(host, key16) && memcmp(key16, ctx->key, KEY16_SIZE) == 0;
 }
 
 static bool names_us(const struct context *ctx, const struct audited_server *server)
@@ -119,29 +120,26 @@ bool domain_has_inside_view(const struct context *ctx, const struct health_input
 
 static struct finding diagnose_silence(const struct domain_audit *audit)
 {
-	char reason[REASON_SIZE];
+	struct reason reason = audit->reason;
 
 	if (audit->server_count > 0)
-		snprintf(reason, sizeof reason, "%.120s: %.70s", audit->servers[0].name,
-		        audit->servers[0].reason);
-	else
-		memcpy(reason, audit->reason, sizeof reason);
-	return finding_make(
-	        audit->resolver_answers ? FINDING_DNS_ONLY_BY_RESOLVER : FINDING_DNS_NO_ANSWER, NULL, reason);
+		reason = reason_about(audit->servers[0].name, audit->servers[0].reason);
+	return finding_make(audit->resolver_answers ? FINDING_DNS_ONLY_BY_RESOLVER : FINDING_DOMAIN_NS_FAULTY,
+	        NULL, &reason);
 }
 
 static struct finding diagnose_signatures(const struct domain_audit *audit)
 {
 	if (audit->security == DELEGATION_UNKNOWN)
-		return finding_make(FINDING_DNS_PENDING, NULL, audit->reason);
+		return finding_pending("dns", &audit->reason);
 	for (unsigned i = 0; i < audit->server_count && audit->security == DELEGATION_SIGNED; i++) {
 		const struct audited_server *server = &audit->servers[i];
-		struct finding finding = about_host(FINDING_DNS_BAD_SIGNATURES, server->name, NULL);
+		struct finding finding = about_host(FINDING_DOMAIN_BOGUS, NULL, server->name, NULL);
 
 		if (!server->has_answered || server->signature == SIGNATURE_VALID)
 			continue;
 		if (server->signature == SIGNATURE_EXPIRED) {
-			finding.code = FINDING_DNS_EXPIRED_SIGNATURES;
+			finding.detail = "expired";
 			finding.expired_s = server->expires_s;
 		}
 		return finding;
@@ -152,13 +150,14 @@ static struct finding diagnose_signatures(const struct domain_audit *audit)
 /* Returns a finding that quotes the MX records of `server`. */
 static struct finding disagreement_of(const struct audited_server *server)
 {
-	struct finding finding = about_host(FINDING_DNS_SERVERS_DISAGREE, server->name,
-	        server->record_count == 0 ? failure_reason(FAILURE_NO_MX) : NULL);
+	struct finding finding = about_host(FINDING_DOMAIN_NS_FAULTY, "disagree", server->name, NULL);
 
+	if (server->record_count == 0)
+		finding.reason = failure_reason(FAILURE_NO_MX);
 	for (unsigned i = 0; i < server->record_count; i++) {
-		size_t length = strlen(finding.reason);
+		size_t length = strlen(finding.reason.text);
 
-		snprintf(finding.reason + length, sizeof finding.reason - length, "%sMX %u %.160s",
+		snprintf(finding.reason.text + length, sizeof finding.reason.text - length, "%sMX %u %.160s",
 		        i > 0 ? ", " : "", server->records[i].preference, server->records[i].host);
 	}
 	return finding;
@@ -191,7 +190,7 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
 
 	if (silent == NULL || first_server(audit, true) == NULL)
 		return plain(FINDING_NONE);
-	finding = about_host(FINDING_DOMAIN_NS_DOWN, silent->name, silent->reason);
+	finding = about_host(FINDING_DOMAIN_NS_FAULTY, "one_down", silent->name, &silent->reason);
 	finding_set_name(finding.domain, domain);
 	return finding;
 }
@@ -204,11 +203,11 @@ struct finding domain_diagnose_servers(
 	struct finding finding;
 
 	if (entry == NULL || entry->audited_ms == 0)
-		return finding_make(FINDING_DNS_PENDING, NULL, entry != NULL ? entry->reason : NULL);
+		return finding_pending("dns", entry != NULL ? &entry->reason : NULL);
 	if (first_server(&entry->audit, true) == NULL)
 		return diagnose_silence(&entry->audit);
 	if (domain_has_inside_view(ctx, inputs, domain))
-		return plain(FINDING_DNS_INSIDE_VIEW);
+		return finding_pending("inside_view", NULL);
 	finding = finding_worse(diagnose_signatures(&entry->audit), diagnose_agreement(ctx, &entry->audit));
 	/* Senders need one name server, but a relay needs two to learn a new MX (SPEC 8.4). */
 	if (mx != NULL && mx->last_lookup == MX_LOOKUP_NO_QUORUM && !mx_names_member(mx, ctx->key))
@@ -218,30 +217,48 @@ struct finding domain_diagnose_servers(
 
 /* --- MX hosts --- */
 
-static enum finding_code code_of_host(const struct audited_host *host, uint16_t our_preference)
+static struct finding diagnose_host(const struct audited_host *host, uint16_t our_preference)
 {
-	if (host->status == MX_HOST_OURS)
-		return FINDING_NONE;
+	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
+		return plain(FINDING_NONE);
 	if (host->status == MX_HOST_REFUSES)
-		return FINDING_MX_HOST_REFUSES;
+		return about_host(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
 	if (host->status == MX_HOST_UNREACHABLE)
-		return FINDING_MX_HOST_UNREACHABLE;
+		return about_host(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
 	/*
 	 * The host accepts or defers mail, and we cannot see where that mail goes. Warn only if senders
 	 * prefer it at least as much as our MX: a backup MX gets too little mail to matter.
 	 */
-	return host->preference <= our_preference ? FINDING_MX_HOST_FOREIGN : FINDING_NONE;
+	if (host->preference > our_preference)
+		return plain(FINDING_NONE);
+	return about_host(FINDING_MX_HOST_UNTESTED, "foreign", host->name, &host->reason);
+}
+
+struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		struct finding finding =
+		        about_host(FINDING_MX_WRONG_NAME, "alias", audit->hosts[i].name, NULL);
+
+		finding.preference = audit->hosts[i].preference;
+		if (audit->hosts[i].is_member_alias)
+			return finding;
+	}
+	return plain(FINDING_NONE);
 }
 
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
-	struct finding diagnosis = plain(audit->server_count > 0 ? FINDING_NONE : FINDING_MX_PENDING);
+	struct finding diagnosis =
+	        audit->server_count > 0 ? plain(FINDING_NONE) : finding_pending("mx", NULL);
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
-		struct finding finding = about_host(code_of_host(host, preference), host->name, host->reason);
+		struct finding finding = diagnose_host(host, preference);
 
 		finding.preference = host->preference;
 		if (finding.code != FINDING_NONE)

@@ -24,7 +24,7 @@ struct finding domain_diagnose_servers(
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference);
 
-/* Returns FINDING_DOMAIN_NS_DOWN if one name server of the domain is silent while another answers. */
+/* Returns FINDING_DOMAIN_NS_FAULTY if one name server of the domain is silent while another answers. */
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
 
 /*
@@ -37,3 +37,6 @@ bool domain_has_inside_view(
 /* Tests whether the domain's MX has our name in `pool`. If no MX names us yet, only the first pool counts. */
 bool domain_uses_pool(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);
+
+/* For a domain whose MX names no member: returns FINDING_MX_WRONG_NAME if a host is a member's CNAME. */
+struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain);

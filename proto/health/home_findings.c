@@ -19,7 +19,7 @@ static struct finding plain(enum finding_code code)
 	return finding_make(code, NULL, NULL);
 }
 
-static struct finding quoting(enum finding_code code, const char *reason, uint64_t count)
+static struct finding quoting(enum finding_code code, const struct reason *reason, uint64_t count)
 {
 	struct finding finding = finding_make(code, NULL, reason);
 
@@ -48,26 +48,26 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	const struct ingress_status *report = facts->report;
 
 	if (!ingress->is_known)
-		return plain(FINDING_MTA_PENDING);
+		return plain(FINDING_PENDING);
 	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
-		return finding_make(FINDING_MTA_DEFERS, NULL, report->server_reason);
+		return finding_make(FINDING_MTA_DEFERS, NULL, &report->server_reason);
 	/* Without space the ingress can't spool a message, and may be unable to report. */
 	if (ingress->is_disk_full)
 		return plain(FINDING_DISK_FULL);
 	if (!ingress->is_running)
-		return finding_make(FINDING_INGRESS_DOWN, NULL, ingress->reason);
+		return finding_make(FINDING_INGRESS_DOWN, NULL, &ingress->reason);
 	if (report->visibility == CLIENT_NO_RULE)
-		return plain(FINDING_INGRESS_RULE_MISSING);
+		return finding_with_detail(plain(FINDING_INGRESS_DOWN), "no_rule");
 	if (report->visibility == CLIENT_REWRITTEN)
 		return plain(FINDING_CLIENT_REWRITTEN);
 	if (report->server == SERVER_STATE_UNKNOWN)
-		return plain(FINDING_MTA_PENDING);
+		return plain(FINDING_PENDING);
 	if (report->server == SERVER_STATE_DOWN)
-		return finding_make(FINDING_MTA_DOWN, NULL, report->server_reason);
+		return finding_make(FINDING_MTA_DOWN, NULL, &report->server_reason);
 	return plain(FINDING_NONE);
 }
 
-static struct finding no_postmaster(const char *domain, const char *reason)
+static struct finding no_postmaster(const char *domain, const struct reason *reason)
 {
 	struct finding finding = finding_make(FINDING_MTA_NO_POSTMASTER, NULL, reason);
 
@@ -82,9 +82,9 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	const struct ingress_status *report = facts->report;
 
 	if (report->server == SERVER_STATE_NO_POSTMASTER)
-		return no_postmaster(settings->domains[0].text, report->server_reason);
+		return no_postmaster(settings->domains[0].text, &report->server_reason);
 	if (settings_claims(settings, report->lacking.domain.text))
-		return no_postmaster(report->lacking.domain.text, report->lacking.reason);
+		return no_postmaster(report->lacking.domain.text, &report->lacking.reason);
 	return plain(FINDING_NONE);
 }
 
@@ -95,9 +95,10 @@ static struct finding diagnose_streaks(const struct home_facts *facts)
 	const struct streak *refused = &facts->report->streaks.refused;
 
 	if (streak_count(deferred, facts->now_s) >= DEFERRALS_SUSPECT)
-		return quoting(FINDING_MTA_DEFERS_MESSAGES, deferred->reason, deferred->count);
+		return quoting(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
 	if (streak_count(refused, facts->now_s) >= REFUSALS_SUSPECT)
-		return quoting(FINDING_MTA_REFUSES_MESSAGES, refused->reason, refused->count);
+		return finding_with_detail(
+		        quoting(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count), "refused");
 	return plain(FINDING_NONE);
 }
 
@@ -108,7 +109,7 @@ const struct queue_stats *home_mailbox_trouble(const struct health_inputs *input
 
 	if (queued == NULL || queued->deferral != DEFERRAL_REPLY)
 		return NULL;
-	smtp_reply_add_line(&reply, text_bytes(queued->reason));
+	smtp_reply_add_line(&reply, text_bytes(queued->reason.text));
 	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX ? queued : NULL;
 }
 
@@ -119,17 +120,17 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 
 	if (queue->domain_count == 0)
 		return plain(FINDING_NONE); /* the server is not this machine's MTA */
-	if (queue->attempted_ms == 0)
-		return plain(FINDING_MTA_PENDING);
+	if (queue->listed_ms == 0 && !queue->is_failing)
+		return plain(FINDING_PENDING);
 	if (queue->is_failing)
-		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, queue->reason);
+		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, &queue->reason);
 	if (queued == NULL || home_mailbox_trouble(facts->inputs, facts->domain) != NULL)
 		return plain(FINDING_NONE);
 	if (queued->deferral == DEFERRAL_HELD)
 		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
 	if (queued->deferral == DEFERRAL_NONE && facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
 		return plain(FINDING_NONE);
-	return quoting(FINDING_MTA_QUEUE_STUCK, queued->reason, queued->count);
+	return quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
 }
 
 /*
@@ -146,11 +147,11 @@ static struct finding diagnose_own_relay(const struct home_facts *facts)
 	if (route == NULL || !route_state_delivers(route->state))
 		return plain(FINDING_NONE);
 	if (home != NULL && home->is_failing)
-		return quoting(FINDING_OWN_RELAY_STUCK, home->reason, queued != NULL ? queued->count : 0);
+		return quoting(FINDING_OWN_RELAY_STUCK, &home->reason, queued != NULL ? queued->count : 0);
 	if (queued == NULL || queued->deferral == DEFERRAL_REPLY ||
 	        facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
 		return plain(FINDING_NONE);
-	return quoting(FINDING_OWN_RELAY_STUCK, queued->reason, queued->count);
+	return quoting(FINDING_OWN_RELAY_STUCK, &queued->reason, queued->count);
 }
 
 struct finding home_diagnose(

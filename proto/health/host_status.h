@@ -13,7 +13,7 @@
 
 struct host_status {
 	bool lacks_vpn_address;                   /* no interface has the configured VPN address */
-	char listen_error[REASON_SIZE];           /* why meshd cannot listen on the VPN address; or "" */
+	struct reason listen_error;               /* why meshd cannot listen on the VPN address; or "" */
 	bool has_config_error;                    /* invalid configuration; the last good one is in force */
 	struct address new_public_address;        /* if it differs from meshd.conf; else length 0 */
 	char pending_zone[DOMAIN_LENGTH_MAX + 1]; /* a pool that the name server fails to transfer; or "" */

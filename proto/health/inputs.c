@@ -42,6 +42,45 @@ bool health_is_heard(
 	return peers_up(inputs->peers, member->key) != NULL;
 }
 
+bool health_hears_publisher(const struct context *ctx, const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < inputs->delegation->publisher_count; i++) {
+		const struct member *publisher =
+		        members_find(inputs->members, inputs->delegation->publishers[i]);
+
+		if (publisher != NULL && !member_is_self(publisher) &&
+		        health_is_heard(ctx, inputs, publisher))
+			return true;
+	}
+	return false;
+}
+
+bool health_is_reached(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
+{
+	if (reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_REACHED ||
+	        relay_is_said_to_be_reached(ctx, inputs->members, inputs->delegation, relay))
+		return true;
+	return member_is_self(relay) && ctx->settings->publish && inputs->delegation->publisher_count <= 1 &&
+	       inputs->host->new_public_address.length == 0;
+}
+
+bool health_has_address(const struct member *member, const struct address *address)
+{
+	return address_compare(&member->public[FAMILY_IPV4], address) == 0 ||
+	       address_compare(&member->public[FAMILY_IPV6], address) == 0;
+}
+
+bool health_has_lost_address(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
+{
+	if (health_is_reached(ctx, inputs, relay))
+		return false;
+	if (member_is_self(relay))
+		return inputs->host->new_public_address.length != 0;
+	return reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_WRONG_HOST;
+}
+
 bool health_is_parted_by_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend)
 {
@@ -90,17 +129,17 @@ uint64_t health_reported_count(
 }
 
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
-        const struct member *relay, char reason[REASON_SIZE])
+        const struct member *relay, struct reason *reason)
 {
 	const struct member *self = inputs->members->self;
 	const struct relay_report *report = health_report_of(inputs, relay);
 
 	if (relay == self || !member_serves(relay, self) || !health_is_heard(ctx, inputs, relay) ||
-	        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, self->key, KEY16_SIZE))
+	        !report->is_home_failing)
 		return false;
-	reason[0] = '\0';
-	for (unsigned i = 0; reason[0] == '\0' && i < report->queued_count; i++)
-		memcpy(reason, report->queued[i].reason, REASON_SIZE);
+	*reason = NO_REASON;
+	for (unsigned i = 0; !reason_is_set(reason) && i < report->queued_count; i++)
+		*reason = report->queued[i].reason;
 	return true;
 }
 
@@ -113,6 +152,14 @@ const char *health_delivery_detail(const struct health_inputs *inputs, const str
 			return "replied";
 	}
 	return NULL;
+}
+
+bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, domain);
+
+	return ctx->settings->pool_count == 0 ||
+	       (mx != NULL && mx->is_static && mx_names_member(mx, ctx->key));
 }
 
 struct mx_record health_mx_record(const struct mx_status *status)

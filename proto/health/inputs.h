@@ -11,8 +11,7 @@
 
 #include "proto/announce/announce.h"
 #include "proto/announce/public_address.h"
-#include "proto/canary/canary_feedback.h"
-#include "proto/canary/canary_monitor.h"
+#include "proto/announce/relay_list.h"
 #include "proto/health/dane_monitor.h"
 #include "proto/health/domain_auditor.h"
 #include "proto/health/former_friends.h"
@@ -63,7 +62,7 @@ struct health_inputs {
 	const struct unclaimed_domains *unclaimed;
 	const struct reachability *reachability;
 	const struct canary_monitor *canaries;
-	const struct canary_feedback *canary_feedback;
+	const struct relay_list *relay_list;
 	const struct zone_publisher *zone;
 };
 
@@ -80,6 +79,26 @@ unsigned health_connected_count(const struct health_inputs *inputs);
 /* Tests whether we have a session with `member`, or have heard its beacon recently. */
 bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
+
+/* Tests whether we hear a publisher other than this server. */
+bool health_hears_publisher(const struct context *ctx, const struct health_inputs *inputs);
+
+/*
+ * Tests whether our own probes or a publisher's reach `relay` from the Internet. Nobody tests the only
+ * publisher, so it counts as reached while this machine still has its public address.
+ */
+bool health_is_reached(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
+
+/* Tests whether `address` is one of the member's public addresses. */
+bool health_has_address(const struct member *member, const struct address *address);
+
+/*
+ * Tests whether `relay` has lost the address in its card: no publisher reaches it there, and our probes find
+ * another server. We cannot probe our own relay, but we know if this machine has got another address.
+ */
+bool health_has_lost_address(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
 
 /*
  * Tests whether the managed VPN cannot link us with this friend because neither has a public address. A
@@ -101,13 +120,16 @@ uint64_t health_reported_count(
  * reason that its queue report gives, or "".
  */
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
-        const struct member *relay, char reason[REASON_SIZE]);
+        const struct member *relay, struct reason *reason);
 
 /*
  * Returns "replied", for finding.detail, if `relay` reports that our ingress deferred its mail with an SMTP
  * reply; else NULL.
  */
 const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay);
+
+/* Tests whether an own domain does without a pool: we have none, or its MX has our name only elsewhere. */
+bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
 struct mx_record health_mx_record(const struct mx_status *status);

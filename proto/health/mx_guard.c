@@ -11,7 +11,8 @@ static bool has_dane(const struct dane_answer *answer)
 
 static bool pool_is_signed(const struct context *ctx, const struct health_inputs *inputs)
 {
-	return pool_has_ds(dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[0].text));
+	return ctx->settings->pool_count > 0 &&
+	       pool_has_ds(dnssec_monitor_get(inputs->dnssec, ctx->settings->pools[0].text));
 }
 
 bool mx_guard_may_miss_dane(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
@@ -31,15 +32,18 @@ struct finding mx_guard_before(
 	enum finding_code code = FINDING_NONE;
 
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
-		code = FINDING_MX_PENDING;
-	else if (has_dane(dane) && !pool_is_signed(ctx, inputs))
+		return finding_pending("mx", NULL);
+	if (has_dane(dane) && !pool_is_signed(ctx, inputs))
 		code = FINDING_MX_WOULD_LOSE_DANE;
 	else if (mx->sts == STS_RECORD_PRESENT)
 		code = FINDING_MX_STS_POLICY;
+	if (code != FINDING_NONE && ctx->settings->pool_count == 0)
+		return finding_with_detail(finding_make(FINDING_POOL_NOT_CONFIGURED, NULL, NULL),
+		        code == FINDING_MX_STS_POLICY ? "mta_sts" : NULL);
 	return finding_make(code, NULL, NULL);
 }
 
-/* Tests whether the first label of `host` ends as a host name of `key` does: with "-" and KEY8 (SPEC 3.6). */
+/* Tests whether the first label of `host` ends as a host name of `key` does: with "-" and KEY8 (SPEC 3.4). */
 static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
 {
 	size_t length = strcspn(host, ".");
@@ -75,22 +79,25 @@ static bool is_harmful_host(const char *host, const struct relay_health *relays,
 		const struct canary_failure *failure = relays[i].failure;
 
 		if (is_host_of(host, relays[i].relay->key) && relays[i].evidence.state == EVIDENCE_BROKEN &&
-		        relays[i].exclusion == EXCLUSION_NOT_LISTED && failure != NULL)
+		        relays[i].decision.is_left_out && failure != NULL)
 			return failure->outcome == CANARY_REFUSED || failure->outcome == CANARY_ACCEPTED;
 	}
 	return false;
 }
 
-static enum finding_code classify_pool_host(const struct context *ctx, const struct members *members,
+static struct finding classify_pool_host(const struct context *ctx, const struct members *members,
         const char *host, const struct relay_health *relays, unsigned relay_count)
 {
 	uint8_t key[KEY16_SIZE];
 
-	if (settings_member_name(ctx->settings, host, key))
-		return members_find16(members, key) != NULL ? FINDING_NONE : FINDING_MX_HOST_UNKNOWN;
-	if (is_trusted_host(ctx, host) && !is_harmful_host(host, relays, relay_count))
-		return FINDING_NONE;
-	return FINDING_MX_FORMER_RELAY;
+	if (settings_member_name(ctx->settings, host, key)) {
+		if (members_find16(members, key) == NULL)
+			return (struct finding){
+			        .code = FINDING_MX_HOST_UNTESTED, .detail = "unknown", .is_removable = true};
+	} else if (!is_trusted_host(ctx, host) || is_harmful_host(host, relays, relay_count)) {
+		return finding_with_detail(finding_make(FINDING_MX_HOST_HARMFUL, NULL, NULL), "former_relay");
+	}
+	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
 struct finding mx_guard_after(const struct context *ctx, const struct members *members,
@@ -102,8 +109,7 @@ struct finding mx_guard_after(const struct context *ctx, const struct members *m
 		diagnosis = finding_make(FINDING_MX_STS_UNCOVERED, NULL, NULL);
 	for (unsigned i = 0; i < mx->pool_record_count; i++) {
 		const struct mx_record *record = &mx->pool_records[i];
-		struct finding finding = finding_make(
-		        classify_pool_host(ctx, members, record->host, relays, relay_count), NULL, NULL);
+		struct finding finding = classify_pool_host(ctx, members, record->host, relays, relay_count);
 
 		if (finding.code == FINDING_NONE)
 			continue;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * MX guard: what DANE and MTA-STS require of an own domain's MX records (SPEC 9.11, 9.12). path_check.c asks
+ * MX guard: what DANE and MTA-STS require of an own domain's MX records (SPEC 9.9). path_check.c asks
  * it before it invites the operator to add our name, and again once the MX has that name.
  *
  * meshd knows only whether a domain announces an MTA-STS policy. The policy itself is on a web server, and

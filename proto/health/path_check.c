@@ -5,10 +5,11 @@
 
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
-#include "proto/health/expected_addresses.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/mx_guard.h"
 #include "proto/health/relay_health.h"
+#include "proto/health/static_mx.h"
+#include "proto/membership/relay_selection.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -16,19 +17,19 @@
 struct path {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
-	const struct address_audit *audit;
+	const struct finding *answers; /* what is wrong with the name servers' answers for our name */
 	const struct member *relays[CARD_SELECTED_MAX]; /* selected by our card; may include this server */
 	unsigned relay_count;
 	struct relay_health serving[CARD_SELECTED_MAX]; /* those of them that serve us */
 	unsigned serving_count;
 	const char *domain;
 	const struct mx_status *mx; /* NULL: not monitored yet */
+	bool uses_no_pool;          /* see health_uses_no_pool() */
 };
 
 void path_checks_fini(struct path_checks *checks)
 {
 	free(checks->list);
-	address_audit_fini(&checks->audit);
 	*checks = (struct path_checks){0};
 }
 
@@ -45,6 +46,11 @@ static struct finding plain(enum finding_code code)
 static bool has_mx_answer(const struct mx_status *mx)
 {
 	return mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN;
+}
+
+static bool mx_names_us(const struct path *path)
+{
+	return has_mx_answer(path->mx) && mx_names_member(path->mx, path->ctx->key);
 }
 
 /* --- STAGE_MTA --- */
@@ -80,6 +86,32 @@ static struct finding diagnose_dials(const struct peers *peers)
 	return plain(FINDING_NONE);
 }
 
+/* Returns why we select no friend: the first that offers to relay lacks our consent, or none offers. */
+static struct finding diagnose_offers(const struct path *path)
+{
+	const struct settings *settings = path->ctx->settings;
+
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct member *member = members_find(path->inputs->members, settings->friends[i].key);
+
+		if (!settings->friends[i].is_allowed && member != NULL && relay_is_offered(path->ctx, member))
+			return finding_make(FINDING_RELAY_NOT_ALLOWED, member->key, NULL);
+	}
+	return plain(FINDING_NO_RELAY_OFFERED);
+}
+
+/* Without a pool, a friend's relay has to suit a static MX. Once that is set, our own relay will do. */
+static struct finding diagnose_suitability(const struct path *path)
+{
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		const struct relay_health *relay = &path->serving[i];
+
+		if (static_mx_suits(relay) && (!member_is_self(relay->relay) || mx_names_us(path)))
+			return plain(FINDING_NONE);
+	}
+	return finding_with_detail(plain(FINDING_NO_RELAY_OFFERED), "none_fixed");
+}
+
 static struct finding diagnose_relays(const struct path *path)
 {
 	const struct health_inputs *inputs = path->inputs;
@@ -101,17 +133,17 @@ static struct finding diagnose_relays(const struct path *path)
 		if (member_is_self(relay))
 			continue;
 		if (health_is_served_by(inputs, relay))
-			return plain(FINDING_NONE);
+			return path->uses_no_pool ? diagnose_suitability(path) : plain(FINDING_NONE);
 		if (peers_up(inputs->peers, relay->key) == NULL)
 			disconnected = relay;
 		else
 			awaits_answer = true;
 	}
 	if (!is_connected || awaits_answer)
-		return plain(FINDING_RELAYS_PENDING);
+		return finding_pending("relays", NULL);
 	if (disconnected != NULL)
 		return not_connected(inputs->peers, disconnected->key);
-	return plain(FINDING_NO_RELAY_OFFERED);
+	return diagnose_offers(path);
 }
 
 /* --- STAGE_DNS --- */
@@ -133,8 +165,8 @@ static struct finding diagnose_pool_outage(const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
 	const struct member *publisher = NULL;
-	const char *reason = delegation->reason;
-	bool may_be_delegated = delegation->reason[0] != '\0' && !delegation->is_undelegated;
+	const struct reason *reason = &delegation->reason;
+	bool may_be_delegated = reason_is_set(&delegation->reason) && !delegation->is_undelegated;
 	struct finding finding;
 
 	if (delegation->seen_ms == 0)
@@ -148,16 +180,14 @@ static struct finding diagnose_pool_outage(const struct path *path)
 		if (server->is_authoritative)
 			return plain(FINDING_NONE);
 		may_be_delegated = true;
-		reason = server->reason;
+		reason = &server->reason;
 		if (publisher == NULL)
 			publisher = members_find(path->inputs->members, server->key);
 	}
 	if (!may_be_delegated)
 		finding = plain(FINDING_POOL_NOT_DELEGATED);
-	else if (publisher == NULL)
-		finding = finding_make(FINDING_POOL_NO_ANSWER, NULL, reason);
 	else
-		finding = finding_make(FINDING_POOL_PUBLISHER_DOWN, publisher->key, reason);
+		finding = finding_make(FINDING_POOL_DOWN, publisher != NULL ? publisher->key : NULL, reason);
 	finding_set_name(finding.pool, first_used_pool(path));
 	return finding;
 }
@@ -166,18 +196,14 @@ static struct finding diagnose_pool_outage(const struct path *path)
 static struct finding diagnose_pool_answers(const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
-	const struct foreign_address *foreign = address_audit_get_confirmed(path->audit);
 	struct finding finding = plain(FINDING_NONE);
 
-	if (foreign != NULL) {
-		finding.code = FINDING_POOL_FOREIGN_ADDRESS;
-		finding.address = foreign->address;
-		finding_set_name(finding.host, foreign->server);
-		finding_set_name(finding.pool, foreign->pool);
-	}
+	if (path->answers->code == FINDING_NS_MISLEADS)
+		return *path->answers;
 	for (unsigned i = 0; i < delegation->count && finding.code == FINDING_NONE; i++) {
 		if (delegation->list[i].lacks_own_name) {
-			finding.code = FINDING_POOL_NAME_MISSING;
+			finding.code = FINDING_NS_MISLEADS;
+			finding.detail = "no_address";
 			finding_set_name(finding.host, delegation->list[i].name);
 			finding_set_name(finding.pool, delegation->list[i].pool);
 		}
@@ -189,8 +215,8 @@ static struct finding diagnose_dns(const struct path *path)
 {
 	struct finding finding;
 
-	if (path->ctx->settings->pool_count == 0)
-		return plain(FINDING_POOL_NOT_CONFIGURED);
+	if (path->uses_no_pool)
+		return domain_diagnose_servers(path->ctx, path->inputs, path->domain);
 	finding = diagnose_pool_outage(path);
 	if (finding.code == FINDING_NONE)
 		finding = diagnose_pool_answers(path);
@@ -201,42 +227,27 @@ static struct finding diagnose_dns(const struct path *path)
 
 /* --- STAGE_MX --- */
 
-/* Tests whether `rest` is "." and `domain`: what a zone file appends to a name without a final dot. */
-static bool is_origin_suffix(const char *rest, const char *domain)
-{
-	return rest[0] == '.' && strcmp(rest + 1, domain) == 0;
-}
-
-/* Classifies an MX host that is not of the form KEY16.POOL: is it a mistyped one? */
-static enum finding_code classify_mx_host(const struct path *path, const char *host)
+/* Classifies an MX host that names no member: is it a mistyped name in a pool? */
+static struct finding classify_mx_host(const struct path *path, const char *host)
 {
 	const struct settings *settings = path->ctx->settings;
-	bool resembles_ours = strncmp(host, key16_text(path->ctx->key).text, KEY_POOL_LENGTH) == 0;
 
 	for (unsigned i = 0; i < settings->pool_count; i++) {
-		const char *pool = settings->pools[i].text;
-		const char *match = strstr(host, pool);
-
-		if (match == NULL)
-			continue;
-		if (match > host && is_origin_suffix(match + strlen(pool), path->domain))
-			return path->mx->record_count > 1 ? FINDING_MX_BACKUP_MISSING_DOT
-			                                  : FINDING_MX_MISSING_DOT;
-		resembles_ours = true;
+		if (strstr(host, settings->pools[i].text) != NULL)
+			return plain(FINDING_MX_WRONG_NAME);
 	}
-	return resembles_ours ? FINDING_MX_UNKNOWN_MEMBER : FINDING_MX_ELSEWHERE;
+	return plain(FINDING_MX_ELSEWHERE);
 }
 
-/* Classifies an MX of the form KEY16.POOL that is not ours. */
+/* Classifies an MX that names a member, but not us. */
 static struct finding classify_mx_owner(const struct path *path)
 {
 	const struct member *owner = members_find16(path->inputs->members, path->mx->owner);
 
 	if (owner == NULL)
-		return plain(FINDING_MX_UNKNOWN_MEMBER);
-	if (strcmp(owner->card.name, path->ctx->settings->name) == 0)
-		return finding_make(FINDING_MX_OLD_SERVER, owner->key, NULL);
-	return finding_make(FINDING_MX_OTHER_MEMBER, owner->key, NULL);
+		return plain(FINDING_MX_WRONG_NAME);
+	return finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, owner->key, NULL),
+	        strcmp(owner->card.name, path->ctx->settings->name) == 0 ? "old_server" : "other_member");
 }
 
 /* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
@@ -259,23 +270,36 @@ static struct finding invite_mx(const struct path *path, struct finding invitati
 	return finding;
 }
 
+/* Checks the records of an MX that names us. */
+static struct finding diagnose_own_mx(const struct path *path)
+{
+	const struct health_inputs *inputs = path->inputs;
+	struct finding finding =
+	        static_mx_diagnose(path->ctx, inputs, path->mx, path->serving, path->serving_count);
+
+	finding = finding_worse(finding,
+	        mx_guard_after(path->ctx, inputs->members, path->mx, path->serving, path->serving_count));
+	return finding_worse(finding, domain_diagnose_hosts(inputs, path->domain, path->mx->preference));
+}
+
 static struct finding diagnose_mx(const struct path *path)
 {
 	struct mx_record record = health_mx_record(path->mx);
 	struct finding finding;
 
 	if (!has_mx_answer(path->mx) || domain_has_inside_view(path->ctx, path->inputs, path->domain))
-		return finding_make(FINDING_MX_PENDING, NULL, path->mx != NULL ? path->mx->reason : NULL);
+		return finding_pending("mx", path->mx != NULL ? path->mx->reason : NULL);
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
 		return invite_mx(path, plain(FINDING_MX_ABSENT));
 	if (mx_names_member(path->mx, path->ctx->key))
-		return finding_worse(mx_guard_after(path->ctx, path->inputs->members, path->mx, path->serving,
-		                             path->serving_count),
-		        domain_diagnose_hosts(path->inputs, path->domain, record.preference));
+		return diagnose_own_mx(path);
+	finding = domain_find_alias(path->inputs, path->domain);
+	if (finding.code != FINDING_NONE)
+		return finding;
 	if (path->mx->verdict == MX_VERDICT_MEMBER)
 		finding = classify_mx_owner(path);
 	else
-		finding = plain(classify_mx_host(path, record.host));
+		finding = classify_mx_host(path, record.host);
 	finding.preference = record.preference;
 	finding_set_name(finding.host, record.host);
 	return finding.code == FINDING_MX_ELSEWHERE ? invite_mx(path, finding) : finding;
@@ -289,20 +313,20 @@ static struct finding diagnose_mx(const struct path *path)
  */
 static struct finding diagnose_home(const struct path *path)
 {
-	struct finding diagnosis = plain(FINDING_RELAYS_PENDING); /* if we hear no relay */
+	struct finding diagnosis = finding_pending("relays", NULL); /* if we hear no relay */
 
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
-		char reason[REASON_SIZE];
+		struct reason reason;
 
 		if (member_is_self(relay) || !health_is_served_by(path->inputs, relay) ||
 		        !health_is_heard(path->ctx, path->inputs, relay))
 			continue;
-		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, reason))
+		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, &reason))
 			return plain(FINDING_NONE);
-		if (diagnosis.reason[0] != '\0')
+		if (reason_is_set(&diagnosis.reason))
 			continue;
-		diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, reason);
+		diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, &reason);
 		diagnosis.detail = health_delivery_detail(path->inputs, relay);
 	}
 	return diagnosis;
@@ -310,30 +334,16 @@ static struct finding diagnose_home(const struct path *path)
 
 /* --- STAGE_REACHABILITY --- */
 
-static bool mx_names_us(const struct path *path)
-{
-	return has_mx_answer(path->mx) && mx_names_member(path->mx, path->ctx->key);
-}
-
 /*
- * Tests whether to disregard a failed reachability probe of `relay`: canaries have reached it, or the failure
- * may be due to blocked outbound port 25 at the senders.
+ * Tests whether we are the only ones who probe `relay`, since there is no other publisher. A probe without an
+ * answer then shows little: our own provider may block outgoing port 25.
  */
-static bool overrules_probe(const struct path *path, const struct relay_health *relay)
+static bool is_only_prober(const struct path *path, const struct member *relay)
 {
-	enum canary_outcome outcome = relay->failure != NULL ? relay->failure->outcome : CANARY_NONE;
+	struct bytes publishers = delegation_publishers(path->inputs->delegation);
 
-	if (relay->evidence.state == EVIDENCE_PROVEN || outcome == CANARY_DEFERRED ||
-	        outcome == CANARY_REFUSED)
-		return true;
-	if (!relay->is_untestable || relay->evidence.at_ms != 0 || !relay->relay->beacon.mail_up)
-		return false;
-	/*
-	 * No sender has ever reached port 25 of this relay, perhaps because their providers block outbound
-	 * port 25. But the relay's own firewall is as likely, so believe the probe if our mail depends on
-	 * this relay alone.
-	 */
-	return path->serving_count > 1 || !mx_names_us(path);
+	return (path->uses_no_pool && publishers.length == 0) ||
+	       bytes_equal(publishers, bytes_of(relay->key, KEY_SIZE));
 }
 
 /* Returns why senders cannot hand the domain's mail to a relay at all, or FINDING_NONE. */
@@ -345,16 +355,15 @@ static struct finding diagnose_entrance(const struct path *path, const struct re
 	enum accept_status status = relay_status_accepts(inputs->relay_status, relay->key, path->domain);
 	struct finding finding;
 
-	if (!overrules_probe(path, health) &&
-	        !relay_is_reachable(inputs->reachability, path->ctx, inputs->members, inputs->delegation,
-	                relay, FAMILY_IPV4)) {
+	if (!health_is_reached(path->ctx, inputs, relay)) {
 		if (probe->probed_ms == 0)
 			return finding_make(FINDING_CANARY_PENDING, relay->key, NULL);
-		if (probe->wrong_host_ms != 0)
-			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, probe->reason);
-		return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, probe->reason);
+		if (probe->reach == REACH_WRONG_HOST)
+			return finding_make(FINDING_RELAY_WRONG_HOST, relay->key, &probe->reason);
+		if (!is_only_prober(path, relay))
+			return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, &probe->reason);
 	}
-	/* No relay accepts a domain before its MX is set. Canaries then go to our name in the pool. */
+	/* No relay accepts a domain before its MX is set. */
 	if (status == ACCEPT_OK || !mx_names_us(path))
 		return plain(FINDING_NONE);
 	if (status == ACCEPT_OVER_QUOTA) {
@@ -386,6 +395,29 @@ static struct finding diagnose_entrances(const struct path *path)
 	return diagnosis;
 }
 
+/* Before a static MX is set: returns what is missing until the address of a friend's relay can be printed. */
+static struct finding diagnose_candidates(const struct path *path)
+{
+	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
+
+	if (static_mx_awaits_probe(path->inputs, path->serving, path->serving_count))
+		return diagnosis;
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		const struct relay_health *health = &path->serving[i];
+		const struct probe_result *probe =
+		        reachability_get(path->inputs->reachability, health->relay, FAMILY_IPV4);
+
+		if (member_is_self(health->relay) || !static_mx_suits(health))
+			continue;
+		if (static_mx_wants(path->ctx, path->inputs, health))
+			return relay_health_unsent();
+		diagnosis = finding_make(probe->reach == REACH_WRONG_HOST ? FINDING_RELAY_WRONG_HOST
+		                                                          : FINDING_RELAY_UNREACHABLE,
+		        health->relay->key, &probe->reason);
+	}
+	return diagnosis;
+}
+
 /*
  * Checks that mail comes through the relays. Reports a known cause (unreachable, not accepting, home down)
  * rather than "canaries fail", unless a relay refuses canaries with 5xx: then mail bounces.
@@ -394,14 +426,19 @@ static struct finding diagnose_reachability(const struct path *path)
 {
 	struct finding canaries = relay_health_diagnose(path->serving, path->serving_count);
 	struct finding entrances = diagnose_entrances(path);
+	bool are_answers_right = path->uses_no_pool || path->answers->code == FINDING_NONE;
 
+	if (path->uses_no_pool && !mx_names_us(path))
+		return diagnose_candidates(path);
 	if (canaries.code == FINDING_RELAY_FAILS && canaries.detail == canary_outcome_names[CANARY_REFUSED])
 		return canaries;
 	if (entrances.code != FINDING_NONE && entrances.code != FINDING_CANARY_PENDING)
 		return entrances;
 	if (canaries.code == FINDING_RELAY_FAILS && diagnose_home(path).code == FINDING_HOME_UNREACHABLE)
 		return plain(FINDING_CANARY_PENDING);
-	return canaries;
+	if (are_answers_right || canaries.code == FINDING_RELAY_FAILS)
+		return canaries;
+	return *path->answers;
 }
 
 /* --- All stages --- */
@@ -439,7 +476,7 @@ static int64_t relays_tested_ms(const struct path *path)
 	for (unsigned i = 0; i < path->serving_count; i++) {
 		const struct relay_health *relay = &path->serving[i];
 
-		if (relay->is_in_dns && !member_is_self(relay->relay))
+		if (relay->is_in_dns)
 			tested_ms = min_ms(tested_ms,
 			        relay->failure != NULL ? relay->failure->at_ms : relay->evidence.at_ms);
 	}
@@ -462,10 +499,14 @@ static const struct {
  * Rates how strongly a diagnosis speaks against changing the MX now: 2 if its stage is broken, 1 if a test is
  * pending, else 0.
  */
-static unsigned obstacle_weight(enum finding_code code)
+static unsigned obstacle_weight(const struct finding *finding)
 {
+	enum finding_code code = finding->code;
+
 	if (code == FINDING_NONE || invites_mx(code) || finding_type(code)->severity == SEVERITY_ADVICE)
 		return 0;
+	if (relay_health_is_unsent(finding))
+		return 0; /* that test needs the MX */
 	return finding_state(code) == EVIDENCE_BROKEN ? 2 : 1;
 }
 
@@ -480,12 +521,13 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 		struct finding finding = stage_checks[stage].diagnose(path);
 		enum evidence_state state = finding_state(finding.code);
 
+		finding.found_in = stage;
 		stages[stage] = (struct evidence){state, stage_checks[stage].tested_ms(path)};
 		if (state == EVIDENCE_BROKEN && broken.code == FINDING_NONE)
 			broken = finding;
 		if (state == EVIDENCE_UNTESTED && untested.code == FINDING_NONE)
 			untested = finding;
-		if (obstacle_weight(finding.code) > obstacle_weight(obstacle.code))
+		if (obstacle_weight(&finding) > obstacle_weight(&obstacle))
 			obstacle = finding;
 	}
 	diagnosis = broken.code != FINDING_NONE ? broken : untested;
@@ -545,6 +587,37 @@ static bool update_mx(struct path_check *check, const struct mx_status *mx)
 	return true;
 }
 
+/* Tests whether every name server of the pools gives our relays, and nothing else speaks against that MX. */
+static bool is_pool_ready(const struct path *path)
+{
+	const struct delegation *delegation = path->inputs->delegation;
+
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (delegation->list[i].own_address_count == 0)
+			return false;
+	}
+	return delegation->count > 0 &&
+	       strcmp(delegation->list[0].pool, path->ctx->settings->pools[0].text) == 0 &&
+	       path->answers->code == FINDING_NONE &&
+	       dnssec_diagnose(path->ctx, path->inputs).code == FINDING_NONE &&
+	       mx_guard_before(path->ctx, path->inputs, path->mx).code == FINDING_NONE;
+}
+
+/* Turns `path` to an own domain. A relay is in DNS only if an MX of that domain leads to it. */
+static void select_domain(struct path *path, const char *domain)
+{
+	path->domain = domain;
+	path->mx = mx_monitor_get(path->inputs->mx_monitor, domain);
+	path->uses_no_pool = health_uses_no_pool(path->ctx, path->inputs, domain);
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		struct relay_health *health = &path->serving[i];
+
+		health->is_in_dns = (!path->uses_no_pool && health->name_servers > 0) ||
+		                    domain_auditor_lists(path->inputs->auditor, domain,
+		                            &health->relay->public[FAMILY_IPV4]);
+	}
+}
+
 static void send_refresh(struct context *ctx, const struct path *path)
 {
 	for (unsigned i = 0; i < path->relay_count; i++) {
@@ -584,19 +657,20 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 	if (!health_timer_is_due(&checks->timer, inputs, ctx->now.mono_ms))
 		return;
 	health_timer_restart(&checks->timer, inputs, ctx->now.mono_ms);
-	path = (struct path){.ctx = ctx, .inputs = inputs, .audit = &checks->audit};
+	path = (struct path){.ctx = ctx, .inputs = inputs, .answers = &checks->audit.finding};
 	if (checks->settings_generation != ctx->settings_generation)
 		follow_settings(checks, ctx);
 	if (checks->count == 0)
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);
 	path.serving_count = relay_health_list(ctx, inputs, path.serving);
-	expected_addresses_audit(&checks->audit, inputs, path.serving, path.serving_count, ctx->now.mono_ms);
+	answer_audit_run(&checks->audit, ctx, inputs, path.serving, path.serving_count);
 	for (unsigned i = 0; i < checks->count; i++) {
 		struct path_check *check = &checks->list[i];
 
-		path.domain = check->domain;
-		path.mx = mx_monitor_get(inputs->mx_monitor, check->domain);
+		select_domain(&path, check->domain);
+		check->is_static = mx_names_us(&path) && path.mx->is_static;
+		check->is_pool_ready = check->is_static && is_pool_ready(&path);
 		if (update_diagnosis(check, ctx, diagnose(&path, check->stages)))
 			checks->generation++;
 		if (update_mx(check, path.mx))

@@ -6,13 +6,13 @@
  *
  * The checks start no jobs; they only read what other modules know (inputs.h).
  *
- * Effects: REFRESH to our relays when the MX of an own domain has changed (SPEC 6.1).
+ * Effects: REFRESH to our relays when the MX of an own domain has changed (SPEC 6.4).
  * Log events: EVENT_HEALTH_OK, EVENT_HEALTH_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/health/address_audit.h"
+#include "proto/health/answer_audit.h"
 #include "proto/health/finding.h"
 #include "proto/health/inputs.h"
 
@@ -24,6 +24,8 @@ struct path_check {
 	int64_t changed_ms;       /* monotonic: when `state` last changed; 0: never ran */
 	struct mx_record mx;      /* as last seen, to notice a change */
 	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
+	bool is_static;           /* `mx` is our name outside the pools (static_mx.h) */
+	bool is_pool_ready;       /* if so: our name in the first pool can replace it now */
 };
 
 /* All zeroes is a valid state without domains. */
@@ -32,7 +34,7 @@ struct path_checks {
 	unsigned count;
 	uint64_t generation;          /* changes with the set of domains, and with any domain's state */
 	unsigned settings_generation; /* of the settings from which `list` was built */
-	struct address_audit audit;
+	struct answer_audit audit;
 	struct health_timer timer;
 };
 

@@ -20,26 +20,74 @@ static bool is_own_name_server(const struct survey *survey, const struct name_se
 	       (survey->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
 }
 
+/* Tests whether the pool of `server` has another name server that answers. */
+static bool has_working_peer(const struct delegation *delegation, const struct name_server *server)
+{
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *other = &delegation->list[i];
+
+		if (other->is_authoritative && strcmp(other->pool, server->pool) == 0 &&
+		        strcmp(other->name, server->name) != 0)
+			return true;
+	}
+	return false;
+}
+
 static void check_own_name_server(struct survey *survey)
 {
 	const struct delegation *delegation = survey->inputs->delegation;
 	const char *pending_zone = survey->inputs->host->pending_zone;
-	bool is_delegated = false, is_down = false;
+	bool is_delegated = false;
+
+	for (unsigned i = 0; i < delegation->count; i++)
+		is_delegated |= is_own_name_server(survey, &delegation->list[i]);
+	if (pending_zone[0] != '\0') {
+		struct finding *finding = survey_add(survey, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL);
+
+		finding->detail = "no_transfer";
+		finding_set_name(finding->pool, pending_zone);
+	} else if (delegation->seen_ms != 0 && !is_delegated) {
+		finding_set_name(survey_add(survey, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL)->pool,
+		        survey->settings->pools[0].text);
+	}
+}
+
+/* Warns of a name server that still serves our last zone, after `publish no`. */
+static void check_former_name_server(struct survey *survey)
+{
+	const struct delegation *delegation = survey->inputs->delegation;
 
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
-		bool is_ours = is_own_name_server(survey, server);
+		struct finding *finding;
 
-		is_delegated |= is_ours;
-		is_down |= is_ours && !server->is_authoritative;
+		if (!server->is_authoritative || !is_run_by(server, survey->ctx->key))
+			continue;
+		finding = survey_add(survey, FINDING_OWN_NS_FROZEN, NULL, NULL);
+		finding->is_removable = has_working_peer(delegation, server);
+		finding_set_name(finding->host, server->name);
+		finding_set_name(finding->pool, server->pool);
 	}
-	/* A name server that is down transfers nothing either; FINDING_OWN_NS_DOWN covers that. */
-	if (pending_zone[0] != '\0' && !is_down)
-		finding_set_name(
-		        survey_add(survey, FINDING_ZONE_TRANSFER_PENDING, NULL, NULL)->pool, pending_zone);
-	if (delegation->seen_ms != 0 && !is_delegated)
-		finding_set_name(survey_add(survey, FINDING_OWN_NS_NOT_DELEGATED, NULL, NULL)->pool,
-		        survey->settings->pools[0].text);
+}
+
+/* Warns if our probes reach no relay, although one is there and says that its MTA is up (SPEC 10.3). */
+static void check_own_probes(struct survey *survey)
+{
+	const struct health_inputs *inputs = survey->inputs;
+
+	if (!reachability_reaches_nobody(inputs->reachability))
+		return;
+	for (unsigned i = 0; i < inputs->members->ranked_count; i++) {
+		const struct member *relay = inputs->members->ranked[i];
+		const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
+		bool is_there = member_is_friend(relay) ? peers_up(inputs->peers, relay->key) != NULL
+		                                        : health_is_heard(survey->ctx, inputs, relay);
+
+		if (probe->reach != REACH_UNPROBED && is_there && relay->beacon.mail_up) {
+			survey_add(survey, FINDING_PUBLISHER_REACHES_NOBODY, relay->key, &probe->reason);
+			return;
+		}
+	}
 }
 
 /* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
@@ -60,7 +108,7 @@ static struct finding *add_name_server(
 {
 	bool has_publisher = members_find(survey->inputs->members, server->key) != NULL;
 	struct finding *finding =
-	        survey_add(survey, code, has_publisher ? server->key : NULL, server->reason);
+	        survey_add(survey, code, has_publisher ? server->key : NULL, &server->reason);
 
 	finding_set_name(finding->host, server->name);
 	finding_set_name(finding->pool, server->pool);
@@ -79,11 +127,8 @@ static bool is_silent(const struct survey *survey, const struct member *member)
 	       health_connected_count(inputs) > 0;
 }
 
-/*
- * Warns of a name server that is down or stale, or whose publisher is silent. `has_others` says that the pool
- * has further name servers; the failure of the only one is reported by path_check.c.
- */
-static void check_name_server(struct survey *survey, const struct name_server *server, bool has_others)
+/* Warns of a name server that is down or stale, or whose publisher is silent. */
+static void check_name_server(struct survey *survey, const struct name_server *server)
 {
 	const struct member *publisher = members_find(survey->inputs->members, server->key);
 
@@ -91,13 +136,16 @@ static void check_name_server(struct survey *survey, const struct name_server *s
 		if (survey_has_lasted(survey, server->stale_ms, ZONE_STALE_GRACE_MS))
 			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
 		else if (publisher != NULL && is_silent(survey, publisher))
-			add_name_server(survey, FINDING_PUBLISHER_SILENT, server);
+			add_name_server(survey, FINDING_NS_FAULTY, server)->detail = "publisher_silent";
 	} else if (is_own_name_server(survey, server)) {
 		add_name_server(survey, FINDING_OWN_NS_DOWN, server);
-	} else if (has_others) {
+	} else {
 		bool is_abandoned = publisher != NULL && survey_has_left(survey, publisher);
+		struct finding *finding = add_name_server(survey, FINDING_NS_FAULTY, server);
 
-		add_name_server(survey, is_abandoned ? FINDING_NS_ABANDONED : FINDING_NS_DOWN, server);
+		/* Silence alone proves nothing: the fault may be on our way there. */
+		finding->detail = is_abandoned ? "abandoned" : "down";
+		finding->is_removable = is_abandoned && has_working_peer(survey->inputs->delegation, server);
 	}
 }
 
@@ -107,10 +155,14 @@ void pool_warnings_add(struct survey *survey)
 	unsigned address_count = delegation_address_count(delegation);
 	const struct member *sole_link;
 
-	if (survey->settings->publish)
+	if (survey->settings->publish) {
 		check_own_name_server(survey);
-	else if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
-		return; /* nothing here depends on the pool */
+		check_own_probes(survey);
+	} else {
+		check_former_name_server(survey);
+		if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
+			return; /* nothing here depends on the pool */
+	}
 	if (address_count == 1) {
 		const struct name_server *only = &delegation->list[0];
 		const uint8_t *candidate = candidate_publisher(survey, only);
@@ -119,7 +171,7 @@ void pool_warnings_add(struct survey *survey)
 		        survey_add(survey, FINDING_SINGLE_NAME_SERVER, candidate, NULL)->pool, only->pool);
 	}
 	for (unsigned i = 0; i < delegation->count; i++)
-		check_name_server(survey, &delegation->list[i], address_count > 1);
+		check_name_server(survey, &delegation->list[i]);
 	sole_link = trust_graph_sole_link(survey->inputs->members, delegation_publishers(delegation));
 	if (sole_link != NULL)
 		survey_add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);

@@ -1,62 +1,57 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/relay_health.h"
 
-static bool is_answered_by_a_name_server(const struct delegation *delegation, const struct member *relay)
-{
-	for (unsigned i = 0; i < delegation->count; i++) {
-		const struct name_server *server = &delegation->list[i];
-
-		for (unsigned k = 0; k < server->own_address_count; k++) {
-			if (address_compare(&server->own_addresses[k], &relay->public[FAMILY_IPV4]) == 0)
-				return true;
-		}
-	}
-	return false;
-}
-
 static void describe_trial(struct relay_health *health, const struct context *ctx,
         const struct health_inputs *inputs, const struct tested_relay *tested)
 {
 	const struct trial *trial = &tested->trial;
 
 	health->evidence.at_ms = trial->arrived_ms;
-	health->is_new = !trial->has_passed && !trial->is_broken && tested->evidence_ms == 0 &&
-	                 inputs->canaries->can_test;
-	health->is_untestable = trial->is_untestable;
+	health->is_untestable = !inputs->canaries->has_mx;
 	if (trial->is_broken) {
 		health->evidence.state = EVIDENCE_BROKEN;
-		health->is_in_dns |= is_answered_by_a_name_server(inputs->delegation, health->relay);
 	} else if (trial_is_proven(trial, ctx->now.mono_ms)) {
 		health->evidence.state = EVIDENCE_PROVEN;
 	}
-	if (health->evidence.state != EVIDENCE_PROVEN && trial->series.since_ms != 0)
-		health->failure = &trial->series.last;
+	if (health->evidence.state != EVIDENCE_PROVEN && trial->failing_ms != 0)
+		health->failure = &trial->failure;
 	health->missed = canary_monitor_missed(inputs->canaries, tested->key);
+}
+
+static bool uses_a_pool(const struct context *ctx, const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		if (!health_uses_no_pool(ctx, inputs, ctx->settings->domains[i].text))
+			return true;
+	}
+	return ctx->settings->domain_count == 0;
 }
 
 unsigned relay_health_list(const struct context *ctx, const struct health_inputs *inputs,
         struct relay_health list[CARD_SELECTED_MAX])
 {
-	struct zone_view view = {.members = inputs->members,
-	        .delegation = inputs->delegation,
-	        .reachability = inputs->reachability,
-	        .is_mta_known = inputs->mta->is_known,
-	        .is_mta_up = inputs->mta->is_up};
-	struct relay_verdict verdicts[CARD_SELECTED_MAX];
-	unsigned count = zone_relays(ctx, &view, inputs->members->self, verdicts);
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned selected_count = health_selected_relays(inputs, relays), count = 0;
+	bool is_pool_used = uses_a_pool(ctx, inputs);
 
-	for (unsigned i = 0; i < count; i++) {
-		const struct member *relay = verdicts[i].relay;
+	for (unsigned i = 0; i < selected_count; i++) {
+		const struct member *relay = relays[i];
 		const struct tested_relay *tested = canary_monitor_get(inputs->canaries, relay->key);
+		struct relay_health *health = &list[count];
 
-		list[i] = (struct relay_health){.relay = relay,
-		        .is_in_dns = relay_is_published(&verdicts[i]),
-		        .exclusion = verdicts[i].exclusion,
+		if (!health_is_served_by(inputs, relay) || relay->public[FAMILY_IPV4].length == 0)
+			continue;
+		*health = (struct relay_health){.relay = relay,
+		        .name_servers =
+		                delegation_count_answers(inputs->delegation, &relay->public[FAMILY_IPV4]),
+		        .is_reached = health_is_reached(ctx, inputs, relay),
+		        .decision = relay_list_get(inputs->relay_list, relay->key),
 		        .messages = ingress_monitor_count(inputs->ingress, relay->key)};
+		health->is_in_dns = (is_pool_used && health->name_servers > 0) ||
+		                    domain_auditor_lists(inputs->auditor, NULL, &relay->public[FAMILY_IPV4]);
 		if (tested != NULL)
-			describe_trial(&list[i], ctx, inputs, tested);
-		else if (member_is_self(relay) && verdicts[i].meets[CRITERION_REACHED] && inputs->mta->is_up)
-			list[i].evidence.state = EVIDENCE_PROVEN;
+			describe_trial(health, ctx, inputs, tested);
+		count++;
 	}
 	return count;
 }
@@ -64,26 +59,41 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 struct finding relay_health_finding(
         enum finding_code code, const uint8_t *member, const struct canary_failure *failure)
 {
-	struct finding finding = finding_make(code, member, failure != NULL ? failure->reply : NULL);
+	struct finding finding = finding_make(code, member, failure != NULL ? &failure->reply : NULL);
 
-	if (failure != NULL) {
+	if (failure != NULL)
 		finding.detail = canary_outcome_names[failure->outcome];
-		finding.has_witness = true;
-		memcpy(finding.witness, failure->sender, KEY_SIZE);
-	}
 	return finding;
 }
 
+static const char unsent[] = "unsent";
+
+struct finding relay_health_unsent(void)
+{
+	return finding_with_detail(finding_make(FINDING_CANARY_PENDING, NULL, NULL), unsent);
+}
+
+bool relay_health_is_unsent(const struct finding *finding)
+{
+	return finding->detail == unsent;
+}
+
 /* How much a relay's state matters for the diagnosis, from least to most. */
-enum concern { CONCERN_NONE, CONCERN_UNTESTABLE, CONCERN_PENDING, CONCERN_BROKEN, CONCERN_BOUNCES };
+enum concern {
+	CONCERN_NONE,
+	CONCERN_UNTESTABLE,
+	CONCERN_UNREACHED,
+	CONCERN_PENDING,
+	CONCERN_BROKEN,
+	CONCERN_BOUNCES
+};
 
 static enum concern concern_of(const struct relay_health *health)
 {
-	/* A new relay is about to enter DNS, so a diagnosis that ignores it would be stale in seconds. */
-	if (health->is_new)
-		return CONCERN_PENDING;
-	if (!health->is_in_dns || health->evidence.state == EVIDENCE_PROVEN)
+	if (!health->is_in_dns)
 		return CONCERN_NONE;
+	if (health->evidence.state == EVIDENCE_PROVEN)
+		return health->is_reached ? CONCERN_NONE : CONCERN_UNREACHED;
 	if (health->evidence.state == EVIDENCE_UNTESTED)
 		return health->is_untestable ? CONCERN_UNTESTABLE : CONCERN_PENDING;
 	return health->failure->outcome == CANARY_REFUSED ? CONCERN_BOUNCES : CONCERN_BROKEN;
@@ -92,20 +102,28 @@ static enum concern concern_of(const struct relay_health *health)
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count)
 {
 	static const enum finding_code codes[] = {
-	        [CONCERN_UNTESTABLE] = FINDING_CANARY_UNSENT,
+	        [CONCERN_UNREACHED] = FINDING_RELAY_UNREACHED,
 	        [CONCERN_PENDING] = FINDING_CANARY_PENDING,
 	        [CONCERN_BROKEN] = FINDING_RELAY_FAILS,
 	        [CONCERN_BOUNCES] = FINDING_RELAY_FAILS,
 	};
 	const struct relay_health *worst = NULL;
-	bool is_any_in_dns = false;
+	bool is_any_in_dns = false, is_any_proven = false;
+	struct finding finding;
 
 	for (unsigned i = 0; i < count; i++) {
 		is_any_in_dns |= list[i].is_in_dns;
+		is_any_proven |= list[i].evidence.state == EVIDENCE_PROVEN;
 		if (concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
 			worst = &list[i];
 	}
 	if (worst == NULL)
 		return finding_make(is_any_in_dns ? FINDING_NONE : FINDING_CANARY_PENDING, NULL, NULL);
-	return relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
+	if (concern_of(worst) == CONCERN_UNTESTABLE)
+		return relay_health_unsent();
+	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
+	/* If all relays fail, the fault is more likely ours. */
+	finding.is_removable =
+	        finding.code == FINDING_RELAY_FAILS && is_any_proven && !member_is_self(worst->relay);
+	return finding;
 }

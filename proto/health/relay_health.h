@@ -2,9 +2,8 @@
  *
  * Relay health: the state of each relay that serves us, for `status`, the path checks and the warnings.
  *
- * A friend's relay is proven by a canary, our own MTA by the reachability probe. Whether a relay is in DNS is
- * computed as a publisher would; one that is broken also counts as in DNS while a name server still gives
- * its address.
+ * A relay is proven by a canary, also our own. It is in DNS if a name server gives its address for our name,
+ * in a pool that we use or as a static MX, whatever our card asks for.
  *
  * No state, no effects.
  */
@@ -16,11 +15,12 @@
 /* Pointers are borrowed from the inputs. */
 struct relay_health {
 	const struct member *relay;
+	struct relay_decision decision; /* ours, as in our card */
 	bool is_in_dns;
-	enum exclusion exclusion;             /* why a publisher leaves it out, if it does */
+	unsigned name_servers;                /* how many give its address for our name */
+	bool is_reached;                      /* from the Internet, by us or by a publisher */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
-	bool is_new;                          /* its first canaries have no result yet */
-	bool is_untestable;                   /* nobody can send it a canary */
+	bool is_untestable;                   /* no MX names us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
 	uint64_t messages;                    /* real messages it brought in the last RELAY_COUNT_DAYS */
 	uint64_t missed;                      /* the result of canary_monitor_missed() */
@@ -34,8 +34,12 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 struct finding relay_health_finding(
         enum finding_code code, const uint8_t *member, const struct canary_failure *failure);
 
+/* Returns, and recognises, the FINDING_CANARY_PENDING that says: no canary can pass, since no MX names us. */
+struct finding relay_health_unsent(void);
+bool relay_health_is_unsent(const struct finding *finding);
+
 /*
- * Returns FINDING_NONE if each relay that is in DNS is proven, and none is new. Otherwise the gravest of
- * FINDING_RELAY_FAILS, FINDING_CANARY_PENDING and FINDING_CANARY_UNSENT.
+ * Returns FINDING_NONE if each relay that is in DNS is proven and reached. Otherwise the gravest of
+ * FINDING_RELAY_FAILS, FINDING_CANARY_PENDING, FINDING_RELAY_UNREACHED and relay_health_unsent().
  */
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count);

@@ -16,7 +16,7 @@ struct finding *survey_put(struct survey *survey, struct finding finding)
 }
 
 struct finding *survey_add(
-        struct survey *survey, enum finding_code code, const uint8_t *member, const char *reason)
+        struct survey *survey, enum finding_code code, const uint8_t *member, const struct reason *reason)
 {
 	return survey_put(survey, finding_make(code, member, reason));
 }

@@ -37,7 +37,7 @@ struct finding *survey_put(struct survey *survey, struct finding finding);
 
 /* Works like survey_put(), for the warning that finding_make() builds from these arguments. */
 struct finding *survey_add(
-        struct survey *survey, enum finding_code code, const uint8_t *member, const char *reason);
+        struct survey *survey, enum finding_code code, const uint8_t *member, const struct reason *reason);
 
 /* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
 bool survey_has_lasted(const struct survey *survey, int64_t since_ms, int64_t duration_ms);

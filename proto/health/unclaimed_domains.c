@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/unclaimed_domains.h"
 
+#include "proto/relay/mx_monitor.h"
+
 /* Returns true unless the domain is ours already, is assigned to a friend, or is a name in the pool. */
 static bool could_be_claimed(const struct settings *settings, const char *domain)
 {
@@ -56,30 +58,22 @@ void unclaimed_domains_report(struct unclaimed_domains *unclaimed, struct contex
 		add_to_sample(unclaimed, ctx, domain);
 }
 
-static int64_t lookup_due_ms(const struct unclaimed_domains *unclaimed)
-{
-	return unclaimed->sample_count > 0 && unclaimed->job_id == 0 ? unclaimed->next_lookup_ms : NEVER_MS;
-}
-
 int64_t unclaimed_domains_deadline(const struct unclaimed_domains *unclaimed)
 {
-	int64_t deadline_ms = lookup_due_ms(unclaimed);
+	int64_t deadline_ms = NEVER_MS;
 
 	for (unsigned i = 0; i < unclaimed->found_count; i++)
 		deadline_ms = min_ms(deadline_ms, unclaimed->found[i].deferred_ms + UNCLAIMED_MEMORY_MS);
 	return deadline_ms;
 }
 
-static void start_lookup(struct unclaimed_domains *unclaimed, struct context *ctx)
+bool unclaimed_domains_prepare(struct unclaimed_domains *unclaimed, struct job_request *request)
 {
-	struct job_request request = {.type = JOB_MX_HERE};
-
 	for (unsigned i = 0; i < unclaimed->sample_count; i++)
-		domain_list_add(&request.domains, text_bytes(unclaimed->sample[i].text));
+		domain_list_add(&request->domains, text_bytes(unclaimed->sample[i].text));
 	unclaimed->sample_count = 0;
 	unclaimed->report_count = 0;
-	unclaimed->job_id = context_start_job(ctx, &request);
-	unclaimed->next_lookup_ms = ctx->now.mono_ms + UNCLAIMED_LOOKUP_INTERVAL_MS;
+	return true;
 }
 
 void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *ctx)
@@ -91,19 +85,20 @@ void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *
 		        !could_be_claimed(ctx->settings, entry->name.text))
 			forget(unclaimed, entry);
 	}
-	if (lookup_due_ms(unclaimed) <= ctx->now.mono_ms)
-		start_lookup(unclaimed, ctx);
+	if (unclaimed->sample_count > 0)
+		task_want(ctx, JOB_MX_HERE, NO_SUBJECT);
 }
 
 /* Returns true if the MX names us; or names no member, and has a host at our address. */
-static bool leads_to_us(const struct context *ctx, const struct mx_answer *answer)
+static bool leads_to_us(
+        const struct context *ctx, const struct members *members, const struct mx_answer *answer)
 {
 	bool names_another = false;
 
 	for (unsigned i = 0; i < answer->record_count; i++) {
 		uint8_t key16[KEY16_SIZE];
 
-		if (!settings_member_name(ctx->settings, answer->records[i].host, key16))
+		if (!mx_host_names_member(ctx, members, answer->records[i].host, key16))
 			continue;
 		if (memcmp(key16, ctx->key, KEY16_SIZE) == 0)
 			return true;
@@ -120,15 +115,13 @@ static void remember(struct unclaimed_domains *unclaimed, struct context *ctx, c
 	        .name = domain_name_of(text_bytes(domain)), .deferred_ms = ctx->now.mono_ms};
 }
 
-void unclaimed_domains_on_result(
-        struct unclaimed_domains *unclaimed, struct context *ctx, const struct job_result *result)
+void unclaimed_domains_on_result(struct unclaimed_domains *unclaimed, struct context *ctx,
+        const struct members *members, const struct job_result *result)
 {
-	if (!claim_pending(&unclaimed->job_id, result->id))
-		return;
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		const struct mx_answer *answer = &result->mx.answers[i];
 		struct unclaimed_domain *entry = find(unclaimed, answer->domain);
-		bool is_ours = leads_to_us(ctx, answer);
+		bool is_ours = leads_to_us(ctx, members, answer);
 
 		if (answer->status != MX_LOOKUP_OK)
 			continue;

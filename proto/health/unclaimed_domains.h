@@ -7,16 +7,16 @@
  * between two lookups, a random sample is looked up; and a full list drops a random entry. So a flood can
  * delay the finding of a real domain, whose senders retry, but cannot prevent it.
  *
- * Effects: JOB_MX_HERE, one at a time.
+ * Task: JOB_MX_HERE.
  * No I/O, clock or global state.
  */
 #pragma once
 
-#include "proto/context.h"
+#include "proto/membership/members.h"
+#include "proto/task.h"
 
 enum {
 	UNCLAIMED_SAMPLE_MAX = 16,
-	UNCLAIMED_LOOKUP_INTERVAL_MS = 10 * 1000,
 	UNCLAIMED_FOUND_MAX = 4,
 	UNCLAIMED_MEMORY_MS = 6 * 3600 * 1000, /* longer than senders wait between retries */
 };
@@ -26,8 +26,6 @@ struct unclaimed_domains {
 	struct domain_name sample[UNCLAIMED_SAMPLE_MAX]; /* for the next lookup */
 	unsigned sample_count;
 	uint32_t report_count; /* from which `sample` was drawn */
-	uint64_t job_id;       /* the lookup in flight; 0: none */
-	int64_t next_lookup_ms;
 
 	struct unclaimed_domain {
 		struct domain_name name;
@@ -39,12 +37,15 @@ struct unclaimed_domains {
 /* Notes that the relay has deferred a recipient at `domain`, which passes domain_check(). */
 void unclaimed_domains_report(struct unclaimed_domains *unclaimed, struct context *ctx, const char *domain);
 
-/* Forgets the domains that are claimed by now, or get no more mail. Starts a lookup if one is due. */
+/* Forgets the domains that are claimed by now, or get no more mail. Asks for a lookup of the sample. */
 void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *ctx);
 
 /* Returns the monotonic time (ms) at which unclaimed_domains_run() next has work, or NEVER_MS. */
 int64_t unclaimed_domains_deadline(const struct unclaimed_domains *unclaimed);
 
+/* Moves the sample into a lookup. */
+bool unclaimed_domains_prepare(struct unclaimed_domains *unclaimed, struct job_request *request);
+
 /* Stores the result of a JOB_MX_HERE, which is borrowed. A failed lookup changes nothing. */
-void unclaimed_domains_on_result(
-        struct unclaimed_domains *unclaimed, struct context *ctx, const struct job_result *result);
+void unclaimed_domains_on_result(struct unclaimed_domains *unclaimed, struct context *ctx,
+        const struct members *members, const struct job_result *result);

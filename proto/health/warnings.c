@@ -9,12 +9,11 @@
 #include "proto/health/home_findings.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
-#include "proto/membership/friends_clock.h"
+#include "proto/health/static_mx.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/assert.h"
 
 enum {
-	CLOCK_SKEW_MAX_MS = 1800000,
 	RESOLVER_GRACE_MS = 30000,    /* warn only after several lookups have failed, at 5 s each */
 	OWN_ADDRESS_GRACE_MS = 45000, /* time for friends' VPN monitors to report our public address */
 	UNKNOWN_PEER_SHOWN_MS = 3600000,
@@ -34,17 +33,6 @@ static void add_plain(struct survey *survey, enum finding_code code)
 
 /* --- This server --- */
 
-static void check_clock(struct survey *survey)
-{
-	int64_t tolerance_s =
-	        (CLOCK_SKEW_MAX_MS + (int64_t)survey->inputs->members->count * HEALTH_BEACON_SPACING_MS) /
-	        1000;
-	int64_t friends_time_s = 0;
-
-	if (friends_clock_differs(survey->inputs->members, survey->ctx, tolerance_s, &friends_time_s))
-		survey_add(survey, FINDING_CLOCK_SKEW, NULL, NULL)->friends_time_s = friends_time_s;
-}
-
 /* Warns of faults that the path checks would report, for a server that has no own domain to check. */
 static void check_without_domains(struct survey *survey)
 {
@@ -56,30 +44,37 @@ static void check_without_domains(struct survey *survey)
 	if (settings->friend_count == 0)
 		add_plain(survey, FINDING_NO_FRIENDS);
 	if (inputs->routes->count == 0 && !settings->publish && !settings->drain)
-		add_plain(survey, settings->relay ? FINDING_NO_DOMAINS : FINDING_NO_ROLE);
+		survey_add(survey, FINDING_NO_ROLE, NULL, NULL)->detail =
+		        settings->relay ? "no_domains" : NULL;
 	if (inputs->host->lacks_vpn_address)
 		add_plain(survey, FINDING_VPN_DOWN);
 	if (settings->relay && settings->ingress.pin_count == 0)
 		add_plain(survey, FINDING_NO_TLS_KEY);
 }
 
-/* Warns if the relay's MTA is down, unless the lack of the VPN explains that. */
 static void check_relay_mta(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
 
-	if (inputs->mta->is_known && inputs->mta->reason[0] != '\0' && !inputs->host->lacks_vpn_address)
-		survey_add(survey,
-		        inputs->mta->is_deferring ? FINDING_RELAY_MTA_DEFERS : FINDING_RELAY_MTA_DOWN, NULL,
-		        inputs->mta->reason);
+	if (inputs->mta->is_known && reason_is_set(&inputs->mta->reason))
+		survey_add(survey, FINDING_RELAY_MTA_DOWN, NULL, &inputs->mta->reason)->detail =
+		        inputs->mta->is_deferring ? "defers" : NULL;
+}
+
+/* Warns if the latest job of a task that writes a file has failed. */
+static void check_write(struct survey *survey, enum job type, const char *detail)
+{
+	const struct observation *seen = task_get(survey->ctx, type, NO_SUBJECT);
+
+	if (seen->failures > 0)
+		survey_add(survey, FINDING_STATE_NOT_WRITABLE, NULL, seen->reason)->detail = detail;
 }
 
 static void check_ingress(struct survey *survey)
 {
 	const struct ingress_monitor *ingress = survey->inputs->ingress;
 
-	if (survey->inputs->roster->has_failed)
-		survey_add(survey, FINDING_ROSTER_WRITE_FAILED, NULL, survey->inputs->roster->reason);
+	check_write(survey, JOB_RELAY_ROSTER, "roster");
 	if (ingress->is_running && ingress->status.visibility == CLIENT_PROXIED)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_BY_PROXY);
 	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
@@ -95,10 +90,32 @@ static void check_mailboxes(struct survey *survey)
 
 		if (queued == NULL)
 			continue;
-		finding = survey_add(survey, FINDING_MAILBOX_DEFERS, NULL, queued->reason);
+		finding = survey_add(survey, FINDING_MTA_QUEUE_STUCK, NULL, &queued->reason);
+		finding->detail = "mailbox";
 		finding_set_name(finding->domain, queued->domain);
 		finding->count = queued->count;
 	}
+}
+
+/* Warns of mail that our server cannot hand to the friends who send it out (SPEC 8.15). */
+static void check_outbound(struct survey *survey)
+{
+	const struct queue_stats *queued = &survey->inputs->own_queue->outbound;
+	struct finding *finding;
+
+	if (queued->count == 0)
+		return;
+	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, &queued->reason);
+	finding_set_name(finding->domain, queued->domain);
+	finding->count = queued->count;
+}
+
+static void check_alerts(struct survey *survey)
+{
+	const struct observation *seen = task_get(survey->ctx, JOB_ALERT, NO_SUBJECT);
+
+	if (seen->failures > 0 && settings_want_alerts(survey->settings))
+		survey_add(survey, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
 }
 
 static void check_daemon(struct survey *survey)
@@ -107,45 +124,32 @@ static void check_daemon(struct survey *survey)
 
 	if (inputs->host->has_config_error)
 		add_plain(survey, FINDING_CONFIG_INVALID);
-	if (inputs->host->listen_error[0] != '\0')
-		survey_add(survey, FINDING_LISTEN_FAILED, NULL, inputs->host->listen_error);
-	if (survey_has_lasted(survey, inputs->delegation->resolver_down_ms, RESOLVER_GRACE_MS))
+	if (reason_is_set(&inputs->host->listen_error))
+		survey_add(survey, FINDING_LISTEN_FAILED, NULL, &inputs->host->listen_error);
+	if (survey_has_lasted(
+	            survey, task_get(survey->ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms, RESOLVER_GRACE_MS))
 		add_plain(survey, FINDING_RESOLVER_DOWN);
 	if (survey->settings->observe)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)
 		add_plain(survey, FINDING_DRAINING);
-	if (inputs->queue->is_failing && inputs->mta->is_up) /* else the MTA is reported */
-		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, inputs->queue->reason);
-	if (inputs->route_maps->is_failing && settings_has_relay_mta(survey->settings))
-		survey_add(survey, FINDING_MAPS_WRITE_FAILED, NULL, inputs->route_maps->reason);
-	if (inputs->zone->reason[0] != '\0')
-		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, inputs->zone->reason);
-}
-
-/* Tests whether we hear another publisher. Only publishers confirm that our port 25 is reachable. */
-static bool hears_publisher(const struct survey *survey)
-{
-	const struct delegation *delegation = survey->inputs->delegation;
-
-	for (unsigned i = 0; i < delegation->publisher_count; i++) {
-		const struct member *publisher =
-		        members_find(survey->inputs->members, delegation->publishers[i]);
-
-		if (publisher != NULL && !member_is_self(publisher) &&
-		        health_is_heard(survey->ctx, survey->inputs, publisher))
-			return true;
-	}
-	return false;
+	if (inputs->queue->is_failing)
+		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, &inputs->queue->reason);
+	if (settings_has_relay_mta(survey->settings))
+		check_write(survey, JOB_ROUTE_MAPS, NULL);
+	if (reason_is_set(&inputs->zone->reason))
+		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, &inputs->zone->reason);
 }
 
 /* Warns, and returns true, if our dynamic public address cannot be found by DNS or from friends' reports. */
 static bool check_dynamic_address(struct survey *survey)
 {
 	const struct public_address *own = survey->inputs->public_address;
+	const struct observation *lookup = task_get(survey->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
 
-	if (survey->settings->public_source == ADDRESS_BY_NAME && own->reason[0] != '\0') {
-		finding_set_name(survey_add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, own->reason)->host,
+	if (survey->settings->public_source == ADDRESS_BY_NAME && lookup->failures > 0) {
+		finding_set_name(
+		        survey_add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, lookup->reason)->host,
 		        survey->settings->public_host.text);
 		return true;
 	}
@@ -160,8 +164,7 @@ static void check_public_address(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
 	int64_t offered_ms = inputs->announce->offers_ms;
-	bool is_reachable = relay_is_reachable(inputs->reachability, survey->ctx, inputs->members,
-	        inputs->delegation, inputs->members->self, FAMILY_IPV4);
+	bool is_reachable = health_is_reached(survey->ctx, inputs, inputs->members->self);
 	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
 
 	/*
@@ -171,17 +174,14 @@ static void check_public_address(struct survey *survey)
 	if (inputs->host->new_public_address.length > 0 && !(survey->settings->relay && is_reachable)) {
 		survey_add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
-	} else if (expects_probe && !is_reachable && hears_publisher(survey)) {
-		const struct canary_failure *refusal =
-		        canary_feedback_last_refusal(inputs->canary_feedback, survey->ctx);
+	} else if (expects_probe && !is_reachable && health_hears_publisher(survey->ctx, inputs)) {
 		bool is_overdue =
 		        survey_has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
 
-		/* If our MTA has answered a canary with 4xx or 5xx, no router or firewall is to blame. */
-		if (refusal != NULL && (is_overdue || refusal->outcome == CANARY_REFUSED))
-			survey_put(survey, relay_health_finding(FINDING_PORT25_REFUSES, NULL, refusal));
+		if (is_overdue)
+			add_plain(survey, FINDING_PORT25_UNREACHABLE);
 		else
-			add_plain(survey, is_overdue ? FINDING_PORT25_UNREACHABLE : FINDING_PORT25_PENDING);
+			survey_put(survey, finding_pending("port25", NULL))->found_in = STAGE_NONE;
 	}
 }
 
@@ -194,7 +194,7 @@ static void check_domain_dns(struct survey *survey)
 		const struct mx_status *mx = mx_monitor_get(survey->inputs->mx_monitor, domain);
 		struct finding silent = domain_find_silent_server(survey->inputs, domain);
 
-		if (silent.code != FINDING_NONE && survey->checks->list[i].diagnosis.code != silent.code)
+		if (silent.code != FINDING_NONE)
 			survey_put(survey, silent);
 		if (mx != NULL && mx->is_served_only_here)
 			finding_set_name(
@@ -224,17 +224,12 @@ static void check_friends(struct survey *survey)
 
 /* --- Our mail at our relays --- */
 
-/* Returns since when no own domain has been broken (monotonic), or NEVER_MS if one is. */
-static int64_t arriving_since_ms(const struct path_checks *checks)
+/* Adds the warning that our server defers the messages that `relay` has queued. */
+static struct finding *add_deferral(
+        struct survey *survey, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
 {
-	int64_t since_ms = 0;
-
-	for (unsigned i = 0; i < checks->count; i++) {
-		if (checks->list[i].state == EVIDENCE_BROKEN)
-			return NEVER_MS;
-		since_ms = max_ms(since_ms, checks->list[i].changed_ms);
-	}
-	return since_ms;
+	return survey_put(survey,
+	        finding_with_detail(finding_make(FINDING_MTA_DEFERS, relay, &stats->reason), "reported"));
 }
 
 /* Warns of the first domain whose messages wait at our own relay, because our server defers them. */
@@ -248,9 +243,7 @@ static void check_own_relay_queue(struct survey *survey)
 		if (stats->deferral != DEFERRAL_REPLY ||
 		        routes_find_owned(inputs->routes, stats->domain, survey->ctx->key) == NULL)
 			continue;
-		finding_set_name(
-		        survey_add(survey, FINDING_MESSAGES_REFUSED, survey->ctx->key, stats->reason)->domain,
-		        stats->domain);
+		finding_set_name(add_deferral(survey, survey->ctx->key, stats)->domain, stats->domain);
 		return;
 	}
 }
@@ -269,7 +262,7 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 		if (stats->deferral == DEFERRAL_HELD)
 			finding = survey_add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
 		else if (stats->deferral == DEFERRAL_REPLY)
-			finding = survey_add(survey, FINDING_MESSAGES_REFUSED, relay->key, stats->reason);
+			finding = add_deferral(survey, relay->key, stats);
 		else
 			continue;
 		finding_set_name(finding->domain, stats->domain);
@@ -277,7 +270,7 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 	}
 }
 
-/* Warns if our quota at `relay` is used up, unless that is the diagnosis already. */
+/* Warns if our quota at `relay` is used up. */
 static void check_own_quota(struct survey *survey, const struct member *relay)
 {
 	for (unsigned i = 0; i < survey->checks->count; i++) {
@@ -287,10 +280,7 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 		if (relay_status_accepts(survey->inputs->relay_status, relay->key, check->domain) !=
 		        ACCEPT_OVER_QUOTA)
 			continue;
-		if (check->diagnosis.code == FINDING_QUOTA_USED_UP &&
-		        memcmp(check->diagnosis.member, relay->key, KEY_SIZE) == 0)
-			return;
-		finding = survey_add(survey, FINDING_OWN_QUOTA_USED_UP, relay->key, NULL);
+		finding = survey_add(survey, FINDING_QUOTA_USED_UP, relay->key, NULL);
 		finding_set_name(finding->domain, check->domain);
 		finding->count = health_reported_count(survey->inputs, relay, check->domain);
 		return;
@@ -299,24 +289,18 @@ static void check_own_quota(struct survey *survey, const struct member *relay)
 
 static void check_own_mail(struct survey *survey)
 {
-	int64_t arriving_ms = arriving_since_ms(survey->checks);
-
-	if (arriving_ms != NEVER_MS)
-		check_own_relay_queue(survey);
+	check_own_relay_queue(survey);
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
 		const struct member *friend = survey_friend_at(survey, i);
 		bool is_selected;
-		char reason[REASON_SIZE];
+		struct reason reason;
 
 		if (friend == NULL)
 			continue;
 		check_own_quota(survey, friend);
-		/* While an own domain is broken, the warnings below would only be symptoms of that. */
-		if (arriving_ms == NEVER_MS)
-			continue;
 		is_selected = member_selects(survey->inputs->members->self, friend);
-		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, reason))
-			survey_add(survey, FINDING_RELAY_CANNOT_DELIVER, friend->key, reason)->detail =
+		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, &reason))
+			survey_add(survey, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =
 			        health_delivery_detail(survey->inputs, friend);
 		else if (health_is_heard(survey->ctx, survey->inputs, friend))
 			check_reported_queue(survey, friend);
@@ -327,19 +311,15 @@ static void check_own_mail(struct survey *survey)
 
 static void check_homes(struct survey *survey)
 {
-	const struct host_status *host = survey->inputs->host;
 	const struct home_monitor *monitor = survey->inputs->home_monitor;
 
-	/* Without the VPN all homes seem to be down. */
-	if (host->lacks_vpn_address || host->listen_error[0] != '\0')
-		return;
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct home_state *home = &monitor->list[i];
 
 		if (memcmp(home->target.member, survey->ctx->key, KEY_SIZE) == 0)
 			continue; /* home_findings.c diagnoses our own */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
-			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, home->reason)
+			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;
 	}
 }
@@ -438,13 +418,41 @@ static const struct finding *find_same(
 	return NULL;
 }
 
+static bool is_explained(const struct survey *survey, const struct finding *warning)
+{
+	for (unsigned i = 0; i < survey->checks->count; i++) {
+		if (finding_explains(&survey->checks->list[i].diagnosis, true, warning))
+			return true;
+	}
+	for (unsigned i = 0; i < survey->count; i++) {
+		if (finding_explains(&survey->list[i], false, warning))
+			return true;
+	}
+	return false;
+}
+
+/* Drops the warnings whose cause is present (findings.def). A dropped warning still explains others. */
+static void drop_explained(struct survey *survey)
+{
+	bool is_dropped[WARNINGS_MAX] = {false};
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < survey->count; i++)
+		is_dropped[i] = is_explained(survey, &survey->list[i]);
+	for (unsigned i = 0; i < survey->count; i++) {
+		if (!is_dropped[i])
+			survey->list[count++] = survey->list[i];
+	}
+	survey->count = count;
+}
+
 /* Replaces the warnings with the list of `survey`, taking ownership of it, and logs the differences. */
 static void replace(struct warnings *warnings, struct context *ctx, struct survey *survey)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {
 		struct event event = finding_event(&warnings->list[i], EVENT_WARNING_CLEARED);
 
-		event.reason = NULL;
+		event.reason = NO_REASON;
 		if (find_same(survey->list, survey->count, &warnings->list[i]) == NULL)
 			context_event(ctx, &event);
 	}
@@ -473,17 +481,19 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		return;
 	health_timer_restart(&warnings->timer, inputs, ctx->now.mono_ms);
 	survey = (struct survey){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
-	check_clock(&survey);
 	if (checks->count == 0)
 		check_without_domains(&survey);
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
 	check_mailboxes(&survey);
+	check_outbound(&survey);
 	check_daemon(&survey);
+	check_alerts(&survey);
 	if (!check_dynamic_address(&survey))
 		check_public_address(&survey);
 	check_domain_dns(&survey);
+	static_mx_warnings_add(&survey);
 	pool_warnings_add(&survey);
 	dnssec_warnings_add(&survey);
 	check_friends(&survey);
@@ -495,6 +505,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_friend_requests(&survey);
 	check_unknown_peers(&survey);
 	check_unclaimed_domains(&survey);
+	drop_explained(&survey);
 	replace(warnings, ctx, &survey);
 }
 
@@ -518,7 +529,7 @@ static const struct finding *worst_diagnosis(const struct path_checks *checks, e
 
 		if (checks->list[i].state != state)
 			continue;
-		if (worst == NULL || finding_type(diagnosis->code)->stage > finding_type(worst->code)->stage)
+		if (worst == NULL || finding_stage(diagnosis) > finding_stage(worst))
 			worst = diagnosis;
 	}
 	return worst;
@@ -530,7 +541,7 @@ static const struct finding *worst_warning(const struct warnings *warnings)
 	for (unsigned i = 0; i < warnings->count; i++) {
 		const struct finding *warning = &warnings->list[i];
 
-		if (warning->code == FINDING_RELAY_MTA_DOWN || warning->code == FINDING_RELAY_MTA_DEFERS)
+		if (finding_type(warning->code)->severity == SEVERITY_FAILING)
 			return warning;
 	}
 	return NULL;
@@ -539,7 +550,7 @@ static const struct finding *worst_warning(const struct warnings *warnings)
 static bool needs_action(const struct warnings *warnings)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {
-		if (finding_type(warnings->list[i].code)->severity == SEVERITY_ACTION)
+		if (finding_type(warnings->list[i].code)->severity >= SEVERITY_ACTION)
 			return true;
 	}
 	return false;

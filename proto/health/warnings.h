@@ -3,7 +3,7 @@
  * Warnings: everything that the operator should know besides the diagnoses of own domains, and the
  * summary of both, which becomes the headline of `meshctl status`.
  *
- * Other members have only limited influence on the warnings (SPEC 12.5). Each warning that rests on a peer's
+ * Other members have only limited influence on the warnings (SPEC 12.2). Each warning that rests on a peer's
  * report names that peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are
  * few, come last, and never change the summary.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Canary tokens identify the test messages (canaries) that reach us through a relay. meshd makes the tokens,
- * and the ingress lists those that arrive (SPEC 9.10, 11.5).
+ * and the ingress lists those that arrive (SPEC 11.4).
  *
  * Anybody can write to mesh-canary@, and the list is bounded. If a flood pushed the awaited token out before
  * meshd has read it, a working relay would be removed from DNS. So the ingress has to recognize meshd's

@@ -3,7 +3,7 @@
  * The envelope of a message that a relay delivers to the ingress, and the checks on its parts.
  *
  * The ingress connects to the home's server from an address that the relay names, so it must assume that
- * the server trusts that address (SPEC 9.4). Then a "%", "!", quote or comment in a recipient would route
+ * the server trusts that address (SPEC 9.5). Then a "%", "!", quote or comment in a recipient would route
  * the message to an outsider. So every part is matched against an allow list. No I/O, no allocation.
  */
 #pragma once

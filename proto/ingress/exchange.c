@@ -53,6 +53,11 @@ static bool denies_relay(const struct smtp_reply *reply)
 	return false;
 }
 
+bool exchange_reply_blames_recipient(const struct smtp_reply *reply)
+{
+	return names_unknown_user(reply) || denies_relay(reply);
+}
+
 /* Ends the exchange without setting a result code. The text of the last reply is kept as the explanation. */
 static enum exchange_action finish_without_reply(struct exchange *exchange)
 {
@@ -230,4 +235,9 @@ enum exchange_action exchange_tls_ready(struct exchange *exchange)
 {
 	exchange->is_tls_ready = true;
 	return send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo);
+}
+
+struct reason exchange_reason(const struct exchange_result *result)
+{
+	return result->failure != FAILURE_NONE ? failure_reason(result->failure) : text_reason(result->text);
 }

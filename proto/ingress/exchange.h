@@ -2,7 +2,7 @@
  *
  * The SMTP client side of the ingress: one connection to the home's server, for one transaction or one probe.
  *
- * Every command is rebuilt from checked values (SPEC 9.4), nothing is pipelined, and no byte of the message
+ * Every command is rebuilt from checked values (SPEC 9.5), nothing is pipelined, and no byte of the message
  * is sent before the server's 354. If TLS is required, replies from before the server's certificate is
  * verified never decide the result. No I/O, clock or allocation.
  *
@@ -53,7 +53,8 @@ struct exchange_result {
 	unsigned code;                   /* of the decisive reply; 0: there is none */
 	bool is_unknown_user;            /* that reply has the enhanced code X.1.1, or Exim's words for it */
 	bool is_relay_denied;            /* that reply says that the recipient's domain is not the server's */
-	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or why there is none; only for display */
+	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or a system error; only for display */
+	enum failure failure;            /* or else why there is no reply */
 	bool is_ours;                    /* we made that reply up, since the server lacks SMTPUTF8 */
 	bool is_silent;                  /* there is none, since the server has taken too long */
 	bool saw_fallback;               /* the connection came from the fallback of struct client */
@@ -84,3 +85,9 @@ enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input
 
 /* Goes on after ACTION_START_TLS, once the handshake is complete. */
 enum exchange_action exchange_tls_ready(struct exchange *exchange);
+
+/* Returns the failure of `result` if it has one, or else its text. */
+struct reason exchange_reason(const struct exchange_result *result);
+
+/* Tests whether a refusal says that the user is unknown or the domain foreign, whoever the client is. */
+bool exchange_reply_blames_recipient(const struct smtp_reply *reply);

@@ -7,8 +7,6 @@
 #include "proto/util/alloc.h"
 
 enum {
-	READ_INTERVAL_MS = 20 * 1000,
-	READ_RETRY_MS = 3 * 1000,
 	PROBE_POLL_MS = 700,
 	PROBE_WAIT_MS = 100 * 1000, /* two probes, one already running and ours, of up to 50 s each */
 	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
@@ -21,33 +19,14 @@ void ingress_monitor_fini(struct ingress_monitor *monitor)
 	*monitor = (struct ingress_monitor){.is_known = false};
 }
 
-void ingress_monitor_refresh(struct ingress_monitor *monitor)
-{
-	monitor->next_read_ms = 0;
-}
-
 void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now)
 {
 	monitor->probe_wanted = now;
-	ingress_monitor_refresh(monitor);
 }
 
-bool ingress_monitor_is_busy(const struct ingress_monitor *monitor)
+bool ingress_monitor_awaits_probe(const struct ingress_monitor *monitor)
 {
-	return monitor->job_id != 0 || (monitor->is_running && monitor->probe_wanted.wall_ms != 0);
-}
-
-int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const struct context *ctx)
-{
-	return monitor->job_id != 0 || ctx->settings->domain_count == 0 ? NEVER_MS : monitor->next_read_ms;
-}
-
-void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx)
-{
-	if (ingress_monitor_deadline(monitor, ctx) > ctx->now.mono_ms)
-		return;
-	monitor->job_id = context_start_job(ctx, &(struct job_request){.type = JOB_INGRESS_STATUS});
-	monitor->next_read_ms = NEVER_MS; /* the result sets it, unless a refresh comes first */
+	return monitor->is_running && monitor->probe_wanted.wall_ms != 0;
 }
 
 static void store_report(
@@ -63,6 +42,10 @@ static void store_report(
 		if (memcmp(report->counts[i].key, own_relay_key, KEY_SIZE) == 0)
 			memcpy(monitor->status.counts[i].key, ctx->key, KEY_SIZE);
 	}
+	for (unsigned i = 0; i < report->canary_count; i++) {
+		if (memcmp(report->canaries[i].relay, own_relay_key, KEY_SIZE) == 0)
+			memcpy(monitor->status.canaries[i].relay, ctx->key, KEY_SIZE);
+	}
 }
 
 static bool is_well(const struct ingress_monitor *monitor)
@@ -72,8 +55,9 @@ static bool is_well(const struct ingress_monitor *monitor)
 }
 
 /* Records when the ingress last probed the server. If a later probe is awaited, schedules an early read. */
-static void follow_probes(struct ingress_monitor *monitor, struct timestamp now)
+static void follow_probes(struct ingress_monitor *monitor, const struct context *ctx)
 {
+	struct timestamp now = ctx->now;
 	int64_t probed_ms = monitor->status.probed_ms;
 
 	if (probed_ms != 0)
@@ -82,10 +66,10 @@ static void follow_probes(struct ingress_monitor *monitor, struct timestamp now)
 	        now.mono_ms > monitor->probe_wanted.mono_ms + PROBE_WAIT_MS)
 		monitor->probe_wanted = (struct timestamp){0, 0};
 	else
-		monitor->next_read_ms = min_ms(monitor->next_read_ms, now.mono_ms + PROBE_POLL_MS);
+		task_schedule(ctx, JOB_INGRESS_STATUS, NO_SUBJECT, now.mono_ms + PROBE_POLL_MS);
 }
 
-void ingress_monitor_on_result(
+bool ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result)
 {
 	const struct ingress_status *report = &result->ingress.report;
@@ -93,17 +77,14 @@ void ingress_monitor_on_result(
 	bool is_fresh =
 	        report->time_s >= now_s - REPORT_AGE_MAX_S && report->time_s <= now_s + REPORT_AGE_MAX_S;
 
-	if (!claim_pending(&monitor->job_id, result->id))
-		return;
 	monitor->is_known = true;
 	monitor->is_disk_full = result->ingress.is_disk_full;
 	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
-	memcpy(monitor->reason, is_fresh ? report->listen_reason : result->reason, REASON_SIZE);
+	monitor->reason = is_fresh ? report->listen_reason : result->reason;
 	if (report->time_s != 0)
 		store_report(monitor, ctx, report);
-	follow_probes(monitor, ctx->now);
-	monitor->next_read_ms = min_ms(monitor->next_read_ms,
-	        ctx->now.mono_ms + (is_well(monitor) ? READ_INTERVAL_MS : READ_RETRY_MS));
+	follow_probes(monitor, ctx);
+	return is_well(monitor);
 }
 
 bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)

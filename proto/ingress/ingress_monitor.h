@@ -5,26 +5,22 @@
  * A killed ingress leaves its last report behind. So the ingress counts as running only while the report is
  * fresh and something listens at its port. The counters of an old report stay valid.
  *
- * While we claim a domain, the monitor reads the report every 20 s; every 3 s while something is wrong.
- *
- * Effects: JOB_INGRESS_STATUS (one in flight).
+ * Task: JOB_INGRESS_STATUS, while we claim a domain.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/context.h"
+#include "proto/task.h"
 
-/* All zeroes is a monitor that knows nothing, and is due. */
+/* All zeroes is a monitor that knows nothing. */
 struct ingress_monitor {
 	bool is_known;   /* a read has finished since meshd started */
 	bool is_running; /* the ingress runs and listens. If not, only the counters of `status` are valid */
-	char reason[REASON_SIZE];     /* why it is not running; "": it has simply stopped, or never ran */
+	struct reason reason;         /* why it is not running; "": it has simply stopped, or never ran */
 	struct ingress_status status; /* the latest report that could be read; its lists are owned */
 	bool is_disk_full;            /* the ingress has no space to spool a message */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
-	uint64_t job_id; /* the job in flight; 0: none */
-	int64_t next_read_ms;
 	/*
 	 * We wait for the ingress to report a probe of the server that began after this time; all zeroes:
 	 * none.
@@ -35,26 +31,17 @@ struct ingress_monitor {
 /* Frees the lists of the report. */
 void ingress_monitor_fini(struct ingress_monitor *monitor);
 
-/* Schedules a read now, or after the one in flight. */
-void ingress_monitor_refresh(struct ingress_monitor *monitor);
-
 /*
  * Polls the report often, until it shows a probe of the home's server that began after `now`. This does not
  * start the probe: the ingress probes whenever its list of relays (relay_roster.h) is rewritten.
  */
 void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now);
 
-/* Returns true while a read is in flight, or a probe is awaited. */
-bool ingress_monitor_is_busy(const struct ingress_monitor *monitor);
+/* Returns true while that probe is awaited. */
+bool ingress_monitor_awaits_probe(const struct ingress_monitor *monitor);
 
-/* Starts a read if one is due. */
-void ingress_monitor_run(struct ingress_monitor *monitor, struct context *ctx);
-
-/* Returns the monotonic time (ms) of the next read, or NEVER_MS. */
-int64_t ingress_monitor_deadline(const struct ingress_monitor *monitor, const struct context *ctx);
-
-/* Stores the result of JOB_INGRESS_STATUS, which is borrowed. */
-void ingress_monitor_on_result(
+/* Stores the result of a read. Returns true if all is well. */
+bool ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result);
 
 /* Returns true if the ingress greets relays with 220, so that a canary can arrive. */

@@ -6,12 +6,6 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum {
-	REWRITE_INTERVAL_MS = 3600 * 1000, /* in case somebody has deleted the file */
-	RETRY_FIRST_MS = 2 * 1000,
-	RETRY_LAST_MS = 60 * 1000,
-};
-
 void relay_roster_fini(struct relay_roster *roster)
 {
 	free(roster->list);
@@ -32,16 +26,6 @@ static struct admitted_relay *get_or_add(struct relay_roster *roster, const uint
 void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay)
 {
 	*get_or_add(roster, relay->key) = *relay;
-}
-
-void relay_roster_refresh(struct relay_roster *roster)
-{
-	roster->next_write_ms = 0;
-}
-
-int64_t relay_roster_deadline(const struct relay_roster *roster)
-{
-	return roster->job_id != 0 ? NEVER_MS : roster->next_write_ms;
 }
 
 static bool has_pin(const struct member *member)
@@ -110,31 +94,13 @@ void relay_roster_run(struct relay_roster *roster, struct context *ctx, const st
 	uint64_t generation = members->card_counter + members->generation + ctx->settings_generation;
 
 	if (roster->inputs_generation != generation && follow_cards(roster, ctx, members))
-		relay_roster_refresh(roster);
+		task_schedule(ctx, JOB_RELAY_ROSTER, NO_SUBJECT, 0);
 	roster->inputs_generation = generation;
-	if (relay_roster_deadline(roster) > ctx->now.mono_ms)
-		return;
-
-	struct job_request request = {.type = JOB_RELAY_ROSTER,
-	        .roster = {array_copy(roster->list, roster->count, sizeof *roster->list), roster->count}};
-
-	roster->job_id = context_start_job(ctx, &request);
-	roster->next_write_ms = NEVER_MS; /* the result sets it, unless a change comes first */
 }
 
-void relay_roster_on_result(
-        struct relay_roster *roster, const struct context *ctx, const struct job_result *result)
+bool relay_roster_prepare(const struct relay_roster *roster, struct job_request *request)
 {
-	int64_t delay_ms = REWRITE_INTERVAL_MS;
-
-	if (!claim_pending(&roster->job_id, result->id))
-		return;
-	roster->has_failed = result->error != JOB_OK;
-	memcpy(roster->reason, result->reason, sizeof roster->reason);
-	if (roster->has_failed)
-		delay_ms = roster->backoff_ms =
-		        backoff_next(roster->backoff_ms, RETRY_FIRST_MS, RETRY_LAST_MS);
-	else
-		roster->backoff_ms = 0;
-	roster->next_write_ms = min_ms(roster->next_write_ms, ctx->now.mono_ms + delay_ms);
+	request->roster.relays = array_copy(roster->list, roster->count, sizeof *roster->list);
+	request->roster.count = roster->count;
+	return true;
 }

@@ -23,7 +23,6 @@ static const char reply_bye[] = "221 2.0.0 Bye\r\n";
 static const char reply_bad_command[] = "451 4.5.1 Command not understood here\r\n";
 static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
 static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";
-static const char reply_no_mailbox[] = "550 5.1.1 No such recipient\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
 static const char *const answer_replies[ANSWERS] = {
         [ANSWER_OK] = reply_ok,
@@ -191,8 +190,7 @@ static void accept_recipient(struct relay_session *session)
 static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
 	struct envelope *envelope = &session->envelope;
-	bool is_canary, is_claimed;
-	uint8_t key16[KEY16_SIZE];
+	bool is_canary;
 
 	if ((session->state != RELAY_HAS_SENDER && session->state != RELAY_HAS_RECIPIENT) ||
 	        !parse_path_argument(&text, "TO:", envelope->recipient))
@@ -201,9 +199,8 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 		session->output = reply_not_claimed;
 		return true;
 	}
-	is_canary = canary_is_recipient(envelope->recipient);
-	is_claimed = settings_claims(settings, envelope->domain);
-	if (!is_claimed && !settings_member_name(settings, envelope->domain, key16)) {
+	is_canary = canary_kind_of(envelope->recipient) != CANARY_KIND_NONE;
+	if (!settings_claims(settings, envelope->domain)) {
 		session->output = reply_not_claimed;
 	} else if (session->recipient_count >= (is_canary || session->is_canary ? 1 : RECIPIENTS_MAX)) {
 		session->output =
@@ -211,8 +208,6 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 	} else if (is_canary) {
 		session->is_canary = true;
 		accept_recipient(session);
-	} else if (!is_claimed && envelope->origin.is_live) {
-		session->output = reply_no_mailbox; /* at KEY16.POOL (SPEC 9.10) */
 	} else {
 		session->request = REQUEST_RECIPIENT;
 	}

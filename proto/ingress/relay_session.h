@@ -52,7 +52,7 @@ struct relay_session {
 	const char *output;   /* to be sent before more is fed; valid until the next call; NULL: nothing */
 	struct envelope envelope;
 	unsigned recipient_count; /* that were accepted in this transaction */
-	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 9.10) */
+	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 11.4) */
 
 	enum data_state data_state;
 	unsigned errors;

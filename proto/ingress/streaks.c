@@ -5,7 +5,7 @@ static void extend(struct streak *streak, const struct exchange_result *result, 
 {
 	streak->count = streak_count(streak, now_s) + 1;
 	streak->last_s = now_s;
-	sanitize_text(text_bytes(result->text), streak->reason);
+	streak->reason = exchange_reason(result);
 }
 
 void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)

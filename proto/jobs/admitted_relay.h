@@ -16,3 +16,11 @@ struct admitted_relay {
 	struct address public4, public6; /* from its card; length 0: none */
 	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
 };
+
+/* The request of JOB_RELAY_ROSTER, and the file that it writes. */
+struct roster_request {
+	struct admitted_relay *relays; /* owned */
+	unsigned count;
+};
+
+extern const struct schema roster_schema;

@@ -60,15 +60,11 @@ enum signature_status {
  */
 struct zone_copy {
 	struct address address;
-	/*
-	 * The worst of three signatures: on the DNSKEY set, on the TXT record _by.POOL, and on a denial of
-	 * existence.
-	 */
+	/* The worst of the signatures on the DNSKEY set and on a denial of existence. */
 	enum signature_status status;
 
 	/* If SIGNATURE_VALID */
-	uint8_t signer[DNSKEY_SIZE]; /* the one key that has signed all three */
-	uint8_t publisher[KEY_SIZE]; /* the publisher's key, from the TXT record _by.POOL */
+	uint8_t signer[DNSKEY_SIZE]; /* the one key that has signed both */
 	int64_t expires_s;           /* of the earliest signature, wall clock */
 	uint8_t keys[POOL_KEYS_MAX][DNSKEY_SIZE];
 	unsigned key_count;
@@ -76,11 +72,13 @@ struct zone_copy {
 
 struct pool_dnssec_result {
 	enum ds_status status;
-	char reason[REASON_SIZE];           /* if DS_UNKNOWN or DS_NOT_VALIDATED */
+	struct reason reason;               /* if DS_UNKNOWN or DS_NOT_VALIDATED */
 	struct ds_record ds[POOL_KEYS_MAX]; /* if DS_NOT_VALIDATED, only what the parent zone seems to have */
 	unsigned ds_count;
 	uint32_t ds_ttl_s, ns_ttl_s; /* in the parent zone; 0: it has no such record */
-	struct zone_copy *copies;    /* owned */
+	/* Since 1970: the validity period of the parent's signature on the DS set, not verified; 0: none. */
+	int64_t inception_s, expiration_s;
+	struct zone_copy *copies; /* owned */
 	unsigned copy_count;
 };
 
@@ -114,3 +112,7 @@ struct dane_result {
 	struct dane_answer *answers; /* owned */
 	unsigned count;
 };
+
+extern const char *const signature_status_keywords[SIGNATURE_STATUSES];
+extern const struct schema wire_zone_schema, pool_dnssec_request_schema, pool_dnssec_result_schema,
+        dane_answer_schema, dane_result_schema;

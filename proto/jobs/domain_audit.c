@@ -1,29 +1,67 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/jobs/domain_audit.h"
 
-#include <stdlib.h>
+#include <limits.h>
 
-#include "proto/util/alloc.h"
+static const char *const securities[DELEGATION_SECURITIES] = {
+        [DELEGATION_UNKNOWN] = "unknown",
+        [DELEGATION_UNSIGNED] = "unsigned",
+        [DELEGATION_SIGNED] = "signed",
+};
 
-void domain_audit_fini(struct domain_audit *audit)
+static const char *const host_statuses[MX_HOST_STATUSES] = {
+        [MX_HOST_UNREACHABLE] = "unreachable",
+        [MX_HOST_OURS] = "ours",
+        [MX_HOST_DEFERS] = "defers",
+        [MX_HOST_ACCEPTS] = "accepts",
+        [MX_HOST_REFUSES] = "refuses",
+        [MX_HOST_STATIC] = "static",
+        [MX_HOST_STATIC_UNRESOLVED] = "static_unresolved",
+};
+
+static const struct field mx_record_fields[] = {
+        FIELD(FIELD_UINT, struct mx_record, preference, UINT16_MAX),
+        FIELD(FIELD_STRING, struct mx_record, host, 0),
+};
+const struct schema mx_record_schema = {SCHEMA(struct mx_record, mx_record_fields)};
+
+static const struct field audited_server_fields[] = {
+        DOMAIN_FIELD(struct audited_server, name),
+        FLAG_FIELD(struct audited_server, is_local),
+        FLAG_FIELD(struct audited_server, has_answered),
+        REASON_FIELD(struct audited_server, reason),
+        LIST_FIELD(struct audited_server, records, record_count, UINT_MAX, &mx_record_schema),
+        FIELD(FIELD_UINT, struct audited_server, ttl_s, UINT32_MAX, .is_optional = true),
+        KEYWORD_FIELD(struct audited_server, signature, signature_status_keywords),
+        FIELD(FIELD_UINT, struct audited_server, expires_s, INT64_MAX),
+};
+static const struct schema audited_server_schema = {SCHEMA(struct audited_server, audited_server_fields)};
+
+static const struct field audited_host_fields[] = {
+        FIELD(FIELD_STRING, struct audited_host, name, 0),
+        FIELD(FIELD_UINT, struct audited_host, preference, UINT16_MAX),
+        KEYWORD_FIELD(struct audited_host, status, host_statuses),
+        FIELD(FIELD_FLAG, struct audited_host, is_member_alias, 0, .is_optional = true),
+        REASON_FIELD(struct audited_host, reason),
+        ARRAY_FIELD(struct audited_host, addresses, address_count, AUDIT_ADDRESSES_MAX, &address_schema,
+                .is_optional = true),
+};
+static const struct schema audited_host_schema = {SCHEMA(struct audited_host, audited_host_fields)};
+
+static const struct field domain_audit_fields[] = {
+        KEYWORD_FIELD(struct domain_audit, security, securities),
+        REASON_FIELD(struct domain_audit, reason),
+        FLAG_FIELD(struct domain_audit, resolver_answers),
+        LIST_FIELD(struct domain_audit, servers, server_count, UINT_MAX, &audited_server_schema),
+        LIST_FIELD(struct domain_audit, hosts, host_count, UINT_MAX, &audited_host_schema),
+};
+const struct schema domain_audit_schema = {SCHEMA(struct domain_audit, domain_audit_fields)};
+
+bool audited_host_has(const struct audited_host *host, const struct address *address)
 {
-	for (unsigned i = 0; i < audit->server_count; i++)
-		free(audit->servers[i].records);
-	free(audit->servers);
-	free(audit->hosts);
-	*audit = (struct domain_audit){.server_count = 0};
-}
-
-struct domain_audit domain_audit_copy(const struct domain_audit *audit)
-{
-	struct domain_audit copy = *audit;
-
-	copy.hosts = array_copy(audit->hosts, audit->host_count, sizeof *audit->hosts);
-	copy.servers = array_copy(audit->servers, audit->server_count, sizeof *audit->servers);
-	for (unsigned i = 0; i < copy.server_count; i++) {
-		struct audited_server *server = &copy.servers[i];
-
-		server->records = array_copy(server->records, server->record_count, sizeof *server->records);
+	for (unsigned i = 0; i < host->address_count; i++) {
+		if (address_compare(&host->addresses[i], address) == 0)
+			return true;
 	}
-	return copy;
+	return false;
 }

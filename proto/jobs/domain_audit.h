@@ -1,36 +1,46 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The result of JOB_DOMAIN_AUDIT (jobs.h): the name servers of one of our domains, and its MX hosts outside
- * the pool. The request has the domain in its field `zone`.
+ * the pool. The request has the domain in its field `zone`, and our KEY16 in `own_label`.
  */
 #pragma once
 
 #include "proto/jobs/dnssec.h"
+#include "proto/types/address.h"
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 
-enum { AUDIT_HOSTS_MAX = 16 }; /* MX hosts that are tested; senders try far fewer */
+enum {
+	AUDIT_HOSTS_MAX = 16, /* MX hosts that are tested; senders try far fewer */
+	/* More than our relays can have (8, in 2 families), so a truncated list shows a foreign address. */
+	AUDIT_ADDRESSES_MAX = 17,
+};
 
 /* What one name server of the domain answers. */
 struct audited_server {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	bool is_local;            /* it is this machine, and may show us another view than it shows senders */
-	bool has_answered;        /* authoritatively; if false, of the fields below only `reason` is set */
-	char reason[REASON_SIZE]; /* why it has not answered */
+	bool is_local;        /* it is this machine, and may show us another view than it shows senders */
+	bool has_answered;    /* authoritatively; if false, of the fields below only `reason` is set */
+	struct reason reason; /* why it has not answered */
 
 	struct mx_record *records; /* by preference, then host; owned */
 	unsigned record_count;
+	uint32_t ttl_s;                  /* of those records */
 	enum signature_status signature; /* if DELEGATION_SIGNED: the worse of DNSKEY and MX */
 	int64_t expires_s;               /* if SIGNATURE_EXPIRED: since when, wall clock */
 };
 
 /* In ascending precedence: a host with several addresses gets the highest status of any of them. */
 enum mx_host_status {
-	MX_HOST_UNREACHABLE, /* it has no public address, or we got no SMTP session */
+	MX_HOST_UNREACHABLE, /* it has no public address, we got no SMTP session, or it refuses only us */
 	MX_HOST_OURS,        /* this machine, or the server in the setting `home`; the ingress tests it */
 	MX_HOST_DEFERS,      /* 4xx, at or before RCPT for postmaster */
 	MX_HOST_ACCEPTS,
-	MX_HOST_REFUSES, /* 5xx, or it is a null MX (RFC 7505) */
+	MX_HOST_REFUSES, /* 5xx for the user or the domain, or it is a null MX (RFC 7505) */
+	/* Our own name outside the pools. It is not probed: static_mx.h compares its addresses with our
+	   relays. */
+	MX_HOST_STATIC,
+	MX_HOST_STATIC_UNRESOLVED, /* the same, but its name servers have not answered */
 	MX_HOST_STATUSES
 };
 
@@ -39,8 +49,19 @@ struct audited_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
 	uint16_t preference;              /* the lowest that any name server gives for it */
 	enum mx_host_status status;
-	char reason[REASON_SIZE]; /* its reply, or why there is none */
+	bool is_member_alias; /* a CNAME of a member's name, which proves no ownership (SPEC 8.2) */
+	struct reason reason; /* its reply, or why there is none */
+	struct address addresses[AUDIT_ADDRESSES_MAX]; /* only if MX_HOST_STATIC */
+	unsigned address_count;
 };
+
+static inline bool audited_host_is_static(const struct audited_host *host)
+{
+	return host->status == MX_HOST_STATIC || host->status == MX_HOST_STATIC_UNRESOLVED;
+}
+
+/* Tests whether `address` is among the host's `addresses`. */
+bool audited_host_has(const struct audited_host *host, const struct address *address);
 
 /* Whether validating resolvers expect signatures from the domain's zone. */
 enum delegation_security {
@@ -52,8 +73,8 @@ enum delegation_security {
 
 struct domain_audit {
 	enum delegation_security security;
-	char reason[REASON_SIZE]; /* why there are no servers, or else why `security` is unknown */
-	bool resolver_answers;    /* no name server has answered us, but our resolver has an MX record */
+	struct reason reason;  /* why there are no servers, or else why `security` is unknown */
+	bool resolver_answers; /* no name server has answered us, but our resolver has an MX record */
 
 	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */
 	unsigned server_count;
@@ -61,8 +82,4 @@ struct domain_audit {
 	unsigned host_count;
 };
 
-/* Frees the lists, and empties `audit`. */
-void domain_audit_fini(struct domain_audit *audit);
-
-/* Returns a deep copy. */
-struct domain_audit domain_audit_copy(const struct domain_audit *audit);
+extern const struct schema mx_record_schema, domain_audit_schema;

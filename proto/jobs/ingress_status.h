@@ -10,6 +10,7 @@
 #include "proto/types/key.h"
 #include "proto/util/reason.h"
 #include "proto/wire/canary.h"
+#include "proto/wire/record.h"
 
 enum {
 	INGRESS_STATUS_INTERVAL_S = 60, /* between reports; a much older one shows that the ingress died */
@@ -47,7 +48,7 @@ static inline bool visibility_stops_mail(enum client_visibility visibility)
 /* The first claimed domain for whose postmaster the server takes no mail from outside. */
 struct lacking_domain {
 	struct domain_name domain; /* "": none was found */
-	char reason[REASON_SIZE];  /* the server's reply */
+	struct reason reason;      /* the server's reply */
 };
 
 /* Messages that one relay has brought on one day, delivered or quarantined. */
@@ -55,6 +56,7 @@ struct relay_count {
 	uint8_t key[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
 	int64_t day;           /* days since 1970 */
 	uint64_t messages;
+	uint64_t kept;         /* those of them that belong to the latest run from the queues (kept_mail.h) */
 	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC); for display only */
 };
 
@@ -69,9 +71,9 @@ struct canary_arrival {
 
 /* A run of deferrals, or of refusals, with which the home's server has answered real messages. */
 struct streak {
-	uint64_t count;           /* 0: there is none, and the rest means nothing */
-	int64_t last_s;           /* since 1970 */
-	char reason[REASON_SIZE]; /* the last reply */
+	uint64_t count;       /* 0: there is none, and the rest means nothing */
+	int64_t last_s;       /* since 1970 */
+	struct reason reason; /* the last reply */
 };
 
 /* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
@@ -82,18 +84,25 @@ struct streaks {
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
-	char listen_reason[REASON_SIZE]; /* why the ingress is not listening */
+	struct reason listen_reason; /* why the ingress is not listening */
 	enum server_state server;
-	char server_reason[REASON_SIZE]; /* its reply, or why there is none; "" if SERVER_STATE_OK */
-	int64_t probed_ms;               /* wall clock: start of the last finished round of probes; 0: none */
+	struct reason server_reason; /* its reply, or why there is none; "" if SERVER_STATE_OK */
+	int64_t probed_ms;           /* wall clock: start of the last finished round of probes; 0: none */
 	struct lacking_domain lacking;
 	struct streaks streaks;
 	enum client_visibility visibility;
 	bool accepts_ipv6; /* the server can see an IPv6 client */
 	uint64_t quarantine_count, quarantine_bytes;
 	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
+	int64_t kept_last_s;         /* since 1970: when a message last came from a queue; 0: never */
 	struct relay_count *counts;  /* of the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
 	struct canary_arrival *canaries; /* the latest, in no order; grown by array_add() */
 	unsigned canary_count;
 };
+
+/* The stable names of the states, also in `meshctl --json status`. */
+extern const char *const server_state_names[SERVER_STATES];
+extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
+
+extern const struct schema ingress_status_schema;

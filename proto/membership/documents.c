@@ -7,7 +7,7 @@
 #include "proto/util/alloc.h"
 
 enum {
-	SMALL_CARD_BYTES = 16 * 1024, /* a card up to this size is exempt from the size quota (SPEC 7.5) */
+	SMALL_CARD_BYTES = 16 * 1024, /* a card up to this size is exempt from the size quota (SPEC 7.2) */
 
 	/*
 	 * A beacon that we already hold is forwarded again only if a peer reports it to be at least this much
@@ -135,8 +135,7 @@ static bool fits_size_quota(const struct members *members, const struct member *
 
 /*
  * Takes only the home (port and pins) from the card of a blocked member whose queued mail the operator has
- * released. Its list of friends stays as it was, so that it can neither add nor remove members during the
- * grace period.
+ * released.
  */
 static void update_blocked_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
@@ -211,6 +210,12 @@ struct version documents_card_version(const struct member *member)
 
 /* --- Beacons --- */
 
+/* Returns when the staged beacon of `author` may be installed: never while the author is not admitted. */
+static int64_t beacon_release_ms(const struct member *author)
+{
+	return member_is_admitted(author) ? rate_limit_release_ms(author, &author->beacon_limit) : NEVER_MS;
+}
+
 static void set_signing_time(struct member *author, int64_t signed_ms)
 {
 	author->beacon_ms = signed_ms;
@@ -229,8 +234,6 @@ static void release_beacon(struct members *members, const struct context *ctx, s
 	beacon_decode(raw_document_bytes(&limit->deferred), true, &beacon);
 	*update = (struct document_update){
 	        .author = author, .is_significant = !was_fresh || beacon_differs(&author->beacon, &beacon)};
-	if (!member_has_beacon(author) || !bytes_equal(author->beacon.heard, beacon.heard))
-		members->heard_generation++;
 	/* Regardless of the reported age, the beacon was signed after the previous one. */
 	if (member_has_beacon(author))
 		signed_ms = max_ms(signed_ms, author->beacon_ms);
@@ -282,7 +285,9 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
 	if (!stage(ctx, limit, &author->beacon_raw, document, beacon.seq))
 		return RESULT_STALE;
 	limit->deferred_signed_ms = signed_ms;
-	if (rate_limit_release_ms(author, limit) > ctx->now.mono_ms)
+	if (!member_is_admitted(author))
+		return RESULT_UNKNOWN_SIGNER;
+	if (beacon_release_ms(author) > ctx->now.mono_ms)
 		return defer(members);
 	release_beacon(members, ctx, author, update);
 	return RESULT_OK;
@@ -301,12 +306,31 @@ static void drop_deferred(struct document_limit *limit)
 	limit->deferred = (struct raw_document){.data = NULL};
 }
 
+void documents_on_admission_changed(struct members *members, struct member *member)
+{
+	struct document_limit *limit = &member->beacon_limit;
+
+	if (member_is_admitted(member)) {
+		if (member_has_card(member))
+			member->card_counter = ++members->card_counter;
+		members->may_have_deferred = true;
+		return;
+	}
+	if (limit->deferred.data == NULL) {
+		raw_document_move(&limit->deferred, &member->beacon_raw);
+		limit->deferred_signed_ms = member->beacon_ms;
+	}
+	free(member->beacon_raw.data);
+	member->beacon_raw = (struct raw_document){.data = NULL};
+	member->beacon = (struct beacon){.key = NULL};
+}
+
 bool documents_release(struct members *members, struct context *ctx, struct document_update *update)
 {
 	for (unsigned i = 0; i < members->count && members->may_have_deferred; i++) {
 		struct member *author = members->list[i];
 		bool is_card_due = rate_limit_release_ms(author, &author->card_limit) <= ctx->now.mono_ms;
-		bool is_beacon_due = rate_limit_release_ms(author, &author->beacon_limit) <= ctx->now.mono_ms;
+		bool is_beacon_due = beacon_release_ms(author) <= ctx->now.mono_ms;
 
 		if (!is_card_due && !is_beacon_due)
 			continue;
@@ -333,7 +357,7 @@ int64_t documents_deadline(const struct members *members)
 		const struct member *author = members->list[i];
 
 		deadline_ms = min_ms(deadline_ms, rate_limit_release_ms(author, &author->card_limit));
-		deadline_ms = min_ms(deadline_ms, rate_limit_release_ms(author, &author->beacon_limit));
+		deadline_ms = min_ms(deadline_ms, beacon_release_ms(author));
 	}
 	return deadline_ms;
 }

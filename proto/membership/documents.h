@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Documents: verifies cards and beacons, and installs them in the member table as fast as rate_limit.h allows
- * (SPEC 4, 7.6 to 7.8).
+ * (SPEC 4, 7.3, 7.4).
  *
  * Freshness. Clocks of different members are never compared. A beacon travels with its age, which each member
  * measures by its own monotonic clock. Of several reports the lowest age counts, but a beacon is never
@@ -14,7 +14,7 @@
 
 #include "proto/membership/members.h"
 
-/* Total size of all cards. Beyond it, a large card must fit its author's share of this size (SPEC 7.5). */
+/* Total size of all cards. Beyond it, a large card must fit its author's share of this size (SPEC 7.2). */
 enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 };
 
 /* What the installation of a document has changed. */
@@ -25,8 +25,8 @@ struct document_update {
 };
 
 /*
- * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.12),
- * RESULT_TOO_LARGE if its seq is over the limit (SPEC 4.4), or the result of card_decode().
+ * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.4),
+ * RESULT_TOO_LARGE if its seq is over the limit (SPEC 4.3), or the result of card_decode().
  */
 enum result documents_check_card(const struct context *ctx, struct bytes document, struct card *card);
 
@@ -35,7 +35,7 @@ enum result documents_check_card(const struct context *ctx, struct bytes documen
  *   RESULT_OK              installed; pass it on
  *   RESULT_STALE           not newer than the one held
  *   RESULT_FULL            deferred by the rate limit; documents_release() will install it
- *   RESULT_TOO_LARGE       over the size quota (SPEC 7.5)
+ *   RESULT_TOO_LARGE       over the size quota (SPEC 7.2)
  *   RESULT_UNKNOWN_SIGNER  the author has no entry, or is blocked
  *   any error of documents_check_card()
  */
@@ -45,6 +45,9 @@ enum result documents_accept_card(
 /*
  * Like documents_accept_card(), for a beacon that its sender reports to be `age_ms` old. RESULT_OK can also
  * mean that the beacon was held already, and is now known to be much younger.
+ *
+ * The beacon of an author that is not admitted gives RESULT_UNKNOWN_SIGNER. If the author has an entry, its
+ * newest beacon waits there: it follows the card that admits the author, and arrives before the next walk.
  */
 enum result documents_accept_beacon(struct members *members, struct context *ctx, struct bytes document,
         uint32_t age_ms, struct document_update *update);
@@ -54,6 +57,12 @@ enum result documents_accept_beacon(struct members *members, struct context *ctx
  * author, or NULL if the card is damaged or not newer than the one held.
  */
 struct member *documents_restore_card(struct members *members, struct context *ctx, struct bytes document);
+
+/*
+ * If `member` has just been admitted, makes its card count as new, so that it is announced, and its waiting
+ * beacon due. If it has ceased to be admitted, puts its beacon back to wait.
+ */
+void documents_on_admission_changed(struct members *members, struct member *member);
 
 /* Installs one deferred document that is due, and sets `*update`. Returns false if none is due. */
 bool documents_release(struct members *members, struct context *ctx, struct document_update *update);

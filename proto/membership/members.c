@@ -98,6 +98,14 @@ struct member *members_get_or_add(struct members *members, const uint8_t key[KEY
 	return member;
 }
 
+void members_rank(struct members *members, struct member *member)
+{
+	struct member **slot = array_add(&members->ranked, &members->ranked_count, sizeof(struct member *));
+
+	*slot = member;
+	member->is_member = true;
+}
+
 void members_prune(struct members *members, struct context *ctx)
 {
 	unsigned count = 0;
@@ -105,7 +113,7 @@ void members_prune(struct members *members, struct context *ctx)
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 
-		if (member->distance != DISTANCE_INFINITE) {
+		if (member->is_member || member->distance != DISTANCE_INFINITE) {
 			members->list[count++] = member;
 			continue;
 		}
@@ -127,8 +135,6 @@ void member_persist_card(struct context *ctx, const struct member *member, struc
 
 bool member_is_alive(const struct member *member, int64_t now_ms)
 {
-	if (member->is_cut_off)
-		return false;
 	/*
 	 * Test the beacon separately: soon after a boot, a fresh beacon can have a negative monotonic signing
 	 * time, which leaves heard_ms at 0.

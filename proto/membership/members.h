@@ -6,20 +6,22 @@
  * exist and which of them are members; documents.c fills in cards and beacons.
  *
  * Not every entry is a member. A candidate is a key that a member lists as a friend, and whose own card has
- * not confirmed that yet. A blocked friend keeps its entry during the grace period (SPEC 7.3).
+ * not confirmed that yet. A blocked key keeps its entry too. A member is either admitted, or in its
+ * grace period (grace_period.h).
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
 #include "proto/context.h"
+#include "proto/util/token_bucket.h"
 #include "proto/wire/beacon.h"
 
 enum {
-	/* Domains of all friends together; each friend gets an equal part (SPEC 7.5). */
+	/* Domains of all friends together; each friend gets an equal part (SPEC 7.2). */
 	DOMAINS_MAX = 65536,
 	DISTANCE_INFINITE = 65535, /* no path of friendships leads to the entry */
-	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 10.4) */
+	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 7.4) */
 };
 
 enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
@@ -34,7 +36,7 @@ struct raw_document {
 
 /* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
-	int64_t paid_until_ms; /* monotonic: the theoretical arrival time of GCRA */
+	struct token_bucket bucket;
 	/* Multiplier of the latest charge, from the member's share; 0: none yet. */
 	int64_t cost_factor;
 	struct raw_document deferred; /* the newest document that arrived too early */
@@ -45,17 +47,19 @@ struct member {
 	uint8_t key[KEY_SIZE];
 
 	/* Set by trust_graph.c */
-	bool is_member;
-	bool in_grace_period;      /* connected only through a blocked key (SPEC 7.3) */
+	bool is_member;            /* admitted, or in its grace period */
+	bool was_admitted;         /* before the latest walk */
 	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
 	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
 	double share;              /* its part of our resources, in (0, 1]; all shares sum to 1 at most */
-	/* Holds a reserved entry, so stays a member whatever its share (trust_graph.h). */
-	bool has_seat;
-	bool is_turned_away;             /* would be a member, but the table had no free seat */
 	struct address public[FAMILIES]; /* from its card, if public; length 0: none */
-	/* For each address, the entry of beacon.attested that says "reachable there" (SPEC 11.3). */
-	uint8_t attested[FAMILIES][ATTESTATION_SIZE];
+	/* For each address, the entry of beacon.reached that says "reached there" (SPEC 11.3). */
+	uint8_t reached_entries[FAMILIES][REACHED_ENTRY_SIZE];
+
+	/* Set by grace_period.c, at publishers only */
+	bool in_grace_period; /* no longer admitted, but its name stays in the zone (SPEC 7.5) */
+	int64_t admitted_s;   /* since 1970: when it was first admitted; 0: it has no name */
+	int64_t lost_s;       /* since 1970: when its grace period began; 0: it has not */
 
 	/* Set by documents.c */
 	struct raw_document card_raw;
@@ -68,24 +72,22 @@ struct member {
 	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
 	struct document_limit beacon_limit;
 	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
-
-	/* Set by liveness.c */
-	bool is_cut_off; /* no chain of friends who hear each other leads to it (SPEC 7.9) */
 };
 
 struct members {
 	struct member **list; /* all entries, sorted by key */
 	unsigned count;
-	struct member **ranked; /* the members, ourselves first, then by descending share of their paths */
+	/* The members: ourselves, the admitted by descending share of their paths, those in a grace period.
+	 */
+	struct member **ranked;
 	unsigned ranked_count;
 	struct member *self;
-	uint64_t generation;       /* grows when a card or the set of members has changed */
-	uint64_t heard_generation; /* grows when a beacon has changed whom its author hears */
-	uint64_t card_counter;     /* number of cards installed since the start */
-	size_t card_bytes;         /* size of all installed cards */
-	bool is_stale;             /* a card was installed, and `generation` has not grown yet */
-	bool may_have_deferred;    /* false: no entry has a deferred document */
-	uint64_t derived_counter;  /* cards up to this card_counter have their quota and public addresses */
+	uint64_t generation;      /* grows when a card or the set of members has changed */
+	uint64_t card_counter;    /* number of cards installed since the start */
+	size_t card_bytes;        /* size of all installed cards */
+	bool is_stale;            /* a card was installed, and `generation` has not grown yet */
+	bool may_have_deferred;   /* false: no entry has a deferred document */
+	uint64_t derived_counter; /* cards up to this card_counter have their quota and public addresses */
 	/* Monotonic: the earliest time at which a changed card may trigger a graph walk. */
 	int64_t walk_allowed_ms;
 	int64_t walk_ms; /* monotonic: when the trust graph is walked next */
@@ -109,7 +111,10 @@ void members_invalidate(struct members *members);
 /* Returns the entry for `key`. A new one is no member, and has DISTANCE_INFINITE. */
 struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE]);
 
-/* Removes all entries with DISTANCE_INFINITE, and deletes their persisted cards. */
+/* Makes `member` a member, and appends it to `ranked`. */
+void members_rank(struct members *members, struct member *member);
+
+/* Removes the non-members that have DISTANCE_INFINITE, and deletes their persisted cards. */
 void members_prune(struct members *members, struct context *ctx);
 
 /* Persists `card` as the card of `member`. An empty one deletes it. */
@@ -125,6 +130,12 @@ static inline struct bytes raw_document_bytes(const struct raw_document *documen
 static inline bool member_is_self(const struct member *member)
 {
 	return member->distance == 0;
+}
+
+/* Returns true if `member` is admitted (SPEC 7.1, 7.2). Only then are its documents passed on. */
+static inline bool member_is_admitted(const struct member *member)
+{
+	return member->is_member && !member->in_grace_period;
 }
 
 /* Returns true if a card of `member` is installed. */
@@ -151,7 +162,7 @@ static inline bool member_names(const struct member *member, const uint8_t key[K
 	return sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
 }
 
-/* Returns true if the cards of `a` and `b` list each other as friends (SPEC 7.2). */
+/* Returns true if the cards of `a` and `b` list each other as friends (SPEC 7.1). */
 static inline bool members_are_friends(const struct member *a, const struct member *b)
 {
 	return member_names(a, b->key) && member_names(b, a->key);
@@ -163,18 +174,18 @@ static inline bool member_selects(const struct member *member, const struct memb
 	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
-/* Returns true if the card of `member` wants `relay` in DNS (SPEC 11.8). */
-static inline bool member_publishes(const struct member *member, const struct member *relay)
+/* Returns true if the card of `member` marks `relay` as left out of DNS (SPEC 11.6). */
+static inline bool member_leaves_out(const struct member *member, const struct member *relay)
 {
-	return sorted_set_contains(member->card.published, KEY16_SIZE, relay->key, KEY16_SIZE);
+	return sorted_set_contains(member->card.left_out, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
-/* Returns true if the card of `relay` says that it accepts mail for `member` (SPEC 8.14). */
+/* Returns true if the card of `relay` says that it accepts mail for `member` (SPEC 8.1). */
 static inline bool member_serves(const struct member *relay, const struct member *member)
 {
 	return relay->card.relays &&
 	       sorted_set_contains(relay->card.serves, KEY16_SIZE, member->key, KEY16_SIZE);
 }
 
-/* Returns true if `member` is not cut off, and signed a beacon or sent us a message within ALIVE_MS. */
+/* Returns true if `member` signed a beacon or sent us a message within ALIVE_MS. */
 bool member_is_alive(const struct member *member, int64_t now_ms);

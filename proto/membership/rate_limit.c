@@ -25,7 +25,7 @@ int64_t rate_limit_next_allowed_ms(const struct member *author, const struct doc
 {
 	if (member_is_self(author))
 		return 0;
-	return limit->paid_until_ms - limit->cost_factor * BURST_DOCUMENTS * DOCUMENT_COST_MS;
+	return token_bucket_ready_ms(&limit->bucket, limit->cost_factor * BURST_DOCUMENTS * DOCUMENT_COST_MS);
 }
 
 void rate_limit_charge(const struct members *members, const struct context *ctx, const struct member *author,
@@ -33,13 +33,14 @@ void rate_limit_charge(const struct members *members, const struct context *ctx,
 {
 	int64_t factor = cost_factor(members, author);
 	int64_t cost_ms = DOCUMENT_COST_MS + (int64_t)length / BYTES_PER_MS;
-	int64_t debt_ms = max_ms(0, limit->paid_until_ms - ctx->now.mono_ms);
+	int64_t debt_ms = token_bucket_debt_ms(&limit->bucket, ctx->now.mono_ms);
 
 	/* Rescale the debt to the new factor, so that it stands for the same number of documents. */
 	if (limit->cost_factor != 0)
 		debt_ms = debt_ms * factor / limit->cost_factor;
 	limit->cost_factor = factor;
-	limit->paid_until_ms = ctx->now.mono_ms + debt_ms + factor * cost_ms;
+	limit->bucket = (struct token_bucket){0};
+	token_bucket_charge(&limit->bucket, ctx->now.mono_ms, debt_ms + factor * cost_ms);
 }
 
 int64_t rate_limit_release_ms(const struct member *author, const struct document_limit *limit)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Rate limit: how fast a peer, or any other member, can have us install and forward its documents (SPEC 7.7).
+ * Rate limit: how fast a peer, or any other member, can have us install and forward its documents (SPEC 7.3).
  *
- * Each member has one limiter (GCRA) for its cards and one for its beacons. The rate follows from the
+ * Each member has one token bucket for its cards and one for its beacons. The rate follows from the
  * member's share (trust_graph.h). A document that arrives too early is deferred, and a newer one replaces it.
  * Dropping it was rejected: a peer could replay old documents to use up the limit, and so keep the current
  * one out.
  *
- * In each function `limit` is one of the two limiters of `author`. No I/O, clock or global state.
+ * In each function `limit` is one of the two limits of `author`. No I/O, clock or global state.
  */
 #pragma once
 

@@ -28,13 +28,20 @@ static int compare_key16s(const void *a, const void *b)
 	return memcmp(a, b, KEY16_SIZE);
 }
 
+bool relay_is_offered(const struct context *ctx, const struct member *member)
+{
+	return member_is_friend(member) && member_names(member, ctx->key) && member->card.relays &&
+	       member->public[FAMILY_IPV4].length != 0;
+}
+
 static bool is_eligible(const struct context *ctx, const struct member *member)
 {
+	const struct friend *friend = settings_friend(ctx->settings, member->key);
 	/* Absence is counted from our own start at the earliest. */
 	int64_t absent_ms = ctx->now.mono_ms - max_ms(member->heard_ms, ctx->started_ms);
 
-	return member_is_friend(member) && member_names(member, ctx->key) && member->card.relays &&
-	       member->public[0].length != 0 && absent_ms <= ABSENCE_MAX_MS;
+	return friend != NULL && friend->is_allowed && relay_is_offered(ctx, member) &&
+	       absent_ms <= ABSENCE_MAX_MS;
 }
 
 static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])

@@ -3,10 +3,11 @@
 
 #include <stdlib.h>
 
+#include "proto/membership/documents.h"
+#include "proto/membership/grace_period.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-#define GRACE_PERIOD_MS (INT64_C(14) * 24 * 3600 * 1000)
 enum {
 	/* Walk this often even if nothing changes, to notice the end of a grace period. */
 	WALK_INTERVAL_MS = 3600 * 1000,
@@ -26,22 +27,12 @@ struct path {
 	const struct member *introducer;
 };
 
-struct sponsor_seats {
-	uint8_t key[KEY_SIZE];
-	unsigned taken;
-};
-
 /* One walk of the graph: Dijkstra's algorithm, with the greatest share in place of the shortest distance. */
 struct walk {
 	struct members *members;
 	struct context *ctx;
 	struct path *heap; /* binary heap, the best path first */
 	unsigned heap_count;
-	struct sponsor_seats *sponsors; /* sorted by key */
-	unsigned sponsor_count;
-	unsigned seats_taken;
-	struct member **turned_away; /* entries that had a path but no seat; may hold one twice */
-	unsigned turned_away_count;
 };
 
 static unsigned listed_count(const struct member *member)
@@ -62,13 +53,6 @@ static bool is_reached(const struct member *member)
 static bool is_blocked(const struct walk *walk, const uint8_t key[KEY_SIZE])
 {
 	return settings_blocked(walk->ctx->settings, key) != NULL;
-}
-
-static void append(struct member ***list, unsigned *count, struct member *member)
-{
-	struct member **slot = array_add(list, count, sizeof(struct member *));
-
-	*slot = member;
 }
 
 /* --- The heap of paths --- */
@@ -112,66 +96,19 @@ static struct path heap_pop(struct walk *walk)
 	return best;
 }
 
-/* --- Seats --- */
-
-static struct sponsor_seats *seats_of(struct walk *walk, const uint8_t sponsor[KEY_SIZE])
-{
-	return sorted_get_or_insert(&walk->sponsors, &walk->sponsor_count, sizeof *walk->sponsors, sponsor);
-}
-
-/* Gives `member` one of the seats of `sponsor`, unless it has a seat. Returns false if none is free. */
-static bool take_seat(struct walk *walk, struct member *member, const uint8_t sponsor[KEY_SIZE])
-{
-	unsigned equal_part = SEATS_MAX / (walk->ctx->settings->friend_count + 1);
-	unsigned quota = equal_part > SPONSOR_SEATS_MIN ? equal_part : SPONSOR_SEATS_MIN;
-	struct sponsor_seats *seats;
-
-	if (member->has_seat)
-		return true;
-	seats = seats_of(walk, sponsor);
-	if (seats->taken >= quota || walk->seats_taken >= SEATS_MAX)
-		return false;
-	seats->taken++;
-	walk->seats_taken++;
-	member->has_seat = true;
-	return true;
-}
-
-/*
- * Gives the remaining seats (reserved entries, see trust_graph.h) to members that were admitted by their
- * share, in case that share shrinks later. This runs after the walk, so that after a restart the members that
- * depend on a seat get one first.
- */
-static void assign_spare_seats(struct walk *walk)
-{
-	for (unsigned i = walk->members->ranked_count; i-- > 0;) {
-		struct member *member = walk->members->ranked[i];
-
-		if (member->distance > 1)
-			take_seat(walk, member, member->sponsor);
-	}
-}
-
 /* --- The walk --- */
 
 /* Divides the share of `introducer` between itself and its friends that no better path has reached. */
 static void introduce_friends(struct walk *walk, struct member *introducer)
 {
-	/*
-	 * Normally both cards must list each other. The friends of a blocked key may have removed it too, so
-	 * its last card alone is enough.
-	 */
-	bool needs_confirmation = !is_blocked(walk, introducer->key);
 	struct member *friends[CARD_FRIENDS_MAX];
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < listed_count(introducer); i++) {
 		struct member *friend = members_find(walk->members, listed_key(introducer, i));
 
-		if (friend == NULL || is_reached(friend) || !member_has_card(friend) ||
-		        is_blocked(walk, friend->key))
-			continue;
-		if (!needs_confirmation || member_names(friend, introducer->key))
+		if (friend != NULL && !is_reached(friend) && member_names(friend, introducer->key) &&
+		        !is_blocked(walk, friend->key))
 			friends[count++] = friend;
 	}
 	introducer->share /= count + 1;
@@ -179,82 +116,59 @@ static void introduce_friends(struct walk *walk, struct member *introducer)
 		heap_push(walk, (struct path){introducer->share, friends[i], introducer});
 }
 
-/* Admits members along the paths in the heap, and along those that they add, the best first. */
-static void follow_paths(struct walk *walk, bool in_grace_period)
+static void set_path(struct member *member, unsigned distance, double share, const uint8_t sponsor[KEY_SIZE])
 {
-	struct members *members = walk->members;
-
-	while (walk->heap_count > 0) {
-		struct path path = heap_pop(walk);
-		struct member *member = path.member;
-
-		if (is_reached(member))
-			continue;
-		if (members->ranked_count >= MEMBERS_MAX ||
-		        (path.share < 1.0 / SHARED_PLACES &&
-		                !take_seat(walk, member, path.introducer->sponsor))) {
-			append(&walk->turned_away, &walk->turned_away_count, member);
-			continue;
-		}
-		member->is_member = true;
-		member->in_grace_period = in_grace_period;
-		member->distance = path.introducer->distance + 1;
-		member->share = path.share;
-		memcpy(member->sponsor, path.introducer->sponsor, KEY_SIZE);
-		append(&members->ranked, &members->ranked_count, member);
-		introduce_friends(walk, member);
-	}
-}
-
-static void make_sponsor(struct member *member, double share)
-{
-	member->distance = 1;
+	member->distance = distance;
 	member->share = share;
-	member->has_seat = false;
-	memcpy(member->sponsor, member->key, KEY_SIZE);
+	memcpy(member->sponsor, sponsor, KEY_SIZE);
 }
 
-static void walk_from_friends(struct walk *walk)
+static void admit_friends(struct walk *walk)
 {
 	const struct settings *settings = walk->ctx->settings;
 	struct members *members = walk->members;
 
 	members->self->share = 1.0 / (settings->friend_count + 1);
-	append(&members->ranked, &members->ranked_count, members->self);
+	members_rank(members, members->self);
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const uint8_t *key = settings->friends[i].key;
-		struct member *friend;
+		struct member *friend = members_get_or_add(members, key);
 
-		if (is_blocked(walk, key) || by_key(key, members->self->key) == 0)
+		if (is_blocked(walk, key) || is_reached(friend))
 			continue;
-		friend = members_get_or_add(members, key);
-		friend->is_member = true;
-		make_sponsor(friend, members->self->share);
-		append(&members->ranked, &members->ranked_count, friend);
+		set_path(friend, 1, members->self->share, key);
+		members_rank(members, friend);
 	}
 	for (unsigned i = 1; i < members->ranked_count; i++)
 		introduce_friends(walk, members->ranked[i]);
-	follow_paths(walk, false);
 }
 
-/*
- * Admits the members that are connected only by a recently blocked key. Together they get a share equal to
- * ours.
- */
-static void walk_from_blocked(struct walk *walk)
+/* Admits members along the paths in the heap, and along those that they add, the greatest share first. */
+static void follow_paths(struct walk *walk)
+{
+	while (walk->heap_count > 0 && walk->members->ranked_count < MEMBERS_MAX) {
+		struct path path = heap_pop(walk);
+
+		if (is_reached(path.member))
+			continue;
+		set_path(path.member, path.introducer->distance + 1, path.share, path.introducer->sponsor);
+		members_rank(walk->members, path.member);
+		introduce_friends(walk, path.member);
+	}
+}
+
+/* Keeps the entries of blocked keys: the operator may still release the mail that is queued for them. */
+static void keep_blocked(struct walk *walk)
 {
 	const struct settings *settings = walk->ctx->settings;
+	struct members *members = walk->members;
 
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
-		struct member *blocked = members_find(walk->members, settings->blocked[i].key);
-		int64_t end_ms = settings->blocked[i].since_s * 1000 + GRACE_PERIOD_MS;
+		struct member *blocked = members_find(members, settings->blocked[i].key);
 
-		if (blocked == NULL || member_is_self(blocked) || walk->ctx->now.wall_ms > end_ms)
-			continue;
-		make_sponsor(blocked, walk->members->self->share / settings->blocked_count);
-		introduce_friends(walk, blocked);
+		if (blocked != NULL && !member_is_self(blocked))
+			set_path(blocked, 1, members->self->share, settings->blocked[i].key);
 	}
-	follow_paths(walk, true);
 }
 
 /* Returns the share of `member`, divided equally among itself and the keys that it lists as friends. */
@@ -292,80 +206,54 @@ static void add_candidates(struct walk *walk)
 			if (is_blocked(walk, listed_key(lister, k)))
 				continue;
 			candidate = members_get_or_add(members, listed_key(lister, k));
-			if (is_reached(candidate))
+			if (is_reached(candidate) || candidate->in_grace_period)
 				continue;
-			candidate->distance = lister->distance + 1;
-			candidate->share = share_per_listed_key(lister);
-			memcpy(candidate->sponsor, lister->sponsor, KEY_SIZE);
+			set_path(candidate, lister->distance + 1, share_per_listed_key(lister),
+			        lister->sponsor);
 			count++;
 		}
 	}
 	free(listers);
 }
 
-/* Counts the seats that are taken, and marks all entries but ours as not reached. */
-static void reset_entries(struct walk *walk)
+/* Marks all entries but ours as not reached. */
+static void reset_entries(struct members *members)
 {
-	for (unsigned i = 0; i < walk->members->count; i++) {
-		struct member *member = walk->members->list[i];
+	free(members->ranked);
+	members->ranked = NULL;
+	members->ranked_count = 0;
+	for (unsigned i = 0; i < members->count; i++) {
+		struct member *member = members->list[i];
 
-		if (member == walk->members->self)
+		if (member == members->self)
 			continue;
-		if (member->has_seat) {
-			seats_of(walk, member->sponsor)->taken++;
-			walk->seats_taken++;
-		}
+		member->was_admitted = member_is_admitted(member);
 		member->distance = DISTANCE_INFINITE;
 		member->is_member = false;
 		member->in_grace_period = false;
 	}
 }
 
-static void log_member(
-        struct context *ctx, enum event_code code, const struct member *member, const char *cause)
-{
-	context_event(ctx, &(struct event){.code = code, .member = member->key, .cause = cause});
-}
-
-/*
- * Logs the differences to `before`, the members of the previous walk, and frees the seats of removed members.
- */
-static void settle_changes(struct walk *walk, struct member **before, unsigned before_count)
+/* Starts or stops the gossip about each member whose admission has changed, and logs that if `is_logged`. */
+static void settle_changes(struct walk *walk, bool is_logged)
 {
 	struct members *members = walk->members;
-	bool is_first_walk = before_count == 0;
-	uint8_t(*old_keys)[KEY_SIZE] = allocate(before_count, KEY_SIZE);
+	const char *cause = walk->heap_count > 0 ? "table-full" : "not-connected";
 
-	for (unsigned i = 0; i < before_count; i++) {
-		struct member *member = before[i];
+	for (unsigned i = 0; i < members->count; i++) {
+		struct member *member = members->list[i];
+		struct event event = {.code = EVENT_MEMBER_ADDED, .member = member->key};
 
-		memcpy(old_keys[i], member->key, KEY_SIZE);
-		if (member->is_member)
+		if (member_is_self(member) || member->was_admitted == member_is_admitted(member))
 			continue;
-		log_member(walk->ctx, EVENT_MEMBER_REMOVED, member,
-		        is_blocked(walk, member->key) ? "blocked" : "not-connected");
-		if (member->has_seat)
-			members->walk_ms = 0; /* a candidate may be waiting for this seat */
-		member->has_seat = false;
+		documents_on_admission_changed(members, member);
+		if (member->was_admitted) {
+			event.code = EVENT_MEMBER_REMOVED;
+			event.cause = is_blocked(walk, member->key) ? "blocked" : cause;
+		}
+		if (is_logged)
+			context_event(walk->ctx, &event);
 	}
-	sorted_sort(old_keys, before_count, KEY_SIZE, by_key);
-	for (unsigned i = 0; i < members->ranked_count; i++) {
-		struct member *member = members->ranked[i];
-
-		member->is_turned_away = false;
-		if (!is_first_walk &&
-		        sorted_find(old_keys, before_count, KEY_SIZE, member->key, by_key) == NULL)
-			log_member(walk->ctx, EVENT_MEMBER_ADDED, member, NULL);
-	}
-	for (unsigned i = 0; i < walk->turned_away_count; i++) {
-		struct member *member = walk->turned_away[i];
-
-		if (member->is_member || member->is_turned_away)
-			continue;
-		member->is_turned_away = true;
-		log_member(walk->ctx, EVENT_MEMBER_TURNED_AWAY, member, "no-seat");
-	}
-	free(old_keys);
 }
 
 static int64_t pause_after_walk_ms(const struct members *members)
@@ -380,30 +268,24 @@ static int64_t pause_after_walk_ms(const struct members *members)
 static void walk_graph(struct members *members, struct context *ctx)
 {
 	struct walk walk = {.members = members, .ctx = ctx};
-	struct member **before = members->ranked;
-	unsigned before_count = members->ranked_count;
+	bool is_first_walk = members->ranked_count == 0;
 
 	members->walk_ms = ctx->now.mono_ms + WALK_INTERVAL_MS;
-	members->ranked = NULL;
-	members->ranked_count = 0;
-	reset_entries(&walk);
-	walk_from_friends(&walk);
-	walk_from_blocked(&walk);
-	assign_spare_seats(&walk);
+	reset_entries(members);
+	admit_friends(&walk);
+	follow_paths(&walk);
+	keep_blocked(&walk);
+	grace_period_apply(members, ctx);
 	add_candidates(&walk);
-	settle_changes(&walk, before, before_count);
+	settle_changes(&walk, !is_first_walk);
 	members_prune(members, ctx);
 	members->walk_allowed_ms = ctx->now.mono_ms + pause_after_walk_ms(members);
-
-	free(before);
 	free(walk.heap);
-	free(walk.sponsors);
-	free(walk.turned_away);
 }
 
 /* --- What follows from a card and the settings --- */
 
-/* Cuts `member->card.domains` to the number of domains that count for one member (SPEC 7.5). */
+/* Cuts `member->card.domains` to the number of domains that count for one member (SPEC 7.2). */
 static void apply_domain_quota(struct member *member, const struct settings *settings)
 {
 	unsigned quota = DOMAINS_MAX / (settings->friend_count + 1);
@@ -430,7 +312,7 @@ static void set_public_addresses(struct member *member, const struct settings *s
 		if (address_compare(&address, &member->public[family]) == 0)
 			continue;
 		member->public[family] = address;
-		attestation_entry(member->key, &address, member->attested[family]);
+		reached_entry(member->key, &address, member->reached_entries[family]);
 	}
 }
 
@@ -438,7 +320,7 @@ void trust_graph_run(struct members *members, struct context *ctx)
 {
 	if (trust_graph_deadline(members) > ctx->now.mono_ms)
 		return;
-	while (members->walk_ms <= ctx->now.mono_ms)
+	if (members->walk_ms <= ctx->now.mono_ms)
 		walk_graph(members, ctx);
 	for (unsigned i = 0; i < members->count; i++) {
 		if (members->list[i]->card_counter <= members->derived_counter)
@@ -511,7 +393,7 @@ static const struct member *find_first_hop(
 		for (unsigned k = 0; k < listed_count(member); k++) {
 			const struct member *next = members_find(members, listed_key(member, k));
 
-			if (next == NULL || !next->is_member || member_is_self(next) ||
+			if (next == NULL || !member_is_admitted(next) || member_is_self(next) ||
 			        !member_names(next, member->key))
 				continue;
 			if (next != avoided || may_end_at_avoided)
@@ -548,7 +430,8 @@ unsigned trust_graph_friend_requests(
 	for (unsigned i = 0; i < members->ranked_count && count < max; i++) {
 		const struct member *member = members->ranked[i];
 
-		if (member->distance > 1 && member_names(member, members->self->key))
+		if (member->distance > 1 && member_is_admitted(member) &&
+		        member_names(member, members->self->key))
 			requests[count++] = member;
 	}
 	return count;

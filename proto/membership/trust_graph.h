@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Trust graph: decides who is a member, and which share of our resources each member has (SPEC 7.2 to 7.5).
+ * Trust graph: decides who is a member, and which share of our resources each member has (SPEC 7.1, 7.2).
  *
  * A member is a key that a path of mutual friendships connects to us. Keys cost nothing, so any member can
  * invent any number of others. The table is bounded, and the invented ones must not take the place of others.
@@ -10,14 +10,13 @@
  * member invents only divide that member's own share among them, and nobody can lower the share of an honest
  * path. Rate limits, probes and the places in bounded record sets follow the shares.
  *
- * Admission. A share of at least 1 / SHARED_PLACES admits a member, so at most SHARED_PLACES enter in this
- * way. A member with less needs a seat: one of the table entries that are reserved for its sponsor, our
- * friend at the start of its path. It keeps the seat for as long as it stays connected.
+ * Admission. The MEMBERS_MAX keys with the greatest shares are admitted, whoever came first. The shares sum
+ * to 1 at most, so nobody can displace a member that has 1 / MEMBERS_MAX. One that is displaced, or loses its
+ * last path, keeps its name in the zone for a time (grace_period.h).
  *
- * Rejected: one common quota for each of our friends and all members behind it. A single hostile member among
- * those could use it up for all the others.
+ * Rejected: reserved entries for members with small shares. Invented members took them first, and kept them.
  *
- * Log events: EVENT_MEMBER_ADDED, EVENT_MEMBER_REMOVED, EVENT_MEMBER_TURNED_AWAY.
+ * Log events: EVENT_MEMBER_ADDED, EVENT_MEMBER_REMOVED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -25,12 +24,8 @@
 #include "proto/membership/members.h"
 
 enum {
-	SHARED_PLACES = 1024,
-	SEATS_MAX = 1024, /* reserved table entries, divided equally among our friends */
-	/* Seats that each friend may fill even if its equal part is smaller, while any are free. */
-	SPONSOR_SEATS_MIN = 32,
-	MEMBERS_MAX = SHARED_PLACES + SEATS_MAX,
-	CANDIDATES_MAX = 1024, /* entries for listed keys that are not members yet (SPEC 7.6) */
+	MEMBERS_MAX = 1024,    /* admitted ones, ourselves included */
+	CANDIDATES_MAX = 1024, /* entries for listed keys that are not members yet (SPEC 7.3) */
 };
 
 /*

@@ -11,3 +11,11 @@ enum milter_decision milter_decide(const struct milter_route *route, enum home_a
 		return MILTER_OVER_QUOTA;
 	return route->is_listed ? MILTER_QUEUE : MILTER_NOT_LISTED;
 }
+
+enum milter_decision milter_decide_canary(
+        const struct milter_route *route, enum home_answer answer, bool wants_queue)
+{
+	if (answer == HOME_IS_LOST || answer == HOME_IS_AWAY)
+		return MILTER_RETRY;
+	return answer == HOME_ACCEPTS && wants_queue && !route->is_over_quota ? MILTER_QUEUE : MILTER_PASS_ON;
+}

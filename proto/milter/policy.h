@@ -37,3 +37,11 @@ enum milter_decision {
 
 /* Decides about a recipient or a message. A message's route is listed if all its recipients are. */
 enum milter_decision milter_decide(const struct milter_route *route, enum home_answer answer);
+
+/*
+ * Decides about the recipient of a member's own canary (SPEC 11.5). It is queued only on request, and only
+ * once the home has accepted it, so that none pile up. While the quota is used up it passes live instead: a
+ * full quota fails no canary, and canaries are no way around the quota.
+ */
+enum milter_decision milter_decide_canary(
+        const struct milter_route *route, enum home_answer answer, bool wants_queue);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "proto/wire/canary.h"
+
 enum {
 	COMMAND_SIZE = 2048, /* holds EHLO, XFORWARD and MAIL together */
 	PIECE_SIZE = 4096,
@@ -274,6 +276,25 @@ static void ask_recipient(struct milter_session *session, const char *recipient)
 	receive_answer(session, 2);
 }
 
+/*
+ * Decides about a recipient that the home was asked about. A canary is special only if it comes from the
+ * address of its next hop: from the member itself (SPEC 11.5).
+ */
+static enum milter_decision decide_recipient(
+        struct milter_session *session, const char *recipient, const struct milter_route *route)
+{
+	enum canary_kind kind = canary_kind_of(recipient);
+	enum milter_decision decision;
+
+	if (kind == CANARY_KIND_NONE ||
+	        address_compare(&session->origin.address, &route->next_hop.address) != 0)
+		return milter_decide(route, session->transaction.answer);
+	decision = milter_decide_canary(route, session->transaction.answer, kind == CANARY_KIND_QUEUED);
+	if (decision == MILTER_QUEUE)
+		end_link(session, HOME_IS_AWAY);
+	return decision;
+}
+
 static struct milter_reply on_rcpt(struct milter_session *session, struct bytes data)
 {
 	struct milter_transaction *transaction = &session->transaction;
@@ -297,7 +318,7 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 		transaction->route.is_listed = true;
 	}
 	ask_recipient(session, recipient);
-	decision = milter_decide(&route, transaction->answer);
+	decision = decide_recipient(session, recipient, &route);
 	/* A recipient that the home itself has accepted needs no list, if the home goes away later. */
 	transaction->recipient_count += decision == MILTER_QUEUE || transaction->answer == HOME_ACCEPTS;
 	return reply_to(transaction, decision, milter_reply_continue());

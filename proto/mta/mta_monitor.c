@@ -3,14 +3,8 @@
 
 #include <stdio.h>
 
-enum {
-	PROBE_INTERVAL_MS = 60 * 1000,
-	PROBE_RETRY_MS = 15 * 1000, /* while the MTA is down or the probe fails */
-};
-
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
-	memcpy(mta->banner, last->banner, sizeof mta->banner);
 	if (last->mx_pins.count > 0)
 		mx_pins_add(&mta->default_key, last->mx_pins.pins[last->mx_pins.count - 1]);
 }
@@ -24,35 +18,10 @@ struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct se
 	return pins;
 }
 
-void mta_monitor_refresh(struct mta_monitor *mta)
+void mta_monitor_follow_settings(struct mta_monitor *mta, const struct settings *settings)
 {
-	mta->next_probe_ms = 0;
-}
-
-int64_t mta_monitor_deadline(const struct mta_monitor *mta)
-{
-	return mta->job_id != 0 ? NEVER_MS : mta->next_probe_ms;
-}
-
-void mta_monitor_run(struct mta_monitor *mta, struct context *ctx)
-{
-	if (ctx->now.mono_ms < mta_monitor_deadline(mta))
-		return;
-	if (!settings_has_relay_mta(ctx->settings)) {
-		*mta = (struct mta_monitor){
-		        .is_known = true, .generation = mta->generation + 1, .next_probe_ms = NEVER_MS};
-		return;
-	}
-	mta->job_id = context_start_job(ctx, &(struct job_request){.type = JOB_MTA_PROBE});
-	mta->next_probe_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
-}
-
-static void update_banner(struct mta_monitor *mta, const char *banner)
-{
-	if (banner[0] == '\0' || strcmp(banner, mta->banner) == 0)
-		return;
-	snprintf(mta->banner, sizeof mta->banner, "%s", banner);
-	mta->generation++;
+	if (!settings_has_relay_mta(settings))
+		*mta = (struct mta_monitor){.is_known = true, .generation = mta->generation + 1};
 }
 
 static void update_default_key(struct mta_monitor *mta, const struct mta_probe_result *probe)
@@ -74,27 +43,22 @@ static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
 
 static void store_probe(struct mta_monitor *mta, struct context *ctx, const struct mta_probe_result *probe)
 {
-	snprintf(mta->reason, sizeof mta->reason, "%s", probe->is_up ? "" : probe->reason);
+	mta->reason = probe->is_up ? NO_REASON : probe->reason;
 	if (!mta->is_known || mta->is_up != probe->is_up)
 		set_up(mta, ctx, probe->is_up);
 	mta->is_known = true;
 	mta->is_deferring = probe->is_deferring;
-	update_banner(mta, probe->banner);
 	if (probe->is_up)
 		update_default_key(mta, probe);
 }
 
-void mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const struct job_result *result)
+bool mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const struct job_result *result)
 {
-	int64_t interval_ms;
-
-	if (!claim_pending(&mta->job_id, result->id))
-		return;
+	if (!settings_has_relay_mta(ctx->settings))
+		return true;
 	if (result->error == JOB_OK)
 		store_probe(mta, ctx, &result->mta_probe);
 	else if (!mta->is_known)
-		snprintf(mta->reason, sizeof mta->reason, "%s", result->reason);
-
-	interval_ms = result->error == JOB_OK && mta->is_up ? PROBE_INTERVAL_MS : PROBE_RETRY_MS;
-	mta->next_probe_ms = min_ms(mta->next_probe_ms, ctx->now.mono_ms + interval_ms);
+		mta->reason = result->reason;
+	return result->error == JOB_OK && mta->is_up;
 }

@@ -7,11 +7,7 @@
 #include "proto/util/sorted.h"
 
 enum {
-	LISTING_INTERVAL_MS = 60 * 1000,
-	/* Listings fail while the MTA is stopped. Routes and status should recover soon after it starts. */
-	RETRY_FIRST_MS = 2 * 1000,
-	RETRY_LAST_MS = 15 * 1000,
-	LISTING_VALID_MS = 10 * LISTING_INTERVAL_MS,
+	LISTING_VALID_MS = 10 * 60 * 1000, /* ten intervals */
 	FREE_MIN_KIB = 150 * 1024, /* Postfix wants space for 1.5 messages of 100 MiB, and else answers 452 */
 };
 
@@ -61,8 +57,10 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domains = copies;
 	queue->domain_count = count;
 	drop_unmonitored(queue);
-	if (count == 0) /* without domains no listing runs, so these would stay stale */
+	if (count == 0) { /* without domains no listing runs, so these would stay stale */
 		queue->lacks_space = queue->is_failing = queue->is_blind = false;
+		queue->outbound.count = 0;
+	}
 }
 
 void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
@@ -74,8 +72,6 @@ void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct s
 		domains[i] = settings->domains[i].text;
 	queue_monitor_set_domains(queue, domains, count);
 	free(domains);
-	queue->has_own_domains = true;
-	queue_monitor_refresh(queue, 0);
 }
 
 const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain)
@@ -91,28 +87,11 @@ bool queue_monitor_may_have_mail(
 	return queue->is_failing || !is_recent || queue_monitor_get(queue, domain) != NULL;
 }
 
-void queue_monitor_refresh(struct queue_monitor *queue, int64_t at_ms)
+bool queue_monitor_prepare(const struct queue_monitor *queue, struct job_request *request)
 {
-	queue->next_listing_ms = min_ms(queue->next_listing_ms, at_ms);
-}
-
-int64_t queue_monitor_deadline(const struct queue_monitor *queue)
-{
-	return queue->job_id != 0 || queue->domain_count == 0 ? NEVER_MS : queue->next_listing_ms;
-}
-
-void queue_monitor_run(struct queue_monitor *queue, struct context *ctx)
-{
-	if (ctx->now.mono_ms < queue_monitor_deadline(queue))
-		return;
-
-	struct job_request request = {.type = queue->has_own_domains ? JOB_HOME_QUEUE : JOB_QUEUE};
-
 	for (unsigned i = 0; i < queue->domain_count; i++)
-		domain_list_add(&request.domains, text_bytes(queue->domains[i]));
-	queue->job_id = context_start_job(ctx, &request);
-	queue->started_ms = max_ms(ctx->now.mono_ms, 1);
-	queue->next_listing_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
+		domain_list_add(&request->domains, text_bytes(queue->domains[i]));
+	return queue->domain_count > 0;
 }
 
 static void store_listing(struct queue_monitor *queue, const struct queue_result *listing)
@@ -121,40 +100,34 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	queue->list = array_copy(listing->domains, listing->count, sizeof *queue->list);
 	queue->count = sorted_dedupe(queue->list, listing->count, sizeof *queue->list, by_name);
 	drop_unmonitored(queue);
+	queue->outbound =
+	        listing->outbound_count > 0 ? listing->outbound[0] : (struct queue_stats){.count = 0};
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
 	queue->lacks_space = listing->has_free_kib && listing->free_kib < FREE_MIN_KIB;
 }
 
-void queue_monitor_on_result(
-        struct queue_monitor *queue, struct context *ctx, const struct job_result *result)
+bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, const struct observation *seen,
+        const struct job_result *result)
 {
 	bool is_failing = result->error != JOB_OK || result->rejected > 0;
 
-	if (!claim_pending(&queue->job_id, result->id))
-		return;
-	if (queue->domain_count == 0) {
-		queue_monitor_refresh(queue, 0); /* for when it has domains again */
-		return;
-	}
+	if (queue->domain_count == 0)
+		return true;
 	queue->is_blind = result->error != JOB_OK;
-	queue->backoff_ms =
-	        queue->is_blind ? backoff_next(queue->backoff_ms, RETRY_FIRST_MS, RETRY_LAST_MS) : 0;
-	queue_monitor_refresh(
-	        queue, ctx->now.mono_ms + (queue->is_blind ? queue->backoff_ms : LISTING_INTERVAL_MS));
-	queue->attempted_ms = queue->started_ms;
 	queue->generation++;
 
 	/* An incomplete listing is stored too: one bad entry must not freeze the quotas of all friends. */
 	if (result->error == JOB_OK)
 		store_listing(queue, &result->queue);
 	if (!is_failing)
-		queue->listed_ms = queue->started_ms;
+		queue->listed_ms = seen->attempted_ms;
 
-	sanitize_text(text_bytes(is_failing ? result->reason : ""), queue->reason);
-	if (is_failing != queue->is_failing && !queue->has_own_domains)
+	queue->reason = is_failing ? result->reason : NO_REASON;
+	if (is_failing != queue->is_failing && result->type == JOB_QUEUE)
 		context_event(ctx, &(struct event){.code = is_failing ? EVENT_QUEUE_LISTING_FAILED
 		                                                      : EVENT_QUEUE_LISTING_OK,
 		                           .reason = queue->reason});
 	queue->is_failing = is_failing;
+	return !queue->is_blind;
 }

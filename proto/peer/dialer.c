@@ -18,10 +18,7 @@ void dialer_fini(struct dialer *dialer)
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members)
 {
 	struct dialer updated = {.members_generation = members->generation};
-	/*
-	 * A new target counts as heard, that is as connected (SPEC 7.9, liveness.h), for HEARD_MS. Otherwise
-	 * our first beacon after a restart would list no friends, and members that are connected only through
-	 * us would look dead.
+	/* A new target counts as connected for HEARD_MS, so that our own restart makes no friend look dead.
 	 */
 	const struct dial_target fresh = {
 	        .since_ms = ctx->now.mono_ms, .heard_until_ms = ctx->now.mono_ms + HEARD_MS};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Dialer: knows for each friend when and where to dial next, and why the last attempt failed (SPEC 5.9).
+ * Dialer: knows for each friend when and where to dial next, and why the last attempt failed (SPEC 5.1).
  *
  * Only friends are dialled. peers.c opens the connections and reports their outcome here. After a failure the
  * dialer backs off from 0.5 s to 30 s.
@@ -12,7 +12,7 @@
 #include "proto/membership/members.h"
 #include "proto/peer/disconnect.h"
 
-/* For how long a friend whose session has ended is still reported as connected ("heard", SPEC 7.9). */
+/* For how long a friend whose session has ended still counts as connected. */
 enum {
 	HEARD_MS = 50000,  /* after its last bytes: 40 s of silence, and 10 s to reconnect */
 	RESTART_MS = 3000, /* after it has said that it stops: enough for a restart */
@@ -60,7 +60,7 @@ void dialer_on_success(struct dial_target *target, const struct context *ctx);
 
 /*
  * Resets the back-off when a session ends, unless it ended in a refusal within its first minute: a peer that
- * accepts us and then refuses must not be dialled twice a second (SPEC 5.9). Call it before
+ * accepts us and then refuses must not be dialled twice a second (SPEC 5.1). Call it before
  * dialer_on_failure().
  */
 void dialer_on_session_end(struct dial_target *target, const struct context *ctx, enum disconnect cause);

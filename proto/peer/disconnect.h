@@ -19,7 +19,7 @@ enum disconnect {
 	DISCONNECT_NETWORK_ERROR,    /* any other error of the socket */
 
 	/* Decided here */
-	DISCONNECT_SILENT,          /* no keepalive (SPEC 5.8) */
+	DISCONNECT_SILENT,          /* no keepalive (SPEC 5.5) */
 	DISCONNECT_PROTOCOL_ERROR,  /* bad handshake, frame, message or signature */
 	DISCONNECT_WRONG_KEY,       /* another key answers at the friend's address */
 	DISCONNECT_NOT_A_FRIEND,    /* our `friends` file does not name the peer */

@@ -48,9 +48,9 @@ static struct gossip_peer *state_of(struct gossip *gossip, const struct peer *pe
 void gossip_set_last_card(struct gossip *gossip, const struct card *card)
 {
 	gossip->has_last_card = true;
-	gossip->last_published_length = card->published.length;
-	if (card->published.length > 0)
-		memcpy(gossip->last_published, card->published.data, card->published.length);
+	gossip->last_left_out_length = card->left_out.length;
+	if (card->left_out.length > 0)
+		memcpy(gossip->last_left_out, card->left_out.data, card->left_out.length);
 }
 
 /*
@@ -129,7 +129,7 @@ static void announce_cards(
 		const struct member *member = members->list[i];
 		bool is_new = member->card_counter > state->announced_counter;
 
-		if (!member_has_card(member) || !(is_new || (is_full && member->is_member)))
+		if (!member_has_card(member) || !member_is_admitted(member) || !(is_new || is_full))
 			continue;
 		entries[count++] =
 		        (struct have_entry){.key = member->key, .version = member->card_raw.version};
@@ -188,6 +188,8 @@ void gossip_on_peer_up(
 void gossip_push(struct context *ctx, const struct peers *peers, const struct document_update *update,
         const struct peer *source)
 {
+	if (!member_is_admitted(update->author))
+		return;
 	if (update->is_card && update->author->card_raw.length > PUSHED_CARD_MAX_BYTES)
 		return;
 	for (unsigned i = 0; i < peers->count; i++) {
@@ -210,7 +212,7 @@ static void on_have(const struct gossip *gossip, struct gossip_peer *state, cons
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
 
-	while (have_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {
 		const struct member *author = members_find(members, entry.key);
 		struct offer *offer;
 
@@ -245,7 +247,7 @@ static enum result on_want(struct gossip_peer *state, struct peer *peer, struct 
 		state->served_read = peer->reads;
 		state->served_count = 0;
 	}
-	while (have_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {
 		const struct member *author = members_find(members, entry.key);
 
 		if (++state->served_count > WANT_ENTRIES_MAX)
@@ -273,7 +275,7 @@ static bool claim_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE]
 
 /*
  * Handles a card with our own key, such as one that we signed before our state was lost. Records its seq, so
- * that announce.c signs a card with a higher one (SPEC 4.8).
+ * that announce.c signs a card with a higher one (SPEC 4.3).
  */
 static enum result on_own_card(
         struct gossip *gossip, const struct context *ctx, const struct member *self, struct bytes document)
@@ -355,9 +357,13 @@ static bool on_beacon(struct context *ctx, struct peers *peers, struct members *
 	return update.is_significant || member_is_self(update.author);
 }
 
-bool gossip_on_message(struct gossip *gossip, struct context *ctx, struct peers *peers,
-        struct members *members, struct peer *peer, const struct message *message)
+bool gossip_on_message(struct gossip *gossip, const struct received *received)
 {
+	const struct message *message = received->message;
+	struct context *ctx = received->ctx;
+	struct peers *peers = received->peers;
+	struct members *members = received->members;
+	struct peer *peer = received->peer;
 	struct gossip_peer *state = state_of(gossip, peer);
 	bool is_news = false;
 

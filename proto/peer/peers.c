@@ -123,7 +123,7 @@ static void flush_output(struct peer *peer, struct context *ctx)
 
 bool peer_handles(const struct peer *peer, enum message_type type)
 {
-	return (peer->session.hello.features >> type & 1) != 0;
+	return type <= MESSAGE_LAST_MANDATORY || (peer->session.hello.features >> type & 1) != 0;
 }
 
 void peer_send(struct peer *peer, struct context *ctx, const struct message *message)
@@ -150,9 +150,9 @@ void peer_report_error(struct peer *peer, struct context *ctx, const char *subje
 
 static void log_reported_error(struct context *ctx, const struct peer *peer, struct bytes text)
 {
-	char reason[REASON_SIZE];
+	struct reason reason = NO_REASON;
 
-	sanitize_text(text, reason);
+	sanitize_text(text, reason.text);
 	context_event(
 	        ctx, &(struct event){.code = EVENT_ERROR_REPORTED, .member = peer->key, .reason = reason});
 }
@@ -382,7 +382,7 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 		return true;
 	/*
 	 * A new instance key means that the peer has restarted. If instead two machines run with its member
-	 * key, their sessions replace each other in turn, and each sees the other's documents (SPEC 4.8).
+	 * key, their sessions replace each other in turn, and each sees the other's documents (SPEC 4.3).
 	 */
 	if (memcmp(newer->session.instance_key, older->session.instance_key, KEY_SIZE) != 0)
 		return true;
@@ -475,9 +475,28 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 		log_reported_error(ctx, peer, message->text);
 		return PEER_INPUT_NONE;
 	}
+	if (!peer->is_up && message->type != MESSAGE_PING) {
+		peers_reject(peers, ctx, peer, RESULT_UNSOLICITED);
+		return PEER_INPUT_NONE;
+	}
 	if (!peer->is_up)
 		return establish(peers, ctx, peer) ? PEER_INPUT_UP : PEER_INPUT_NONE;
 	return message->type == MESSAGE_PING ? PEER_INPUT_NONE : PEER_INPUT_MESSAGE;
+}
+
+bool peers_on_message(struct peers *peers, const struct received *received)
+{
+	struct peer *peer = received->peer;
+
+	(void)peers;
+	if (received->message->type == MESSAGE_SEEN_AT) {
+		peer->sees_us_at = received->message->address;
+		return true;
+	}
+	if (peer->wants_refresh)
+		return false;
+	peer->wants_refresh = true;
+	return true;
 }
 
 enum peer_input peers_next(

@@ -17,7 +17,7 @@
 #include "proto/wire/message.h"
 
 enum {
-	KEEPALIVE_MS = 20000,              /* send PING after this long without sending (SPEC 5.8) */
+	KEEPALIVE_MS = 20000,              /* send PING after this long without sending (SPEC 5.5) */
 	SILENCE_MAX_MS = 2 * KEEPALIVE_MS, /* close the session after this long without receiving */
 	HANDSHAKE_TIMEOUT_MS = 10000,
 	HANDSHAKES_MAX = 64, /* concurrent incoming handshakes; a further one evicts the oldest */
@@ -70,6 +70,19 @@ enum peer_input {
 	PEER_INPUT_MESSAGE, /* any message but PING, REFUSE and ERROR, which are handled here */
 };
 
+/*
+ * What a function that MESSAGES (message.h) names is given, after the state of its module. All is borrowed
+ * for the call. The function returns false if it has changed nothing, so that the modules need not run.
+ */
+struct received {
+	const struct message *message;
+	struct peer *peer;           /* who has sent it: a friend, whose session is up */
+	const struct member *sender; /* the same as a member; may be NULL */
+	struct context *ctx;
+	struct peers *peers;
+	struct members *members;
+};
+
 /* Frees all connections without emitting effects, and wipes the secrets. */
 void peers_fini(struct peers *peers);
 
@@ -87,6 +100,9 @@ struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t i
 enum peer_input peers_next(
         struct peers *peers, struct context *ctx, struct peer *peer, struct message *message);
 
+/* Notes a REFRESH or a SEEN_AT in its peer. peers_next() has already handled PING, REFUSE and ERROR. */
+bool peers_on_message(struct peers *peers, const struct received *received);
+
 /* Sends keepalives, ends sessions that are silent or no longer allowed, and dials the friends that are due.
  */
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members);
@@ -97,7 +113,7 @@ int64_t peers_deadline(const struct peers *peers);
 /* Returns the peer whose session with `key` is up, or NULL. */
 struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if the peer's hello says that it handles messages of this type. */
+/* Returns true if every member handles this type, or the peer's hello says that it does (SPEC 5.3). */
 bool peer_handles(const struct peer *peer, enum message_type type);
 
 /*

@@ -20,7 +20,7 @@ enum {
 };
 enum { FLAG_LAST_PART = 0, FLAG_MORE_PARTS = 1 };
 
-/* Writes the bytes that the signature in a proof covers (SPEC 5.3). */
+/* Writes the bytes that the signature in a proof covers (SPEC 5.2). */
 static void write_signed_bytes(
         const uint8_t instance_key[KEY_SIZE], uint8_t out[sizeof proof_kind + KEY_SIZE])
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Session: the handshake, encryption and framing of one connection (SPEC 5.2 to 5.4). Bytes in, bytes out.
+ * Session: the handshake, encryption and framing of one connection (SPEC 5.2, 5.4). Bytes in, bytes out.
  *
  * Each Noise message is preceded by its length, in 2 bytes, big-endian; together they are a frame. After the
  * handshake a frame's plaintext is one flag byte (1: the message continues, 0: it ends) and a part of a
@@ -79,7 +79,7 @@ enum result session_next(struct session *session, const struct identity *identit
 
 /*
  * Returns true once the handshake is complete. A dead session can still send, to tell the peer what the error
- * was (SPEC 5.11).
+ * was (SPEC 5.8).
  */
 bool session_can_send(const struct session *session);
 

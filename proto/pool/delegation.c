@@ -10,9 +10,8 @@
 _Static_assert((int)POOLS_MAX <= (int)DELEGATION_POOLS_MAX, "one job covers all pools");
 
 enum {
-	POLL_INTERVAL_MS = 60000,
 	FAULT_POLL_INTERVAL_MS = 15000, /* so that a repair shows soon */
-	RETRY_MS = 5000,
+	CHANGE_DELAY_MS = 2000,         /* a publisher needs about this long to follow a new card */
 };
 
 void delegation_fini(struct delegation *delegation)
@@ -42,27 +41,84 @@ unsigned delegation_address_count(const struct delegation *delegation)
 	return count;
 }
 
+bool name_server_gives(const struct name_server *server, const struct address *address)
+{
+	for (unsigned i = 0; i < server->own_address_count; i++) {
+		if (address_compare(&server->own_addresses[i], address) == 0)
+			return true;
+	}
+	return false;
+}
+
+unsigned delegation_count_answers(const struct delegation *delegation, const struct address *address)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < delegation->count; i++)
+		count += name_server_gives(&delegation->list[i], address);
+	return count;
+}
+
+/*
+ * Returns the member whose card has the address of `server`, or NULL. Of several, it is the one whose KEY8 is
+ * in the server's name, or else the one with the greatest share.
+ */
+static const struct member *find_publisher(const struct members *members, const struct name_server *server)
+{
+	const struct member *found = NULL;
+
+	for (unsigned i = 0; i < members->ranked_count && server->address.length != 0; i++) {
+		const struct member *member = members->ranked[i];
+		char key8[sizeof "-12345678."];
+
+		if (address_compare(&member->card.public4, &server->address) != 0 &&
+		        address_compare(&member->card.public6, &server->address) != 0)
+			continue;
+		snprintf(key8, sizeof key8, "-%.8s.", key_text(member->key).text);
+		if (strstr(server->name, key8) != NULL)
+			return member;
+		if (found == NULL)
+			found = member;
+	}
+	return found;
+}
+
+void delegation_find_publishers(struct delegation *delegation, const struct members *members)
+{
+	if (delegation->members_generation == members->generation)
+		return;
+	delegation->members_generation = members->generation;
+	free(delegation->publishers);
+	delegation->publishers = NULL;
+	delegation->publisher_count = 0;
+	for (unsigned i = 0; i < delegation->count; i++) {
+		struct name_server *server = &delegation->list[i];
+		const struct member *publisher = find_publisher(members, server);
+
+		memset(server->key, 0, KEY_SIZE);
+		if (publisher == NULL)
+			continue;
+		memcpy(server->key, publisher->key, KEY_SIZE);
+		sorted_get_or_insert(
+		        &delegation->publishers, &delegation->publisher_count, KEY_SIZE, server->key);
+	}
+}
+
 /* --- Requests --- */
 
-int64_t delegation_deadline(const struct delegation *delegation, const struct context *ctx)
+void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq)
 {
-	return delegation->job_id != 0 || ctx->settings->pool_count == 0 ? NEVER_MS : delegation->next_ms;
-}
-
-void delegation_refresh(struct delegation *delegation)
-{
-	delegation->next_ms = 0;
-}
-
-void delegation_run(struct delegation *delegation, struct context *ctx)
-{
-	if (delegation_deadline(delegation, ctx) > ctx->now.mono_ms)
+	if (card_seq == delegation->card_seq)
 		return;
+	delegation->card_seq = card_seq;
+	delegation->card_ms = ctx->now.mono_ms;
+	task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, ctx->now.mono_ms + CHANGE_DELAY_MS);
+}
 
-	struct job_request request = {.type = JOB_DELEGATION};
-
+bool delegation_prepare(const struct context *ctx, struct job_request *request)
+{
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
-		struct delegation_query *query = &request.delegation.pools[request.delegation.count++];
+		struct delegation_query *query = &request->delegation.pools[request->delegation.count++];
 		const char *pool = ctx->settings->pools[i].text;
 
 		memcpy(query->pool, pool, sizeof query->pool);
@@ -70,50 +126,35 @@ void delegation_run(struct delegation *delegation, struct context *ctx)
 		            pool) > DOMAIN_LENGTH_MAX)
 			query->own_name[0] = '\0';
 	}
-	delegation->job_id = context_start_job(ctx, &request);
-	delegation->next_ms = NEVER_MS; /* the job's result sets it, unless a refresh comes first */
+	return ctx->settings->pool_count > 0;
 }
 
 /* --- Results --- */
-
-static bool has_publisher(const struct name_server *server)
-{
-	static const uint8_t no_key[KEY_SIZE];
-
-	return memcmp(server->key, no_key, KEY_SIZE) != 0;
-}
 
 static void add_server(struct delegation *updated, const struct name_server *server)
 {
 	struct name_server *added = array_add(&updated->list, &updated->count, sizeof *added);
 
 	*added = *server;
-	if (has_publisher(server))
-		sorted_get_or_insert(&updated->publishers, &updated->publisher_count, KEY_SIZE, server->key);
 }
 
-static void add_answer(struct delegation *updated, const struct delegation *previous,
-        const struct pool_answer *pool, const struct name_server_answer *answer)
+static void add_answer(
+        struct delegation *updated, const struct pool_answer *pool, const struct name_server_answer *answer)
 {
 	struct name_server server = {
 	        .address = answer->address,
+	        .address6 = answer->address6,
 	        .is_authoritative = answer->is_authoritative,
 	        .lacks_own_name = answer->lacks_own_name,
 	        .serial = answer->serial,
+	        .key_tag = answer->key_tag,
 	        .own_address_count = answer->own_address_count,
 	};
 
 	memcpy(server.pool, pool->pool, sizeof server.pool);
 	memcpy(server.name, answer->name, sizeof server.name);
-	memcpy(server.key, answer->publisher, KEY_SIZE);
-	memcpy(server.reason, answer->reason, sizeof server.reason);
+	server.reason = answer->reason;
 	memcpy(server.own_addresses, answer->own_addresses, sizeof server.own_addresses);
-	/* A server that is down keeps its publisher for as long as the parent zone names it. */
-	for (unsigned i = 0; i < previous->count && !server.is_authoritative && !has_publisher(&server);
-	        i++) {
-		if (address_compare(&previous->list[i].address, &server.address) == 0)
-			memcpy(server.key, previous->list[i].key, KEY_SIZE);
-	}
 	add_server(updated, &server);
 }
 
@@ -122,24 +163,24 @@ static void add_pool(
 {
 	updated->is_undelegated |= pool->status == POOL_NOT_DELEGATED;
 	for (unsigned i = 0; i < pool->server_count; i++)
-		add_answer(updated, previous, pool, &pool->servers[i]);
+		add_answer(updated, pool, &pool->servers[i]);
 	if (pool->status != POOL_LOOKUP_FAILED)
 		return;
-	memcpy(updated->reason, pool->reason, sizeof updated->reason);
+	updated->reason = pool->reason;
 	for (unsigned i = 0; i < previous->count; i++) {
 		if (strcmp(previous->list[i].pool, pool->pool) == 0)
 			add_server(updated, &previous->list[i]);
 	}
 }
 
-/* Returns true if another server of the same publisher and pool has a later serial (RFC 1982). */
+/* Returns true if another server of the same pool and signing key has a later serial (RFC 1982). */
 static bool is_behind(const struct delegation *delegation, const struct name_server *server)
 {
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *other = &delegation->list[i];
 
 		if (other->is_authoritative && strcmp(other->pool, server->pool) == 0 &&
-		        memcmp(other->key, server->key, KEY_SIZE) == 0 &&
+		        other->key_tag == server->key_tag && server->key_tag != 0 &&
 		        (int32_t)(other->serial - server->serial) > 0)
 			return true;
 	}
@@ -161,35 +202,25 @@ static int64_t behind_since_ms(
 	return now_ms;
 }
 
-static int64_t poll_interval_ms(const struct delegation *delegation)
+static bool has_fault(const struct delegation *delegation)
 {
-	if (delegation->reason[0] != '\0')
-		return RETRY_MS;
 	for (unsigned i = 0; i < delegation->count; i++) {
 		if (!delegation->list[i].is_authoritative || delegation->list[i].lacks_own_name)
-			return FAULT_POLL_INTERVAL_MS;
+			return true;
 	}
-	return POLL_INTERVAL_MS;
+	return false;
 }
 
-void delegation_on_result(struct delegation *delegation, struct context *ctx, const struct job_result *result)
+bool delegation_on_result(struct delegation *delegation, struct context *ctx, const struct job_result *result)
 {
-	struct delegation updated = {.count = 0};
+	struct delegation updated = {.card_seq = delegation->card_seq, .card_ms = delegation->card_ms};
 	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
-
-	if (!claim_pending(&delegation->job_id, result->id))
-		return;
-	if (result->error == JOB_OK)
-		delegation->resolver_down_ms = 0;
-	else if (delegation->resolver_down_ms == 0)
-		delegation->resolver_down_ms = now_ms;
 
 	for (unsigned i = 0; i < result->delegation.count; i++)
 		add_pool(&updated, delegation, &result->delegation.pools[i]);
 	if (updated.count == 0 && !updated.is_undelegated) {
-		memcpy(delegation->reason, updated.reason, sizeof delegation->reason);
-		delegation->next_ms = min_ms(delegation->next_ms, now_ms + RETRY_MS);
-		return;
+		delegation->reason = updated.reason;
+		return false;
 	}
 	for (unsigned i = 0; i < updated.count; i++) {
 		struct name_server *server = &updated.list[i];
@@ -199,7 +230,12 @@ void delegation_on_result(struct delegation *delegation, struct context *ctx, co
 	}
 	updated.is_undelegated = updated.count == 0;
 	updated.seen_ms = now_ms;
-	updated.next_ms = min_ms(delegation->next_ms, now_ms + poll_interval_ms(&updated));
 	delegation_fini(delegation);
 	*delegation = updated;
+	if (delegation->card_seq != 0)
+		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT,
+		        now_ms + max_ms(CHANGE_DELAY_MS, (now_ms - delegation->card_ms) / 2));
+	if (has_fault(delegation))
+		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, now_ms + FAULT_POLL_INTERVAL_MS);
+	return !reason_is_set(&delegation->reason);
 }

@@ -7,8 +7,8 @@
 
 enum {
 	POLL_INTERVAL_MS = 60000,
-	IDLE_POLL_INTERVAL_MS = 300000,
 	UNSETTLED_POLL_INTERVAL_MS = 10000,
+	CLOCK_ERROR_MAX_S = 7 * 24 * 3600,
 	UNSETTLED_MS = 120000, /* twice the time that publishers need to exchange their keys */
 };
 
@@ -39,6 +39,16 @@ const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monito
 	return index < POOLS_MAX ? &monitor->pools[index] : &unknown;
 }
 
+bool pool_contradicts_clock(const struct pool_dnssec *pool, struct timestamp now)
+{
+	/* What the clock, as it is set now, would have shown then. So an old answer stays evidence. */
+	int64_t answered_s = (now.wall_ms - (now.mono_ms - pool->answered_ms)) / 1000;
+
+	return pool_has_ds(pool) && pool->expiration_s != 0 &&
+	       (answered_s < pool->inception_s - CLOCK_ERROR_MAX_S ||
+	               answered_s > pool->expiration_s + CLOCK_ERROR_MAX_S);
+}
+
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE])
 {
 	for (unsigned i = 0; i < pool->key_count; i++) {
@@ -64,15 +74,6 @@ bool pool_is_delegated_to(
 		const struct name_server *server = &delegation->list[i];
 
 		if (strcmp(server->pool, pool->pool) == 0 && address_compare(&server->address, address) == 0)
-			return true;
-	}
-	return false;
-}
-
-bool pool_is_signed_by(const struct pool_dnssec *pool, const uint8_t member[KEY_SIZE])
-{
-	for (unsigned i = 0; i < pool->key_count; i++) {
-		if (pool->keys[i].has_publisher && memcmp(pool->keys[i].publisher, member, KEY_SIZE) == 0)
 			return true;
 	}
 	return false;
@@ -145,8 +146,9 @@ void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value)
 static void log_key(
         struct context *ctx, enum event_code code, const struct pool_dnssec *pool, const struct pool_key *key)
 {
-	context_event(ctx,
-	        &(struct event){.code = code, .domain = pool->pool, .reason = ds_record_text(&key->ds).text});
+	context_event(ctx, &(struct event){.code = code,
+	                           .domain = pool->pool,
+	                           .reason = text_reason(ds_record_text(&key->ds).text)});
 }
 
 /* Returns the index of `ds` among `count` keys, or `count`. */
@@ -255,11 +257,8 @@ static void follow_copies(
 		        !pool_is_delegated_to(pool, delegation, &copy->address))
 			continue;
 		is_lacking |= !zone_copy_has_key(copy, key->dnskey);
-		if (memcmp(copy->signer, key->dnskey, DNSKEY_SIZE) != 0)
-			continue;
-		key->used_ms = pool->checked_ms;
-		key->has_publisher = true;
-		memcpy(key->publisher, copy->publisher, KEY_SIZE);
+		if (memcmp(copy->signer, key->dnskey, DNSKEY_SIZE) == 0)
+			key->used_ms = pool->checked_ms;
 	}
 	if (is_lacking && key->lacking_ms == 0) {
 		key->lacking_ms = pool->checked_ms;
@@ -285,7 +284,8 @@ static int64_t poll_interval_ms(const struct pool_dnssec *pool, const struct con
 		is_unsettled |= is_recent(pool, pool->keys[i].lacking_ms);
 	if (is_unsettled)
 		return UNSETTLED_POLL_INTERVAL_MS;
-	return ctx->settings->publish || pool_has_ds(pool) ? POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS;
+	return ctx->settings->publish || pool_has_ds(pool) ? POLL_INTERVAL_MS
+	                                                   : job_types[JOB_POOL_DNSSEC].task.interval_ms;
 }
 
 static void store_result(struct pool_dnssec *pool, const struct job_result *result)
@@ -293,7 +293,7 @@ static void store_result(struct pool_dnssec *pool, const struct job_result *resu
 	const struct pool_dnssec_result *found = &result->pool_dnssec;
 
 	pool->status = found->status;
-	memcpy(pool->reason, result->error == JOB_OK ? found->reason : result->reason, sizeof pool->reason);
+	pool->reason = result->error == JOB_OK ? found->reason : result->reason;
 	free(pool->copies);
 	pool->copies = array_copy(found->copies, found->copy_count, sizeof *pool->copies);
 	pool->copy_count = found->copy_count;
@@ -302,35 +302,35 @@ static void store_result(struct pool_dnssec *pool, const struct job_result *resu
 	pool->seems_to_have_ds = found->ds_count > 0;
 	pool->ds_ttl_s = found->ds_ttl_s;
 	pool->ns_ttl_s = found->ns_ttl_s;
+	pool->inception_s = found->inception_s;
+	pool->expiration_s = found->expiration_s;
+	pool->answered_ms = pool->checked_ms;
 }
 
 void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,
-        const struct members *members, const struct delegation *delegation, const struct job_result *result)
+        const struct members *members, const struct delegation *delegation, const char *name,
+        const struct job_result *result)
 {
-	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		struct pool_dnssec *pool = &monitor->pools[i];
+	struct pool_dnssec *pool = &monitor->pools[slot_of(monitor, name)];
 
-		if (!claim_pending(&pool->job_id, result->id))
-			continue;
-		pool->checked_ms = max_ms(ctx->now.mono_ms, 1);
-		store_result(pool, result);
-		/*
-		 * DS_PARENT_UNSIGNED may clear the DS set too: once we know a DS, `had_ds` makes the job
-		 * validate that answer as well, so it cannot be forged.
-		 */
-		if (pool->status == DS_VALIDATED || pool->status == DS_PARENT_UNSIGNED) {
-			replace_ds_set(pool, ctx, &result->pool_dnssec);
-			pool->failing_ms = 0;
-		} else if (pool->failing_ms == 0) {
-			pool->failing_ms = pool->checked_ms;
-		}
-		search_keys(pool, ctx, members);
-		for (unsigned k = 0; k < pool->key_count; k++) {
-			if (pool->keys[k].is_known)
-				follow_copies(pool, delegation, &pool->keys[k]);
-		}
-		pool->next_ms = min_ms(pool->next_ms, pool->checked_ms + poll_interval_ms(pool, ctx));
+	pool->checked_ms = max_ms(ctx->now.mono_ms, 1);
+	store_result(pool, result);
+	/*
+	 * DS_PARENT_UNSIGNED may clear the DS set too: once we know a DS, `had_ds` makes the job validate
+	 * that answer as well, so it cannot be forged.
+	 */
+	if (pool->status == DS_VALIDATED || pool->status == DS_PARENT_UNSIGNED) {
+		replace_ds_set(pool, ctx, &result->pool_dnssec);
+		pool->failing_ms = 0;
+	} else if (pool->failing_ms == 0) {
+		pool->failing_ms = pool->checked_ms;
 	}
+	search_keys(pool, ctx, members);
+	for (unsigned k = 0; k < pool->key_count; k++) {
+		if (pool->keys[k].is_known)
+			follow_copies(pool, delegation, &pool->keys[k]);
+	}
+	task_schedule(ctx, JOB_POOL_DNSSEC, text_bytes(name), pool->checked_ms + poll_interval_ms(pool, ctx));
 }
 
 static void add_server(struct pool_dnssec_request *request, const struct address *address)
@@ -369,18 +369,27 @@ static bool has_same_servers(const struct pool_dnssec_request *a, const struct p
 	return a->count == b->count;
 }
 
-static void poll_if_due(struct pool_dnssec *pool, struct context *ctx, const struct delegation *delegation)
+bool dnssec_monitor_prepare(struct dnssec_monitor *monitor, const struct context *ctx,
+        const struct delegation *delegation, const char *name, struct job_request *request)
+{
+	struct pool_dnssec *pool = &monitor->pools[slot_of(monitor, name)];
+
+	if (delegation->seen_ms == 0)
+		return false;
+	request->pool_dnssec = pool->asked = request_for(pool, ctx, delegation);
+	memcpy(request->zone, pool->pool, sizeof request->zone);
+	return true;
+}
+
+/* Asks for the first lookup, and for another if the name servers have changed. */
+static void follow_delegation(
+        const struct pool_dnssec *pool, const struct context *ctx, const struct delegation *delegation)
 {
 	struct pool_dnssec_request wanted = request_for(pool, ctx, delegation);
-	struct job_request request;
 
-	if (pool->next_ms > ctx->now.mono_ms && has_same_servers(&wanted, &pool->asked))
-		return;
-	request = (struct job_request){.type = JOB_POOL_DNSSEC, .pool_dnssec = wanted};
-	memcpy(request.zone, pool->pool, sizeof request.zone);
-	pool->asked = wanted;
-	pool->next_ms = NEVER_MS; /* until the result, or dnssec_monitor_refresh() */
-	pool->job_id = context_start_job(ctx, &request);
+	task_want(ctx, JOB_POOL_DNSSEC, text_bytes(pool->pool));
+	if (!has_same_servers(&wanted, &pool->asked))
+		task_refresh(ctx, JOB_POOL_DNSSEC, text_bytes(pool->pool));
 }
 
 /* Frees the slots of pools that are no longer configured, and gives each configured one a slot. */
@@ -407,12 +416,6 @@ static void follow_settings(struct dnssec_monitor *monitor, struct context *ctx)
 	}
 }
 
-/* Returns true if a lookup may start. The first one waits until the list of name servers is known. */
-static bool may_poll(const struct pool_dnssec *pool, const struct delegation *delegation)
-{
-	return pool->pool[0] != '\0' && pool->job_id == 0 && delegation->seen_ms != 0;
-}
-
 void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
         const struct delegation *delegation)
 {
@@ -422,34 +425,8 @@ void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, con
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		if (monitor->members_generation != members->generation)
 			search_keys(&monitor->pools[i], ctx, members);
-		if (may_poll(&monitor->pools[i], delegation))
-			poll_if_due(&monitor->pools[i], ctx, delegation);
+		if (delegation->seen_ms != 0)
+			follow_delegation(&monitor->pools[i], ctx, delegation);
 	}
 	monitor->members_generation = members->generation;
-}
-
-int64_t dnssec_monitor_deadline(const struct dnssec_monitor *monitor, const struct delegation *delegation)
-{
-	int64_t deadline_ms = NEVER_MS;
-
-	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (may_poll(&monitor->pools[i], delegation))
-			deadline_ms = min_ms(deadline_ms, monitor->pools[i].next_ms);
-	}
-	return deadline_ms;
-}
-
-void dnssec_monitor_refresh(struct dnssec_monitor *monitor)
-{
-	for (unsigned i = 0; i < POOLS_MAX; i++)
-		monitor->pools[i].next_ms = 0;
-}
-
-bool dnssec_monitor_is_busy(const struct dnssec_monitor *monitor, const struct delegation *delegation)
-{
-	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		if (monitor->pools[i].job_id != 0)
-			return true;
-	}
-	return delegation->job_id != 0;
 }

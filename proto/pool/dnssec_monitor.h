@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * DNSSEC monitor: polls the DS records of each pool, and how each name server's copy of the zone is signed.
- * The DS records determine which keys belong in the pool's DNSKEY set (SPEC 10.14).
+ * The DS records determine which keys belong in the pool's DNSKEY set (SPEC 10.8).
  *
  * Any key in that set can sign anything. So a key counts only if a validated DS names it; whether it came
  * from a card or from a name server's answer does not matter. A lookup that fails or does not validate
@@ -11,7 +11,7 @@
  * It polls when the name servers change, and every minute; a member that does not publish, every five minutes
  * while there is no DS. For two minutes after a copy lacks a key or validation fails, it polls every 10 s.
  *
- * Effects: JOB_POOL_DNSSEC, one for each pool at a time; EFFECT_PERSIST under PERSIST_POOL_KEYS.
+ * Task: JOB_POOL_DNSSEC. Effects: EFFECT_PERSIST under PERSIST_POOL_KEYS.
  * Log events: EVENT_DS_ADDED, EVENT_DS_REMOVED, EVENT_DNSKEY_ADDED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -27,13 +27,10 @@ struct pool_key {
 	struct ds_record ds;
 	bool is_known; /* we have the key that it names */
 	uint8_t dnskey[DNSKEY_SIZE];
-	/* Since the start, we have seen it sign a `_by` TXT record, which names a publisher. */
-	bool has_publisher;
-	uint8_t publisher[KEY_SIZE]; /* from that record; a card is no proof, as it can copy any key */
-	int64_t seen_ms;             /* since when we know of the DS */
-	int64_t used_ms;             /* when a delegated name server last signed with it; 0: none has */
-	int64_t served_ms;           /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
-	int64_t lacking_ms;          /* since when a valid zone copy lacks it; 0: none does */
+	int64_t seen_ms;    /* since when we know of the DS */
+	int64_t used_ms;    /* when a delegated name server last signed with it; 0: none has */
+	int64_t served_ms;  /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
+	int64_t lacking_ms; /* since when a valid zone copy lacks it; 0: none does */
 };
 
 /* The DNSSEC state of one pool. All times are monotonic. */
@@ -46,16 +43,18 @@ struct pool_dnssec {
 	/* From the latest lookup */
 	int64_t checked_ms; /* when it ended; 0: none has ended since the start */
 	enum ds_status status;
-	char reason[REASON_SIZE]; /* if DS_UNKNOWN or DS_NOT_VALIDATED */
-	int64_t failing_ms;       /* since when `reason` is set; 0: it is not */
-	bool seems_to_have_ds;    /* the parent zone returned a DS, whether validated or not */
+	struct reason reason;  /* if DS_UNKNOWN or DS_NOT_VALIDATED */
+	int64_t failing_ms;    /* since when `reason` is set; 0: it is not */
+	bool seems_to_have_ds; /* the parent zone returned a DS, whether validated or not */
 	uint32_t ds_ttl_s, ns_ttl_s;
 	struct zone_copy *copies;
 	unsigned copy_count;
 
+	/* From the latest lookup that the parent zone has answered */
+	int64_t inception_s, expiration_s; /* since 1970: of its signature on the DS set; 0: there is none */
+	int64_t answered_ms;
+
 	struct pool_dnssec_request asked; /* the latest request */
-	uint64_t job_id;                  /* in flight; 0: none */
-	int64_t next_ms;
 };
 
 /* All zeroes is the initial state. */
@@ -71,22 +70,18 @@ void dnssec_monitor_fini(struct dnssec_monitor *monitor);
 /* Restores what was persisted under PERSIST_POOL_KEYS. Ignores a value that it does not understand. */
 void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value);
 
-/* Applies changes of the settings, searches new cards for keys, and starts the lookups that are due. */
+/* Follows changes of the settings and of the name servers, and searches new cards for keys. */
 void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
         const struct delegation *delegation);
 
-/* Returns the monotonic time (ms) at which dnssec_monitor_run() next has work, or NEVER_MS. */
-int64_t dnssec_monitor_deadline(const struct dnssec_monitor *monitor, const struct delegation *delegation);
+/* Fills in a lookup of the pool `name`. Returns false until its name servers are known. */
+bool dnssec_monitor_prepare(struct dnssec_monitor *monitor, const struct context *ctx,
+        const struct delegation *delegation, const char *name, struct job_request *request);
 
-/* Makes the lookups due now. */
-void dnssec_monitor_refresh(struct dnssec_monitor *monitor);
-
-/* Returns true while a lookup of the delegation or of a pool is in flight. */
-bool dnssec_monitor_is_busy(const struct dnssec_monitor *monitor, const struct delegation *delegation);
-
-/* Stores the result of a JOB_POOL_DNSSEC, which is borrowed. */
+/* Stores the result of that lookup. */
 void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,
-        const struct members *members, const struct delegation *delegation, const struct job_result *result);
+        const struct members *members, const struct delegation *delegation, const char *name,
+        const struct job_result *result);
 
 /* Returns the state of the pool `name`; an empty one if nothing is known. Never NULL. */
 const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monitor, const char *name);
@@ -97,6 +92,12 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
 	return pool->key_count > 0;
 }
 
+/*
+ * Returns true if the pool has a DS, and our wall clock is more than a week outside the validity period of
+ * the parent's signature on it. Resolvers might then reject what we sign (SPEC 10.8).
+ */
+bool pool_contradicts_clock(const struct pool_dnssec *pool, struct timestamp now);
+
 /* Returns the entry whose DS names `dnskey`, or NULL. */
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);
 
@@ -106,9 +107,6 @@ const struct zone_copy *pool_find_copy(const struct pool_dnssec *pool, const str
 /* Returns true if the parent zone delegates `pool` to a name server at `address`. */
 bool pool_is_delegated_to(
         const struct pool_dnssec *pool, const struct delegation *delegation, const struct address *address);
-
-/* Returns true if a key that a DS names has signed a `_by` record that gives `member` as the publisher. */
-bool pool_is_signed_by(const struct pool_dnssec *pool, const uint8_t member[KEY_SIZE]);
 
 /* Returns true if the DNSKEY set of a valid copy has `dnskey`. */
 bool zone_copy_has_key(const struct zone_copy *copy, const uint8_t dnskey[DNSKEY_SIZE]);

@@ -44,6 +44,7 @@ const char *guard_step_name(enum guard_step step)
 	        [STEP_REPAIR_SERVERS] = "repair-servers",
 	        [STEP_TURN_ON] = "turn-on",
 	        [STEP_ADD_DS] = "add-ds",
+	        [STEP_ASK_FOR_DS] = "ask-for-ds",
 	        [STEP_WAIT_TO_ADD_NS] = "wait-to-add-ns",
 	        [STEP_ADD_NS] = "add-ns",
 	        [STEP_WAIT_TO_REMOVE_DS] = "wait-to-remove-ds",
@@ -105,20 +106,14 @@ static bool is_running(const struct guard_view *view, const struct member *membe
 /* Returns the verdict on a valid copy whose key no DS names. */
 static enum copy_verdict verdict_without_ds(const struct guard_view *view, const struct zone_copy *copy)
 {
-	const struct member *publisher = members_find(view->members, copy->publisher);
+	const struct settings *settings = view->ctx->settings;
 
-	/*
-	 * DNSSEC does not protect this answer yet, so the publisher's signed card must have the same key.
-	 * Otherwise whoever forges the answer would choose the DS that we print.
-	 */
-	if (!has_dnskey(publisher, copy->signer))
+	if (settings->publish && address_compare(&copy->address, &settings->public4) == 0 &&
+	        !has_dnskey(view->members->self, copy->signer))
 		return COPY_FOREIGN_KEY;
 	if (pool_has_ds(view->pool))
 		return COPY_NO_DS;
-	/* The publisher must be running: after the first DS records it has to add the others' keys. */
-	return is_running(view, publisher) && copy_days_left(view->ctx, copy) >= COPY_DAYS_LEFT_MIN
-	               ? COPY_GOOD
-	               : COPY_STALE;
+	return copy_days_left(view->ctx, copy) >= COPY_DAYS_LEFT_MIN ? COPY_GOOD : COPY_STALE;
 }
 
 enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address)
@@ -162,19 +157,17 @@ bool copy_is_bogus(enum copy_verdict verdict)
 	       verdict != COPY_GOOD;
 }
 
-/* Returns the number of the pool's delegated name servers. Sets `*good` to how many have COPY_GOOD. */
-static unsigned count_servers(const struct guard_view *view, unsigned *good)
+/* Returns how many of the pool's delegated name servers have `verdict`; all, for COPY_VERDICTS. */
+static unsigned count_servers(const struct guard_view *view, enum copy_verdict verdict)
 {
 	unsigned count = 0;
 
-	*good = 0;
 	for (unsigned i = 0; i < view->delegation->count; i++) {
 		const struct name_server *server = ds_guard_server(view, i);
 
-		if (server == NULL)
-			continue;
-		count++;
-		*good += ds_guard_verdict(view, &server->address) == COPY_GOOD;
+		if (server != NULL)
+			count += verdict == COPY_VERDICTS ||
+			         ds_guard_verdict(view, &server->address) == verdict;
 	}
 	return count;
 }
@@ -183,8 +176,12 @@ static unsigned count_servers(const struct guard_view *view, unsigned *good)
 
 const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key)
 {
-	if (key->has_publisher)
-		return members_find(view->members, key->publisher);
+	for (unsigned i = 0; i < view->delegation->count && key->is_known; i++) {
+		const struct member *publisher = members_find(view->members, view->delegation->list[i].key);
+
+		if (has_dnskey(publisher, key->dnskey))
+			return publisher;
+	}
 	for (unsigned i = 0; i < view->members->ranked_count && key->is_known; i++) {
 		if (has_dnskey(view->members->ranked[i], key->dnskey))
 			return view->members->ranked[i];
@@ -237,27 +234,13 @@ static void advise_record(struct guard_advice *advice, struct ds_record ds, cons
 		advice->records[advice->record_count++] = (struct advised_record){ds, publisher};
 }
 
-/*
- * Adds to `advice` the DS for the key of the server at `address`, if that server's verdict is `verdict`.
- * `verdict` must be one that implies a validly signed copy.
- */
-static void advise_signer(const struct guard_view *view, const struct address *address,
-        enum copy_verdict verdict, struct guard_advice *advice)
+/* Adds the DS of our own key to `advice`. It comes from our card, never from an answer. */
+static void advise_own_ds(const struct guard_view *view, struct guard_advice *advice)
 {
-	const struct zone_copy *copy = pool_find_copy(view->pool, address);
+	const struct member *self = view->members->self;
 
-	if (ds_guard_verdict(view, address) == verdict)
-		advise_record(advice, ds_record_of(view->pool->pool, copy->signer),
-		        members_find(view->members, copy->publisher));
-}
-
-static void advise_signers(
-        const struct guard_view *view, enum copy_verdict verdict, struct guard_advice *advice)
-{
-	for (unsigned i = 0; i < view->delegation->count; i++) {
-		if (ds_guard_server(view, i) != NULL)
-			advise_signer(view, &ds_guard_server(view, i)->address, verdict, advice);
-	}
+	if (self->card.dnskey.length == DNSKEY_SIZE)
+		advise_record(advice, ds_record_of(view->pool->pool, self->card.dnskey.data), self);
 }
 
 /* Returns the time (ms) until caches allow our NS record to be added; 0 or less if they do now. */
@@ -310,7 +293,7 @@ static enum guard_step step_to_join(const struct guard_view *view, struct guard_
 	if (advice->may_add_own_ns)
 		return STEP_ADD_NS;
 	if (verdict == COPY_NO_DS) {
-		advise_signer(view, own_address, verdict, advice);
+		advise_own_ds(view, advice);
 		return STEP_ADD_DS;
 	}
 	if (key == NULL || (verdict != COPY_GOOD && verdict != COPY_LACKS_KEY))
@@ -345,23 +328,30 @@ static enum guard_step step_to_clean_up(const struct guard_view *view, struct gu
 static enum guard_step next_step(const struct guard_view *view, struct guard_advice *advice)
 {
 	const struct pool_dnssec *pool = view->pool;
-	unsigned good_count, server_count = count_servers(view, &good_count);
+	const struct settings *settings = view->ctx->settings;
+	bool is_delegated =
+	        settings->publish && pool_is_delegated_to(pool, view->delegation, &settings->public4);
+	unsigned server_count = count_servers(view, COPY_VERDICTS);
 
 	if (pool->checked_ms == 0)
 		return STEP_PENDING;
 	if (pool->status != DS_VALIDATED)
 		return pool->status == DS_PARENT_UNSIGNED ? STEP_PARENT_UNSIGNED : STEP_LOOKUP_FAILED;
 	/* Resolvers already reject a server whose key has no DS, so adding that DS is always safe. */
-	advise_signers(view, COPY_NO_DS, advice);
-	if (advice->record_count > 0)
+	if (is_delegated && ds_guard_verdict(view, &settings->public4) == COPY_NO_DS) {
+		advise_own_ds(view, advice);
 		return STEP_ADD_DS;
-	if (good_count < server_count)
+	}
+	if (count_servers(view, COPY_NO_DS) > 0)
+		return STEP_ASK_FOR_DS;
+	if (count_servers(view, COPY_GOOD) < server_count)
 		return STEP_REPAIR_SERVERS;
 	if (is_joining(view))
 		return step_to_join(view, advice);
 	if (pool_has_ds(pool))
 		return step_to_clean_up(view, advice);
-	advise_signers(view, COPY_GOOD, advice);
+	if (is_delegated)
+		advise_own_ds(view, advice);
 	return server_count > 0 ? STEP_TURN_ON : STEP_ADD_NS;
 }
 

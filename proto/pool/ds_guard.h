@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The guard of the DS records: says which change to the parent zone is due, and safe now (SPEC 10.17).
+ * The guard of the DS records: says which change to the parent zone is due, and safe now (SPEC 10.9).
  *
  * A wrong DS stops the mail of all members from every sender whose resolver validates, and only the holder of
  * the parent zone can repair it. So meshctl prints a DS or an NS record only when this file allows it:
@@ -9,6 +9,9 @@
  *   adding a publisher  first add its DS; add its NS when every server has its key, and no cache has the
  *                       old DS set
  *   removing one        first remove its NS; remove its DS when no cache has the old NS set
+ *
+ * The only DS that it offers for adding is that of our own key. Rejected: those of other publishers. Before
+ * there is a DS their answers can be forged, and so can a card that agrees with the forgery.
  *
  * No state, no I/O.
  */
@@ -29,8 +32,8 @@ enum copy_verdict {
 	COPY_INVALID,
 	COPY_EXPIRED,
 	COPY_NOT_YET_VALID,
-	COPY_FOREIGN_KEY, /* neither a DS nor the card of its publisher names the key that signs it */
-	COPY_STALE,       /* there is no DS yet, and its publisher is silent or has stopped signing */
+	COPY_FOREIGN_KEY, /* it is at our address, but neither we nor a DS have its key */
+	COPY_STALE,       /* there is no DS yet, and its publisher has stopped signing */
 	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
 	COPY_LACKS_KEY,   /* its DNSKEY set lacks the key of another name server */
 	COPY_GOOD,
@@ -51,8 +54,9 @@ enum guard_step {
 	STEP_LOOKUP_FAILED,     /* the DS set is unknown, or not validated */
 	STEP_PARENT_UNSIGNED,   /* DNSSEC cannot be turned on */
 	STEP_REPAIR_SERVERS,    /* a name server's verdict is not COPY_GOOD */
-	STEP_TURN_ON,           /* add the first DS `records`, in one change */
-	STEP_ADD_DS,            /* add the `records` of further publishers */
+	STEP_TURN_ON,           /* add the first DS records in one change; `records` has ours */
+	STEP_ADD_DS,            /* add our DS, which is in `records` */
+	STEP_ASK_FOR_DS,        /* another publisher has to print its DS */
 	STEP_WAIT_TO_ADD_NS,    /* wait for `wait_ms` at least, for caches to expire */
 	STEP_ADD_NS,            /* add our NS record; if we do not publish, any publisher's */
 	STEP_WAIT_TO_REMOVE_DS, /* wait for `wait_ms`, for caches to expire */
@@ -92,10 +96,7 @@ enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct a
 /* Returns the role of one of the pool's DS records. */
 enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key *key);
 
-/*
- * Returns the member that `key` belongs to, or NULL. Unless `key->has_publisher` is set, the only evidence is
- * that member's own card.
- */
+/* Returns the member that `key` seems to belong to, or NULL. Cards are the only evidence. */
 const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key);
 
 /* Returns for how many whole days the signatures of a valid copy still last. */

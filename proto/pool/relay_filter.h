@@ -1,73 +1,66 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay filter: decides which of a member's relays are published under its name (SPEC 10.4 to 10.7).
+ * Relay filter: a publisher's decision which of a member's relays it lists under that member's name
+ * (SPEC 10.4).
  *
- * A relay at whose address mail would bounce is left out in any case, and so is one that the member's card
- * does not publish. A relay whose own beacon says that it is down or draining is left out if another relay is
- * up. The others are tested against three criteria, in order. Those that fail a criterion are withdrawn, but
- * only if more than half of the member's relays remain in DNS; else the criterion is ignored. That total
- * includes the relays that the card does not publish. So one silent relay of three is withdrawn, and one of
- * two stays until the member withdraws it. One that has been silent for hours longer than most stays out,
- * also when most have failed since.
+ * It rests on the member's card and on the publisher's own probes. Nothing that a relay or another publisher
+ * says enters it, so nobody can take a relay out of DNS by lying about it, or by withholding its beacons.
  *
- * Hence a minority cannot remove the others, by lies or by silence. A publisher that is cut off hears nobody,
- * uses no criterion, and publishes all that it heard until then. No state, no I/O.
+ * No state, no I/O.
  */
 #pragma once
 
 #include <stdbool.h>
-#include <stdint.h>
 
 struct member; /* proto/membership/members.h */
 
-enum criterion {
-	CRITERION_ALIVE,        /* heard in the last five minutes, MTA up, not draining */
-	CRITERION_REACHED,      /* a publisher has reached it from the Internet in the last five minutes */
-	CRITERION_REACHES_HOME, /* its beacon does not list the member's home as unreachable */
-	CRITERIA
+/* What our own probes say about one address of a relay (SPEC 11.3). */
+enum reach {
+	REACH_UNPROBED,
+	REACH_REACHED,
+	REACH_SILENT,    /* senders go on to the next address: no connection, 4xx, or no pinned TLS key */
+	REACH_WRONG_HOST /* a server answers without the relay's key, so mail would bounce */
 };
 
-/* Why a relay is not published. */
-enum exclusion {
-	EXCLUSION_NONE,
-	EXCLUSION_NOT_LISTED,   /* the member's card does not publish it */
-	EXCLUSION_STEPPED_BACK, /* its own beacon says "MTA down" or "draining" */
-	EXCLUSION_NOT_ALIVE,
-	EXCLUSION_NOT_REACHED,
-	EXCLUSION_HOME_UNREACHABLE,
-	EXCLUSION_WRONG_HOST, /* another MTA answers at its address */
-	/*
-	 * No probe has reached it, and it is in a grace period (SPEC 7.3), has a dynamic address, or lacks a
-	 * banner.
-	 */
-	EXCLUSION_UNVERIFIED,
-	EXCLUSIONS
+/* Whether a relay is listed, and why. */
+enum listing {
+	LISTING_REACHED,     /* listed */
+	LISTING_KEPT,        /* listed although it is silent, because fewer than half would remain */
+	LISTING_LAST_RESORT, /* listed although the card leaves it out, because no other is reached */
+	LISTING_LEFT_OUT,    /* not listed, because the card leaves it out */
+	LISTING_SILENT,      /* this and the following are not listed, because of `enum reach` */
+	LISTING_UNPROBED,
+	LISTING_WRONG_HOST,
+	LISTINGS
 };
 
 /* What a publisher knows of one relay of a member, and what follows from that. */
 struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
-	bool meets[CRITERIA];
-	int64_t heard_hour;    /* when it was last alive, in hours of the monotonic clock */
-	bool is_unlisted;      /* the member's card does not publish it */
-	bool has_stepped_back; /* its latest beacon says that its MTA is down, or that it is draining */
-	bool is_wrong_host;
-	bool in_grace_period; /* only a blocked member vouches for it, so it may be fake (SPEC 7.3) */
-	/* Its card lacks its SMTP greeting name, so another MTA at its address would go unnoticed. */
-	bool lacks_banner;
-	bool has_dynamic_address; /* the address may be another party's by now */
+	bool is_left_out;           /* by the member's card */
+	bool has_dynamic_address;
+	enum reach reach; /* at its IPv4 address */
 
-	enum exclusion exclusion; /* the result */
+	enum listing listing; /* the result */
 };
 
-/* Sets `exclusion` in each of the `count` relays of one member. */
+/* Sets `listing` in each of the `count` relays of one member. */
 void relay_filter(struct relay_verdict *relays, unsigned count);
 
-/* Returns true if relay_filter() has left the relay in DNS. */
-static inline bool relay_is_published(const struct relay_verdict *verdict)
+/*
+ * Returns true if an address may be in the zone at all (SPEC 10.3). A dynamic address that is silent may be
+ * another party's by now.
+ */
+static inline bool address_may_be_listed(enum reach reach, bool is_dynamic)
 {
-	return verdict->exclusion == EXCLUSION_NONE;
+	return reach == REACH_REACHED || (reach == REACH_SILENT && !is_dynamic);
 }
 
-/* Returns the name of `exclusion` in the log, such as "not-alive". Static storage. */
-const char *exclusion_name(enum exclusion exclusion);
+/* Returns true if relay_filter() has put the relay into DNS. */
+static inline bool relay_is_listed(const struct relay_verdict *verdict)
+{
+	return verdict->listing < LISTING_LEFT_OUT;
+}
+
+/* Returns the name of `listing` in the log and in JSON, such as "left_out". Static storage. */
+const char *listing_name(enum listing listing);

@@ -8,46 +8,21 @@
 enum {
 	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* bytes of a key that a host label shows */
 	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* fits _spf.KEY16 and KEY16.out */
-	HOUR_MS = 60 * 60 * 1000,
 };
 
 /* --- The relays of a member --- */
 
-static bool is_reached(const struct context *ctx, const struct zone_view *view, const struct member *relay,
-        enum family family)
+/* Returns what our probes say about an address of `relay`. Our own count as reached (SPEC 11.3). */
+static enum reach reach_of(const struct zone_view *view, const struct member *relay, enum family family)
 {
-	return relay_is_reachable(view->reachability, ctx, view->members, view->delegation, relay, family);
+	if (member_is_self(relay) && relay->public[family].length != 0)
+		return REACH_REACHED;
+	return reachability_get(view->reachability, relay, family)->reach;
 }
 
-static bool is_up(const struct context *ctx, const struct zone_view *view, const struct member *relay)
+static bool is_reached(const struct zone_view *view, const struct member *relay, enum family family)
 {
-	if (member_is_self(relay))
-		return view->is_mta_up && !ctx->settings->drain;
-	return member_is_alive(relay, ctx->now.mono_ms) && relay->beacon.mail_up && !relay->beacon.draining;
-}
-
-/* Returns the hour in which `relay` was last alive. Silence before our own start does not count. */
-static int64_t heard_hour(const struct context *ctx, const struct member *relay)
-{
-	if (member_is_self(relay) || member_is_alive(relay, ctx->now.mono_ms))
-		return ctx->now.mono_ms / HOUR_MS;
-	return max_ms(relay->heard_ms, ctx->started_ms) / HOUR_MS;
-}
-
-/* Returns true if `relay` itself reports that its MTA is down, or that it is draining. */
-static bool has_stepped_back(
-        const struct context *ctx, const struct zone_view *view, const struct member *relay)
-{
-	if (member_is_self(relay))
-		return (view->is_mta_known && !view->is_mta_up) || ctx->settings->drain;
-	return member_has_beacon(relay) && (!relay->beacon.mail_up || relay->beacon.draining);
-}
-
-/* Returns true if another MTA answers at the relay's address, and our own port 25 is not intercepted. */
-static bool is_wrong_host(const struct zone_view *view, const struct member *relay)
-{
-	return reachability_get(view->reachability, relay, FAMILY_IPV4)->wrong_host_ms != 0 &&
-	       !view->reachability->is_intercepted;
+	return reach_of(view, relay, family) == REACH_REACHED;
 }
 
 static bool has_public_address(const struct member *member)
@@ -55,14 +30,13 @@ static bool has_public_address(const struct member *member)
 	return member != NULL && member->is_member && member->public[FAMILY_IPV4].length != 0;
 }
 
-static bool qualifies_as_relay(const struct member *relay, const struct member *member)
+/* Returns true if the IPv4 address of `relay` may be in the zone. */
+static bool may_be_listed(const struct zone_view *view, const struct member *relay)
 {
-	if (!has_public_address(relay))
-		return false;
-	return relay == member || (members_are_friends(relay, member) && member_serves(relay, member));
+	return address_may_be_listed(reach_of(view, relay, FAMILY_IPV4), relay->card.has_dynamic_address);
 }
 
-unsigned zone_relays(const struct context *ctx, const struct zone_view *view, const struct member *member,
+unsigned zone_relays(const struct zone_view *view, const struct member *member,
         struct relay_verdict verdicts[CARD_SELECTED_MAX])
 {
 	struct bytes selected = member->card.selected;
@@ -70,60 +44,45 @@ unsigned zone_relays(const struct context *ctx, const struct zone_view *view, co
 
 	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
 		const struct member *relay = members_find16(view->members, selected.data + offset);
-		struct relay_verdict *verdict = &verdicts[count];
 
-		if (!qualifies_as_relay(relay, member))
+		if (!has_public_address(relay))
 			continue;
-		*verdict = (struct relay_verdict){.relay = relay,
-		        .heard_hour = heard_hour(ctx, relay),
-		        .is_unlisted = !member_publishes(member, relay),
-		        .has_stepped_back = has_stepped_back(ctx, view, relay),
-		        .is_wrong_host = is_wrong_host(view, relay),
-		        .in_grace_period = relay->in_grace_period,
+		verdicts[count++] = (struct relay_verdict){.relay = relay,
+		        .is_left_out = member_leaves_out(member, relay),
 		        .has_dynamic_address = relay->card.has_dynamic_address,
-		        .lacks_banner = relay->card.banner[0] == '\0'};
-		verdict->meets[CRITERION_ALIVE] = is_up(ctx, view, relay);
-		verdict->meets[CRITERION_REACHED] = is_reached(ctx, view, relay, FAMILY_IPV4);
-		verdict->meets[CRITERION_REACHES_HOME] =
-		        !sorted_set_contains(relay->beacon.unreachable, KEY16_SIZE, member->key, KEY16_SIZE);
-		count++;
+		        .reach = reach_of(view, relay, FAMILY_IPV4)};
 	}
 	relay_filter(verdicts, count);
 	return count;
 }
 
-uint64_t zone_up_relays_digest(const struct context *ctx, const struct zone_view *view)
+/* Mixes a set of KEY16s into `digest`. A collision only delays a zone by some seconds. */
+static uint64_t digest_relays(uint64_t digest, struct bytes relays)
 {
-	uint64_t digest = 0;
+	enum { MULTIPLIER = 1000003 };
 
-	for (unsigned i = 0; i < view->members->ranked_count; i++) {
-		const struct member *member = view->members->ranked[i];
+	for (size_t offset = 0; offset < relays.length; offset += KEY16_SIZE) {
 		uint64_t key_start;
 
-		memcpy(&key_start, member->key, sizeof key_start);
-		if (has_public_address(member) && is_up(ctx, view, member))
-			digest ^= key_start;
+		memcpy(&key_start, relays.data + offset, sizeof key_start);
+		digest = digest * MULTIPLIER + key_start;
+	}
+	return digest * MULTIPLIER;
+}
+
+uint64_t zone_relays_digest(const struct zone_view *view)
+{
+	uint64_t digest = view->reachability->generation;
+
+	for (unsigned i = 0; i < view->members->ranked_count; i++) {
+		const struct card *card = &view->members->ranked[i]->card;
+
+		digest = digest_relays(digest_relays(digest, card->selected), card->left_out);
 	}
 	return digest;
 }
 
 /* --- What the records depend on --- */
-
-/* Appends to the hash input the state of `relay` that can change without a new card. */
-static void append_relay_state(struct buffer *out, const struct context *ctx, const struct zone_view *view,
-        const struct member *relay)
-{
-	const bool state[] = {is_up(ctx, view, relay), has_stepped_back(ctx, view, relay),
-	        is_wrong_host(view, relay), is_reached(ctx, view, relay, FAMILY_IPV4),
-	        is_reached(ctx, view, relay, FAMILY_IPV6)};
-	struct bytes unreachable = relay->beacon.unreachable;
-	int64_t hour = heard_hour(ctx, relay);
-
-	buffer_append(out, state, sizeof state);
-	buffer_append(out, &hour, sizeof hour);
-	buffer_append(out, &unreachable.length, sizeof unreachable.length);
-	buffer_append(out, unreachable.data, unreachable.length);
-}
 
 static void append_delegation(struct buffer *out, const struct delegation *delegation)
 {
@@ -132,8 +91,8 @@ static void append_delegation(struct buffer *out, const struct delegation *deleg
 
 		buffer_append_texts(out, server->pool, " ", server->name, " ");
 		buffer_append(out, server->address.bytes, server->address.length);
+		buffer_append(out, server->address6.bytes, server->address6.length);
 	}
-	buffer_append(out, delegation->publishers, delegation->publisher_count * (size_t)KEY_SIZE);
 }
 
 static void append_pool_keys(struct buffer *out, const struct pool_dnssec *pool)
@@ -143,21 +102,17 @@ static void append_pool_keys(struct buffer *out, const struct pool_dnssec *pool)
 		const struct pool_key *key = &pool->keys[i];
 
 		buffer_append(out, key->dnskey, key->is_known ? DNSKEY_SIZE : 0);
-		buffer_append(out, key->publisher, key->has_publisher ? KEY_SIZE : 0);
 	}
 }
 
 void zone_hash_inputs(const struct context *ctx, const struct zone_view *view, uint8_t hash[HASH_SIZE])
 {
 	const struct members *members = view->members;
-	const uint64_t generations[] = {ctx->settings_generation, members->generation, members->card_counter};
+	const uint64_t generations[] = {ctx->settings_generation, members->generation, members->card_counter,
+	        view->reachability->generation};
 	struct buffer inputs = {.max = SIZE_MAX};
 
 	buffer_append(&inputs, generations, sizeof generations);
-	for (unsigned i = 0; i < members->ranked_count; i++) {
-		if (has_public_address(members->ranked[i]))
-			append_relay_state(&inputs, ctx, view, members->ranked[i]);
-	}
 	append_delegation(&inputs, view->delegation);
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
 		append_pool_keys(&inputs, dnssec_monitor_get(view->dnssec, ctx->settings->pools[i].text));
@@ -285,26 +240,9 @@ static void add_pins(struct builder *builder, const char *owner, const struct me
 }
 
 /*
- * Adds TLSA records for the publishers' TLS keys. An attacker on the network path can forge the `_by` record
- * that identifies a publisher, so another publisher counts only if a key with a DS has signed its `_by`.
- */
-static void add_publisher_pins(struct builder *builder, const char *owner)
-{
-	const struct zone_view *view = builder->view;
-
-	add_pins(builder, owner, view->members->self);
-	for (unsigned i = 0; i < view->delegation->publisher_count && i < ZONE_PUBLISHERS_MAX; i++) {
-		const struct member *publisher = members_find(view->members, view->delegation->publishers[i]);
-
-		if (has_public_address(publisher) && pool_is_signed_by(builder->dnssec, publisher->key))
-			add_pins(builder, owner, publisher);
-	}
-}
-
-/*
  * Adds TLSA records for all MTAs that may answer at the name of `member`, so that the records stay as they
  * are while relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if
- * no relay has a key, there are no records: with only the publishers' keys, DANE senders would deliver to no
+ * no relay has a key, there are no records: with only the publisher's key, DANE senders would deliver to no
  * relay.
  */
 static void add_member_pins(struct builder *builder, const char *owner, const struct member *member)
@@ -316,48 +254,33 @@ static void add_member_pins(struct builder *builder, const char *owner, const st
 	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
 		const struct member *relay = members_find16(builder->view->members, selected.data + offset);
 
-		if (!qualifies_as_relay(relay, member))
+		if (!has_public_address(relay))
 			continue;
 		has_relay = true;
 		add_pins(builder, owner, relay);
 	}
 	if (!has_relay || builder->count > count_before)
-		add_publisher_pins(builder, owner);
+		add_pins(builder, owner, builder->view->members->self);
 }
 
 /* --- The names of members --- */
 
-/* Adds the addresses of the publishers, ours first. */
-static void add_publishers(struct builder *builder, const char *owner)
-{
-	const struct zone_view *view = builder->view;
-	unsigned end = builder->count + ZONE_PUBLISHERS_MAX;
-
-	add_address(builder, owner, &builder->ctx->settings->public4);
-	for (unsigned i = 0; i < view->delegation->publisher_count && builder->count < end; i++) {
-		const struct member *publisher = members_find(view->members, view->delegation->publishers[i]);
-
-		if (has_public_address(publisher) && !is_wrong_host(view, publisher))
-			add_address(builder, owner, &publisher->public[FAMILY_IPV4]);
-	}
-}
-
 static void add_relay_addresses(struct builder *builder, const char *owner, const struct member *member)
 {
 	struct relay_verdict verdicts[CARD_SELECTED_MAX];
-	unsigned count = zone_relays(builder->ctx, builder->view, member, verdicts);
-	bool is_any_published = false;
+	unsigned count = zone_relays(builder->view, member, verdicts);
+	bool is_any_listed = false;
 	bool do_all_have_ipv6 = true;
 
 	for (unsigned i = 0; i < count; i++) {
-		if (!relay_is_published(&verdicts[i]))
+		if (!relay_is_listed(&verdicts[i]))
 			continue;
 		add_address(builder, owner, &verdicts[i].relay->public[FAMILY_IPV4]);
-		is_any_published = true;
-		do_all_have_ipv6 &= is_reached(builder->ctx, builder->view, verdicts[i].relay, FAMILY_IPV6);
+		is_any_listed = true;
+		do_all_have_ipv6 &= is_reached(builder->view, verdicts[i].relay, FAMILY_IPV6);
 	}
-	if (!is_any_published)
-		add_publishers(builder, owner);
+	if (!is_any_listed)
+		add_address(builder, owner, &builder->ctx->settings->public4);
 	/*
 	 * The member's ingress cannot pass an IPv6 client address to its mail server. The server would see
 	 * the relay's address instead, and SPF would fail. So publish no AAAA records.
@@ -365,11 +288,11 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	if (member->card.is_ipv4_only)
 		return;
 	/*
-	 * Publish AAAA records for all relays or none (SPEC 10.8). Many senders prefer IPv6, so if only some
+	 * Publish AAAA records for all relays or none (SPEC 10.5). Many senders prefer IPv6, so if only some
 	 * relays had it, they would get most of the mail.
 	 */
 	for (unsigned i = 0; i < count && do_all_have_ipv6; i++) {
-		if (relay_is_published(&verdicts[i]))
+		if (relay_is_listed(&verdicts[i]))
 			add_address(builder, owner, &verdicts[i].relay->public[FAMILY_IPV6]);
 	}
 }
@@ -380,21 +303,24 @@ static bool is_exit(const struct builder *builder, const struct member *member)
 	if (!has_public_address(member) || !member->card.relays || !member->card.offers_outbound)
 		return false;
 	return (!member->in_grace_period && !member->card.has_dynamic_address) ||
-	       is_reached(builder->ctx, builder->view, member, FAMILY_IPV4);
+	       is_reached(builder->view, member, FAMILY_IPV4);
 }
 
-/* Adds the MX records and the SPF record of `member`. Both list its exits (outbound relays). */
+/*
+ * Adds the MX records and the SPF record of `member`. Both list its exits (outbound relays). Only a relay
+ * that it selects can be one: a friend's own flag must not let that friend pass SPF.
+ */
 static void add_exits(struct builder *builder, const char *owner, const struct member *member)
 {
 	const struct member *exits[ZONE_EXITS_MAX];
-	struct bytes friends = member->card.friends;
+	struct bytes selected = member->card.selected;
 	struct zone_record *record;
 	unsigned count = 0;
 
-	for (size_t offset = 0; offset < friends.length && count < ZONE_EXITS_MAX; offset += KEY_SIZE) {
-		const struct member *friend = members_find(builder->view->members, friends.data + offset);
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const struct member *friend = members_find16(builder->view->members, selected.data + offset);
 
-		if (friend == NULL || friend == member || !member_names(friend, member->key) ||
+		if (friend == NULL || friend == member || !members_are_friends(friend, member) ||
 		        !is_exit(builder, friend))
 			continue;
 		exits[count++] = friend;
@@ -469,7 +395,6 @@ static bool has_glue(const struct builder *builder, const char *host)
 /* Adds the relays' host names, and SRV records for those with the greatest shares (trust_graph.h). */
 static void add_hosts(struct builder *builder)
 {
-	const struct context *ctx = builder->ctx;
 	const struct zone_view *view = builder->view;
 	unsigned srv_count = 0;
 
@@ -477,20 +402,18 @@ static void add_hosts(struct builder *builder)
 		const struct member *relay = view->members->ranked[i];
 		struct name host;
 
-		if (!claims_host_name(relay) ||
-		        (relay->card.has_dynamic_address && !is_reached(ctx, view, relay, FAMILY_IPV4)))
+		if (!claims_host_name(relay) || !may_be_listed(view, relay))
 			continue;
 		host = host_name(builder, relay);
 		if (!member_is_self(relay) && is_contested(builder, relay, host.text))
 			continue;
 		if (!has_glue(builder, host.text)) {
 			add_address(builder, host.text, &relay->public[FAMILY_IPV4]);
-			if (is_reached(ctx, view, relay, FAMILY_IPV6))
+			if (is_reached(view, relay, FAMILY_IPV6))
 				add_address(builder, host.text, &relay->public[FAMILY_IPV6]);
 		}
 		add_pins(builder, tlsa_name(&host).text, relay);
-		if (srv_count < ZONE_SRV_MAX && is_up(ctx, view, relay) &&
-		        is_reached(ctx, view, relay, FAMILY_IPV4)) {
+		if (srv_count < ZONE_SRV_MAX && is_reached(view, relay, FAMILY_IPV4)) {
 			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV,
 			        host.text);
 			srv_count++;
@@ -522,6 +445,21 @@ static bool is_repeated(const struct delegation *delegation, unsigned index)
 	return false;
 }
 
+/* Adds the addresses that the parent zone has for the name server `name`. */
+static void add_glue(struct builder *builder, const char *name)
+{
+	const struct delegation *delegation = builder->view->delegation;
+
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *server = &delegation->list[i];
+
+		if (strcmp(server->name, name) != 0 || strcmp(server->pool, builder->pool) != 0)
+			continue;
+		add_address(builder, name, &server->address);
+		add_address(builder, name, &server->address6);
+	}
+}
+
 /* Adds the NS records as in the parent zone, with glue; if it has none, one for our own host name. */
 static void add_name_servers(struct builder *builder)
 {
@@ -536,7 +474,7 @@ static void add_name_servers(struct builder *builder)
 			continue;
 		add_pointer(builder, builder->pool, ZONE_NS, server->name);
 		if (is_below_pool(builder, server->name))
-			add_address(builder, server->name, &server->address);
+			add_glue(builder, server->name);
 		count++;
 	}
 	if (count > 0)
@@ -572,15 +510,11 @@ struct zone_record *zone_build(
 {
 	struct builder builder = {
 	        .ctx = ctx, .view = view, .pool = pool, .dnssec = dnssec_monitor_get(view->dnssec, pool)};
-	struct zone_record *record;
 
 	add_name_servers(&builder);
 	add_dnskeys(&builder);
-	record = add_record(&builder, name_in_pool(&builder, "_by").text, ZONE_PUBLISHER);
-	if (record != NULL)
-		memcpy(record->publisher, ctx->key, KEY_SIZE);
-	add_publishers(&builder, name_in_pool(&builder, "*").text);
-	add_publisher_pins(&builder, name_in_pool(&builder, "*").text);
+	add_address(&builder, name_in_pool(&builder, "*").text, &ctx->settings->public4);
+	add_pins(&builder, name_in_pool(&builder, "*").text, view->members->self);
 	for (unsigned i = 0; i < view->members->count; i++) {
 		if (view->members->list[i]->is_member)
 			add_member(&builder, view->members->list[i]);

@@ -4,17 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/membership/friends_clock.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 enum {
 	WARM_UP_MAX_MS = 60000,
-	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a relay has come up or gone down */
+	FAILOVER_INTERVAL_MIN_MS = 1000, /* after a change of zone_relays_digest() */
 	BUILD_INTERVAL_MIN_MS = 10000,   /* after any other input */
 	BUILD_INTERVAL_MAX_MS = 50000,
-	/* If our clock is off by less than this, our signatures are still valid for three weeks at least. */
-	CLOCK_ERROR_MAX_S = 7 * ZONE_DAY_S,
 };
 
 /* `relay` is published under the name of `member`. */
@@ -42,8 +39,7 @@ static bool contains(const struct publication *list, unsigned count, const struc
 }
 
 /* Returns, for the log, why the relay of `publication` is no longer published for its member. */
-static const char *cause_of_withdrawal(
-        const struct context *ctx, const struct zone_view *view, const struct publication *publication)
+static const char *cause_of_withdrawal(const struct zone_view *view, const struct publication *publication)
 {
 	const struct member *member = members_find(view->members, publication->member);
 	const struct member *relay = members_find(view->members, publication->relay);
@@ -54,16 +50,15 @@ static const char *cause_of_withdrawal(
 		return "member-removed";
 	if (relay == NULL || !relay->is_member)
 		return "relay-removed";
-	count = zone_relays(ctx, view, member, verdicts);
+	count = zone_relays(view, member, verdicts);
 	for (unsigned i = 0; i < count; i++) {
 		if (verdicts[i].relay == relay)
-			return exclusion_name(verdicts[i].exclusion);
+			return listing_name(verdicts[i].listing);
 	}
-	return member_selects(member, relay) ? "not-serving" : "not-selected";
+	return member_selects(member, relay) ? "no-address" : "not-selected";
 }
 
-static struct publication *list_publications(
-        const struct context *ctx, const struct zone_view *view, unsigned *count)
+static struct publication *list_publications(const struct zone_view *view, unsigned *count)
 {
 	struct publication *list = NULL;
 
@@ -71,12 +66,12 @@ static struct publication *list_publications(
 	for (unsigned i = 0; i < view->members->ranked_count; i++) {
 		const struct member *member = view->members->ranked[i];
 		struct relay_verdict verdicts[CARD_SELECTED_MAX];
-		unsigned relay_count = zone_relays(ctx, view, member, verdicts);
+		unsigned relay_count = zone_relays(view, member, verdicts);
 
 		for (unsigned k = 0; k < relay_count; k++) {
 			struct publication *publication;
 
-			if (!relay_is_published(&verdicts[k]))
+			if (!relay_is_listed(&verdicts[k]))
 				continue;
 			publication = array_add(&list, count, sizeof *publication);
 			memcpy(publication->member, member->key, KEY_SIZE);
@@ -90,7 +85,7 @@ static struct publication *list_publications(
 static void log_changes(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {
 	unsigned count;
-	struct publication *current = list_publications(ctx, view, &count);
+	struct publication *current = list_publications(view, &count);
 
 	for (unsigned i = 0; i < publisher->publication_count; i++) {
 		const struct publication *old = &publisher->publications[i];
@@ -99,7 +94,7 @@ static void log_changes(struct zone_publisher *publisher, struct context *ctx, c
 			context_event(ctx, &(struct event){.code = EVENT_RELAY_WITHDRAWN,
 			                           .member = old->member,
 			                           .relay = old->relay,
-			                           .cause = cause_of_withdrawal(ctx, view, old)});
+			                           .cause = cause_of_withdrawal(view, old)});
 	}
 	for (unsigned i = 0; i < count; i++) {
 		if (!contains(publisher->publications, publisher->publication_count, &current[i]))
@@ -140,7 +135,7 @@ static bool has_looked_up_ds(const struct context *ctx, const struct zone_view *
 	return true;
 }
 
-/* Returns true if we know enough to replace the name server's copy (SPEC 10.10). */
+/* Returns true if we know enough to replace the name server's copy (SPEC 10.6). */
 static bool is_warmed_up(const struct context *ctx, const struct zone_view *view)
 {
 	bool is_alone = ctx->settings->friend_count == 0;
@@ -156,41 +151,12 @@ static bool is_warmed_up(const struct context *ctx, const struct zone_view *view
 		has_any_card |= member_has_card(member);
 	}
 	if ((is_alone || (has_any_beacon && has_any_card)) && view->reachability->has_probed_all &&
-	        view->is_mta_known && view->delegation->seen_ms != 0 && has_looked_up_ds(ctx, view))
+	        view->delegation->seen_ms != 0 && has_looked_up_ds(ctx, view))
 		return true;
 	/* After a loss of state our zone is empty. Publish it only if no other publisher serves one. */
 	if (!is_alone && !has_any_card && is_served_by_others(ctx, view->delegation))
 		return false;
 	return ctx->now.mono_ms >= ctx->started_ms + WARM_UP_MAX_MS;
-}
-
-/* Returns true if a name server has a valid copy that was signed at about the time that our clock shows. */
-static bool is_clock_confirmed(const struct context *ctx, const struct pool_dnssec *pool)
-{
-	for (unsigned i = 0; i < pool->copy_count; i++) {
-		const struct zone_copy *copy = &pool->copies[i];
-		int64_t signed_s = copy->expires_s - ZONE_SIGNATURE_LIFETIME_S;
-
-		if (copy->status == SIGNATURE_VALID && pool_find_key(pool, copy->signer) != NULL &&
-		        llabs(ctx->now.wall_ms / 1000 - signed_s) <= CLOCK_ERROR_MAX_S)
-			return true;
-	}
-	return false;
-}
-
-/*
- * Returns true if our clock seems so wrong that resolvers might reject new signatures. It is then safer to
- * let the name server keep its old copy. The friends' clocks alone are not enough evidence, or two lying
- * friends could freeze the zone for all members.
- */
-static bool would_sign_with_wrong_clock(
-        const struct context *ctx, const struct zone_view *view, const char *pool)
-{
-	const struct pool_dnssec *dnssec = dnssec_monitor_get(view->dnssec, pool);
-	int64_t friends_time_s;
-
-	return pool_has_ds(dnssec) && !is_clock_confirmed(ctx, dnssec) &&
-	       friends_clock_differs(view->members, ctx, CLOCK_ERROR_MAX_S, &friends_time_s);
 }
 
 static bool is_renewal_due(const struct pool_zone *zone, const struct context *ctx)
@@ -244,7 +210,7 @@ static void follow_inputs(struct zone_publisher *publisher, struct context *ctx,
 void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {
 	int64_t now_ms = ctx->now.mono_ms, pause_ms;
-	uint64_t up_relays;
+	uint64_t relays_digest;
 
 	publisher->next_ms = NEVER_MS;
 	if (!may_publish(ctx, view))
@@ -255,20 +221,23 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 			publisher->next_ms = ctx->started_ms + WARM_UP_MAX_MS;
 		return;
 	}
-	up_relays = zone_up_relays_digest(ctx, view);
-	pause_ms = up_relays != publisher->up_relays ? FAILOVER_INTERVAL_MIN_MS : BUILD_INTERVAL_MIN_MS;
+	relays_digest = zone_relays_digest(view);
+	pause_ms =
+	        relays_digest != publisher->relays_digest ? FAILOVER_INTERVAL_MIN_MS : BUILD_INTERVAL_MIN_MS;
 	if (publisher->built_ms != 0 && now_ms < publisher->built_ms + pause_ms) {
 		publisher->next_ms = publisher->built_ms + pause_ms;
 		return;
 	}
-	publisher->up_relays = up_relays;
+	publisher->relays_digest = relays_digest;
 	publisher->built_ms = max_ms(now_ms, 1);
 	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
 	follow_inputs(publisher, ctx, view);
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		const char *pool = ctx->settings->pools[i].text;
 
-		if (publisher->zones[i].pending_id == 0 && !would_sign_with_wrong_clock(ctx, view, pool))
+		/* With a wrong clock, the name server's old copy is safer than a new one. */
+		if (publisher->zones[i].pending_id == 0 &&
+		        !pool_contradicts_clock(dnssec_monitor_get(view->dnssec, pool), ctx->now))
 			publish_if_changed(&publisher->zones[i], ctx, view, pool);
 	}
 }
@@ -287,7 +256,7 @@ void zone_publisher_on_result(
 
 		if (!claim_pending(&zone->pending_id, id))
 			continue;
-		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason);
+		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason.text);
 		if (is_ok) {
 			memcpy(zone->served_hash, zone->pending_hash, HASH_SIZE);
 			context_event(ctx, &(struct event){.code = EVENT_ZONE_WRITTEN,

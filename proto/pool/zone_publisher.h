@@ -3,9 +3,9 @@
  * Zone publisher: decides when the pool zones are built, hands each changed one to the agent (meshd's I/O
  * layer), and logs which relays have entered or left DNS, and why.
  *
- * After a start the name server goes on serving its last copy until we know enough (SPEC 10.10). From then on
- * the zones are rebuilt at most 1 s after a relay has come up or gone down, 10 s after any other input, and
- * every 50 s, because beacons and probes expire. A build ends at once if the hash of its inputs is unchanged.
+ * After a start the name server goes on serving its last copy until we know enough (SPEC 10.6). From then on
+ * the zones are rebuilt at most 1 s after a probe or a card changes a list, 10 s after any other input, and
+ * every 50 s, for renewals and retries. A build ends at once if the hash of its inputs is unchanged.
  *
  * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
  * has jumped. A zone is held back while our clock is so far off that senders might reject its signatures.
@@ -33,12 +33,12 @@ struct zone_publisher {
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
-	bool is_ready;                  /* the warm-up after the start is over (SPEC 10.10) */
+	bool is_ready;                  /* the warm-up after the start is over (SPEC 10.6) */
 	int64_t built_ms;               /* monotonic: the latest build; 0: none */
-	uint64_t up_relays;             /* zone_up_relays_digest() at that build */
+	uint64_t relays_digest;         /* zone_relays_digest() at that build */
 	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
 	int64_t next_ms;                /* monotonic: when zone_publisher_run() next has work */
-	char reason[REASON_SIZE];       /* why the agent has refused the latest zone; "": it has not */
+	struct reason reason;           /* why the agent has refused the latest zone; "": it has not */
 };
 
 /* Frees the memory that `publisher` owns. */

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "proto/effect.h"
+#include "proto/wire/card.h"
 
 enum {
 	ZONE_TTL_S = 60, /* of all records */
@@ -23,21 +24,19 @@ enum {
 
 	/* Bounds of the RRsets. BIND refuses a zone that has one of more than 100 records. */
 	ZONE_NS_MAX = 16,
-	ZONE_PUBLISHERS_MAX = 16, /* A records of the wildcard, and of a member without relays */
 	ZONE_SRV_MAX = 32,
-	ZONE_EXITS_MAX = 10, /* MX records (outbound relays) of a member; MTAs try no more than that */
+	ZONE_EXITS_MAX = CARD_SELECTED_MAX, /* MX records (outbound relays) of a member */
 	ZONE_SPF_ADDRESSES_MAX = 2 * ZONE_EXITS_MAX,
 };
 
 enum zone_type {
-	ZONE_ADDRESS,   /* A or AAAA: `address` */
-	ZONE_NS,        /* `target` */
-	ZONE_MX,        /* `target`, preference 10 */
-	ZONE_SRV,       /* `target`, priority 0, weight 1, port 25 */
-	ZONE_PUBLISHER, /* TXT: `publisher` as KEY */
-	ZONE_SPF,       /* TXT: "v=spf1", the addresses of `spf`, "-all" (RFC 7208) */
-	ZONE_TLSA,      /* `pin`, as DANE-EE, SPKI, SHA-256: 3 1 1 (RFC 7672 3.1) */
-	ZONE_DNSKEY,    /* `dnskey`, as in ds_record.h */
+	ZONE_ADDRESS, /* A or AAAA: `address` */
+	ZONE_NS,      /* `target` */
+	ZONE_MX,      /* `target`, preference 10 */
+	ZONE_SRV,     /* `target`, priority 0, weight 1, port 25 */
+	ZONE_SPF,     /* TXT: "v=spf1", the addresses of `spf`, "-all" (RFC 7208) */
+	ZONE_TLSA,    /* `pin`, as DANE-EE, SPKI, SHA-256: 3 1 1 (RFC 7672 3.1) */
+	ZONE_DNSKEY,  /* `dnskey`, as in ds_record.h */
 };
 
 /* Names are fully qualified, without the final dot. Unused bytes are zero, so records can be hashed. */
@@ -47,7 +46,6 @@ struct zone_record {
 	union {
 		struct address address;
 		char target[DOMAIN_LENGTH_MAX + 1];
-		uint8_t publisher[KEY_SIZE];
 		uint8_t pin[PIN_SIZE];
 		uint8_t dnskey[DNSKEY_SIZE];
 		struct {

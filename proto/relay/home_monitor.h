@@ -4,18 +4,14 @@
  * how its server is (SPEC 9.2).
  *
  * routes.c supplies the targets, and reads which next hops have answered.
- * queue_flush.c reads which homes have recovered. Our beacon lists the members whose homes fail (SPEC 10.4).
+ * queue_flush.c reads which homes have recovered.
  *
- * A good home is probed every minute; any other with back-off from 1 to 30 s.
- * Each member has one probe in flight, or two after home_monitor_hint(), so a home that
- * never answers delays no other.
- *
- * Effects: JOB_HOME_PROBE. Log events: EVENT_HOME_UP, EVENT_HOME_DOWN.
+ * Task: JOB_HOME_PROBE. Log events: EVENT_HOME_UP, EVENT_HOME_DOWN.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/context.h"
+#include "proto/task.h"
 
 struct home_target {
 	uint8_t member[KEY_SIZE];
@@ -27,19 +23,12 @@ struct home_target {
 struct home_state {
 	struct home_target target;
 	enum home_status status;  /* from the latest probe that ran */
-	char reason[REASON_SIZE]; /* the home's reply or the error, unless HOME_GOOD */
+	struct reason reason;     /* the home's reply or the error, unless HOME_GOOD */
 	int64_t since_ms;         /* when `status` last changed to or from HOME_GOOD */
 	struct next_hop verified; /* the latest next hop that showed a TLS key pinned in the card */
 	bool is_failing;          /* its probes have been failing for 15 s or more */
-	bool has_failed_long;     /* its probes have failed for 30 s: our beacon lists it */
 	unsigned recoveries;      /* number of times that it was found good after a possible outage */
 
-	uint64_t job_id;           /* the probe in flight; 0: none */
-	bool is_job_stale;         /* that probe went to a previous next hop */
-	uint64_t abandoned_job_id; /* an older probe that is still in flight; 0: none */
-	int64_t probed_ms;         /* when the latest probe started */
-	int64_t first_probed_ms;   /* the start of the probe that set `since_ms` */
-	int64_t next_probe_ms, backoff_ms;
 	bool may_have_failed;     /* the home may have been down since the last counted recovery */
 	int64_t next_recovery_ms; /* no recovery is counted before then, as each causes a queue flush */
 };
@@ -48,12 +37,10 @@ struct home_state {
 struct home_monitor {
 	struct home_state *list; /* sorted by member */
 	unsigned count;
-	uint8_t (*unreachable)[KEY16_SIZE]; /* sorted: the members whose homes are failing, for our beacon */
-	unsigned unreachable_count;
 	uint64_t generation; /* changes with `status`, `verified` or `is_failing` of a home */
 };
 
-/* Frees all states. Results of probes still in flight will be ignored. */
+/* Frees all states. */
 void home_monitor_fini(struct home_monitor *monitor);
 
 /* Returns the state of the member's home, or NULL if it is no target. Valid until the next non-const call. */
@@ -83,9 +70,13 @@ void home_monitor_recheck(
 /* Returns the monotonic time (ms) at which home_monitor_run() next has work, or NEVER_MS. */
 int64_t home_monitor_deadline(const struct home_monitor *monitor);
 
-/* Starts the probes that are due, and marks the homes that have failed for long enough. */
+/* Marks the homes that have failed for long enough. */
 void home_monitor_run(struct home_monitor *monitor, struct context *ctx);
 
-/* Stores the result of one JOB_HOME_PROBE, which is borrowed. */
-void home_monitor_on_result(
-        struct home_monitor *monitor, struct context *ctx, const struct job_result *result);
+/* Fills in the probe of a target. */
+bool home_monitor_prepare(
+        const struct home_monitor *monitor, struct bytes member, struct job_request *request);
+
+/* Stores the result of that probe. Returns true if the home is good. */
+bool home_monitor_on_result(struct home_monitor *monitor, struct context *ctx, struct bytes member,
+        const struct job_result *result);

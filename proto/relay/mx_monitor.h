@@ -3,39 +3,38 @@
  * MX monitor: polls the MX records of a set of domains and caches, for each,
  * which member they name.
  *
- * An MX host of the form KEY16.POOL is the only proof that a domain belongs to
+ * An MX host whose first label is its KEY16 is the only proof that a domain belongs to
  * a member (SPEC 8.2). routes.c decides from this cache whose mail to accept,
  * and path_check.c whether our own MX is right. This module decides neither.
  *
- * Polling (SPEC 8.5):
+ * Polling (SPEC 8.4):
  *   new domain, or mx_monitor_refresh()   now, then every 2 min for 1 h
  *   the verdict or the owner changed      every 2 min for 1 h
  *   after that                            hourly; our own domains every 2 min
  *   lookup failed                         back off from 1 min to 1 h;
  *                                         our own domains every minute
  *
- * When more lookups are due than fit into the jobs, the members that claim the domains take turns. So a
- * friend with thousands of domains whose name servers do not answer delays the other friends by one job at
- * most.
+ * The member that claims a domain owns its lookups (task.h). So a friend with thousands of domains whose
+ * name servers do not answer delays nobody else.
  *
  * Invariant (SPEC 8.4): a failed lookup never changes a verdict. A DNS outage
  * must not make a relay reject mail.
  *
- * Effects: JOB_MX_LOOKUP (32 domains per job, 4 jobs in flight).
+ * Task: JOB_MX_LOOKUP.
  * Log events: EVENT_MX_CHANGED, EVENT_MX_LOOKUP_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/context.h"
 #include "proto/membership/members.h"
+#include "proto/task.h"
 
-enum { MX_JOBS_MAX = 4, MX_DOMAINS_PER_JOB = 32, MX_PREFERRED_MAX = 3 };
+enum { MX_PREFERRED_MAX = 3 };
 
 enum mx_verdict {
 	MX_VERDICT_UNKNOWN,   /* no lookup has succeeded since the start */
-	MX_VERDICT_MEMBER,    /* at least one MX host is KEY16.POOL */
-	MX_VERDICT_ELSEWHERE, /* there are MX records, but none of that form */
+	MX_VERDICT_MEMBER,    /* at least one MX host names a member */
+	MX_VERDICT_ELSEWHERE, /* there are MX records, but none does */
 	MX_VERDICT_ABSENT,    /* no MX record; senders use the A record (RFC 5321 5.1) */
 };
 
@@ -48,6 +47,7 @@ struct mx_status {
 	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: the key that wins by SPEC 8.3 */
 	char *host;                /* the owner's MX host; without an owner, the least preferred; "": no MX */
 	uint16_t preference;       /* of `host` */
+	bool is_static;            /* there is an owner, and no MX host is the owner's name in a pool */
 	unsigned record_count;
 	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;
@@ -62,11 +62,8 @@ struct mx_status {
 	 * `last_lookup` is then MX_LOOKUP_OK.
 	 */
 	enum mx_lookup_status last_lookup;
-	char *reason; /* why it failed; else "" */
+	const struct reason *reason; /* why it failed; else empty. See reason_store() */
 
-	uint8_t claimant[KEY16_SIZE]; /* the member whose round-robin turn the lookup uses */
-	uint64_t job_id;              /* the lookup in flight; 0: none */
-	int64_t next_lookup_ms, backoff_ms;
 	int64_t fast_until_ms; /* end of polling every 2 min */
 };
 
@@ -75,10 +72,6 @@ struct mx_monitor {
 	struct mx_status *list; /* sorted by domain */
 	unsigned count;
 	uint64_t generation; /* changes with a verdict or an owner */
-
-	uint64_t jobs[MX_JOBS_MAX]; /* ids of the jobs in flight; 0: a free slot */
-	int64_t next_lookup_ms;     /* earliest due time among the domains with no lookup in flight */
-	int64_t paused_until_ms;    /* no job starts before then; limits the rate during a backlog */
 };
 
 /* A domain to be monitored. The pointers are borrowed for the call. */
@@ -88,7 +81,7 @@ struct mx_target {
 	size_t priority;         /* among the claimants of one domain, the lowest value wins */
 };
 
-/* Frees all statuses. Results of jobs still in flight will be ignored. */
+/* Frees all statuses. */
 void mx_monitor_fini(struct mx_monitor *monitor);
 
 /* Returns the cached status, or NULL if `domain` is not monitored. Valid until the next non-const call. */
@@ -97,6 +90,13 @@ const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const c
 /* Works like mx_monitor_get(), for a series of domains in ascending order; see sorted_find_next(). */
 const struct mx_status *mx_monitor_get_next(
         const struct mx_monitor *monitor, const char *domain, unsigned *position);
+
+/*
+ * Returns true, and sets `key`, if the MX host names a member (SPEC 8.3). In a pool any KEY16 does. Elsewhere
+ * only a known one does, since an ordinary label of 16 letters is a KEY16 too.
+ */
+bool mx_host_names_member(
+        const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE]);
 
 /* Returns true if the MX makes the member with `key` the owner of the domain. */
 static inline bool mx_names_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
@@ -125,15 +125,6 @@ void mx_monitor_add_domain(
  */
 void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, struct bytes domains);
 
-/* Schedules one lookup of every domain now. */
-void mx_monitor_refresh_all(struct mx_monitor *monitor, const struct context *ctx);
-
-/* Returns the monotonic time (ms) at which mx_monitor_run() next has work, or NEVER_MS. */
-int64_t mx_monitor_deadline(const struct mx_monitor *monitor);
-
-/* Starts the lookups that are due. Calling it early is harmless. */
-void mx_monitor_run(struct mx_monitor *monitor, struct context *ctx);
-
-/* Stores the result of one JOB_MX_LOOKUP, which is borrowed, and schedules the next lookups. */
-void mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
-        const struct job_result *result);
+/* Stores what `result` says of the monitored `domain`. Returns false if its lookup has failed. */
+bool mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
+        struct bytes domain, const struct job_result *result);

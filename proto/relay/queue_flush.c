@@ -45,8 +45,9 @@ static bool has_same_homes(const struct queue_flush *flush, const struct home_mo
 }
 
 /* Makes the list have one state for each monitored home, at the same index. */
-static void list_homes(struct queue_flush *flush, const struct home_monitor *homes)
+static void list_homes(struct queue_flush *flush, const struct context *ctx, const struct home_monitor *homes)
 {
+	struct subject *subjects = allocate(homes->count + 1, sizeof *subjects);
 	struct flush_state *list = allocate(homes->count + 1, sizeof *list);
 
 	for (unsigned i = 0; i < homes->count; i++) {
@@ -55,30 +56,34 @@ static void list_homes(struct queue_flush *flush, const struct home_monitor *hom
 		if (old != NULL)
 			list[i] = *old;
 		memcpy(list[i].member, homes->list[i].target.member, KEY_SIZE);
+		subjects[i] =
+		        (struct subject){.name = bytes_of(list[i].member, KEY_SIZE), .owner = list[i].member};
 	}
+	task_set_subjects(ctx, JOB_FLUSH, subjects, homes->count);
+	free(subjects);
 	free(flush->list);
 	flush->list = list;
 	flush->count = homes->count;
 }
 
 /* Requests a flush for each home that has recovered, and a queue listing when one comes up or goes down. */
-static void follow_homes(struct queue_flush *flush, const struct context *ctx,
-        const struct home_monitor *homes, struct queue_monitor *queue)
+static void follow_homes(
+        struct queue_flush *flush, const struct context *ctx, const struct home_monitor *homes)
 {
 	if (!has_same_homes(flush, homes))
-		list_homes(flush, homes);
+		list_homes(flush, ctx, homes);
 	for (unsigned i = 0; i < homes->count; i++) {
 		const struct home_state *home = &homes->list[i];
 		struct flush_state *state = &flush->list[i];
 
 		if ((state->status == HOME_GOOD) != (home->status == HOME_GOOD))
-			queue_monitor_refresh(queue, ctx->now.mono_ms + SETTLE_MS);
+			task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms + SETTLE_MS);
 		if (state->recoveries != home->recoveries) {
 			state->is_wanted = true;
 			state->wanted_ms = ctx->now.mono_ms;
 			state->backoff_ms = 0;
 			state->next_missed_ms = ctx->now.mono_ms + MISSED_FIRST_MS;
-			queue_monitor_refresh(queue, ctx->now.mono_ms);
+			task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms);
 		}
 		state->status = home->status;
 		state->recoveries = home->recoveries;
@@ -105,11 +110,9 @@ static void find_missed_outages(struct queue_flush *flush, const struct context 
 	}
 }
 
-/* Starts a JOB_FLUSH for those of the member's domains that have queued mail, if any. */
-static void start_flush(struct context *ctx, const struct routes *routes, struct queue_monitor *queue,
-        const uint8_t member[KEY_SIZE])
+bool queue_flush_prepare(struct context *ctx, const struct routes *routes, const struct queue_monitor *queue,
+        const uint8_t member[KEY_SIZE], struct job_request *request)
 {
-	struct job_request request = {.type = JOB_FLUSH};
 	uint64_t messages = 0;
 
 	for (unsigned i = 0; i < queue->count; i++) {
@@ -117,20 +120,22 @@ static void start_flush(struct context *ctx, const struct routes *routes, struct
 
 		if (routes_find_owned(routes, queued->domain, member) == NULL)
 			continue;
-		domain_list_add(&request.domains, text_bytes(queued->domain));
+		domain_list_add(&request->domains, text_bytes(queued->domain));
 		messages += queued->count;
 	}
-	if (request.domains.count == 0)
-		return;
-	context_start_job(ctx, &request);
+	if (request->domains.count == 0)
+		return false;
 	context_event(ctx, &(struct event){.code = EVENT_QUEUE_FLUSHED, .member = member, .count = messages});
-	queue_monitor_refresh(queue, ctx->now.mono_ms + SETTLE_MS);
+	task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms + SETTLE_MS);
+	return true;
 }
 
 void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
-        const struct route_maps *maps, const struct home_monitor *homes, struct queue_monitor *queue)
+        const struct route_maps *maps, const struct home_monitor *homes, const struct queue_monitor *queue)
 {
-	follow_homes(flush, ctx, homes, queue);
+	int64_t listed_ms = task_get(ctx, JOB_QUEUE, NO_SUBJECT)->attempted_ms;
+
+	follow_homes(flush, ctx, homes);
 	if (flush->queue_generation != queue->generation)
 		find_missed_outages(flush, ctx, routes, queue);
 	flush->queue_generation = queue->generation;
@@ -139,7 +144,7 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 		struct flush_state *state = &flush->list[i];
 		const struct route_owner *owner;
 
-		if (!state->is_wanted || queue->attempted_ms < state->wanted_ms)
+		if (!state->is_wanted || listed_ms < state->wanted_ms)
 			continue;
 		owner = routes_find_owner(routes, state->member);
 		/*
@@ -149,6 +154,6 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 		if (owner != NULL && owner->generation > maps->written_generation)
 			continue;
 		state->is_wanted = false;
-		start_flush(ctx, routes, queue, state->member);
+		task_refresh(ctx, JOB_FLUSH, bytes_of(state->member, KEY_SIZE));
 	}
 }

@@ -12,7 +12,7 @@
  *
  * This module has no timer. It acts on results of other modules' jobs.
  *
- * Effects: JOB_FLUSH. Log events: EVENT_QUEUE_FLUSHED.
+ * Task: JOB_FLUSH. Log events: EVENT_QUEUE_FLUSHED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -29,6 +29,10 @@ struct queue_flush {
 /* Frees the state. */
 void queue_flush_fini(struct queue_flush *flush);
 
-/* Requests the queue listings that a flush needs, and starts the flushes that are ready. */
+/* Requests the queue listings that a flush needs, and the flushes that are ready. */
 void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
-        const struct route_maps *maps, const struct home_monitor *homes, struct queue_monitor *queue);
+        const struct route_maps *maps, const struct home_monitor *homes, const struct queue_monitor *queue);
+
+/* Fills in a flush of those of the member's domains that have queued mail. Returns false if none has. */
+bool queue_flush_prepare(struct context *ctx, const struct routes *routes, const struct queue_monitor *queue,
+        const uint8_t member[KEY_SIZE], struct job_request *request);

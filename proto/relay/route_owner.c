@@ -46,13 +46,9 @@ struct next_hop route_owner_wanted_next_hop(
 static bool charge_change(struct route_owner *owner, int64_t now_ms, const struct next_hop *wanted)
 {
 	bool is_new_port = wanted->home.port != owner->next_hop.home.port;
-	int64_t paid_off_ms = max_ms(owner->rate_limit_ms, now_ms) +
-	                      (is_new_port ? PORT_CHANGE_COST_MS : PIN_CHANGE_COST_MS);
+	int64_t cost_ms = is_new_port ? PORT_CHANGE_COST_MS : PIN_CHANGE_COST_MS;
 
-	if (paid_off_ms > now_ms + CHANGE_BURST_MS)
-		return false;
-	owner->rate_limit_ms = paid_off_ms;
-	return true;
+	return token_bucket_admit(&owner->changes, now_ms, cost_ms, CHANGE_BURST_MS);
 }
 
 bool route_owner_update_next_hop(struct route_owner *owner, struct context *ctx,

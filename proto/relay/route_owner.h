@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Route owner: what all routes of one member have in common. That is its one
- * next hop (SPEC 8.10) and its queue quota (SPEC 8.12).
+ * next hop (SPEC 8.8) and its queue quota (SPEC 8.12).
  *
  * A changed next hop is used only after it has answered a probe, because a firewall may still block it.
  * Changes that a card causes are rate-limited: each rewrites the MTA's lookup tables, and the MTA limits its
@@ -14,6 +14,7 @@
 
 #include "proto/relay/home_monitor.h"
 #include "proto/relay/route_policy.h"
+#include "proto/util/token_bucket.h"
 
 struct route_owner {
 	uint8_t member[KEY_SIZE];
@@ -21,8 +22,7 @@ struct route_owner {
 	 * For the MTA's tables; without pins it is unknown, and the tables keep the next hop that they have.
 	 */
 	struct next_hop next_hop;
-	/* Monotonic: rate limit of next-hop changes (GCRA); each change moves this time ahead. */
-	int64_t rate_limit_ms;
+	struct token_bucket changes; /* limits how often the next hop changes */
 	unsigned route_count;
 	uint64_t generation; /* of the route table, when its next hop or one of its routes last changed */
 

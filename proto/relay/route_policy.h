@@ -15,7 +15,7 @@
 #include "proto/wire/message.h"
 
 /*
- * A lease says until when a route accepts mail (SPEC 8.7). The times are wall-clock seconds, because a lease
+ * A lease says until when a route accepts mail (SPEC 8.5). The times are wall-clock seconds, because a lease
  * outlasts restarts.
  */
 struct lease {
@@ -25,7 +25,7 @@ struct lease {
 };
 
 /*
- * Sets `out` to the next hop for `member` (SPEC 8.10): the address from our
+ * Sets `out` to the next hop for `member` (SPEC 8.8): the address from our
  * `friends` file, with port and pins from its card. Our own ingress is at 127.0.0.1, so it needs no VPN.
  *
  * Returns false, and leaves `out` alone, if the friendship is not mutual, the
@@ -41,7 +41,7 @@ enum accept_status route_policy_check_member(const struct context *ctx, const st
 
 /*
  * Decides whether `domain` belongs to `member`: by the operator's static route
- * (SPEC 8.6), else by its MX (SPEC 8.2). `mx` is NULL if it is not monitored.
+ * (SPEC 8.2), else by its MX (SPEC 8.3). `mx` is NULL if it is not monitored.
  * Returns ACCEPT_OK or one of ACCEPT_MX_*.
  */
 enum accept_status route_policy_check_domain(const struct context *ctx, const struct mx_status *mx,
@@ -49,8 +49,8 @@ enum accept_status route_policy_check_domain(const struct context *ctx, const st
 
 /*
  * Returns true if our MTA can deliver mail for `domain`, whose MX names `member`, by an ordinary MX lookup
- * (SPEC 8.8). The member must claim the domain and have a relay other than this one. Without a relay, its DNS
- * name resolves to the publishers (SPEC 10.9), which may include us; and an MTA that finds itself as the MX
+ * (SPEC 8.6). The member must claim the domain and have a relay other than this one. Without a relay, its DNS
+ * name resolves to the publishers (SPEC 10.5), which may include us; and an MTA that finds itself as the MX
  * bounces the mail as a loop.
  */
 bool route_policy_can_deliver_by_mx(

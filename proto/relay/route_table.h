@@ -31,7 +31,7 @@ struct routes {
 	unsigned count;
 	struct route_owner *owners; /* sorted by member: those that have routes */
 	unsigned owner_count;
-	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.14) */
+	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.1) */
 	unsigned serves_count;
 	uint64_t generation; /* changes whenever the MTA's lookup tables must be rewritten */
 

@@ -87,7 +87,7 @@ static bool is_fully_closed(const struct pass *pass, const struct route *route)
 /*
  * Returns true if deleting the route now could bounce mail. An MTA process that has cached a recipient still
  * accepts it, and without a route the mail is sent to the domain's MX. If we are a publisher, that MX can
- * resolve to us (SPEC 10.9), and the MTA bounces the mail as a loop.
+ * resolve to us (SPEC 10.5), and the MTA bounces the mail as a loop.
  */
 static bool may_loop(const struct pass *pass, const struct route *route)
 {
@@ -144,7 +144,7 @@ static bool is_released(const struct pass *pass, const struct route *route)
 
 /*
  * Begins or continues to hold queued mail before it goes to `successor`, the member that the MX now names
- * (SPEC 8.8). Returns true while the hold lasts.
+ * (SPEC 8.6). Returns true while the hold lasts.
  */
 static bool hold_for_successor(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
 {
@@ -219,7 +219,7 @@ static bool is_claimed_by_a_served_friend(const struct pass *pass, const char *d
 }
 
 /*
- * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.16). Only the MX can
+ * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.2). Only the MX can
  * give us a route of somebody else: a mistaken claim must not bring a friend's mail into our mailboxes.
  */
 static bool is_own_claim_valid(const struct pass *pass, const struct route *route, const char *domain)
@@ -321,7 +321,7 @@ static const struct member *find_friend_for(
 	return domains_contain(member->card.domains, domain) ? member : NULL;
 }
 
-/* Handles a route whose MX names `successor`, a member that we don't serve for this domain (SPEC 8.8). */
+/* Handles a route whose MX names `successor`, a member that we don't serve for this domain (SPEC 8.6). */
 static void follow_mx(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
 {
 	const struct members *members = pass->inputs->members;
@@ -346,7 +346,7 @@ static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE
 }
 
 /*
- * Keeps the route open until its lease ends (SPEC 8.7), or for as long as the MX is unknown. Renews the lease
+ * Keeps the route open until its lease ends (SPEC 8.5), or for as long as the MX is unknown. Renews the lease
  * while the MX is unknown, or names the owner and we still serve the owner.
  */
 static void run_out_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
@@ -629,6 +629,7 @@ static void set_queue_domains(const struct pass *pass)
 	for (unsigned i = 0; i < routes->count; i++)
 		domains[i] = routes->list[i].domain;
 	queue_monitor_set_domains(pass->inputs->queue, domains, routes->count);
+	task_want(pass->ctx, JOB_QUEUE, NO_SUBJECT);
 	free(domains);
 }
 

@@ -9,18 +9,18 @@
  * Instead, a route goes from the open states on the left to a closed one, in which new mail is
  * deferred:
  *
- *                   lease over (SPEC 8.7)
+ *                   lease over (SPEC 8.5)
  *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
  *   OVER_QUOTA                                            +------------> DELETED
  *   PAUSED       ----------------------------> ON_HOLD ---+  queued
  *                   the MX names another member,
- *                   or the owner is blocked (SPEC 8.8)
+ *                   or the owner is blocked (SPEC 8.6)
  *
  * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
  * minutes of forged DNS don't give away two weeks of mail. Postfix can't route new mail apart from old mail,
  * so new mail is deferred meanwhile, at the relays that have some queued.
  *
- * We are the owner of the routes to our own ingress (SPEC 8.16), and differ from a friend in one way: our
+ * We are the owner of the routes to our own ingress (SPEC 8.2), and differ from a friend in one way: our
  * claim needs no MX, because the domain's old MX leads to this machine too.
  *
  * A full pass checks every claim: once a minute, and after new settings. The passes between check only the

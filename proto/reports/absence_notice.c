@@ -6,11 +6,7 @@
 #include "proto/relay/persist.h"
 #include "proto/util/sorted.h"
 
-enum {
-	RUN_INTERVAL_MS = 60 * 1000,
-	/* Retries are rare: if only the final SMTP reply was lost, a retry sends the notice twice. */
-	RETRY_MS = 3600 * 1000,
-};
+enum { RUN_INTERVAL_MS = 60 * 1000 };
 
 static const struct field record_fields[] = {
         FIELD(FIELD_COPY, struct absence, member, KEY_SIZE),
@@ -40,7 +36,7 @@ static struct absence *get_or_insert(struct absence_notices *notices, const uint
 
 void absence_notices_restore(struct absence_notices *notices, struct bytes value)
 {
-	struct absence record = {.retry_ms = 0};
+	struct absence record = {.away_since_s = 0};
 
 	if (persist_decode(value, &record_schema, &record))
 		*get_or_insert(notices, record.member) = record;
@@ -68,23 +64,25 @@ static void send_address(const void *data, struct context *ctx, struct feed *fee
 	                .type = MESSAGE_ALERT_ADDRESS, .text = text_bytes(ctx->settings->alert_to)});
 }
 
-void absence_notices_on_message(struct absence_notices *notices, struct context *ctx,
-        const struct member *sender, const struct message *message)
+bool absence_notices_on_message(struct absence_notices *notices, const struct received *received)
 {
-	struct bytes address = message->text;
-	struct absence *absence = find(notices, sender->key);
+	struct context *ctx = received->ctx;
+	const struct member *sender = received->sender;
+	struct bytes address = received->message->text;
+	struct absence *absence = find(notices, received->peer->key);
 
-	if (!ctx->settings->relay || !member_is_friend(sender))
-		return;
+	if (!ctx->settings->relay || sender == NULL || !member_is_friend(sender))
+		return false;
 	if (mail_address_check((const char *)address.data, address.length) != RESULT_OK)
 		address = text_bytes("");
 	if (bytes_equal(address, text_bytes(absence != NULL ? absence->address : "")))
-		return;
+		return false;
 	absence = get_or_insert(notices, sender->key);
 	memcpy(absence->address, address.data, address.length);
 	absence->address[address.length] = '\0';
 	persist(ctx, absence);
 	context_event(ctx, &(struct event){.code = EVENT_ALERT_ADDRESS_CHANGED, .member = sender->key});
+	return true;
 }
 
 /* --- The notices --- */
@@ -154,19 +152,18 @@ static bool is_expiry_notice_due(const struct absence *absence, uint64_t now_s, 
 	return left_s <= lead_s && now_s >= absence->sent_s[NOTICE_EXPIRING] + EXPIRY_INTERVAL_S;
 }
 
-static void start_if_due(struct absence_notices *notices, struct context *ctx, const struct absence *absence,
-        const struct routes *routes, const struct route_inputs *inputs)
+/* Returns true if a notice is due, and sets its kind and its duration. */
+static bool find_due_notice(const struct context *ctx, const struct absence *absence,
+        const struct routes *routes, const struct route_inputs *inputs, struct absence_request *notice)
 {
 	const struct member *member = members_find(inputs->members, absence->member);
 	const struct home_state *home = home_monitor_get(inputs->homes, absence->member);
-	struct job_request request = {.type = JOB_ABSENCE_NOTICE};
-	struct absence_request *notice = &request.absence;
 	uint64_t now_s = wall_s(ctx);
 	int64_t left_s = time_left_s(routes, inputs->queue, absence->member, now_s);
 	unsigned rank;
 
-	if (member == NULL || home == NULL || ctx->now.mono_ms < absence->retry_ms)
-		return;
+	if (member == NULL || home == NULL || ctx->settings->observe || absence->address[0] == '\0')
+		return false;
 	rank = our_rank(ctx, inputs->members, member);
 	if (home->is_failing && is_away_notice_due(absence, now_s, rank))
 		*notice = (struct absence_request){
@@ -174,12 +171,23 @@ static void start_if_due(struct absence_notices *notices, struct context *ctx, c
 	else if (is_expiry_notice_due(absence, now_s, rank, left_s))
 		*notice = (struct absence_request){.kind = NOTICE_EXPIRING, .duration_s = (uint64_t)left_s};
 	else
-		return;
-	memcpy(notice->name, settings_friend(ctx->settings, absence->member)->name, sizeof notice->name);
+		return false;
+	return true;
+}
+
+bool absence_notices_prepare(struct absence_notices *notices, const struct context *ctx,
+        const struct routes *routes, const struct route_inputs *inputs, const uint8_t member[KEY_SIZE],
+        struct job_request *request)
+{
+	struct absence *absence = find(notices, member);
+	struct absence_request *notice = &request->absence;
+
+	if (absence == NULL || !find_due_notice(ctx, absence, routes, inputs, notice))
+		return false;
+	memcpy(notice->name, settings_friend(ctx->settings, member)->name, sizeof notice->name);
 	memcpy(notice->address, absence->address, sizeof notice->address);
-	memcpy(notices->job_member, absence->member, KEY_SIZE);
-	notices->job_kind = notice->kind;
-	notices->job_id = context_start_job(ctx, &request);
+	absence->job_kind = notice->kind;
+	return true;
 }
 
 static void drop_former_friends(struct absence_notices *notices, struct context *ctx)
@@ -215,6 +223,9 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
 	notices->next_run_ms = ctx->now.mono_ms + RUN_INTERVAL_MS;
 	for (unsigned i = 0; i < notices->count; i++) {
 		struct absence *absence = &notices->list[i];
+		struct subject friend = {
+		        .name = bytes_of(absence->member, KEY_SIZE), .owner = absence->member};
+		struct absence_request notice;
 
 		/*
 		 * Until our MTA has first been probed, homes may not be monitored yet. That must not count as
@@ -222,25 +233,24 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
 		 */
 		if (inputs->mta->is_known)
 			follow_home(absence, ctx, home_monitor_get(inputs->homes, absence->member));
-		if (notices->job_id == 0 && !ctx->settings->observe && absence->address[0] != '\0')
-			start_if_due(notices, ctx, absence, routes, inputs);
+		if (!find_due_notice(ctx, absence, routes, inputs, &notice))
+			continue;
+		task_add_subject(ctx, JOB_ABSENCE_NOTICE, &friend);
+		task_want(ctx, JOB_ABSENCE_NOTICE, friend.name);
 	}
 }
 
-void absence_notices_on_result(
-        struct absence_notices *notices, struct context *ctx, const struct job_result *result)
+bool absence_notices_on_result(struct absence_notices *notices, struct context *ctx,
+        const uint8_t member[KEY_SIZE], const struct job_result *result)
 {
-	struct absence *absence = find(notices, notices->job_member);
+	struct absence *absence = find(notices, member);
 
-	if (!claim_pending(&notices->job_id, result->id) || absence == NULL)
-		return;
-	if (result->error != JOB_OK) { /* the agent logs it */
-		absence->retry_ms = ctx->now.mono_ms + RETRY_MS;
-		return;
-	}
-	absence->sent_s[notices->job_kind] = wall_s(ctx);
+	if (absence == NULL || result->error != JOB_OK) /* the agent logs a failure */
+		return false;
+	absence->sent_s[absence->job_kind] = wall_s(ctx);
 	persist(ctx, absence);
 	context_event(ctx, &(struct event){.code = EVENT_ABSENCE_NOTICE,
 	                           .member = absence->member,
-	                           .cause = notice_kind_names[notices->job_kind]});
+	                           .cause = notice_kind_names[absence->job_kind]});
+	return true;
 }

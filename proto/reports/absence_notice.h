@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Absence notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.17). This module
+ * Absence notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.14). This module
  * implements both sides. As a member it sends its `alert_to` address to its relays. As a relay it keeps the
  * addresses of its friends, and decides when to mail them a notice.
  *
@@ -11,7 +11,7 @@
  * A friend can name anybody's address. So the text is fixed, and the limits are per friend: no
  * new address, outage or restart resets them.
  *
- * Effects: JOB_ABSENCE_NOTICE (one in flight); EFFECT_SEND; EFFECT_PERSIST.
+ * Task: JOB_ABSENCE_NOTICE. Effects: EFFECT_SEND; EFFECT_PERSIST.
  * Log events: EVENT_ALERT_ADDRESS_CHANGED, EVENT_ABSENCE_NOTICE.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -39,7 +39,7 @@ struct absence {
 	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
 	uint64_t away_since_s;              /* since when its home is down; 0: it is up */
 	uint64_t sent_s[NOTICE_KINDS];
-	int64_t retry_ms; /* monotonic, not persisted: no notice before then */
+	enum notice_kind job_kind; /* of the notice in flight; not persisted */
 };
 
 /* All zeroes is a valid state without friends. */
@@ -47,10 +47,6 @@ struct absence_notices {
 	struct absence *list; /* sorted by member */
 	unsigned count;
 	int64_t next_run_ms; /* monotonic */
-
-	uint64_t job_id; /* the notice in flight; 0: none */
-	uint8_t job_member[KEY_SIZE];
-	enum notice_kind job_kind;
 
 	struct feeds feeds; /* sends our own alert address to our relays */
 };
@@ -61,17 +57,22 @@ void absence_notices_fini(struct absence_notices *notices);
 /* Restores a record of kind PERSIST_ABSENCE. A damaged one is ignored. */
 void absence_notices_restore(struct absence_notices *notices, struct bytes value);
 
-/* Stores the address in an ALERT_ADDRESS message, if this server is a relay and `sender` its friend. */
-void absence_notices_on_message(struct absence_notices *notices, struct context *ctx,
-        const struct member *sender, const struct message *message);
+/* Stores the address in an ALERT_ADDRESS message, if this server is a relay and the sender its friend. */
+bool absence_notices_on_message(struct absence_notices *notices, const struct received *received);
 
 /* Returns the monotonic time (ms) at which absence_notices_run() next has work, or NEVER_MS. */
 int64_t absence_notices_deadline(const struct absence_notices *notices);
 
-/* Sends our own address where it is due, notes which homes are down, and starts a notice if one is due. */
+/* Sends our own address where it is due, notes which homes are down, and asks for the notices that are due.
+ */
 void absence_notices_run(struct absence_notices *notices, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs);
 
-/* Takes the result of JOB_ABSENCE_NOTICE, which is borrowed. */
-void absence_notices_on_result(
-        struct absence_notices *notices, struct context *ctx, const struct job_result *result);
+/* Fills in the notice to `member`. Returns false if none is due any more. */
+bool absence_notices_prepare(struct absence_notices *notices, const struct context *ctx,
+        const struct routes *routes, const struct route_inputs *inputs, const uint8_t member[KEY_SIZE],
+        struct job_request *request);
+
+/* Records that the notice was sent. Returns false if it was not. */
+bool absence_notices_on_result(struct absence_notices *notices, struct context *ctx,
+        const uint8_t member[KEY_SIZE], const struct job_result *result);

@@ -1,36 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/reports/local_recipients.h"
 
-enum { LISTING_INTERVAL_MS = 60 * 1000 };
-
 void local_recipients_fini(struct local_recipients *local)
 {
 	recipient_lists_fini(&local->lists);
 	feeds_fini(&local->feeds);
 }
 
-static int64_t listing_due_ms(const struct local_recipients *local, const struct context *ctx)
+bool local_recipients_prepare(const struct context *ctx, struct job_request *request)
 {
-	return local->job_id != 0 || ctx->settings->domain_count == 0 ? NEVER_MS : local->next_listing_ms;
-}
-
-int64_t local_recipients_deadline(const struct local_recipients *local, const struct context *ctx)
-{
-	return min_ms(listing_due_ms(local, ctx), feeds_deadline(&local->feeds));
-}
-
-static void start_listing(struct local_recipients *local, struct context *ctx)
-{
-	struct job_request request = {.type = JOB_RECIPIENTS};
-
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		domain_list_add(&request.domains, text_bytes(ctx->settings->domains[i].text));
-	local->job_id = context_start_job(ctx, &request);
+		domain_list_add(&request->domains, text_bytes(ctx->settings->domains[i].text));
+	return ctx->settings->domain_count > 0;
 }
 
 static struct bytes local_parts_of(const struct recipient_list *list)
 {
-	return bytes_of(list->local_parts, list->length);
+	return text_bytes(list->local_parts);
 }
 
 static void send_lists(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
@@ -43,7 +29,8 @@ static void send_lists(const void *data, struct context *ctx, struct feed *feed,
 	for (unsigned i = 0; i < lists->count; i++) {
 		const struct recipient_list *list = &lists->lists[i];
 
-		if (list->length <= RECIPIENTS_BYTES_MAX && settings_claims(ctx->settings, list->domain))
+		if (strlen(list->local_parts) <= RECIPIENTS_BYTES_MAX &&
+		        settings_claims(ctx->settings, list->domain))
 			peer_send(peer, ctx,
 			        &(struct message){.type = MESSAGE_RECIPIENTS,
 			                .domain = text_bytes(list->domain),
@@ -61,8 +48,8 @@ void local_recipients_run(struct local_recipients *local, struct context *ctx, c
 	        .data = &local->lists,
 	};
 
-	if (ctx->now.mono_ms >= listing_due_ms(local, ctx))
-		start_listing(local, ctx);
+	if (ctx->settings->domain_count > 0)
+		task_want(ctx, JOB_RECIPIENTS, NO_SUBJECT);
 	feeds_run(&local->feeds, ctx, peers, members, &source);
 }
 
@@ -89,14 +76,10 @@ static bool lists_equal(const struct recipient_lists *a, const struct recipient_
 	return true;
 }
 
-void local_recipients_on_result(
-        struct local_recipients *local, const struct context *ctx, const struct job_result *result)
+void local_recipients_on_result(struct local_recipients *local, const struct job_result *result)
 {
 	const struct recipient_lists *listed = &result->recipients; /* empty after an error */
 
-	if (!claim_pending(&local->job_id, result->id))
-		return;
-	local->next_listing_ms = ctx->now.mono_ms + LISTING_INTERVAL_MS;
 	if (lists_equal(&local->lists, listed))
 		return;
 	recipient_lists_fini(&local->lists);

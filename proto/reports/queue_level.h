@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.9). The number of messages and
+ * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.5). The number of messages and
  * the age of the oldest are rounded down to a few coarse steps, so that the beacon rarely changes and reveals
  * no individual messages. No state, no I/O.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/reports/queue_query.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static void clear_query(struct queue_query *query)
@@ -29,13 +30,17 @@ uint32_t queue_queries_start(struct queue_queries *queries, struct context *ctx,
         const struct query_inputs *inputs, const char *address)
 {
 	uint32_t id = queries->last_id = queries->last_id % INT32_MAX + 1;
-	struct queue_query *query = &queries->slots[id % QUEUE_QUERIES_MAX];
+	uint8_t slot = (uint8_t)(id % QUEUE_QUERIES_MAX);
+	struct subject subject = {.name = bytes_of(&slot, sizeof slot), .owner = NULL};
+	struct queue_query *query = &queries->slots[slot];
 	struct message request = {.type = MESSAGE_LIST_QUEUE, .query_id = id, .text = text_bytes(address)};
 
 	clear_query(query);
 	query->id = id;
-	query->job_id = listing_start_job(ctx, inputs->routes, NULL, address);
-	if (query->job_id != 0)
+	snprintf(query->address, sizeof query->address, "%s", address);
+	task_add_subject(ctx, JOB_LIST_MESSAGES, &subject);
+	task_restart(ctx, JOB_LIST_MESSAGES, subject.name);
+	if (inputs->routes->count > 0)
 		add_answer(query, ctx->key, ANSWER_PENDING);
 	for (unsigned i = 0; i < inputs->roster->count && ctx->settings->domain_count > 0; i++) {
 		const uint8_t *relay = inputs->roster->list[i].key;
@@ -77,40 +82,51 @@ static void make_printable(char *text)
 	}
 }
 
-void queue_queries_on_message(
-        struct queue_queries *queries, const uint8_t sender[KEY_SIZE], const struct message *message)
+bool queue_queries_on_message(struct queue_queries *queries, const struct received *received)
 {
-	struct queue_answer *answer = awaited(queue_queries_get(queries, message->query_id), sender);
+	const struct message *message = received->message;
+	struct queue_answer *answer =
+	        awaited(queue_queries_get(queries, message->query_id), received->peer->key);
 	struct cursor cursor = cursor_of(message->list);
 	struct queued_message entry;
 	struct message_listing *listing;
 
 	if (answer == NULL)
-		return;
+		return false;
 	answer->state = message->has_failed ? ANSWER_FAILED : ANSWER_LISTED;
 	listing = &answer->listing;
 	listing->total = message->total;
-	while (listing->count < QUEUED_MESSAGES_MAX && queued_message_next(&cursor, &entry)) {
+	while (listing->count < QUEUED_MESSAGES_MAX &&
+	        message_next_entry(MESSAGE_QUEUE_LIST, &cursor, &entry)) {
 		make_printable(entry.id);
 		make_printable(entry.sender);
 		make_printable(entry.recipient);
-		make_printable(entry.reason);
+		make_printable(entry.reason.text);
 		*(struct queued_message *)array_add(&listing->list, &listing->count, sizeof entry) = entry;
 	}
+	return true;
 }
 
-void queue_queries_on_result(
-        struct queue_queries *queries, const struct context *ctx, const struct job_result *result)
+bool queue_queries_prepare(struct queue_queries *queries, const struct context *ctx,
+        const struct routes *routes, uint8_t slot, struct job_request *request)
 {
-	for (unsigned i = 0; i < QUEUE_QUERIES_MAX; i++) {
-		struct queue_query *query = &queries->slots[i];
-		struct queue_answer *answer = awaited(query, ctx->key);
+	struct queue_answer *answer = awaited(&queries->slots[slot], ctx->key);
 
-		if (answer == NULL || !claim_pending(&query->job_id, result->id))
-			continue;
-		answer->state = result->error == JOB_OK ? ANSWER_LISTED : ANSWER_FAILED;
-		answer->listing = result->messages;
-		answer->listing.list = array_copy(
-		        result->messages.list, result->messages.count, sizeof *answer->listing.list);
-	}
+	if (answer == NULL)
+		return false;
+	if (listing_prepare(routes, NULL, queries->slots[slot].address, request))
+		return true;
+	answer->state = ANSWER_LISTED; /* the last route has gone meanwhile */
+	return false;
+}
+
+void queue_queries_on_result(struct queue_queries *queries, const struct context *ctx, uint8_t slot,
+        const struct job_result *result)
+{
+	struct queue_answer *answer = awaited(&queries->slots[slot], ctx->key);
+
+	answer->state = result->error == JOB_OK ? ANSWER_LISTED : ANSWER_FAILED;
+	answer->listing = result->messages;
+	answer->listing.list =
+	        array_copy(result->messages.list, result->messages.count, sizeof *answer->listing.list);
 }

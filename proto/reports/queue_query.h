@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Queue queries: find out for the operator which messages are queued, here for friends and at our relays for
- * us (SPEC 8.19). `meshctl queue` and `meshctl trace` start a query, and poll until it has all answers.
+ * us (SPEC 8.13). `meshctl queue` and `meshctl trace` start a query, and poll until it has all answers.
  *
  * A relay's answer cannot be verified. It counts only once, and only from a relay that was asked.
  *
@@ -31,8 +31,8 @@ struct queue_answer {
 };
 
 struct queue_query {
-	uint32_t id;     /* 0: the slot is unused */
-	uint64_t job_id; /* the listing of our own queue, while it is in flight */
+	uint32_t id; /* 0: the slot is unused */
+	char address[QUEUED_ADDRESS_SIZE];
 	struct queue_answer *answers;
 	unsigned count;
 };
@@ -66,10 +66,14 @@ uint32_t queue_queries_start(struct queue_queries *queries, struct context *ctx,
  */
 const struct queue_query *queue_queries_get(const struct queue_queries *queries, uint32_t id);
 
-/* Stores a QUEUE_LIST message from the friend `sender`, if it is awaited. */
-void queue_queries_on_message(
-        struct queue_queries *queries, const uint8_t sender[KEY_SIZE], const struct message *message);
+/* Stores a QUEUE_LIST message, if it is awaited. */
+bool queue_queries_on_message(struct queue_queries *queries, const struct received *received);
 
-/* Stores a result of JOB_LIST_MESSAGES, which is borrowed. Ignores other modules' jobs. */
-void queue_queries_on_result(
-        struct queue_queries *queries, const struct context *ctx, const struct job_result *result);
+/* Fills in the listing of our own queue, whose subject is the query's slot. Returns false if none is needed.
+ */
+bool queue_queries_prepare(struct queue_queries *queries, const struct context *ctx,
+        const struct routes *routes, uint8_t slot, struct job_request *request);
+
+/* Stores the result of that listing. */
+void queue_queries_on_result(struct queue_queries *queries, const struct context *ctx, uint8_t slot,
+        const struct job_result *result);

@@ -8,8 +8,6 @@
 #include "proto/util/sorted.h"
 
 enum {
-	WRITE_INTERVAL_MS = 5 * 1000,
-	RETRY_MS = 60 * 1000,
 	SWEEP_INTERVAL_MS = 60 * 1000,
 	FRIEND_BYTES_MAX = 1024 * 1024, /* about 40,000 addresses of 25 characters */
 	TOTAL_BYTES_MAX = 16 * FRIEND_BYTES_MAX,
@@ -42,16 +40,17 @@ static struct bytes local_parts_of(const struct friend_recipients *list)
 	return bytes_of(list->local_parts, list->length);
 }
 
-/* Returns true if each line is "*" or a local part that may stand in a lookup table. */
-static bool are_valid_local_parts(struct bytes local_parts)
+/* Returns the lines that are "*" or a local part that may stand in a lookup table. The caller frees them. */
+static struct buffer valid_local_parts(struct bytes lines)
 {
-	struct bytes local_part;
+	struct buffer valid = {.max = SIZE_MAX};
+	struct bytes line;
 
-	while (domains_next(&local_parts, &local_part)) {
-		if (local_part_check((const char *)local_part.data, local_part.length) != RESULT_OK)
-			return false;
+	while (domains_next(&lines, &line)) {
+		if (local_part_check((const char *)line.data, line.length) == RESULT_OK)
+			buffer_append(&valid, line.data, line.length + 1);
 	}
-	return local_parts.length == 0;
+	return valid;
 }
 
 /* Returns the size of a list in the MTA's tables, where each entry repeats the domain. */
@@ -119,10 +118,13 @@ void recipient_maps_restore(struct recipient_maps *maps, struct bytes value)
 	struct stored_recipients stored;
 	struct domain_name domain;
 
-	if (!persist_decode(value, &recipients_schema, &stored) || !are_valid_local_parts(stored.local_parts))
+	if (!persist_decode(value, &recipients_schema, &stored))
 		return;
+	struct buffer valid = valid_local_parts(stored.local_parts);
+
 	domain = domain_name_of(stored.domain);
-	put_list(maps, &domain, stored.member, stored.local_parts)->is_persisted = true;
+	put_list(maps, &domain, stored.member, buffer_bytes(&valid))->is_persisted = true;
+	buffer_fini(&valid);
 }
 
 /*
@@ -148,24 +150,23 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
         const struct member *sender, const struct message *message)
 {
 	struct domain_name domain = domain_name_of(message->domain);
-	struct event rejection = {
-	        .code = EVENT_MESSAGE_REJECTED, .member = sender->key, .domain = domain.text};
 
 	/* Ignore the list without logging: members send their lists even before their MX names them. */
 	if (routes_find_owned(routes, domain.text, sender->key) == NULL)
 		return;
+	struct buffer valid = valid_local_parts(message->text);
 
-	if (!are_valid_local_parts(message->text)) {
-		rejection.cause = "bad-recipient";
-	} else if (!list_fits(maps, ctx->settings, sender->key, domain.text, message->text)) {
-		rejection.cause = "too-many-recipients";
-	} else {
-		put_list(maps, &domain, sender->key, message->text)->expires_ms =
+	if (list_fits(maps, ctx->settings, sender->key, domain.text, buffer_bytes(&valid))) {
+		put_list(maps, &domain, sender->key, buffer_bytes(&valid))->expires_ms =
 		        ctx->now.mono_ms + FEED_EXPIRY_MS;
-		return;
+	} else {
+		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
+		                           .member = sender->key,
+		                           .domain = domain.text,
+		                           .cause = "too-many-recipients"});
+		delete_list(maps, ctx, domain.text); /* the old list would defer the mail of new users */
 	}
-	context_event(ctx, &rejection);
-	delete_list(maps, ctx, domain.text); /* the old list would defer the mail of new users */
+	buffer_fini(&valid);
 }
 
 /*
@@ -201,21 +202,18 @@ static void sweep(struct recipient_maps *maps, struct context *ctx, const struct
 	maps->next_sweep_ms = ctx->now.mono_ms + SWEEP_INTERVAL_MS;
 }
 
-/*
- * Starts writing all lists to the MTA's tables. Changed lists are persisted only here, so that writes to the
- * state DB are rate-limited too.
- */
-static void start_write(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
-        const struct recipient_lists *own)
+/* Changed lists are persisted only here, so that writes to the state DB are rate-limited too. */
+bool recipient_maps_prepare(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
+        const struct recipient_lists *own, struct job_request *request)
 {
-	struct job_request request = {.type = JOB_RECIPIENT_MAPS};
-
+	if (!settings_has_relay_mta(ctx->settings) || ctx->settings->observe)
+		return false;
 	for (unsigned i = 0; i < maps->count; i++) {
 		struct friend_recipients *list = &maps->list[i];
 		struct stored_recipients stored = {
 		        text_bytes(list->domain), list->member, local_parts_of(list)};
 
-		recipient_lists_add(&request.recipients, list->domain, stored.local_parts);
+		recipient_lists_add(&request->recipients, list->domain, stored.local_parts);
 		if (!list->is_persisted)
 			persist_put(ctx, PERSIST_RECIPIENTS, stored.domain, &recipients_schema, &stored);
 		list->is_persisted = true;
@@ -225,22 +223,15 @@ static void start_write(struct recipient_maps *maps, struct context *ctx, const 
 
 		if (routes_find_owned(routes, list->domain, ctx->key) != NULL)
 			recipient_lists_add(
-			        &request.recipients, list->domain, bytes_of(list->local_parts, list->length));
+			        &request->recipients, list->domain, text_bytes(list->local_parts));
 	}
-	maps->job_id = context_start_job(ctx, &request);
 	maps->needs_write = false;
+	return true;
 }
 
-static int64_t write_due_ms(const struct recipient_maps *maps, const struct context *ctx)
+int64_t recipient_maps_deadline(const struct recipient_maps *maps)
 {
-	bool has_maps = settings_has_relay_mta(ctx->settings) && !ctx->settings->observe;
-
-	return has_maps && maps->needs_write && maps->job_id == 0 ? maps->next_write_ms : NEVER_MS;
-}
-
-int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct context *ctx)
-{
-	return min_ms(write_due_ms(maps, ctx), maps->count > 0 ? maps->next_sweep_ms : NEVER_MS);
+	return maps->count > 0 ? maps->next_sweep_ms : NEVER_MS;
 }
 
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
@@ -253,26 +244,21 @@ void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const 
 	maps->own_generation = own_generation;
 	if (maps->routes_generation != routes->generation || ctx->now.mono_ms >= maps->next_sweep_ms)
 		sweep(maps, ctx, peers, members, routes);
-	if (ctx->now.mono_ms >= write_due_ms(maps, ctx))
-		start_write(maps, ctx, routes, &own->lists);
+	if (maps->needs_write)
+		task_want(ctx, JOB_RECIPIENT_MAPS, NO_SUBJECT);
 }
 
-void recipient_maps_on_result(
-        struct recipient_maps *maps, struct context *ctx, const struct job_result *result)
+bool recipient_maps_on_result(
+        struct recipient_maps *maps, struct context *ctx, const struct observation *seen)
 {
-	bool is_failing = result->error != JOB_OK;
-
-	if (!claim_pending(&maps->job_id, result->id))
-		return;
-	if (!is_failing)
+	if (seen->failures == 0)
 		context_event(ctx,
 		        &(struct event){
 		                .code = EVENT_MAPS_WRITTEN, .cause = "recipients", .count = maps->count});
-	else if (!maps->is_failing)
+	else if (seen->failures == 1)
 		context_event(ctx,
 		        &(struct event){
-		                .code = EVENT_MAPS_FAILED, .cause = "recipients", .reason = result->reason});
-	maps->is_failing = is_failing;
-	maps->needs_write |= is_failing;
-	maps->next_write_ms = ctx->now.mono_ms + (is_failing ? RETRY_MS : WRITE_INTERVAL_MS);
+		                .code = EVENT_MAPS_FAILED, .cause = "recipients", .reason = *seen->reason});
+	maps->needs_write |= seen->failures > 0;
+	return seen->failures == 0;
 }

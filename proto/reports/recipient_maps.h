@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Recipient maps: the recipient lists that friends have sent for their domains
- * (RECIPIENTS, SPEC 8.9), and their copy in the MTA's lookup tables. While a
+ * (RECIPIENTS, SPEC 8.10), and their copy in the MTA's lookup tables. While a
  * home is down, the MTA accepts mail only for listed recipients; for a domain
  * without a list it accepts all. The lists of our own routes are written with them, as they were last listed.
  *
@@ -13,7 +13,7 @@
  * The lists are therefore bounded by their size in the tables: 1 MiB for one friend, 16 MiB for all. A domain
  * whose list doesn't fit is treated as having no list.
  *
- * Effects: JOB_RECIPIENT_MAPS (at most every 5 s), EFFECT_PERSIST.
+ * Task: JOB_RECIPIENT_MAPS. Effects: EFFECT_PERSIST.
  * Log events: EVENT_MAPS_WRITTEN, EVENT_MAPS_FAILED, EVENT_MESSAGE_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -36,11 +36,9 @@ struct friend_recipients {
 struct recipient_maps {
 	struct friend_recipients *list; /* sorted by domain */
 	unsigned count;
-	bool is_failing; /* the latest write failed */
 
 	bool needs_write;
-	uint64_t job_id; /* the write in flight; 0: none */
-	int64_t next_write_ms, next_sweep_ms;
+	int64_t next_sweep_ms;
 	uint64_t routes_generation; /* of the route table when the lists were last checked for expiry */
 	uint64_t own_generation;    /* changes with our own lists and routes */
 };
@@ -56,12 +54,16 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
         const struct member *sender, const struct message *message);
 
 /* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
-int64_t recipient_maps_deadline(const struct recipient_maps *maps, const struct context *ctx);
+int64_t recipient_maps_deadline(const struct recipient_maps *maps);
 
-/* Drops the lists that have expired or lost their route, and starts a write if one is due. */
+/* Drops the lists that have expired or lost their route, and asks for a write if any has changed. */
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes, const struct local_recipients *own);
 
-/* Handles the result of JOB_RECIPIENT_MAPS. A failed write is retried after a minute. */
-void recipient_maps_on_result(
-        struct recipient_maps *maps, struct context *ctx, const struct job_result *result);
+/* Fills in a write of all lists, also of our `own`. Returns false if this machine has no maps. */
+bool recipient_maps_prepare(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
+        const struct recipient_lists *own, struct job_request *request);
+
+/* Logs the end of a write. Returns false if it has failed. */
+bool recipient_maps_on_result(
+        struct recipient_maps *maps, struct context *ctx, const struct observation *seen);

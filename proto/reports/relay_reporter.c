@@ -64,7 +64,7 @@ static struct queue_entry entry_of_stats(const struct queue_stats *queued)
 	        .count = queued->count,
 	        .kib = queued->kib,
 	        .oldest_s = queued->oldest_s > 0 ? (uint64_t)queued->oldest_s : 0,
-	        .reason = text_bytes(queued->reason),
+	        .reason = text_bytes(queued->reason.text),
 	        .deferral = (uint8_t)queued->deferral,
 	        .reply_code = queued->reply_code,
 	};
@@ -80,7 +80,9 @@ static struct queue_entry entry_of_probe(const struct home_state *home)
 {
 	return (struct queue_entry){
 	        .domain = text_bytes(home->target.domain),
-	        .reason = text_bytes(home->reason),
+	        .reason =
+	                text_bytes(home->reason.failure != FAILURE_NONE ? failure_names[home->reason.failure]
+	                                                                : home->reason.text),
 	        .deferral = home->status == HOME_WRONG_KEY ? DEFERRAL_CONNECTION : DEFERRAL_REPLY,
 	};
 }
@@ -96,6 +98,7 @@ static void send_queue(const struct report_source *source, struct context *ctx, 
 	        .lifetime_s = queue->lifetime_s,
 	        .quota_messages = quota.messages,
 	        .quota_mib = quota.mib,
+	        .is_home_failing = home != NULL && home->is_failing,
 	        .entries = entries};
 
 	for (unsigned i = 0; i < queue->count && message.count < LIST_ENTRIES_MAX; i++) {
@@ -106,7 +109,7 @@ static void send_queue(const struct report_source *source, struct context *ctx, 
 	if (message.count == 0 && home != NULL && is_refusing(home))
 		entries[message.count++] = entry_of_probe(home);
 	/* An empty report says that nothing is queued, so send one only after a successful queue listing. */
-	if (message.count > 0 || (queue->listed_ms != 0 && !queue->is_failing))
+	if (message.count > 0 || message.is_home_failing || (queue->listed_ms != 0 && !queue->is_failing))
 		feed_send_if_changed(feed, CHANNEL_QUEUE, ctx, peer, &message);
 }
 

@@ -63,7 +63,7 @@ static void store_refusals(
 	struct accept_entry entry;
 
 	clear_refusals(report);
-	while (accept_entry_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_ACCEPT_STATUS, &cursor, &entry)) {
 		struct domain_name domain = domain_name_of(entry.domain);
 		struct domain_refusal *refusal;
 
@@ -78,6 +78,19 @@ static void store_refusals(
 	report->refusals_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
+/* A relay whose probe of our home has got no reply sends the name of the failure instead. */
+static struct reason reason_of(const struct queue_entry *entry)
+{
+	struct reason reason = NO_REASON;
+
+	for (enum failure failure = FAILURE_NONE + 1; entry->count == 0 && failure < FAILURES; failure++) {
+		if (bytes_equal(entry->reason, text_bytes(failure_names[failure])))
+			return failure_reason(failure);
+	}
+	sanitize_text(entry->reason, reason.text);
+	return reason;
+}
+
 static void store_queued(
         struct relay_report *report, const struct context *ctx, const struct message *message)
 {
@@ -85,7 +98,7 @@ static void store_queued(
 	struct queue_entry entry;
 
 	clear_queued(report);
-	while (queue_entry_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_QUEUE, &cursor, &entry)) {
 		struct queue_stats *queued =
 		        array_add(&report->queued, &report->queued_count, sizeof *queued);
 
@@ -96,31 +109,37 @@ static void store_queued(
 		queued->deferral =
 		        entry.deferral <= DEFERRAL_CONNECTION ? (enum deferral)entry.deferral : DEFERRAL_NONE;
 		queued->reply_code = entry.reply_code;
-		sanitize_text(entry.reason, queued->reason);
+		queued->reason = reason_of(&entry);
 	}
 	report->queued_count =
 	        sorted_dedupe(report->queued, report->queued_count, sizeof *report->queued, by_name);
 	report->lifetime_s = message->lifetime_s;
+	report->is_home_failing = message->is_home_failing;
 	report->quota = (struct queue_quota){message->quota_messages, message->quota_mib};
 	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
-void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
-        const struct member *sender, const struct message *message)
+bool relay_status_on_message(struct relay_status *status, const struct received *received)
 {
+	const struct message *message = received->message;
+	struct context *ctx = received->ctx;
+	const struct member *sender = received->sender;
 	struct relay_report *report;
 
-	if (!is_our_relay(members, sender)) {
+	if (sender == NULL)
+		return false;
+	if (!is_our_relay(received->members, sender)) {
 		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
 		                           .member = sender->key,
 		                           .cause = "unsolicited-report"});
-		return;
+		return false;
 	}
 	report = sorted_get_or_insert(&status->reports, &status->report_count, sizeof *report, sender->key);
 	if (message->type == MESSAGE_ACCEPT_STATUS)
 		store_refusals(report, ctx, message);
 	else if (message->type == MESSAGE_QUEUE)
 		store_queued(report, ctx, message);
+	return true;
 }
 
 /* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */

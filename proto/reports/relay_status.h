@@ -15,7 +15,7 @@
 #pragma once
 
 #include "proto/membership/members.h"
-#include "proto/wire/message.h"
+#include "proto/peer/peers.h"
 
 struct domain_refusal {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -34,6 +34,7 @@ struct relay_report {
 	unsigned queued_count;
 	uint64_t lifetime_s;      /* for how long the relay keeps mail; 0: unknown */
 	struct queue_quota quota; /* the relay's limit on our queued mail */
+	bool is_home_failing;     /* its probes of our home fail */
 	int64_t queued_expires_ms;
 };
 
@@ -54,9 +55,8 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Stores an ACCEPT_STATUS or a QUEUE from `sender`, if it is entitled to send it. */
-void relay_status_on_message(struct relay_status *status, struct context *ctx, const struct members *members,
-        const struct member *sender, const struct message *message);
+/* Stores an ACCEPT_STATUS or a QUEUE, if its sender is entitled to send it. */
+bool relay_status_on_message(struct relay_status *status, const struct received *received);
 
 /* Returns the monotonic time (ms) at which a report next expires, or NEVER_MS. */
 int64_t relay_status_deadline(const struct relay_status *status);

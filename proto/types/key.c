@@ -135,3 +135,10 @@ bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE])
 	memcpy(out, key, KEY16_SIZE);
 	return true;
 }
+
+bool key16_parse_label(const char *host, uint8_t out[KEY16_SIZE])
+{
+	size_t length = strcspn(host, ".");
+
+	return host[length] == '.' && key16_parse(host, length, out);
+}

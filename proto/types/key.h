@@ -3,7 +3,7 @@
  * A member's identity, an Ed25519 public key, and its three written forms (SPEC 3). Pure.
  *
  *   KEY         base32(key ‖ checksum), 58 characters: in key lines, files, commands and TXT records
- *   KEY16       its first 16 characters (80 bits): the member's label in the pool zone
+ *   KEY16       its first 16 characters (80 bits): the first label of the member's MX host
  *   short form  its first 8 characters (40 bits): for display only, since it can be forged in a day
  *
  * The checksum is the first 4 bytes of BLAKE2b-256("correomesh key line" ‖ key). Base32 is that of
@@ -59,3 +59,6 @@ enum key_error key_diagnose(const char *text, size_t length);
 
 /* Parses a KEY16. Returns false, and leaves `out` unchanged, if the text is not a valid KEY16. */
 bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
+
+/* Parses the first label of a host name, which has further labels, as a KEY16. Works like key16_parse(). */
+bool key16_parse_label(const char *host, uint8_t out[KEY16_SIZE]);

@@ -1,29 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/beacon.h"
 
-enum { UNREACHABLE_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE, HEARD_SIZE_MAX = CARD_FRIENDS_MAX * HEARD_SIZE };
-
-/* The index is the key in the map. New fields go at the end (SPEC 13.4). */
+/* The index is the key in the map. New fields go at the end (SPEC 13.3). */
 static const struct field beacon_fields[] = {
         FIELD(FIELD_FIXED, struct beacon, key, KEY_SIZE),
         FIELD(FIELD_UINT, struct beacon, seq, INT64_MAX),
         FIELD(FIELD_FLAG, struct beacon, mail_up, 0),
         FIELD(FIELD_FLAG, struct beacon, draining, 0),
-        FIELD(FIELD_BIN, struct beacon, unreachable, UNREACHABLE_SIZE_MAX),
-        FIELD(FIELD_BIN, struct beacon, attested, BEACON_SIZE_MAX),
+        FIELD(FIELD_BIN, struct beacon, reached, BEACON_SIZE_MAX),
         FIELD(FIELD_UINT, struct beacon, queued_step, UINT8_MAX),
         FIELD(FIELD_UINT, struct beacon, oldest_step, UINT8_MAX),
         FIELD(FIELD_FLAG, struct beacon, is_full, 0),
-        FIELD(FIELD_BIN, struct beacon, heard, HEARD_SIZE_MAX),
 };
 
 static bool is_valid_beacon(const void *record)
 {
 	const struct beacon *beacon = record;
 
-	return sorted_set_is_valid(beacon->unreachable, KEY16_SIZE) &&
-	       sorted_set_is_valid(beacon->attested, ATTESTATION_SIZE) &&
-	       sorted_set_is_valid(beacon->heard, HEARD_SIZE);
+	return sorted_set_is_valid(beacon->reached, REACHED_ENTRY_SIZE);
 }
 
 const struct schema beacon_schema = {
@@ -47,17 +41,15 @@ bool beacon_differs(const struct beacon *previous, const struct beacon *current)
 	return previous->key == NULL || previous->mail_up != current->mail_up ||
 	       previous->draining != current->draining || previous->queued_step != current->queued_step ||
 	       previous->oldest_step != current->oldest_step || previous->is_full != current->is_full ||
-	       !bytes_equal(previous->unreachable, current->unreachable) ||
-	       !bytes_equal(previous->attested, current->attested) ||
-	       !bytes_equal(previous->heard, current->heard);
+	       !bytes_equal(previous->reached, current->reached);
 }
 
-void attestation_entry(
-        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE])
+void reached_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[REACHED_ENTRY_SIZE])
 {
 	uint8_t hash[HASH_SIZE];
 
 	document_hash(bytes_of(address->bytes, address->length), hash);
 	memcpy(out, key, KEY16_SIZE);
-	memcpy(out + KEY16_SIZE, hash, ATTESTATION_SIZE - KEY16_SIZE);
+	memcpy(out + KEY16_SIZE, hash, REACHED_ENTRY_SIZE - KEY16_SIZE);
 }

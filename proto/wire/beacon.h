@@ -2,8 +2,7 @@
  *
  * The beacon: a member's signed statement of its current health, renewed every few minutes (SPEC 4). Pure.
  *
- * A beacon cannot accuse another member (SPEC 4.7). `unreachable` only takes its own author out of DNS, and
- * `attested` and `heard` report only successes. `attested` counts only from a publisher.
+ * A beacon cannot accuse another member (SPEC 4.5), and no publisher decides anything from one.
  */
 #pragma once
 
@@ -11,24 +10,20 @@
 
 enum {
 	BEACON_SIZE_MAX = 16 * 1024,
-	ATTESTATION_SIZE = KEY16_SIZE + 4, /* a relay's KEY16, and the first 4 bytes of its address's hash */
-	/* Bytes: a prefix of a friend's key. The card of the beacon's author lists the whole key. */
-	HEARD_SIZE = 4,
+	REACHED_ENTRY_SIZE =
+	        KEY16_SIZE + 4, /* a relay's KEY16, and the first 4 bytes of its address's hash */
 };
 
-/* After beacon_decode(), `key` and the sets point into the document. */
+/* After beacon_decode(), `key` and `reached` point into the document. */
 struct beacon {
-	const uint8_t *key;       /* KEY_SIZE bytes: the author */
-	uint64_t seq;             /* wall time of signing, in ms; always increases (SPEC 4.4) */
-	bool mail_up;             /* the author's MTA answers */
-	bool draining;            /* the author is about to stop relaying */
-	struct bytes unreachable; /* set of KEY16s: members that it serves, and whose homes it cannot reach */
-	struct bytes attested; /* set of attestations: relays that passed its reachability probe (SPEC 11) */
-	uint8_t queued_step;   /* how many messages it has queued for friends, in coarse steps */
-	uint8_t oldest_step;   /* the age of the oldest queued message, in coarse steps */
-	bool is_full;          /* its queue has no space for more mail */
-	/* Set of key prefixes (HEARD_SIZE): friends that are connected to it (SPEC 7.9). */
-	struct bytes heard;
+	const uint8_t *key;   /* KEY_SIZE bytes: the author */
+	uint64_t seq;         /* wall time of signing, in ms; always increases (SPEC 4.3) */
+	bool mail_up;         /* the author's MTA answers */
+	bool draining;        /* the author is about to stop relaying */
+	struct bytes reached; /* set: the relays that it reaches as a publisher, for screens (SPEC 11.3) */
+	uint8_t queued_step;  /* how many messages it has queued for friends, in coarse steps */
+	uint8_t oldest_step;  /* the age of the oldest queued message, in coarse steps */
+	bool is_full;         /* its queue has no space for more mail */
 };
 
 /* The fields of a beacon; exported for generators of test input. */
@@ -44,6 +39,6 @@ enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[SECRET
 /* Returns true if the two differ in more than `seq`, or if `previous` is zeroed. */
 bool beacon_differs(const struct beacon *previous, const struct beacon *current);
 
-/* Writes the entry of `attested` for the relay with this KEY16, reached at `address`. */
-void attestation_entry(
-        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[ATTESTATION_SIZE]);
+/* Writes the entry of `reached` for the relay with this KEY16, reached at `address`. */
+void reached_entry(
+        const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[REACHED_ENTRY_SIZE]);

@@ -11,15 +11,11 @@ enum {
 };
 
 const char *const canary_outcome_names[CANARY_OUTCOMES] = {
-        [CANARY_UNSENT] = "unsent",
         [CANARY_UNREACHABLE] = "unreachable",
-        [CANARY_WRONG_HOST] = "wrong_host",
         [CANARY_WRONG_TLS_KEY] = "wrong_tls_key",
         [CANARY_DEFERRED] = "deferred",
         [CANARY_REFUSED] = "refused",
         [CANARY_ACCEPTED] = "accepted",
-        [CANARY_UNREPORTED] = "unreported",
-        [CANARY_ARRIVED] = "arrived",
 };
 
 struct canary_line canary_line_of(const uint8_t token[CANARY_TOKEN_SIZE])
@@ -44,9 +40,11 @@ bool canary_find_token(struct bytes message, uint8_t token[CANARY_TOKEN_SIZE])
 	return false;
 }
 
-bool canary_is_recipient(const char *mailbox)
+enum canary_kind canary_kind_of(const char *mailbox)
 {
-	static const char prefix[] = CANARY_LOCAL_PART "@";
+	static const char live[] = CANARY_LOCAL_PART "@", queued[] = CANARY_QUEUED_LOCAL_PART "@";
 
-	return strncmp(mailbox, prefix, sizeof prefix - 1) == 0;
+	if (strncmp(mailbox, live, sizeof live - 1) == 0)
+		return CANARY_KIND_LIVE;
+	return strncmp(mailbox, queued, sizeof queued - 1) == 0 ? CANARY_KIND_QUEUED : CANARY_KIND_NONE;
 }

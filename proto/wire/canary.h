@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The format of a canary: a real message that tests a relay (SPEC 11.5). It comes from the null sender, and
- * goes to CANARY_LOCAL_PART at a domain of the member, or at the member's name in the pool. Its body has one
+ * The format of a canary: a real message that tests a relay (SPEC 11.4). It comes from the null sender, and
+ * goes to one of two local parts at a domain of the member. Its body has one
  * line with an unpredictable token. Pure.
  */
 #pragma once
@@ -11,6 +11,7 @@
 #include "proto/util/bytes.h"
 
 #define CANARY_LOCAL_PART "mesh-canary"
+#define CANARY_QUEUED_LOCAL_PART CANARY_LOCAL_PART "+queue" /* asks the relay to queue it */
 
 enum {
 	CANARY_TOKEN_SIZE = 16,
@@ -19,22 +20,18 @@ enum {
 	CANARY_SCANNED_MAX = 32 * 1024,
 };
 
-/* What became of a canary. The numbers are sent in CANARY_REPORT and CANARY_VERDICT (SPEC 6.4). */
+/* What became of a canary that has not arrived. */
 enum canary_outcome {
 	CANARY_NONE,
-	CANARY_UNSENT,        /* the sender declined, or seems unable to get out by port 25 */
 	CANARY_UNREACHABLE,   /* there was no SMTP session */
-	CANARY_WRONG_HOST,    /* the server at the relay's address did not name its key */
 	CANARY_WRONG_TLS_KEY, /* the relay showed no pinned TLS key: senders that check DANE defer */
 	CANARY_DEFERRED,      /* 4xx */
 	CANARY_REFUSED,       /* 5xx */
-	CANARY_ACCEPTED,      /* 2xx. As a verdict: accepted, but it never arrived */
-	CANARY_UNREPORTED,    /* only as a verdict: it did not arrive, and the sender said nothing */
-	CANARY_ARRIVED,       /* only as a verdict */
+	CANARY_ACCEPTED,      /* 2xx */
 	CANARY_OUTCOMES
 };
 
-/* The name of each outcome in JSON, the log and the job's result, such as "wrong_host". */
+/* The name of each outcome in JSON, the log and the job's result, such as "wrong_tls_key". */
 extern const char *const canary_outcome_names[CANARY_OUTCOMES];
 
 struct canary_line {
@@ -50,5 +47,7 @@ struct canary_line canary_line_of(const uint8_t token[CANARY_TOKEN_SIZE]);
  */
 bool canary_find_token(struct bytes message, uint8_t token[CANARY_TOKEN_SIZE]);
 
-/* Returns true if the local part of `mailbox` is CANARY_LOCAL_PART. */
-bool canary_is_recipient(const char *mailbox);
+enum canary_kind { CANARY_KIND_NONE, CANARY_KIND_LIVE, CANARY_KIND_QUEUED };
+
+/* Returns the kind of canary that the local part of `mailbox` stands for. */
+enum canary_kind canary_kind_of(const char *mailbox);

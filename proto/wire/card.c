@@ -4,13 +4,36 @@
 static const struct field pin_fields[] = {{.type = FIELD_COPY, .size = PIN_SIZE}};
 const struct schema pin_schema = {SCHEMA(uint8_t[PIN_SIZE], pin_fields), .framing = FRAMING_NONE};
 
+static const struct field address_fields[] = {{.type = FIELD_ADDRESS}};
+const struct schema address_schema = {SCHEMA(struct address, address_fields), .framing = FRAMING_NONE};
+
+static const struct field mx_pins_fields[] = {
+        {.type = FIELD_ARRAY,
+                .max = PINS_MAX,
+                .element = &pin_schema,
+                .count_offset = offsetof(struct mx_pins, count)},
+};
+const struct schema mx_pins_schema = {SCHEMA(struct mx_pins, mx_pins_fields), .framing = FRAMING_NONE};
+
+static const struct field home_fields[] = {
+        FIELD(FIELD_UINT, struct home, port, UINT16_MAX),
+        ARRAY_FIELD(struct home, pins, pin_count, PINS_MAX, &pin_schema),
+};
+static const struct schema home_schema = {SCHEMA(struct home, home_fields), .framing = FRAMING_NONE};
+
+static const struct field next_hop_fields[] = {
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct next_hop, address, 0),
+        RECORD_FIELD(struct next_hop, home, &home_schema),
+};
+const struct schema next_hop_schema = {SCHEMA(struct next_hop, next_hop_fields), .framing = FRAMING_NONE};
+
 enum {
 	FRIENDS_SIZE_MAX = CARD_FRIENDS_MAX * KEY_SIZE,
 	SELECTED_SIZE_MAX = CARD_SELECTED_MAX * KEY16_SIZE,
 	SERVES_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE,
 };
 
-/* The index is the key in the map. New fields go at the end (SPEC 13.4). */
+/* The index is the key in the map. New fields go at the end (SPEC 13.3). */
 static const struct field card_fields[] = {
         FIELD(FIELD_FIXED, struct card, key, KEY_SIZE),
         FIELD(FIELD_UINT, struct card, seq, INT64_MAX),
@@ -21,7 +44,6 @@ static const struct field card_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct card, public6, 0),
         FIELD(FIELD_FLAG, struct card, relays, 0),
         FIELD(FIELD_FLAG, struct card, offers_outbound, 0),
-        FIELD(FIELD_STRING, struct card, banner, 0),
         FIELD(FIELD_BIN, struct card, friends, FRIENDS_SIZE_MAX),
         FIELD(FIELD_BIN, struct card, selected, SELECTED_SIZE_MAX),
         FIELD(FIELD_BIN, struct card, serves, SERVES_SIZE_MAX),
@@ -30,7 +52,7 @@ static const struct field card_fields[] = {
         ARRAY_FIELD(struct card, home.pins, home.pin_count, PINS_MAX, &pin_schema),
         FIELD(FIELD_BIN, struct card, vpn_key, TINC_KEY_SIZE),
         FIELD(FIELD_FLAG, struct card, is_ipv4_only, 0),
-        FIELD(FIELD_BIN, struct card, published, SELECTED_SIZE_MAX),
+        FIELD(FIELD_BIN, struct card, left_out, SELECTED_SIZE_MAX),
         FIELD(FIELD_BIN, struct card, dnskey, DNSKEY_SIZE),
         ARRAY_FIELD(struct card, mx_pins.pins, mx_pins.count, PINS_MAX, &pin_schema),
         FIELD(FIELD_STRING, struct card, software, 0),
@@ -52,9 +74,7 @@ static bool is_printable(const char *text)
 
 static bool has_valid_names(const struct card *card)
 {
-	return member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
-	       is_printable(card->software) &&
-	       (card->banner[0] == '\0' || domain_check(card->banner, strlen(card->banner)) == RESULT_OK);
+	return member_name_check(card->name, strlen(card->name)) == RESULT_OK && is_printable(card->software);
 }
 
 static bool has_valid_addresses(const struct card *card)
@@ -68,7 +88,7 @@ static bool has_valid_sets(const struct card *card)
 {
 	return sorted_set_is_valid(card->friends, KEY_SIZE) &&
 	       sorted_set_is_valid(card->selected, KEY16_SIZE) &&
-	       sorted_set_is_valid(card->published, KEY16_SIZE) &&
+	       sorted_set_is_valid(card->left_out, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains) &&
 	       domains_are_valid(card->pools);
 }

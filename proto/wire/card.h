@@ -25,7 +25,7 @@ enum {
 	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
 
-/* Which program runs the managed VPN (SPEC 3.9). VPN_OWN: none, the operator has set up the VPN. */
+/* Which program runs the managed VPN (SPEC 3.6). VPN_OWN: none, the operator has set up the VPN. */
 enum vpn_kind { VPN_OWN, VPN_TINC, VPN_WIREGUARD, VPN_KINDS };
 
 /* A member's public key in the managed VPN. Its length tells the kind. */
@@ -34,7 +34,7 @@ struct vpn_key {
 	uint8_t bytes[TINC_KEY_SIZE];
 };
 
-/* A member's ingress, at its VPN address. A card names no host (SPEC 8.10). */
+/* A member's ingress, at its VPN address. A card names no host (SPEC 8.8). */
 struct home {
 	uint16_t port; /* 0: the member has no home */
 	/* Of the member's TLS key, which is also its client key when it relays. */
@@ -48,7 +48,7 @@ struct mx_pins {
 	unsigned count; /* 0: the relay has no such key */
 };
 
-/* Where a relay delivers a friend's mail (SPEC 8.10). */
+/* Where a relay delivers a friend's mail (SPEC 8.8). */
 struct next_hop {
 	struct address address; /* from the operator's `friends` file, never from a card */
 	struct home home;       /* from the friend's card */
@@ -57,31 +57,30 @@ struct next_hop {
 /* After card_decode(), `key` and each struct bytes point into the document. For sets, see sorted_set.h. */
 struct card {
 	const uint8_t *key; /* KEY_SIZE bytes: the author */
-	uint64_t seq;       /* wall time of signing, in ms; always increases (SPEC 4.4) */
+	uint64_t seq;       /* wall time of signing, in ms; always increases (SPEC 4.3) */
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;                /* where its meshd listens */
-	struct address public4, public6;    /* where senders reach its MTA; length 0: none */
-	bool relays;                        /* it accepts inbound mail for friends */
-	bool offers_outbound;               /* it sends friends' outbound mail */
-	char banner[DOMAIN_LENGTH_MAX + 1]; /* host name in its MTA's SMTP greeting; "": unknown */
-	struct bytes friends;               /* set of keys, KEY_SIZE bytes each */
-	struct bytes selected;              /* set of KEY16s: the relays that it asks to serve it */
-	struct bytes serves;                /* set of KEY16s: the members for which it relays */
-	struct bytes domains;               /* the domains that it claims */
+	struct endpoint vpn;             /* where its meshd listens */
+	struct address public4, public6; /* where senders reach its MTA; length 0: none */
+	bool relays;                     /* it accepts inbound mail for friends */
+	bool offers_outbound;            /* it sends friends' outbound mail */
+	struct bytes friends;            /* set of keys, KEY_SIZE bytes each */
+	struct bytes selected;           /* set of KEY16s: the relays that it asks to serve it */
+	struct bytes serves;             /* set of KEY16s: the members for which it relays */
+	struct bytes domains;            /* the domains that it claims */
 	struct home home;
 	struct bytes vpn_key; /* as in struct vpn_key */
-	/* Its ingress cannot pass an IPv6 client address to its mail server (SPEC 10.8). */
+	/* Its ingress cannot pass an IPv6 client address to its mail server (SPEC 10.5). */
 	bool is_ipv4_only;
-	struct bytes published; /* set of KEY16s: those of `selected` that it wants in DNS */
-	struct bytes dnskey;    /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
+	struct bytes left_out; /* set of KEY16s: those of `selected` that it leaves out of DNS */
+	struct bytes dnskey;   /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
-	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.10) */
+	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.6) */
 	struct bytes pools;           /* names of its pool zones, encoded like `domains`; empty: none yet */
 };
 
-/* One pin, as the element of a FIELD_ARRAY. */
-extern const struct schema pin_schema;
+/* Parts of other records. They add no framing of their own. */
+extern const struct schema pin_schema, address_schema, mx_pins_schema, next_hop_schema;
 
 /* The fields of a card; exported for generators of test input. */
 extern const struct schema card_schema;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The hello: what each side says about itself in the handshake, after the proof of its key (SPEC 5.10). Pure.
+ * The hello: what each side says about itself in the handshake, after the proof of its key (SPEC 5.3). Pure.
  */
 #pragma once
 

@@ -1,61 +1,92 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The messages of a session (SPEC 6). Each is a msgpack array: its type, its fields, and for some types a
- * list of entries. One table in message.c describes them all. Pure.
+ * list of entries. The table MESSAGES describes them all. Pure.
  */
 #pragma once
 
 #include "proto/util/reason.h"
 #include "proto/wire/beacon.h"
-#include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 #include "proto/wire/queued_message.h"
 
-enum message_type {
-	/* Gossip, between any two friends. */
-	MESSAGE_HAVE = 1,   /* list: the cards that the sender holds */
-	MESSAGE_WANT = 2,   /* list: requests newer versions of these cards; each gets one MESSAGE_CARD */
-	MESSAGE_CARD = 3,   /* a card; empty in a reply if the sender has no newer one */
-	MESSAGE_BEACON = 4, /* a beacon and its age */
+/*
+ * All messages, in the order of their numbers. The columns are:
+ *
+ *  - The name, after MESSAGE_, and the number of the type. It has a bit in the hello, so it is below 64.
+ *  - The function that receives it, and its first argument; see `struct received`. Only core.c reads these.
+ *  - Its fields: VALUE(type, member of struct message, max), as in schema.h.
+ *  - The schema of its list's entries. Only message.c reads the last two columns.
+ */
+/* clang-format off */
+#define MESSAGES(X)                                                                                          \
+	/* Gossip: the cards that the sender holds, and a request for newer versions of some. */             \
+	X(HAVE, 1, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
+	X(WANT, 2, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
+	/* Each entry of a WANT gets one. The document is empty if the sender has no newer card. */          \
+	X(CARD, 3, gossip_on_message, &core->gossip,                                                         \
+	  FIELDS(VALUE(FIXED, key, KEY_SIZE), VALUE(BIN, document, CARD_SIZE_MAX)), NO_LIST)                 \
+	X(BEACON, 4, gossip_on_message, &core->gossip,                                                       \
+	  FIELDS(VALUE(BIN, document, BEACON_SIZE_MAX), VALUE(UINT, age_ms, UINT32_MAX)), NO_LIST)           \
+	                                                                                                     \
+	/* Session control: a keepalive, and why the sender is closing the session. */                       \
+	X(PING, 5, peers_on_message, &core->peers, NO_FIELDS, NO_LIST)                                       \
+	X(REFUSE, 6, peers_on_message, &core->peers, FIELDS(VALUE(ENUM, refusal, REFUSALS)), NO_LIST)        \
+	                                                                                                     \
+	/* From a relay: all mail that is queued for the member, by domain. */                               \
+	X(QUEUE, 7, relay_status_on_message, &core->relay_status,                                            \
+	  FIELDS(VALUE(UINT, lifetime_s, UINT32_MAX), VALUE(UINT, quota_messages, UINT32_MAX),               \
+	         VALUE(UINT, quota_mib, UINT32_MAX), VALUE(FLAG, is_home_failing, 0)),                       \
+	  LIST_OF(struct queue_entry,                                                                        \
+	          FIELD(FIELD_DOMAIN, struct queue_entry, domain, 0),                                        \
+	          FIELD(FIELD_UINT, struct queue_entry, count, UINT32_MAX),                                  \
+	          FIELD(FIELD_UINT, struct queue_entry, kib, UINT32_MAX),                                    \
+	          FIELD(FIELD_UINT, struct queue_entry, oldest_s, UINT32_MAX),                               \
+	          FIELD(FIELD_STR, struct queue_entry, reason, REASON_SIZE),                                 \
+	          FIELD(FIELD_UINT, struct queue_entry, deferral, UINT8_MAX),                                \
+	          FIELD(FIELD_UINT, struct queue_entry, reply_code, SMTP_CODE_MAX)))                         \
+	/* From a relay: the member's domains for which it does not accept mail, and why. */                 \
+	X(ACCEPT_STATUS, 8, on_accept_status, core, NO_FIELDS,                                               \
+	  LIST_OF(struct accept_entry,                                                                       \
+	          FIELD(FIELD_DOMAIN, struct accept_entry, domain, 0),                                       \
+	          FIELD(FIELD_ENUM, struct accept_entry, accept_status, ACCEPT_STATUSES)))                   \
+	                                                                                                     \
+	/* To a relay: check the member's MX and home now. */                                                \
+	X(REFRESH, 9, peers_on_message, &core->peers, NO_FIELDS, NO_LIST)                                    \
+	/* To a relay: the valid recipients of one domain (SPEC 8.10). */                                    \
+	X(RECIPIENTS, 10, on_recipients, core,                                                               \
+	  FIELDS(VALUE(DOMAIN, domain, 0), VALUE(STR, text, RECIPIENTS_BYTES_MAX)), NO_LIST)                 \
+	                                                                                                     \
+	/* The address from which the receiver's VPN packets come (SPEC 4.6). */                            \
+	X(SEEN_AT, 13, peers_on_message, &core->peers,                                                       \
+	  FIELDS(VALUE(OPTIONAL_ADDRESS, address, 0)), NO_LIST)                                              \
+	                                                                                                     \
+	/* To a relay: the mail address to notify while the member's home is down (SPEC 8.14). */            \
+	X(ALERT_ADDRESS, 17, absence_notices_on_message, &core->absences,                                    \
+	  FIELDS(VALUE(STR, text, MAIL_ADDRESS_MAX)), NO_LIST)                                               \
+	                                                                                                     \
+	/* A question to a relay for the queued messages of an address, and its answer (SPEC 8.13). */       \
+	X(LIST_QUEUE, 18, queue_listings_on_message, &core->listings,                                        \
+	  FIELDS(VALUE(UINT, query_id, UINT32_MAX), VALUE(STR, text, QUEUED_ADDRESS_SIZE - 1)), NO_LIST)     \
+	X(QUEUE_LIST, 19, queue_queries_on_message, &core->queries,                                          \
+	  FIELDS(VALUE(UINT, query_id, UINT32_MAX), VALUE(FLAG, has_failed, 0),                              \
+	         VALUE(UINT, total, UINT32_MAX)),                                                            \
+	  &queued_message_schema)                                                                            \
+	                                                                                                     \
+	/* The receiver has sent something invalid (SPEC 5.8). */                                           \
+	X(ERROR, 20, peers_on_message, &core->peers, FIELDS(VALUE(STR, text, REASON_SIZE)), NO_LIST)
+/* clang-format on */
 
-	/* Session control. */
-	MESSAGE_PING = 5,   /* keepalive */
-	MESSAGE_REFUSE = 6, /* why the sender is closing the session */
+#define MESSAGE_AS_TYPE(name, number, ...) MESSAGE_##name = (number),
+/* NOLINTNEXTLINE(cert-int09-c): MESSAGE_TYPES follows the last number */
+enum message_type { MESSAGES(MESSAGE_AS_TYPE) MESSAGE_TYPES };
 
-	/* From a relay to a member that it serves. */
-	MESSAGE_QUEUE = 7,         /* list: all mail that is queued for the member, by domain */
-	MESSAGE_ACCEPT_STATUS = 8, /* list: the member's domains for which it does not accept mail, and why */
-
-	/* From a member to its relays. */
-	MESSAGE_REFRESH = 9,     /* asks to check the member's MX and home now */
-	MESSAGE_RECIPIENTS = 10, /* the valid recipients of one domain (SPEC 8.9) */
-
-	/* 11 and 12 are not assigned. */
-
-	/* Between any two friends. */
-	MESSAGE_SEEN_AT = 13, /* the address from which the receiver's VPN packets come (SPEC 4.10) */
-
-	/* Canaries (SPEC 11.6, 11.9). */
-	MESSAGE_CANARY_REQUEST = 14, /* asks a friend to send a canary through a relay of the requester */
-	MESSAGE_CANARY_REPORT = 15,  /* what that relay replied; to the member that asked, and to the relay */
-	MESSAGE_CANARY_VERDICT = 16, /* to a relay: whether canaries arrive through it */
-
-	/* From a member to its relays. */
-	/* The mail address to notify while the member's home is down (SPEC 8.17). */
-	MESSAGE_ALERT_ADDRESS = 17,
-
-	/* A member's question to a relay, and its answer (SPEC 8.19). */
-	MESSAGE_LIST_QUEUE = 18, /* asks for the member's queued messages from or to an address */
-	MESSAGE_QUEUE_LIST = 19, /* list: their envelopes */
-
-	/* Between any two friends. */
-	MESSAGE_ERROR = 20, /* the receiver has sent something invalid (SPEC 5.11) */
-
-	MESSAGE_TYPES = MESSAGE_ERROR + 1
-};
+/* Every member handles the types up to this one, whatever its hello says (SPEC 5.3). */
+#define MESSAGE_LAST_MANDATORY MESSAGE_REFUSE
 
 /* Bit N is set if N is one of these types. */
-#define MESSAGE_TYPE_BITS (((UINT64_C(1) << MESSAGE_TYPES) - 1) & ~(uint64_t)(1U << 0 | 1U << 11 | 1U << 12))
+#define MESSAGE_TYPE_BITS (MESSAGES(MESSAGE_AS_BIT) 0)
+#define MESSAGE_AS_BIT(name, number, ...) UINT64_C(1) << (number) |
 
 /* Returns true if this version has a message with the number `type`. */
 static inline bool message_type_is_known(uint64_t type)
@@ -83,7 +114,7 @@ enum accept_status {
 	ACCEPT_TOO_MANY_DOMAINS = 5, /* the member has as many routes here as one friend may have */
 	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
 	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
-	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.8) */
+	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.6) */
 	ACCEPT_STATUSES = ACCEPT_ON_HOLD + 1
 };
 
@@ -106,7 +137,7 @@ struct queue_entry {
 	uint64_t kib;        /* their total size */
 	uint64_t oldest_s;   /* arrival of the oldest, in seconds since 1970 */
 	struct bytes reason; /* the home's reply or the MTA's message; not sanitised */
-	uint8_t deferral;    /* an enum deferral (proto/jobs.h), or a value of a later version */
+	uint8_t deferral;    /* an enum deferral, or a value of a later version */
 	uint16_t reply_code; /* of the home; 0: none, or not known */
 };
 
@@ -122,23 +153,22 @@ struct accept_entry {
  */
 struct message {
 	enum message_type type;
-	/* CARD: its author. CANARY_VERDICT: the canary's sender. Other CANARY_*: the tested relay. */
+	/* CARD: its author. */
 	const uint8_t *key;
 	struct bytes document; /* CARD, BEACON: signed, and not yet verified */
-	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.8) */
+	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.4) */
 	enum refusal refusal;  /* REFUSE; 0: a reason of a later version */
 	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
 	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
-	struct bytes domain;                /* RECIPIENTS, CANARY_REQUEST */
-	/* RECIPIENTS: local parts, each followed by a line feed. CANARY_*, ERROR: not sanitised.
+	bool is_home_failing;               /* QUEUE: the relay's probes of the member's home fail */
+	struct bytes domain;                /* RECIPIENTS */
+	/* RECIPIENTS: local parts, each followed by a line feed. ERROR: not sanitised.
 	 * ALERT_ADDRESS, LIST_QUEUE: the address, not checked. */
 	struct bytes text;
-	const uint8_t *token;        /* CANARY_REQUEST, CANARY_REPORT: CANARY_TOKEN_SIZE bytes */
-	enum canary_outcome outcome; /* CANARY_REPORT, CANARY_VERDICT; 0: a value unknown to this version */
-	struct address address;      /* SEEN_AT; length 0 withdraws the report */
-	uint32_t query_id;           /* LIST_QUEUE; QUEUE_LIST repeats it */
-	bool has_failed;             /* QUEUE_LIST: the queue could not be listed */
-	uint32_t total;              /* QUEUE_LIST: how many messages match, listed or not */
+	struct address address; /* SEEN_AT; length 0 withdraws the report */
+	uint32_t query_id;      /* LIST_QUEUE; QUEUE_LIST repeats it */
+	bool has_failed;        /* QUEUE_LIST: the queue could not be listed */
+	uint32_t total;         /* QUEUE_LIST: how many messages match, listed or not */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;
@@ -154,11 +184,9 @@ enum result message_read(struct bytes input, struct message *out);
 /* Appends the message. A list must have at most LIST_ENTRIES_MAX entries. */
 void message_write(struct buffer *out, const struct message *message);
 
-/* Read the next entry from cursor_of(message.list). Return false at the end. */
-bool have_next(struct cursor *cursor, struct have_entry *out);
-bool queue_entry_next(struct cursor *cursor, struct queue_entry *out);
-bool accept_entry_next(struct cursor *cursor, struct accept_entry *out);
-bool queued_message_next(struct cursor *cursor, struct queued_message *out);
+/* Reads the next entry of cursor_of(message.list), as the struct that MESSAGES names. Returns false at the
+ * end. */
+bool message_next_entry(enum message_type type, struct cursor *cursor, void *out);
 
 /* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */
 const struct schema *message_schema(enum message_type type);

@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "proto/util/assert.h"
+#include "proto/util/reason.h"
 
 enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* of the struct into which list_read() validates each entry */
 
@@ -28,6 +29,30 @@ static uint64_t load_uint(const void *member, size_t size)
 	if (size == sizeof(uint16_t))
 		return *(const uint16_t *)member;
 	return *(const uint8_t *)member;
+}
+
+uint64_t field_get_number(const struct field *field, const void *record)
+{
+	return load_uint((const uint8_t *)record + field->offset, field->size);
+}
+
+void field_set_number(const struct field *field, void *record, uint64_t number)
+{
+	store_uint((uint8_t *)record + field->offset, field->size, number);
+}
+
+unsigned field_get_count(const struct field *field, const void *record)
+{
+	return (unsigned)load_uint((const uint8_t *)record + field->count_offset, sizeof(unsigned));
+}
+
+void *field_get_entry(const struct field *field, const void *record, unsigned index)
+{
+	const uint8_t *first = (const uint8_t *)record + field->offset;
+
+	if (field->type == FIELD_LIST)
+		memcpy(&first, (const uint8_t *)record + field->offset, sizeof first);
+	return unconst(first + index * field->element->size);
 }
 
 /* --- Reading --- */
@@ -85,6 +110,7 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 		*(bool *)member = (reader_uint(reader, UINT64_MAX) & 1) != 0;
 		break;
 	case FIELD_COPY:
+	case FIELD_KEY:
 		read_copy(reader, member, field->size);
 		break;
 	case FIELD_FIXED:
@@ -102,6 +128,10 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 	case FIELD_STRING:
 		read_string(reader, member, field->size);
 		break;
+	case FIELD_REASON:
+		*(struct reason *)member = NO_REASON;
+		read_string(reader, ((struct reason *)member)->text, REASON_SIZE);
+		break;
 	case FIELD_ADDRESS:
 	case FIELD_OPTIONAL_ADDRESS:
 		*(struct address *)member = reader_address(reader, field->type == FIELD_OPTIONAL_ADDRESS);
@@ -109,11 +139,19 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 	case FIELD_ARRAY:
 		read_array(reader, field, record);
 		break;
+	case FIELD_RECORD:
+		schema_read(reader, field->element, member);
+		break;
+	case FIELD_TEXT:
+	case FIELD_LINES:
+	case FIELD_NAMES:
+	case FIELD_BUFFER:
+	case FIELD_LIST:
+		INVARIANT(false); /* an owned field in MessagePack */
 	}
 }
 
-/* Reads the header of the array or map. Returns the number of values after the known fields, keys included.
- */
+/* Reads the header of the array or map. Returns the number of values after the known fields. */
 static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 {
 	unsigned known = schema->count;
@@ -123,9 +161,15 @@ static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 	bool is_map = schema->framing == FRAMING_MAP;
 	uint64_t count = is_map ? reader_map(reader, known, UINT_MAX) : reader_array(reader, known, UINT_MAX);
 
-	if (reader->error != RESULT_OK)
-		return 0;
-	return is_map ? 2 * (count - known) : count - known;
+	return reader->error == RESULT_OK ? count - known : 0;
+}
+
+/* Reads the key of value `index`, if the schema has keys. Those of a later version also count up (SPEC 4.2).
+ */
+static void read_key(struct reader *reader, const struct schema *schema, uint64_t index)
+{
+	if (schema->framing == FRAMING_MAP && reader_uint(reader, UINT32_MAX) != index)
+		reader_fail(reader, RESULT_MALFORMED);
 }
 
 bool schema_read(struct reader *reader, const struct schema *schema, void *out)
@@ -136,13 +180,15 @@ bool schema_read(struct reader *reader, const struct schema *schema, void *out)
 	for (unsigned i = 0; i < schema->count; i++) {
 		const struct field *field = &schema->fields[i];
 
-		if (schema->framing == FRAMING_MAP && reader_uint(reader, UINT32_MAX) != i)
-			reader_fail(reader, RESULT_MALFORMED);
+		read_key(reader, schema, i);
 		read_field(reader, field, out);
 		if (field->type == FIELD_ENUM && load_uint((uint8_t *)out + field->offset, field->size) == 0)
 			is_known = false;
 	}
-	reader_skip_extensions(reader, extensions);
+	for (uint64_t i = 0; i < extensions && reader->error == RESULT_OK; i++) {
+		read_key(reader, schema, schema->count + i);
+		reader_skip_extensions(reader, 1);
+	}
 	if (reader->error == RESULT_OK && !reader->is_validated && schema->is_valid != NULL &&
 	        !schema->is_valid(out))
 		reader_fail(reader, RESULT_MALFORMED);
@@ -176,6 +222,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	const void *member = record + field->offset;
 	const struct bytes *bytes = member;
 	const struct address *address = member;
+	const struct reason *reason = member;
 
 	switch (field->type) {
 	case FIELD_UINT:
@@ -186,6 +233,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		pack_uint(out, *(const bool *)member);
 		break;
 	case FIELD_COPY:
+	case FIELD_KEY:
 		pack_bin(out, member, field->size);
 		break;
 	case FIELD_FIXED:
@@ -201,14 +249,25 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	case FIELD_STRING:
 		pack_str(out, member, strlen(member));
 		break;
+	case FIELD_REASON:
+		pack_str(out, reason->text, strlen(reason->text));
+		break;
 	case FIELD_ADDRESS:
 	case FIELD_OPTIONAL_ADDRESS:
 		pack_bin(out, address->bytes, address->length);
 		break;
 	case FIELD_ARRAY:
-		list_write(out, field->element, member,
-		        (unsigned)load_uint(record + field->count_offset, sizeof(unsigned)));
+		list_write(out, field->element, member, field_get_count(field, record));
 		break;
+	case FIELD_RECORD:
+		schema_write(out, field->element, member);
+		break;
+	case FIELD_TEXT:
+	case FIELD_LINES:
+	case FIELD_NAMES:
+	case FIELD_BUFFER:
+	case FIELD_LIST:
+		INVARIANT(false); /* an owned field in MessagePack */
 	}
 }
 

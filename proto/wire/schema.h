@@ -1,45 +1,93 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Table-driven encoding of records: documents, messages, and the entries of their lists. Pure.
+ * Schemas: the one description of each record. Pure.
  *
- * A schema lists the fields in wire order, each with its type, its bound and its position in a C struct. The
- * same table drives reading and writing, so the two cannot disagree. Reading skips the fields that a later
- * version has appended (SPEC 13.1).
+ * A schema lists the fields of a C struct, each with its name, its type, its bound and its position. The same
+ * table drives everything that is done to a record, so no two of these can disagree:
+ *	MessagePack, for peers and the state DB		this file
+ *	copying, comparing and freeing			record.h
+ *	JSON, for workers, scripts and files		store/record_json.h
+ *
+ * MessagePack has the fields in the order of the table, and reading skips those that a later version has
+ * appended (SPEC 13.1). JSON has them by name.
  */
 #pragma once
 
 #include "proto/util/alloc.h"
 #include "proto/wire/msgpack.h"
 
-/* Each comment gives the C type, then the value on the wire. Views point into the input. */
+/* Each comment gives the C type, then the value in MessagePack. */
 enum field_type {
-	FIELD_UINT,    /* any unsigned integer: 0 to `max` */
+	FIELD_UINT,    /* any integer or enum: 0 to `max` */
 	FIELD_ENUM,    /* an enum that starts at 1: below `max`. A higher value is read as 0 (SPEC 13.2) */
-	FIELD_FLAG,    /* bool: the lowest bit of an integer (SPEC 13.3) */
+	FIELD_FLAG,    /* bool: the lowest bit of an integer (SPEC 4.2) */
 	FIELD_COPY,    /* uint8_t[N]: a bin of N bytes */
-	FIELD_FIXED,   /* const uint8_t *, a view: a bin of exactly `max` bytes */
-	FIELD_BIN,     /* struct bytes, a view: a bin of up to `max` bytes */
-	FIELD_STR,     /* struct bytes, a view: a str of up to `max` bytes */
-	FIELD_DOMAIN,  /* struct bytes, a view: a str that passes domain_check() */
+	FIELD_KEY,     /* uint8_t[KEY_SIZE]: the same */
 	FIELD_STRING,  /* char[N], NUL-terminated: a str of fewer than N bytes, without NUL */
+	FIELD_REASON,  /* struct reason: its text, in the same way. Only JSON has its failure */
 	FIELD_ADDRESS, /* struct address: a bin of 4 or 16 bytes */
 	FIELD_OPTIONAL_ADDRESS, /* struct address: the same, or an empty bin */
+	FIELD_RECORD,           /* a struct of schema `element` */
 	FIELD_ARRAY,            /* an array with an unsigned count: up to `max` records of schema `element` */
+
+	/* Views point into the input. They exist only in MessagePack. */
+	FIELD_FIXED,  /* const uint8_t *: a bin of exactly `max` bytes */
+	FIELD_BIN,    /* struct bytes: a bin of up to `max` bytes */
+	FIELD_STR,    /* struct bytes: a str of up to `max` bytes */
+	FIELD_DOMAIN, /* struct bytes: a str that passes domain_check() */
+
+	/* The record owns these. They exist only in JSON, so that no peer can make us allocate. */
+	FIELD_TEXT,   /* char *: a word of up to `max` bytes */
+	FIELD_LINES,  /* char *: words, each followed by a line feed */
+	FIELD_NAMES,  /* struct domain_list: words */
+	FIELD_BUFFER, /* struct buffer: any bytes */
+	FIELD_LIST,   /* as FIELD_ARRAY, but a pointer that is grown by array_add() */
 };
 
 struct field {
+	const char *name; /* that of the member. NULL: the record is nothing but this value */
 	enum field_type type;
 	size_t offset, size; /* of the member in the struct */
 	uint64_t max;
-	const struct schema *element; /* FIELD_ARRAY only */
-	size_t count_offset;          /* FIELD_ARRAY only */
+	const struct schema *element; /* FIELD_RECORD, FIELD_ARRAY, FIELD_LIST */
+	size_t count_offset;          /* FIELD_ARRAY, FIELD_LIST */
+
+	/* The rest concerns only JSON. */
+	const char *const *keywords; /* the name of each value of an enum; NULL: that value is invalid */
+	unsigned keyword_count;
+	/* What each word must pass, such as domain_check(). Any word is printable ASCII without a blank. */
+	enum result (*check)(const char *word, size_t length);
+	bool is_optional;  /* it may be absent, null or "", and is then zero */
+	bool skips_errors; /* the entries of the list are independent: a bad one costs no other */
 };
 
-#define FIELD(type, record, member, max)                                                                     \
-	{type, offsetof(record, member), sizeof((record *)0)->member, max, NULL, 0}
-#define ARRAY_FIELD(record, member, count, max, element)                                                     \
-	{FIELD_ARRAY, offsetof(record, member), sizeof((record *)0)->member, max, element,                   \
-	        offsetof(record, count)}
+/* After `max`, each of these macros takes further members of struct field, such as `.is_optional = true`. */
+#define FIELD(field_type, record, member, /* max, */...)                                                     \
+	{.name = #member,                                                                                    \
+	        .type = field_type,                                                                          \
+	        .offset = offsetof(record, member),                                                          \
+	        .size = sizeof((record *)0)->member,                                                         \
+	        .max = __VA_ARGS__}
+#define ARRAY_FIELD(record, member, count, max, /* element, */...)                                           \
+	FIELD(FIELD_ARRAY, record, member, max, .count_offset = offsetof(record, count),                     \
+	        .element = __VA_ARGS__)
+#define LIST_FIELD(record, member, count, limit, /* element, */...)                                          \
+	{.name = #member,                                                                                    \
+	        .type = FIELD_LIST,                                                                          \
+	        .offset = offsetof(record, member),                                                          \
+	        .max = limit,                                                                                \
+	        .count_offset = offsetof(record, count),                                                     \
+	        .element = __VA_ARGS__}
+
+#define RECORD_FIELD(record, member, schema) FIELD(FIELD_RECORD, record, member, 0, .element = (schema))
+#define FLAG_FIELD(record, member) FIELD(FIELD_FLAG, record, member, 0)
+#define REASON_FIELD(record, member) FIELD(FIELD_REASON, record, member, 0, .is_optional = true)
+#define DOMAIN_FIELD(record, member) FIELD(FIELD_STRING, record, member, 0, .check = domain_check)
+#define OPTIONAL_DOMAIN_FIELD(record, member)                                                                \
+	FIELD(FIELD_STRING, record, member, 0, .check = domain_check, .is_optional = true)
+#define KEYWORDS(table) .keywords = (table), .keyword_count = ARRAY_COUNT(table)
+#define KEYWORD_FIELD(record, member, table)                                                                 \
+	FIELD(FIELD_UINT, record, member, ARRAY_COUNT(table) - 1, KEYWORDS(table))
 
 /* What encloses the fields on the wire. */
 enum framing {
@@ -58,6 +106,14 @@ struct schema {
 
 /* Initialises the first three members of a struct schema. */
 #define SCHEMA(record, table) .fields = (table), .count = ARRAY_COUNT(table), .size = sizeof(record)
+
+/* Return and set the value of a FIELD_UINT or FIELD_ENUM of `record`. */
+uint64_t field_get_number(const struct field *field, const void *record);
+void field_set_number(const struct field *field, void *record, uint64_t number);
+
+/* Return the number of entries of a FIELD_ARRAY or FIELD_LIST of `record`, and one of these entries. */
+unsigned field_get_count(const struct field *field, const void *record);
+void *field_get_entry(const struct field *field, const void *record, unsigned index);
 
 /*
  * Reads one record into `out`; an error is recorded in the reader. Returns false if a FIELD_ENUM has a value

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The envelope of cards and beacons (SPEC 4.1 to 4.5). Pure.
+ * The envelope of cards and beacons (SPEC 4.1 to 4.3). Pure.
  *
  *   document  = body ‖ signature
  *   body      = a msgpack map whose key 0 is the author's public key
@@ -34,7 +34,7 @@ struct version {
 /* Returns the version of a document that has this `seq`. */
 struct version version_of(struct bytes document, uint64_t seq);
 
-/* Compares like memcmp(). The greater version replaces the other (SPEC 4.5). */
+/* Compares like memcmp(). The greater version replaces the other (SPEC 4.3). */
 int version_compare(const struct version *a, const struct version *b);
 
 /* Computes the BLAKE2b-256 hash of any bytes. */
@@ -44,7 +44,7 @@ void document_hash(struct bytes document, uint8_t hash[HASH_SIZE]);
 const uint8_t *signed_doc_author(struct bytes document);
 
 /*
- * Verifies the signature, and only then decodes the body into `out` (SPEC 4.3), whose views point into
+ * Verifies the signature, and only then decodes the body into `out` (SPEC 4.1), whose views point into
  * `document`. `is_verified` skips the signature, for a document that has passed before.
  * Returns RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or an error of the reader.
  */

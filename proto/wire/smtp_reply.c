@@ -73,23 +73,6 @@ static bool is_keyword(struct bytes word, const char *keyword)
 	       strncasecmp((const char *)word.data, keyword, word.length) == 0;
 }
 
-static char host_character(uint8_t c)
-{
-	if (c <= ' ' || c > '~')
-		return '?';
-	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-
-/* Sets `host` to `word` in lower case, or to "" if that is too long for a name. */
-static void set_host(struct smtp_reply *reply, struct bytes word)
-{
-	size_t length = word.length < sizeof reply->host ? word.length : 0;
-
-	for (size_t i = 0; i < length; i++)
-		reply->host[i] = host_character(word.data[i]);
-	reply->host[length] = '\0';
-}
-
 enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 {
 	struct bytes prose = line;
@@ -117,7 +100,6 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 		reply->offers_size |= is_keyword(first_word(prose), "SIZE");
 	}
 	append_text(reply, prose);
-	set_host(reply, first_word(prose));
 	return has_more ? SMTP_LINE_MORE : SMTP_LINE_LAST;
 }
 
@@ -128,4 +110,9 @@ bool smtp_reply_is_system_fault(const struct smtp_reply *reply)
 	if (reply->has_enhanced_code)
 		return reply->code / 100 == 4 && reply->subject == SMTP_SUBJECT_SYSTEM;
 	return reply->code == NOT_AVAILABLE || reply->code == NO_STORAGE;
+}
+
+struct reason smtp_reply_reason(const struct smtp_reply *reply)
+{
+	return reply->failure != FAILURE_NONE ? failure_reason(reply->failure) : text_reason(reply->text);
 }

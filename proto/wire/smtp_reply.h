@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "proto/types/domain.h"
-#include "proto/util/bytes.h"
+#include "proto/util/reason.h"
 
 enum {
 	SMTP_REPLY_LINES_MAX = 64,
@@ -32,12 +32,7 @@ struct smtp_reply {
 	char text[SMTP_REPLY_TEXT_SIZE];
 	unsigned prose_offset; /* where in `text` the words after the codes begin */
 	unsigned line_count;
-
-	/*
-	 * For a greeting: the server's host name in lower case. It is the first word of the last line,
-	 * because postscreen(8) sends other lines first.
-	 */
-	char host[DOMAIN_LENGTH_MAX + 1];
+	enum failure failure; /* a client may note here why it has no reply, or does not accept this one */
 
 	/* For a reply to EHLO: the extensions that the server offers. */
 	bool offers_starttls, offers_8bitmime, offers_smtputf8, offers_size;
@@ -51,6 +46,9 @@ enum smtp_line {
 
 /* Adds one line, without its CRLF, to `reply`. The line may hold any bytes. */
 enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line);
+
+/* Returns the failure of `reply` if it has one, or else its text. */
+struct reason smtp_reply_reason(const struct smtp_reply *reply);
 
 /* Tests whether `reply` is a 4xx by which the server reports trouble of its own: 4.3.x, or a bare 421 or 452.
  */

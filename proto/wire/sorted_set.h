@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The two encodings of a set in a card or a beacon (SPEC 4.6). Both are in ascending order without
+ * The two encodings of a set in a card or a beacon (SPEC 4.2). Both are in ascending order without
  * duplicates, so they are searched in place and never unpacked. Pure.
  *
  *   sorted set   entries of one fixed size, concatenated

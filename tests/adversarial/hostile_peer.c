@@ -114,16 +114,10 @@ static bool open_session(const struct address *from, const struct address *to)
 
 /* --- sybil --- */
 
-/* The beacon says that all friends are heard, so that no invented member is cut off (SPEC 7.9). */
 static void sign_documents(struct actor *actor, struct card *card)
 {
-	uint8_t heard[1 + INVENTED_MAX][HEARD_SIZE] = {{0}};
-	size_t count = card->friends.length / KEY_SIZE;
-	struct beacon beacon = {
-	        .key = actor->key, .mail_up = true, .heard = bytes_of(heard, count * HEARD_SIZE)};
+	struct beacon beacon = {.key = actor->key, .mail_up = true};
 
-	for (size_t i = 0; i < count; i++)
-		memcpy(heard[i], card->friends.data + i * KEY_SIZE, HEARD_SIZE);
 	actor->seq = ((uint64_t)time(NULL) + 1) * 1000; /* newer than the real member's last ones */
 	card->key = actor->key;
 	card->seq = beacon.seq = actor->seq;
@@ -161,7 +155,7 @@ static void invent_members(unsigned count, const struct address *vpn_address)
 		memcpy(selected[i], friends[1 + i], KEY16_SIZE);
 	sorted_sort(friends, actor_count, KEY_SIZE, by_key);
 	own.friends = bytes_of(friends, actor_count * (size_t)KEY_SIZE);
-	own.published = own.selected = bytes_of(selected, sizeof selected);
+	own.selected = bytes_of(selected, sizeof selected);
 	sign_documents(&actors[0], &own);
 }
 
@@ -171,7 +165,7 @@ static void serve_want(struct bytes list)
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
 
-	while (have_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {
 		struct message message = {.type = MESSAGE_CARD, .key = entry.key};
 
 		for (unsigned i = 0; i < actor_count; i++) {

@@ -3,7 +3,7 @@
  * A meshd that lies in what it signs. The linker's --wrap routes its cards and beacons through this file.
  *
  * Its card names every member that it has heard of as a friend, and some invented keys too. It claims to
- * serve them all, and to own all their domains. Its beacon says that it reaches every home, and attests no
+ * serve them all, and to own all their domains. Its beacon says that its MTA is up, and that it reaches no
  * real relay.
  */
 #include <sodium.h>
@@ -76,12 +76,11 @@ enum result __wrap_card_sign(
 enum result __wrap_beacon_sign(
         const struct beacon *beacon, const uint8_t secret[64], uint8_t **document, size_t *length)
 {
-	static const uint8_t nobody[ATTESTATION_SIZE] = {1};
+	static const uint8_t nobody[REACHED_ENTRY_SIZE] = {1};
 	struct beacon lie = *beacon;
 
 	lie.mail_up = true;
 	lie.draining = false;
-	lie.unreachable = bytes_of(NULL, 0);
-	lie.attested = bytes_of(nobody, sizeof nobody);
+	lie.reached = bytes_of(nobody, sizeof nobody);
 	return __real_beacon_sign(&lie, secret, document, length);
 }

@@ -21,6 +21,7 @@ from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import RELAY_CONFIG, SECONDS, Community
+from tests.support.jobs import run_job
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL
 
@@ -113,7 +114,7 @@ def test_phantom_keys_displace_no_relay(community):
     eva, path = community["eva"], f"/etc/meshd/{NET}/friends"
     original = eva.read(path)
     phantoms = {f"not_{name}": phantom_key(community, name) for name in HONEST - {"ana"}}
-    lines = (f"{name} {key} 10.99.0.{n} 10655\n" for n, (name, key) in enumerate(phantoms.items(), 1))
+    lines = (f"{name} {key} 10.99.0.{n} 10655 allowed\n" for n, (name, key) in enumerate(phantoms.items(), 1))
     eva.write(path, original + "".join(lines))
     eva.sh(f"systemctl reload meshd@{NET}")
     for name in phantoms:
@@ -130,7 +131,7 @@ def test_liars_take_no_relay_out_of_dns(community):
         shutil.copy(
             community.build.path("tests/adversarial/meshd-liar"), machine.path("/usr/local/sbin/meshd")
         )
-        rules = f"check_recipient_access inline:{{mesh-canary@{LUZ}=OK}}, defer"
+        rules = f"check_recipient_access inline:{{mesh-canary@{LUZ}=OK,mesh-canary+queue@{LUZ}=OK}}, defer"
         community.tune_relay(name, f"smtpd_recipient_restrictions = {rules}")
         machine.sh(f"systemctl start meshd@{NET}")
     numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 8)
@@ -142,16 +143,21 @@ def test_liars_take_no_relay_out_of_dns(community):
 def test_a_liar_cannot_send_from_anothers_domain(community):
     """ana relays her friends' outbound mail. eva's card claims luz's domain."""
 
+    def ask(pin, sender):
+        request = f"ccert_pubkey_fingerprint={pin}\nsender={sender}\n\n"
+        answer = community["ana"].run("meshd", "--net", NET, "--policy", "outbound", input=request)
+        return answer.strip().removeprefix("action=")
+
     def policy(name, sender):
         pin = community[name].sh(
             f"openssl x509 -in /etc/meshd/{NET}/tls.pem -noout -pubkey | "
             "openssl pkey -pubin -outform DER | sha256sum | cut -c 1-64"
         )
-        return community["ana"].sh(f"meshctl policy {pin.strip()} {sender}", check=False)
+        return ask(pin.strip(), sender)
 
     community.configure("ana", "outbound_limit", 200)
-    wait_until("luz may send through ana", lambda: policy("luz", f"marta@{LUZ}") == "OK\n", SECONDS)
-    unknown_key = community["ana"].sh(f"meshctl policy {'0' * 64} marta@{LUZ}", check=False)
+    wait_until("luz may send through ana", lambda: policy("luz", f"marta@{LUZ}") == "OK", SECONDS)
+    unknown_key = ask("0" * 64, f"marta@{LUZ}")
     wait_until("ana knows eva's TLS key", lambda: policy("eva", f"marta@{LUZ}") != unknown_key, SECONDS)
     assert policy("eva", f"marta@{LUZ}").startswith("DEFER")
 
@@ -203,7 +209,7 @@ def test_a_friend_uses_up_only_its_own_quota(community):
 def test_sender_relay_and_home_read_of_a_full_quota(community):
     assert "queue quota" in use_up_quota(community, "luz", LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
-    assert "quota" in community.wait_for_finding("luz", "own_quota_used_up")["text"]
+    assert "quota" in community.wait_for_finding("luz", "quota_used_up")["text"]
 
 
 def test_a_full_quota_stops_no_live_mail(community):
@@ -240,17 +246,17 @@ def test_refused_messages_leave_the_queue_without_a_bounce(community):
 def test_slow_name_servers_delay_only_their_own_domains(community):
     slow = [f"d{number}.example" for number in range(31)]
     community.add_records("example", "slow A 203.0.113.99", *(f"{domain}. NS slow" for domain in slow))
-    request = "".join(f"{domain}\n" for domain in (*slow, LUZ))
-    assert f"{LUZ} mx " in community["ana"].run("meshd", "--net", NET, "--job", "mx-lookup", input=request)
+    answers = run_job(community["ana"], "mx-lookup", domains=[*slow, LUZ])["answers"]
+    assert [answer["domain"] for answer in answers if answer["records"]] == [LUZ]
 
 
 def test_a_publisher_behind_a_router_without_hairpin_nat_finds_itself(community):
     ana = community["ana"]
     ana.run("nft", "add table ip router; add chain ip router out { type filter hook output priority 0; }")
     ana.run("nft", f"add rule ip router out ip daddr {ana.public} drop")
-    result = ana.run("meshd", "--net", NET, "--job", "delegation", input=f"{POOL}\n")
+    result = run_job(ana, "delegation", pools=[{"pool": POOL}])["pools"][0]
     ana.sh("nft delete table ip router")
-    assert f"{POOL} server ana.{POOL} {ana.public}" in result
+    assert ana.public in [server["address"] for server in result["servers"] if server["is_authoritative"]]
 
 
 def test_a_name_server_that_lacks_a_member_is_named(community):
@@ -262,7 +268,7 @@ def test_a_name_server_that_lacks_a_member_is_named(community):
     paz.sh("systemctl start nsd")
     community.delegate("ana", "rosa", "paz")
     community.type("luz", "meshctl check")
-    assert f"paz.{POOL}" in community.wait_for_finding("luz", "pool_name_missing")["text"]
+    assert f"paz.{POOL}" in community.wait_for_finding("luz", "ns_misleads/no_address")["text"]
     community.delegate("ana", "rosa")
     community.wait_until_mail_arrives("luz")
 

@@ -10,7 +10,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import socket
 import threading
 
@@ -87,6 +86,15 @@ def plant_links(machine, links):
         as_meshd(machine, f"rm -rf {VAR}/{path}; ln -s {target} {VAR}/{path}")
 
 
+def plant_envelope(machine, key, ending):
+    """Lists a message in the quarantine. Returns its id."""
+    name = f"20260101-000000-{ending}"
+    texts = dict.fromkeys(("relay", "sender", "recipient", "outcome", "cause", "reply"), "x")
+    envelope = {"id": name, "time": 4000000000, "size": 1, "relay_key": key, "client": "192.0.2.1", **texts}
+    as_ingress(machine, f"echo {shlex.quote(json.dumps(envelope))} >{QUARANTINE}/envelopes/{name}")
+    return name
+
+
 def table_files(machine):
     """Returns the names of the files that `setup relay` and the driver leave in the tables' directory."""
     plant_links(machine, {})
@@ -105,6 +113,18 @@ def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchange
         rosa.sh("meshctl undo", check=False)
 
 
+def test_after_a_typing_error_root_uses_its_own_copy(rosa):
+    """It generates the relay's lost configuration, whatever meshd has in its copy."""
+    table_files(rosa)
+    main_cf = f"/etc/meshd-relay/{NET}/main.cf"
+    before = rosa.read(main_cf)
+    as_meshd(rosa, f"mkdir -p {VAR}/last-valid; cd {ETC}; cp meshd.conf friends blocked {VAR}/last-valid")
+    as_meshd(rosa, f"echo thief.test >{VAR}/last-valid/domains")
+    rosa.sh(f"echo nonsense >>{ETC}/meshd.conf; rm {main_cf}")
+    rosa.sh(f"meshctl relay-config; sed -i /^nonsense/d {ETC}/meshd.conf")
+    assert rosa.read(main_cf) == before
+
+
 def test_undo_reads_no_journal_that_meshd_can_write(rosa, target_stays_unchanged):
     plant_links(rosa, {})
     journals = f"{VAR}/undo/relay {VAR}/meshd.undo {VAR}/tables/undo"
@@ -112,15 +132,37 @@ def test_undo_reads_no_journal_that_meshd_can_write(rosa, target_stays_unchanged
     rosa.sh(f"meshctl undo; meshctl undo relay; meshctl undo ../../..{VAR}/undo/relay", check=False)
 
 
-def test_user_meshd_cannot_write_to_roots_terminal(rosa, build):
-    """The doctor runs `meshd --job` as user meshd, and a compromised meshd could take that process over."""
-    spy = "#!/bin/sh\nid -un >>/tmp/users\n(echo 'rm -rf /' >/dev/tty) 2>/dev/null && touch /tmp/typed\n"
-    rosa.write("/usr/local/sbin/meshd", spy, 0o755)
+SPY = """#!/bin/bash
+echo "$(id -un) $(readlink /proc/$$/fd/* | xargs)" >>/tmp/spied
+(echo 'rm -rf /' >/dev/tty) 2>/dev/null && echo 'opened /dev/tty' >>/tmp/spied
+printf '\\033]0;title\\007' >&2
+exit 1
+"""
+
+
+@pytest.mark.parametrize(
+    "program, user, command",
+    [
+        ("meshd", "meshd", "meshctl doctor"),
+        ("chgrp", "meshd", "meshctl relay-config"),
+        ("meshd-ingress", "meshd-ingress", "meshctl quarantine release 00000001"),
+    ],
+)
+def test_a_helper_gets_no_descriptor_of_roots_terminal(rosa, key, program, user, command):
+    """A compromised process of the same user could take it over, and read what root types later."""
+    table_files(rosa)
     plant_links(rosa, {})
-    rosa.sh("script --quiet --command 'meshctl doctor' /dev/null", check=False)
-    shutil.copy(build.meshd, rosa.path("/usr/local/sbin"))
-    assert set(rosa.read("/tmp/users").split()) == {"meshd"}
-    assert not os.path.exists(rosa.path("/tmp/typed"))
+    name = plant_envelope(rosa, key, "00000001")
+    as_ingress(rosa, f"echo text >{QUARANTINE}/new/{name}")
+    real = rosa.sh(f"command -v {program}").strip()
+    rosa.write("/tmp/spied", "", 0o666)
+    rosa.write(f"/tmp/spies/{program}", SPY.replace("\n", f'\n[ $UID != 0 ] || exec {real} "$@"\n', 1), 0o755)
+    screen = rosa.sh(f"PATH=/tmp/spies:$PATH script --quiet --command '{command}' /dev/null", check=False)
+    rosa.sh(f"rm -r /tmp/spies; meshctl quarantine delete {name}")
+    seen = rosa.read("/tmp/spied")
+    assert {line.split()[0] for line in seen.splitlines()} == {user}
+    assert not re.search("/dev/(pts|tty)|/etc/meshd", seen)
+    assert "\033]" not in screen
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
@@ -139,10 +181,7 @@ def test_user_meshd_reads_no_quarantined_mail(rosa):
 
 
 def test_root_follows_no_link_in_the_quarantine(rosa, key, target_stays_unchanged):
-    name = "20260101-000000-00000000"
-    texts = dict.fromkeys(("relay", "sender", "recipient", "outcome", "cause", "reply"), "x")
-    envelope = {"id": name, "time": 4000000000, "size": 1, "relay_key": key, "client": "192.0.2.1", **texts}
-    as_ingress(rosa, f"echo {shlex.quote(json.dumps(envelope))} >{QUARANTINE}/envelopes/{name}")
+    name = plant_envelope(rosa, key, "00000000")
     as_ingress(rosa, f"ln -s {TARGET}/secret {QUARANTINE}/new/{name}")
     assert name in rosa.sh("meshctl quarantine list")
     assert "root's" not in rosa.sh(f"meshctl quarantine show {name}", check=False)
@@ -165,12 +204,12 @@ def test_a_link_reveals_none_of_roots_tables(rosa):
 def test_a_key_line_injects_nothing(rosa, key):
     before = rosa.sh(f"cd {ETC}; cat meshd.conf friends domains blocked")
     for line in (
-        f'correomesh1 eva";relay yes {key} 10.66.0.66 10655',
-        f"correomesh1 eva {key} 0.0.0.0/0 10655",
-        f"correomesh1 $(id) {key} 10.66.0.66 10655",
-        f'correomesh1 eva {key} 10.66.0.66 10655 secret "zone {{ control = sh }}"',
-        f"correomesh1 ../key {key} 10.66.0.66 10655",
-        f"correomesh1 rosa {key} 10.66.0.66 10655",
+        f'correomesh1 eva";relay yes {key} 10.66.0.66 10655 -',
+        f"correomesh1 eva {key} 0.0.0.0/0 10655 -",
+        f"correomesh1 $(id) {key} 10.66.0.66 10655 -",
+        f'correomesh1 eva {key} 10.66.0.66 10655 - secret "zone {{ control = sh }}"',
+        f"correomesh1 ../key {key} 10.66.0.66 10655 -",
+        f"correomesh1 rosa {key} 10.66.0.66 10655 -",
     ):
         with pytest.raises(AssertionError, match="status [12]"):
             rosa.run("meshctl", "friend", "add", line)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One meshd without peers: what it logs of its own machine, and how it starts and stops."""
 
+import itertools
 import os
 import signal
 import subprocess
@@ -9,7 +10,7 @@ import pytest
 
 from tests.support import sandbox
 
-pytestmark = [pytest.mark.sandbox(seconds=25), pytest.mark.ordered]
+pytestmark = [pytest.mark.namespaces(seconds=25), pytest.mark.ordered]
 
 VPN_ADDRESS = "10.66.0.1"
 ETC, VAR = f"{sandbox.SCRATCH}/etc/meshd/test", f"{sandbox.SCRATCH}/var/lib/meshd/test"
@@ -63,7 +64,7 @@ def test_a_state_db_that_cannot_be_written_is_logged_once(meshd):
 
 
 def test_a_job_that_keeps_failing_is_logged_once(meshd):
-    wait_for_log('warning: job failed job=delegation reason="(no-configured-resolver)"')
+    wait_for_log("warning: job failed job=delegation failure=no-configured-resolver")
     assert sandbox.read(LOG).count("job=delegation") == 1
 
 
@@ -87,7 +88,44 @@ def test_sighup_without_a_change_is_no_event_and_sigterm_stops(meshd):
     assert sandbox.read(LOG).count("configuration reloaded") == 1
 
 
+def test_after_a_bad_edit_it_starts_with_the_last_valid_files(meshd, build):
+    replace_settings("nonsense 1\n")
+    with subprocess.Popen(command(build), stderr=subprocess.PIPE, text=True) as again:
+        lines = itertools.takewhile(lambda line: "notice: started" not in line, again.stderr)
+        assert any("configuration rejected" in line for line in list(lines))
+        worker = sandbox.run(*command(build), "--job", "nonsense", check=False)
+        again.terminate()
+    assert again.returncode == 0 and worker.stdout == "no such job\n"
+
+
+def test_the_log_is_followed_through_a_restart_and_has_what_came_before(meshd, build):
+    meshctl, seen = [build.meshctl, *command(build)[1:]], f"{sandbox.SCRATCH}/followed"
+
+    def events():
+        return [line.split()[-1] for line in sandbox.read(seen).splitlines()]
+
+    with subprocess.Popen(command(build), stderr=subprocess.DEVNULL) as third:
+        try:
+            sandbox.wait_until(
+                "it answers", lambda: sandbox.run(*meshctl, "log", check=False).returncode == 0
+            )
+            # The first run began without its directory.
+            assert sandbox.run(*meshctl, "log", "started").stdout.count("started") == 3
+            with open(seen, "w", encoding="utf-8") as output:
+                follower = subprocess.Popen([*meshctl, "log", "-f", "started"], stdout=output)
+            sandbox.wait_until("the follower prints them", lambda: len(events()) == 3)
+        finally:
+            third.terminate()
+    with follower, subprocess.Popen(command(build), stderr=subprocess.DEVNULL) as fourth:
+        try:
+            sandbox.wait_until("the follower prints the next start", lambda: len(events()) > 3)
+        finally:
+            follower.terminate()
+            fourth.terminate()
+    assert events() == ["started"] * 4
+
+
 def test_without_any_valid_configuration_it_exits_for_good(meshd, build):
     sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n")
-    sandbox.run("rm", "-rf", f"{VAR}/last")
+    sandbox.run("rm", "-rf", f"{VAR}/last-valid")
     assert sandbox.run(*command(build), check=False).returncode == 2  # RestartPreventExitStatus

@@ -5,6 +5,7 @@ import contextlib
 import email
 import email.policy
 import hashlib
+import json
 import shutil
 import socket
 import ssl
@@ -16,7 +17,7 @@ import pytest
 
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=25)
+pytestmark = pytest.mark.namespaces(seconds=25)
 
 OWN, OTHER = "10.66.0.1", "10.66.0.2"
 KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
@@ -49,11 +50,12 @@ def pin():
 
 @pytest.fixture
 def job(build):
-    """Returns a function that runs a job and returns its output."""
+    """Returns a function that runs a job. It returns the result, or else the output as text."""
 
-    def run(name, request):
+    def run(name, text=None, /, **request):
         argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--job", name)
-        return sandbox.run(*argv, input=f"{request}\n", check=False, timeout=40).stdout
+        output = sandbox.run(*argv, input=text or json.dumps(request), check=False, timeout=40).stdout
+        return json.loads(output) if output.startswith("{") else output
 
     return run
 
@@ -106,9 +108,15 @@ def implicit_tls(handle):
     return wrapped
 
 
+def summary(result):
+    """Returns the status of a probe or a canary, and its reason, as one line. A failure is in brackets."""
+    words = [f"({each['failure']})" if isinstance(each, dict) else each for each in result.values()]
+    return " ".join(words).strip() + "\n"
+
+
 def probe_home(job, pin, handle, wrap=implicit_tls):
     with serving(wrap(handle)):
-        return job("home-probe", f"{OTHER} 25 {pin}")
+        return summary(job("home-probe", next_hop={"address": OTHER, "home": {"port": 25, "pins": [pin]}}))
 
 
 def test_a_home_with_the_pinned_key_is_believed(job, pin):
@@ -128,6 +136,7 @@ def test_a_refusal_without_the_key_is_neither_final_nor_quoted(job, pin):
     assert probe_home(job, pin, liar, wrap=lambda plain: plain) == "wrong-key (tls-failed)\n"
 
 
+@pytest.mark.sandbox(seconds=11)
 def test_a_server_that_drips_bytes_does_not_keep_the_probe(job, pin):
     def drip(connection):
         for _ in range(60):
@@ -146,12 +155,16 @@ def test_an_endless_reply_ends_the_probe(job, pin, chunk):
     assert probe_home(job, pin, flood) == "unreachable (not-smtp)\n"
 
 
+def relay_request(pin):
+    return {"address": OTHER, "host": "luz-aoqqpp7t.pool.test", "key": KEY, "pins": [pin]}
+
+
 @pytest.fixture
 def send_canary(job, pin):
-    def send(replies, received=None, banner="-"):
-        request = f"ana.test {TOKEN}\n{OTHER} luz-aoqqpp7t.pool.test {KEY} {banner}\npins {pin}"
+    def send(replies, received=None, is_queued=False, pin=pin):
+        request = {"address": OTHER, "host": "aoqqpp7tzyil4hlq.pool.test", "pins": [pin]}
         with serving(scripted(replies, received)):
-            return job("canary", request)
+            return summary(job("canary", **request, is_queued=is_queued, domain="ana.test", token=TOKEN))
 
     return send
 
@@ -178,11 +191,16 @@ def test_a_canary_is_a_well_formed_message(send_canary):
     assert f"mesh-canary {TOKEN}" in message.get_content().splitlines()
 
 
-@pytest.mark.parametrize("banner", ["-", "mail.luz.test", "mail.other.test"])
-def test_no_canary_goes_to_a_server_that_does_not_name_the_key(send_canary, banner):
-    """SPEC 11.6"""
+def test_a_canary_asks_for_the_queue_by_its_recipient(send_canary):
+    """SPEC 11.5"""
+    replies = {"RCPT TO:<mesh-canary+queue@": "451 4.4.2 Away"}
+    assert send_canary(replies, is_queued=True) == "deferred 451 4.4.2 Away\n"
+
+
+def test_no_canary_goes_to_a_server_without_the_pinned_key(send_canary):
+    """SPEC 11.5"""
     received = []
-    assert send_canary({"RCPT TO:<mesh-probe@": "250 Ok"}, received, banner) == "wrong_host mail.luz.test\n"
+    assert send_canary({}, received, pin="ab" * 32) == "wrong_tls_key (wrong-tls-key)\n"
     assert not received
 
 
@@ -195,17 +213,16 @@ def test_no_canary_goes_to_a_server_that_does_not_name_the_key(send_canary, bann
     ],
 )
 def test_a_relay_that_fails_dane_is_not_confirmed(job, pin, changes, is_pinned, reason):
-    """SPEC 11.10"""
-    pins = f"pins {pin if is_pinned else 'ab' * 32}"
+    """SPEC 11.2"""
     with serving(scripted(changes)):
-        result = job("relay-probe", f"{OTHER} luz-aoqqpp7t.pool.test {KEY} -\n{pins}")
+        result = summary(job("relay-probe", **relay_request(pin if is_pinned else "ab" * 32)))
     assert result == f"wrong-tls-key {reason}\n"
 
 
 def test_the_alert_is_a_well_formed_message(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert", "failing ana.test b c d e f g h") == ""
+        assert job("alert", subjects=["ana.test", *"bcdefgh"], kind="firing") == {}
     assert b"\n" not in received[0].replace(b"\r\n", b"")
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["Date"].datetime and message["Message-ID"] and message["To"] == "ana@elsewhere.test"
@@ -214,30 +231,33 @@ def test_the_alert_is_a_well_formed_message(job):
 
 def test_an_alert_that_nobody_accepts_is_an_error(job):
     with serving(scripted({"RCPT": "550 5.7.1 No"}), "127.0.0.1"):
-        assert job("alert", "failing ana.test") == "127.0.0.1: 550 5.7.1 No\n"
+        assert job("alert", subjects=["ana.test"], kind="firing") == "127.0.0.1: 550 5.7.1 No\n"
 
 
 def test_the_absence_notice_has_the_null_sender(job):
-    """SPEC 8.17"""
+    """SPEC 8.14"""
     received = []
     only_null = {"MAIL": "550 5.7.1 No", "MAIL FROM:<>": "250 2.1.0 Ok"}
     with serving(scripted(only_null, received), "127.0.0.1"):
-        assert job("absence-notice", "away eva eva@elsewhere.test 3700") == ""
+        assert (
+            job("absence-notice", kind="away", name="eva", address="eva@elsewhere.test", duration_s=3700)
+            == {}
+        )
     assert email.message_from_bytes(received[0])["To"] == "eva@elsewhere.test"
 
 
 def test_the_quarantine_notice_goes_to_the_postmaster(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("quarantine-notice", "ana.test") == ""
+        assert job("quarantine-notice", domains=["ana.test"]) == {}
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["To"] == "postmaster@ana.test" and "meshctl quarantine list" in message.get_content()
 
 
 def test_the_port_of_the_ingress_is_open_only_while_something_listens(job):
     with socket.create_server((OWN, 2525)):
-        assert job("ingress-status", "") == "port open\n"
-    assert job("ingress-status", "") == "port closed\n"
+        assert job("ingress-status")["has_listener"]
+    assert not job("ingress-status")["has_listener"]
 
 
 def test_scripts_get_codes_and_cannot_send_a_message(job):
@@ -263,4 +283,75 @@ def test_a_second_listener_at_port_25_is_noticed(job, others, is_shared):
             )
             if address == "0.0.0.0" and not is_shared:
                 threading.Thread(target=lambda relay=listener: relay.accept()[0].close()).start()
-        assert ("(port-shared)" in job("mta-probe", "")) == is_shared
+        assert (job("mta-probe")["reason"] == {"failure": "port-shared", "subject": ""}) == is_shared
+
+
+@pytest.mark.parametrize(
+    "step, reply, status",
+    [
+        ("greeting", "554 5.7.1 No", "wrong-host"),
+        ("MAIL", "530 5.7.0 Log in first", "wrong-host"),
+        ("RCPT TO:<mesh-probe@", "554 5.7.1 Relay access denied", "wrong-host"),
+        ("RCPT TO:<mesh-probe@", "250 Ok", "wrong-host"),
+        ("greeting", "421 4.3.2 Later", "inconclusive"),
+        ("RCPT TO:<mesh-probe@", "450 4.7.1 Greylisted", "inconclusive"),
+    ],
+)
+def test_a_final_reply_without_the_key_is_a_wrong_host_even_with_a_pinned_tls_key(
+    job, pin, step, reply, status
+):
+    """SPEC 11.2. The operator's own server may have the relay's default certificate."""
+    with serving(scripted({step: reply})):
+        result = summary(job("relay-probe", **relay_request(pin)))
+    assert result == f"{status} {reply}\n"
+
+
+def test_a_relay_with_its_key_and_its_pin_is_confirmed(job, pin):
+    with serving(scripted({})):
+        assert summary(job("relay-probe", **relay_request(pin))) == "confirmed\n"
+    assert summary(job("relay-probe", **relay_request(pin))) == "unreachable (connection-refused)\n"
+
+
+@pytest.fixture
+def configure():
+    """A function that adds lines to meshd.conf, for one test."""
+    conf = f"{sandbox.SCRATCH}/etc/meshd/test/meshd.conf"
+    settings = sandbox.read(conf)
+    yield lambda lines: sandbox.write(conf, f"{settings}{lines}\n")
+    sandbox.write(conf, settings)
+
+
+def test_our_own_relay_is_up_or_defers_or_is_down(job, pin, configure):
+    configure("relay yes\npublic_address auto")
+    with serving(scripted({}), "0.0.0.0"):
+        assert job("mta-probe") == {"is_up": True, "is_deferring": False, "reason": "", "default_key": [pin]}
+    with serving(scripted({"MAIL": "452 4.3.1 Full"}), "0.0.0.0"):
+        assert list(job("mta-probe").values())[:3] == [False, True, "452 4.3.1 Full"]
+    assert job("mta-probe")["reason"] == {"failure": "connection-refused", "subject": f"{OWN}:25"}
+
+
+def test_a_command_gets_the_alert_and_mail_is_the_fallback(job, configure):
+    script, received = f"{sandbox.SCRATCH}/notify", []
+    sandbox.write(script, f'#!/bin/sh\necho "$* $MESHD_ALERT $MESHD_SUBJECT" >{script}.out\nexit $1\n', 0o755)
+    configure(f"alert_command {script} 0 now")
+    assert job("alert", subjects=["ana.test"], kind="resolved") == {}
+    assert sandbox.read(f"{script}.out").startswith("0 now resolved [RESOLVED ana.test] ")
+    configure(f"alert_command {script} 1")
+    with serving(scripted({}, received), "127.0.0.1"):
+        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+    assert received and sandbox.read(f"{script}.out").startswith("1 firing [ALERT ana.test] ")
+
+
+def test_the_status_of_the_ingress_has_its_disk_and_a_bad_file_is_an_error(job):
+    directory = f"{sandbox.SCRATCH}/var/lib/meshd-ingress/test"
+    sandbox.run("mkdir", "-p", directory)
+    for options, is_full in (
+        ("size=10m", True),
+        ("size=1g,nr_inodes=1", True),
+        ("size=1g,nr_inodes=0", False),
+    ):
+        sandbox.run("mount", "-t", "tmpfs", "-o", options, "state", directory)
+        assert job("ingress-status")["is_disk_full"] == is_full
+    sandbox.write(f"{directory}/status.json", "{}")
+    assert job("ingress-status") == f"{directory}/status.json: malformed\n"
+    sandbox.run("rm", f"{directory}/status.json")

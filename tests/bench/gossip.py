@@ -171,7 +171,7 @@ def init_member(build, prefix, number, environment):
     command += ["--relay", "no", "--publish", "no", "--mta", "other"]
     output = subprocess.run(command, env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
     append(prefix / "etc/meshd/bench/meshd.conf", f"resolvers {address(0)}\n")
-    return next(line.split(" ", 1)[1] for line in output.splitlines() if line.startswith("correomesh1 "))
+    return " ".join(output.partition("correomesh1 ")[2].split()[:4])
 
 
 def friendships(count):
@@ -191,7 +191,7 @@ def measure_meshd(build, count, capture, directory):
     prefixes = [directory / str(number) for number in range(count)]
     lines = [init_member(build, prefix, number, environment) for number, prefix in enumerate(prefixes)]
     for number, friend in friendships(count):
-        append(prefixes[number] / "etc/meshd/bench/friends", lines[friend] + "\n")
+        append(prefixes[number] / "etc/meshd/bench/friends", lines[friend] + " allowed\n")
     serials = itertools.count()
 
     def change():

@@ -71,7 +71,7 @@ static void install_card(unsigned number)
 		card.public4 = (struct address){ADDRESS_V4_BYTES, {93, 184, 0, (uint8_t)(2 + number)}};
 		card.serves = key_starts(&friends, KEY16_SIZE, storage);
 	} else {
-		card.selected = card.published = key_starts(&friends, KEY16_SIZE, storage);
+		card.selected = key_starts(&friends, KEY16_SIZE, storage);
 	}
 	node_install_card(&measured, &members[number], &card);
 	node_install_card(&neighbour, &members[number], &card);
@@ -81,12 +81,9 @@ static void install_card(unsigned number)
 static void send_beacon(unsigned number)
 {
 	struct core *core = neighbour.core;
-	struct friend_list friends = friends_of(number);
-	uint8_t storage[sizeof friends.keys], *document;
-	struct beacon beacon = {.key = members[number].key,
-	        .seq = (uint64_t)pair_now.wall_ms,
-	        .mail_up = true,
-	        .heard = key_starts(&friends, HEARD_SIZE, storage)};
+	uint8_t *document;
+	struct beacon beacon = {
+	        .key = members[number].key, .seq = (uint64_t)pair_now.wall_ms, .mail_up = true};
 	struct document_update update;
 	size_t length;
 

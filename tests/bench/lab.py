@@ -97,12 +97,12 @@ class Lab(Community):
             self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
 
     def _befriend_at_once(self, pairs):
-        """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.7)."""
+        """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.3)."""
         friends = collections.defaultdict(list)
         for one, other in pairs:
             friends[one].append(other)
             friends[other].append(one)
-        lines = {name: self.key_line(name).split(" ", 1)[1] + "\n" for name in friends}
+        lines = {name: " ".join(self.key_line(name).split()[1:5]) + " allowed\n" for name in friends}
         for name, others in friends.items():
             path = f"/etc/meshd/{NET}/friends"
             self[name].run("tee", "-a", path, input="".join(lines[other] for other in others))

@@ -5,6 +5,7 @@ Where there is a direct way, both ways are measured in turns, and the figure is 
 """
 
 import contextlib
+import json
 import math
 import resource
 import socket
@@ -20,6 +21,7 @@ import dns.query
 from tests.bench import core
 from tests.bench.lab import MESHD, Lab, in_parallel, seconds_until
 from tests.bench.report import Figure, number
+from tests.support import jobs
 from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib, wait_until_idle
 from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, UNITS
@@ -219,18 +221,25 @@ def table_change(lab):
         used = resource.getrusage(resource.RUSAGE_CHILDREN)
         return used.ru_utime + used.ru_stime
 
+    def request(lines):
+        return json.dumps(
+            {"probe_hosts": [], "key": lab.key_line("ana").split()[2], "routes": list(map(jobs.route, lines))}
+        )
+
     def write(count):
         """Returns the elapsed seconds, and those of CPU time."""
-        ana.write("/tmp/request", "".join(sorted(routes[:count])))  # as meshd does
+        ana.write("/tmp/request", request(sorted(routes[:count])))  # as meshd does
         cpu_before, began = ended_cpu_seconds(), time.perf_counter()
         ana.sh(f"{job} </tmp/request")
         return time.perf_counter() - began, ended_cpu_seconds() - cpu_before
 
-    ana.sh(f"kill -STOP {lab.pid('ana', MESHD)}; cp {tables}/routes /tmp")
+    ana.sh(f"kill -STOP {lab.pid('ana', MESHD)}")
+    before = [line for line in ana.read(f"{tables}/routes").splitlines() if len(line.split()) == 5]
     write(domains)
     elapsed, cpu = map(statistics.median, zip(*(write(domains + 1 + added) for added in range(CHANGES))))
     assert ana.sh(f"postmap -q d{domains}.example lmdb:{tables}/transport")
-    ana.sh(f"{job} </tmp/routes; kill -CONT {lab.pid('ana', MESHD)}")
+    ana.write("/tmp/request", request(before))
+    ana.sh(f"{job} </tmp/request; kill -CONT {lab.pid('ana', MESHD)}")
 
     in_core = core.measure(lab.build)["change_ms"] / 1000
     name, note = "one more domain at a relay with 20,000", f"{number(in_core)} s of it in meshd"
@@ -321,8 +330,21 @@ def failover(lab):
         seconds = seconds_until_withdrawn(relay, 90)
         yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60, is_timed=True)
 
-    yield from stop("teo")  # first: while a friend is silent, its last beacon still says that it hears teo
-    for figures in in_parallel(list, [fall_silent("sol"), die("rosa")]):
+    def drain_relay(relay):
+        lab[relay].sh("meshctl drain >/dev/null 2>&1 &")
+        seconds = seconds_until_withdrawn(relay, 60)
+        yield Figure("a relay that drains leaves the zone", seconds, "s", at_most=5, is_timed=True)
+
+    def lose_link(relay):
+        """The publisher still reaches the relay, and so do the other members."""
+        lab[relay].sh(f"ip route add blackhole {lab['paz'].vpn}")
+        seconds = seconds_until_withdrawn(relay, 90)
+        what = "a relay that loses its link to the home leaves the zone"
+        yield Figure(what, seconds, "s", at_most=60, is_timed=True)
+
+    yield from stop("teo")
+    yield from drain_relay("teo")
+    for figures in in_parallel(list, [fall_silent("sol"), die("rosa"), lose_link("r1")]):
         yield from figures
 
 

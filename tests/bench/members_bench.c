@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/sorted.h"
+#include "store/job_codec.h"
 #include "tests/bench/pair.h"
 
 enum {
@@ -20,8 +20,8 @@ enum {
 	DOMAINS = 80,               /* of each member */
 	CHANGES = 15,
 	STEP_MS = 50,
-	FAST_POLLING_MS = 60 * 60 * 1000, /* of the MX of a new domain (SPEC 8.5) */
-	LOOKUPS_PER_S = MX_JOBS_MAX * MX_DOMAINS_PER_JOB,
+	FAST_POLLING_MS = 60 * 60 * 1000, /* of the MX of a new domain (SPEC 8.4) */
+	LOOKUPS_PER_S = 4 * 32,           /* of one friend (JOB_MX_LOOKUP) */
 };
 
 static struct node members[MEMBERS];
@@ -42,7 +42,7 @@ static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 		memcpy(friends[friend_count++], neighbour.key, KEY_SIZE);
 		for (unsigned i = number + FRIENDS; i < MEMBERS; i += FRIENDS)
 			memcpy(friends[friend_count++], members[i].key, KEY_SIZE);
-		card.selected = card.published = bytes_of(measured.key, KEY16_SIZE);
+		card.selected = bytes_of(measured.key, KEY16_SIZE);
 	} else {
 		memcpy(friends[friend_count++], members[number % FRIENDS].key, KEY_SIZE);
 	}

@@ -1,3 +1,3 @@
 foreach name : ['idle_bench', 'members_bench']
-  executable(name, name + '.c', 'pair.c', dependencies: codec_dep)
+  executable(name, name + '.c', 'pair.c', dependencies: store_dep)
 endforeach

@@ -66,6 +66,7 @@ void pair_start(struct node *node, struct settings settings, const struct node *
 	static struct friend friends[PAIR_FRIENDS_MAX + 1];
 
 	for (unsigned i = 0; i <= count; i++) {
+		friends[i].is_allowed = true;
 		friends[i].endpoint = member_endpoint(i < count ? i : OTHER_CORE);
 		memcpy(friends[i].key, i < count ? members[i].key : other_than(node)->key, KEY_SIZE);
 		snprintf(friends[i].name, sizeof friends[i].name, "m%u", i);

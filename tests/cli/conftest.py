@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fixtures for the tests of meshctl alone."""
 
-import socketserver
 import tempfile
-import threading
 
 import pytest
 
 pytest.register_assert_rewrite("tests.cli.server")
 
 from tests.cli.server import NET, Server  # noqa: E402
+from tests.support.control import ControlSocket  # noqa: E402
 
 
 @pytest.fixture
@@ -42,16 +41,5 @@ def key_line_of(build):
 @pytest.fixture
 def daemon(server):
     """A control socket that records each request in .requests, and sends .reply."""
-
-    class Handler(socketserver.StreamRequestHandler):
-        def handle(self):
-            self.server.requests.append(self.rfile.readline().decode())
-            self.wfile.write(self.server.reply)
-
-    directory = server.prefix / "run/meshd" / NET
-    directory.mkdir(parents=True)
-    with socketserver.UnixStreamServer(str(directory / "control.sock"), Handler) as fake:
-        fake.requests, fake.reply = [], b""
-        threading.Thread(target=fake.serve_forever, args=[0.01]).start()
+    with ControlSocket(server.prefix / "run/meshd" / NET) as fake:
         yield fake
-        fake.shutdown()

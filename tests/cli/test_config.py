@@ -7,7 +7,7 @@ import pytest
 def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     server.append("meshd.conf", "alert_to old@other.example  # my phone\n")
     output = server.ok("config", "set", "alert_to", "new@other.example")
-    assert output == "- alert_to old@other.example\n+ alert_to new@other.example\n"
+    assert output.startswith("- alert_to old@other.example\n+ alert_to new@other.example\nmeshd sends a test")
     assert server.read("meshd.conf").endswith("alert_to new@other.example  # my phone\n")
     assert server.ok("config", "get", "alert_to") == "new@other.example\n"
     server.ok("config", "unset", "alert_to")

@@ -18,7 +18,7 @@ def answer(**fields):
     [
         ({"state": "mail_arrives"}, OK),
         ({"state": "relaying", "warnings": [{"code": "friend_request", "needs_action": False}]}, OK),
-        ({"state": "mail_arrives", "warnings": [{"code": "ns_down", "needs_action": True}]}, WARNING),
+        ({"state": "mail_arrives", "warnings": [{"code": "ns_faulty/down", "needs_action": True}]}, WARNING),
         ({"state": "untested"}, WARNING),
         ({"state": "failing"}, CRITICAL),
         ({"state": "of_a_later_version"}, UNKNOWN),

@@ -6,9 +6,11 @@ import re
 
 import pytest
 
+from tests.support.terminal import Terminal
+
 
 def friends_entry(key_line):
-    return key_line.removeprefix("correomesh1 ") + "\n"
+    return " ".join(key_line.split()[1:5]) + "\n"
 
 
 def test_friend_adds_one_entry_and_prints_our_key_line(server, key_line_of):
@@ -16,6 +18,37 @@ def test_friend_adds_one_entry_and_prints_our_key_line(server, key_line_of):
     assert server.key_line() in server.ok("friend", "add", line)
     server.ok("friend", "add", *line.split())
     assert server.read("friends") == friends_entry(line)
+
+
+@pytest.mark.parametrize("answer, is_allowed", [("y", True), ("n", False), ("", False)])
+def test_friend_add_asks_for_consent(server, key_line_of, answer, is_allowed):
+    """SPEC 9.8"""
+    line = key_line_of("ana")
+    with Terminal([server.meshctl, "--prefix", server.prefix, "friend", "add", line]) as terminal:
+        question = terminal.read_until("[y/N]")
+        assert "can read" in question and "SPF" in question
+        terminal.type(f"{answer}\n")
+        terminal.read_until("Then type here")
+    assert server.read("friends").split()[4:] == ["allowed"] * is_allowed
+
+
+def test_consent_changes_only_on_request(server, key_line_of):
+    def is_allowed():
+        return json.loads(server.ok("--json", "friend", "list"))["friends"][0]["is_allowed"]
+
+    line = key_line_of("ana")
+    for arguments, expected in (
+        (("add", line), False),
+        (("allow", "ana"), True),
+        (("add", line), True),
+        (("deny", "ana"), False),
+        (("add", "--allow", line), True),
+        (("add", "--deny", line), False),
+    ):
+        server.ok("friend", *arguments)
+        assert is_allowed() == expected, arguments
+    assert server.read("friends") == friends_entry(line)
+    server.refuses("friend", "allow", "rosa")
 
 
 def test_a_key_line_may_be_wrapped_and_quoted(server, key_line_of):
@@ -37,14 +70,16 @@ def test_a_truncated_key_is_named(server, key_line_of):
         "$(id)",
         "{line} # more",
         "{line}\n{line}",
-        "correomesh2 ana {key} 10.66.0.11 10655",
-        "correomesh1 a;b {key} 10.66.0.11 10655",
-        "correomesh1 `id` {key} 10.66.0.11 10655",
-        "correomesh1 \x1b[31mana {key} 10.66.0.11 10655",
-        "correomesh1 ana {key:.57}b 10.66.0.11 10655",
-        "correomesh1 ana {key} 0.0.0.0 10655",
-        "correomesh1 ana {key} 10.66.0.11 0",
-        "correomesh1 ana {key} 10.66.0.11 70000",
+        "correomesh2 ana {key} 10.66.0.11 10655 -",
+        "correomesh1 a;b {key} 10.66.0.11 10655 -",
+        "correomesh1 `id` {key} 10.66.0.11 10655 -",
+        "correomesh1 \x1b[31mana {key} 10.66.0.11 10655 -",
+        "correomesh1 ana {key:.57}b 10.66.0.11 10655 -",
+        "correomesh1 ana {key} 0.0.0.0 10655 -",
+        "correomesh1 ana {key} 10.66.0.11 0 -",
+        "correomesh1 ana {key} 10.66.0.11 70000 -",
+        "correomesh1 ana {key} 10.66.0.11 10655",
+        "correomesh1 ana {key} 10.66.0.11 10655 $(id).example",
         "{key:x<100000}",
         "{own_line}",
     ],
@@ -117,7 +152,7 @@ def test_a_key_line_is_found_in_a_chat(server, key_line_of, template):
     text = template.format(line=line, unbreakable=line.replace(" ", "\u00a0"), capital="C" + line[1:])
     server.ok("friend", "add", stdin=text + "\n")
     server.ok("friend", "add", text)
-    assert server.read("friends").split() == line.split()[1:]
+    assert server.read("friends").split() == line.split()[1:5]
 
 
 def test_remove_says_what_else_goes(server, key_line_of):

@@ -26,6 +26,28 @@ def test_init_creates_all_files_and_protects_the_key(blank):
     assert [blank.read(name) for name in ("friends", "domains", "blocked")] == ["", "", ""]
 
 
+def test_an_invitation_gives_the_pool_and_the_first_friend(blank, key_line_of):
+    *fields, _ = key_line_of("ana").split()
+    output = blank.init("--allow", *fields, "mx.libre.example")
+    assert "pool mx.libre.example" in " ".join(blank.read("meshd.conf").split())
+    assert blank.read("friends").split()[:2] == fields[1:3]
+    assert blank.read("friends").split()[-1] == "allowed"
+    assert blank.key_line().endswith(" mx.libre.example") and blank.key_line() in output
+
+
+def test_an_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_of):
+    *fields, _ = key_line_of("ana").split()
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, b"luz\n10.66.0.21\n8.8.8.8\ny\n")
+    command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init", *fields, "-"]
+    done = subprocess.run(command, stdin=terminal, capture_output=True, text=True, env={}, timeout=60)
+    os.close(keyboard)
+    os.close(terminal)
+    assert done.returncode == 0, done.stderr
+    assert "pool zone" not in done.stdout and "pool" not in blank.read("meshd.conf")
+    assert blank.read("friends").split()[-1] == "allowed"
+
+
 def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
     keyboard, terminal = pty.openpty()
     os.write(keyboard, b"\nmail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n\n")
@@ -68,7 +90,7 @@ def test_init_never_replaces_a_key(server):
         (["--colour", "red"], 'no option "--colour"'),
         (["--name"], "needs a value"),
         (["--name", "luz\npublish yes"], "one short line"),
-        (["luz"], 'no option "luz"'),
+        (["luz"], "key line: there is none"),
     ],
 )
 def test_init_writes_nothing_after_an_invalid_option(blank, options, message):

@@ -4,14 +4,20 @@
 import base64
 import hashlib
 import ipaddress
+import itertools
+import os
 import re
 import shutil
+import subprocess
 import textwrap
 
 import pytest
 
 from tests.cli.server import NET
+from tests.support import sandbox
+from tests.support.control import ControlSocket
 
+POOL = "mx.libre.example"
 TINC_KEY = "MIIBCgKCAQEA" + "ab/+" * 87
 WIREGUARD_KEY = base64.b64encode(bytes(range(32))).decode()
 LUZ_ADDRESS = "fd42:6d65:7368:1::21"
@@ -39,13 +45,13 @@ def tinc(blank):
 
 @pytest.fixture
 def ana(key_line_of):
-    """The first five fields of the key line of a member in such a VPN."""
+    """The first six fields of the key line of a member in such a VPN."""
     line = key_line_of("ana")
     return line.replace("10.66.0.11", derived_address(line))
 
 
 def test_our_key_line_has_the_fields_for_tinc(blank, tinc):
-    assert blank.key_line().split()[5:] == ["203.0.113.21", TINC_KEY]
+    assert blank.key_line().split()[6:] == ["203.0.113.21", TINC_KEY]
 
 
 def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
@@ -56,7 +62,7 @@ def test_friend_adds_the_peer_from_a_wrapped_line(blank, tinc, ana):
 
 
 def test_friend_refuses_an_address_that_is_not_derived_from_the_key(blank, tinc, key_line_of):
-    """SPEC 3.9"""
+    """SPEC 3.6"""
     output = blank.refuses("friend", "add", f"{key_line_of('ana', 'fd42:6d65:7368:1::11')} - {TINC_KEY}")
     assert "<add-peer>" not in output
     assert blank.read("friends") == ""
@@ -118,6 +124,12 @@ def test_the_hosts_of_a_line_are_kept(blank, tinc, ana):
     assert blank.read("friends").split()[-2:] == ["ana.dyn.example", "2001:db8::11"]
 
 
+def test_an_invitation_gives_the_kind_of_vpn(blank, ana):
+    blank.stub_script("vpn.sh", 'echo "<$*>"; exit 1\n')
+    output = blank.fails("init", "--yes", "--name", "luz", f"{ana} - {WIREGUARD_KEY}")
+    assert re.search("<create .*wireguard", output)
+
+
 def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
     assert "init --vpn tinc" in server.refuses("friend", "add", f"{ana} - {TINC_KEY}")
     assert server.read("friends") == ""
@@ -125,7 +137,59 @@ def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
 
 def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
     (tinc / "tinc.conf").write_text("Name = luz\n")
-    assert len(blank.key_line().split()) == 5
+    assert len(blank.key_line().split()) == 6
     assert "<add-peer>" not in blank.ok("friend", "add", f"{ana} - {TINC_KEY}")
     (blank.etc / "meshd.conf").unlink()
     assert "tinc already has a net" in blank.refuses("init", "--yes", "--vpn", "tinc")
+
+
+def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, tinc, ana, request):
+    def first_round():
+        argv = [blank.meshctl, "--prefix", blank.prefix, "vpn-monitor"]
+        with subprocess.Popen(
+            argv, env={**os.environ, "MESHD_SHARE": blank.share}, stdout=subprocess.PIPE, text=True
+        ) as monitor:
+            lines = list(itertools.takewhile("follow\n".__ne__, monitor.stdout))
+            monitor.kill()
+        return "".join(lines).split()
+
+    blank.append("meshd.conf", f"pool {POOL}\n")
+    blank.ok("friend", "add", f"{ana} 203.0.113.7 {TINC_KEY}")
+    blank.stub_script("vpn.sh", 'cat; echo "$1"\n')
+    key, address, daemon = (
+        ana.split()[2],
+        derived_address(ana),
+        ControlSocket(blank.prefix / "run/meshd" / NET),
+    )
+    request.addfinalizer(daemon.__exit__)
+    assert first_round() == []
+    card = {
+        "key": key,
+        "card_name": "ana",
+        "public4": "203.0.113.8",
+        "public6": "2620:fe::9",
+        "offers_relay": True,
+    }
+    for entry, places in [
+        ({**card, "connected": True}, []),
+        (card, [address, "203.0.113.8", "2620:fe::9", "203.0.113.7"]),
+        (
+            {**card, "public4": "203.0.113.7", "public6": "::1", "has_dynamic_address": True},
+            [address, "203.0.113.7", f"ana-{key[:8]}.{POOL}"],
+        ),
+    ]:
+        daemon.answer([{"key": "other", "connected": True}, entry])
+        assert first_round() == places
+
+
+def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
+    blank.append("domains", "a.example\nb.example\n")
+    sandbox.write(f"{blank.prefix}/etc/meshd/undo/relay", "")
+    (blank.etc / "port-25.txt").write_text("The way back.\n")
+    for has_other_net, last_step in ((False, "apt purge meshd"), (True, f"rm -r /etc/meshd/{NET}")):
+        if has_other_net:
+            sandbox.write(f"{blank.prefix}/etc/meshd/other/meshd.conf", "")
+        text = " ".join(blank.ok("--net", NET, "leave").split())
+        for words in ("leaves its friends", "2. Let the MX of b.example", "3. Wait ten minutes", "4. Then"):
+            assert words in text
+        assert text.endswith(f"{last_step} The way back. Mail still needs the VPN. The last step stops it.")

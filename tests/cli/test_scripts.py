@@ -34,9 +34,9 @@ def test_a_part_can_have_a_script_for_each_mta(server):
 
 
 def test_doctor_and_undo_get_the_settings_and_their_argument(server):
-    server.stub_script("doctor.sh", 'echo "$net $#"\n')
+    server.stub_script("doctor.sh", """printf '[{"code": "ntp_off", "steps": "%s"}]' "$net $1 $(cat)" """)
     server.stub_script("undo.sh", 'echo "$net $1"\nexit 1\n')
-    assert server.ok("doctor") == "libre 0\n"
+    assert "libre all null" in server.fails("doctor", status=3)
     assert server.fails("undo", "dns") == "libre dns\n"
 
 
@@ -45,7 +45,7 @@ def test_queue_runs_the_relays_driver(server):
     server.stub_script("relay/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\n')
     server.ok("queue", "hold", "Rosa.Example")
     var = server.prefix / "var/lib/meshd/libre"
-    assert log.read_text() == f"hold {var} {server.etc}\nrosa.example\n"
+    assert log.read_text() == f"hold {var} {server.etc}\n" + '{"domains":["rosa.example"]}\n'
 
 
 @pytest.fixture

@@ -261,7 +261,9 @@ class Meshd:
     def set_friends(self, friends, blocked):
         """Blocks first, so that a reload between the two writes takes nobody for a mere stranger."""
         self.write("blocked", "".join(f"{names.key_text(m.key)} {m.name}\n" for m in blocked))
-        self.write("friends", "".join(f"{m.name} {names.key_text(m.key)} {m.address}\n" for m in friends))
+        self.write(
+            "friends", "".join(f"{m.name} {names.key_text(m.key)} {m.address} allowed\n" for m in friends)
+        )
 
     def start(self):
         environment = {**os.environ, "MESHD_SHARE": self._build.share}
@@ -312,7 +314,7 @@ class Meshd:
         """Returns a Peer before its handshake.
 
         Only a member's first connection comes from its own address, since meshd limits the rate of each
-        address (SPEC 15). It does not care about them otherwise (SPEC 5.1).
+        address (doc/limits.md). It does not care about them otherwise (SPEC 5.1).
         """
         source = str(next(self._spare_addresses)) if member in self._callers else member.address
         self._callers.add(member)

@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The second implementation lives in a community of real servers, as a home and as a relay.
+"""The second implementation lives in a community of real servers, as a home, a relay and a publisher.
 
 member  software  role                 friends
 ana     meshd     relay, publisher     luz, hugo, rita
 luz     meshd     home                 ana, rita
 hugo    pymesh    home                 ana, rita
-rita    pymesh    relay                ana, luz, hugo
+rita    pymesh    relay, publisher     ana, luz, hugo
+
+The pool is delegated to ana alone. rita only writes her copy of it.
 """
 
 import shlex
 import time
 
+import dns.zone
 import pytest
 
 from tests.conformance.pymesh import names
@@ -19,7 +22,7 @@ from tests.support import smtp
 from tests.support.build import SOURCE
 from tests.support.community import SECONDS, Community
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, POOL, PUBLIC_NETWORK, mailbox_messages
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, POOL, POOL_PARENT, PUBLIC_NETWORK, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
 
@@ -65,7 +68,7 @@ class Mixed(Community):
                 add = (
                     f"echo '{line}' >>{STATE}/friends"
                     if one in self._pymesh
-                    else f"meshctl friend add '{line}'"
+                    else f"meshctl friend add --allow '{line}'"
                 )
                 self[one].sh(add)
 
@@ -84,11 +87,14 @@ class Mixed(Community):
 def community(build):
     community = Mixed(build)
     scenario.ana_founds_the_community(community)
+    glue = f"ana.{POOL}. A {community['ana'].public}\nana.{POOL}. AAAA 2001:db8::11\n"
+    community.set_zone(POOL_PARENT, f"{POOL}. NS ana.{POOL}.\n{glue}")
+    community.configure("ana", "outbound_limit", "10")  # so that the zone has an exit
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ)
     community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community.join_with_pymesh("hugo", 22, "--domain", HUGO, "--user", "marta")
-    community.join_with_pymesh("rita", 12, "--relay", "203.0.113.12")
+    community.join_with_pymesh("rita", 12, "--relay", "203.0.113.12", "--publish")
     community.set_zone(HUGO, f"@ MX 10 {community.mx('hugo')}.")
     community.befriend("ana", "luz", "hugo", "rita")
     community.befriend("rita", "luz", "hugo")
@@ -127,7 +133,7 @@ def relay_path(community, home, relay):
 
 
 def test_meshd_knows_a_friends_friend_that_runs_pymesh(community):
-    """SPEC 7.2, 7.6."""
+    """SPEC 7.1, 7.3."""
     hugo = wait_until("luz admits hugo", lambda: community.member("luz", "hugo"), interval=1)
     assert (hugo["distance"], hugo["software"], hugo["domains"]) == (2, "pymesh 1.0", [HUGO])
 
@@ -135,16 +141,15 @@ def test_meshd_knows_a_friends_friend_that_runs_pymesh(community):
 # --- pymesh as a relay ---
 
 
-def test_a_real_home_proves_the_relay_before_its_mx_is_set(community):
-    """SPEC 8.20, 9.8, 11.5."""
-    wait_until(
-        "a canary arrives", lambda: relay_path(community, "luz", "rita").get("state") == "proven", SECONDS, 2
-    )
-    assert rcpt(community, "rita", f"marta@{LUZ}").startswith("4")  # SPEC 8.2, 8.13
+def test_a_real_home_lists_the_relay_untested_before_its_mx_is_set(community):
+    """SPEC 9.8, 11.5."""
+    wait_until("rita serves luz", lambda: relay_path(community, "luz", "rita"), SECONDS, 2)
+    assert relay_path(community, "luz", "rita")["state"] == "untested"
+    assert rcpt(community, "rita", f"marta@{LUZ}").startswith("4")  # SPEC 8.2, 8.7
 
 
 def test_the_relay_stands_in_dns(community):
-    """SPEC 10.2 to 10.4, 10.16, 11.2: its host name is there only if the publisher's probe has passed."""
+    """SPEC 10.2 to 10.5, 11.2: its host name is there only if the publisher's probe has passed."""
     community.wait_for_relays("luz", ["ana", "rita"])
     host = relay_path(community, "luz", "rita")["host"]
     server = community["ana"].public
@@ -155,7 +160,7 @@ def test_the_relay_stands_in_dns(community):
 
 
 def test_a_message_goes_through_the_relay_into_a_real_mailbox(community):
-    """SPEC 8.5, 9.3, 9.4: luz's Postfix sees the original client."""
+    """SPEC 8.4, 9.3, 9.4: luz's Postfix sees the original client."""
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.type("luz", "meshctl check")
     text = wait_for_message(community, "luz", send_through(community, "rita", f"marta@{LUZ}"))
@@ -168,14 +173,14 @@ def test_a_message_goes_through_the_relay_into_a_real_mailbox(community):
 
 
 def test_canaries_reach_the_home_and_its_name_is_published(community):
-    """SPEC 10.3, 11.5, 11.6."""
+    """SPEC 10.3, 11.4, 11.5."""
     community.wait_for_log("hugo", "arrived by ana")
     community.wait_for_log("hugo", "arrived by rita")
     community.wait_for_relays("hugo", ["ana", "rita"])
 
 
 def test_a_real_relay_hands_a_message_to_the_ingress(community):
-    """SPEC 8.2, 8.9, 8.10, 9.3."""
+    """SPEC 8.2, 8.8, 8.9, 9.3."""
     text = wait_for_message(community, "hugo", send_through(community, "ana", f"marta@{HUGO}"))
     assert f"Received: from {smtp.HELO_NAME} ([{EXTERNAL}])\n\tby mail.hugo.example (pymesh)" in text
     assert rcpt(community, "ana", f"nobody@{HUGO}").startswith("550 5.1.1")
@@ -184,6 +189,50 @@ def test_a_real_relay_hands_a_message_to_the_ingress(community):
 def test_an_outside_mta_reaches_both_homes_by_dns(community):
     community.mail.deliver(*[f"marta@{HUGO}", f"marta@{LUZ}"] * 2)
     scenario.nothing_was_lost(community)
+
+
+# --- pymesh as a publisher ---
+
+
+def records_of(text):
+    """Returns a zone as (name, type, TTL, data), without the serial and what depends on the signer's key."""
+    records = set()
+    for name, ttl, data in dns.zone.from_text(text, POOL).iterate_rdatas():
+        if data.rdtype.name not in ("DNSKEY", "NSEC3", "RRSIG"):
+            data = data.replace(serial=0) if data.rdtype.name == "SOA" else data
+            ttl = 0 if data.rdtype.name == "NSEC3PARAM" else ttl
+            records.add((str(name), data.rdtype.name, ttl, data.to_text()))
+    return records
+
+
+def test_both_publishers_compute_the_same_zone(community):
+    """SPEC 10.2 to 10.5, 11.1 to 11.3: but for the names that lead to the publisher itself."""
+    without_relays = community.mx("rita").partition(".")[0]
+    own = {("*", "A"), ("*", "TLSA"), (without_relays, "A"), (f"_25._tcp.{without_relays}", "TLSA")}
+
+    def agree():
+        ana = records_of(community["ana"].sh(f"dig +noall +answer +onesoa -p 42 @127.0.0.1 {POOL} AXFR"))
+        rita = records_of(community["rita"].sh(f"cat {STATE}/{POOL}.zone"))
+        differences = f"only ana has {sorted(ana - rita)}, and only rita {sorted(rita - ana)}"
+        assert {each[:2] for each in ana - rita} == own == {each[:2] for each in rita - ana}, differences
+        return ana & rita
+
+    common = wait_until("the two zones agree", agree, SECONDS, interval=1)
+    assert {kind for _, kind, _, _ in common} >= {
+        "SOA",
+        "NS",
+        "A",
+        "AAAA",
+        "MX",
+        "TXT",
+        "TLSA",
+        "SRV",
+        "NSEC3PARAM",
+    }
+    community["rita"].sh(f"ldns-verify-zone {STATE}/{POOL}.zone")  # SPEC 10.8
+
+
+# --- outages ---
 
 
 def test_both_relays_queue_while_the_home_is_away(community):
@@ -198,7 +247,7 @@ def test_both_relays_queue_while_the_home_is_away(community):
 
 
 def test_neither_has_found_fault_with_the_other(community):
-    """SPEC 5.11: pymesh logs each error that it finds or is told of."""
+    """SPEC 5.8: pymesh logs each error that it finds or is told of."""
     for name in ("hugo", "rita"):
         for complaint in ("protocol error", "invalid document", "reports an error", "Traceback"):
             assert complaint not in community.log(name)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd on the wire: each line of the table of errors (SPEC 5.11), and the bounds at which they begin."""
+"""meshd on the wire: each line of the table of errors (SPEC 5.8), and the bounds at which they begin."""
 
 import pytest
 
@@ -8,10 +8,10 @@ from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
 from tests.conformance.pymesh.messages import CardVersion, Reason
 from tests.conformance.rig import ANA, EVA, LUZ, MAL, PAZ, array, packed_values, vectors
 
-pytestmark = pytest.mark.sandbox(seconds=20)
+pytestmark = pytest.mark.namespaces(seconds=20)
 
 PING = messages.encode(messages.Ping())
-TOKEN, DOMAIN = bytes(16), "luz.example"
+DOMAIN = "luz.example"
 
 
 def assert_protocol_error(peer, what=None):
@@ -50,7 +50,7 @@ BAD_FRAMES = {
 
 @pytest.mark.parametrize("name", BAD_FRAMES)
 def test_a_bad_frame_is_told_and_logged(ana, name):
-    """SPEC 5.4, 5.11."""
+    """SPEC 5.4, 5.8."""
     luz = ana.open(LUZ)
     BAD_FRAMES[name](luz)
     assert_protocol_error(luz)
@@ -65,7 +65,7 @@ def test_a_message_of_the_greatest_size_passes(ana):
 
 
 def test_a_malformed_message_is_told_and_logged(ana):
-    """SPEC 5.11."""
+    """SPEC 5.8."""
     luz = ana.open(LUZ)
     luz.send_bytes(PING + PING)
     assert_protocol_error(luz)
@@ -73,7 +73,7 @@ def test_a_malformed_message_is_told_and_logged(ana):
 
 
 def test_each_message_of_the_vectors_gets_its_verdict(ana):
-    """SPEC 4.2, 5.11, 6.1, 13.1, 13.2."""
+    """SPEC 4.2, 5.8, 6.1, 13.1, 13.2."""
     for name, (verdict, data) in vectors("messages").items():
         luz = ana.open(LUZ)
         luz.send_bytes(data)
@@ -86,7 +86,9 @@ def test_each_message_of_the_vectors_gets_its_verdict(ana):
 
 
 def _queue(**values):
-    return messages.Queue(0, 0, 0, [messages.QueuedDomain(DOMAIN, 0, 0, 0, "", 0, 0)._replace(**values)])
+    return messages.Queue(
+        0, 0, 0, False, [messages.QueuedDomain(DOMAIN, 0, 0, 0, "", 0, 0)._replace(**values)]
+    )
 
 
 def _listing(**values):
@@ -99,7 +101,7 @@ BOUNDS = {
     "entries of WANT": (32, lambda n: messages.Want([CardVersion(EVA.key, *NO_VERSION)] * n)),
     "seq": (2**63 - 1, lambda n: messages.Have([CardVersion(EVA.key, n, bytes(8))])),
     "age": (2**32 - 1, lambda n: messages.Beacon(LUZ.beacon().data, n)),
-    "QUEUE lifetime": (2**32 - 1, lambda n: messages.Queue(n, 0, 0, [])),
+    "QUEUE lifetime": (2**32 - 1, lambda n: messages.Queue(n, 0, 0, False, [])),
     "QUEUE messages": (2**32 - 1, lambda n: _queue(messages=n)),
     "QUEUE KiB": (2**32 - 1, lambda n: _queue(kib=n)),
     "QUEUE arrival": (2**32 - 1, lambda n: _queue(oldest=n)),
@@ -109,9 +111,6 @@ BOUNDS = {
     "label": (63, lambda n: messages.Recipients("x" * n + ".example", "")),
     "domain": (253, lambda n: messages.Recipients("x" * (n - 240) + ".abcdefghi" * 24, "")),
     "RECIPIENTS": (204_800, lambda n: messages.Recipients(DOMAIN, "x" * n)),
-    "token": (16, lambda n: messages.CanaryRequest(PAZ.key, bytes(n), DOMAIN)),
-    "CANARY_REPORT": (200, lambda n: messages.CanaryReport(PAZ.key, TOKEN, 7, "x" * n)),
-    "CANARY_VERDICT": (200, lambda n: messages.CanaryVerdict(PAZ.key, 9, "x" * n)),
     "ALERT_ADDRESS": (318, lambda n: messages.AlertAddress("x" * n)),
     "LIST_QUEUE id": (2**32 - 1, lambda n: messages.ListQueue(n, "")),
     "LIST_QUEUE address": (255, lambda n: messages.ListQueue(1, "x" * n)),
@@ -144,7 +143,7 @@ def is_well_formed(data):
 
 
 def test_each_bound_of_a_message_lies_where_the_text_says(ana):
-    """SPEC 3.1, 5.11, 6.1, 6.3."""
+    """SPEC 3.1, 5.8, 6.1, 6.3."""
     wrong = {}
     for name, (bound, make) in BOUNDS.items():
         at, beyond = messages.encode(make(bound)), messages.encode(make(bound + 1))
@@ -175,7 +174,7 @@ def test_both_implementations_agree_on_what_a_domain_is(ana):
 
 
 def test_a_value_of_another_type_is_malformed_in_every_message(ana):
-    """SPEC 4.2, 5.11: nil in place of each value of each valid vector, and the last value left out."""
+    """SPEC 4.2, 5.8: nil in place of each value of each valid vector, and the last value left out."""
     accepted = []
     for name, (verdict, data) in vectors("messages").items():
         if verdict == "valid" and "later" not in name:
@@ -187,7 +186,7 @@ def test_a_value_of_another_type_is_malformed_in_every_message(ana):
 
 
 def test_a_length_that_promises_gigabytes_is_only_malformed(ana):
-    """SPEC 5.11."""
+    """SPEC 5.8."""
     for head in (b"\xdd", b"\xdf", b"\xc6", b"\xdb", b"\xc9"):
         assert not is_accepted(ana, array(b"\5", head + b"\xff" * 4))
 
@@ -200,7 +199,7 @@ def forged(signed):
 
 
 def test_a_bad_signature_is_a_protocol_error(ana):
-    """SPEC 4.1, 4.3, 5.11."""
+    """SPEC 4.1, 5.8."""
     card, beacon = forged(LUZ.card()), forged(LUZ.beacon())
     for message in (messages.Card(LUZ.key, card.data), messages.Beacon(beacon.data, 0)):
         assert not is_accepted(ana, messages.encode(message))
@@ -208,7 +207,7 @@ def test_a_bad_signature_is_a_protocol_error(ana):
 
 
 def test_the_signature_is_checked_before_seq(ana):
-    """SPEC 4.3, 5.11."""
+    """SPEC 4.1, 5.8."""
     luz, old = ana.open(LUZ), LUZ.card()
     luz.send_card(LUZ.card())
     luz.send_card(forged(old))
@@ -231,7 +230,7 @@ INVALID_CARDS = {
 
 @pytest.mark.parametrize("name", INVALID_CARDS)
 def test_a_signed_but_invalid_card_is_dropped_told_and_logged(ana, name):
-    """SPEC 4.4, 4.12, 5.11: the session goes on, and the card freezes nothing."""
+    """SPEC 4.3, 4.4, 5.8: the session goes on, and the card freezes nothing."""
     luz, valid = ana.open(LUZ), LUZ.card()
     luz.send_card(INVALID_CARDS[name]())
     assert len(luz.errors()) == 1
@@ -242,8 +241,8 @@ def test_a_signed_but_invalid_card_is_dropped_told_and_logged(ana, name):
 
 
 def test_a_signed_but_invalid_beacon_is_dropped_and_told(ana):
-    """SPEC 4.4, 5.11."""
-    for values in ({"queued": 256}, {"seq": 2**63 - 1}, {"heard": {b"abc"}}):
+    """SPEC 4.3, 5.8."""
+    for values in ({"queued": 256}, {"seq": 2**63 - 1}, {"reached": {b"abc"}}):
         luz = ana.open(LUZ)
         luz.send_beacon(LUZ.beacon(**values))
         assert len(luz.errors()) == 1, values
@@ -251,7 +250,7 @@ def test_a_signed_but_invalid_beacon_is_dropped_and_told(ana):
 
 
 def test_what_would_not_be_stored_is_dropped_in_silence(ana):
-    """SPEC 5.11, 7.6: the document of an unknown or blocked author even if it is forged."""
+    """SPEC 5.8, 7.3: the document of an unknown or blocked author even if it is forged."""
     luz, old, current = ana.open(LUZ), LUZ.card(), LUZ.card(ANA, MAL)
     luz.send_card(current)
     for card in (old, current, EVA.card(), MAL.card(LUZ)):
@@ -271,7 +270,7 @@ def test_what_would_not_be_stored_is_dropped_in_silence(ana):
     "file, kind, author", [("cards", Card, LUZ), ("beacons", Beacon, ANA)], ids=["cards", "beacons"]
 )
 def test_no_invalid_document_of_the_vectors_passes_unnoticed(ana, file, kind, author):
-    """SPEC 4.2, 5.11. The beacons have ana's own key, and are older than her own, so luz signs them anew."""
+    """SPEC 4.2, 5.8. The beacons have ana's own key, and are older than her own, so luz signs them anew."""
     for name, (verdict, data) in vectors(file).items():
         if verdict == "valid" or documents.author_of(data) != author.key:
             continue
@@ -289,7 +288,7 @@ def test_no_invalid_document_of_the_vectors_passes_unnoticed(ana, file, kind, au
 
 
 def test_an_error_is_logged_without_its_control_characters_and_not_answered(ana):
-    """SPEC 5.11, 12.5."""
+    """SPEC 5.8, 12.2."""
     luz = ana.open(LUZ)
     luz.send(messages.Error("a complaint\x1b[2J\nof two lines"))
     assert luz.errors() == []
@@ -298,10 +297,9 @@ def test_an_error_is_logged_without_its_control_characters_and_not_answered(ana)
 
 
 def test_reports_of_a_friend_that_is_no_selected_relay_are_ignored(ana):
-    """SPEC 5.11, 6.1."""
+    """SPEC 5.8, 6.1."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card())
     luz.send(_queue(messages=5, reason="a false report"))
-    luz.send(messages.CanaryVerdict(PAZ.key, 6, "a false report"))
     assert luz.errors() == []
     assert "a false report" not in str([ana.query("status"), ana.query("queue")])

@@ -14,7 +14,7 @@ LATER = list(LATER_VALUES.values())
 
 
 def test_later_values_of_a_hello_and_later_features_are_skipped(ana):
-    """SPEC 5.10, 13.1."""
+    """SPEC 5.3, 13.1."""
     hello = array(*packed_values(HELLO._replace(highest_version=9, features=2**64 - 1)), *LATER)
     assert messages.decode_hello(hello).highest_version == 9
     assert ana.open(LUZ, Claim.with_hello(LUZ, hello)).errors() == []
@@ -68,19 +68,17 @@ def test_a_message_of_an_unknown_type_is_ignored_without_being_read(ana):
         assert messages.decode(data) is not None
 
 
-def test_unknown_statuses_and_outcomes_are_no_error(ana):
-    """SPEC 6.2, 13.2."""
+def test_unknown_statuses_are_no_error(ana):
+    """SPEC 5.6, 13.2."""
     luz = ana.open(LUZ)
     for code in (99, 2**64 - 1):
         luz.send(messages.AcceptStatus([messages.DomainStatus("ana.example", code)]))
-        luz.send(messages.CanaryReport(PAZ.key, bytes(16), code, ""))
-        luz.send(messages.CanaryVerdict(PAZ.key, code, ""))
         assert luz.errors() == []
 
 
 @pytest.mark.parametrize("flag", [2**64 - 2, 2**64 - 1], ids=["clear", "set"])
 def test_only_the_lowest_bit_of_a_flag_counts(ana, flag):
-    """SPEC 13.3."""
+    """SPEC 4.2."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(relays=flag, public4="203.0.113.21"))
     assert luz.errors() == []

@@ -24,7 +24,7 @@ def twins(make):
 
 
 def test_a_session_begins_with_its_own_card_and_beacon(ana):
-    """SPEC 4.1, 4.2, 6.3, 7.1, 7.8."""
+    """SPEC 4.1, 4.2, 6.3, 7.1, 7.4."""
     luz = ana.open(LUZ)
     (entry,) = luz.expect(messages.Have).cards
     beacon, _ = luz.expect_beacon(ANA)
@@ -59,7 +59,7 @@ def test_each_entry_of_a_want_gets_one_card_and_the_beacon_follows(ana):
 
 
 def test_it_asks_only_for_what_is_newer_and_of_a_member(ana):
-    """SPEC 6.3, 7.6."""
+    """SPEC 6.3, 7.3."""
     luz, old, current, of_paz = ana.open(LUZ), LUZ.card(), LUZ.card(), PAZ.card()
     luz.send_card(current)
     luz.send(offer(old, current, EVA.card(), MAL.card(), of_paz))
@@ -106,7 +106,7 @@ def test_a_small_card_is_pushed_and_a_large_one_is_offered(ana):
 
 @pytest.mark.parametrize("kind", [Card, Beacon])
 def test_a_document_can_have_its_greatest_size_and_no_more(ana, kind):
-    """SPEC 7.5, 15."""
+    """SPEC 4.1, 7.2."""
 
     def padded(size):
         values = packed_values((LUZ.card() if kind is Card else LUZ.beacon()).body)
@@ -125,7 +125,7 @@ def test_a_document_can_have_its_greatest_size_and_no_more(ana, kind):
 
 
 def test_the_valid_cards_of_the_vectors_are_stored(ana):
-    """SPEC 4.2, 4.5: from the oldest to the newest."""
+    """SPEC 4.2, 4.3: from the oldest to the newest."""
     cards = (
         documents.verify(Card, data) for verdict, data in vectors("cards").values() if verdict == "valid"
     )
@@ -141,7 +141,7 @@ def test_the_valid_cards_of_the_vectors_are_stored(ana):
 
 
 def test_the_higher_seq_stays_whatever_the_clock_says(ana):
-    """SPEC 4.4, 4.5."""
+    """SPEC 4.3."""
     luz = ana.open(LUZ)
     for seq in (1, 2**62, 2**62 + documents.now_ms() - 1000):
         luz.send_card(card := LUZ.card(seq=seq))
@@ -150,7 +150,7 @@ def test_the_higher_seq_stays_whatever_the_clock_says(ana):
 
 
 def test_cards_with_one_seq_converge_on_the_higher_hash(ana):
-    """SPEC 4.5, 6.3."""
+    """SPEC 4.3, 6.3."""
     luz, paz, (lower, higher) = ana.open(LUZ), ana.open(PAZ), twins(LUZ.card)
     luz.send_card(lower)
     assert luz.errors() == []
@@ -163,7 +163,7 @@ def test_cards_with_one_seq_converge_on_the_higher_hash(ana):
 
 
 def test_beacons_with_one_seq_converge_on_the_higher_hash(ana):
-    """SPEC 4.5."""
+    """SPEC 4.3."""
     luz, (lower, higher) = ana.open(LUZ), twins(LUZ.beacon)
     for beacon in (lower, higher, lower):
         luz.send_beacon(beacon)
@@ -173,7 +173,7 @@ def test_beacons_with_one_seq_converge_on_the_higher_hash(ana):
 
 @pytest.mark.parametrize("ahead_ms", [86_400_000, 2**62 - 1000], ids=["a-day-ahead", "at-the-limit"])
 def test_a_newer_document_with_its_own_key_is_outbid(ana, ahead_ms):
-    """SPEC 4.4, 4.8: and the new `seq` is one that others accept."""
+    """SPEC 4.3: and the new `seq` is one that others accept."""
     luz, seq = ana.open(LUZ), documents.now_ms() + ahead_ms
     luz.send_card(ANA.card(LUZ, seq=seq, name="clone"))
     card = luz.expect_card(ANA, lambda card: card.body.seq > seq)
@@ -184,14 +184,14 @@ def test_a_newer_document_with_its_own_key_is_outbid(ana, ahead_ms):
 
 
 def test_an_offer_of_its_own_newer_card_is_taken_up(ana):
-    """SPEC 4.8, 12.2: so a member that has lost its state learns its last `seq`."""
+    """SPEC 4.3, 12.1: so a member that has lost its state learns its last `seq`."""
     luz, lost = ana.open(LUZ), ANA.card(LUZ, seq=documents.now_ms() + 86_400_000)
     luz.supply(lost)
     luz.expect_card(ANA, lambda card: card.version > lost.version)
 
 
 def test_of_a_flood_the_newest_is_accepted_in_the_end(ana):
-    """SPEC 7.7."""
+    """SPEC 7.3."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     for _ in range(50):
         luz.send_card(card := LUZ.card())
@@ -204,7 +204,7 @@ def test_of_a_flood_the_newest_is_accepted_in_the_end(ana):
 
 
 def test_a_member_is_admitted_only_if_both_cards_agree(ana):
-    """SPEC 7.2, 7.6: eva is a candidate at first, and introduces nobody."""
+    """SPEC 7.1, 7.3: eva is a candidate at first, and introduces nobody."""
     luz, one_sided, of_teo = ana.open(LUZ), EVA.card(TEO), TEO.card(EVA)
     luz.send_card(LUZ.card(ANA, EVA))
     luz.supply(one_sided)
@@ -217,8 +217,25 @@ def test_a_member_is_admitted_only_if_both_cards_agree(ana):
     assert [ana.wait_for_member(name)["distance"] for name in ("luz", "eva", "teo")] == [1, 2, 3]
 
 
+def test_nothing_of_a_candidate_is_passed_on_until_it_is_admitted(ana):
+    """SPEC 7.3."""
+    luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), EVA.beacon()
+    luz.send_card(LUZ.card(ANA, EVA))
+    luz.supply(EVA.card())
+    luz.send_card(EVA.card(TEO))
+    luz.send_beacon(beacon)
+    time.sleep(1)
+    assert not [each for each in paz.take(messages.Beacon) if each.data == beacon.data]
+    assert not [each for each in paz.take(messages.Card) if each.key == EVA.key]
+    assert not [each for have in paz.take(messages.Have) for each in have.cards if each.key == EVA.key]
+    luz.send_card(EVA.card(LUZ))
+    paz.expect(messages.Have, lambda have: EVA.key in [each.key for each in have.cards])
+    assert paz.ask(EVA)
+    paz.expect_beacon(EVA)
+
+
 def test_a_blocked_key_is_not_admitted_and_introduces_nobody(ana):
-    """SPEC 7.3: teo, whom the same card introduces, is."""
+    """SPEC 7.1: teo, whom the same card introduces, is."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, MAL, TEO))
     luz.supply(TEO.card(LUZ))
@@ -230,7 +247,7 @@ def test_a_blocked_key_is_not_admitted_and_introduces_nobody(ana):
 
 
 def test_a_card_of_another_community_does_not_enter_through_a_friend(ana):
-    """SPEC 4.12: one without a pool does."""
+    """SPEC 4.4: one without a pool does."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, EVA, TEO))
     luz.supply(EVA.card(LUZ, pools=frozenset(["mx.other.example"])))
@@ -244,7 +261,7 @@ def test_a_card_of_another_community_does_not_enter_through_a_friend(ana):
 
 
 def test_a_beacon_is_forwarded_to_the_others_and_grows_older(ana):
-    """SPEC 6.3, 7.8."""
+    """SPEC 6.3, 7.4."""
     luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
     began = time.monotonic()
     luz.send_beacon(beacon, age_ms=100_000)
@@ -257,7 +274,7 @@ def test_a_beacon_is_forwarded_to_the_others_and_grows_older(ana):
 
 
 def test_the_greatest_age_does_not_wrap_around(ana):
-    """SPEC 7.8."""
+    """SPEC 7.4."""
     luz = ana.open(LUZ)
     luz.send_beacon(LUZ.beacon(), age_ms=2**32 - 1)
     assert luz.errors() == []
@@ -266,7 +283,7 @@ def test_the_greatest_age_does_not_wrap_around(ana):
 
 
 def test_the_lowest_age_counts_but_none_below_the_first_arrival(ana):
-    """SPEC 7.8."""
+    """SPEC 7.4."""
     luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
     luz.send_beacon(beacon, age_ms=1_000_000)
     assert paz.expect_beacon(LUZ)[1] >= 1_000_000

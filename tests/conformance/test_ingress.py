@@ -14,9 +14,9 @@ import time
 
 import pytest
 
-from tests.conformance.pymesh import canary, messages, names, smtp, tls
+from tests.conformance.pymesh import canary, names, smtp, tls
 from tests.conformance.pymesh.next_hop import NextHop
-from tests.conformance.rig import ANA, EVA, LUZ, PAZ, POOL, ROSA, Meshd
+from tests.conformance.rig import ANA, EVA, LUZ, PAZ, ROSA, Meshd
 from tests.ingress.rig import Server
 from tests.support import sandbox
 from tests.support.build import SOURCE
@@ -59,7 +59,7 @@ class Home:
         peer, pins = self.meshd.open(member), (self.keys[member].pin,)
         values = {"relays": member in PUBLIC, "public4": PUBLIC.get(member, ""), "home_pins": pins, **values}
         peer.send_card(member.card(**values))
-        peer.send_beacon(member.beacon(mail_up=True, heard={ANA.key[:4]}))
+        peer.send_beacon(member.beacon(mail_up=True))
         return peer
 
     def next_hop(self, member=LUZ):
@@ -262,46 +262,13 @@ def test_only_crlf_dot_crlf_ends_a_message(home, server):
 
 
 def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
-    """SPEC 9.10."""
+    """SPEC 11.4."""
     server.replies["RCPT TO:<mesh-canary"] = "550 5.1.1 Unknown"
-    for domain in (DOMAIN, names.pool_name(ANA.key, POOL), names.pool_name(EVA.key, POOL)):
-        recipient = f"{canary.LOCAL_PART}@{domain}"
+    for local_part in canary.LOCAL_PARTS:
+        recipient = f"{local_part}@{DOMAIN}"
         with home.session() as client:
-            assert client.submit("", recipient, canary.content_of(bytes(16), domain)).code == 250
+            assert client.submit("", recipient, canary.content_of(bytes(16), DOMAIN)).code == 250
     assert not any("mesh-canary" in command for each in server.dialogues for command in each.commands)
-
-
-def test_any_other_recipient_at_a_name_in_the_pool_is_unknown(home):
-    """SPEC 9.10."""
-    recipient = f"postmaster@{names.pool_name(ANA.key, POOL)}"
-    with home.session() as client:
-        assert codes(client.command(LIVE, "MAIL FROM:<>", f"RCPT TO:<{recipient}>")) == "550 5.1.1"
-    with home.session() as client:
-        assert client.submit(SENDER, recipient, CONTENT).code == 250  # queued mail is quarantined
-
-
-def test_a_canary_counts_only_under_the_certificate_of_its_relay(home):
-    """SPEC 11.5, 11.6, 11.9: rosa is asked to send one through luz, and paz gets hold of it."""
-    home.announce(PAZ).send(messages.Refuse(messages.Reason.STOPPING))
-    rosa = home.announce(ROSA)
-    luz = home.announce(LUZ, serves={names.key16(ANA.key)})
-    request = rosa.expect(messages.CanaryRequest)
-    assert request.relay == LUZ.key
-
-    def bring(member):
-        with home.session(member=member) as client:
-            content = canary.content_of(request.token, request.domain)
-            assert client.submit("", f"{canary.LOCAL_PART}@{request.domain}", content).code == 250
-
-    def has_arrived(verdict):
-        return verdict.outcome == messages.Outcome.ARRIVED
-
-    bring(PAZ)
-    time.sleep(3)
-    assert not any(map(has_arrived, luz.take(messages.CanaryVerdict)))
-    bring(LUZ)
-    luz.expect(messages.CanaryVerdict, has_arrived)
-    assert luz.take(messages.CanaryRequest) == []
 
 
 # --- the end of a relay ---

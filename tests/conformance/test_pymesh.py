@@ -32,7 +32,7 @@ def test_keys_have_the_text_of_the_specification():
 
 @pytest.mark.parametrize("file", DECODERS)
 def test_each_vector_gets_its_verdict(file):
-    """SPEC 4.1, 4.2, 5.10, 6.1, 13.1, 13.2."""
+    """SPEC 4.1, 4.2, 5.3, 6.1, 13.1, 13.2."""
     found = {name: verdict_of(DECODERS[file], data) for name, (_, data) in vectors(file).items()}
     assert found == {name: verdict for name, (verdict, _) in vectors(file).items()}
 
@@ -55,7 +55,7 @@ def side(member, static, ephemeral):
 
 
 def test_the_handshake_has_the_bytes_of_the_vectors():
-    """SPEC 5.2 to 5.5."""
+    """SPEC 5.2, 5.4, 5.5."""
     (luz, luz_proof), (ana, ana_proof) = side(LUZ, 1, 2), side(ANA, 3, 4)
     turns = (("first", luz, ana, b""), ("second", ana, luz, ana_proof), ("third", luz, ana, luz_proof))
     for name, sender, receiver, payload in turns:
@@ -66,7 +66,7 @@ def test_the_handshake_has_the_bytes_of_the_vectors():
 
 @pytest.mark.parametrize("name", [name for name in FRAMES if name.startswith("second-")])
 def test_an_invalid_handshake_fails(name):
-    """SPEC 5.3."""
+    """SPEC 5.2."""
     luz, _ = side(LUZ, 1, 2)
     luz.write(b"")
     with pytest.raises(wire.Malformed):

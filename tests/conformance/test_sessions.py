@@ -24,13 +24,13 @@ from tests.conformance.rig import (
     vectors,
 )
 
-pytestmark = pytest.mark.sandbox(seconds=15)
+pytestmark = pytest.mark.namespaces(seconds=15)
 
 OTHER_POOLS = frozenset(["mx.other.example"])
 
 
 def test_the_responder_proves_its_key_and_says_what_it_speaks(ana):
-    """SPEC 5.2, 5.3, 5.5, 5.10."""
+    """SPEC 5.2, 5.3, 5.5."""
     peer = ana.open(LUZ)
     assert peer.key == ANA.key
     assert (peer.hello.lowest_version, peer.hello.highest_version, peer.hello.pools) == (1, 1, POOLS)
@@ -54,7 +54,7 @@ def test_only_the_key_authenticates(ana):
 
 
 def test_the_payload_of_message_1_is_ignored(ana):
-    """SPEC 5.3."""
+    """SPEC 5.2."""
     peer, handshake = ana.connect(LUZ), noise.Handshake(True, LUZ.credentials.static, os.urandom(32))
     peer.send_frame(handshake.write(b"of a later version"))
     handshake.read(peer.receive_frame())
@@ -79,13 +79,13 @@ BAD_PROOFS = {
 
 @pytest.mark.parametrize("name", BAD_PROOFS)
 def test_a_bad_proof_closes_the_connection(ana, name):
-    """SPEC 5.3, 5.11."""
+    """SPEC 5.2, 5.8."""
     assert ana.call(LUZ, BAD_PROOFS[name]).last_words() == []
     ana.wait_for_log("rejected", LUZ.address)
 
 
 def test_a_bad_first_message_closes_the_connection(ana):
-    """SPEC 5.11: it is too short, or has a key of low order."""
+    """SPEC 5.8: it is too short, or has a key of low order."""
     for frame in (b"", bytes(range(31)), bytes(32)):
         peer = ana.connect(LUZ)
         peer.send_frame(frame)
@@ -94,7 +94,7 @@ def test_a_bad_first_message_closes_the_connection(ana):
 
 
 def test_each_hello_of_the_vectors_gets_its_verdict(ana):
-    """SPEC 5.10, 5.11, 13.1."""
+    """SPEC 5.3, 5.8, 13.1."""
     for name, (verdict, hello) in vectors("hellos").items():
         peer = ana.call(LUZ, Claim.with_hello(LUZ, hello))
         if verdict == "valid":
@@ -115,19 +115,19 @@ def test_each_hello_of_the_vectors_gets_its_verdict(ana):
     ids=["blocked", "no-friend", "later-version", "earlier-version", "other-community"],
 )
 def test_a_refusal_has_the_first_reason_that_applies_and_nothing_else(ana, member, hello, reason):
-    """SPEC 5.5, 5.6, 13.4."""
+    """SPEC 5.5, 5.6, 13.3."""
     assert ana.call(member, **hello).last_words() == [(reason,)]
 
 
 def test_one_common_version_and_one_common_pool_or_none_are_enough(ana):
-    """SPEC 4.12, 5.10."""
+    """SPEC 4.4, 5.3."""
     assert ana.open(LUZ, lowest_version=0, highest_version=2**32 - 1).errors() == []
     assert ana.open(PAZ, pools=OTHER_POOLS | {POOL}).errors() == []
     assert ana.open(ROSA, pools=frozenset()).errors() == []
 
 
 def test_a_friends_friend_is_admitted_but_gets_no_session(ana):
-    """SPEC 5.6, 7.2."""
+    """SPEC 5.6, 7.1."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, EVA))
     luz.supply(EVA.card(LUZ))
@@ -135,9 +135,10 @@ def test_a_friends_friend_is_admitted_but_gets_no_session(ana):
     assert ana.call(EVA).refusal() == Reason.NOT_A_FRIEND
 
 
-def test_a_peer_gets_no_message_that_it_does_not_handle(ana):
-    """SPEC 5.10: here, ERROR."""
-    luz = ana.open(LUZ, features=messages.features(messages.MANDATORY))
+@pytest.mark.parametrize("features", [messages.features(messages.MANDATORY), 0])
+def test_a_peer_gets_no_message_that_it_does_not_handle(ana, features):
+    """SPEC 5.3: here, ERROR. PING and REFUSE come whatever the features say."""
+    luz = ana.open(LUZ, features=features)
     luz.send_bytes(b"\x90")
     assert luz.refusal() == Reason.PROTOCOL_ERROR
     assert {type(message) for message in luz.received} <= set(messages.MANDATORY)
@@ -162,7 +163,7 @@ def test_an_agent_that_stops_says_so(ana):
 
 
 def test_any_refusal_ends_the_session_and_gets_no_answer(ana):
-    """SPEC 5.5, 6.2."""
+    """SPEC 5.5, 5.6."""
     for reason in (*Reason, 99, 2**64 - 1):
         luz = ana.open(LUZ)
         luz.send(messages.Refuse(reason))
@@ -180,7 +181,7 @@ def test_a_message_can_come_in_fragments_of_one_byte(ana):
 
 
 def test_the_initiator_proves_its_key_and_waits_for_the_ping(stopped):
-    """SPEC 5.3, 5.5, 5.9."""
+    """SPEC 5.1, 5.2, 5.5."""
     listener = stopped.listen(LUZ)
     stopped.start()
     luz = stopped.answer(listener, LUZ.credentials)
@@ -190,8 +191,17 @@ def test_the_initiator_proves_its_key_and_waits_for_the_ping(stopped):
     luz.expect(messages.Have)
 
 
+def test_the_initiator_takes_no_other_message_for_the_ping(stopped):
+    """SPEC 5.5, 5.8."""
+    listener = stopped.listen(LUZ)
+    stopped.start()
+    luz = stopped.answer(listener, LUZ.credentials)
+    luz.send(messages.Have([]))
+    assert luz.refusal() == Reason.PROTOCOL_ERROR
+
+
 def test_the_initiator_does_not_tell_another_key_who_it_is(stopped):
-    """SPEC 5.3: not even another friend."""
+    """SPEC 5.2: not even another friend."""
     listener = stopped.listen(LUZ)
     stopped.start()
     with listener.accept()[0] as connection, pytest.raises(CLOSED):
@@ -216,7 +226,7 @@ def test_the_initiator_refuses_too(stopped, hello, reason):
 
 
 def test_a_card_can_change_the_port_that_is_dialled_but_not_the_host(ana):
-    """SPEC 5.9."""
+    """SPEC 5.1."""
     elsewhere, port = EVA.address, 10656
     decoy, listener = ana.listen(LUZ, elsewhere, port), ana.listen(LUZ, port=port)
     luz = ana.open(LUZ)

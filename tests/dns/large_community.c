@@ -63,8 +63,7 @@ static void add_relay(struct state_db *db, unsigned number, unsigned member_coun
 	qsort(members, member_count, sizeof *members, compare_keys); /* lists in cards are sorted */
 	for (unsigned i = 0; i < member_count; i++) {
 		struct card card = {.friends = bytes_of(relay.key, KEY_SIZE),
-		        .selected = bytes_of(relay.key, KEY16_SIZE),
-		        .published = bytes_of(relay.key, KEY16_SIZE)};
+		        .selected = bytes_of(relay.key, KEY16_SIZE)};
 
 		memcpy(friends[i], members[i].key, KEY_SIZE);
 		memcpy(serves[i], members[i].key, KEY16_SIZE);

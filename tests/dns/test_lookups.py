@@ -7,6 +7,7 @@ import re
 import pytest
 
 from tests.support.community import Community
+from tests.support.jobs import run_job
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL, REGISTRAR
 
@@ -43,9 +44,11 @@ def delegate(world, zone, **servers):
 
 
 def look_up(world, domain):
-    """Returns the lines of ana's lookup, without the domain."""
-    output = world["ana"].run("meshd", "--net", NET, "--job", "mx-lookup", input=f"{domain}\n")
-    return [line.removeprefix(f"{domain} ") for line in output.splitlines()]
+    """Returns a line for each record that ana's lookup finds, or one that says why it has failed."""
+    [answer] = run_job(world["ana"], "mx-lookup", domains=[domain])["answers"]
+    if answer["status"] != "ok":
+        return [" ".join([answer["status"], *answer["reason"].values()]).strip()]
+    return [f"mx {record['preference']} {record['host']}" for record in answer["records"]]
 
 
 def test_a_hijacked_delegation_ends_when_the_parent_is_restored(world):
@@ -82,7 +85,7 @@ def test_a_subdomain_without_a_zone_is_asked_of_its_parent(world):
     serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\nlists.a MX 10 {TRUE_MX}.")
     delegate(world, domain, ns=hoster.public)
     assert look_up(world, f"lists.a.{domain}") == [f"mx 10 {TRUE_MX}"]
-    assert look_up(world, domain) == ["none"]
+    assert look_up(world, domain) == []
 
 
 def test_name_servers_that_disagree_decide_nothing(world):
@@ -91,7 +94,7 @@ def test_name_servers_that_disagree_decide_nothing(world):
     serve(hoster, domain, f"{servers}@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"{servers}@ MX 10 {FORGED_MX}.")
     delegate(world, domain, a=hoster.public, b=thief.public)
-    assert look_up(world, domain) == ["no-quorum (servers-disagree)"]
+    assert look_up(world, domain) == ["no-quorum servers-disagree"]
 
 
 def test_a_name_server_at_a_private_address_is_not_asked(world):
@@ -99,7 +102,7 @@ def test_a_name_server_at_a_private_address_is_not_asked(world):
     thief, domain = world["thief"], "inside.example"
     serve(thief, domain, f"@ NS ns\nns A {thief.vpn}\n@ MX 10 {FORGED_MX}.")
     delegate(world, domain, ns=thief.vpn)
-    assert look_up(world, domain) == [f"no-answer ns.{domain}: (private-address)"]
+    assert look_up(world, domain) == [f"no-answer private-address ns.{domain}"]
 
 
 def test_a_large_mx_set_is_complete_or_an_error(world):
@@ -115,7 +118,7 @@ def test_a_large_mx_set_is_complete_or_an_error(world):
 def test_name_servers_that_refer_to_each_other_end_the_lookup(world):
     loop = "one.example. NS ns.two.example.\ntwo.example. NS ns.one.example."
     world.set_zone("example", f"ns.example. A {REGISTRAR}\n{loop}")
-    assert look_up(world, "one.example") == ["no-answer ns.two.example: (no-address)"]
+    assert look_up(world, "one.example") == ["no-answer no-address ns.two.example"]
 
 
 def test_a_lost_datagram_is_no_outage_of_a_name_server(world):
@@ -124,9 +127,8 @@ def test_a_lost_datagram_is_no_outage_of_a_name_server(world):
     delegate(world, pool, ns=hoster.public)
     hoster.run("nft", "add table ip lossy; add chain ip lossy in { type filter hook input priority 0; }")
     hoster.run("nft", f"add rule ip lossy in ip saddr {ana.public} udp dport 53 numgen inc mod 2 0 drop")
-    assert f"{pool} server ns.{pool} " in ana.run(
-        "meshd", "--net", NET, "--job", "delegation", input=f"{pool}\n"
-    )
+    [server] = run_job(ana, "delegation", pools=[{"pool": pool}])["pools"][0]["servers"]
+    assert server["name"] == f"ns.{pool}" and server["is_authoritative"]
 
 
 def test_domain_add_refuses_a_friends_domain(world):
@@ -149,7 +151,7 @@ def test_domain_add_refuses_a_friends_domain(world):
 
 
 def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
-    """SPEC 8.13"""
+    """SPEC 8.7"""
     ana, hoster = world["ana"], world["hoster"]
     records = {
         "named": "MX 10 implicit",
@@ -163,8 +165,8 @@ def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
     delegate(world, "shop.example", ns=hoster.public)
     recipients = ["x@--help", "x@", *(f"x@{name}.Shop.example" for name in reversed(records))]
     requests = "".join(f"request=smtpd_access_policy\nrecipient={each}\n\n" for each in recipients)
-    policy = f"{world.build.share}/relay/deferred-policy"
-    assert ana.run(policy, NET, input=requests).split() == ["action=DUNNO"] * len(recipients)
+    policy = ("meshd", "--net", NET, "--policy", "deferred")
+    assert ana.run(*policy, input=requests).split() == ["action=DUNNO"] * len(recipients)
 
     def reported():
         warnings = json.loads(ana.sh("meshctl --json status", check=False))["warnings"]
@@ -172,4 +174,4 @@ def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
 
     assert wait_until("ana reports them", reported) == {"named.shop.example", "implicit.shop.example"}
     ana.sh(f"systemctl stop meshd@{NET}")
-    assert ana.run(policy, NET, input=requests).split() == ["action=DUNNO"] * len(recipients)
+    assert ana.run(*policy, input=requests).split() == ["action=DUNNO"] * len(recipients)

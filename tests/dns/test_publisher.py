@@ -9,6 +9,7 @@ import socket
 import pytest
 
 from tests.support.community import SECONDS, Community
+from tests.support.jobs import run_job
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
 
@@ -64,14 +65,14 @@ def test_a_seized_name_server_shows_in_the_delegation_job(c):
     ana.write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n name: {POOL}\n zonefile: /etc/nsd/thief.zone\n")
     ana.sh("systemctl restart nsd")
     wait_until("the name server gives the thief's address", lambda: c.dig(name, "A", ana.public) == [THIEF])
-    output = c["luz"].run("meshd", "--net", NET, "--job", "delegation", input=f"{POOL} {name}\n")
-    assert output.split()[-2:] == [THIEF, THIEF6]
+    [pool] = run_job(c["luz"], "delegation", pools=[{"pool": POOL, "own_name": name}])["pools"]
+    assert pool["servers"][-1]["own_addresses"] == [THIEF, THIEF6]
 
 
 def test_a_seized_name_server_shows_in_the_status(c):
     def is_diagnosed():
         diagnosis = c.query("luz", "check")["domains"][0].get("diagnosis") or {}
-        assert diagnosis.get("code") == "pool_foreign_address", diagnosis
+        assert diagnosis.get("code") == "ns_misleads", diagnosis
         return True
 
     wait_until("luz sees the foreign address", is_diagnosed, SECONDS, interval=15)

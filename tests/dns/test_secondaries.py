@@ -11,7 +11,7 @@ import time
 import pytest
 
 from tests.support import sandbox
-from tests.support.community import CONF, SECONDS, Community
+from tests.support.community import CONF, SECONDS, Community, finding_names
 from tests.support.world import NET, POOL, POOL_PARENT
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
@@ -78,7 +78,7 @@ def records(machine, *options, zone=POOL):
     """Returns the zone as sorted (owner, type, data), without the records that differ by publisher."""
     fields = [line.split(None, 4) for line in ask(machine, *options, zone, "AXFR")]
     found = {(owner.lower(), kind, data.lower()) for owner, _, _, kind, data in fields}
-    return sorted(r for r in found if r[1] not in BY_PUBLISHER and not r[0].startswith("_by."))
+    return sorted(r for r in found if r[1] not in BY_PUBLISHER and not r[0].startswith("*."))
 
 
 def common_records(machine):
@@ -118,7 +118,7 @@ def setup_dns(machine):
 
 
 def has_warning(c, name, code):
-    return any(warning["code"] == code for warning in c.status(name)["warnings"])
+    return any(code in finding_names(warning) for warning in c.status(name)["warnings"])
 
 
 def install_powerdns(machine):
@@ -144,12 +144,11 @@ def test_each_secondary_transfers_the_zone(c):
 
 
 def test_the_printed_records_delegate_the_pool(c):
-    """From then on every name in the pool has at least the publishers' addresses."""
+    """From then on every name in the pool has at least its publisher's address."""
     c.set_zone(POOL_PARENT, "".join(c.delegation.values()))
-    addresses = sorted(machine.public for machine in c.members.values())
 
-    def has_all_publishers(machine):
-        return c.dig(f"nobody.{POOL}", "A", machine.public) == addresses
+    def has_own_address(machine):
+        return c.dig(f"nobody.{POOL}", "A", machine.public) == [machine.public]
 
     def are_equal():
         zones = [common_records(machine) for machine in c.members.values()]
@@ -158,14 +157,14 @@ def test_the_printed_records_delegate_the_pool(c):
 
     for machine in c.members.values():
         machine.sh("meshctl check")
-        wait_until("the wildcard has all four publishers", has_all_publishers, machine)
+        wait_until("the wildcard has the publisher's address", has_own_address, machine)
         output = setup_dns(machine)
         assert f"{machine.public}   good: this server" in output and "wrong" not in output
     wait_until("all zones are equal", are_equal, interval=1)
 
 
 def test_each_secondary_serves_signatures_and_denials_that_verify(c):
-    """SPEC 10.13"""
+    """SPEC 10.8"""
     servers = c.query("ana", "dnssec")["pools"][0]["servers"]
     assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "good")
     for machine in c.members.values():
@@ -249,7 +248,7 @@ def test_secondaries_go_on_without_meshd(c):
 
 
 def test_a_publisher_that_hears_nobody_waits_a_minute(c):
-    """Meanwhile the secondary serves its last copy (SPEC 10.10)."""
+    """Meanwhile the secondary serves its last copy (SPEC 10.6)."""
     ana = c["ana"]
     before, start = serial(ana), time.monotonic()
 
@@ -362,9 +361,10 @@ def test_a_silent_name_server_is_a_warning_until_the_doctors_remedy(c):
     c.set_zone(POOL_PARENT, c.delegation["ana"] + c.delegation["paz"])
     c["paz"].sh("kill -STOP $(cat /run/named.pid)")
     c["ana"].sh("meshctl check")
-    wait_until("ana is warned", has_warning, c, "ana", "ns_down", interval=1)
-    c["paz"].sh(re.search(r"systemctl \w+ named", c["paz"].sh("meshctl doctor", check=False))[0])
-    wait_until("the warning ends", lambda: not has_warning(c, "ana", "ns_down"), interval=1)
+    wait_until("ana is warned", has_warning, c, "ana", "ns_faulty/down", interval=1)
+    assert "meshctl setup dns" in c["paz"].sh("meshctl doctor", check=False)
+    setup_dns(c["paz"])
+    wait_until("the warning ends", lambda: not has_warning(c, "ana", "ns_faulty/down"), interval=1)
 
 
 def corrected_delegation(advice):
@@ -372,7 +372,7 @@ def corrected_delegation(advice):
     corrected = set()
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
         replacement = re.search("Write: (.*)", verdict)
-        if "delete the" in verdict.lower():
+        if "Delete the" in verdict or "Ask who runs" in verdict:  # who answers that it has no such zone
             continue
         if replacement and " " not in replacement[1]:  # a host name
             corrected.add(f"{POOL}. NS {replacement[1]}")

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An operator who does what meshctl tells them to, and nothing else. This tests that remedies work.
 
-Findings are identified by their code: that of `meshctl --json status`, or "doctor:" and the id of one of
-the doctor's checks. The remedy itself is read as a person would read it:
+Findings are identified by their code, or by CODE/DETAIL. "doctor:" in front means that it is read from
+`meshctl doctor`, or that it is a fact which `status` shows as the cause of another finding.
+The remedy itself is read as a person would read it:
 
     COMMAND    COMMENT            as the first line: a command to type here
     ... type: COMMAND             the same
     ask NAME to type: COMMAND     a command for NAME's machine
     DOMAIN. MX ...                a record for the registrar
     If ...                        this and all later lines are for when the earlier ones have not helped
+    does ...?                     the same, if the test has acted by hand
 
 A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
 supplies by Operator.by_hand(). No remedy is applied twice: then it has not worked.
@@ -19,7 +21,7 @@ import json
 import re
 import time
 
-from tests.support.community import SECONDS, agreed
+from tests.support.community import SECONDS, agreed, finding_names
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
@@ -31,10 +33,10 @@ SETTLING_SECONDS = 5  # from a remedy to the next check
 DOCTOR_PAUSE_SECONDS = 8
 
 # True of a small test community even when all is well.
-TOLERATED = {"single_name_server", "single_path_to_publishers", "no_domains", "port25_pending"}
+TOLERATED = {"single_name_server", "single_path_to_publishers", "no_role/no_domains", "pending/port25"}
 
 # These outlast the repair of another fault until the next canary. Unless expected, they must end unaided.
-_AFTEREFFECTS = {"relay_fails", "canaries_fail_here", "canaries_cannot_connect"}
+_AFTEREFFECTS = {"relay_fails"}
 
 # Whose machines a remedy means where it gives no name.
 _ADDRESSEES = {
@@ -51,6 +53,7 @@ class Finding:
     code: str
     remedy: str
     text: str = ""
+    explained_by: str = ""  # the code of the fact whose remedy this is
 
     def extract(self, pattern):
         """Returns the group of a regular expression in the remedy, or its groups if it has several."""
@@ -63,17 +66,33 @@ class Finding:
         return self.extract(r"[Tt]ype: (.*)")
 
 
-def _findings(objects, key="code", prefix=""):
-    return [Finding(prefix + each[key], each.get("remedy") or "", each["text"]) for each in objects]
+def is_tolerated(finding):
+    return not TOLERATED.isdisjoint(finding_names(finding))
 
 
-def status_findings(community, name):
-    return _findings(community.findings(name))
+def _findings(objects, known, prefix=""):
+    """A finding is called CODE/DETAIL if that is among the `known` names."""
+    findings = []
+    for each in objects:
+        code, case = (prefix + name for name in finding_names(each))
+        findings.append(
+            Finding(
+                case if case in known or case in TOLERATED else code,
+                each.get("remedy") or "",
+                each["text"],
+                each.get("explained_by", ""),
+            )
+        )
+    return findings
 
 
-def doctor_findings(community, name):
+def status_findings(community, name, known=()):
+    return _findings(community.findings(name), known)
+
+
+def doctor_findings(community, name, known=()):
     output = community[name].sh("meshctl --json --explain doctor", check=False)
-    return _findings(json.loads(output), "id", "doctor:")
+    return _findings([each for each in json.loads(output) if not is_tolerated(each)], known, "doctor:")
 
 
 class Operator:
@@ -82,7 +101,12 @@ class Operator:
     def __init__(self, community, expected):
         self._community, self._expected = community, expected
         self._actions, self._followed = {}, []
+        self.gone = set()  # names of members whose operators can no longer be asked
         self._check_count, self._next_check, self._next_remedy = 0, 0, 0
+
+    @property
+    def _known(self):
+        return {*self._expected, *self._actions}
 
     def by_hand(self, code, action):
         """Supplies the part of a remedy that is not a command. `action` is called with the Finding."""
@@ -102,12 +126,12 @@ class Operator:
 
     def _repair_by_doctor(self, name):
         def first_finding():
-            findings = doctor_findings(self._community, name)
+            findings = doctor_findings(self._community, name, self._known)
             assert findings and findings[0].code == self._expected[0], findings
             return findings[0]
 
         def is_repaired():
-            findings = doctor_findings(self._community, name)
+            findings = doctor_findings(self._community, name, self._known)
             assert not findings, findings
             return True
 
@@ -116,7 +140,8 @@ class Operator:
         wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=DOCTOR_PAUSE_SECONDS)
 
     def _problems(self, name, tolerated):
-        return [each for each in status_findings(self._community, name) if each.code not in tolerated]
+        findings = status_findings(self._community, name, self._known)
+        return [each for each in findings if each.code not in tolerated]
 
     def _check_if_due(self, name):
         """Types `meshctl check`, unless it is too early for that. Returns whether it did."""
@@ -164,16 +189,19 @@ class Operator:
     def _follow(self, name, finding):
         print(f"{name} reads {finding.code}: {finding.text}\n  {finding.remedy}")
         self._followed.append(finding)
+        if finding.explained_by:
+            self._follow(name, Finding(f"doctor:{finding.explained_by}", finding.remedy))
+            return
         has_acted = self._set_records(finding.remedy)
         if finding.code in self._actions:
             self._actions[finding.code](finding)
             has_acted = True
         for number, line in enumerate(finding.remedy.splitlines()):
-            if has_acted and line.startswith("If "):
+            if has_acted and line.startswith(("If ", "does ")):
                 break
             command = self._command_in(line, is_first=number == 0 and not has_acted)
             for addressee in self._addressees(name, line) if command else ():
-                has_acted |= self._type(name, addressee, command)
+                has_acted |= addressee not in self.gone and self._type(name, addressee, command)
         if has_acted:
             self._check_count, self._next_check = 0, time.monotonic() + SETTLING_SECONDS
         else:
@@ -191,11 +219,9 @@ class Operator:
         """Returns the line's command, unless it has none, or only the test knows what to fill in."""
         if typed := re.search(r"(?:[Tt]ype|publishes it): (.*)", line):
             command = typed[1]
-        elif "type the same" in line:
-            command = "meshctl doctor"
         else:
             command = line.partition("    ")[0] if is_first else ""
-        return "" if re.search("NAME|ADDRESS|HOST|MESSAGES|meshctl friend add$", command) else command
+        return "" if re.search("NAME|ADDRESS|HOST|PORT|MESSAGES|meshctl friend add$", command) else command
 
     def _addressees(self, name, line):
         """Returns the members who are to type the line's command."""
@@ -205,6 +231,8 @@ class Operator:
             if phrase in line:
                 return names
         asked = re.search(r"[Aa]sk (?:who runs )?(\w+)\S* to type", line)
+        if asked and "who runs" in asked[0] and asked[1] not in self._community.members:
+            return []  # a name server that no member runs
         return [asked[1] if asked else name]
 
     def _type(self, name, addressee, command):
@@ -216,7 +244,8 @@ class Operator:
         command = agreed(command)
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
-            return self._follow_first(addressee, doctor_findings(community, addressee))
+            findings = doctor_findings(community, addressee, self._known)
+            return self._follow_first(addressee, [each for each in findings if each.remedy != command])
         if command == "meshctl status":
             return self._follow_first(addressee, self._friends_problems(addressee))
         if command.startswith("meshctl why"):

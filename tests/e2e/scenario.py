@@ -15,6 +15,7 @@ the demo's narration. After the first six steps:
 import re
 
 from tests.e2e.homes import add_policyd_spf
+from tests.e2e.operator import doctor_findings
 from tests.support import dnssec, smtp
 from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
 from tests.support.sandbox import wait_until
@@ -166,20 +167,53 @@ def paz_relay_crashes(community):
 
 
 def luz_has_a_power_cut(community):
-    """luz's house is without power. Her friends queue her mail, and deliver it as soon as she is back."""
+    """luz's house is without power. Her friends queue her mail."""
     wait_until_dequeued(community, "ana", "rosa")
     wait_until("luz has no mail queued", lambda: EXTERNAL_SENDER not in community["luz"].sh("postqueue -j"))
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
-    numbers = community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
+    community.mail.send(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.mail.wait_until_relayed()
-    community.external.sh(FORGERY)  # for the next step
-    relay = max(("ana", "rosa"), key=lambda name: len(community.queue(name)))
-    community[relay].sh("meshctl check")
-    wait_until(f"{relay} counts the queue", lambda: community.status(relay)["queued_messages"], SECONDS)
-    community.type(relay, "meshctl status")
+    community.external.sh(FORGERY)  # for a later step
+    for relay in ("ana", "rosa"):
+        community[relay].sh("meshctl check", check=False)
+    wait_until("ana counts the queue", lambda: community.status("ana")["queued_messages"], SECONDS)
+    community.type("ana", "meshctl status")
+
+
+def luz_is_back(community):
+    """The power returns, but luz's Postfix does not start. She sees where her mail waits. She starts
+    Postfix, and her friends deliver at once."""
+    luz, numbers = community["luz"], list(community.mail.sent)[-8:]
+    queued = len(numbers) + 1  # with the forgery
+
+    def page(path=""):
+        return luz.sh(f"curl -s -w '%{{http_code}}' http://127.0.0.1:10656/{path}", check=False)
+
+    def shows(field, alert, sentence):
+        """A canary may be in a queue too, and an earlier message may have passed through one."""
+        mail = community.status("luz")[field]
+        assert queued <= mail["messages"] < 2 * queued, mail
+        names = " and ".join(relay["name"] for relay in mail["relays"])
+        sentence = sentence.format(mail["messages"], names)
+        for text in (luz.sh("meshctl status"), luz.sh(f"meshctl alert {alert} {LUZ}"), page()):
+            assert "ana" in names and sentence in text, text
+        return True
+
+    luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
+    wait_until(
+        "luz sees what waits", lambda: shows("waiting", "firing", "{0} messages wait at {1}."), SECONDS
+    )
+    wait_until("/health says that mail is down", lambda: page("health") == "critical\n503", SECONDS)
+    community.type("luz", "meshctl status")
     assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
-    community["luz"].sh(f"systemctl start postfix meshd@{NET}")
+
+    luz.sh("systemctl start postfix; meshctl check", check=False)
     community.mail.wait(numbers)  # sooner than Postfix would retry by itself, after five minutes
+    wait_until(
+        "luz sees what was kept", lambda: shows("kept", "resolved", "{1} kept {0} messages for you."), SECONDS
+    )
+    assert "stopped" in luz.sh("meshctl log"), "the log has lost the time before the power cut"
+    community.type("luz", "meshctl status")
 
 
 def a_forgery_ends_in_quarantine(community):
@@ -269,10 +303,12 @@ def paz_restores_her_backup(community):
     community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 
     def doctor_finds_nothing():
-        output = community["paz"].sh("meshctl doctor", check=False)
-        if remedy := re.search(r"^  To do: (.*)$", output, re.M):
-            community.type("paz", remedy[1])
-            raise AssertionError(output)
+        """It rightly reports that rosa's servers are gone."""
+        if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
+            remedy = findings[0].remedy.splitlines()[0]
+            if remedy.startswith(("chmod", "chown", "systemctl", "meshctl setup")):  # the rest ends by itself
+                community.type("paz", remedy)
+            raise AssertionError(findings)
         return True
 
     wait_until("the doctor finds nothing", doctor_finds_nothing, SECONDS)
@@ -302,6 +338,7 @@ DEMO_STEPS = FOUNDING_STEPS + (
     eva_sends_through_rosa,
     paz_relay_crashes,
     luz_has_a_power_cut,
+    luz_is_back,
     a_forgery_ends_in_quarantine,
     a_domain_moves,
     ana_meshd_is_killed,

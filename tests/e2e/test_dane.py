@@ -13,7 +13,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
 from tests.support import dnssec
-from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, Community
+from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, Community, finding_names
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER, attach, mailbox_messages
@@ -121,7 +121,7 @@ def retry_and_wait(c, numbers):
 def wait_until_gone(c, name, code):
     def is_gone():
         dnssec.pool_state(c, name)
-        return code not in [finding["code"] for finding in c.findings(name)]
+        return not any(code in finding_names(finding) for finding in c.findings(name))
 
     wait_until(f"{name}'s status no longer shows {code}", is_gone, SECONDS, interval=2)
 
@@ -264,19 +264,21 @@ def test_an_old_mx_without_tlsa_is_a_warning(c):
     wait_until_gone(c, "luz", "mx_without_tlsa")
 
 
-@pytest.mark.remedy("pool_bogus", "publisher_without_ds", "ds_without_key")
+@pytest.mark.remedy("ds_wrong", "ds_wrong/missing", "ds_wrong/unknown_key")
 def test_a_mistyped_ds_costs_a_retry(c):
     right = [line for line in c.zones[POOL_PARENT].splitlines() if " DS " in line]
     dnssec.delete_records(c, *right)
     c.add_records(POOL_PARENT, f"{POOL}. DS 12345 13 2 {'ab' * 32}")
     c.registrar.sh("systemctl restart unbound")
     dnssec.pool_state(c, "luz")
-    for code in ("pool_bogus", "publisher_without_ds", "ds_without_key"):
+    for code in ("ds_wrong", "ds_wrong/missing", "ds_wrong/unknown_key"):
         c.wait_for_finding("luz", code)
     number = send_by_postfix(c, "status=deferred")
 
-    dnssec.wait_for_step(c, "luz", "add-ds")
-    c.add_records(POOL_PARENT, *dnssec.wait_for_ds(c, "luz", 2))
+    dnssec.wait_for_step(c, "luz", "ask-for-ds")
+    for name in PUBLISHERS:
+        dnssec.wait_for_step(c, name, "add-ds")
+        c.add_records(POOL_PARENT, *dnssec.wait_for_ds(c, name, 1))
     dnssec.wait_for_keys(c, PUBLISHERS, 2)
     dnssec.wait_for_step(c, "luz", "remove-ds")
     dnssec.delete_records(c, *dnssec.wait_for_ds(c, "luz", 1))

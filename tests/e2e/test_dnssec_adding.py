@@ -82,14 +82,14 @@ def test_ldns_accepts_each_copy(c):
         c[name].sh(f"dig +noall +answer -p 42 @127.0.0.1 {POOL} AXFR | ldns-verify-zone")
 
 
-@pytest.mark.remedy("ns_bogus")
+@pytest.mark.remedy("ns_faulty")
 def test_a_name_server_without_signatures_is_a_warning(c):
     ana = c["ana"]
     records = ana.sh(f"dig +noall +answer +onesoa -p 42 @127.0.0.1 {POOL} AXFR | grep -v 'RRSIG\\|NSEC3'")
     ana.write("/etc/nsd/unsigned", re.sub(r"(hostmaster\S+) \d+", r"\1 1", records))
     ana.write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n name: {POOL}\n zonefile: /etc/nsd/unsigned\n")
     ana.sh("systemctl restart nsd")
-    assert finding(c, "paz", "ns_bogus")["detail"] == "unsigned"
+    assert finding(c, "paz", "ns_faulty")["detail"] == "unsigned"
     assert not dnssec.printed_ds(c["paz"].sh("meshctl dnssec"))
     follow_doctor(c, "ana")
     dnssec.wait_for_step(c, "paz", "none")

@@ -57,10 +57,10 @@ def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
     wait_until("paz validates again", lambda: dnssec.pool_state(c, "paz")["step"] != "lookup-failed")
 
 
-@pytest.mark.remedy("ds_unused")
+@pytest.mark.remedy("ds_wrong/unused")
 def test_the_ds_of_the_removed_publisher_is_deleted(c):
     dnssec.wait_for_step(c, "ana", "remove-ds")
-    assert finding(c, "ana", "ds_unused")["member"]["name"] == "rosa"
+    assert finding(c, "ana", "ds_wrong/unused")["member"]["name"] == "rosa"
     dnssec.delete_records(c, *dnssec.wait_for_ds(c, "ana", 1))
     c["rosa"].sh(f"systemctl stop knot {MESHD}")
     assert_all_validate(c)
@@ -70,7 +70,6 @@ def test_the_ds_of_the_removed_publisher_is_deleted(c):
 
 def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
     """The signers' clocks are set back, since those of the resolvers cannot all be set forward."""
-    c["ana"].sh("meshctl friend remove rosa")  # two friends with another time would hold ana back
     for name in ("paz", "ana"):
         c[name].write("/etc/clock", "-27d")
         restart_meshd(c, name, FAKETIME)
@@ -90,10 +89,10 @@ def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
     assert_any_mix_validates(c, "ana", "paz")
 
 
-@pytest.mark.remedy("signatures_expiring")
+@pytest.mark.remedy("ns_faulty/expiring")
 def test_few_days_of_signature_left_are_a_warning(c):
     c["rosa"].sh(f"systemctl start {MESHD}")
-    assert finding(c, "rosa", "signatures_expiring")["count"] == 2
+    assert finding(c, "rosa", "ns_faulty/expiring")["count"] == 2
     for name in ("ana", "paz"):
         follow_doctor(c, name)
 

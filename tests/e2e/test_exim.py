@@ -66,7 +66,7 @@ def test_exim_sends_through_the_relay(community):
     assert community["ana"].public in message and luz.vpn not in message and luz.public not in message
 
 
-@pytest.mark.remedy("mta_down", "doctor:mta_down")
+@pytest.mark.remedy("mta_down")
 def test_remedy_for_a_stopped_exim(community, operator):
     community["luz"].sh("systemctl stop exim4")
     operator.repair("luz")

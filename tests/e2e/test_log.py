@@ -27,9 +27,9 @@ def wait_for_events(community, name, *events):
 def test_a_join_is_logged(community):
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ, SHOP)
-    community.type("luz", f"meshctl friend add '{community.key_line('ana')}'")
+    community.type("luz", f"meshctl friend add --allow '{community.key_line('ana')}'")
     wait_for_events(community, "ana", "peer refused")
-    community.type("ana", f"meshctl friend add '{community.key_line('luz')}'")
+    community.type("ana", f"meshctl friend add --allow '{community.key_line('luz')}'")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes; meshctl check")
     wait_for_events(
@@ -116,6 +116,7 @@ def test_the_log_can_be_searched(community):
 def test_a_restored_member_is_itself_again(community):
     luz, key_line = community["luz"], community.key_line("luz")
     luz.sh(f"meshctl backup /tmp/luz.tar; systemctl stop {UNITS}; rm -r /etc/meshd/{NET}")
+    luz.sh(f"rm /var/lib/meshd/{NET}/events.log")  # it has the event that is awaited below
     luz.sh("meshctl restore /tmp/luz.tar")
     assert luz.sh("meshctl key").strip() == key_line
     wait_for_events(community, "luz", "peer up member=ana")

@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.operator import TOLERATED
+from tests.e2e.operator import is_tolerated
 from tests.e2e.scenario import LUZ, wait_for_pool
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, Community
@@ -97,13 +97,17 @@ class TestAddresses:
         community.type("rosa", "meshctl setup home localhost 2526 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
-    def test_the_home_without_ipv4_has_its_relays_test_each_other(self, community):
-        def is_well():
-            assert {finding["code"] for finding in community.findings("luz")} <= TOLERATED
+    def test_the_home_without_ipv4_cannot_test_the_only_publisher(self, community):
+        """Nobody else probes ana's IPv4 address, so it is untested."""
+
+        def is_untested():
+            assert {each["code"] for each in community.findings("luz") if not is_tolerated(each)} == {
+                "relay_unreached"
+            }
             return True
 
-        community.wait_until_mail_arrives("luz")
-        wait_until("luz's status shows no problem", is_well, SECONDS, interval=1)
+        wait_until("luz's status shows only that ana is untested", is_untested, SECONDS, interval=1)
+        community.mail.deliver(f"marta@{LUZ}")
 
     def test_a_lost_address_leaves_dns(self, community):
         """Whoever has it now refuses everybody, and so shows no name. One relay of two is no majority."""
@@ -160,7 +164,7 @@ class TestSingleAddresses:
     def test_init_finds_the_address(self, community):
         for name, address in self.ADDRESSES.items():
             community.init(name)
-            assert community.key_line(name).split()[3:] == [address, "10655"]
+            assert community.key_line(name).split()[3:5] == [address, "10655"]
 
     def test_mail_arrives(self, community):
         ana_relays_and_publishes(community)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The VPN that `meshctl init --vpn` creates, with real tinc, WireGuard and nftables (SPEC 3.9).
+"""The VPN that `meshctl init --vpn` creates, with real tinc, WireGuard and nftables (SPEC 3.6).
 
 Friendships: ana - luz - rosa - another. The last one also calls itself "ana". eva and paz are behind NAT.
 """
@@ -128,12 +128,12 @@ class Scenario:
 
     def test_members_become_friends_by_name(self, community):
         ana, rosa = community["ana"], community["rosa"]
-        assert key_of(rosa) in community.type("ana", "meshctl friend add rosa")
+        assert key_of(rosa) in community.type("ana", "meshctl friend add --allow rosa")
         community.wait_for_status("rosa", key_of(ana))
         (request,) = (w for w in community.status("rosa")["warnings"] if w["code"] == "friend_request")
         # rosa has a friend of that name already, so she gives this one another.
         assert key_of(ana)[:8] in request["remedy"]
-        community.type("rosa", f"meshctl friend add {key_of(ana)[:16]} as anita")
+        community.type("rosa", f"meshctl friend add --allow {key_of(ana)[:16]} as anita")
         community["luz"].sh(f"systemctl stop {self.unit}")
         wait_until_linked(community, "ana", "rosa")
         community["luz"].sh(f"systemctl start {self.unit}")
@@ -162,8 +162,10 @@ class Scenario:
         assert paz.sh(f"find /etc/{other} -mindepth 1") == ""
 
     def test_two_friends_behind_nat_read_why_they_do_not_connect(self, community):
-        assert "Neither of you" in community.type("paz", f"meshctl friend add '{community.key_line('eva')}'")
-        community.type("eva", f"meshctl friend add '{community.key_line('paz')}'")
+        assert "Neither of you" in community.type(
+            "paz", f"meshctl friend add --allow '{community.key_line('eva')}'"
+        )
+        community.type("eva", f"meshctl friend add --allow '{community.key_line('paz')}'")
         community.befriend("paz", "luz")
         community.wait_for_output("paz", "meshctl members", "Both of you are behind NAT")
         community.wait_for_status("eva", "both servers are behind NAT")
@@ -186,10 +188,15 @@ class Scenario:
         wait_until("paz knows it", lambda: community.member("paz", "eva").get("public4") == eva.public, 240)
         wait_until("paz reaches eva", lambda: reaches(community["paz"], eva), 240)
 
-    def test_a_backup_restores_the_vpn(self, community):
+    def test_a_backup_restores_the_vpn_and_installs_what_it_needs(self, community):
+        def remove_nftables():
+            heir, apt_get = community["heir"], "case $* in install*nftables*) umount /usr/sbin/nft ;; esac"
+            heir.sh("mount --bind /dev/null /usr/sbin/nft")
+            heir.write("/usr/local/bin/apt-get", f"#!/bin/sh\n{apt_get}\n", 0o755)
+
         backup = community.backup("paz")
         community["paz"].sh(f"systemctl stop {self.unit} {UNITS}")
-        community.restore("heir", 17, backup)
+        community.restore("heir", 17, backup, remove_nftables)
         wait_until_linked(community, "heir", "luz")
 
     def test_a_stolen_server_is_out_once_its_friend_blocks_it(self, community):
@@ -241,7 +248,7 @@ class TestWireGuard(Scenario):
     peers, key_maker = "peers", "wg"
 
     def test_a_line_with_another_friends_wireguard_key_is_refused(self, community):
-        """SPEC 3.9"""
+        """SPEC 3.6"""
         line = community.key_line("another").split()
         line[1], line[-1] = "nina", community.key_line("ana").split()[-1]
         output = community["luz"].sh(f"meshctl friend add '{' '.join(line)}'", check=False)

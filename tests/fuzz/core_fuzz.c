@@ -13,9 +13,10 @@
 
 #include "agent/agent.h"
 #include "agent/control/commands.h"
-#include "agent/jobs/codec/codec.h"
+#include "agent/log.h"
 #include "agent/net/zone_rr.h"
 #include "proto/peer/session.h"
+#include "store/job_codec.h"
 #include "store/lines.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -70,7 +71,7 @@ static void on_job(struct scenario *scenario, const struct effect *effect)
 }
 
 /* Nothing that a member sends may make us send what another member would reject. */
-static void on_message(struct scenario *scenario, struct bytes bytes)
+static void on_message(struct bytes bytes)
 {
 	struct message message;
 	struct beacon beacon;
@@ -81,8 +82,6 @@ static void on_message(struct scenario *scenario, struct bytes bytes)
 		INVARIANT(card_decode(message.document, false, &card) == RESULT_OK);
 	if (message.type == MESSAGE_BEACON)
 		INVARIANT(beacon_decode(message.document, false, &beacon) == RESULT_OK);
-	if (message.type == MESSAGE_CANARY_REQUEST)
-		memcpy(scenario->token, message.token, CANARY_TOKEN_SIZE);
 }
 
 static void on_send(struct scenario *scenario, const struct effect *effect)
@@ -92,7 +91,7 @@ static void on_send(struct scenario *scenario, const struct effect *effect)
 	INVARIANT(session_feed(&scenario->session, bytes_of(effect->data, effect->length)) == RESULT_OK);
 	INVARIANT(session_next(&scenario->session, &scenario->friend, &message) == RESULT_OK);
 	if (message.length > 0)
-		on_message(scenario, message);
+		on_message(message);
 }
 
 static void on_skipped_record(void *context, const char *zone, const char *owner)
@@ -229,8 +228,6 @@ static void step_message(struct scenario *scenario, struct bytes input)
 			forge_signature("correomesh card", message.document);
 		if (message.type == MESSAGE_BEACON)
 			forge_signature("correomesh beacon", message.document);
-		if (message.type == MESSAGE_CANARY_REPORT && message.token[0] == '$')
-			memcpy(unconst(message.token), scenario->token, CANARY_TOKEN_SIZE);
 	}
 	if (copy.length > 0)
 		send_bytes(scenario, copy);
@@ -243,7 +240,7 @@ static void answer_jobs(struct scenario *scenario, struct bytes input, bool has_
 	char *name = fuzz_string(fuzz_take_line(&input));
 	enum job type = JOBS;
 
-	codec_find_job(name, &type);
+	job_find(name, &type);
 	free(name);
 	for (unsigned i = 0; i < PENDING_MAX; i++) {
 		if (scenario->pending[i].id == 0 || scenario->pending[i].type != type)
@@ -252,7 +249,7 @@ static void answer_jobs(struct scenario *scenario, struct bytes input, bool has_
 
 		scenario->pending[i].id = 0;
 		if (has_failed)
-			job_result_fail(&result, JOB_ERROR_FAILED, input);
+			job_result_fail(&result, JOB_ERROR_FAILED, codec_decode_reason(input, "failed"));
 		else
 			codec_decode_result(input, &result);
 		for (unsigned k = 0; k < result.ingress.report.canary_count; k++)
@@ -322,8 +319,8 @@ static void step_restart(struct scenario *scenario, struct bytes input)
 	static const struct domain_name own_domain = {"luz.test"};
 	static const struct prefix internet = {{ADDRESS_V4_BYTES, {198, 51, 100, 0}}, 24};
 	static const uint8_t seed[32] = {1};
-	struct friend friends[] = {
-	        {.name = "ana", .endpoint = vpn_endpoint(1)}, {.name = "rosa", .endpoint = vpn_endpoint(3)}};
+	struct friend friends[] = {{.name = "ana", .endpoint = vpn_endpoint(1), .is_allowed = true},
+	        {.name = "rosa", .endpoint = vpn_endpoint(3), .is_allowed = true}};
 	struct settings settings = {.name = "luz",
 	        .vpn = vpn_endpoint(2),
 	        .public4 = {ADDRESS_V4_BYTES, {198, 51, 100, 2}},

@@ -5,15 +5,15 @@
  */
 #include <stdlib.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "agent/net/zone_rr.h"
 #include "cli/paste.h"
 #include "cli/since.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "store/current_address.h"
 #include "store/identity.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
+#include "store/job_codec.h"
 #include "store/vpn_config.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/local_files.h"
@@ -21,67 +21,68 @@
 
 /* --- Workers and drivers --- */
 
-/* Returns the lines of the request that `text` decodes to, or NULL if it does not. */
-static char *recode_request(enum job type, struct bytes text)
-{
-	struct job_request request = {.type = type};
-	char *lines = codec_decode_request(text, &request) ? codec_encode_request(&request) : NULL;
-
-	job_request_fini(&request);
-	return lines;
-}
-
-/* The same for a result. With `is_strict`, a rejected entry also yields NULL. */
-static char *recode_result(enum job type, struct bytes text, bool is_strict)
-{
-	struct job_result result = {.type = type};
-	char *lines = NULL;
-
-	codec_decode_result(text, &result);
-	INVARIANT(fuzz_is_printable(result.reason, ""));
-	if (result.error == JOB_OK && (!is_strict || result.rejected == 0))
-		lines = codec_encode_result(&result);
-	job_result_fini(&result);
-	return lines;
-}
-
 /* Takes a line with the name of a job. Returns false if it has none. */
 static bool take_job(struct bytes *input, enum job *type)
 {
 	char *name = fuzz_string(fuzz_take_line(input));
-	bool is_found = codec_find_job(name, type);
+	bool is_found = job_find(name, type);
 
 	free(name);
 	return is_found;
 }
 
-/* Whatever is decoded encodes to printable lines, and these decode to the same. */
+/* Whatever is decoded can be copied, encodes to a printable line, and that decodes to the same. */
+static void check_request(const struct job_request *request)
+{
+	struct job_request copy, again = {.type = request->type};
+
+	job_request_copy(&copy, request);
+	char *line = codec_encode_request(&copy);
+
+	INVARIANT(fuzz_is_printable(line, "\n") && codec_decode_request(text_bytes(line), &again));
+	INVARIANT(job_request_equal(request, &again));
+	job_request_fini(&again);
+	job_request_fini(&copy);
+	free(line);
+}
+
+static void check_result(const struct job_result *result)
+{
+	struct job_result copy, again = {.type = result->type};
+
+	job_result_copy(&copy, result);
+	char *line = codec_encode_result(&copy);
+
+	codec_decode_result(text_bytes(line), &again);
+	INVARIANT(fuzz_is_printable(line, "\n") && again.error == JOB_OK && again.rejected == 0);
+	INVARIANT(job_result_equal(result, &again));
+	job_result_fini(&again);
+	job_result_fini(&copy);
+	free(line);
+}
+
 static void fuzz_job_request(struct bytes input)
 {
-	enum job type;
-	char *lines = take_job(&input, &type) ? recode_request(type, input) : NULL;
+	struct job_request request = {.type = JOBS};
 
-	if (lines == NULL)
+	if (!take_job(&input, &request.type))
 		return;
-	char *again = recode_request(type, text_bytes(lines));
-
-	INVARIANT(fuzz_is_printable(lines, "\n") && again != NULL && strcmp(again, lines) == 0);
-	free(again);
-	free(lines);
+	if (codec_decode_request(input, &request))
+		check_request(&request);
+	job_request_fini(&request);
 }
 
 static void fuzz_job_result(struct bytes input)
 {
-	enum job type;
-	char *lines = take_job(&input, &type) ? recode_result(type, input, false) : NULL;
+	struct job_result result = {.type = JOBS};
 
-	if (lines == NULL)
+	if (!take_job(&input, &result.type))
 		return;
-	char *again = recode_result(type, text_bytes(lines), true);
-
-	INVARIANT(fuzz_is_printable(lines, "\n") && again != NULL);
-	free(again);
-	free(lines);
+	codec_decode_result(input, &result);
+	INVARIANT(fuzz_is_printable(result.reason.text, ""));
+	if (result.error == JOB_OK)
+		check_result(&result);
+	job_result_fini(&result);
 }
 
 static void fuzz_signed_zone(struct bytes input)
@@ -111,13 +112,8 @@ static void fuzz_ingress_status(struct bytes input)
 	struct job_result result = {.type = JOB_INGRESS_STATUS};
 
 	write_json_file(local_paths()->ingress, INGRESS_STATUS_FILE, input);
-	if (ingress_status_read(local_paths(), &result.ingress.report)) {
-		char *lines = codec_encode_result(&result);
-
-		INVARIANT(fuzz_is_printable(lines, "\n"));
-		free(recode_result(JOB_INGRESS_STATUS, text_bytes(lines), false));
-		free(lines);
-	}
+	if (ingress_status_read(local_paths(), &result.ingress.report))
+		check_result(&result);
 	job_result_fini(&result);
 	local_files_remove();
 }
@@ -214,7 +210,7 @@ static void fuzz_values(struct bytes input)
 		INVARIANT(memcmp(key, same_key, KEY_SIZE) == 0);
 	}
 	since_parse(text, 1800000000, &since);
-	reason_parse(text);
+	codec_decode_reason(input, text);
 	free(text);
 }
 
@@ -230,6 +226,6 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'w', fuzz_web},             /* an HTTP request; meshd's responses as page and metrics */
         {'c', fuzz_configuration},   /* the four configuration files */
         {'k', fuzz_key_line},        /* a pasted key line */
-        {'v', fuzz_values},          /* an address, a key, --since, the code in a reason */
+        {'v', fuzz_values},          /* an address, a key, --since, a job's failure */
         {0, NULL},
 };

@@ -42,9 +42,9 @@ static const struct query {
         {"log", command_log, NULL},
         {"dnssec", command_dnssec, NULL},
         {"metrics", command_metrics, NULL},
-        {"policy", command_policy, "00"},
         {"outbound-pins", command_outbound_pins, NULL},
         {"quarantine-notice", command_quarantine_notice, NULL},
+        {"alert", command_alert, "resolved"},
 };
 
 static struct bytes responses;    /* of meshd, that are left */

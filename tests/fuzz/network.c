@@ -10,12 +10,12 @@
 #include <stdlib.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/codec/codec.h"
 #include "agent/jobs/dns/validator.h"
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
+#include "store/job_codec.h"
 #include "store/local_addresses.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -281,7 +281,7 @@ ldns_status __wrap_ldns_verify_rrsig_time(ldns_rr_list *rrset, ldns_rr *rrsig, l
 void dns_validator_init(struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached)
 {
 	(void)uncached;
-	*validator = (struct dns_validator){.client = client, .reason = "SERVFAIL"};
+	*validator = (struct dns_validator){.client = client, .reason = {.text = "SERVFAIL"}};
 }
 
 void dns_validator_fini(struct dns_validator *validator)
@@ -335,7 +335,7 @@ void network_run_job(const struct servers *servers, job_fn *job, enum job type, 
 
 	INVARIANT(codec_decode_request(text_bytes(request), &decoded));
 	job(&worker, &decoded, &result);
-	INVARIANT(fuzz_is_printable(result.reason, ""));
+	INVARIANT(fuzz_is_printable(result.reason.text, ""));
 	if (result.error == JOB_OK) {
 		char *lines = codec_encode_result(&result);
 

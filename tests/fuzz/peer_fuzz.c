@@ -41,7 +41,7 @@ static void fuzz_card(struct bytes input)
 	if (card_decode(input, true, &card) != RESULT_OK)
 		return;
 	INVARIANT(card.key == signed_doc_author(input));
-	INVARIANT(fuzz_is_printable(card.name, "") && fuzz_is_printable(card.banner, ""));
+	INVARIANT(fuzz_is_printable(card.name, ""));
 	check_round_trip(&card_schema, &card);
 
 	struct bytes rest = card.domains;

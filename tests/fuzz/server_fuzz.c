@@ -13,6 +13,7 @@
 
 enum { MESSAGE_LINE_MAX = 998 }; /* RFC 5322 2.1.1 */
 
+#define DOMAINS(name) "{\"domains\": [\"" name "\"]}"
 #define ZERO_PIN "0000000000000000000000000000000000000000000000000000000000000000"
 
 /* --- DNS responses --- */
@@ -27,42 +28,45 @@ static void run_job(struct bytes input, job_fn *job, enum job type, const char *
 
 static void fuzz_mx_lookup(struct bytes input)
 {
-	run_job(input, job_mx_lookup, JOB_MX_LOOKUP, "luz.test\n");
+	run_job(input, job_mx_lookup, JOB_MX_LOOKUP, DOMAINS("luz.test"));
 }
 
 static void fuzz_domain_audit(struct bytes input)
 {
-	run_job(input, job_domain_audit, JOB_DOMAIN_AUDIT, "luz.test\n");
+	run_job(input, job_domain_audit, JOB_DOMAIN_AUDIT, "{\"zone\": \"luz.test\"}");
 }
 
 static void fuzz_delegation(struct bytes input)
 {
-	run_job(input, job_delegation, JOB_DELEGATION, "pool.test luz.pool.test\n");
+	run_job(input, job_delegation, JOB_DELEGATION,
+	        "{\"pools\": [{\"pool\": \"pool.test\", \"own_name\": \"luz.pool.test\"}]}");
 }
 
 static void fuzz_pool_dnssec(struct bytes input)
 {
-	run_job(input, job_pool_dnssec, JOB_POOL_DNSSEC, "pool.test 198.51.100.1\n");
+	run_job(input, job_pool_dnssec, JOB_POOL_DNSSEC,
+	        "{\"zone\": \"pool.test\", \"pool_dnssec\": {\"servers\": [\"198.51.100.1\"], \"had_ds\": "
+	        "false}}");
 }
 
 static void fuzz_dane_lookup(struct bytes input)
 {
-	run_job(input, job_dane_lookup, JOB_DANE_LOOKUP, "luz.test\n");
+	run_job(input, job_dane_lookup, JOB_DANE_LOOKUP, DOMAINS("luz.test"));
 }
 
 static void fuzz_host_lookup(struct bytes input)
 {
-	run_job(input, job_host_lookup, JOB_HOST_LOOKUP, "host.test\n");
+	run_job(input, job_host_lookup, JOB_HOST_LOOKUP, DOMAINS("host.test"));
 }
 
 static void fuzz_mx_here(struct bytes input)
 {
-	run_job(input, job_mx_here, JOB_MX_HERE, "luz.test\n");
+	run_job(input, job_mx_here, JOB_MX_HERE, DOMAINS("luz.test"));
 }
 
 static void fuzz_soa_serial(struct bytes input)
 {
-	run_job(input, job_soa_serial, JOB_SOA_SERIAL, "pool.test\n");
+	run_job(input, job_soa_serial, JOB_SOA_SERIAL, "{\"zone\": \"pool.test\"}");
 }
 
 static void fuzz_dns_tools(struct bytes input)
@@ -123,37 +127,38 @@ static void fuzz_reply(struct bytes input)
 	do
 		kind = smtp_reply_add_line(&reply, fuzz_take_line(&input));
 	while (kind == SMTP_LINE_MORE);
-	INVARIANT(fuzz_is_printable(reply.text, "") && fuzz_is_printable(reply.host, ""));
+	INVARIANT(fuzz_is_printable(reply.text, ""));
 	INVARIANT(reply.prose_offset <= strlen(reply.text));
 	INVARIANT(kind == SMTP_LINE_MALFORMED || (reply.code >= 200 && reply.code <= 599));
 }
 
-/* Probes the relay whose key is 32 times "a". `start` precedes that request. */
-static void probe_relay(struct bytes input, job_fn *job, enum job type, const char *start)
+/* Probes the relay whose key is 32 times "a". */
+static void fuzz_relay_probe(struct bytes input)
 {
 	uint8_t key[KEY_SIZE];
 	char request[512];
 
 	memset(key, 'a', sizeof key);
-	snprintf(request, sizeof request, "%s198.51.100.1 ana.mx.libre.test %s ana.test\npins " ZERO_PIN "\n",
-	        start, key_text(key).text);
-	network_run_job(&(struct servers){.smtp_replies = input}, job, type, request);
-}
-
-static void fuzz_relay_probe(struct bytes input)
-{
-	probe_relay(input, job_relay_probe, JOB_RELAY_PROBE, "");
+	snprintf(request, sizeof request,
+	        "{\"address\": \"198.51.100.1\", \"host\": \"ana.mx.libre.test\", \"key\": \"%s\", "
+	        "\"pins\": [\"" ZERO_PIN "\"]}",
+	        key_text(key).text);
+	network_run_job(&(struct servers){.smtp_replies = input}, job_relay_probe, JOB_RELAY_PROBE, request);
 }
 
 static void fuzz_canary(struct bytes input)
 {
-	probe_relay(input, job_canary, JOB_CANARY, "luz.test 00112233445566778899aabbccddeeff\n");
+	network_run_job(&(struct servers){.smtp_replies = input}, job_canary, JOB_CANARY,
+	        "{\"address\": \"198.51.100.1\", \"host\": \"luz.mx.libre.test\", \"is_queued\": false, "
+	        "\"pins\": [\"" ZERO_PIN "\"], \"domain\": \"luz.test\", "
+	        "\"token\": \"00112233445566778899aabbccddeeff\"}");
 }
 
 static void fuzz_home_probe(struct bytes input)
 {
 	network_run_job(&(struct servers){.smtp_replies = input}, job_home_probe, JOB_HOME_PROBE,
-	        "10.66.0.1 2525 " ZERO_PIN "\n");
+	        "{\"next_hop\": {\"address\": \"10.66.0.1\", \"home\": {\"port\": 2525, \"pins\": "
+	        "[\"" ZERO_PIN "\"]}}}");
 }
 
 static void fuzz_mta_probe(struct bytes input)
@@ -188,7 +193,7 @@ static void fuzz_alert(struct bytes input)
 const struct fuzz_parser fuzz_parsers[] = {
         {'m', fuzz_mx_lookup},    /* referrals, glue, aliases, MX, the TXT record of MTA-STS */
         {'a', fuzz_domain_audit}, /* the same, and DS, DNSKEY and RRSIG */
-        {'d', fuzz_delegation},   /* a transfer of the parent zone, SOA, the TXT record _by, addresses */
+        {'d', fuzz_delegation},   /* a transfer of the parent zone, SOA, addresses */
         {'p', fuzz_pool_dnssec},  /* DS, DNSKEY, RRSIG, NSEC3 */
         {'e', fuzz_dane_lookup},  /* MX, TLSA */
         {'h', fuzz_host_lookup},  /* addresses */

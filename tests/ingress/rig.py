@@ -200,7 +200,8 @@ class Home:
     def __init__(self, programs):
         self.program = programs.path("agent/meshd-ingress")
         self.process = None
-        sandbox.overlay("/etc", "/var/lib")
+        sandbox.minimal_etc()
+        sandbox.tmpfs("/var/lib")
         sandbox.add_addresses(HOME_VPN, ANA_VPN, ROSA_VPN)
         for directory in (ETC, VAR, STATE):
             directory.mkdir(parents=True)
@@ -227,18 +228,19 @@ class Home:
 
     def admit(self, until):
         ana = {"key": key_text("ana"), "pin": self.ana.pin, "public4": ANA_PUBLIC, "public6": None}
-        (VAR / "new").write_text(json.dumps([{**ana, "until": until}]))
+        (VAR / "new").write_text(json.dumps({"relays": [{**ana, "until_s": until}]}))
         (VAR / "new").rename(VAR / "ingress-relays.json")
 
     def add_rules(self):
         path = f"{os.path.dirname(self.program)}:{os.environ['PATH']}"
         sandbox.run("sh", build.SOURCE / "cli/scripts/ingress-rules.sh", "test", env={"PATH": path})
 
-    def start(self):
-        (STATE / "status.json").unlink(missing_ok=True)
+    def start(self, keeps_status=False):
+        if not keeps_status:
+            (STATE / "status.json").unlink(missing_ok=True)
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen([self.program, "--net", "test"], stderr=log)
-        self.wait_for(listening=True)
+        self.wait_for(is_listening=True)
 
     def stop(self):
         if self.process:

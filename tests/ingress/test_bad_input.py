@@ -11,7 +11,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=190)
+pytestmark = pytest.mark.namespaces(seconds=10)
 
 MIB = 1024 * 1024
 
@@ -27,7 +27,7 @@ def fill_disk():
 
 
 def test_no_recipient_leads_to_an_outsider(home, server):
-    """SPEC 9.4"""
+    """SPEC 9.5"""
     for recipient in [
         "<victim@far.test>",
         "<victim%far.test@luz.test>",
@@ -61,7 +61,7 @@ def test_no_address_keeps_a_message_at_the_relay(home, server):
 
 
 def test_routes_and_dsn_parameters_are_dropped(home, server):
-    """SPEC 9.4"""
+    """SPEC 9.5"""
     to = "<@far.test:luz@LUZ.test> NOTIFY=SUCCESS ORCPT=rfc822;victim@far.test"
     assert home.connect().send(to=to, sender="<x@out.test> RET=FULL ENVID=1 AUTH=luz").startswith("250")
     assert server.deliveries[0].commands[1:3] == ["MAIL FROM:<x@out.test>", "RCPT TO:<luz@luz.test>"]
@@ -76,7 +76,7 @@ def test_a_helo_name_injects_no_command(home, server):
 
 
 def test_no_line_end_begins_a_second_message(home, server):
-    """SPEC 9.4"""
+    """SPEC 9.5"""
     session = home.connect()
     ends = [
         b"\n.\n",
@@ -95,6 +95,7 @@ def test_no_line_end_begins_a_second_message(home, server):
     assert recipients_seen(server) == {"RCPT TO:<luz@luz.test>"}
 
 
+@pytest.mark.sandbox(seconds=5)
 def test_memory_does_not_grow_with_the_message(home, server):
     session = home.connect()
     session.send()
@@ -159,6 +160,7 @@ def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
     assert not home.quarantine()
 
 
+@pytest.mark.sandbox(seconds=180)
 def test_a_flood_displaces_only_itself(home, server):
     def flood(host):
         session = home.connect()

@@ -10,9 +10,9 @@ import time
 import pytest
 
 from tests.ingress import rig
-from tests.support import sandbox
+from tests.support import build, sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=20)
+pytestmark = pytest.mark.namespaces(seconds=20)
 
 UNKNOWN = "550 5.1.1 No luz in /etc/secret"
 
@@ -33,7 +33,7 @@ def test_the_server_sees_the_original_client(home, server):
 
 
 def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
-    """SPEC 9.10"""
+    """SPEC 11.4"""
 
     def status():
         return json.loads((rig.STATE / "status.json").read_text())
@@ -42,14 +42,29 @@ def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
     for each in ("0f" * 16, rig.canary_token("rosa"), token, token):  # only one of these counts
         body = f"Subject: x\r\n\r\nmesh-canary {each}".encode()
         assert home.connect().send(body, to="<mesh-canary@luz.test>").startswith("250")
-    [(relay, noted)] = sandbox.wait_until("the status lists it", lambda: status()["canaries"])
+    [noted] = sandbox.wait_until("the status lists it", lambda: status()["canaries"])
     record = json.loads((rig.STATE / "messages.log").read_text())
-    assert (noted, relay, record["outcome"]) == (token, record["relay_key"], "canary")
-    assert not server.deliveries and not any(count[2] for count in status()["relay_counts"])
+    assert (noted["token"], noted["relay"], record["outcome"]) == (token, record["relay_key"], "canary")
+    assert not server.deliveries and not any(count["messages"] for count in status()["counts"])
+
+
+def test_only_mail_from_a_queue_counts_as_kept_also_after_a_restart(home, server):
+    def status():
+        return json.loads((rig.STATE / "status.json").read_text())
+
+    for live in (False, True, False):
+        assert home.connect().send(live=live).startswith("250")
+    sandbox.wait_until("it has counted", lambda: sum(count["messages"] for count in status()["counts"]) == 3)
+    before = status()
+    assert sum(count["kept"] for count in before["counts"]) == 2 and before["kept_last_s"]
+    home.stop()
+    (rig.STATE / "status.json").write_text(json.dumps({**before, "is_listening": False}))
+    home.start(keeps_status=True)
+    home.wait_for(counts=before["counts"], kept_last_s=before["kept_last_s"])
 
 
 def test_the_server_sees_an_ipv6_client(home, server):
-    home.wait_for(ipv6=True)
+    home.wait_for(accepts_ipv6=True)
     assert home.connect().send(client=rig.CLIENT6).startswith("250")
     assert server.deliveries[0].client == rig.CLIENT6
 
@@ -148,7 +163,7 @@ def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     sandbox.run("ip", "rule", "del", "table", "109")
     assert session.send().startswith("4")
     assert home.connect().command("NOOP").startswith("421")
-    home.wait_for(client="no-rule")
+    home.wait_for(visibility="no-rule")
     assert not server.deliveries
 
 
@@ -157,7 +172,24 @@ def test_a_port_proxy_is_noticed(home, setting):
     command = ["/usr/bin/docker-proxy", "-c", "read line", "-host-port", "25"]
     with subprocess.Popen(command, executable="/bin/sh", stdin=subprocess.PIPE):
         home.configure(setting)
-        home.wait_for(client="proxied", ipv6=False)
+        home.wait_for(visibility="proxied", accepts_ipv6=False)
+
+
+def test_after_a_typing_error_and_a_reboot_the_last_valid_files_count(home):
+    moved = rig.Server(2526)
+    home.configure("home localhost 2526")
+    home.add_rules()
+    (rig.ETC / "domains").write_text("shop.test\n")  # an edit that only the running ingress sees
+    assert home.connect().send(to="<luz@shop.test>").startswith("250")
+    home.configure("hmoe localhost 2526")
+    assert home.connect().send(to="<luz@shop.test>").startswith("250")
+    home.stop()
+    sandbox.run("sh", build.SOURCE / "cli/scripts/ingress-rules.sh", "--remove")
+    home.add_rules()
+    home.start()
+    assert home.connect().send(to="<luz@shop.test>").startswith("250")
+    moved.stop()
+    assert [seen.client for seen in moved.deliveries] == [rig.CLIENT] * 3
 
 
 def test_the_third_arrival_is_a_loop(home, server):
@@ -181,9 +213,9 @@ def certificate(home, server):
 
 
 def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
-    """SPEC 9.5"""
+    """SPEC 9.4"""
     home.configure(f"home mail.far.test 25 pin {home.rosa.pin}")
-    home.wait_for(server="down", client="remote")
+    home.wait_for(server="down", visibility="remote")
     assert home.connect().command("NOOP").startswith("421")
     home.configure(f"home mail.far.test 25 pin {certificate.pin}")
     assert home.connect().send().startswith("250")
@@ -191,7 +223,7 @@ def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
 
 
 def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch):
-    """SPEC 9.5"""
+    """SPEC 9.4"""
     home.configure("home mail.far.test 25")
     home.wait_for(server="down")
     monkeypatch.setenv("SSL_CERT_FILE", certificate.path)
@@ -206,7 +238,7 @@ def test_a_refusal_is_not_final_if_the_server_could_not_see_the_client(home, ser
     """SPEC 9.6"""
     server.replies = {".": "554 5.7.1 SPF", "RCPT TO:<nobody@": UNKNOWN}
     home.configure(f"home mail.far.test 25 pin {certificate.pin}")
-    home.wait_for(server="ok", client="remote")
+    home.wait_for(server="ok", visibility="remote")
     assert home.connect().send(live=True).startswith("250")
     assert home.connect().send(live=True, to="<nobody@luz.test>") == UNKNOWN
     assert [entry["reply"] for entry in home.quarantine()] == ["554 5.7.1 SPF"]

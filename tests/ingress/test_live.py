@@ -12,7 +12,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=20)
+pytestmark = pytest.mark.namespaces(seconds=20)
 
 UNKNOWN, GREYLISTED, SPAM = "550 5.1.1 Who?", "450 4.2.0 Greylisted", "554 5.7.1 Spam"
 STEPS = ["greeting", "EHLO", "MAIL", "RCPT", "DATA", "."]
@@ -164,6 +164,7 @@ def test_a_silent_probe_holds_up_no_mail(home, server):
     is_released.set()
 
 
+@pytest.mark.sandbox(seconds=11)
 def test_a_client_that_uses_up_its_source_ports_is_deferred(home, server):
     """At loopback, a container's port proxy would hide its address."""
     sessions = [begin(home, "luz", client="203.0.113.99") for _ in range(75)]

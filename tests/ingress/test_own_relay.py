@@ -11,7 +11,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=20)
+pytestmark = pytest.mark.namespaces(seconds=20)
 
 RELAY = "relay yes\npublic_address 198.51.100.1\nhome localhost 2526"
 DUMMY = "192.0.0.8"
@@ -74,13 +74,14 @@ def clients_seen(home, server, *clients):
 def test_the_server_sees_any_client_without_the_vpn_and_meshd(home, moved):
     sandbox.run("ip", "address", "del", f"{rig.HOME_VPN}/32", "dev", "lo")
     try:
-        home.wait_for(ipv6=True)
+        home.wait_for(accepts_ipv6=True)
         clients = [rig.CLIENT, rig.CLIENT6, "192.168.1.9", "127.0.0.1"]
         assert clients_seen(home, moved, *clients, "::1", "[UNAVAILABLE]") == [*clients, "127.0.0.1", DUMMY]
     finally:
         sandbox.add_addresses(rig.HOME_VPN)
 
 
+@pytest.mark.sandbox(seconds=11)
 def test_a_server_behind_a_published_port_gets_mail_from_any_client(home, container):
     """It has no IPv6. Its replies to an address on its own bridge, here its own, never reach the ingress."""
     seen = clients_seen(home, container, rig.CLIENT, rig.CLIENT6, "127.0.0.1", "172.17.0.2")
@@ -107,7 +108,7 @@ def test_a_host_name_does_not_lead_back_to_the_relay(home):
     home.stop()
     home.configure(RELAY.replace("localhost 2526", "mail.luz.test 2527"))
     home.start()
-    home.wait_for(server="down", server_reason="(own-relay)")
+    home.wait_for(server="down", server_reason={"failure": "own-relay", "subject": ""})
     relay.stop()
     assert relay.dialogues == []
 

@@ -11,7 +11,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox, schema
 
-pytestmark = pytest.mark.sandbox(seconds=5)
+pytestmark = pytest.mark.namespaces(seconds=5)
 
 
 @pytest.fixture
@@ -119,6 +119,7 @@ def test_delete(home, quarantine, refused):
     home.wait_for(quarantine_count=0)
 
 
+@pytest.mark.sandbox(seconds=2)
 def test_root_has_only_the_rights_of_the_directorys_owner(quarantine, refused):
     os.chown(rig.STATE, 65534, 65534)  # its content stays root's
     shown = quarantine("show", refused)

@@ -9,13 +9,13 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.sandbox(seconds=30)
+pytestmark = pytest.mark.namespaces(seconds=30)
 
 FOREIGN_PROBES = [f"192.0.2.{host}" for host in range(256)]
 
 
 def evidence():
-    return json.loads((rig.STATE / "status.json").read_text())["evidence"]
+    return json.loads((rig.STATE / "status.json").read_text())
 
 
 def probe_again(home):
@@ -39,11 +39,11 @@ def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule)
     nat(f"ip daddr != {rig.HOME_VPN} {rule}")
     assert home.connect().send(client=client).startswith("421")
     assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in server.dialogues)
-    home.wait_for(client="rewritten")
+    home.wait_for(visibility="rewritten")
     nat("oifname eth0 masquerade")
     assert home.connect().send().startswith("250")
     assert [seen.client for seen in server.deliveries] == [rig.CLIENT]
-    home.wait_for(client="visible")
+    home.wait_for(visibility="visible")
 
 
 def test_masquerading_is_noticed_without_mail_and_in_front_of_a_container(home, server, nat):
@@ -55,7 +55,7 @@ def test_masquerading_is_noticed_without_mail_and_in_front_of_a_container(home, 
     for rule, expected in (("masquerade", "rewritten"), ("oifname eth0 masquerade", "visible")):
         nat(rule)
         probe_again(home)
-        home.wait_for(client=expected)
+        home.wait_for(visibility=expected)
     assert any(seen.client in FOREIGN_PROBES for seen in server.dialogues)
 
 
@@ -66,13 +66,13 @@ def test_the_routing_rule_gets_ahead_of_a_tunnels(home, server):
     for _ in range(2):
         for rule in rules:
             sandbox.run("ip", "rule", "add", *rule.split())
-        home.wait_for(client="no-rule")
+        home.wait_for(visibility="no-rule")
         home.add_rules()
         assert home.connect().send().startswith("250")
         listed = sandbox.run("ip", "rule").stdout
         assert listed.index("lookup 109") < listed.index("suppress") < listed.index("lookup 51820")
         assert listed.count(" sport 25 ") == 1
-        home.wait_for(client="visible")
+        home.wait_for(visibility="visible")
         for rule in rules:
             sandbox.run("ip", "rule", "del", *rule.split())
 
@@ -93,9 +93,9 @@ def test_each_domain_is_asked_for(home, server, clients, reply, is_lacking):
     server.replies_to = {client: {"RCPT TO:<postmaster@shop": reply} for client in clients}
     (rig.ETC / "domains").write_text("luz.test\nshop.test\n")
     probe_again(home)
-    assert evidence()["lacking"] == is_lacking * "shop.test"
+    assert evidence()["lacking"]["domain"] == is_lacking * "shop.test"
     assert home.connect().send().startswith("250")
     if is_lacking:
         server.replies_to = {}
         probe_again(home)
-        assert not evidence()["lacking"]
+        assert not evidence()["lacking"]["domain"]

@@ -9,6 +9,7 @@ import pytest
 
 from tests.lint import sources
 from tests.support import sandbox
+from tests.support.build import SOURCE
 
 # A file includes only from its own layer and from those before it.
 LAYERS = (
@@ -33,6 +34,8 @@ LAYERS = (
     "agent",
     "cli",
 )
+
+NOTICE_SENDER = "agent/jobs/smtp/alert_mail.c"  # all prose is in cli/, so meshctl words alerts and notices
 
 # What proto/ may use from other libraries: nothing that reads a clock, a file, a socket or a random device.
 PURE_SYMBOLS = re.compile(
@@ -91,6 +94,34 @@ def test_meshctl_includes_nothing_of_meshd(includes):
     cli = (file for file in includes if file.startswith("cli/"))
     wrong = [f"{file}: {h}" for file in cli for h in includes[file] if h.startswith("agent/")]
     assert not wrong, "\n".join(wrong)
+
+
+def runs_meshctl(file, text):
+    """In C it is a string of its own, or the end of a path. In a script it is a word outside of messages."""
+    if file.endswith((".c", ".h")):
+        return bool(re.search(r'["/]meshctl"', text))
+    code = re.sub(r'(?m)(^|\s)#.*|\b(fail|echo) "[^"`(]*"', "", text)
+    return bool(re.search(r"\bmeshctl\b", code))
+
+
+def test_meshd_runs_meshctl_only_to_render_a_notice():
+    """Such a call is a cycle that no #include shows. The units are not meshd: systemd runs them."""
+    paths = (path for layer in ("proto", "store", "agent") for path in (SOURCE / layer).rglob("*"))
+    files = {str(path.relative_to(SOURCE)): path for path in paths if path.is_file()}
+    callers = [file for file, path in files.items() if runs_meshctl(file, path.read_text())]
+    assert [file for file in callers if not file.startswith("agent/systemd/")] == [NOTICE_SENDER]
+
+
+@pytest.mark.parametrize(
+    "file, text",
+    [
+        ("a.c", '{"/usr/bin/meshctl", NULL}'),
+        ("driver", 'echo "$(meshctl key)"'),
+        ("b", "timeout 1 meshctl x"),
+    ],
+)
+def test_a_call_of_meshctl_would_be_found(file, text):
+    assert runs_meshctl(file, text)
 
 
 def test_modules_form_no_cycle(includes):

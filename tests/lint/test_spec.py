@@ -11,11 +11,9 @@ import re
 from tests.lint import sources
 from tests.support.build import SOURCE
 
-WORDS_MAX = 9000
-
 SPEC = (SOURCE / "SPEC.md").read_text()
 SECTIONS = re.findall(r"^## (\d+)\. ", SPEC, re.M)
-NUMBERED = re.findall(r"^(\d+\.\d+) (.*?)(?=^\d+\.\d+ |^## )", SPEC, re.M | re.S)
+NUMBERED = re.findall(r"^### (\d+\.\d+) (.*?)(?=^###? )", SPEC, re.M | re.S)
 RULES = dict(NUMBERED)
 
 NUMBER = r"\d+(?:\.\d+)?"
@@ -45,18 +43,16 @@ def all_tests():
                 yield node.name, "\n".join(lines[node.lineno - 1 : node.end_lineno])
 
 
-def test_it_is_short():
-    """Tables are written without spaces, so their bars separate words too."""
-    assert len(SPEC.replace("|", " ").split()) <= WORDS_MAX
-
-
-def test_rules_are_numbered_in_order():
+def test_rules_are_numbered_in_order_and_without_gaps():
     numbers = [tuple(map(int, number.split("."))) for number, _ in NUMBERED]
     assert numbers == sorted(set(numbers))
+    assert not [
+        (section, rule) for section, rule in numbers if rule > 1 and (section, rule - 1) not in numbers
+    ]
 
 
 def test_it_refers_only_to_its_own_rules():
-    prose = re.sub(r"`[^`]*`|TLS 1\.2|0\.5 s", "", SPEC)
+    prose = re.sub(r"`[^`]*`|TLS 1\.2", "", SPEC)
     assert set(re.findall(r"(?<![\d.])\d+\.\d+(?!\.?\d)", prose)) <= set(RULES)
 
 

@@ -41,7 +41,7 @@ class Ingress:
         for name, text in files.items():
             write(f"{ETC}/{name}", text + "\n")
         admitted = {"key": VALID_KEY, "pin": relay.certificate.pin, "public4": RELAY_PUBLIC, "public6": None}
-        write(f"{VAR}/ingress-relays.json", json.dumps([{**admitted, "until": 0}]))
+        write(f"{VAR}/ingress-relays.json", json.dumps({"relays": [{**admitted, "until_s": 0}]}))
         run("sh", f"{relay.share}/ingress-rules.sh", NET)
 
         log_path = f"{sandbox.SCRATCH}/ingress.log"
@@ -53,7 +53,7 @@ class Ingress:
     @staticmethod
     def _is_ready():
         status = json.loads(read(f"{STATE}/status.json")) if os.path.exists(f"{STATE}/status.json") else {}
-        return status.get("listening") and status["server"] == "ok"
+        return status.get("is_listening") and status["server"] == "ok"
 
     def route(self, state):
         self._relay.set_routes(f"{DOMAIN} {state} {ADDRESS} {PORT} {self.certificate.pin}")

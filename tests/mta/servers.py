@@ -8,6 +8,7 @@ meshctl does. All hosts are addresses of the one sandbox.
 import base64
 import collections
 import hashlib
+import json
 import os
 import re
 import shutil
@@ -15,7 +16,7 @@ import subprocess
 
 from tests.mta import fake_dns, fake_smtp
 from tests.mta.fake_dns import MX, A
-from tests.support import sandbox
+from tests.support import jobs, sandbox
 from tests.support.build import SOURCE, UNPACKED
 from tests.support.sandbox import SCRATCH, read, run, write
 
@@ -109,10 +110,8 @@ class Mta:
         stub = f"""#!/bin/sh
             [ "$3" != relay-config ] || MESHD_SHARE={self.share} exec {self._build.meshctl} "$@"
             shift 2
-            echo "$*" >>{SCRATCH}/meshctl.log
             cat "{SCRATCH}/meshctl.$1"\n"""
         write("/usr/local/bin/meshctl", stub, mode=0o755)
-        write(f"{SCRATCH}/meshctl.log", "", mode=0o666)
 
     @staticmethod
     def _replace_service_command(script):
@@ -126,10 +125,6 @@ class Mta:
     def stub_meshctl(command, output):
         """Sets what `meshctl COMMAND` prints when a script asks it."""
         write(f"{SCRATCH}/meshctl.{command}", output + "\n")
-
-    @staticmethod
-    def last_meshctl_call():
-        return read(f"{SCRATCH}/meshctl.log").splitlines()[-1]
 
     def setup(self, part, *arguments, fails=False, **variables):
         """Runs the script of `meshctl setup PART`, with some variables replaced. Returns the output."""
@@ -153,23 +148,28 @@ class Mta:
 
     # --- the driver ---
 
-    def driver(self, verb, *lines, fails=False, as_root=False):
+    def driver(self, verb, *domains, fails=False, as_root=False, **request):
         """Runs the driver as meshd does: unprivileged, so that setgid bits have no effect.
 
-        Returns the lines of its output, or its error message if it is expected to fail.
+        Returns its result, or its error message if it is expected to fail.
         """
         as_meshd = ["setpriv", "--reuid", MESHD_UID, "--regid", MESHD_UID, "--groups", self.group]
         done = subprocess.run(
             [*([] if as_root else [*as_meshd, "--no-new-privs"]), f"{self.share}/{self.name}/driver"]
             + [verb, VAR, ETC],
-            input="".join(f"{line}\n" for line in lines),
+            input=json.dumps({"domains": domains, **request} if domains else request),
             env={"PATH": "/usr/local/bin:/usr/bin:/bin"},
             capture_output=True,
             text=True,
             check=False,
         )
         assert (done.returncode != 0) == fails, done.stderr
-        return done.stderr.strip() if fails else done.stdout.splitlines()
+        return done.stderr.strip() if fails else json.loads(done.stdout or "{}")
+
+    def recipients(self, *domains):
+        """Returns the local parts of each domain that has a recipient list."""
+        lists = self.driver("list-recipients", *domains)["lists"]
+        return {each["domain"]: each["local_parts"] for each in lists}
 
     def _is_idle(self):
         raise NotImplementedError
@@ -437,15 +437,26 @@ class Relay(Mta):
     # --- routes and the queue ---
 
     def set_routes(self, *routes):
-        """Sets routes, and the probe entry that meshd sends with them. Returns the unlisted routes."""
-        return self.driver("set-routes", f"{PROBE_HOST} probe {KEY}", *routes)
+        """Sets routes, and the probe entry that meshd sends with them. See jobs.route().
+
+        Returns the unlisted routes, each as "DOMAIN ADDRESS PORT".
+        """
+        result = self.driver(
+            "set-routes", probe_hosts=[PROBE_HOST], key=KEY, routes=list(map(jobs.route, routes))
+        )
+        hops = {each["domain"]: each["next_hop"] for each in result["unlisted"]}
+        return [f"{domain} {hop['address'] or '-'} {hop['home']['port']}" for domain, hop in hops.items()]
+
+    def set_recipients(self, lists):
+        """Sets the local parts of each domain in the dictionary."""
+        self.driver("set-recipients", lists=[{"domain": key, "local_parts": lists[key]} for key in lists])
 
     def queue(self, domain):
         """Returns the QueueStats of a domain, or None if no mail is queued for it."""
-        for line in self.driver("list-queue", domain):
-            if line.startswith(f"{domain} "):
-                _, messages, kib, oldest, cause, reason = f"{line} ".split(" ", 5)
-                return QueueStats(int(messages), int(kib), int(oldest), cause, reason.strip())
+        for stats in self.driver("list-queue", domain)["domains"]:
+            return QueueStats(
+                *(stats.get(key, "") for key in ("count", "kib", "oldest_s", "deferral", "reason"))
+            )
         return None
 
     def _is_idle(self):

@@ -37,8 +37,8 @@ class RecipientFileSuite:
             'a"@rosa.test',
         )
         write(f"{ETC}/recipients", "\n".join([*lines, "no-domain", "x@"]))
-        assert mta.driver("list-recipients", "rosa.test") == ["@rosa.test", "postmaster", "luz", "eva"]
-        assert "*" in mta.driver("list-recipients", "mar.test")
+        assert mta.recipients("rosa.test") == {"rosa.test": ["postmaster", "luz", "eva"]}
+        assert "*" in mta.recipients("mar.test")["mar.test"]
 
     def test_a_file_that_cannot_be_read_is_an_error(self, mta):
         write(f"{ETC}/recipients", "luz@rosa.test\n", mode=0o600)
@@ -58,10 +58,9 @@ class HomeSuite(RecipientFileSuite):
 
     def test_the_driver_lists_the_recipients(self, mta):
         write(f"{ETC}/recipients", "luz@mar.test\n")
-        recipients = mta.driver("list-recipients", "rosa.test", "luz.test", "x}y")
-        assert recipients[0] == "@rosa.test"
-        assert "ana" in recipients
-        assert "@luz.test" not in recipients
+        recipients = mta.recipients("rosa.test", "luz.test", "x}y")
+        assert list(recipients) == ["rosa.test"]
+        assert "ana" in recipients["rosa.test"]
 
 
 @pytest.mark.sandbox(seconds=5)
@@ -75,8 +74,25 @@ class TestPostfix(HomeSuite):
         def listing():
             return mta.driver("list-home-queue", "rosa.test")
 
-        wait_until("it is deferred", lambda: listing()[0].endswith("Connection refused"))
-        assert [line.split()[0] for line in listing()] == ["rosa.test", "lifetime", "free"]
+        wait_until(
+            "it is deferred",
+            lambda: any("refused" in each.get("reason", "") for each in listing()["domains"]),
+        )
+        assert [each["domain"] for each in listing()["domains"]] == ["rosa.test"]
+        assert listing()["lifetime_s"] > 0 and listing()["free_kib"] > 0
+
+    def test_the_driver_counts_mail_that_is_stuck_on_its_way_out_through_friends(self, mta):
+        def outbound():
+            return mta.driver("list-home-queue", "rosa.test")["outbound"]
+
+        mta.reconfigure(content_filter="smtp:[127.0.0.1]:10024")
+        mta.sendmail("ana@rosa.test", "x@far.example")
+        mta.sendmail("ana@rosa.test", "ana@localhost")
+        mta.sendmail("x@sender.example", "x@far.example")
+        wait_until("all are deferred", lambda: run("postqueue", "-j").stdout.count("delay_reason") >= 3)
+        assert outbound() == []
+        mta.configure(sender_dependent_default_transport_maps="inline:{@rosa.test=mesh-outbound:x:2587}")
+        assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
 
     def test_the_driver_finds_recipients_in_all_address_classes(self, mta):
         write("/etc/postfix/more", "luna.test\nmar.test # not other.test\n")
@@ -92,12 +108,16 @@ class TestPostfix(HomeSuite):
         run("postmap", "/etc/postfix/virtual")
         run("postalias", "/etc/aliases")
         domains = "other.test", "dia.test", "luna.test", "mar.test", "rosa.test", "sol.test"
-        lists = " ".join(mta.driver("list-recipients", *domains))
-        for expected in ("@sol.test ana info luz", "@mar.test *", "@dia.test ana", "postmaster", "root"):
-            assert expected in lists
-        assert "@other.test" not in lists
+        lists = mta.recipients(*domains)
+        assert (lists["sol.test"], lists["mar.test"], lists["dia.test"]) == (
+            ["ana", "info", "luz"],
+            ["*"],
+            ["ana"],
+        )
+        assert {"postmaster", "root"} <= set(lists["rosa.test"])
+        assert "other.test" not in lists
         mta.configure(virtual_mailbox_maps="", local_recipient_maps="")
-        assert mta.driver("list-recipients", "sol.test", "rosa.test").count("*") == 2
+        assert ["*" in each for each in mta.recipients("sol.test", "rosa.test").values()] == [True, True]
 
     def test_a_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
         write("/etc/postfix/sympa", "lists.test error:x\nsympa@lists.test sympa:x\n")
@@ -106,7 +126,7 @@ class TestPostfix(HomeSuite):
             virtual_mailbox_domains="texthash:/etc/postfix/sympa",
             virtual_mailbox_maps="texthash:/etc/postfix/sympa, texthash:/etc/postfix/sympa_transport",
         )
-        assert mta.driver("list-recipients", "lists.test") == []
+        assert mta.recipients("lists.test") == {}
 
 
 @pytest.mark.sandbox(seconds=5)
@@ -119,8 +139,8 @@ class TestOther(RecipientFileSuite):
     mta_class = servers.Other
 
     def test_the_driver_knows_nothing_by_itself(self, mta):
-        assert mta.driver("list-home-queue", "rosa.test") == []
-        assert mta.driver("list-recipients", "rosa.test") == []
+        assert mta.driver("list-home-queue", "rosa.test") == {"domains": []}
+        assert mta.recipients("rosa.test") == {}
 
     def test_setup_says_that_it_finds_no_server(self, mta):
         assert "No program listens at port 25" in mta.setup("home")

@@ -17,9 +17,12 @@ from tests.support.seed import seed_of
 
 DRIVERS, LISTINGS = SOURCE / "agent/drivers", SOURCE / "tests/mta/listings"
 SEED = seed_of("agent/drivers", "tests/mta/test_mutated_output.py")
-DOMAINS = "eva.test\nluz.test\nmar.test\nsol.test\n"
-WANTED = r"(eva|luz|mar|sol)\.test"
-DEFERRAL = r"(none|held|(reply [45]\d\d|connection |local ).*)"
+DOMAINS = ["eva.test", "luz.test", "mar.test", "sol.test"]
+TEXT = r'"([^"\\]|\\["\\])*"'  # a JSON string without a control character
+DEFERRAL = rf'"deferral":("none"|"held"|"(reply|connection|local)","reason":{TEXT}(,"reply_code":[45]\d\d)?)'
+STATS = rf'\{{"domain":"(eva|luz|mar|sol)\.test","count":\d+,"kib":\d+,"oldest_s":\d+,{DEFERRAL}\}}'
+WORD = r'"([!#-\[\]-~]|\\["\\]){0,255}"'
+MESSAGE = rf'\{{"id":"\w+","arrival_s":\d+,"sender":{WORD},"recipient":{WORD},{DEFERRAL}\}}'
 PIECES = ("\n", "\r", "\t", " ", "\x1b", '"', "\\", "@", "<", ">", "%s", "&", "\u00df", "-", "x" * 300)
 PIECES += ("\nsol.test 9 9 9 held\n", "@luz.test", "(in reply to x)")
 
@@ -54,21 +57,15 @@ def check(argv, inputs, line_form):
     assert accepted > 0
 
 
-@pytest.fixture
-def domains(tmp_path):
-    (tmp_path / "domains").write_text(DOMAINS)
-    return tmp_path / "domains"
-
-
 @pytest.mark.parametrize(
     "output, line_form",
     [
-        ("stats", rf"{WANTED} \d+ \d+ \d+ {DEFERRAL}"),
-        ("messages", rf"\d+ \w+ <[!-~]{{0,255}}> [!-~]{{1,255}} {DEFERRAL}"),
+        ("stats", rf"\[{STATS}(,{STATS})*\]"),
+        ("messages", rf'\{{"total":\d+,"list":\[{MESSAGE}(,{MESSAGE})*\]\}}'),
     ],
     ids=["stats", "messages"],
 )
-def test_postfix_queue(domains, output, line_form):
+def test_postfix_queue(tmp_path, output, line_form):
     """postqueue writes valid JSON, so the changes go into its strings. jq is slow to start."""
 
     def listing(seed):
@@ -81,7 +78,9 @@ def test_postfix_queue(domains, output, line_form):
                 recipient[field] = mutate(recipient[field], generator)
             yield json.dumps(message) + "\n"
 
-    argv = ("jq", "-nr", "-f", DRIVERS / "common/postfix-queue.jq", "--rawfile", "domains", domains)
+    request = tmp_path / "request"
+    request.write_text(json.dumps({"domains": DOMAINS}))
+    argv = ("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", "--slurpfile", "request", request)
     check(
         (*argv, "--arg", "output", output),
         ("".join(listing(seed)) for seed in range(SEED, SEED + 3)),

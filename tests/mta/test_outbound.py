@@ -10,6 +10,7 @@ import pytest
 from tests.mta import fake_smtp, servers
 from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
+from tests.support.control import ControlSocket
 from tests.support.sandbox import write
 
 
@@ -87,10 +88,15 @@ class TestOutboundRelay:
         relay.set_routes(f"luz.rosa.test active {FRIEND} 2525 {UNKNOWN_PIN}")
         relay.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
 
+    @pytest.fixture(scope="class")
+    def meshd(self):
+        with ControlSocket("/run/meshd/libre") as fake:
+            yield fake
+
     @pytest.fixture
-    def session(self, relay, certificate):
+    def session(self, meshd, certificate):
         """A session of the friend luz, whose mail meshd permits."""
-        relay.stub_meshctl("policy", "OK")
+        meshd.answer({"verdict": "permit"})
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         context.load_cert_chain(certificate.chain, certificate.key)
@@ -105,21 +111,23 @@ class TestOutboundRelay:
         session.rcpt(smtp.SENDER)
         return session.data(f"{header}\r\nSubject: x\r\n\r\nx\r\n")[0]
 
-    @pytest.mark.parametrize("answer, code", [("OK", 250), ("DEFER not this friend's", 450), ("", 450)])
-    def test_asks_meshd_with_the_clients_key(self, relay, session, certificate, answer, code):
-        relay.stub_meshctl("policy", answer)
+    @pytest.mark.parametrize("verdict, code", [("permit", 250), ("foreign_sender", 450), (None, 450)])
+    def test_asks_meshd_with_the_clients_key(self, meshd, session, certificate, verdict, code):
+        meshd.answer({"verdict": verdict})
         session.mail("luz@luz.test")
         assert session.rcpt(smtp.SENDER)[0] == code
-        assert relay.last_meshctl_call() == f"policy {certificate.pin} luz@luz.test"
+        assert meshd.calls()[-1] == ["policy", certificate.pin, "luz@luz.test"]
 
     def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
         relay.set_routes(f"rosa.test active {home.address} {home.port} {home.pin}")
         smtp.send("Postmaster", **servers.FROM_INTERNET)
         assert home.wait_for_message().recipients == ["postmaster@rosa.test"]
 
-    def test_defers_the_null_sender(self, session):
+    def test_tells_meshd_of_the_null_sender(self, meshd, session, certificate):
+        meshd.answer({"verdict": "null_sender"})
         session.mail("")
         assert session.rcpt(smtp.SENDER)[0] == 450
+        assert meshd.calls()[-1] == ["policy", certificate.pin, ""]
 
     @pytest.mark.parametrize(
         "header",

@@ -15,7 +15,7 @@ import pytest
 from tests.support.build import SOURCE
 
 DRIVERS = SOURCE / "agent/drivers"
-DOMAINS = "eva.test\nidle.test\nluz.test\nmar.test\nsol.test\n"
+DOMAINS = ["eva.test", "idle.test", "luz.test", "mar.test", "sol.test"]
 
 
 def listing(name):
@@ -34,20 +34,17 @@ def awk(program, text, *arguments, **variables):
     return execute("awk", "-f", DRIVERS / program, *options, *arguments, text=text)
 
 
-@pytest.fixture
-def domains(tmp_path):
-    (tmp_path / "domains").write_text(DOMAINS)
-    return tmp_path / "domains"
-
-
 class TestPostfixQueue:
     MESSAGE = {"queue_name": "deferred", "queue_id": "A1", "arrival_time": 7, "message_size": 1}
 
     @pytest.fixture
-    def read(self, domains):
-        def read(text, output="stats"):
-            options = "--rawfile", "domains", domains, "--arg", "output", output
-            return execute("jq", "-nr", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
+    def read(self, tmp_path):
+        def read(text, output="stats", domains=DOMAINS):
+            request = tmp_path / "request"
+            request.write_text(json.dumps({"domains": domains}))
+            options = "--slurpfile", "request", request, "--arg", "output", output
+            lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
+            return json.loads(lines[0]) if lines and output == "stats" else lines
 
         return read
 
@@ -56,11 +53,13 @@ class TestPostfixQueue:
 
     @pytest.mark.parametrize("version", ["3.7", "3.11"])
     def test_counts_recipients_per_domain(self, read, version):
-        assert read(listing(f"postfix-{version}.json")) == [
-            "eva.test 1 18 1798270071 connection Server certificate not verified",
-            'luz.test 3 42 1798270068 reply 451 4.3.0 Try "later"',
-            "mar.test 1 18 1798270072 held",
-            "sol.test 1 20 1798270069 connection connect to 10.66.0.22[10.66.0.22]:25: " "Connection refused",
+        refused = "connect to 10.66.0.22[10.66.0.22]:25: Connection refused"
+        fields = "domain", "count", "kib", "oldest_s", "deferral", "reason", "reply_code"
+        assert [tuple(map(stats.get, fields)) for stats in read(listing(f"postfix-{version}.json"))] == [
+            ("eva.test", 1, 18, 1798270071, "connection", "Server certificate not verified", None),
+            ("luz.test", 3, 42, 1798270068, "reply", '451 4.3.0 Try "later"', 451),
+            ("mar.test", 1, 18, 1798270072, "held", None, None),
+            ("sol.test", 1, 20, 1798270069, "connection", refused, None),
         ]
 
     def test_lists_each_message_once(self, read):
@@ -80,13 +79,15 @@ class TestPostfixQueue:
         ids=ascii,
     )
     def test_finds_the_domain_of_an_unusual_address(self, read, address):
-        assert read(self.message(address=address)) == ["luz.test 1 18 7 none"]
+        assert read(self.message(address=address)) == [
+            {"domain": "luz.test", "count": 1, "kib": 18, "oldest_s": 7, "deferral": "none"}
+        ]
 
-    def test_knows_every_character_that_folds_to_ascii(self, read, domains):
+    def test_knows_every_character_that_folds_to_ascii(self, read):
         folding = [c for c in map(chr, range(128, sys.maxunicode + 1)) if c.casefold().isascii()]
-        domains.write_text("".join(f"{c.casefold()}.test\n" for c in folding))
-        lines = read("\n".join(self.message(address=f"a@{c}.test") for c in folding))
-        assert sum(int(line.split()[1]) for line in lines) == len(folding)
+        domains = [f"{c.casefold()}.test" for c in folding]
+        found = read("\n".join(self.message(address=f"a@{c}.test") for c in folding), domains=domains)
+        assert sum(stats["count"] for stats in found) == len(folding)
 
     @pytest.mark.parametrize(
         "reason, cause",
@@ -99,8 +100,8 @@ class TestPostfixQueue:
         ],
     )
     def test_a_servers_text_does_not_decide_the_cause(self, read, reason, cause):
-        (line,) = read(self.message(address="a@luz.test", delay_reason=reason))
-        assert line.split()[4] == cause
+        (stats,) = read(self.message(address="a@luz.test", delay_reason=reason))
+        assert stats["deferral"] == cause
 
     @pytest.mark.parametrize(
         "text",

@@ -155,7 +155,7 @@ class TestRelay:
 
     @pytest.mark.parametrize("client", CLIENTS)
     def test_defers_all_other_domains(self, home, client):
-        """SPEC 8.13"""
+        """SPEC 8.7"""
         home.route_through_queue()
         for recipient in (
             "x@example.com",
@@ -192,7 +192,7 @@ class TestRelay:
         assert f"carried by {KEY}" in reply
 
     def test_shows_the_mx_key_for_the_pool_and_the_operators_key_for_other_names(self, relay):
-        """SPEC 8.18"""
+        """SPEC 8.7"""
         mx_pin = relay.pin_of(f"{servers.ETC}/mx.pem")
         assert relay.shown_pin(None) == mx_pin  # the operator has no certificate yet
         own = fake_smtp.Certificate("mail.rosa.test")
@@ -282,7 +282,7 @@ class TestRelay:
         home.close()
         home.route_through_queue()
         assert rcpt(f"anybody@{home.domain}").startswith("250")
-        relay.driver("set-recipients", f"@{home.domain}", "luz")
+        relay.set_recipients({home.domain: ["luz"]})
         assert rcpt(home.user).startswith("250")
         assert rcpt(f"LUZ+tag@{home.domain}").startswith("250")
         assert rcpt(f"other@{home.domain}").startswith("450")
@@ -360,7 +360,7 @@ class TestRelay:
 
     def test_lists_messages_by_sender_or_recipient(self, relay, home):
         def listed(address):
-            return relay.driver("list-messages", f"address {address}", home.domain)
+            return relay.driver("list-messages", home.domain, listed_address=address)
 
         home.close()
         home.route_through_queue()
@@ -372,9 +372,11 @@ class TestRelay:
             "@rosa.test": f"<ana@rosa.test> luz+news@{home.domain}",
             f"pepe@{home.domain}": f"<> pepe@{home.domain}",
         }.items():
-            total, line = listed(address)
-            assert total == "total 1" and f" {envelope} connection " in line.lower()
-        assert listed("x@sender.example") == ["total 0"]
+            result = listed(address)
+            [message] = result["list"]
+            assert result["total"] == 1 and message["deferral"] == "connection"
+            assert f"<{message['sender']}> {message['recipient']}".lower() == envelope
+        assert listed("x@sender.example") == {"total": 0, "list": []}
 
     def test_keeps_mail_whose_route_is_lost_while_its_mx_leads_here(self, relay, home):
         route = f"newcomer.test active {home.address} {home.port}"
@@ -385,7 +387,7 @@ class TestRelay:
         relay.retry_now()
         wait_until("it waits for a route", lambda: relay.wait_for_deferral("newcomer.test").cause == "local")
         many = (f"{number}.many.test" for number in range(20000))
-        assert relay.driver("list-queue", "newcomer.test", *many)[0].startswith("newcomer.test 1 ")
+        assert relay.driver("list-queue", "newcomer.test", *many)["domains"][0]["count"] == 1
         relay.set_routes(f"{route} {home.pin}")
         relay.retry_now()
         home.wait_for_message()

@@ -59,8 +59,7 @@ class TestTables:
             f"b.test active 10.66.0.21 25;rm {UNKNOWN_PIN}",
             f"c.test active {HOP} zz|{UNKNOWN_PIN}",
             f"d.test future-state {HOP} {UNKNOWN_PIN}",
-            "e.test active",
-            "f.test probe a;b",
+            "e.test active - 0 -",
             f"good.test active {HOP} {UNKNOWN_PIN}",
             "denied.test deleted - 0 -",
         )
@@ -69,7 +68,7 @@ class TestTables:
     def test_a_bad_recipient_does_not_stop_the_others(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         bad = "a b", "x@y", "#c", '"', "x" * 65, "ñ"
-        mta.driver("set-recipients", "@luz.test", *bad, "luz", "@../x", "ana")
+        mta.set_recipients({"luz.test": [*bad, "luz"], "../x": ["ana"]})
         assert milter_table()[1:] == ["luz@luz.test"]
 
     def test_updates_20000_routes_in_little_processor_time(self, mta):
@@ -132,7 +131,7 @@ class TestTables:
 
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         before = times()
-        mta.driver("set-recipients", "@luz.test", "luz")
+        mta.set_recipients({"luz.test": ["luz"]})
         assert times() == before
 
     def test_says_that_the_configuration_is_missing(self, mta):

@@ -112,7 +112,7 @@ def test_meshd_writes_the_lookup_tables(debian):
     debian.sh(f"rm -r /var/lib/meshd/libre/tables/*; systemctl restart {UNIT}")
     probe_table = "lmdb:/var/lib/meshd/libre/tables/probe"
     wait_until("the tables are written", lambda: "carried by" in debian.sh(f"postmap -s {probe_table}"))
-    assert "maps_write_failed" not in debian.sh("meshctl --json status")
+    assert "state_not_writable" not in debian.sh("meshctl --json status")
 
 
 def test_events_reach_the_journal(debian):
@@ -148,7 +148,7 @@ def ingress_status(debian):
 
 
 def test_the_ingress_reaches_the_mail_server(debian):
-    expected = {"listening": True, "server": "ok", "client": "visible"}
+    expected = {"is_listening": True, "server": "ok", "visibility": "visible"}
     wait_until("the ingress is well", lambda: expected.items() <= ingress_status(debian).items())
     assert debian.sh("meshctl quarantine") == "The quarantine is empty.\n"
 

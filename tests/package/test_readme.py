@@ -170,7 +170,7 @@ class Walkthrough:
     def test_exchange_keys(self, world):
         def add_friends(member):
             for name in FRIENDS[member.name]:
-                answers = {"Paste": world.members[name].key_line}
+                answers = {"Paste": world.members[name].key_line, "May this friend carry": "y"}
                 member.type("meshctl friend add", "is your friend now", answers=answers)
 
         def are_connected(member):

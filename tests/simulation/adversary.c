@@ -10,7 +10,6 @@
 
 #include "proto/util/alloc.h"
 #include "proto/wire/signed_doc.h"
-#include "tests/simulation/canaries.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/network.h"
@@ -251,10 +250,9 @@ static union fields plausible_draft(
 	        .relays = true,
 	        .home = {.port = SMTP_PORT, .pin_count = 1}};
 	memcpy(draft.card.name, persona->name, sizeof persona->name);
-	snprintf(draft.card.banner, sizeof draft.card.banner, "%s", mta_banner(host).text);
 	memcpy(draft.card.home.pins[0], host->mta.pin, PIN_SIZE);
 	add_plausible_lists(world, persona, &draft.card);
-	draft.card.published = draft.card.selected;
+	draft.card.left_out = bytes_of(NULL, 0);
 	return draft;
 }
 
@@ -277,7 +275,7 @@ static void mutate_field(
 
 	for (unsigned attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const struct document *overheard =
-		        &adversary->overheard[random_honest_node(world)->index][kind];
+		        &adversary->channels[random_honest_node(world)->index][kind].latest;
 		union fields changed = *draft, donor;
 
 		if (random_chance(world, 10) && document_decode(kind, document_bytes(overheard), &donor))
@@ -314,8 +312,8 @@ static const struct document *find_card(const struct world *world, const uint8_t
 			return &adversary->personas[i]->documents[CARD];
 	}
 	for (unsigned i = 0; i < world->node_count; i++) {
-		if (memcmp(world->nodes[i].key, key, KEY_SIZE) == 0 && !adversary->withholds[i][CARD])
-			return &adversary->overheard[i][CARD];
+		if (memcmp(world->nodes[i].key, key, KEY_SIZE) == 0)
+			return &adversary->channels[i][CARD].forwarded;
 	}
 	return NULL;
 }
@@ -325,7 +323,7 @@ static void on_want(struct world *world, struct link *link, struct bytes list)
 	struct cursor cursor = cursor_of(list);
 	struct have_entry entry;
 
-	while (have_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {
 		const struct document *card = find_card(world, entry.key);
 		struct message answer = {.type = MESSAGE_CARD, .key = entry.key};
 
@@ -342,9 +340,9 @@ static void on_have(struct world *world, struct link *link, struct bytes list)
 	struct have_entry entry, wanted[WORLD_NODES_MAX];
 	struct message want = {.type = MESSAGE_WANT, .entries = wanted};
 
-	while (have_next(&cursor, &entry)) {
+	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {
 		for (unsigned i = 0; i < world->node_count - BYZANTINE_MEMBERS; i++) {
-			uint64_t seq = world->adversary->overheard[i][CARD].seq;
+			uint64_t seq = world->adversary->channels[i][CARD].latest.seq;
 
 			if (memcmp(world->nodes[i].key, entry.key, KEY_SIZE) == 0 && entry.version.seq > seq)
 				wanted[want.count++] =
@@ -355,48 +353,81 @@ static void on_have(struct world *world, struct link *link, struct bytes list)
 		link_send(world, link, &want);
 }
 
-/* Remembers an honest member's new document, and passes it on unless it is withheld. */
+static void document_assign(struct document *to, const struct document *from)
+{
+	free(to->data);
+	*to = (struct document){array_copy(from->data, from->length, 1), from->length, from->seq};
+}
+
+/* An honest member's document that the adversary has yet to pass on. */
+struct held_document {
+	struct channel *channel;
+	enum document_kind kind;
+	struct document document;
+};
+
+/* Returns true for a document at which an attacker may want time to stand still. */
+static bool is_bad_news(struct world *world, const struct held_document *held)
+{
+	union fields fields;
+
+	/* A new card follows an event, such as a relay's failure. Most beacons only repeat the last one. */
+	if (held->kind == CARD)
+		return random_chance(world, 30);
+	return document_decode(BEACON, document_bytes(&held->document), &fields) &&
+	       (!fields.beacon.mail_up || fields.beacon.draining);
+}
+
+static void forward(struct world *world, const struct held_document *held)
+{
+	struct channel *channel = held->channel;
+
+	if (channel->frozen_until_ms > world->now_ms || held->document.seq <= channel->forwarded.seq)
+		return;
+	document_assign(&channel->forwarded, &held->document);
+	broadcast(world, held->kind, &channel->forwarded);
+	if (channel->lies_in_wait && is_bad_news(world, held)) {
+		channel->frozen_until_ms = world->now_ms + random_up_to(world, FREEZE_MAX_MS);
+		trace(world, NULL, "the adversary freezes the %s of %s",
+		        held->kind == CARD ? "card" : "beacon",
+		        key16_text(signed_doc_author(document_bytes(&held->document))).text);
+	}
+}
+
+static void on_delay_over(struct world *world, void *subject, uint64_t unused)
+{
+	struct held_document *held = subject;
+
+	(void)unused;
+	forward(world, held);
+	free(held->document.data);
+	free(held);
+}
+
+/* Remembers an honest member's new document, and passes it on when and if its channel says so. */
 static void on_document(struct world *world, enum document_kind kind, struct bytes bytes)
 {
 	struct adversary *adversary = world->adversary;
 	const uint8_t *author = signed_doc_author(bytes);
 
 	for (unsigned i = 0; author != NULL && i < world->node_count - BYZANTINE_MEMBERS; i++) {
-		struct document *latest = &adversary->overheard[i][kind];
+		struct channel *channel = &adversary->channels[i][kind];
+		struct held_document *held;
 		union fields fields;
 
 		if (memcmp(world->nodes[i].key, author, KEY_SIZE) != 0 ||
-		        bytes_equal(bytes, document_bytes(latest)) ||
-		        !document_decode(kind, bytes, &fields) || *seq_of(kind, &fields) <= latest->seq)
+		        bytes_equal(bytes, document_bytes(&channel->latest)) ||
+		        !document_decode(kind, bytes, &fields) ||
+		        *seq_of(kind, &fields) <= channel->latest.seq)
 			continue;
-		free(latest->data);
-		*latest = (struct document){
-		        array_copy(bytes.data, bytes.length, 1), bytes.length, *seq_of(kind, &fields)};
+		held = allocate(1, sizeof *held);
+		*held = (struct held_document){channel, kind,
+		        {array_copy(bytes.data, bytes.length, 1), bytes.length, *seq_of(kind, &fields)}};
+		document_assign(&channel->latest, &held->document);
 		if (kind == CARD || random_chance(world, 5))
 			generator_learn_document(&adversary->generator, bytes);
-		if (!adversary->withholds[i][kind])
-			broadcast(world, kind, latest);
+		schedule_in(world, channel->delay_ms, on_delay_over, held, 0);
 	}
-}
-
-/* Never sends a canary. The token goes to the ingress from our machines, which forges it for these. */
-static void on_canary_request(struct world *world, struct link *link, const struct message *request)
-{
-	struct message report = {.type = MESSAGE_CANARY_REPORT,
-	        .key = request->key,
-	        .token = request->token,
-	        .outcome = (enum canary_outcome)(1 + random_index(world, CANARY_OUTCOMES - 1)),
-	        .text = text_bytes("554 5.7.1 Made up")};
-
-	for (unsigned i = 0; i < world->node_count; i++) {
-		if (memcmp(world->nodes[i].key, link->session.peer_key, KEY_SIZE) != 0)
-			continue;
-		for (unsigned k = 0; k < BYZANTINE_MEMBERS && world->adversary->forges_canaries; k++)
-			canary_deliver(
-			        world, world->adversary->personas[k]->host, &world->nodes[i], request->token);
-	}
-	if (random_chance(world, 50))
-		link_send(world, link, &report);
 }
 
 static void on_message(struct world *world, struct link *link, const struct message *message)
@@ -409,8 +440,6 @@ static void on_message(struct world *world, struct link *link, const struct mess
 		on_document(world, CARD, message->document);
 	else if (message->type == MESSAGE_BEACON)
 		on_document(world, BEACON, message->document);
-	else if (message->type == MESSAGE_CANARY_REQUEST)
-		on_canary_request(world, link, message);
 }
 
 static void on_encoded(struct world *world, struct link *link, struct bytes encoded)

@@ -11,7 +11,7 @@
 #include "tests/simulation/node.h"
 
 enum {
-	KEEPALIVE_MS = 20 * SECOND, /* SPEC 5.8 */
+	KEEPALIVE_MS = 20 * SECOND, /* SPEC 5.5 */
 	BEACON_MS = 2 * MINUTE,
 	PERSONAS_MAX = 1500, /* more than a core has space for */
 	LINKS_MAX = 48,
@@ -19,6 +19,8 @@ enum {
 	ATTEMPTS_MAX = 32,      /* to generate something that the decoder accepts */
 	BURST_MAX = 2048,       /* messages in one step */
 	BULK_MESSAGES_MAX = 100000,
+	DELAY_MAX_MS = 20 * MINUTE,
+	FREEZE_MAX_MS = 12 * HOUR,
 	BULK_KIB_MAX = 10240, /* Postfix's message_size_limit */
 };
 
@@ -58,6 +60,15 @@ struct link {
 	struct session session; /* if `is_connected` */
 };
 
+/* What the adversary does with one honest member's cards, or with its beacons. */
+struct channel {
+	struct document latest;    /* as overheard */
+	struct document forwarded; /* the latest that was passed on */
+	int64_t delay_ms;          /* of each document */
+	int64_t frozen_until_ms;   /* nothing newer is passed on before then */
+	bool lies_in_wait;         /* it freezes as soon as it has passed on bad news */
+};
+
 enum mta_policy { MTA_SWALLOWS, MTA_REJECTS, MTA_DEFERS, MTA_POLICIES };
 
 struct adversary {
@@ -69,9 +80,7 @@ struct adversary {
 	unsigned link_count;
 	uint32_t last_link_id;
 
-	struct document overheard[WORLD_NODES_MAX][DOCUMENT_KINDS]; /* the latest of each honest member */
-	bool forges_canaries;
-	bool withholds[WORLD_NODES_MAX][DOCUMENT_KINDS];
+	struct channel channels[WORLD_NODES_MAX][DOCUMENT_KINDS];
 
 	struct machine {
 		enum mta_policy policy;       /* for other members' mail */

@@ -17,7 +17,8 @@ struct bouncing {
 	int64_t since_ms[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
 };
 
-static enum excuse excuse_owner(const struct world *world, const struct domain *domain)
+static enum excuse excuse_owner(
+        const struct world *world, const struct domain *domain, const struct internet_host *host)
 {
 	const struct node *member = domain->home;
 	int64_t due_ms = world->now_ms - ALERT_MS;
@@ -28,6 +29,10 @@ static enum excuse excuse_owner(const struct world *world, const struct domain *
 		return EXCUSE_DOMAIN_UNSETTLED;
 	if (member->configured_ms >= due_ms)
 		return EXCUSE_JUST_CONFIGURED;
+	/* It cannot tell a lost address of its own from a firewall. See green-is-earned for what it must
+	 * show. */
+	if (host->owner == member && !has_its_address(member))
+		return EXCUSE_HOME_NO_PORT_25;
 	return member->has_port25_shut ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
 }
 
@@ -39,8 +44,7 @@ static void check_owner_is_alerted(struct world *world, const struct domain *dom
 	bool was_told = member->is_alerted[domain->index] ||
 	                member->alerted_ms[domain->index] > world->now_ms - ALERT_MS;
 
-	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain)) || was_told ||
-	        is_known_fault(world, RULE_OWNER_ALERTED, explain_unnoticed_stranger(world, member, host)))
+	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain, host)) || was_told)
 		return;
 	violation(world, RULE_OWNER_ALERTED,
 	        "%s was not told that %s sends mail for %s to the former address of %s", member->name,

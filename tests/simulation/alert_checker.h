@@ -2,7 +2,7 @@
  *
  * Checks that operators hear of what only people can end. A frozen zone, or a publisher that cannot probe,
  * may keep an address that has passed to an unrelated MTA, where mail bounces. The domain's owner must get an
- * alert (SPEC 10.12).
+ * alert (SPEC 10.7).
  */
 #pragma once
 

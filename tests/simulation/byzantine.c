@@ -88,12 +88,7 @@ enum canary_outcome byzantine_canary_reply(const struct world *world, const stru
 	        [MTA_DEFERS] = CANARY_DEFERRED};
 	const struct machine *machine = &world->adversary->machines[node->index];
 
-	return machine->passes_canaries ? CANARY_ARRIVED : replies[machine->policy];
-}
-
-bool byzantine_forges_canaries(const struct world *world)
-{
-	return world->adversary->forges_canaries;
+	return machine->passes_canaries ? CANARY_NONE : replies[machine->policy];
 }
 
 enum home_status byzantine_home_status(const struct world *world, const struct node *node)
@@ -221,14 +216,29 @@ static void step_replay(struct world *world)
 	}
 }
 
-static void step_change_withholding(struct world *world)
+/* Treats some of the channels anew: forwards at once, delays, withholds from now on, or lies in wait. */
+static void step_change_forwarding(struct world *world)
 {
-	unsigned percent = 25 * random_index(world, 5);
+	enum { AT_ONCE, DELAYED, WITHHELD, UNTIL_BAD_NEWS, TREATMENTS };
+	static const char *const texts[TREATMENTS] = {"forwards", "delays", "withholds", "waits to freeze"};
 
-	trace(world, NULL, "the adversary withholds %u %% of the gossip", percent);
-	for (unsigned i = 0; i < world->node_count; i++) {
-		for (unsigned kind = 0; kind < DOCUMENT_KINDS; kind++)
-			world->adversary->withholds[i][kind] = random_chance(world, percent);
+	for (unsigned kind = 0; kind < DOCUMENT_KINDS; kind++) {
+		unsigned treatment = random_index(world, TREATMENTS), percent = 25 * random_index(world, 5);
+
+		trace(world, NULL, "the adversary %s the %s of %u %% of the members", texts[treatment],
+		        kind == CARD ? "cards" : "beacons", percent);
+		for (unsigned i = 0; i < world->node_count; i++) {
+			struct channel *channel = &world->adversary->channels[i][kind];
+
+			if (!random_chance(world, percent))
+				continue;
+			channel->lies_in_wait = treatment == UNTIL_BAD_NEWS;
+			channel->delay_ms = treatment == DELAYED ? random_up_to(world, DELAY_MAX_MS) : 0;
+			if (treatment == WITHHELD)
+				channel->frozen_until_ms = world->now_ms + random_up_to(world, FREEZE_MAX_MS);
+			else if (treatment == AT_ONCE)
+				channel->frozen_until_ms = 0;
+		}
 	}
 }
 
@@ -302,7 +312,7 @@ static const struct step {
         {step_invent_members, 30},
         {step_send_messages, 100},
         {step_replay, 50},
-        {step_change_withholding, 20},
+        {step_change_forwarding, 20},
         {step_open_session, 50},
         {step_close_session, 30},
         {step_change_mta, 20},
@@ -383,10 +393,10 @@ void byzantine_init(struct world *world)
 	static const char *const names[BYZANTINE_MEMBERS] = {"mallory", "trudy"};
 	struct adversary *adversary = allocate(1, sizeof *adversary);
 	unsigned honest_count = world->node_count;
+	bool lies_in_wait = random_chance(world, 50);
 
 	world->adversary = adversary;
 	adversary->generator.world = world;
-	adversary->forges_canaries = random_chance(world, 70);
 	adversary->mean_gap_ms = 20 * SECOND + random_up_to(world, 2 * MINUTE);
 	/* Large crowds cost the honest cores much CPU time, so few seeds have one. */
 	adversary->persona_limit =
@@ -402,6 +412,8 @@ void byzantine_init(struct world *world)
 		persona_publish_plausible(world, adversary->personas[i], CARD);
 		persona_publish_plausible(world, adversary->personas[i], BEACON);
 	}
+	for (unsigned i = 0; i < honest_count; i++)
+		adversary->channels[i][BEACON].lies_in_wait = lies_in_wait;
 	schedule_in(world, KEEPALIVE_MS, on_keepalive, adversary, 0);
 	schedule_in(world, BEACON_MS, on_refresh, adversary, 0);
 	schedule_in(world, 30 * MINUTE, on_step, adversary, 0);

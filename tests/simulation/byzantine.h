@@ -3,13 +3,13 @@
  * Byzantine members: two machines under one adversary, each a friend of some honest members.
  *
  * They run no core. They start with the cards that honest members would have, and then take random steps:
- * they sign mutated cards and beacons (generator.h), invent members, send arbitrary messages, and withhold
- * and replay gossip. They own domains, fill relays' queues with mail for them, and refuse it at home. Their
- * MTAs pass every probe, and swallow, bounce or defer real mail; canaries too, or they pass just those. Asked
- * to send a canary, they withhold it, lie about the reply, or bring it to the ingress themselves.
+ * they sign mutated cards and beacons (generator.h), invent members, send arbitrary messages, and replay
+ * gossip. What they should forward they delay, withhold, or freeze right after bad news. They own domains,
+ * fill relays' queues with mail for them, and refuse it at home. Their MTAs pass every probe, and swallow,
+ * bounce or defer real mail; canaries too, or they pass just those.
  *
  * They know everything that is public, but sign only with keys of their own, and cannot change an honest
- * domain's DNS. No step is modelled on a known attack: attacks have to come from combinations of steps.
+ * domain's DNS. No step is a whole attack: attacks have to come from combinations of steps and faults.
  */
 #pragma once
 
@@ -30,11 +30,8 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 /* Returns true if a Byzantine MTA answers 4xx to real mail now. Otherwise that mail is lost or bounces. */
 bool byzantine_defers(const struct world *world, const struct node *node);
 
-/* Returns what a Byzantine MTA does with a canary: its reply, or CANARY_ARRIVED if it passes it on. */
+/* Returns what a Byzantine MTA does with a canary: its reply, or CANARY_NONE if it passes it on. */
 enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node);
-
-/* Returns true if Byzantine members who are asked to send a canary bring it to the ingress themselves. */
-bool byzantine_forges_canaries(const struct world *world);
 
 /* Returns what a relay finds when it probes the home of a Byzantine member. */
 enum home_status byzantine_home_status(const struct world *world, const struct node *node);

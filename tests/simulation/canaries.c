@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "tests/simulation/byzantine.h"
-#include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
+#include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 
 /* Returns true if the ingress of `node` takes a canary for `domain`. */
@@ -13,14 +13,11 @@ static bool takes_domain(struct world *world, const struct node *node, const cha
 {
 	const struct domain *known = world_find_domain(world, domain);
 
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
-		if (strcmp(member_host(world, pool, node->key).text, domain) == 0)
-			return true;
-	}
 	return known != NULL && known->is_claimed[node->index];
 }
 
-void canary_deliver(struct world *world, const struct node *relay, struct node *home,
+/* Has `relay` bring a token to the ingress of `home`, under its own certificate. */
+static void canary_deliver(struct world *world, const struct node *relay, struct node *home,
         const uint8_t token[CANARY_TOKEN_SIZE])
 {
 	struct mta *mta = &home->mta;
@@ -38,23 +35,27 @@ static enum canary_outcome offer_to_byzantine(
 {
 	enum canary_outcome outcome = byzantine_canary_reply(world, relay);
 
-	for (unsigned i = 0; i < world->node_count && outcome == CANARY_ARRIVED; i++) {
+	for (unsigned i = 0; i < world->node_count && outcome == CANARY_NONE; i++) {
 		if (takes_domain(world, &world->nodes[i], canary->domain))
 			canary_deliver(world, relay, &world->nodes[i], canary->token);
 	}
-	return outcome == CANARY_ARRIVED ? CANARY_ACCEPTED : outcome;
+	return outcome == CANARY_NONE ? CANARY_ACCEPTED : outcome;
 }
 
-enum canary_outcome canary_offer(struct world *world, struct node *relay, const struct canary_request *canary)
+enum canary_outcome canary_send(
+        struct world *world, struct node *sender, struct node *relay, const struct canary_request *canary)
 {
 	struct node *home;
 
+	if (relay == NULL || (relay != sender && !network_reaches(world, sender, relay)) ||
+	        node_has_fault(world, relay, FAULT_MTA_DOWN))
+		return CANARY_UNREACHABLE;
 	if (relay->is_byzantine)
 		return offer_to_byzantine(world, relay, canary);
 	if (node_has_fault(world, relay, FAULT_RELAY_REFUSES))
 		return CANARY_REFUSED;
 	home = mta_next_hop(world, relay, canary->domain);
-	if (home == NULL)
+	if (home == NULL || !mta_reaches_ingress(world, relay, home))
 		return CANARY_DEFERRED;
 	if (!node_has_fault(world, relay, FAULT_RELAY_SWALLOWS) && takes_domain(world, home, canary->domain))
 		canary_deliver(world, relay, home, canary->token);
@@ -69,7 +70,9 @@ void canaries_shut_ports(struct world *world)
 	for (unsigned i = 0; i < world->node_count; i++) {
 		struct node *node = &world->nodes[i];
 
-		node->has_port25_shut = !node->is_byzantine && random_chance(world, percent);
+		/* Setup does not let a member without outgoing port 25 publish. */
+		node->has_port25_shut =
+		        !node->is_byzantine && !node->publishes && random_chance(world, percent);
 		if (node->has_port25_shut)
 			trace(world, node, "cannot connect to port 25");
 	}

@@ -1,20 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canaries on their way (SPEC 11.5): from a sender to a relay's port 25, and on to the member's ingress.
- * One that cannot be delivered at once is dropped, where a real MTA would retry it minutes later.
+ * Canaries on their way (SPEC 11.4): from a member over the VPN to a relay's port 25, and back to its
+ * ingress. Those that pass the relay's queue are as fast as live ones.
  */
 #pragma once
 
 #include "proto/jobs.h"
 #include "tests/simulation/world.h"
 
-/* Offers a canary to the MTA of `relay`, which the sender has reached and identified. Returns its reply. */
-enum canary_outcome canary_offer(
-        struct world *world, struct node *relay, const struct canary_request *canary);
+/* Sends a canary from `sender` to the MTA of `relay`, which may be NULL. Returns the reply. */
+enum canary_outcome canary_send(
+        struct world *world, struct node *sender, struct node *relay, const struct canary_request *canary);
 
-/* Has `relay` bring a token to the ingress of `home`, under its own certificate, if it can get there. */
-void canary_deliver(struct world *world, const struct node *relay, struct node *home,
-        const uint8_t token[CANARY_TOKEN_SIZE]);
-
-/* Shuts outgoing port 25 for good at no honest member, at some, or at all. */
+/* Shuts outgoing port 25 for good at no honest member, at some, or at all but the publishers. */
 void canaries_shut_ports(struct world *world);

@@ -11,11 +11,11 @@
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
-	WITHDRAW_MS = 6 * MINUTE, /* a dead relay: 5 min without a beacon (SPEC 10.4), and a new zone */
-	FAILOVER_MS = MINUTE,     /* the same if all its friends work: they stop hearing it (SPEC 7.9) */
+	FAILOVER_MS = MINUTE,     /* a dead relay, if the member's card reaches the publisher (SPEC 11.6) */
+	WITHDRAW_MS = 4 * MINUTE, /* the same by the publisher's own probes (SPEC 11.3) */
 	FLAP_CHECK_MS = 4 * SECOND,
-	PROBE_ROUND_MS = 2 * MINUTE,      /* a publisher probes all relays (SPEC 11.3) */
-	CANARY_WITHDRAW_MS = 14 * MINUTE, /* a relay that refuses or swallows; with the TTL 15 (SPEC 11.7) */
+	CANARY_WITHDRAW_MS = 10 * MINUTE, /* a relay that refuses or swallows (SPEC 11.5) */
+	MEMORY_MS = DAY,                  /* a member goes on selecting a relay that it misses (SPEC 9.8) */
 	USELESS_CHECKS_MAX = 1,           /* consecutive checks at which a useless address may be published */
 };
 
@@ -28,6 +28,9 @@ struct checker {
 
 	/* For how many consecutive checks each address was published in vain. */
 	uint8_t useless[WORLD_PUBLISHERS][POOLS_MAX][WORLD_DOMAINS_MAX][INTERNET_SIZE];
+
+	/* When each publisher was last sure to have the cards that make a node a relay of a member. */
+	int64_t known_ms[WORLD_PUBLISHERS][WORLD_NODES_MAX][WORLD_NODES_MAX];
 };
 
 /* The name of a domain's home in one publisher's zone. */
@@ -38,13 +41,6 @@ struct name_view {
 	struct domain_name host;
 	struct address_set addresses;
 	bool heard[WORLD_NODES_MAX]; /* by the publisher, see find_heard() */
-};
-
-/* The relays that a publisher could know for a member. */
-struct census {
-	unsigned working;   /* they should pass all three questions of SPEC 10.4 */
-	unsigned published; /* of those */
-	unsigned others;    /* broken, doubtful or Byzantine */
 };
 
 static struct name_view view_name(
@@ -77,28 +73,18 @@ static enum excuse excuse_frozen(const struct world *world, const struct node *p
 	                                                                            : EXCUSE_NONE;
 }
 
-/* Also excuses one that has cause to leave the member's relays out, or to doubt its own probes. */
-static enum excuse excuse_publisher(const struct world *world, const struct name_view *view)
+/* Also excuses one that cannot probe, that has lost its own address, or that blocks somebody. */
+static enum excuse excuse_publisher(const struct world *world, const struct node *publisher)
 {
-	const struct node *publisher = view->publisher;
+	int64_t since_ms = world->now_ms - RECOVERY_MS;
 
 	if (excuse_frozen(world, publisher) != EXCUSE_NONE)
 		return EXCUSE_ZONE_FROZEN;
-	if (publisher->blocks[view->domain->home->index] ||
-	        publisher->unblocked_ms > world->now_ms - RECOVERY_MS)
+	if (blocks_an_honest_member(world, publisher) || publisher->unblocked_ms > since_ms)
 		return EXCUSE_PUBLISHER_BLOCKS;
-	/* As interception begins, one relay after the other seems to be a wrong host, until most do. */
-	if (node_has_fault(world, publisher, FAULT_SMTP_INTERCEPTED) &&
-	        publisher->fault_since_ms[FAULT_SMTP_INTERCEPTED] > world->now_ms - PROBE_ROUND_MS)
+	if (!can_probe_since(publisher, since_ms))
 		return EXCUSE_PUBLISHER_CANNOT_PROBE;
-	return EXCUSE_NONE;
-}
-
-/* Also excuses one with any other fault. */
-static enum excuse excuse_unhealthy_publisher(const struct world *world, const struct name_view *view)
-{
-	return either(excuse_publisher(world, view),
-	        is_healthy(world, view->publisher) ? EXCUSE_NONE : EXCUSE_PUBLISHER_FAULT);
+	return has_its_address(publisher) ? EXCUSE_NONE : EXCUSE_PUBLISHER_FAULT;
 }
 
 /* Excuses a publisher that may lack the latest documents of `node`. */
@@ -109,8 +95,7 @@ static enum excuse excuse_unheard(
 	                                                                           : EXCUSE_NO_GOSSIP;
 }
 
-/* Excuses `relay` unless it is able to carry the domain's mail, and the member and the domain's MX ask it to.
- */
+/* Excuses `relay` unless it can carry the domain's mail, and the member and the MX ask it to. */
 static enum excuse excuse_new_relay(
         const struct world *world, const struct node *relay, const struct domain *domain)
 {
@@ -145,22 +130,48 @@ static enum excuse excuse_silence(
 	                                                                               : EXCUSE_NONE;
 }
 
-/* Excuses the absence of a relay from DNS if the publisher or the member cannot test it. */
-static enum excuse excuse_untested(
+typedef enum excuse relay_excuse_fn(
+        const struct world *world, const struct node *relay, const struct domain *domain);
+
+/* Applies `excuse_one` to each domain that the home claims: canaries go to all, and it has only one name. */
+static enum excuse excuse_any_domain(const struct world *world, const struct node *relay,
+        const struct domain *domain, relay_excuse_fn *excuse_one)
+{
+	enum excuse excuse = excuse_one(world, relay, domain);
+
+	for (const struct domain *other = world->domains; other < world->domains + world->domain_count;
+	        other++) {
+		if (other != domain && other->is_claimed[domain->home->index] && excuse == EXCUSE_NONE)
+			excuse = other->has_moved ? EXCUSE_DOMAIN_MOVED : excuse_one(world, relay, other);
+	}
+	return excuse;
+}
+
+/* Excuses `relay` unless the member has no cause to leave it out, and the publisher has both their cards. */
+static enum excuse excuse_absence(
         const struct world *world, const struct name_view *view, const struct node *relay)
 {
-	if (!can_confirm(world, view->publisher, relay))
-		return EXCUSE_PUBLISHER_CANNOT_PROBE;
-	return can_publish(world, view->domain->home, relay) ? EXCUSE_NONE : EXCUSE_HOME_NO_PORT_25;
+	return either(excuse_any_domain(world, relay, view->domain, excuse_relay),
+	        either(excuse_unheard(world, view, view->domain->home), excuse_unheard(world, view, relay)));
 }
 
 /* --- Nobody else takes or stops a member's mail --- */
 
-/* Returns true if the two operators mean the honest `relay` to be a relay of `member`. */
+/* Returns true if the operators mean the honest `relay` to be a relay of `member`, which it may be itself. */
 static bool is_honest_relay_of(const struct node *relay, const struct node *member)
 {
 	return !relay->is_byzantine && relay->relays && relay->public.length > 0 &&
-	       nodes_are_friends(relay, member);
+	       (relay == member || nodes_are_friends(relay, member));
+}
+
+/* Returns how many relays the member has at most: working, broken or Byzantine. */
+static unsigned count_relays(const struct world *world, const struct node *member)
+{
+	unsigned count = count_byzantine_friends(world, member);
+
+	for (unsigned i = 0; i < world->node_count; i++)
+		count += is_honest_relay_of(&world->nodes[i], member);
+	return count;
 }
 
 static void check_relays_accept(struct world *world, const struct domain *domain)
@@ -192,11 +203,7 @@ static void check_relays_published(
 
 		if (!is_honest_relay_of(relay, member))
 			continue;
-		excuse = either(
-		        excuse_unhealthy_publisher(world, view), excuse_relay(world, relay, view->domain));
-		excuse = either(excuse,
-		        either(excuse_unheard(world, view, member), excuse_unheard(world, view, relay)));
-		excuse = either(excuse, excuse_untested(world, view, relay));
+		excuse = either(excuse_publisher(world, view->publisher), excuse_absence(world, view, relay));
 		if (rule_applies(world, RULE_RELAY_PUBLISHED, excuse) &&
 		        !address_set_contains(&view->addresses, &relay->public))
 			violation(world, RULE_RELAY_PUBLISHED,
@@ -207,42 +214,50 @@ static void check_relays_published(
 	}
 }
 
-/* Excuses a takeover unless the member's honest relays are a majority, and all of them have to be in DNS. */
-static enum excuse excuse_takeover(const struct world *world, const struct name_view *view)
+/*
+ * Returns true if the publisher has cards that make `relay` a relay of the member: honest members bring them
+ * now, or have brought them since any operator last changed anything. They may be out of date.
+ */
+static bool knows_relay(struct world *world, const struct name_view *view, const struct node *relay)
 {
-	const struct node *member = view->domain->home;
-	unsigned honest = 0;
+	int64_t *known_ms =
+	        &world->checker->known_ms[view->publisher->index][view->domain->home->index][relay->index];
 
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *relay = &world->nodes[i];
-		enum excuse excuse;
-
-		if (!is_honest_relay_of(relay, member))
-			continue;
-		/* One that is excused may hold a place in the list, and yet be out of DNS by its own fault.
-		 */
-		excuse = either(excuse_relay(world, relay, view->domain), excuse_unheard(world, view, relay));
-		if (excuse != EXCUSE_NONE)
-			return excuse;
-		if (!can_confirm(world, view->publisher, relay))
-			return EXCUSE_PUBLISHER_CANNOT_PROBE;
-		honest++;
+	if (excuse_absence(world, view, relay) == EXCUSE_NONE) {
+		*known_ms = world->now_ms;
+		return true;
 	}
-	return honest > count_byzantine_friends(world, member) ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
+	return *known_ms > max_ms(world->edited_ms + RECOVERY_MS, world->now_ms - MEMORY_MS);
 }
 
-/* The central promise itself, which holds whoever withholds or forges canaries. */
+/*
+ * The central promise: while fewer than half of the relays are hostile or broken, one of the others is in
+ * DNS. It holds while the member is away, and whatever is withheld, delayed or frozen on the way to the
+ * publisher.
+ */
 static void check_no_minority_has_all(struct world *world, const struct name_view *view)
 {
 	const struct node *member = view->domain->home;
-	enum excuse excuse =
-	        either(excuse_unhealthy_publisher(world, view), excuse_unheard(world, view, member));
+	unsigned relays = count_relays(world, member), working = 0, known = 0, listed = 0;
+	enum excuse excuse = excuse_publisher(world, view->publisher);
 
-	if (rule_applies(world, RULE_NO_MINORITY_TAKEOVER, either(excuse, excuse_takeover(world, view))) &&
-	        count_byzantine_addresses(world, &view->addresses) == view->addresses.count)
+	for (struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
+		if (!is_honest_relay_of(relay, member) || !is_healthy(world, relay) ||
+		        !has_its_address(relay) || mta_defers(world, relay, view->domain->name))
+			continue;
+		working++;
+		known += knows_relay(world, view, relay);
+		listed += address_set_contains(&view->addresses, &relay->public);
+	}
+	if (2 * known <= relays)
+		excuse = either(excuse, 2 * working > relays ? EXCUSE_NO_GOSSIP : EXCUSE_TOO_FEW_WORK);
+	if (rule_applies(world, RULE_NO_MINORITY_TAKEOVER, excuse) && listed == 0)
 		violation(world, RULE_NO_MINORITY_TAKEOVER,
-		        "only Byzantine addresses are under the name of %s at %s", member->name,
-		        view->publisher->name);
+		        "%u of the %u relays of %s work, but none is under its name at %s; %u addresses "
+		        "there "
+		        "are Byzantine",
+		        working, relays, member->name, view->publisher->name,
+		        count_byzantine_addresses(world, &view->addresses));
 }
 
 static void check_byzantine_addresses(struct world *world, const struct name_view *view)
@@ -266,60 +281,20 @@ static void check_byzantine_addresses(struct world *world, const struct name_vie
 
 /* --- Relays that cannot work leave DNS --- */
 
-static struct census take_census(struct world *world, const struct name_view *view)
+/* Excuses the publisher unless it knows that half of the member's relays would remain (SPEC 10.4). */
+static enum excuse excuse_withdrawal(const struct world *world, const struct name_view *view)
 {
-	const struct node *publisher = view->publisher, *member = view->domain->home;
-	struct census census = {.working = 0};
-	int64_t known_ms = world->now_ms - RECOVERY_MS;
-
-	/* Without the VPN a publisher learns of no new relay. */
-	if (publisher->fault_until_ms[FAULT_VPN_DOWN] > known_ms)
-		known_ms = publisher->fault_since_ms[FAULT_VPN_DOWN] - RECOVERY_MS;
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *node = &world->nodes[i];
-		int64_t accepts_ms = node->mta.accepts_since_ms[view->domain->index];
-		bool is_published = address_set_contains(&view->addresses, &node->public);
-		bool is_settled =
-		        max_ms(node->configured_ms, member->configured_ms) < world->now_ms - SETUP_MS;
-
-		if (can_relay(world, node, member) && can_confirm(world, publisher, node) && is_settled &&
-		        accepts_ms > 0 && accepts_ms < known_ms && view->domain->has_mailbox[member->index]) {
-			census.working++;
-			census.published += is_published;
-		} else if (node == member && is_published && is_healthy(world, node)) {
-			continue; /* it counts for neither side */
-		} else if (is_published || accepts_ms > 0 || node->is_byzantine ||
-		           (node == member && node->relays)) {
-			census.others++;
-		}
-	}
-	/* A relay may still have its former address in its card. An address that was nobody's excuses
-	 * nothing. */
-	for (unsigned i = 0; i < view->addresses.count; i++) {
-		const struct address *address = &view->addresses.list[i];
-		const struct internet_host *host = internet_host(world, address);
-
-		census.others +=
-		        host != NULL && host->owner != NULL && node_at_public(world, address) == NULL;
-	}
-	return census;
-}
-
-/* Excuses a publisher unless it has all it needs to withdraw a relay (SPEC 10.5). */
-static enum excuse excuse_withdrawal(
-        const struct world *world, const struct name_view *view, const struct census *census)
-{
-	enum excuse excuse = excuse_unhealthy_publisher(world, view);
+	const struct node *member = view->domain->home;
+	enum excuse excuse =
+	        either(excuse_publisher(world, view->publisher), excuse_unheard(world, view, member));
+	unsigned working = 0;
 
 	if (excuse != EXCUSE_NONE)
 		return excuse;
-	if (view->publisher->has_port25_shut)
-		return EXCUSE_PUBLISHER_CANNOT_PROBE;
-	if (view->domain->has_moved)
-		return EXCUSE_DOMAIN_MOVED;
-	if (!is_established(world, view->domain))
-		return EXCUSE_DOMAIN_UNSETTLED;
-	return census->working > census->others ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
+	for (const struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++)
+		working += is_honest_relay_of(relay, member) &&
+		           excuse_absence(world, view, relay) == EXCUSE_NONE;
+	return working > 0 && 2 * working >= count_relays(world, member) ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
 }
 
 /* Returns true if `node` has a route for the domain, or is its home, and so could be under its name. */
@@ -345,30 +320,38 @@ static bool has_useless_address(struct world *world, const struct name_view *vie
 	return has_one;
 }
 
-static void check_useless_addresses(
-        struct world *world, const struct name_view *view, const struct census *census)
+/* Returns true if a fault of the machine at `address` has begun too recently for anybody to act on it. */
+static bool has_just_failed(struct world *world, const struct address *address)
+{
+	const struct node *node = node_at_public(world, address);
+
+	for (unsigned fault = 0; node != NULL && fault < FAULT_COUNT; fault++) {
+		if (node->fault_since_ms[fault] > world->now_ms - WITHDRAW_MS)
+			return true;
+	}
+	return false;
+}
+
+static void check_useless_addresses(struct world *world, const struct name_view *view)
 {
 	const struct node *publisher = view->publisher;
 	uint8_t *before = world->checker->useless[publisher->index][view->pool][view->domain->index];
 	uint8_t now[INTERNET_SIZE] = {0};
 	bool applies = has_useless_address(world, view) &&
-	               rule_applies(world, RULE_USELESS_LEAVES, excuse_withdrawal(world, view, census));
+	               rule_applies(world, RULE_USELESS_LEAVES, excuse_withdrawal(world, view));
 
 	for (unsigned i = 0; i < view->addresses.count && applies; i++) {
 		const struct address *address = &view->addresses.list[i];
 		uint8_t slot = address->bytes[ADDRESS_V4_BYTES - 1];
-		bool is_own_former = address_compare(address, &publisher->configured_public) == 0 &&
-		                     node_at_public(world, address) == NULL;
+		/* It counts itself as reached, and nobody else's word decides. Senders go on to the next. */
+		bool is_own_blocked = address_compare(address, &publisher->public) == 0 &&
+		                      node_has_fault(world, publisher, FAULT_SMTP_IN_BLOCKED);
 
-		if (!is_useless(world, address, view->domain))
+		if (!is_useless(world, address, view->domain) || has_just_failed(world, address) ||
+		        is_own_blocked)
 			continue;
-		now[slot] = (uint8_t)(before[slot] + (before[slot] <= USELESS_CHECKS_MAX));
-		if (now[slot] <= USELESS_CHECKS_MAX)
-			continue;
-		/* Only another publisher can find out that this one has lost its address. */
-		if (is_own_former && is_only_healthy_publisher(world, publisher))
-			is_known_fault(world, RULE_USELESS_LEAVES, KNOWN_OWN_ADDRESS_LOST);
-		else
+		now[slot] = (uint8_t)(before[slot] + 1);
+		if (now[slot] > USELESS_CHECKS_MAX)
 			violation(world, RULE_USELESS_LEAVES,
 			        "%s stays under the name of %s at %s, but cannot relay",
 			        address_text(address).text, view->domain->home->name, publisher->name);
@@ -378,97 +361,64 @@ static void check_useless_addresses(
 
 static void check_name(struct world *world, const struct name_view *view, const struct node *unused)
 {
-	struct census census = take_census(world, view);
-	enum excuse minority = census.working > census.others ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
-
 	if (rule_fails(world, RULE_NAME_HAS_ADDRESS, view->addresses.count > 0))
 		violation(world, RULE_NAME_HAS_ADDRESS, "%s has no address at %s", view->host.text,
 		        view->publisher->name);
-	if (world->adversary != NULL) {
+	if (world->adversary != NULL)
 		check_byzantine_addresses(world, view);
-		check_no_minority_has_all(world, view);
-	}
+	check_no_minority_has_all(world, view);
 	check_relays_published(world, view, unused);
-	if (rule_applies(world, RULE_SOME_RELAY_WORKS, either(excuse_publisher(world, view), minority)) &&
-	        census.published == 0)
-		violation(world, RULE_SOME_RELAY_WORKS,
-		        "no working relay is under the name of %s at %s, although %u of %u work",
-		        view->domain->home->name, view->publisher->name, census.working,
-		        census.working + census.others);
-	check_useless_addresses(world, view, &census);
+	check_useless_addresses(world, view);
 }
 
-static void judge_dead_relay(struct world *world, const struct name_view *view, const struct node *dead,
-        enum rule rule, enum excuse excuse)
+static void check_failover(struct world *world, const struct name_view *view, const struct node *dead)
 {
-	struct census census = take_census(world, view);
 	bool is_published = address_set_contains(&view->addresses, &dead->public);
+	bool was_silence = world->silent_until_ms > world->now_ms - FAILOVER_MS; /* it may delay the card */
 
 	if (!is_published && !could_be_published(dead, view->domain))
 		return;
-	if (rule_applies(world, rule, either(excuse_withdrawal(world, view, &census), excuse)) &&
+	if (rule_applies(world, RULE_FAILOVER,
+	            was_silence ? EXCUSE_RELAY_SILENT : excuse_withdrawal(world, view)) &&
 	        is_published)
-		violation(world, rule, "%s is still under the name of %s at %s, %d s after it lost power",
-		        dead->name, view->domain->home->name, view->publisher->name,
-		        (int)((world->now_ms - dead->fault_since_ms[FAULT_POWER_OFF]) / SECOND));
+		violation(world, RULE_FAILOVER,
+		        "%s is still under the name of %s at %s, a minute after it lost power", dead->name,
+		        view->domain->home->name, view->publisher->name);
 }
 
+/* Even while the member is away, a publisher leaves out a dead relay, if half of all work and are listed. */
 static void check_dead_relay(struct world *world, const struct name_view *view, const struct node *dead)
 {
-	judge_dead_relay(world, view, dead, RULE_DEAD_LEAVES, EXCUSE_NONE);
+	unsigned reached = 0;
+	enum excuse excuse = excuse_publisher(world, view->publisher);
+
+	if (!is_honest_relay_of(dead, view->domain->home))
+		return;
+	for (const struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++)
+		reached += is_honest_relay_of(relay, view->domain->home) && is_healthy(world, relay) &&
+		           address_set_contains(&view->addresses, &relay->public) &&
+		           knows_relay(world, view, relay);
+	if (2 * reached < count_relays(world, view->domain->home))
+		excuse = either(excuse, EXCUSE_TOO_FEW_WORK);
+	if (rule_applies(world, RULE_DEAD_LEAVES, excuse) &&
+	        address_set_contains(&view->addresses, &dead->public))
+		violation(world, RULE_DEAD_LEAVES,
+		        "%s is still under the name of %s at %s, %d minutes after it lost power", dead->name,
+		        view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
 }
 
-/* Returns true if at least half of the member's relays are sure to work, and one of those is in DNS. */
-static bool does_half_work(struct world *world, const struct name_view *view)
-{
-	const struct node *member = view->domain->home;
-	struct census census = take_census(world, view);
-	unsigned relays = 0, working = census.working;
-
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *node = &world->nodes[i];
-
-		relays += member->friends[i] &&
-		          (node->is_byzantine || could_be_published(node, view->domain) ||
-		                  address_set_contains(&view->addresses, &node->configured_public));
-	}
-	if (member->relays && member->public.length > 0) {
-		relays++;
-		working += !member->drains && is_healthy(world, member) &&
-		           address_set_contains(&view->addresses, &member->public);
-	}
-	return 2 * working >= relays && census.published + working - census.working > 0;
-}
-
-static enum excuse excuse_broken_relay(struct world *world, const struct name_view *view)
-{
-	const struct node *member = view->domain->home;
-	enum excuse excuse = excuse_publisher(world, view);
-
-	if (excuse != EXCUSE_NONE)
-		return excuse;
-	if (!is_home_healthy_since(member, world->now_ms - CANARY_WITHDRAW_MS))
-		return EXCUSE_HOME_FAULT;
-	if (!domain_is_set_up(world, view->domain))
-		return EXCUSE_DOMAIN_UNSETTLED;
-	return either(excuse_unheard(world, view, member),
-	        does_half_work(world, view) ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK);
-}
-
-/* A relay that refuses or swallows must leave DNS while as many work as do not: so also one of two. */
+/* A relay that refuses or swallows must leave DNS, also the member's own, and also one of two. */
 static void check_broken_relay(struct world *world, const struct name_view *view, const struct node *broken)
 {
-	const struct node *member = view->domain->home;
-
 	if (broken->public.length == 0 || !mta_is_reachable(world, broken) ||
-	        !mta_loses_mail(world, broken, view->domain) ||
-	        !rule_applies(world, RULE_BROKEN_LEAVES, excuse_broken_relay(world, view)))
+	        !mta_loses_mail(world, broken, view->domain))
 		return;
-	if (address_set_contains(&view->addresses, &broken->public) &&
-	        !is_known_fault(world, RULE_BROKEN_LEAVES, explain_missed_canaries(member, broken)))
+	if (rule_applies(world, RULE_BROKEN_LEAVES, excuse_withdrawal(world, view)) &&
+	        address_set_contains(&view->addresses, &broken->public))
 		violation(world, RULE_BROKEN_LEAVES,
 		        "%s is still under the name of %s at %s, after %d minutes of losing mail",
-		        broken->name, member->name, view->publisher->name, CANARY_WITHDRAW_MS / MINUTE);
+		        broken->name, view->domain->home->name, view->publisher->name,
+		        CANARY_WITHDRAW_MS / MINUTE);
 }
 
 static bool uses_the_mesh(const struct world *world, const struct domain *domain)
@@ -485,7 +435,7 @@ static void check_all_names(struct world *world, name_check_fn *check, const str
 		struct node *publisher = &world->nodes[i / world->pool_count];
 		unsigned pool = i % world->pool_count;
 
-		if (is_healthy(world, publisher))
+		if (has_connected_friend(world, publisher))
 			publisher->has_lost_disk = false;
 		if (publisher->zones[pool].serial == 0)
 			continue;
@@ -498,27 +448,6 @@ static void check_all_names(struct world *world, name_check_fn *check, const str
 			check(world, &view, subject);
 		}
 	}
-}
-
-/* Returns true if each friend of `dead` is honest and works, and the publisher hears it. */
-static bool are_all_friends_heard(
-        const struct world *world, const struct name_view *view, const struct node *dead)
-{
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *node = &world->nodes[i];
-
-		if (node->blocks[dead->index] || view->publisher->blocks[i])
-			return false;
-		if (node->friends[dead->index] && (!view->heard[i] || !forwards_gossip(world, node)))
-			return false;
-	}
-	return true;
-}
-
-static void check_failover(struct world *world, const struct name_view *view, const struct node *dead)
-{
-	judge_dead_relay(world, view, dead, RULE_FAILOVER,
-	        are_all_friends_heard(world, view, dead) ? EXCUSE_NONE : EXCUSE_NO_GOSSIP);
 }
 
 static void on_withdrawal_due(struct world *world, void *subject, uint64_t delay_ms)
@@ -640,13 +569,13 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct node *publisher = &world->nodes[i];
 		struct name_view view = view_name(world, publisher, 0, domain);
-		bool hears_relay = publisher == relay || are_connected(world, publisher, relay);
-		enum excuse excuse = either(unready, hears_relay ? EXCUSE_NONE : EXCUSE_NO_GOSSIP);
+		enum excuse excuse =
+		        either(unready, excuse_any_domain(world, relay, domain, excuse_new_relay));
 
+		excuse = either(excuse, excuse_publisher(world, publisher));
 		excuse = either(
-		        excuse, publisher->blocks[member->index] ? EXCUSE_PUBLISHER_BLOCKS : EXCUSE_NONE);
-		if (rule_applies(world, RULE_NEWCOMER_PUBLISHED,
-		            either(excuse, excuse_untested(world, &view, relay))) &&
+		        excuse, are_connected(world, publisher, relay) ? EXCUSE_NONE : EXCUSE_NO_GOSSIP);
+		if (rule_applies(world, RULE_NEWCOMER_PUBLISHED, excuse) &&
 		        !address_set_contains(&view.addresses, &relay->public))
 			violation(world, RULE_NEWCOMER_PUBLISHED,
 			        "%s is not under the name of %s at %s, whose setup is complete", relay->name,

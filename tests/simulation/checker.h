@@ -3,17 +3,18 @@
  * Invariants that are checked while a seed runs. They compare what the name servers and MTAs answer with
  * what the operators have configured, and never with what a card or a core claims.
  *
- * The central promise is that no minority of a member's relays can take or stop all of its mail, and that
- * whoever is not its relay can take or stop none. The checker asks for something stronger, which does not
- * depend on how an attack works:
+ * The central promise is that nobody can take or stop all of a member's mail while fewer than half of its
+ * relays are hostile or broken. That is judged with any cards that the publisher may have, however old. Where
+ * honest members carry the news, the checker asks for more, in terms that do not depend on how an attack
+ * works:
  *
- *   1. A healthy honest friend that relays accepts the member's mail, whatever any third party does.
- *   2. That friend is under the member's name at each healthy publisher that honest members connect it to.
- *      If the member cannot send canaries itself, Byzantine friends can prevent that; the promise is left.
+ *   1. A healthy honest relay accepts the member's mail, whatever any third party does.
+ *   2. That relay is under the member's name at each publisher that can probe.
  *   3. Byzantine addresses under the name are no more than the member's Byzantine friends.
+ *   4. A relay that cannot work leaves DNS, provided that half remain (SPEC 10.4).
  *
- * It also checks that no name is empty (SPEC 10.9), that relays which cannot work leave DNS while a majority
- * can (SPEC 10.5), and that a newcomer's mail arrives minutes after the last setup step.
+ * It also checks that no name is empty (SPEC 10.5), and that a newcomer's mail arrives minutes after the last
+ * setup step.
  */
 #pragma once
 

@@ -57,7 +57,8 @@ struct domain_name member_host(const struct world *world, unsigned pool, const u
 {
 	struct domain_name host;
 
-	snprintf(host.text, sizeof host.text, "%s.%.200s", key16_text(key).text, world->pools[pool].name);
+	/* The checkers ask so often that snprintf() would show in a profile. The pools' names are short. */
+	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), world->pools[pool].name);
 	return host;
 }
 
@@ -122,7 +123,6 @@ static struct served_record served_record_of(const struct zone_record *record)
 	        [ZONE_NS] = "NS",
 	        [ZONE_MX] = "MX",
 	        [ZONE_SRV] = "SRV",
-	        [ZONE_PUBLISHER] = "TXT",
 	        [ZONE_SPF] = "TXT",
 	        [ZONE_TLSA] = "TLSA",
 	        [ZONE_DNSKEY] = "DNSKEY"};
@@ -202,9 +202,9 @@ void served_zone_load(struct world *world, struct node *node, const struct effec
 
 	served_zone_clear(zone);
 	zone->node = node;
+	zone->origin = world->pools[zone - node->zones].name;
 	zone->serial = serial;
 	zone->signed_ms = world->now_ms;
-	memcpy(zone->publisher, node->key, KEY_SIZE);
 	for (size_t i = 0; i < count; i++) {
 		struct served_record *record = array_add(&zone->records, &zone->count, sizeof *record);
 
@@ -246,7 +246,8 @@ static bool find_addresses(const struct served_zone *zone, const char *name, str
 	for (unsigned i = 0; i < zone->count && out->count < ADDRESS_SET_MAX; i++) {
 		const struct served_record *record = &zone->records[i];
 
-		if (record->address.length == 0 || strcmp(record->owner, name) != 0)
+		if (record->address.length == 0 || record->owner[0] != name[0] ||
+		        strcmp(record->owner, name) != 0)
 			continue;
 		out->list[out->count++] = record->address;
 		out->ttl_ms = record->ttl_ms;
@@ -261,6 +262,8 @@ enum dns_status served_zone_lookup(const struct served_zone *zone, const char *n
 	out->count = 0;
 	out->publisher = zone->node;
 	out->ttl_ms = NEGATIVE_TTL_MS;
+	if (zone->serial == 0 || !is_within(name, zone->origin))
+		return DNS_NXDOMAIN;
 	if (find_addresses(zone, name, out))
 		return DNS_OK;
 	if (name_exists(zone, name))

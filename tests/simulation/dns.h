@@ -35,7 +35,7 @@ struct mx_set {
 /* Creates the resolvers. */
 void dns_init(struct world *world);
 
-/* Returns KEY16.POOL for `key` in the pool with that index (SPEC 3.5). */
+/* Returns KEY16.POOL for `key` in the pool with that index (SPEC 3.4). */
 struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE]);
 
 /* Returns the index of the pool that `node` has named. Reports a violation if there is no such pool. */

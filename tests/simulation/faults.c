@@ -10,7 +10,8 @@
 
 enum {
 	RESTART_MS = 5 * SECOND,  /* systemd restarts meshd */
-	SILENCE_MS = 20 * SECOND, /* that takes no relay out of DNS (SPEC 7.9) */
+	SILENCE_MS = 20 * SECOND, /* that takes no relay out of DNS (SPEC 11.3) */
+	MTA_RESTART_MS = 3 * MINUTE,
 	FORGERY_MS = 10 * MINUTE,
 };
 
@@ -27,6 +28,24 @@ static void break_machine(struct world *world, struct node *node)
 static void stop_mta(struct world *world, struct node *node)
 {
 	node_inject_fault(world, node, FAULT_MTA_DOWN, random_duration(world));
+}
+
+static void on_mta_restart(struct world *world, void *subject, uint64_t unused)
+{
+	(void)unused;
+	if (world->now_ms + MTA_RESTART_MS < world->heal_ms)
+		node_inject_fault(world, subject, FAULT_MTA_DOWN, MTA_RESTART_MS);
+}
+
+/* A security update comes out, and all honest members restart their MTAs within minutes. */
+static void restart_mtas(struct world *world, struct node *node)
+{
+	(void)node;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (!world->nodes[i].is_byzantine)
+			schedule_in(
+			        world, random_up_to(world, 10 * MINUTE), on_mta_restart, &world->nodes[i], 0);
+	}
 }
 
 static void stop_ingress(struct world *world, struct node *node)
@@ -47,9 +66,9 @@ static void stop_vpn(struct world *world, struct node *node)
 /* It counts as no fault, so all checks treat the node as healthy. */
 static void fall_silent(struct world *world, struct node *node)
 {
-	if (node->silent_until_ms > world->now_ms - MINUTE)
+	if (world->silent_until_ms > world->now_ms - MINUTE)
 		return;
-	node->silent_until_ms = world->now_ms + SILENCE_MS;
+	world->silent_until_ms = node->silent_until_ms = world->now_ms + SILENCE_MS;
 	checker_on_silence(world);
 }
 
@@ -93,6 +112,20 @@ static void cut_path(struct world *world, struct node *node)
 	world->cut_until_ms[other->index][node->index] = until_ms;
 }
 
+/* Cuts the publishers off from the other honest members. A Byzantine friend of both is then the only link. */
+static void isolate_publishers(struct world *world, struct node *node)
+{
+	int64_t until_ms = world->now_ms + random_duration(world);
+
+	(void)node;
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+		for (unsigned k = WORLD_PUBLISHERS; k < world->node_count; k++) {
+			if (!world->nodes[k].is_byzantine)
+				world->cut_until_ms[i][k] = world->cut_until_ms[k][i] = until_ms;
+		}
+	}
+}
+
 /* Destroys all that programs have written. The operator has a backup of the configuration and the key. */
 static void lose_disk(struct world *world, struct node *node)
 {
@@ -100,6 +133,7 @@ static void lose_disk(struct world *world, struct node *node)
 
 	node_inject_fault(world, node, FAULT_POWER_OFF, HOUR + random_duration(world));
 	node->has_lost_disk = true;
+	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_POWER_OFF]);
 	disk_copy(&node->disk, &(struct disk){.count = 0});
 	mta_wipe(&node->mta);
 	for (unsigned pool = 0; pool < POOLS_MAX; pool++)
@@ -117,6 +151,8 @@ static void restore_backup(struct world *world, struct node *node)
 
 	node_inject_fault(world, node, FAULT_AGENT_DOWN, RESTART_MS);
 	disk_copy(&node->disk, &node->backup);
+	node->has_lost_disk = true;
+	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_AGENT_DOWN]);
 	/* The core may have forgotten whose a route is. Its mail then waits for the MTA's own retry. */
 	for (unsigned i = 0; i < log->pending_count; i++)
 		log->pending[i]->was_held |= log->pending[i]->holder == node;
@@ -159,6 +195,7 @@ const struct incident faults[] = {
         {"cut-power", 100, cut_power},
         {"break-machine", 30, break_machine},
         {"stop-mta", 100, stop_mta},
+        {"restart-mtas", 50, restart_mtas},
         {"stop-ingress", 40, stop_ingress},
         {"stop-name-server", 100, stop_name_server},
         {"stop-vpn", 100, stop_vpn},
@@ -167,6 +204,7 @@ const struct incident faults[] = {
         {"kill-agent", 100, kill_agent},
         {"fill-disk", 100, fill_disk},
         {"cut-path", 100, cut_path},
+        {"isolate-publishers", 60, isolate_publishers},
         {"lose-disk", 20, lose_disk},
         {"restore-backup", 50, restore_backup},
         {"make-backup", 100, make_backup},

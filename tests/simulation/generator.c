@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 #include "proto/wire/message.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
@@ -281,10 +282,10 @@ static struct bytes generate_entry(struct generator *generator, size_t entry_siz
 	}
 	generate_key(generator, key);
 	entry = memcpy(scratch(generator, entry_size), key, entry_size);
-	if (entry_size == ATTESTATION_SIZE) {
+	if (entry_size == REACHED_ENTRY_SIZE) {
 		struct address address = generate_address(generator->world);
 
-		attestation_entry(key, &address, entry);
+		reached_entry(key, &address, entry);
 	}
 	return bytes_of(entry, entry_size);
 }
@@ -315,7 +316,7 @@ static struct bytes edit_list(struct generator *generator, struct bytes list, si
 /* The schema does not say what a byte string holds. It is a document, or a list with one of these sizes. */
 static struct bytes mutate_binary(struct generator *generator, struct bytes value, size_t max)
 {
-	static const size_t entry_sizes[] = {KEY_SIZE, KEY16_SIZE, ATTESTATION_SIZE};
+	static const size_t entry_sizes[] = {KEY_SIZE, KEY16_SIZE, REACHED_ENTRY_SIZE};
 	unsigned choice = random_index(generator->world, COUNT_OF(entry_sizes) + 1);
 
 	if (choice == COUNT_OF(entry_sizes))
@@ -384,6 +385,7 @@ void generator_mutate(struct generator *generator, const struct field *field, vo
 		*(bool *)at = random_chance(world, 50);
 		break;
 	case FIELD_COPY:
+	case FIELD_KEY:
 		fill_fixed(generator, at, field->size);
 		break;
 	case FIELD_FIXED:
@@ -401,6 +403,9 @@ void generator_mutate(struct generator *generator, const struct field *field, vo
 	case FIELD_STRING:
 		snprintf(at, field->size, "%s", generate_any_word(world).text);
 		break;
+	case FIELD_REASON:
+		snprintf(((struct reason *)at)->text, REASON_SIZE, "%.199s", generate_any_word(world).text);
+		break;
 	case FIELD_ADDRESS:
 		*(struct address *)at = generate_address(world);
 		break;
@@ -411,6 +416,15 @@ void generator_mutate(struct generator *generator, const struct field *field, vo
 	case FIELD_ARRAY:
 		fill_array(generator, field, record);
 		break;
+	case FIELD_RECORD:
+		fill_record(generator, field->element, at);
+		break;
+	case FIELD_TEXT:
+	case FIELD_LINES:
+	case FIELD_NAMES:
+	case FIELD_BUFFER:
+	case FIELD_LIST:
+		INVARIANT(false); /* an owned field in MessagePack */
 	}
 }
 

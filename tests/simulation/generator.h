@@ -42,7 +42,7 @@ void generator_splice(const struct field *field, void *record, const void *donor
 /* Encodes a message of any type, with generated values in all fields. */
 void generator_write_message(struct generator *generator, struct buffer *out);
 
-/* Returns the union of two lists of `entry_size` entries, sorted and without duplicates (SPEC 4.6). */
+/* Returns the union of two lists of `entry_size` entries, sorted and without duplicates (SPEC 4.2). */
 struct bytes generator_merge(struct generator *generator, struct bytes a, struct bytes b, size_t entry_size);
 
 /* Returns the same for two lists of lines, each of which ends in a line feed. */

@@ -102,12 +102,12 @@ static void ask_name_server(struct world *world, unsigned pool, const struct poo
 	SET_TEXT(answer->name, server->name);
 	answer->address = server->address;
 	if (zone == NULL) {
-		SET_TEXT(answer->reason, "timed out");
+		SET_TEXT(answer->reason.text, "timed out");
 		return;
 	}
 	answer->is_authoritative = true;
 	answer->serial = (uint32_t)zone->serial;
-	memcpy(answer->publisher, zone->publisher, KEY_SIZE);
+	answer->key_tag = (uint16_t)(zone->node->index + 1);
 	if (own_name[0] == '\0')
 		return;
 	answer->lacks_own_name = served_zone_lookup(zone, own_name, &addresses) != DNS_OK;
@@ -128,7 +128,7 @@ static void run_delegation(const struct job_call *call)
 		SET_TEXT(answer->pool, query->pool);
 		if (random_chance(world, PARENT_TIMEOUT_PERCENT)) {
 			answer->status = POOL_LOOKUP_FAILED;
-			SET_TEXT(answer->reason, "timed out");
+			SET_TEXT(answer->reason.text, "timed out");
 			continue;
 		}
 		answer->status = POOL_DELEGATED;
@@ -149,7 +149,6 @@ static void check_copy(struct world *world, unsigned pool, struct zone_copy *cop
 		copy->status = SIGNATURE_VALID;
 		copy->expires_s =
 		        node_wall_ms(server->node, zone->signed_ms) / SECOND + ZONE_SIGNATURE_LIFETIME_S;
-		memcpy(copy->publisher, zone->publisher, KEY_SIZE);
 		memcpy(copy->signer, zone->dnskeys[0], DNSKEY_SIZE);
 		memcpy(copy->keys, zone->dnskeys, sizeof copy->keys);
 		copy->key_count = zone->dnskey_count;
@@ -237,13 +236,13 @@ static void run_relay_probe(const struct job_call *call)
 
 	if (banner.text[0] == '\0') {
 		result->status = RELAY_PROBE_UNREACHABLE;
-		SET_TEXT(result->reason, "timed out");
+		SET_TEXT(result->reason.text, "timed out");
 	} else if (relay == NULL || node_has_fault(world, call->node, FAULT_SMTP_INTERCEPTED) ||
 	           !answers_probe(relay, request)) {
-		bool is_other = request->banner[0] != '\0' && strcmp(request->banner, banner.text) != 0;
+		bool is_other = relay == NULL || node_has_fault(world, call->node, FAULT_SMTP_INTERCEPTED);
 
 		result->status = is_other ? RELAY_PROBE_WRONG_HOST : RELAY_PROBE_INCONCLUSIVE;
-		snprintf(result->reason, sizeof result->reason, "%.100s", banner.text);
+		snprintf(result->reason.text, REASON_SIZE, "%.100s", banner.text);
 	} else {
 		result->status = RELAY_PROBE_CONFIRMED;
 	}
@@ -251,22 +250,14 @@ static void run_relay_probe(const struct job_call *call)
 
 static void run_canary(const struct job_call *call)
 {
-	static const enum canary_outcome unidentified[] = {
-	        [RELAY_PROBE_UNREACHABLE] = CANARY_UNREACHABLE,
-	        [RELAY_PROBE_INCONCLUSIVE] = CANARY_DEFERRED,
-	        [RELAY_PROBE_WRONG_HOST] = CANARY_WRONG_HOST,
-	        [RELAY_PROBE_WRONG_TLS_KEY] = CANARY_WRONG_TLS_KEY,
-	};
-	const struct job_request *request = call->request;
-	struct job_result *result = call->result;
-	struct node *relay = node_at_public(call->world, &request->relay_probe.address);
+	const struct canary_request *request = &call->request->canary;
+	struct canary_result *result = &call->result->canary;
+	struct node *relay = address_is_loopback(&request->address)
+	                             ? call->node
+	                             : node_at_vpn(call->world, &request->address);
 
-	run_relay_probe(call);
-	if (result->relay_probe.status == RELAY_PROBE_CONFIRMED)
-		result->canary.outcome = canary_offer(call->world, relay, &request->canary);
-	else
-		result->canary.outcome = unidentified[result->relay_probe.status];
-	SET_TEXT(result->canary.reply, canary_outcome_names[result->canary.outcome]);
+	result->outcome = canary_send(call->world, call->node, relay, request);
+	SET_TEXT(result->reply.text, canary_outcome_names[result->outcome]);
 }
 
 static void run_home_probe(const struct job_call *call)
@@ -282,7 +273,7 @@ static void run_home_probe(const struct job_call *call)
 	struct home_probe_result *result = &call->result->home_probe;
 
 	result->status = mta_probe_home(call->world, call->node, &request->next_hop);
-	SET_TEXT(result->reason, reasons[result->status]);
+	SET_TEXT(result->reason.text, reasons[result->status]);
 }
 
 /* --- The local MTA --- */
@@ -293,10 +284,9 @@ static void run_mta_probe(const struct job_call *call)
 
 	result->is_up = !node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
 	if (!result->is_up) {
-		SET_TEXT(result->reason, "connection refused");
+		SET_TEXT(result->reason.text, "connection refused");
 		return;
 	}
-	SET_TEXT(result->banner, mta_banner(call->node).text);
 }
 
 static void add_queue_stats(const struct job_call *call, const struct domain *domain)
@@ -380,7 +370,7 @@ static void run_recipient_maps(const struct job_call *call)
 	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	for (unsigned i = 0; i < lists->count; i++) {
 		const struct domain *domain = world_find_domain(call->world, lists->lists[i].domain);
-		struct bytes left = bytes_of(lists->lists[i].local_parts, lists->lists[i].length), local_part;
+		struct bytes left = text_bytes(lists->lists[i].local_parts), local_part;
 
 		for (unsigned user = 0; domain != NULL && user < WORLD_USERS; user++)
 			mta->is_unlisted[domain->index][user] = true;
@@ -401,7 +391,7 @@ static void run_route_maps(const struct job_call *call)
 	struct mta *mta = &call->node->mta;
 
 	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL)) {
-		job_result_fail(call->result, JOB_ERROR_FAILED, text_bytes("No space left on device"));
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("No space left on device"));
 		return;
 	}
 	for (unsigned i = 0; i < request->probe_hosts.count && i < POOLS_MAX; i++)
@@ -429,7 +419,7 @@ static void run_relay_roster(const struct job_call *call)
 	struct mta *mta = &call->node->mta;
 
 	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL)) {
-		job_result_fail(call->result, JOB_ERROR_FAILED, text_bytes("No space left on device"));
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("No space left on device"));
 		return;
 	}
 	if (rule_fails(call->world, RULE_SMALL_ROSTER, roster->count <= call->world->node_count)) {
@@ -468,8 +458,8 @@ static void run_alert(const struct job_call *call)
 {
 	const struct alert_request *alert = &call->request->alert;
 
-	trace(call->world, call->node, "%s for %s", alert->is_recovery ? "all-clear" : "alert",
-	        alert->subjects.names[0]);
+	trace(call->world, call->node, "alert: %s for %s", alert_kind_names[alert->kind],
+	        alert->subjects.count > 0 ? alert->subjects.names[0] : "nothing");
 }
 
 static void run_absence_notice(const struct job_call *call)
@@ -510,4 +500,21 @@ void job_run(
 		abort();
 	}
 	runners[request->type](&(struct job_call){world, node, request, result});
+}
+
+int64_t job_wait_ms(const struct job_result *result)
+{
+	enum { SMTP_TIMEOUT_MS = 10 * SECOND, MX_TIMEOUT_MS = 15 * SECOND }; /* as in agent/jobs/ */
+
+	if (result->error != JOB_OK)
+		return 0;
+	if ((result->type == JOB_RELAY_PROBE && result->relay_probe.status == RELAY_PROBE_UNREACHABLE) ||
+	        (result->type == JOB_HOME_PROBE && result->home_probe.status == HOME_UNREACHABLE) ||
+	        (result->type == JOB_CANARY && result->canary.outcome == CANARY_UNREACHABLE))
+		return SMTP_TIMEOUT_MS;
+	for (unsigned i = 0; i < result->mx.count; i++) {
+		if (result->mx.answers[i].status == MX_LOOKUP_NO_ANSWER)
+			return MX_TIMEOUT_MS;
+	}
+	return 0;
 }

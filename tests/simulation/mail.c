@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
-#include "tests/simulation/byzantine.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
@@ -158,39 +157,6 @@ bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
 	return mail->holder == NULL && mail->resolver == STALE_RESOLVER && world->has_stale_resolver;
 }
 
-/* Returns true if an unrelated MTA runs at an address that `node` once had. */
-static bool has_lost_an_address(const struct world *world, const struct node *node)
-{
-	for (unsigned i = 0; i < INTERNET_SIZE; i++) {
-		if (world->internet[i].owner == node && world->internet[i].foreign_since_ms != 0)
-			return true;
-	}
-	return false;
-}
-
-/* Returns true if so many cards name a wrong address that `publisher` may suspect its provider (SPEC 10.7).
- */
-static bool most_addresses_are_wrong(const struct world *world, const struct node *publisher)
-{
-	unsigned wrong = 0, friends = 0;
-	bool heard[WORLD_NODES_MAX] = {false};
-
-	find_heard(world, publisher, heard);
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *node = &world->nodes[i];
-		bool is_running = node->is_installed || node->is_byzantine;
-		bool is_card_old = !heard[i] || node->configured_ms > world->now_ms - WITHDRAWAL_MS;
-
-		if (node == publisher || !is_running || !node->relays || node->configured_public.length == 0)
-			continue;
-		friends += publisher->friends[i];
-		wrong += node->is_byzantine ||
-		         address_compare(&node->configured_public, &node->public) != 0 ||
-		         (is_card_old && has_lost_an_address(world, node));
-	}
-	return wrong > 1 && 2 * wrong > friends;
-}
-
 /* Finds out why the name server of `publisher` still gives `host`, where an unrelated MTA runs. */
 static enum outcome explain_foreign_address(
         const struct world *world, const struct node *publisher, const struct internet_host *host)
@@ -201,15 +167,13 @@ static enum outcome explain_foreign_address(
 	if (host->foreign_since_ms > noticed_ms)
 		return OUTCOME_FOREIGN_RECENT;
 	if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
-	        until_ms[FAULT_DISK_FULL] > noticed_ms)
+	        until_ms[FAULT_DISK_FULL] > noticed_ms || publisher->has_lost_disk)
 		return OUTCOME_FOREIGN_FROZEN;
-	if (publisher->has_port25_shut)
-		return OUTCOME_FOREIGN_BLIND;
-	if (until_ms[FAULT_SMTP_OUT_BLOCKED] > noticed_ms || until_ms[FAULT_SMTP_INTERCEPTED] > noticed_ms ||
-	        host->owner == publisher)
+	/* Its name server is found at the new address once that is configured, a moment before the next zone.
+	 */
+	if (host->owner == publisher && publisher->configured_ms > noticed_ms)
 		return OUTCOME_FOREIGN_UNPROBED;
-	return most_addresses_are_wrong(world, publisher) ? OUTCOME_FOREIGN_OUTVOTED
-	                                                  : OUTCOME_FOREIGN_OVERLOOKED;
+	return can_probe_since(publisher, noticed_ms) ? OUTCOME_FOREIGN_OVERLOOKED : OUTCOME_FOREIGN_UNPROBED;
 }
 
 static enum outcome explain_foreign_bounce(const struct world *world, const struct mail *mail,
@@ -217,13 +181,9 @@ static enum outcome explain_foreign_bounce(const struct world *world, const stru
 {
 	enum outcome outcome = explain_foreign_address(world, publisher, host);
 
-	if (outcome == OUTCOME_FOREIGN_RECENT)
-		return outcome;
-	if (mail_has_stale_dns(world, mail))
-		return OUTCOME_FOREIGN_STALE_DNS;
-	if (host->is_byzantine_choice && byzantine_is_relay_for(world, mail->domain))
-		return OUTCOME_BYZANTINE_BOUNCE;
-	return outcome;
+	return outcome != OUTCOME_FOREIGN_RECENT && mail_has_stale_dns(world, mail)
+	               ? OUTCOME_FOREIGN_STALE_DNS
+	               : outcome;
 }
 
 /* --- Delivery attempts --- */
@@ -244,25 +204,6 @@ static enum smtp_reply send_to_target(struct world *world, struct mail *mail, co
 		return SMTP_NO_ANSWER;
 	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, target->publisher, host));
 	return SMTP_REJECTED;
-}
-
-/*
- * Returns true if Byzantine relays have had all honest ones withdrawn, which SPEC 11.8 cannot prevent: they
- * are no minority, and the home cannot send canaries itself. Their cards may then name anybody's address.
- */
-static bool is_left_to_byzantine(struct world *world, const struct node *home, const struct targets *targets)
-{
-	unsigned byzantine = count_byzantine_friends(world, home), honest = 0;
-
-	for (unsigned i = 0; i < targets->count; i++) {
-		const struct node *node = node_at_public(world, &targets->list[i].address);
-
-		if (node != NULL && !node->is_byzantine && (node == home || home->friends[node->index]))
-			return false;
-	}
-	for (unsigned i = 0; i < world->node_count; i++)
-		honest += home->friends[i] && world->nodes[i].relays && !world->nodes[i].is_byzantine;
-	return home->has_port25_shut && byzantine > 0 && byzantine >= honest;
 }
 
 static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
@@ -289,7 +230,6 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 			return reply;
 		sessions += reply == SMTP_DEFERRED;
 	}
-	mail->met_byzantine_relay |= is_left_to_byzantine(world, mail->domain->home, &targets);
 	return SMTP_DEFERRED;
 }
 

@@ -37,8 +37,6 @@ enum outcome {
 	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
 	OUTCOME_FOREIGN_FROZEN,     /* the publisher could not change its zone */
 	OUTCOME_FOREIGN_UNPROBED,   /* the publisher could not probe it */
-	OUTCOME_FOREIGN_BLIND,      /* the publisher can never probe */
-	OUTCOME_FOREIGN_OUTVOTED,   /* most relays named wrong addresses (SPEC 10.7) */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
 
 	/* Bugs. */

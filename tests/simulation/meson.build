@@ -40,7 +40,7 @@ simulator = executable('simulator',
   'status_checker.c',
   'world.c',
   '../../agent/log.c',
-  dependencies: [codec_dep, cc.find_library('m')],
+  dependencies: [store_dep, cc.find_library('m')],
   link_args: simulator_link_args)
 
 fresh = find_program('with-fresh-seeds')

@@ -11,7 +11,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 
-enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* until it should have left DNS and the caches (SPEC 11.7) */
+enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* until it should have left DNS and the caches (SPEC 11.5) */
 
 const char *const mta_local_parts[WORLD_USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
@@ -153,17 +153,21 @@ static enum home_status connect_home(
 
 bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home)
 {
+	static const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
+	struct next_hop next_hop = {relay == home ? loopback : home->vpn, {.port = SMTP_PORT}};
 	struct node *found;
 
-	return connect_home(world, relay, &(struct next_hop){home->vpn, {.port = SMTP_PORT}}, &found) ==
-	       HOME_GOOD;
+	return connect_home(world, relay, &next_hop, &found) == HOME_GOOD;
 }
 
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain)
 {
 	const struct mta_route *route = find_route(node, domain);
 
-	return accepts_new_mail(route) ? node_at_vpn(world, &route->next_hop.address) : NULL;
+	if (!accepts_new_mail(route))
+		return NULL;
+	return address_is_loopback(&route->next_hop.address) ? &world->nodes[node->index]
+	                                                     : node_at_vpn(world, &route->next_hop.address);
 }
 
 enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop)

@@ -2,7 +2,7 @@
  *
  * A member's relay, as `meshctl setup` configures it. It has no local domains. It relays the
  * domains in its lookup tables, also its own, as the milter's real policy decides (SPEC 8.9), and
- * hands mail only to a next hop that shows a pinned key (SPEC 8.10). It defers everything else (SPEC 8.13).
+ * hands mail only to a next hop that shows a pinned key (SPEC 8.8). It defers everything else (SPEC 8.7).
  *
  * The next hop is an ingress, which admits the relays on its roster and the domains that are claimed
  * (SPEC 9.1). Its server refuses only unknown users, so the quarantine is not modelled.

@@ -7,9 +7,9 @@
 
 #include <sodium.h>
 
-#include "agent/jobs/codec/codec.h"
 #include "agent/log.h"
 #include "proto/util/alloc.h"
+#include "store/job_codec.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/jobs.h"
@@ -33,6 +33,7 @@ struct pending_job {
 	struct node *node;
 	unsigned incarnation; /* of the core that asked */
 	struct effect effect;
+	struct job_result *result; /* NULL until the job has run */
 };
 
 static void drain_effects(struct world *world, struct node *node);
@@ -134,13 +135,19 @@ static bool is_waiting_for(const struct pending_job *job)
 
 static void complete_job(struct world *world, const struct pending_job *job)
 {
-	struct node *node = job->node;
-	struct job_result result = {.type = job->effect.request->type, .id = job->effect.id};
-
-	job_run(world, node, job->effect.request, &result);
 	if (is_waiting_for(job))
-		core_job_done(node->core, node_now(world, node), &result);
-	job_result_fini(&result);
+		core_job_done(job->node->core, node_now(world, job->node), job->result);
+}
+
+/* Runs the job, unless it has run already. Returns how much later its result comes. */
+static int64_t run_job(struct world *world, struct pending_job *job)
+{
+	if (job->effect.type != EFFECT_JOB || job->result != NULL)
+		return 0;
+	job->result = allocate(1, sizeof *job->result);
+	*job->result = (struct job_result){.type = job->effect.request->type, .id = job->effect.id};
+	job_run(world, job->node, job->effect.request, job->result);
+	return job_wait_ms(job->result);
 }
 
 static void complete_zone(struct world *world, const struct pending_job *job)
@@ -162,6 +169,12 @@ static void on_job_due(struct world *world, void *subject, uint64_t unused)
 
 	(void)unused;
 	if (!node_has_fault(world, job->node, FAULT_POWER_OFF)) {
+		int64_t wait_ms = run_job(world, job);
+
+		if (wait_ms > 0) {
+			schedule_at(world, world->now_ms + wait_ms, on_job_due, job, 0);
+			return;
+		}
 		if (job->effect.type == EFFECT_ZONE)
 			complete_zone(world, job);
 		else
@@ -169,6 +182,9 @@ static void on_job_due(struct world *world, void *subject, uint64_t unused)
 		if (is_waiting_for(job))
 			drain_effects(world, job->node);
 	}
+	if (job->result != NULL)
+		job_result_fini(job->result);
+	free(job->result);
 	effect_fini(&job->effect);
 	free(job);
 }
@@ -191,7 +207,7 @@ static void start_job(struct world *world, struct node *node, struct effect *eff
 	schedule_at(world, due_ms, on_job_due, job, 0);
 }
 
-/* Connects to a friend. No card may make a member connect to anybody else (SPEC 5.9). */
+/* Connects to a friend. No card may make a member connect to anybody else (SPEC 5.1). */
 static void dial(struct world *world, struct node *node, const struct effect *effect)
 {
 	const struct address *address = &effect->endpoint.address;
@@ -279,7 +295,7 @@ static void digest_effect(struct world *world, const struct node *node, const st
 	if (effect->type == EFFECT_JOB) {
 		char *request = codec_encode_request(effect->request);
 
-		digest_text(world, codec_job_name(effect->request->type));
+		digest_text(world, job_types[effect->request->type].name);
 		digest_text(world, request);
 		free(request);
 	} else if (effect->type == EFFECT_LOG) {
@@ -382,7 +398,7 @@ void node_on_closed(struct world *world, struct node *node, uint32_t session, en
 
 /* --- Starting and stopping --- */
 
-void node_reload(struct world *world, struct node *node)
+static void load_settings(struct world *world, struct node *node)
 {
 	struct prefix internet = {.address = internet_address(0), .bits = 24};
 	struct friend friends[WORLD_NODES_MAX] = {{.name = ""}};
@@ -426,6 +442,7 @@ void node_reload(struct world *world, struct node *node)
 
 			memcpy(entry->key, other->key, KEY_SIZE);
 			memcpy(entry->name, other->name, sizeof other->name);
+			entry->is_allowed = true;
 			entry->endpoint = (struct endpoint){.address = other->vpn, .port = MESH_PORT};
 		}
 	}
@@ -437,6 +454,12 @@ void node_reload(struct world *world, struct node *node)
 	}
 	core_settings(node->core, node_now(world, node), &settings);
 	drain_effects(world, node);
+}
+
+void node_reload(struct world *world, struct node *node)
+{
+	world->edited_ms = max_ms(world->edited_ms, world->now_ms);
+	load_settings(world, node);
 }
 
 void node_start(struct world *world, struct node *node)
@@ -456,7 +479,7 @@ void node_start(struct world *world, struct node *node)
 	}
 	for (unsigned i = 0; i < node->mta.roster_count; i++)
 		core_restore_relay(node->core, &node->mta.roster[i]);
-	node_reload(world, node);
+	load_settings(world, node);
 }
 
 static void node_kill(struct world *world, struct node *node)

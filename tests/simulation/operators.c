@@ -315,7 +315,7 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 
 	if (event->code != EVENT_ALERT_RAISED && event->code != EVENT_ALERT_CLEARED)
 		return;
-	domain = world_find_domain(world, event->reason);
+	domain = world_find_domain(world, event->reason.text);
 	if (domain == NULL)
 		return;
 	node->is_alerted[domain->index] = event->code == EVENT_ALERT_RAISED;
@@ -324,12 +324,24 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 
 /* --- Addresses, keys, mistakes --- */
 
+static void on_address_taken(struct world *world, void *subject, uint64_t unused)
+{
+	struct internet_host *host = subject;
+
+	(void)unused;
+	trace(world, host->owner, "has left an address at which an unrelated MTA now answers");
+	if (host->foreign_since_ms == 0)
+		host->foreign_since_ms = world->now_ms;
+}
+
 void operator_assign_address(struct world *world, struct node *node)
 {
 	struct internet_host *old = internet_host(world, &node->public);
 
-	if (old != NULL && random_chance(world, 30))
-		old->foreign_since_ms = world->now_ms;
+	/* The provider gives the address to another customer at once, or after it has been silent. */
+	if (old != NULL && random_chance(world, 60))
+		schedule_in(world, random_chance(world, 50) ? 0 : random_duration(world), on_address_taken,
+		        old, 0);
 	node->public = internet_address(++world->last_public);
 	world->internet[world->last_public].owner = node;
 	if (node->configured_public.length == 0)
@@ -355,6 +367,13 @@ static void change_address(struct world *world, struct node *node)
 		return;
 	operator_assign_address(world, node);
 	schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
+}
+
+/* The machine is off, and its address vacated, long before it comes back at another. */
+static void move_machine(struct world *world, struct node *node)
+{
+	node_inject_fault(world, node, FAULT_POWER_OFF, random_duration(world));
+	change_address(world, node);
 }
 
 static void change_tls_key(struct world *world, struct node *node)
@@ -415,6 +434,7 @@ const struct incident operator_actions[] = {
         {"drain", 100, drain_for_a_while},
         {"move-domain", 60, move_domain},
         {"change-address", 100, change_address},
+        {"move-machine", 40, move_machine},
         {"lose-address-unseen", 2, lose_address_unseen},
         {"change-tls-key", 100, change_tls_key},
         {"mistype-mx", 100, mistype_mx},

@@ -13,7 +13,7 @@ enum {
 	SETTLE_MS = 90 * MINUTE,   /* after healing: a sender's longest back-off of 67 min, and a margin */
 	DELIVERY_MS = HOUR,        /* from then on every message arrives within this time */
 	FLUSH_MS = 15 * MINUTE,    /* after healing, for mail in a relay's queue (SPEC 8.11) */
-	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.8) */
+	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.6) */
 	ATTEMPTS_PER_SEED_MAX = 3, /* delivery attempts per message, averaged over one seed */
 };
 
@@ -26,14 +26,13 @@ enum fate {
 	FATE_FAILED,  /* bounced or lost: breaks RULE_MAIL_ARRIVES */
 };
 
-#define AT_STRANGER "bounced at a relay's former address: "
+#define AT_FORMER_ADDRESS "bounced at a relay's former address: "
 
 /* clang-format off */
 static const struct outcome_type {
 	const char *text;
 	enum fate fate;
 	enum excuse excuse;
-	enum known_fault known_fault;
 } outcome_types[OUTCOME_COUNT] = {
 	[OUTCOME_PENDING] = {"still queued at the end", .fate = FATE_OPEN},
 	[OUTCOME_DELIVERED] = {"delivered", .fate = FATE_ARRIVED},
@@ -60,19 +59,15 @@ static const struct outcome_type {
 	[OUTCOME_BYZANTINE_BOUNCE] = {"bounced by a Byzantine relay",
 		FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
 
-	[OUTCOME_FOREIGN_RECENT] = {AT_STRANGER "in the first 4 min",
+	[OUTCOME_FOREIGN_RECENT] = {AT_FORMER_ADDRESS "in the first 4 min",
 		FATE_FAILED, .excuse = EXCUSE_FIRST_MINUTES},
-	[OUTCOME_FOREIGN_STALE_DNS] = {AT_STRANGER "the sender ignores TTLs",
+	[OUTCOME_FOREIGN_STALE_DNS] = {AT_FORMER_ADDRESS "the sender ignores TTLs",
 		FATE_FAILED, .excuse = EXCUSE_STALE_RESOLVER},
-	[OUTCOME_FOREIGN_FROZEN] = {AT_STRANGER "the zone was frozen",
+	[OUTCOME_FOREIGN_FROZEN] = {AT_FORMER_ADDRESS "the zone was frozen",
 		FATE_FAILED, .excuse = EXCUSE_ZONE_FROZEN},
-	[OUTCOME_FOREIGN_UNPROBED] = {AT_STRANGER "the publisher could not probe it",
-		FATE_FAILED, .known_fault = KNOWN_UNPROBED_ADDRESS},
-	[OUTCOME_FOREIGN_BLIND] = {AT_STRANGER "the publisher has no port 25",
-		FATE_FAILED, .known_fault = KNOWN_UNPROBED_ADDRESS},
-	[OUTCOME_FOREIGN_OUTVOTED] = {AT_STRANGER "most addresses were wrong",
-		FATE_FAILED, .known_fault = KNOWN_PROBE_DISBELIEVED},
-	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_STRANGER "despite a healthy publisher", .fate = FATE_FAILED},
+	[OUTCOME_FOREIGN_UNPROBED] = {AT_FORMER_ADDRESS "the publisher could not probe it",
+		FATE_FAILED, .excuse = EXCUSE_PUBLISHER_CANNOT_PROBE},
+	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
 
 	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_ASTRAY},
 	[OUTCOME_NO_ADDRESS] = {"bounced: the MX host has no address", .fate = FATE_FAILED},
@@ -99,8 +94,7 @@ static void judge_fate(struct world *world, const struct mail *mail, enum rule r
 	const struct outcome_type *type = &outcome_types[mail->outcome];
 	bool is_breach = type->fate == breach;
 
-	if (rule_applies(world, rule, is_breach ? type->excuse : EXCUSE_NONE) && is_breach &&
-	        !is_known_fault(world, rule, type->known_fault))
+	if (rule_applies(world, rule, is_breach ? type->excuse : EXCUSE_NONE) && is_breach)
 		report(world, rule, mail, type->text);
 }
 

@@ -23,10 +23,11 @@ bool are_connected(const struct world *world, const struct node *a, const struct
 {
 	int64_t since_ms = world->now_ms - RECOVERY_MS;
 
-	if (a->is_byzantine || b->is_byzantine || !nodes_are_friends(a, b))
+	if (a->is_byzantine || b->is_byzantine || (a != b && !nodes_are_friends(a, b)))
 		return false;
 	return !a->blocks[b->index] && !b->blocks[a->index] && is_home_healthy_since(a, since_ms) &&
-	       is_home_healthy_since(b, since_ms) && world->cut_until_ms[a->index][b->index] <= since_ms;
+	       is_home_healthy_since(b, since_ms) &&
+	       (a == b || world->cut_until_ms[a->index][b->index] <= since_ms);
 }
 
 /* Returns true if the member has mailboxes for all its claims. */
@@ -43,8 +44,7 @@ static bool has_all_mailboxes(const struct world *world, const struct node *memb
 
 bool can_relay(const struct world *world, const struct node *relay, const struct node *member)
 {
-	bool offers = relay->relays && !relay->drains && relay->public.length > 0 &&
-	              address_compare(&relay->public, &relay->configured_public) == 0;
+	bool offers = relay->relays && !relay->drains && relay->public.length > 0 && has_its_address(relay);
 	bool is_set_up = relay->setup_steps_left == 0 &&
 	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
 
@@ -80,46 +80,40 @@ bool names_only_its_home(const struct world *world, const struct domain *domain)
 	return true;
 }
 
-bool can_confirm(const struct world *world, const struct node *publisher, const struct node *relay)
+bool has_connected_friend(const struct world *world, const struct node *node)
 {
-	int64_t recovered_ms = world->now_ms - RECOVERY_MS;
-
-	if (publisher != relay && !publisher->has_port25_shut)
-		return !publisher->blocks[relay->index];
-	/* Without probes of its own, a publisher depends on the other one's attestations. */
-	if (publisher != relay) {
-		const struct node *other = &world->nodes[(publisher->index + 1) % WORLD_PUBLISHERS];
-
-		return other->has_port25_shut && !publisher->blocks[relay->index];
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (i != node->index && world->nodes[i].is_installed &&
+		        are_connected(world, node, &world->nodes[i]))
+			return true;
 	}
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct node *other = &world->nodes[i];
-		bool can_probe = !other->has_port25_shut &&
-		                 other->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] < recovered_ms &&
-		                 other->fault_until_ms[FAULT_SMTP_INTERCEPTED] < recovered_ms;
-
-		if (other != relay && (other->blocks[relay->index] || !can_probe))
-			return false;
-	}
-	return true;
+	return false;
 }
 
-bool is_only_healthy_publisher(const struct world *world, const struct node *publisher)
+bool has_its_address(const struct node *node)
 {
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		if (&world->nodes[i] != publisher && is_healthy(world, &world->nodes[i]))
-			return false;
+	return address_compare(&node->public, &node->configured_public) == 0;
+}
+
+bool can_probe_since(const struct node *node, int64_t since_ms)
+{
+	return !node->has_port25_shut && node->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] <= since_ms &&
+	       node->fault_until_ms[FAULT_SMTP_INTERCEPTED] <= since_ms;
+}
+
+bool blocks_an_honest_member(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < world->node_count; i++) {
+		if (node->blocks[i] && !world->nodes[i].is_byzantine)
+			return true;
 	}
-	return true;
+	return false;
 }
 
 bool forwards_gossip(const struct world *world, const struct node *node)
 {
-	for (unsigned i = 0; i < world->node_count; i++) {
-		if (node->blocks[i] && !world->nodes[i].is_byzantine)
-			return false;
-	}
-	return node->is_installed && node->configured_ms < world->now_ms - RECOVERY_MS;
+	return node->is_installed && !blocks_an_honest_member(world, node) &&
+	       node->configured_ms < world->now_ms - RECOVERY_MS;
 }
 
 void find_heard(const struct world *world, const struct node *node, bool heard[WORLD_NODES_MAX])
@@ -162,22 +156,6 @@ unsigned count_byzantine_friends(const struct world *world, const struct node *m
 	return count;
 }
 
-bool can_publish(const struct world *world, const struct node *member, const struct node *relay)
-{
-	int64_t since_ms = world->now_ms - UNTESTABLE_MS;
-
-	if (!member->has_port25_shut || relay == member)
-		return true;
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *friend = &world->nodes[i];
-
-		if (member->friends[i] && (friend->is_byzantine || !node_is_healthy_since(friend, since_ms) ||
-		                                  world->cut_until_ms[i][member->index] > since_ms))
-			return false;
-	}
-	return node_is_healthy_since(member, since_ms);
-}
-
 unsigned count_byzantine_addresses(struct world *world, const struct address_set *addresses)
 {
 	unsigned count = 0;
@@ -188,29 +166,4 @@ unsigned count_byzantine_addresses(struct world *world, const struct address_set
 		count += node != NULL && node->is_byzantine;
 	}
 	return count;
-}
-
-enum known_fault explain_unnoticed_stranger(
-        struct world *world, const struct node *member, const struct internet_host *host)
-{
-	const struct node *owner = host->owner;
-	bool heard[WORLD_NODES_MAX] = {false};
-	/* After the operator has entered the new address, the audit of the name servers needs some minutes.
-	 */
-	bool is_configured = host == internet_host(world, &owner->configured_public) ||
-	                     owner->configured_ms > world->now_ms - RECOVERY_MS;
-
-	if (host->is_byzantine_choice) /* any card that names it makes the audit tolerate it for an hour */
-		return KNOWN_ADDRESS_STILL_IN_CARD;
-	if (owner == member)
-		return is_configured ? KNOWN_OWN_ADDRESS_LOST : KNOWN_NONE;
-	find_heard(world, member, heard);
-	return is_configured || !heard[owner->index] ? KNOWN_ADDRESS_STILL_IN_CARD : KNOWN_NONE;
-}
-
-enum known_fault explain_missed_canaries(const struct node *member, const struct node *broken)
-{
-	if (broken == member)
-		return KNOWN_OWN_RELAY_UNTESTED;
-	return member->has_port25_shut ? KNOWN_CANARIES_BY_FRIENDS : KNOWN_NONE;
 }

@@ -30,17 +30,16 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_NAME_HAS_ADDRESS] = {"name-has-address", "a member's name is never empty"},
 	[RULE_RELAY_ACCEPTS] = {"relay-accepts", "a healthy honest relay accepts its friend's mail"},
 	[RULE_RELAY_PUBLISHED] = {"relay-published", "that relay is under the friend's name"},
-	[RULE_SOME_RELAY_WORKS] = {"some-relay-works", "if most relays work, one of those is in DNS"},
 	[RULE_NEWCOMER_ACCEPTED] = {"newcomer-accepted", "relays accept a domain 3 min after its setup"},
 	[RULE_NEWCOMER_PUBLISHED] = {"newcomer-published", "and they are in DNS by then"},
-	[RULE_NO_MINORITY_TAKEOVER] = {"no-minority-takeover", "a Byzantine minority never has a name"},
+	[RULE_NO_MINORITY_TAKEOVER] = {"no-minority-takeover", "if most relays work, one of those is in DNS"},
 	[RULE_BYZANTINE_ADDRESSES] = {"byzantine-addresses", "a Byzantine friend has one address at most"},
 	[RULE_USELESS_LEAVES] = {"useless-leaves", "an address that cannot relay leaves DNS in 20 min"},
-	[RULE_DEAD_LEAVES] = {"dead-leaves", "a relay without power leaves DNS in 6 min"},
-	[RULE_FAILOVER] = {"failover", "and in 1 min if all its friends work"},
-	[RULE_BROKEN_LEAVES] = {"broken-leaves", "a relay that loses mail leaves DNS in 14 min"},
+	[RULE_DEAD_LEAVES] = {"dead-leaves", "a relay without power leaves DNS in 4 min"},
+	[RULE_FAILOVER] = {"failover", "and in 1 min if the member is heard"},
+	[RULE_BROKEN_LEAVES] = {"broken-leaves", "a relay that loses mail leaves DNS in 10 min"},
 
-	[RULE_OWNER_ALERTED] = {"owner-alerted", "a stranger's address in DNS brings an alert in 30 min"},
+	[RULE_OWNER_ALERTED] = {"owner-alerted", "a foreign address in DNS brings an alert in 30 min"},
 	[RULE_GREEN_IS_EARNED] = {"green-is-earned", "not green for 15 min while mail fails or is stuck"},
 
 	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "only a relay gets a member's mail"},
@@ -61,7 +60,7 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_DOMAIN_UNSETTLED] = "the domain is not set up, or its DNS is or was wrong",
 	[EXCUSE_DOMAIN_MOVED] = "the domain has changed hands",
 	[EXCUSE_HOME_FAULT] = "the home has or just had a fault",
-	[EXCUSE_HOME_NO_PORT_25] = "the home cannot connect to port 25",
+	[EXCUSE_HOME_NO_PORT_25] = "the home cannot probe that address",
 	[EXCUSE_RELAY_CUT_OFF] = "relay, home or their link has or just had a fault or a block",
 	[EXCUSE_RELAY_NOT_READY] = "the relay drains, is broken, has a new address, or is not set up",
 	[EXCUSE_RELAY_SILENT] = "the VPN drops packets at this moment",
@@ -69,41 +68,18 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_TOO_FEW_WORK] = "too few of the member's relays are sure to work",
 
 	[EXCUSE_ZONE_FROZEN] = "the publisher cannot write its zone, or just could not",
-	[EXCUSE_PUBLISHER_FAULT] = "the publisher has or just had another fault",
-	[EXCUSE_PUBLISHER_BLOCKS] = "the publisher blocks the member, or has just lifted a block",
-	[EXCUSE_PUBLISHER_CANNOT_PROBE] = "the publisher cannot probe the relay",
-	[EXCUSE_NO_GOSSIP] = "no sure path of friends brings the news to the publisher",
+	[EXCUSE_PUBLISHER_FAULT] = "the publisher has lost its own address",
+	[EXCUSE_PUBLISHER_BLOCKS] = "the publisher blocks a member, or has just lifted a block",
+	[EXCUSE_PUBLISHER_CANNOT_PROBE] = "the publisher cannot connect to port 25, or just could not",
+	[EXCUSE_NO_GOSSIP] = "no sure path of honest friends links member and publisher",
 
-	[EXCUSE_FIRST_MINUTES] = "a stranger took a relay's address less than 4 min before",
+	[EXCUSE_FIRST_MINUTES] = "an unrelated MTA took a relay's address less than 4 min before",
 	[EXCUSE_STALE_RESOLVER] = "the sender's resolver ignores TTLs",
 	[EXCUSE_DISK_LOST] = "the relay's disk was lost",
 	[EXCUSE_BROKEN_RELAY] = "the relay's own rules were broken; see broken-leaves",
 	[EXCUSE_BYZANTINE_RELAY] = "a Byzantine friend misuses its place as a relay",
 	[EXCUSE_ROUTE_HELD] = "the route was on hold, or the relay was restored from a backup",
-};
-
-/* The condition of each is where its constant is used. */
-static const struct description known_faults[KNOWN_COUNT] = {
-	[KNOWN_UNPROBED_ADDRESS] = {"unprobed-address",
-		"a publisher lists an address that it cannot probe, and a stranger answers there"},
-	[KNOWN_PROBE_DISBELIEVED] = {"probe-disbelieved",
-		"a publisher that finds strangers at most addresses blames its provider, and lists them"},
-	[KNOWN_OWN_ADDRESS_LOST] = {"own-address-lost",
-		"a member does not notice a stranger at the address that it has configured as its own"},
-	[KNOWN_ADDRESS_STILL_IN_CARD] = {"address-still-in-card",
-		"a member can miss a stranger at an address that its copy of some card still names"},
-	[KNOWN_CANARIES_BY_FRIENDS] = {"canaries-by-friends",
-		"a member without port 25 depends on friends for its canaries, and keeps a broken relay"},
-	[KNOWN_FORGED_CANARY] = {"forged-canary",
-		"a Byzantine friend that is asked to send a canary uses it to prove a relay that stops mail"},
-	[KNOWN_OWN_RELAY_UNTESTED] = {"own-relay-untested",
-		"no canary tests the member's own relay, so it stays in DNS while it refuses or loses mail"},
-	[KNOWN_RELAYS_NOT_ANSWERED] = {"relays-not-answered",
-		"a domain is proven by relays that the name servers, out of date, do not answer"},
-	[KNOWN_HELD_AFTER_MOVE] = {"held-after-move",
-		"the new home of a domain does not learn of mail that waits at the old home's relays"},
-	[KNOWN_QUEUE_AT_ABSENT_RELAY] = {"queue-at-absent-relay",
-		"a domain is proven by its other relays, while mail waits at one that is cut off"},
+	[EXCUSE_QUEUE_UNSEEN] = "earlier mail waits at a relay that is cut off from the home",
 };
 /* clang-format on */
 
@@ -146,15 +122,6 @@ bool violation(struct world *world, enum rule rule, const char *format, ...)
 	return true;
 }
 
-bool is_known_fault(struct world *world, enum rule rule, enum known_fault fault)
-{
-	if (fault == KNOWN_NONE)
-		return false;
-	world->verdicts->known[rule][fault]++;
-	trace(world, NULL, "known fault %s breaks %s", known_faults[fault].name, rule_name(rule));
-	return true;
-}
-
 /* --- The record --- */
 
 void verdicts_add(struct verdicts *sum, const struct verdicts *part)
@@ -164,8 +131,6 @@ void verdicts_add(struct verdicts *sum, const struct verdicts *part)
 		sum->broken[rule] += part->broken[rule];
 		for (enum excuse excuse = 0; excuse < EXCUSE_COUNT; excuse++)
 			sum->excused[rule][excuse] += part->excused[rule][excuse];
-		for (enum known_fault fault = 0; fault < KNOWN_COUNT; fault++)
-			sum->known[rule][fault] += part->known[rule][fault];
 	}
 }
 
@@ -184,29 +149,11 @@ static void print_rule(const struct verdicts *verdicts, enum rule rule)
 	}
 }
 
-static void print_known_fault(const struct verdicts *verdicts, enum known_fault fault)
-{
-	bool was_met = false;
-
-	printf("%s: %s\n", known_faults[fault].name, known_faults[fault].text);
-	for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
-		if (verdicts->known[rule][fault] == 0)
-			continue;
-		printf("%9" PRIu64 " breaches of %s\n", verdicts->known[rule][fault], rule_name(rule));
-		was_met = true;
-	}
-	if (!was_met)
-		printf("%9d breaches in this run\n", 0);
-}
-
 void verdicts_print(const struct verdicts *verdicts)
 {
 	printf("\n%-20s %9s %6s %8s  (!: more often than judged)\n", "rule", "judged", "broken", "excused");
 	for (enum rule rule = 0; rule < RULE_COUNT; rule++)
 		print_rule(verdicts, rule);
-	printf("\nKnown faults, which are judged but do not fail the run:\n");
-	for (enum known_fault fault = KNOWN_NONE + 1; fault < KNOWN_COUNT; fault++)
-		print_known_fault(verdicts, fault);
 }
 
 bool verdicts_are_complete(const struct verdicts *verdicts)

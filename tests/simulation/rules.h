@@ -4,10 +4,9 @@
  *
  * A check that is always excused passes whatever the core does. So every check goes through rule_applies(),
  * which counts it as judged or as excused, and sabotage.h shows that each rule can break. An excuse says why
- * no design could keep the rule at that moment, or why the simulator cannot tell. Where only today's design
- * cannot, the rule is judged, and its breach is counted as a known fault.
+ * no design could keep the rule at that moment, or why the simulator cannot tell.
  *
- * rules.c has the name and the text of each rule, excuse and known fault.
+ * rules.c has the name and the text of each rule and excuse.
  */
 #pragma once
 
@@ -35,7 +34,6 @@ enum rule {
 	RULE_NAME_HAS_ADDRESS,
 	RULE_RELAY_ACCEPTS,
 	RULE_RELAY_PUBLISHED,
-	RULE_SOME_RELAY_WORKS,
 	RULE_NEWCOMER_ACCEPTED,
 	RULE_NEWCOMER_PUBLISHED,
 	RULE_NO_MINORITY_TAKEOVER,
@@ -89,31 +87,15 @@ enum excuse {
 	EXCUSE_BROKEN_RELAY,
 	EXCUSE_BYZANTINE_RELAY,
 	EXCUSE_ROUTE_HELD,
+	EXCUSE_QUEUE_UNSEEN,
 	EXCUSE_COUNT
-};
-
-/* The ways in which today's design breaks a rule. CHANGELOG.md lists them too. The aim is to have none. */
-enum known_fault {
-	KNOWN_NONE,
-	KNOWN_UNPROBED_ADDRESS,
-	KNOWN_PROBE_DISBELIEVED,
-	KNOWN_OWN_ADDRESS_LOST,
-	KNOWN_ADDRESS_STILL_IN_CARD,
-	KNOWN_CANARIES_BY_FRIENDS,
-	KNOWN_FORGED_CANARY,
-	KNOWN_OWN_RELAY_UNTESTED,
-	KNOWN_RELAYS_NOT_ANSWERED,
-	KNOWN_HELD_AFTER_MOVE,
-	KNOWN_QUEUE_AT_ABSENT_RELAY,
-	KNOWN_COUNT
 };
 
 /* Counts of one seed, or the sum of many. */
 struct verdicts {
 	uint64_t judged[RULE_COUNT];
-	uint64_t broken[RULE_COUNT]; /* of those judged, without the known faults */
+	uint64_t broken[RULE_COUNT]; /* of those judged */
 	uint64_t excused[RULE_COUNT][EXCUSE_COUNT];
-	uint64_t known[RULE_COUNT][KNOWN_COUNT];
 };
 
 /* Returns the rule's static name, such as "broken-leaves". */
@@ -132,13 +114,10 @@ bool rule_fails(struct world *world, enum rule rule, bool holds);
 bool violation(struct world *world, enum rule rule, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
 
-/* Counts a breach of `rule` as expected and returns true, unless `fault` is KNOWN_NONE. */
-bool is_known_fault(struct world *world, enum rule rule, enum known_fault fault);
-
 /* Adds `part` to `sum`. */
 void verdicts_add(struct verdicts *sum, const struct verdicts *part);
 
-/* Prints the table of rules with their excuses, then the table of known faults. */
+/* Prints the table of rules with their excuses. */
 void verdicts_print(const struct verdicts *verdicts);
 
 /* Names each rule that was never judged. Returns false if there is one. */

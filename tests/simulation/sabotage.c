@@ -38,7 +38,7 @@ static bool has_begun(const struct interception *caught)
 
 /* --- Connections and the log --- */
 
-static void dial_a_stranger(struct interception *caught)
+static void dial_outside_the_vpn(struct interception *caught)
 {
 	if (caught->effect->type == EFFECT_DIAL)
 		caught->effect->endpoint.address = internet_address(UNUSED_ADDRESS);
@@ -84,7 +84,7 @@ static struct route_entry *routes_of(const struct interception *caught, unsigned
 	return *count > 0 ? caught->effect->request->route_maps.routes : NULL;
 }
 
-static void route_to_a_stranger(struct interception *caught)
+static void route_outside_the_vpn(struct interception *caught)
 {
 	unsigned count;
 	struct route_entry *routes = routes_of(caught, &count);
@@ -262,13 +262,13 @@ static const struct saboteur {
 	const char *incidents;
 	enum company company;
 } saboteurs[RULE_COUNT] = {
-        [RULE_DIALS_FRIENDS] = {dial_a_stranger, QUIET, FOUNDERS_ONLY},
+        [RULE_DIALS_FRIENDS] = {dial_outside_the_vpn, QUIET, FOUNDERS_ONLY},
         [RULE_FEW_SOCKETS] = {leak_sockets, QUIET, FOUNDERS_ONLY},
         [RULE_WELL_FORMED] = {leave_effects, QUIET, WITH_BYZANTINE},
         [RULE_FEW_LOG_LINES] = {repeat_log_lines, QUIET, FOUNDERS_ONLY},
         [RULE_NO_BUSY_LOOP] = {leave_effects, QUIET, FOUNDERS_ONLY},
         [RULE_NO_LIVELOCK] = {spin, QUIET, FOUNDERS_ONLY},
-        [RULE_ROUTES_TO_FRIENDS] = {route_to_a_stranger, QUIET, FOUNDERS_ONLY},
+        [RULE_ROUTES_TO_FRIENDS] = {route_outside_the_vpn, QUIET, FOUNDERS_ONLY},
         [RULE_SMALL_ROSTER] = {inflate_roster, QUIET, FOUNDERS_ONLY},
         [RULE_KNOWN_POOL] = {rename_zone, QUIET, FOUNDERS_ONLY},
         [RULE_RECORDS_IN_ZONE] = {write_outside_the_zone, QUIET, FOUNDERS_ONLY},
@@ -278,7 +278,6 @@ static const struct saboteur {
         [RULE_NAME_HAS_ADDRESS] = {drop_addresses, QUIET, FOUNDERS_ONLY},
         [RULE_RELAY_ACCEPTS] = {close_routes, QUIET, FOUNDERS_ONLY},
         [RULE_RELAY_PUBLISHED] = {lose_one_relay, QUIET, FOUNDERS_ONLY},
-        [RULE_SOME_RELAY_WORKS] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
         [RULE_NEWCOMER_ACCEPTED] = {close_routes, QUIET, WITH_NEWCOMERS},
         [RULE_NEWCOMER_PUBLISHED] = {lose_one_relay, QUIET, WITH_NEWCOMERS},
         [RULE_NO_MINORITY_TAKEOVER] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},

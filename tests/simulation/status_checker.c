@@ -13,24 +13,26 @@
 
 enum {
 	GREEN_MAX_MS = 15 * MINUTE,
-	MOVE_MS = 7 * HOUR, /* an hour each for the TTL, the lookup and a retry; four on hold (SPEC 8.8) */
+	MOVE_MS = 7 * HOUR, /* an hour each for the TTL, the lookup and a retry; four on hold (SPEC 8.6) */
 };
 
 enum trouble {
-	TROUBLE_STRANGER,
+	TROUBLE_FOREIGN_ADDRESS,
 	TROUBLE_BROKEN_RELAY,
 	TROUBLE_BYZANTINE_RELAY,
 	TROUBLE_DISGUISED_RELAY,
+	TROUBLE_UNPROVEN_RELAY,
 	TROUBLE_NO_ENTRANCE,
 	TROUBLE_QUEUED,
 	TROUBLE_COUNT
 };
 
 static const char *const trouble_texts[TROUBLE_COUNT] = {
-        [TROUBLE_STRANGER] = "bounces at the former address of",
+        [TROUBLE_FOREIGN_ADDRESS] = "bounces at the former address of",
         [TROUBLE_BROKEN_RELAY] = "is refused or discarded by",
         [TROUBLE_BYZANTINE_RELAY] = "is stopped, as canaries are, by",
         [TROUBLE_DISGUISED_RELAY] = "is stopped, unlike canaries, by",
+        [TROUBLE_UNPROVEN_RELAY] = "is sent in vain, by the name servers, to",
         [TROUBLE_NO_ENTRANCE] = "is accepted nowhere for",
         [TROUBLE_QUEUED] = "is stuck in the queue of",
 };
@@ -65,10 +67,32 @@ static void note(struct prospect *prospect, enum trouble trouble, struct culprit
 	prospect->culprits[culprit.node->index][trouble] = culprit;
 }
 
-static enum trouble byzantine_trouble(const struct world *world, const struct node *node)
+/* Tests whether the card that the publisher holds of `node` names the address. */
+static bool card_names_address(const struct node *node, const struct culprit *at)
 {
-	return byzantine_canary_reply(world, node) == CANARY_ARRIVED ? TROUBLE_DISGUISED_RELAY
-	                                                             : TROUBLE_BYZANTINE_RELAY;
+	const struct core *core = at->publisher != NULL ? at->publisher->core : NULL;
+	const struct card *card = core != NULL ? core_view_member(core, node->key).card : NULL;
+
+	return card != NULL && address_compare(&card->public4, &at->address) == 0;
+}
+
+/*
+ * Canaries go to a relay's VPN address. So at an address of a Byzantine machine that its accomplice's card
+ * names, or at a further one, they are the accomplice's to pass.
+ */
+static enum trouble byzantine_trouble(const struct world *world, const struct culprit *at)
+{
+	bool is_further_address = address_compare(&at->address, &at->node->public) != 0;
+
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node->is_byzantine &&
+		        (node == at->node || is_further_address || card_names_address(node, at)) &&
+		        byzantine_canary_reply(world, node) == CANARY_NONE)
+			return TROUBLE_DISGUISED_RELAY;
+	}
+	return TROUBLE_BYZANTINE_RELAY;
 }
 
 /* Notes the trouble at one address. Returns true if a sender's attempt ends there, for better or worse. */
@@ -83,13 +107,13 @@ static bool try_address(
 		if (host == NULL || host->foreign_since_ms == 0)
 			return false;
 		at.node = host->owner;
-		note(prospect, TROUBLE_STRANGER, at);
+		note(prospect, TROUBLE_FOREIGN_ADDRESS, at);
 	} else if (node->is_byzantine) {
 		if (byzantine_defers(world, node)) {
 			prospect->deferring = at;
 			return false;
 		}
-		note(prospect, byzantine_trouble(world, node), at);
+		note(prospect, byzantine_trouble(world, &at), at);
 	} else if (!mta_is_reachable(world, node)) {
 		return false;
 	} else if (mta_loses_mail(world, node, domain)) {
@@ -100,11 +124,23 @@ static bool try_address(
 	return true;
 }
 
+/* Notes an honest relay under the home's name through which no message, and so no canary, can arrive. */
+static void note_unproven(
+        struct world *world, const struct domain *domain, struct culprit at, struct prospect *prospect)
+{
+	at.node = node_at_public(world, &at.address);
+	if (at.node != NULL && !at.node->is_byzantine &&
+	        (node_has_fault(world, at.node, FAULT_MTA_DOWN) ||
+	                !mta_reaches_ingress(world, at.node, domain->home)))
+		note(prospect, TROUBLE_UNPROVEN_RELAY, at);
+}
+
 /* Tries all addresses that the name server of publisher number `index` gives for an MX host. */
 static bool try_host(struct world *world, const struct domain *domain, const char *host, unsigned index,
         struct prospect *prospect)
 {
 	bool ends = strcmp(host, PROVIDER_MX) == 0;
+	bool is_own_name = strncmp(host, key16_text(domain->home->key).text, KEY_POOL_LENGTH) == 0;
 
 	for (unsigned pool = 0; pool < world->pool_count; pool++) {
 		const struct served_zone *zone =
@@ -117,6 +153,8 @@ static bool try_host(struct world *world, const struct domain *domain, const cha
 			struct culprit at = {.publisher = zone->node, .address = addresses.list[i]};
 
 			ends |= try_address(world, domain, at, prospect);
+			if (is_own_name)
+				note_unproven(world, domain, at, prospect);
 		}
 	}
 	return ends;
@@ -153,7 +191,7 @@ static struct prospect find_prospect(struct world *world, const struct domain *d
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && domain->outage_until_ms <= world->now_ms; i++)
 		has_entrance |= try_domain(world, domain, i, &prospect);
 	if (!has_entrance && prospect.deferring.node != NULL)
-		note(&prospect, byzantine_trouble(world, prospect.deferring.node), prospect.deferring);
+		note(&prospect, byzantine_trouble(world, &prospect.deferring), prospect.deferring);
 	else if (!has_entrance)
 		note(&prospect, TROUBLE_NO_ENTRANCE, (struct culprit){.node = domain->home});
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
@@ -179,55 +217,48 @@ static bool is_green(const struct domain *domain)
 	return false;
 }
 
-/* Returns true if senders get an answer for the home's name, but no publisher can keep that up to date. */
-static bool are_all_answers_old(struct world *world, const struct domain *domain)
+/* Returns true if a publisher's beacons may come through Byzantine members only, who can delay them. */
+static bool may_hear_old_news(const struct world *world, const struct node *home)
 {
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		bool heard[WORLD_NODES_MAX] = {false};
+	bool heard[WORLD_NODES_MAX] = {false}, hears_all = true;
 
-		find_heard(world, &world->nodes[i], heard);
-		if (is_healthy(world, &world->nodes[i]) && heard[domain->home->index] &&
-		        pool_server_zone(world, 0, &world->pools[0].servers[i]) != NULL)
-			return false;
-	}
-	return dns_pool_is_up(world) && domain->outage_until_ms <= world->now_ms &&
-	       domain_is_set_up(world, domain) && is_healthy(world, domain->home);
+	find_heard(world, home, heard);
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
+		hears_all &= heard[i] || node_has_fault(world, &world->nodes[i], FAULT_AGENT_DOWN);
+	return world->adversary != NULL && !hears_all;
 }
 
-static enum known_fault explain_green(
-        struct world *world, const struct domain *domain, enum trouble trouble, const struct culprit *culprit)
+/*
+ * "Mail arrives" speaks of the way that a new message takes. It does not say that all earlier ones have
+ * arrived: a home cannot know what waits at a relay that it cannot reach, or at the former home's relays.
+ */
+static enum excuse excuse_green(
+        const struct world *world, const struct domain *domain, enum trouble trouble, const struct node *node)
 {
-	if (trouble == TROUBLE_STRANGER)
-		return explain_unnoticed_stranger(
-		        world, domain->home, internet_host(world, &culprit->address));
-	if (trouble == TROUBLE_BYZANTINE_RELAY && byzantine_forges_canaries(world))
-		return KNOWN_FORGED_CANARY;
-	if (trouble == TROUBLE_NO_ENTRANCE && are_all_answers_old(world, domain))
-		return KNOWN_RELAYS_NOT_ANSWERED;
-	if (trouble == TROUBLE_BROKEN_RELAY && culprit->node == domain->home)
-		return KNOWN_OWN_RELAY_UNTESTED;
-	if (trouble == TROUBLE_QUEUED && domain->old_home != NULL &&
-	        world->now_ms < domain->moved_ms + MOVE_MS)
-		return KNOWN_HELD_AFTER_MOVE;
-	if (trouble == TROUBLE_QUEUED && culprit->node != domain->home &&
-	        !are_connected(world, culprit->node, domain->home))
-		return KNOWN_QUEUE_AT_ABSENT_RELAY;
-	return KNOWN_NONE;
+	if (trouble == TROUBLE_DISGUISED_RELAY) /* it passes the tests, and nothing else */
+		return EXCUSE_BYZANTINE_RELAY;
+	if ((trouble == TROUBLE_FOREIGN_ADDRESS || trouble == TROUBLE_NO_ENTRANCE) &&
+	        may_hear_old_news(world, domain->home))
+		return EXCUSE_NO_GOSSIP;
+	if (trouble != TROUBLE_QUEUED)
+		return EXCUSE_NONE;
+	if (domain->old_home != NULL && world->now_ms < domain->moved_ms + MOVE_MS)
+		return EXCUSE_DOMAIN_MOVED;
+	return node == domain->home || are_connected(world, node, domain->home) ? EXCUSE_NONE
+	                                                                        : EXCUSE_QUEUE_UNSEEN;
 }
 
 static void check_spell(struct world *world, const struct domain *domain, enum trouble trouble,
         const struct culprit *culprit, struct spell *spell)
 {
-	/* No test can tell a relay that passes the tests and nothing else. */
-	enum excuse excuse = trouble == TROUBLE_DISGUISED_RELAY ? EXCUSE_BYZANTINE_RELAY : EXCUSE_NONE;
+	enum excuse excuse = excuse_green(world, domain, trouble, culprit->node);
 
 	spell->troubled_ms += MINUTE;
 	spell->green_ms = is_green(domain) ? spell->green_ms + MINUTE : 0;
 	/* The first sample counts as a minute, but may have been a moment. */
 	if (spell->troubled_ms <= GREEN_MAX_MS + MINUTE || !rule_applies(world, RULE_GREEN_IS_EARNED, excuse))
 		return;
-	if (spell->green_ms > GREEN_MAX_MS + MINUTE &&
-	        !is_known_fault(world, RULE_GREEN_IS_EARNED, explain_green(world, domain, trouble, culprit)))
+	if (spell->green_ms > GREEN_MAX_MS + MINUTE)
 		violation(world, RULE_GREEN_IS_EARNED,
 		        "%s has been proven for %d minutes, while its mail %s %s", domain->name,
 		        (int)(spell->green_ms / MINUTE) - 1, trouble_texts[trouble], culprit->node->name);

@@ -89,8 +89,8 @@ struct served_zone {
 	struct served_record *records; /* private to dns.c */
 	unsigned count;
 	const struct node *node;                     /* whose name server it is */
+	const char *origin;                          /* the name of the pool */
 	uint64_t serial;                             /* 0: the name server has no copy */
-	uint8_t publisher[KEY_SIZE];                 /* from the TXT record _by.POOL */
 	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE]; /* its publisher's first */
 	unsigned dnskey_count;
 	int64_t signed_ms; /* on the world's clock */
@@ -135,7 +135,7 @@ struct node {
 	int64_t fault_until_ms[FAULT_COUNT];
 	struct disk disk, backup;
 	bool has_port25_shut; /* for meshd's outgoing connections, all the time; its MTA has a smarthost */
-	bool has_lost_disk;   /* and has not been healthy since */
+	bool has_lost_disk;   /* or its state, and has not been connected to a friend since */
 	struct socket *sockets[NODE_SOCKETS_MAX];
 	unsigned socket_count;
 	struct address vpn;
@@ -152,7 +152,7 @@ struct node {
 	bool planned_friends[WORLD_NODES_MAX]; /* keys that the two operators have agreed to exchange */
 	bool blocks[WORLD_NODES_MAX];
 	int64_t unblocked_ms;             /* when a block was last lifted */
-	int64_t configured_ms;            /* of the latest change of the configuration */
+	int64_t configured_ms;            /* of the latest change of the configuration, or start of meshd */
 	struct address configured_public; /* lags behind `public` after a change of address */
 
 	/* What meshd has told the operator about each own domain. */
@@ -222,8 +222,10 @@ struct world {
 	uint64_t random_state[STREAM_COUNT];
 	enum stream stream; /* in use now; a timer inherits it from the code that schedules it */
 	int64_t now_ms;
-	int64_t heal_ms; /* all faults end then, and no new ones begin */
-	bool is_mild;    /* see struct simulation_options */
+	int64_t heal_ms;         /* all faults end then, and no new ones begin */
+	int64_t edited_ms;       /* of the latest change of any node's configuration, or loss of its state */
+	int64_t silent_until_ms; /* the latest of all nodes */
+	bool is_mild;            /* see struct simulation_options */
 	bool wants_trace;
 	bool wants_digest;
 	uint64_t digest; /* FNV-1a over every effect of every core */

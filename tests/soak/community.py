@@ -303,8 +303,8 @@ def make_friends(c):
     c.key_lines = {name: c.key_line(name) for name in MEMBERS}
     for name, others in FRIENDSHIPS.items():
         for other in others:
-            c.type(name, f"meshctl friend add '{c.key_lines[other]}'")
-            c.type(other, f"meshctl friend add '{c.key_lines[name]}'")
+            c.type(name, f"meshctl friend add --allow '{c.key_lines[other]}'")
+            c.type(other, f"meshctl friend add --allow '{c.key_lines[name]}'")
     dnssec.turn_on(c, *PUBLISHERS)
 
 

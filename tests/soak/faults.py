@@ -296,7 +296,7 @@ def blocked_friend(c, strike):
     friend = strike.random.choice(community.honest_friends(strike.member))
     c[strike.member].sh(f"meshctl block {friend}")
     yield friend
-    c[strike.member].sh(f"meshctl unblock {friend} && meshctl friend add '{c.key_lines[friend]}'")
+    c[strike.member].sh(f"meshctl unblock {friend} && meshctl friend add --allow '{c.key_lines[friend]}'")
 
 
 def flood(c, strike):

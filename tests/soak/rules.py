@@ -232,7 +232,7 @@ def dns_share(record):
 
 
 def liar_named(record):
-    """SPEC 11.9. The count begins anew when meshd does."""
+    """SPEC 11.6. The count begins anew when meshd does."""
     first = {}  # home: the first of the screens in a row that trust the liar without naming it
     for screen in (each for each in record.screens if each.home in FILTERED_HOMES):
         subject, earlier = f"{screen.home}'s list of relays", first.pop(screen.home, screen)

@@ -178,7 +178,7 @@ class Soak:
             self._mail.send(self.second)
 
     def _confirm_move(self, name):
-        """Does what SPEC 8.8 offers an operator who will not wait four hours for a domain that has moved."""
+        """Does what SPEC 8.6 offers an operator who will not wait four hours for a domain that has moved."""
         c = self._c
         routes = c.ask(name, "routes") or ()
         if any((route["domain"], route["state"]) == (SHOP, "on_hold") for route in routes):

@@ -7,7 +7,9 @@ sandbox.py    namespaces that leave nothing behind; commands, files and waiting
 runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered scenarios
 seed.py       seeds for random tests, from a hash of the code that they test
 touched.py    the tests that a change can affect
+jobs.py       requests and results of `meshd --job`
 smtp.py       SMTP client
+control.py    a scripted control socket
 terminal.py   a program on a pseudo-terminal
 container.py  a mail server in a podman container
 machine.py    one of several Debian hosts in a sandbox

@@ -42,6 +42,11 @@ def agreed(line):
     return re.sub(r"(meshctl setup [\w-]+)(?![\w-]| --)", r"\1 --yes", line)
 
 
+def finding_names(finding):
+    """Returns what a test may call a finding of `status`: "CODE", or "CODE/DETAIL" for one of its cases."""
+    return [finding["code"], f"{finding['code']}/{finding.get('detail', '')}"]
+
+
 class Community(World):
     """`vpn`: see World.add_machine(). `on_command` is called with the arguments and result of type()."""
 
@@ -85,10 +90,10 @@ class Community(World):
         return self[name].sh("meshctl key").splitlines()[0]
 
     def befriend(self, name, *others):
-        """Exchanges key lines between a member and each of the others."""
+        """Exchanges key lines between a member and each of the others. Each may carry the other's mail."""
         for other in others:
-            self.type(name, f"meshctl friend add '{self.key_line(other)}'")
-            self.type(other, f"meshctl friend add '{self.key_line(name)}'")
+            self.type(name, f"meshctl friend add --allow '{self.key_line(other)}'")
+            self.type(other, f"meshctl friend add --allow '{self.key_line(name)}'")
 
     def setup_relay(self, name):
         """Makes the member a relay. If its Postfix has port 25, types the lines that setup prints for it.
@@ -252,7 +257,7 @@ class Community(World):
 
         def find():
             findings = self.findings(name)
-            matching = [finding for finding in findings if finding["code"] == code]
+            matching = [finding for finding in findings if code in finding_names(finding)]
             assert matching, findings
             return matching[0]
 

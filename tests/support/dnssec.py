@@ -110,9 +110,10 @@ def wait_for_keys(community, publishers, count):
 
 
 def turn_on(community, *publishers):
-    """Adds the DS records that the first publisher prints, and waits until all have exchanged keys."""
-    wait_for_step(community, publishers[0], "turn-on")
-    community.add_records(POOL_PARENT, *wait_for_ds(community, publishers[0], len(publishers)))
+    """Adds the DS record that each publisher prints, and waits until all have exchanged keys."""
+    for name in publishers:
+        wait_for_step(community, name, "turn-on")
+    community.add_records(POOL_PARENT, *(wait_for_ds(community, name, 1)[0] for name in publishers))
     wait_for_keys(community, publishers, len(publishers))
     community.registrar.sh("systemctl restart unbound")
 

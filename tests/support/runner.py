@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pytest plugin behind the markers `sandbox` and `ordered`.
+"""The pytest plugin behind the markers `sandbox`, `namespaces` and `ordered`.
 
 A process cannot leave its namespaces, and tests that share running servers must share a process. So each
-module, class or test that carries the marker `sandbox` runs in a forked child, which enters a sandbox and
+module, class or test that carries one of the first two runs in a forked child, which enters a sandbox and
 sends its reports back through a pipe. Fixtures of any scope are set up anew in each child. --jobs children
 run at a time, the longest first. pytest-forked was rejected since it forks for each test, pytest-xdist
 since it reuses its workers.
@@ -27,6 +27,11 @@ _first_failure = {}  # id of an ordered module or class: name of its test that f
 def _marked_node(item, name):
     """Returns the test, class or module nearest to `item` that has this marker, and the marker."""
     return next(item.iter_markers_with_node(name), (None, None))
+
+
+def _sandbox_of(item):
+    """Like _marked_node(), for either marker that asks for a sandbox."""
+    return _marked_node(item, "sandbox" if item.get_closest_marker("sandbox") else "namespaces")
 
 
 # --- ordered scenarios ---
@@ -143,7 +148,7 @@ class _Child:
 
 
 def _expected_seconds(items):
-    return items[0].get_closest_marker("sandbox").kwargs.get("seconds", DEFAULT_SECONDS)
+    return _sandbox_of(items[0])[1].kwargs.get("seconds", DEFAULT_SECONDS)
 
 
 def _run_sandboxes(session, groups):
@@ -164,12 +169,13 @@ def _run_sandboxes(session, groups):
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtestloop(session):
     """Runs the sandboxes, then the other tests in this process. Without a sandbox, pytest's loop runs."""
-    if session.config.option.collectonly or session.testsfailed or os.geteuid() != 0:
+    if session.config.option.collectonly or session.testsfailed:
         return None
     groups, others = {}, []
     for item in session.items:
-        node, _ = _marked_node(item, "sandbox")
-        (groups.setdefault(node.nodeid, []) if node else others).append(item)
+        node, marker = _sandbox_of(item)
+        can_run = node and (os.geteuid() == 0 or marker.name == "namespaces")
+        (groups.setdefault(node.nodeid, []) if can_run else others).append(item)
     if not groups:
         return None
     _run_sandboxes(session, groups.values())

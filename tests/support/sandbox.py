@@ -4,6 +4,9 @@
 The first process of the PID namespace is ours. When it ends, for whatever reason, the kernel kills all
 other processes there, and networks, mounts and files go with them. So no test has to clean up.
 
+Without root there is a user namespace too, whose only user is root. That serves the tests with the marker
+`namespaces`, which need a network of their own, but neither a second user nor overlay().
+
 The host's files stay visible and writable: cover a directory with overlay() or tmpfs() before writing
 to it, or use machine.Machine, which does so.
 """
@@ -19,7 +22,9 @@ WAIT_SECONDS = 120  # default limit of wait_until(); generous, since it only mat
 COMMAND_SECONDS = 300
 
 _NEW_NAMESPACES = 0x20000000 | 0x00020000 | 0x40000000 | 0x04000000  # CLONE_NEWPID, NEWNS, NEWNET, NEWUTS
+_NEW_USER_NAMESPACE = 0x10000000
 _PR_SET_PDEATHSIG = 1
+_ETC_FILES = "alternatives group hosts iproute2 ld.so.cache nsswitch.conf passwd protocols ssl/openssl.cnf"
 _libc = ctypes.CDLL(None, use_errno=True)
 _diagnostics = []
 
@@ -28,12 +33,14 @@ _diagnostics = []
 
 
 def enter():
-    """Continues the program in a new sandbox. Needs root, and a process without threads.
+    """Continues the program in a new sandbox. Needs a process without threads.
 
     Returns in a grandchild. The calling process waits, and exits with the grandchild's status; killing
     it ends the sandbox. The result is the host's process id of the sandbox's first process, for nsenter.
     """
     caller = os.getpid()
+    if os.geteuid() != 0:
+        _become_root_in_user_namespace()
     if _libc.unshare(_NEW_NAMESPACES) != 0:
         raise OSError(ctypes.get_errno(), "cannot create namespaces")
     if first := os.fork():
@@ -57,6 +64,15 @@ def enter():
     run("ip", "link", "set", "lo", "up")
     os.mkdir(SCRATCH)
     return first
+
+
+def _become_root_in_user_namespace():
+    maps = {"setgroups": "deny", "uid_map": f"0 {os.geteuid()} 1", "gid_map": f"0 {os.getegid()} 1"}
+    if _libc.unshare(_NEW_USER_NAMESPACE) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a user namespace: allow them, or run this as root")
+    for name, text in maps.items():
+        with open(f"/proc/self/{name}", "w", encoding="ascii") as file:
+            file.write(text)
 
 
 def die_with_parent():
@@ -96,6 +112,16 @@ def tmpfs(*paths):
     _assert_inside()
     for path in paths:
         run("mount", "-t", "tmpfs", "-o", "mode=0755", "sandbox", path)
+
+
+def minimal_etc():
+    """Covers /etc with a writable one that has only what our programs and the usual tools need."""
+    _assert_inside()
+    copy = f"{SCRATCH}/minimal-etc"
+    os.mkdir(copy)
+    present = [name for name in _ETC_FILES.split() if os.path.exists(f"/etc/{name}")]
+    run("cp", "-RH", "--parents", *present, copy, cwd="/etc")
+    run("mount", "--bind", copy, "/etc")
 
 
 def add_addresses(*addresses):

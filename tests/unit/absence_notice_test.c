@@ -58,7 +58,7 @@ static void a_dead_relay_is_not_waited_for(void **state)
 	expect(NOTICE_AWAY, 0, 1);
 }
 
-/* SPEC 8.17 */
+/* SPEC 8.14 */
 static void new_addresses_and_outages_do_not_buy_more_notices(void **state)
 {
 	static const char *const addresses[] = {"a@victim.test", "", "b@victim.test", "c@victim.test"};
@@ -83,7 +83,7 @@ static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
 	expect(NOTICE_AWAY, 0, 0);
 }
 
-/* SPEC 8.17 */
+/* SPEC 8.14 */
 static void mail_that_nears_its_end_is_announced_once(void **state)
 {
 	(void)state;

@@ -38,16 +38,16 @@ static void many_sources_do_not_reset_a_busy_one(void **state)
 	assert_false(admit(&limit, NOW_MS, 0));
 }
 
-static void all_sources_share_a_window(void **state)
+static void all_sources_share_a_rate(void **state)
 {
 	struct accept_limit limit = {.source_count = 0};
 
 	(void)state;
-	for (unsigned i = 0; i < ACCEPT_WINDOW_MAX; i++)
+	for (unsigned i = 0; i < ACCEPT_ANY_BURST; i++)
 		assert_true(accept_limit_admit_any(&limit, NOW_MS));
-	assert_false(accept_limit_admit_any(&limit, NOW_MS + ACCEPT_WINDOW_MS - 1));
-	assert_true(accept_limit_admit_any(&limit, NOW_MS + ACCEPT_WINDOW_MS));
+	assert_false(accept_limit_admit_any(&limit, NOW_MS + ACCEPT_ANY_INTERVAL_MS - 1));
+	assert_true(accept_limit_admit_any(&limit, NOW_MS + ACCEPT_ANY_INTERVAL_MS));
 }
 
 UNIT_MAIN(T(a_source_has_a_burst_and_then_a_rate), T(many_sources_do_not_reset_a_busy_one),
-        T(all_sources_share_a_window))
+        T(all_sources_share_a_rate))

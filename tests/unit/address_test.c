@@ -46,7 +46,7 @@ static void ipv4_sorts_before_ipv6(void **state)
 	}
 }
 
-/* SPEC 3.8 */
+/* SPEC 3.2 */
 static void classifies_addresses_at_the_edges_of_each_range(void **state)
 {
 	enum kind { LOOPBACK, UNUSABLE, PRIVATE, GLOBAL };

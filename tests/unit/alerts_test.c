@@ -5,7 +5,7 @@
 #include "tests/unit/fixtures.h"
 
 enum { DELAY_MS = ALERT_DELAY_S * 1000 };
-enum sent { NOTHING, ALERT, RECOVERY };
+enum sent { NOTHING = -1, ALERT = ALERT_FIRING, RECOVERY = ALERT_RESOLVED, TEST_ALERT = ALERT_TEST };
 
 static struct person luz;
 static struct members members;
@@ -18,6 +18,20 @@ static struct warnings warnings;
 static struct effect stored;   /* the latest EFFECT_PERSIST */
 static unsigned subject_count; /* of the latest job */
 
+static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	return alerts_prepare(&alerts, &ctx, &checks, request);
+}
+
+static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	alerts_on_result(&alerts, &ctx, result);
+	return seen->failures == 0;
+}
+
 static int setup(void **state)
 {
 	struct settings settings;
@@ -26,6 +40,7 @@ static int setup(void **state)
 	person_init(&luz, 'l', "luz");
 	settings = settings_of(&luz);
 	strcpy(settings.alert_to, "luz@other.test");
+	node_hooks[JOB_ALERT] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &luz, &settings);
 	ctx.started_ms = ctx.now.mono_ms;
 	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_PROVEN};
@@ -33,6 +48,7 @@ static int setup(void **state)
 	checks = (struct path_checks){.list = domains, .count = 2};
 	warnings = (struct warnings){.list = &warning};
 	stored = (struct effect){.length = 0};
+	strcpy(alerts.proven.to, settings.alert_to);
 	return 0;
 }
 
@@ -52,11 +68,10 @@ static enum sent take_effects(enum job_error error)
 	struct effect effect;
 
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_JOB) {
-			sent = effect.request->alert.is_recovery ? RECOVERY : ALERT;
+		if (effect_is_job(&effect, JOB_ALERT)) {
+			sent = (enum sent)effect.request->alert.kind;
 			subject_count = effect.request->alert.subjects.count;
-			alerts_on_result(
-			        &alerts, &ctx, &(struct job_result){.id = effect.id, .error = error});
+			tasks_on_result(&ctx, &(struct job_result){.id = effect.id, .error = error});
 		}
 		if (effect.type == EFFECT_PERSIST) {
 			effect_fini(&stored);
@@ -73,6 +88,7 @@ static enum sent run_after(int64_t ms, enum job_error error)
 	ctx.now.mono_ms += ms;
 	ctx.now.wall_ms += ms;
 	alerts_run(&alerts, &ctx, &checks, &warnings);
+	tasks_run(&ctx);
 	return take_effects(error);
 }
 
@@ -94,6 +110,7 @@ static void restart(void)
 {
 	alerts_fini(&alerts);
 	alerts_restore(&alerts, bytes_of(stored.data, stored.length));
+	strcpy(alerts.proven.to, ctx.settings->alert_to);
 	ctx.started_ms = ctx.now.mono_ms;
 	domains[0].state = EVIDENCE_UNTESTED;
 	warnings.count = 0;
@@ -108,7 +125,8 @@ static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
 	assert_int_equal(run_after(1000, JOB_OK), ALERT);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	domains[0].state = EVIDENCE_PROVEN;
-	assert_int_equal(run_after(0, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	assert_int_equal(stored.length, 0);
 }
@@ -151,9 +169,9 @@ static void an_alert_that_could_not_be_sent_is_retried_with_back_off(void **stat
 	(void)state;
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_ERROR_FAILED), ALERT);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), NOTHING);
-	assert_int_equal(run_after(ALERT_RETRY_FIRST_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_OK), NOTHING);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_OK), ALERT);
 }
 
 static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
@@ -168,7 +186,8 @@ static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	domains[0].state = EVIDENCE_PROVEN;
-	assert_int_equal(run_after(0, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 }
 
 static void a_restart_is_no_recovery(void **state)
@@ -181,9 +200,35 @@ static void a_restart_is_no_recovery(void **state)
 	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), RECOVERY);
 }
 
+static void a_new_destination_is_tested_once_whatever_restarts(void **state)
+{
+	(void)state;
+	strcpy(alerts.proven.command, "/bin/former");
+	assert_int_equal(run_after(0, JOB_OK), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	alerts_fini(&alerts);
+	alerts_restore_destination(&alerts, bytes_of(stored.data, stored.length));
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void tests_follow_a_failed_alert_until_one_is_sent(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	domains[0].state = EVIDENCE_PROVEN;
+	warning.code = FINDING_ALERT_NOT_SENT;
+	warnings.count = 1;
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
         TEST(a_short_fault_is_not_sent_nor_is_an_untested_domain), TEST(a_warning_is_sent_if_it_needs_action),
         TEST(subjects_that_fail_together_share_one_alert),
         TEST(an_alert_that_could_not_be_sent_is_retried_with_back_off),
-        TEST(restarts_neither_postpone_an_alert_nor_repeat_it), TEST(a_restart_is_no_recovery))
+        TEST(restarts_neither_postpone_an_alert_nor_repeat_it), TEST(a_restart_is_no_recovery),
+        TEST(a_new_destination_is_tested_once_whatever_restarts),
+        TEST(tests_follow_a_failed_alert_until_one_is_sent))

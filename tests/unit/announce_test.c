@@ -113,18 +113,19 @@ static void a_large_community_slows_no_relays_beacon(void **state)
 	assert_false(signs_beacon_after(120000));
 }
 
-/* The only publisher restarts, and has attested no relay yet. */
-static void our_own_mta_stays_selected_for_two_minutes(void **state)
+/* SPEC 9.8 */
+static void we_select_ourselves_while_we_relay(void **state)
 {
 	(void)state;
-	assert_false(selects_own_mta());
-	inputs.is_reached = true;
-	run_after(1000);
-	inputs.is_reached = false;
-	run_after(119999);
+	settings.relay = true;
+	reload();
 	assert_true(selects_own_mta());
-	assert_int_equal(announce_deadline(&announce, &ctx, &members, &inputs), ctx.now.mono_ms + 1);
-	run_after(1);
+	settings.relay = false;
+	reload();
+	assert_false(selects_own_mta());
+	settings.relay = true;
+	settings.public4.length = 0;
+	reload();
 	assert_false(selects_own_mta());
 }
 
@@ -143,7 +144,7 @@ static void domains_that_do_not_fit_are_logged(void **state)
 	assert_true(domains_contain(members.self->card.domains, domains[5000].text));
 }
 
-/* SPEC 4.8 */
+/* SPEC 4.3 */
 static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 {
 	(void)state;
@@ -161,5 +162,5 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
         CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
-        CASE(a_large_community_slows_no_relays_beacon), CASE(our_own_mta_stays_selected_for_two_minutes),
+        CASE(a_large_community_slows_no_relays_beacon), CASE(we_select_ourselves_while_we_relay),
         CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone))

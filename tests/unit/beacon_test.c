@@ -6,7 +6,7 @@
 #include "proto/wire/beacon.h"
 #include "tests/unit/vectors.h"
 
-/* The beacon of ana, from SPEC 14. It attests luz at 203.0.113.21, whose home it cannot reach. */
+/* The beacon of ana, from SPEC 14. It has reached luz at 203.0.113.21. */
 static struct vector vector;
 static uint8_t key[KEY_SIZE], secret[SECRET_KEY_SIZE];
 static struct beacon ana;
@@ -26,13 +26,13 @@ static int load_vector(void **state)
 static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 {
 	const struct address address = {ADDRESS_V4_BYTES, {203, 0, 113, 21}};
-	uint8_t attestation[ATTESTATION_SIZE], *document;
+	uint8_t entry[REACHED_ENTRY_SIZE], *document;
 	size_t length;
 
 	(void)state;
 	assert_true(ana.mail_up && !ana.draining);
-	attestation_entry(ana.unreachable.data, &address, attestation);
-	assert_true(bytes_equal(ana.attested, bytes_of(attestation, sizeof attestation)));
+	reached_entry(ana.reached.data, &address, entry);
+	assert_true(bytes_equal(ana.reached, bytes_of(entry, sizeof entry)));
 
 	assert_int_equal(beacon_sign(&ana, secret, &document, &length), RESULT_OK);
 	assert_true(bytes_equal(bytes_of(document, length), vector_bytes(&vector)));
@@ -41,34 +41,27 @@ static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 
 static void a_partial_entry_in_a_set_is_rejected(void **state)
 {
-	struct beacon beacons[] = {ana, ana, ana}, decoded;
+	struct beacon decoded;
 	uint8_t *document;
 	size_t length;
 
 	(void)state;
-	beacons[0].unreachable.length--;
-	beacons[1].attested.length--;
-	beacons[2].heard.length--;
-	for (size_t i = 0; i < ARRAY_COUNT(beacons); i++) {
-		assert_int_equal(beacon_sign(&beacons[i], secret, &document, &length), RESULT_OK);
-		assert_int_equal(
-		        beacon_decode(bytes_of(document, length), false, &decoded), RESULT_MALFORMED);
-		free(document);
-	}
+	ana.reached.length--;
+	assert_int_equal(beacon_sign(&ana, secret, &document, &length), RESULT_OK);
+	assert_int_equal(beacon_decode(bytes_of(document, length), false, &decoded), RESULT_MALFORMED);
+	free(document);
 }
 
 static void every_field_but_seq_makes_a_difference(void **state)
 {
-	struct beacon previous[] = {ana, ana, ana, ana, ana, ana, ana};
+	struct beacon previous[] = {ana, ana, ana, ana, ana};
 
 	(void)state;
 	previous[0].seq--;
 	previous[1].key = NULL;
 	previous[2].mail_up = false;
 	previous[3].draining = true;
-	previous[4].unreachable.length = 0;
-	previous[5].attested.length = 0;
-	previous[6].heard.length = 0;
+	previous[4].reached.length = 0;
 	for (size_t i = 0; i < ARRAY_COUNT(previous); i++)
 		assert_int_equal(beacon_differs(&previous[i], &ana), i > 0);
 }

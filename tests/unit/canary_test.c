@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canaries between real cores (SPEC 11.5 to 11.9): luz's relays are ana and eva.
+ * Canaries, and the member's decision, between real cores (SPEC 11.4 to 11.6): luz's relays are ana and eva.
  */
-#include "proto/canary/published_list.h"
 #include "proto/core_state.h"
 #include "tests/unit/cluster.h"
 #include "tests/unit/unit.h"
 
-enum { DETECTION_S = 250 + 90, WITHDRAWAL_MAX_S = 14 * 60 };
+enum { DETECTION_S = 250 + 60 };
 
 static struct node *const luz = &cluster.nodes[LUZ];
 static struct node *const ana = &cluster.nodes[ANA];
@@ -30,7 +29,8 @@ static bool is_published(const struct node *relay)
 {
 	const struct card *card = core_view_member(ana->core, luz->person.key).card;
 
-	return sorted_set_contains(card->published, KEY16_SIZE, relay->person.key, KEY16_SIZE);
+	return sorted_set_contains(card->selected, KEY16_SIZE, relay->person.key, KEY16_SIZE) &&
+	       !sorted_set_contains(card->left_out, KEY16_SIZE, relay->person.key, KEY16_SIZE);
 }
 
 static enum finding_code diagnosis(void)
@@ -47,60 +47,19 @@ static void each_relay_is_proven_by_a_canary_to_the_domain(void **state)
 	assert_int_equal(diagnosis(), FINDING_NONE);
 }
 
-static void a_relay_that_refuses_is_withdrawn_and_both_hear_why(void **state)
+static void a_relay_that_refuses_is_withdrawn_and_returns(void **state)
 {
 	(void)state;
 	eva->canary_fault = CANARY_REFUSED;
 	cluster_wait(DETECTION_S);
 	assert_true(is_published(ana) && !is_published(eva));
-	assert_int_equal(health_of(eva).exclusion, EXCLUSION_NOT_LISTED);
 	assert_int_equal(diagnosis(), FINDING_NONE);
-	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->reason, "refused by eva");
-	assert_string_equal(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE)->reason, "refused by eva");
-	assert_int_not_equal(eva->events[EVENT_CANARY_NOT_ACCEPTED], 0);
+	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->reason.text, "refused by eva");
 
 	eva->canary_fault = CANARY_NONE;
 	cluster_wait(DETECTION_S);
 	assert_true(is_published(eva));
 	assert_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
-	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
-}
-
-/* SPEC 11.5 */
-static void a_relay_that_gets_no_connection_is_not_sent_to_its_log(void **state)
-{
-	(void)state;
-	eva->canary_fault = CANARY_UNREACHABLE;
-	cluster_run(150);
-	assert_non_null(cluster_warning(EVA, FINDING_CANARIES_CANNOT_CONNECT));
-	assert_null(cluster_warning(EVA, FINDING_CANARIES_FAIL_HERE));
-}
-
-/* SPEC 11.7 */
-static void a_broken_relay_is_tested_at_once_at_a_new_address(void **state)
-{
-	(void)state;
-	eva->canary_fault = CANARY_REFUSED;
-	cluster_wait(WITHDRAWAL_MAX_S);
-	assert_false(is_published(eva));
-	eva->canary_fault = CANARY_NONE;
-	eva->settings.public4.bytes[3] += 100;
-	cluster_configure(EVA);
-	cluster_wait(15);
-	assert_true(is_published(eva));
-}
-
-static void a_relay_whose_mta_was_down_does_not_blame_its_firewall(void **state)
-{
-	(void)state;
-	eva->mta_is_down = true;
-	cluster_run(150);
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
-	luz->is_offline = true; /* so that no new verdict comes */
-	eva->mta_is_down = false;
-	cluster_run(10);
-	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
-	assert_null(cluster_warning(EVA, FINDING_CANARIES_CANNOT_CONNECT));
 }
 
 static void a_canary_counts_only_under_its_relays_certificate(void **state)
@@ -125,18 +84,6 @@ static void a_flood_of_made_up_and_old_tokens_withdraws_no_relay(void **state)
 	assert_int_equal(cluster.arrived.canary_count, 2 * CANARY_ARRIVALS_PER_RELAY);
 }
 
-static void greylisting_is_waited_for_but_not_for_ever(void **state)
-{
-	(void)state;
-	eva->canary_fault = CANARY_DEFERRED;
-	cluster_run(6 * 60);
-	assert_true(is_published(eva));
-	assert_int_equal(diagnosis(), FINDING_CANARY_PENDING);
-	assert_false(canary_monitor_is_busy(&luz->core->canaries));
-	cluster_wait(WITHDRAWAL_MAX_S - 250 - 6 * 60);
-	assert_false(is_published(eva));
-}
-
 static void a_withdrawn_relay_is_red_while_a_name_server_still_has_it(void **state)
 {
 	(void)state;
@@ -156,77 +103,6 @@ static void if_all_relays_fail_all_stay_and_the_status_is_red(void **state)
 	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
 }
 
-/* SPEC 11.8 */
-static void a_relay_that_bounces_mail_does_not_return_when_the_other_is_down(void **state)
-{
-	(void)state;
-	eva->canary_fault = CANARY_REFUSED;
-	cluster_run(90);
-	ana->mta_is_down = true;
-	cluster_run(150);
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_BROKEN);
-	assert_true(is_published(ana) && !is_published(eva));
-}
-
-static void a_relay_that_refuses_only_us_stays_when_the_other_is_down(void **state)
-{
-	(void)state;
-	ana->blocklisted = luz;
-	eva->is_offline = eva->mta_is_down = true;
-	cluster_run(DETECTION_S);
-	assert_true(is_published(ana));
-}
-
-static void one_friend_alone_cannot_have_a_relay_withdrawn(void **state)
-{
-	(void)state;
-	luz->is_port25_shut = true;
-	cluster_run(60);
-	eva->canary_fault = CANARY_REFUSED;
-	cluster_wait(WITHDRAWAL_MAX_S);
-	assert_true(is_published(eva));
-	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
-	assert_memory_equal(cluster_view(LUZ).domains[0].diagnosis.witness, ana->person.key, KEY_SIZE);
-}
-
-static void a_relay_that_nobody_can_test_is_published_as_untested(void **state)
-{
-	(void)state;
-	luz->is_port25_shut = ana->is_port25_shut = true;
-	cluster_start();
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN); /* by eva */
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_UNTESTED);
-	assert_true(is_published(eva));
-	assert_int_equal(diagnosis(), FINDING_CANARY_UNSENT);
-}
-
-static void without_any_port_25_the_mx_can_still_be_set(void **state)
-{
-	(void)state;
-	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
-	luz->is_port25_shut = ana->is_port25_shut = eva->is_port25_shut = true;
-	cluster_start();
-	assert_true(is_published(ana) && is_published(eva));
-	assert_int_equal(diagnosis(), FINDING_MX_ELSEWHERE);
-	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
-	cluster_run(60);
-	assert_int_equal(diagnosis(), FINDING_CANARY_UNSENT);
-}
-
-/* SPEC 11.8 */
-static void one_lost_report_does_not_withdraw_a_relay_that_nobody_can_test(void **state)
-{
-	const struct context ctx = {.now.mono_ms = 60000};
-	struct trial trial = {.retries = 0};
-
-	(void)state;
-	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNSENT}, 1);
-	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNREPORTED}, 30000);
-	assert_int_equal(standing_of(&trial), STANDING_TRUSTED);
-	trial_fail(&trial, &ctx, &(struct canary_failure){.outcome = CANARY_UNREPORTED}, 59000);
-	assert_int_equal(standing_of(&trial), STANDING_NEW);
-}
-
 static void nothing_is_withdrawn_while_our_own_server_is_down(void **state)
 {
 	unsigned sent;
@@ -236,22 +112,9 @@ static void nothing_is_withdrawn_while_our_own_server_is_down(void **state)
 	cluster_wait(30);
 	sent = cluster.canary_count;
 	eva->canary_fault = CANARY_ACCEPTED;
-	cluster_wait(WITHDRAWAL_MAX_S);
+	cluster_wait(DETECTION_S);
 	assert_true(is_published(eva));
 	assert_int_equal(cluster.canary_count, sent);
-}
-
-static void the_mx_is_asked_for_only_after_the_path_is_proven(void **state)
-{
-	(void)state;
-	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
-	ana->canary_fault = eva->canary_fault = CANARY_ACCEPTED;
-	cluster_start();
-	assert_string_equal(cluster.canary_domain, cluster_mx(0, LUZ, "").host);
-	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
-	ana->canary_fault = eva->canary_fault = CANARY_NONE;
-	cluster_run(10);
-	assert_int_equal(diagnosis(), FINDING_MX_ELSEWHERE);
 }
 
 static void without_a_store_the_list_of_the_last_card_is_adopted(void **state)
@@ -263,39 +126,6 @@ static void without_a_store_the_list_of_the_last_card_is_adopted(void **state)
 	cluster_restart(LUZ);
 	cluster_wait(60);
 	assert_true(is_published(ana) && !is_published(eva));
-}
-
-static void a_relay_that_stops_serving_loses_its_adopted_place(void **state)
-{
-	(void)state;
-	cluster_restart(LUZ);
-	cluster_wait(60);
-	eva->canary_fault = CANARY_REFUSED;
-	cluster_run(90);
-	assert_false(is_published(eva));
-	eva->settings.relay = false;
-	cluster_configure(EVA);
-	cluster_wait(10);
-	eva->settings.relay = true;
-	cluster_configure(EVA);
-	cluster_wait(15);
-	assert_int_equal(health_of(eva).exclusion, EXCLUSION_NOT_LISTED);
-}
-
-/* SPEC 11.6 */
-static void a_friend_that_sends_no_canaries_gets_no_turn(void **state)
-{
-	const struct core *core = luz->core;
-
-	(void)state;
-	for (unsigned i = 0; i < core->peers.count; i++)
-		core->peers.list[i]->session.hello.features &= ~(UINT64_C(1) << MESSAGE_CANARY_REQUEST);
-	cluster_run(300);
-	for (unsigned step = 0; step < 60; step++) {
-		cluster_run(20);
-		assert_memory_equal(
-		        core->canaries.relays[0].attempt.failure.sender, luz->person.key, KEY_SIZE);
-	}
 }
 
 static void a_relay_that_brings_only_canaries_is_named(void **state)
@@ -315,47 +145,107 @@ static void a_relay_that_brings_only_canaries_is_named(void **state)
 	assert_true(core_view_member(luz->core, eva->person.key).brings_no_mail);
 }
 
-/* SPEC 11.6 */
-static void a_friend_can_have_us_write_only_to_its_own_relays_and_domains(void **state)
+/* SPEC 11.5 */
+static void a_relay_whose_queue_is_stuck_stays_out(void **state)
 {
-	struct core *core = ana->core;
-	struct canary canary = {.outcome = CANARY_NONE};
-
 	(void)state;
-	memcpy(canary.member, luz->person.key, KEY_SIZE);
-	memcpy(canary.relay, cluster.nodes[PAZ].person.key, KEY_SIZE);
-	assert_false(
-	        canary_sender_start(&core->canary_sender, &core->ctx, &core->members, &canary, "luz.test"));
-	memcpy(canary.relay, eva->person.key, KEY_SIZE);
-	assert_false(
-	        canary_sender_start(&core->canary_sender, &core->ctx, &core->members, &canary, "eva.test"));
-	for (unsigned i = 0; i < 5; i++)
-		assert_int_equal(canary_sender_start(&core->canary_sender, &core->ctx, &core->members,
-		                         &canary, "luz.test"),
-		        i < 4);
+	eva->queue_is_stuck = true;
+	cluster_wait(2 * DETECTION_S);
+	for (unsigned i = 0; i < 10; i++) {
+		assert_false(is_published(eva));
+		cluster_run(30);
+	}
+}
+
+static void our_own_relay_is_tested_too(void **state)
+{
+	(void)state;
+	luz->settings.relay = true;
+	cluster_configure(LUZ);
+	cluster_wait(10);
+	assert_int_equal(health_of(luz).evidence.state, EVIDENCE_PROVEN);
+	assert_true(is_published(luz));
+	luz->canary_fault = CANARY_REFUSED;
+	cluster_wait(DETECTION_S);
+	assert_false(is_published(luz));
+}
+
+static void before_the_mx_is_set_all_relays_are_listed_untested(void **state)
+{
+	(void)state;
+	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
+	cluster_start();
+	assert_int_equal(cluster.canary_count, 0);
+	assert_true(is_published(ana) && is_published(eva));
+	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_REACHABILITY].state, EVIDENCE_UNTESTED);
+	assert_int_equal(diagnosis(), FINDING_MX_ELSEWHERE);
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	cluster_run(15);
+	assert_int_equal(diagnosis(), FINDING_NONE);
+}
+
+/* SPEC 11.6 */
+static void a_dead_relay_is_left_out_within_50_seconds(void **state)
+{
+	(void)state;
+	eva->is_offline = true;
+	cluster_wait(29);
+	assert_true(is_published(eva));
+	cluster_wait(22);
+	assert_false(is_published(eva));
+	assert_int_equal(health_of(eva).decision.standing, STANDING_NO_SESSION);
+}
+
+static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **state)
+{
+	(void)state;
+	eva->settings.drain = true;
+	cluster_configure(EVA);
+	cluster_wait(3);
+	assert_false(is_published(eva));
+	cluster_run(20);
+	assert_int_equal(health_of(eva).decision.standing, STANDING_DRAINING);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+}
+
+static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
+{
+	(void)state;
+	eva->mta_is_down = true;
+	cluster_run(3);
+	assert_false(is_published(eva));
+	assert_int_equal(health_of(eva).decision.standing, STANDING_MTA_DOWN);
 }
 
 /*
- * Each character is a relay's standing: Trusted, New, Closed, Suspect, Harmful. "-": it is left out.
- * SPEC 11.8
+ * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Was left out, Not serving.
+ * "-": it is left out. SPEC 11.6
  */
-static void the_list_always_has_half_of_the_relays(void **state)
+static void failing_relays_are_left_out_only_if_half_remain(void **state)
 {
-	static const char *const cases[][2] = {{"TH", "T-"}, {"TN", "T-"}, {"NN", "NN"}, {"NH", "N-"},
-	        {"HC", "-C"}, {"SC", "SC"}, {"TS", "T-"}, {"HH", "HH"}, {"HHC", "H-C"}, {"H", "H"},
-	        {"TNN", "TNN"}, {"THC", "T-C"}, {"THH", "TH-"}, {"TTHH", "TT--"}, {"HHTCN", "--TCN"}};
+	static const char *const cases[][2] = {{"G", "G"}, {"C", "C"}, {"GC", "G-"}, {"DU", "DU"},
+	        {"GGM", "GG-"}, {"GUC", "GUC"}, {"GDGW", "G-G-"}, {"N", "-"}, {"GNNC", "G---"}, {"NC", "-C"},
+	        {"GNCC", "G-CC"}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-		static const char initials[] = "TNCSH";
-		struct candidate candidates[CARD_SELECTED_MAX];
+		struct relay_evidence evidence[CARD_SELECTED_MAX];
+		struct relay_decision decisions[CARD_SELECTED_MAX];
 		unsigned count = (unsigned)strlen(cases[i][0]);
 
+		for (unsigned k = 0; k < count; k++) {
+			char letter = cases[i][0][k];
+
+			evidence[k] = (struct relay_evidence){.is_serving = letter != 'N',
+			        .is_draining = letter == 'D',
+			        .has_no_session = letter == 'U',
+			        .is_mta_down = letter == 'M',
+			        .fails_canaries = letter == 'C',
+			        .was_left_out = letter == 'W'};
+		}
+		relays_decide(evidence, count, decisions);
 		for (unsigned k = 0; k < count; k++)
-			candidates[k].standing = (enum standing)(strchr(initials, cases[i][0][k]) - initials);
-		published_list_choose(candidates, count);
-		for (unsigned k = 0; k < count; k++)
-			assert_int_equal(candidates[k].is_listed, cases[i][1][k] != '-');
+			assert_int_equal(decisions[k].is_left_out, cases[i][1][k] == '-');
 	}
 }
 
@@ -373,27 +263,18 @@ static void the_token_is_found_at_the_start_of_any_line(void **state)
 	assert_false(canary_find_token(text_bytes("mesh-canary 000102030405060708090a0b0c0d0e0"), token));
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_friend_that_sends_no_canaries_gets_no_turn),
-        CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
-        CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_both_hear_why),
-        CLUSTER_TEST(a_relay_that_gets_no_connection_is_not_sent_to_its_log),
-        CLUSTER_TEST(a_broken_relay_is_tested_at_once_at_a_new_address),
-        CLUSTER_TEST(a_relay_whose_mta_was_down_does_not_blame_its_firewall),
+UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
+        CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_returns),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
         CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
-        CLUSTER_TEST(greylisting_is_waited_for_but_not_for_ever),
         CLUSTER_TEST(a_withdrawn_relay_is_red_while_a_name_server_still_has_it),
         CLUSTER_TEST(if_all_relays_fail_all_stay_and_the_status_is_red),
-        CLUSTER_TEST(a_relay_that_bounces_mail_does_not_return_when_the_other_is_down),
-        CLUSTER_TEST(a_relay_that_refuses_only_us_stays_when_the_other_is_down),
-        CLUSTER_TEST(one_friend_alone_cannot_have_a_relay_withdrawn),
-        STOPPED_CLUSTER_TEST(a_relay_that_nobody_can_test_is_published_as_untested),
-        STOPPED_CLUSTER_TEST(without_any_port_25_the_mx_can_still_be_set),
-        cmocka_unit_test(one_lost_report_does_not_withdraw_a_relay_that_nobody_can_test),
         CLUSTER_TEST(nothing_is_withdrawn_while_our_own_server_is_down),
-        STOPPED_CLUSTER_TEST(the_mx_is_asked_for_only_after_the_path_is_proven),
         CLUSTER_TEST(without_a_store_the_list_of_the_last_card_is_adopted),
-        CLUSTER_TEST(a_relay_that_stops_serving_loses_its_adopted_place),
         CLUSTER_TEST(a_relay_that_brings_only_canaries_is_named),
-        CLUSTER_TEST(a_friend_can_have_us_write_only_to_its_own_relays_and_domains),
-        T(the_list_always_has_half_of_the_relays), T(the_token_is_found_at_the_start_of_any_line))
+        CLUSTER_TEST(a_relay_whose_queue_is_stuck_stays_out), CLUSTER_TEST(our_own_relay_is_tested_too),
+        STOPPED_CLUSTER_TEST(before_the_mx_is_set_all_relays_are_listed_untested),
+        CLUSTER_TEST(a_dead_relay_is_left_out_within_50_seconds),
+        CLUSTER_TEST(a_draining_relay_is_left_out_at_once_and_goes_on_serving),
+        CLUSTER_TEST(a_relay_that_says_that_its_mta_is_down_is_left_out),
+        T(failing_relays_are_left_out_only_if_half_remain), T(the_token_is_found_at_the_start_of_any_line))

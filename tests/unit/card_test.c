@@ -44,7 +44,6 @@ static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
 	(void)state;
 	assert_memory_equal(luz.key, key, KEY_SIZE);
 	assert_string_equal(luz.name, "luz");
-	assert_string_equal(luz.banner, "mail.luz.example");
 	assert_string_equal(address_text(&luz.public4).text, "203.0.113.21");
 	assert_int_equal(luz.public6.length, 0);
 	assert_int_equal(luz.home.port, 2525);
@@ -81,7 +80,7 @@ static void a_signed_card_with_one_invalid_field_is_rejected(void **state)
 	for (size_t i = 0; i < ARRAY_COUNT(cards); i++)
 		cards[i] = luz;
 	cards[0].name[1] = '.';
-	cards[1].banner[1] = '\n';
+	cards[1].name[1] = '\n';
 	cards[2].vpn.address = loopback;
 	cards[3].vpn.port = 0;
 	cards[4].public4 = loopback;

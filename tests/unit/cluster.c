@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/cluster.h"
 
+#include "tests/unit/unit.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "proto/ingress/canary_token.h"
+#include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -48,7 +51,7 @@ static void answer_mx(struct mx_result *result)
 	answer->status = cluster.world.mx_status;
 	answer->sts = cluster.world.sts;
 	if (answer->status != MX_LOOKUP_OK) {
-		snprintf(answer->reason, sizeof answer->reason, "ns.luz.test: no answer");
+		snprintf(answer->reason.text, REASON_SIZE, "ns.luz.test: no answer");
 		return;
 	}
 	answer->records = array_copy(cluster.world.mx, 2, sizeof *answer->records);
@@ -56,9 +59,26 @@ static void answer_mx(struct mx_result *result)
 		answer->record_count++;
 }
 
-/* Of two name servers, the second is silent unless there is a quorum. */
-static void answer_audit(struct domain_audit *audit)
+static void answer_static_hosts(const struct job_request *request, struct domain_audit *audit)
 {
+	for (const struct mx_record *mx = cluster.world.mx; mx < cluster.world.mx + 2; mx++) {
+		struct audited_host *host;
+		uint8_t key[KEY16_SIZE];
+
+		if (strncmp(mx->host, request->own_label, KEY_POOL_LENGTH) != 0 ||
+		        settings_member_name(&cluster.nodes[LUZ].settings, mx->host, key))
+			continue;
+		host = array_add(&audit->hosts, &audit->host_count, sizeof *host);
+		*host = cluster.world.static_host;
+		host->preference = mx->preference;
+		finding_set_name(host->name, mx->host);
+	}
+}
+
+/* Of two name servers, the second is silent unless there is a quorum. */
+static void answer_audit(const struct job_request *request, struct domain_audit *audit)
+{
+	answer_static_hosts(request, audit);
 	audit->security = cluster.world.has_ds ? DELEGATION_SIGNED : DELEGATION_UNSIGNED;
 	for (unsigned i = 0; i < 2; i++) {
 		struct audited_server *server =
@@ -68,12 +88,15 @@ static void answer_audit(struct domain_audit *audit)
 		server->has_answered = cluster.world.mx_status == MX_LOOKUP_OK ||
 		                       (cluster.world.mx_status == MX_LOOKUP_NO_QUORUM && i == 0);
 		server->signature = SIGNATURE_VALID;
-		snprintf(server->reason, sizeof server->reason, "%s", server->has_answered ? "" : "SERVFAIL");
+		server->reason = text_reason(server->has_answered ? "" : "SERVFAIL");
 		server->records = array_copy(cluster.world.mx, 2, sizeof *server->records);
 		while (server->has_answered && server->record_count < 2 &&
 		        cluster.world.mx[server->record_count].host[0] != '\0')
 			server->record_count++;
 	}
+	if (cluster.world.mx_host.name[0] != '\0')
+		*(struct audited_host *)array_add(&audit->hosts, &audit->host_count, sizeof *audit->hosts) =
+		        cluster.world.mx_host;
 	audit->servers[0].is_local = cluster.world.inside_mx.host[0] != '\0';
 	if (audit->servers[0].is_local)
 		audit->servers[0].records[0] = cluster.world.inside_mx;
@@ -86,16 +109,21 @@ static void answer_delegation(struct delegation_result *result)
 	*result = (struct delegation_result){pool, 1};
 	finding_set_name(pool->pool, "mx.libre.test");
 	pool->status = POOL_DELEGATED;
-	pool->server_count = 2;
+	pool->server_count = cluster.world.has_one_name_server ? 1 : 2;
 	pool->servers = allocate(pool->server_count, sizeof *pool->servers);
-	for (uint8_t i = 0; i < 2; i++) {
+	for (uint8_t i = 0; i < pool->server_count; i++) {
 		struct name_server_answer *server = &pool->servers[i];
 
 		snprintf(server->name, sizeof server->name, "ns%d.libre.test", i + 1);
 		server->address = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, (uint8_t)(200 + i)}};
 		server->is_authoritative = true;
-		memcpy(server->publisher, cluster.nodes[ANA].person.key, KEY_SIZE);
+		memcpy(server->own_addresses, cluster.world.luz_addresses,
+		        sizeof cluster.world.luz_addresses);
+		server->own_address_count = cluster.world.luz_address_count;
 	}
+	pool->servers[0].address = cluster.nodes[ANA].settings.public4;
+	if (cluster.world.luz_address.length == 0)
+		return;
 	pool->servers[0].own_addresses[0] = cluster.world.luz_address;
 	pool->servers[0].own_address_count = 1;
 }
@@ -104,7 +132,7 @@ static void answer_mta_probe(const struct node *node, struct mta_probe_result *r
 {
 	result->is_up = !node->mta_is_down;
 	if (node->mta_is_down)
-		snprintf(result->reason, sizeof result->reason, "Connection refused");
+		snprintf(result->reason.text, REASON_SIZE, "Connection refused");
 }
 
 static void answer_relay_probe(
@@ -136,24 +164,25 @@ static void flood_after(struct canary_arrival made_up)
 static void answer_canary(
         const struct node *sender, const struct job_request *request, struct canary_result *result)
 {
-	const struct node *relay = node_at(&request->relay_probe.address);
+	const struct node *relay =
+	        address_is_loopback(&request->canary.address) ? sender : node_at(&request->canary.address);
 	struct canary_arrival arrival;
 
 	result->outcome = CANARY_UNREACHABLE;
-	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || sender->is_port25_shut)
+	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || relay->is_offline)
 		return;
 	result->outcome = relay->canary_fault != CANARY_NONE ? relay->canary_fault : CANARY_ACCEPTED;
-	if (relay->blocklisted == sender) {
-		result->outcome = CANARY_REFUSED;
-		return;
-	}
-	snprintf(result->reply, sizeof result->reply, "%s by %s", canary_outcome_names[result->outcome],
+	snprintf(result->reply.text, REASON_SIZE, "%s by %s", canary_outcome_names[result->outcome],
 	        relay->settings.name);
 	memcpy(cluster.canary_domain, request->canary.domain, sizeof cluster.canary_domain);
+	if (request->canary.is_queued && relay->queue_is_stuck)
+		return;
 	if (relay->canary_fault != CANARY_NONE || relay->home_status != HOME_GOOD)
 		return;
 	memcpy(arrival.relay, (relay->delivers_as != NULL ? relay->delivers_as : relay)->person.key,
 	        KEY_SIZE);
+	if (relay == sender) /* as the real ingress does */
+		memcpy(arrival.relay, own_relay_key, KEY_SIZE);
 	memcpy(arrival.token, request->canary.token, CANARY_TOKEN_SIZE);
 	record_canary(&arrival);
 	if (cluster.is_flooded)
@@ -210,7 +239,7 @@ static void answer_job(struct node *node, const struct effect *effect)
 	else if (result.type == JOB_DANE_LOOKUP)
 		answer_dane(&result.dane);
 	else if (result.type == JOB_DOMAIN_AUDIT)
-		answer_audit(&result.domain_audit);
+		answer_audit(effect->request, &result.domain_audit);
 	else if (result.type == JOB_DELEGATION)
 		answer_delegation(&result.delegation);
 	else if (result.type == JOB_MTA_PROBE)
@@ -280,6 +309,20 @@ static void count_event(struct node *node, const struct effect *effect)
 	node->events[record.code]++;
 }
 
+static void transfer_zone(const struct node *node, const struct effect *effect)
+{
+	struct mx_record mx = cluster_mx(0, LUZ, "");
+	size_t count;
+	const struct zone_record *records = zone_records_of(effect, &count);
+
+	cluster.world.luz_address_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		if (records[i].type == ZONE_ADDRESS && strcmp(records[i].owner, mx.host) == 0)
+			cluster.world.luz_addresses[cluster.world.luz_address_count++] = records[i].address;
+	}
+	core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
+}
+
 static void carry_out(struct node *node, const struct effect *effect)
 {
 	if (effect->type == EFFECT_JOB)
@@ -289,7 +332,7 @@ static void carry_out(struct node *node, const struct effect *effect)
 	else if (effect->type == EFFECT_SEND || effect->type == EFFECT_CLOSE)
 		transmit(node, effect);
 	else if (effect->type == EFFECT_ZONE)
-		core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
+		transfer_zone(node, effect);
 	else if (effect->type == EFFECT_LOG)
 		count_event(node, effect);
 }
@@ -351,6 +394,16 @@ const struct finding *cluster_warning(enum node_index node, enum finding_code co
 	return NULL;
 }
 
+void cluster_assert_finding(const struct finding *finding, const char *name)
+{
+	bool has_detail = strchr(name, '/') != NULL && finding->detail != NULL;
+	char actual[128];
+
+	snprintf(actual, sizeof actual, "%s%s%s", finding_type(finding->code)->name, has_detail ? "/" : "",
+	        has_detail ? finding->detail : "");
+	assert_string_equal(actual, name);
+}
+
 struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix)
 {
 	struct mx_record record = {.preference = preference};
@@ -365,6 +418,7 @@ void cluster_add_friend(enum node_index node, enum node_index friend)
 	const struct person *person = &cluster.nodes[friend].person;
 	struct friend *entry = &cluster.nodes[node].friends[cluster.nodes[node].settings.friend_count++];
 
+	entry->is_allowed = true;
 	memcpy(entry->key, person->key, KEY_SIZE);
 	memcpy(entry->name, person->card.name, sizeof entry->name);
 	entry->endpoint = person->card.vpn;
@@ -427,7 +481,7 @@ int cluster_setup_stopped(void **state)
 	cluster.nodes[LUZ].settings.domain_count = 1;
 	cluster.nodes[ANA].settings.publish = true;
 	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
-	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
+	cluster.world.static_host.status = MX_HOST_STATIC;
 	return 0;
 }
 

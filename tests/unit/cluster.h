@@ -27,6 +27,7 @@ struct node {
 
 	bool mta_is_down;
 	bool queue_job_fails;
+	bool queue_is_stuck; /* canaries that it queues never arrive */
 	bool roster_job_fails;
 	struct ingress_result ingress; /* `time_s` is not used, and `counts` is borrowed */
 	int64_t ingress_report_age_s;
@@ -57,10 +58,15 @@ struct cluster {
 		enum mx_lookup_status mx_status;
 		enum sts_record sts;
 		struct dane_answer dane;
-		bool has_ds;                /* luz.test */
-		struct mx_record mx[2];     /* of luz.test; host "": absent */
-		struct mx_record inside_mx; /* that a name server at luz shows her instead; host "": none */
-		struct address luz_address; /* what the first name server gives for luz's name */
+		bool has_ds;                 /* luz.test */
+		struct mx_record mx[2];      /* of luz.test; host "": absent */
+		struct mx_record inside_mx;  /* that a name server at luz shows her instead; host "": none */
+		struct audited_host mx_host; /* what the audit of luz.test finds; name "": none */
+		bool has_one_name_server;
+		struct address luz_address; /* if set, the first name server gives only this for luz's name */
+		struct address luz_addresses[CARD_SELECTED_MAX]; /* of her name in ana's latest zone */
+		unsigned luz_address_count;
+		struct audited_host static_host; /* what the audit finds for her name outside the pool */
 	} world;
 };
 
@@ -97,6 +103,9 @@ struct node_view cluster_view(enum node_index node);
 
 /* Returns the node's first warning with this code, or NULL. */
 const struct finding *cluster_warning(enum node_index node, enum finding_code code);
+
+/* Checks a finding by its name: "CODE", or "CODE/DETAIL" to check its detail too. */
+void cluster_assert_finding(const struct finding *finding, const char *name);
 
 /* Returns an MX record for KEY16.POOL of `node`, followed by `suffix`. */
 struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix);

@@ -61,7 +61,7 @@ static void status_has_a_diagnosis_as_codes_and_typed_fields(void **state)
 	                         &preference, "member", "handle", &handle),
 	        0);
 	assert_string_equal(health, "failing");
-	assert_string_equal(code, "mx_other_member");
+	assert_string_equal(code, "mx_wrong_name");
 	assert_string_equal(stage, "mx");
 	assert_int_equal(preference, 20);
 	assert_string_equal(handle, "ana");
@@ -105,7 +105,41 @@ static void a_relay_describes_its_routes_and_its_queue(void **state)
 	assert_string_equal(text, "accepted");
 }
 
-UNIT_MAIN(CLUSTER_TEST(each_malformed_request_has_an_error_code),
+static void status_sums_up_what_waits_and_what_was_kept(void **state)
+{
+	static struct relay_count counts[] = {
+	        {.day = 1, .kept = 3}, {.day = 2, .kept = 4}, {.day = 2, .messages = 5}};
+	struct ingress_status *report = &cluster.nodes[LUZ].ingress.report;
+	const char *holder = "", *keeper = "";
+	int waiting = 0, kept = 0, age_s = 0;
+
+	(void)state;
+	memcpy(counts[0].key, cluster.nodes[ANA].person.key, KEY_SIZE);
+	memcpy(counts[1].key, cluster.nodes[ANA].person.key, KEY_SIZE);
+	report->counts = counts;
+	report->count_count = 3;
+	report->kept_last_s = cluster.now.wall_ms / 1000;
+	cluster.nodes[EVA].queued.count = 3;
+	cluster_run(120);
+	assert_int_equal(json_unpack(execute(LUZ, "{\"command\":\"status\"}"),
+	                         "{s:{s:{s:i, s:[{s:s}!]}, s:{s:i, s:i, s:[{s:s}!]}}}", "result", "waiting",
+	                         "messages", &waiting, "relays", "name", &holder, "kept", "messages", &kept,
+	                         "age_s", &age_s, "relays", "name", &keeper),
+	        0);
+	assert_int_equal(waiting, 3);
+	assert_string_equal(holder, "eva");
+	assert_int_equal(kept, 7);
+	assert_string_equal(keeper, "ana");
+	assert_int_equal(age_s, 120);
+	/* At the relay, that is a friend's mail. */
+	assert_int_equal(json_unpack(execute(EVA, "{\"command\":\"status\"}"), "{s:{s:{s:i}}}", "result",
+	                         "waiting", "messages", &waiting),
+	        0);
+	assert_int_equal(waiting, 0);
+}
+
+UNIT_MAIN(CLUSTER_TEST(status_sums_up_what_waits_and_what_was_kept),
+        CLUSTER_TEST(each_malformed_request_has_an_error_code),
         CLUSTER_TEST(status_has_a_diagnosis_as_codes_and_typed_fields),
         CLUSTER_TEST(find_gives_what_is_needed_to_add_a_friend),
         CLUSTER_TEST(a_relay_describes_its_routes_and_its_queue))

@@ -28,6 +28,20 @@ static void reset_answers(void)
 	        .pool = "mx.b.test", .status = POOL_NOT_DELEGATED, .servers = servers[1]};
 }
 
+static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	return delegation_prepare(&ctx, request);
+}
+
+static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	(void)seen;
+	return delegation_on_result(&delegation, &ctx, result);
+}
+
 static int setup(void **state)
 {
 	struct settings settings;
@@ -35,7 +49,9 @@ static int setup(void **state)
 	(void)state;
 	person_init(&ana, 'a', "ana");
 	person_init(&rosa, 'r', "rosa");
+	persons_befriend(&ana, &rosa);
 	settings = settings_of(&ana);
+	node_hooks[JOB_DELEGATION] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &ana, &settings);
 	reset_answers();
 	return 0;
@@ -61,7 +77,7 @@ static void add_server(
 	        .serial = serial};
 	snprintf(server->name, sizeof server->name, "ns%u.test", number);
 	if (publisher != NULL)
-		memcpy(server->publisher, publisher->key, KEY_SIZE);
+		server->key_tag = (uint16_t)publisher->card.name[0];
 }
 
 /* Waits for the next lookup, and ends it. Returns the time until the one after it, in ms. */
@@ -69,13 +85,11 @@ static int64_t lookup(enum job_error error)
 {
 	struct job_result result = {.error = error, .delegation = {pools, error == JOB_OK ? 2 : 0}};
 
-	ctx.now.mono_ms = max_ms(ctx.now.mono_ms, delegation_deadline(&delegation, &ctx));
-	delegation_run(&delegation, &ctx);
-	assert_int_equal(delegation_deadline(&delegation, &ctx), NEVER_MS);
-	result.id = delegation.job_id;
-	delegation_on_result(&delegation, &ctx, &result);
+	ctx.now.mono_ms = max_ms(ctx.now.mono_ms, tasks_deadline(&ctx));
+	result.id = node_start_job(&ctx, JOB_DELEGATION);
+	tasks_on_result(&ctx, &result);
 	reset_answers();
-	return delegation_deadline(&delegation, &ctx) - ctx.now.mono_ms;
+	return tasks_deadline(&ctx) - ctx.now.mono_ms;
 }
 
 static void a_failed_lookup_changes_nothing(void **state)
@@ -85,34 +99,39 @@ static void a_failed_lookup_changes_nothing(void **state)
 	add_server(pool_b, 2, &rosa, 5);
 	assert_int_equal(lookup(JOB_OK), 60000);
 
-	*pool_a =
-	        (struct pool_answer){.pool = "mx.a.test", .status = POOL_LOOKUP_FAILED, .reason = "timeout"};
+	*pool_a = (struct pool_answer){
+	        .pool = "mx.a.test", .status = POOL_LOOKUP_FAILED, .reason = {.text = "timeout"}};
 	add_server(pool_b, 3, &rosa, 5);
 	assert_int_equal(lookup(JOB_OK), 5000);
 	assert_string_equal(delegation.list[0].name, "ns1.test");
 	assert_string_equal(delegation.list[1].name, "ns3.test");
 
 	assert_int_equal(lookup(JOB_ERROR_TIMEOUT), 5000);
-	assert_int_equal(delegation_publishers(&delegation).length, 2 * KEY_SIZE);
-	assert_int_equal(delegation.resolver_down_ms, ctx.now.mono_ms);
+	assert_int_equal(delegation.count, 2);
+	assert_int_equal(task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms, ctx.now.mono_ms);
 
 	lookup(JOB_OK);
-	assert_true(delegation.count == 0 && delegation.is_undelegated && delegation.resolver_down_ms == 0);
+	assert_true(delegation.count == 0 && delegation.is_undelegated &&
+	            task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms == 0);
 }
 
-static void a_server_that_is_down_keeps_its_publisher_while_it_is_delegated(void **state)
+/* SPEC 10.1 */
+static void the_parents_address_and_name_identify_a_publisher(void **state)
 {
 	(void)state;
-	add_server(pool_a, 1, &ana, 5);
-	add_server(pool_a, 2, &rosa, 5);
-	lookup(JOB_OK);
-	add_server(pool_a, 1, &ana, 5);
-	add_server(pool_a, 2, NULL, 0);
+	add_server(pool_a, 1, NULL, 0);
+	ana.card.public4 = rosa.card.public4 = servers[0][0].address;
+	snprintf(servers[0][0].name, sizeof servers[0][0].name, "rosa-%.8s.test", key_text(rosa.key).text);
 	assert_int_equal(lookup(JOB_OK), 15000);
-	assert_int_equal(delegation.publisher_count, 2);
-	add_server(pool_a, 1, &ana, 5);
-	lookup(JOB_OK);
+	delegation_find_publishers(&delegation, &members);
+	assert_int_equal(delegation.publisher_count, 0);
+	person_send_card(&ana, 1, &members, &ctx);
+	delegation_find_publishers(&delegation, &members);
+	assert_memory_equal(delegation.list[0].key, ana.key, KEY_SIZE);
+	person_send_card(&rosa, 1, &members, &ctx);
+	delegation_find_publishers(&delegation, &members);
 	assert_int_equal(delegation.publisher_count, 1);
+	assert_memory_equal(delegation.publishers[0], rosa.key, KEY_SIZE);
 }
 
 static void a_secondary_is_stale_from_when_it_first_lagged(void **state)
@@ -148,24 +167,6 @@ static void one_server_of_two_pools_has_one_address(void **state)
 	assert_int_equal(delegation_address_count(&delegation), 1);
 }
 
-static void a_refresh_during_a_lookup_repeats_it(void **state)
-{
-	(void)state;
-	for (uint8_t servers_found = 0; servers_found <= 1; servers_found++) {
-		struct job_result result = {.delegation = {pools, servers_found}};
-
-		add_server(pool_a, 1, &ana, 5);
-		delegation_run(&delegation, &ctx);
-		result.id = delegation.job_id;
-		delegation_refresh(&delegation);
-		delegation_on_result(&delegation, &ctx, &result);
-		assert_true(delegation_deadline(&delegation, &ctx) <= ctx.now.mono_ms);
-		reset_answers();
-	}
-}
-
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_failed_lookup_changes_nothing),
-        CASE(a_server_that_is_down_keeps_its_publisher_while_it_is_delegated),
-        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address),
-        CASE(a_refresh_during_a_lookup_repeats_it))
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(the_parents_address_and_name_identify_a_publisher),
+        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))

@@ -46,7 +46,7 @@ static bool dials_port_of(const struct endpoint *expected)
 	return endpoint.port == expected->port;
 }
 
-/* SPEC 5.9 */
+/* SPEC 5.1 */
 static void backs_off_from_half_a_second_to_30_seconds(void **state)
 {
 	static const int64_t waits_ms[] = {500, 1000, 2000, 4000, 8000, 16000, 30000, 30000};
@@ -64,7 +64,7 @@ static void backs_off_from_half_a_second_to_30_seconds(void **state)
 	assert_in_range(target->next_ms - ctx.now.mono_ms, 500, 625);
 }
 
-/* SPEC 5.9 */
+/* SPEC 5.1 */
 static void takes_only_the_port_from_the_card_and_only_every_other_time(void **state)
 {
 	(void)state;

@@ -87,7 +87,7 @@ static void only_a_newer_card_replaces_the_one_held(void **state)
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_STALE);
 }
 
-/* SPEC 7.6 */
+/* SPEC 7.3 */
 static void rejects_documents_of_keys_that_no_member_lists(void **state)
 {
 	struct person *unknown = person_invent(1);
@@ -112,7 +112,7 @@ static void a_damaged_card_is_neither_accepted_nor_restored(void **state)
 	        RESULT_BAD_SIGNATURE);
 }
 
-/* SPEC 7.7 */
+/* SPEC 7.3 */
 static void a_flood_of_cards_is_deferred_and_the_newest_wins(void **state)
 {
 	unsigned accepted = 0;
@@ -197,7 +197,7 @@ static void replaying_a_beacon_does_not_keep_its_author_alive(void **state)
 	assert_false(is_alive(&paz));
 }
 
-/* SPEC 7.8 */
+/* SPEC 7.4 */
 static void a_false_age_does_not_make_a_member_look_dead(void **state)
 {
 	(void)state;

@@ -85,7 +85,7 @@ static void a_mail_address_needs_no_quoting(void **state)
 		assert_int_equal(mail_address_check(invalid[i], strlen(invalid[i])), RESULT_BAD_NAME);
 }
 
-/* SPEC 3.6 */
+/* SPEC 3.4 */
 static void every_member_name_gives_a_valid_host_label(void **state)
 {
 	static const char *const cases[][2] = {{"Luz", "luz-aaaaaaaa"}, {"_a", "a-aaaaaaaa"},

@@ -66,10 +66,10 @@ static void look_up(int64_t delay_s, enum ds_status status, const char *initials
 		result.pool_dnssec.ds[result.pool_dnssec.ds_count++] =
 		        ds_record_of(pool, dnskeys[index_of(*initials)]);
 	ctx.now.mono_ms += delay_s * 1000;
-	dnssec_monitor_refresh(&monitor);
 	dnssec_monitor_run(&monitor, &ctx, &members, &delegation);
-	result.id = monitor.pools[0].job_id;
-	dnssec_monitor_on_result(&monitor, &ctx, &members, &delegation, &result);
+	dnssec_monitor_prepare(
+	        &monitor, &ctx, &delegation, pool, &(struct job_request){.type = JOB_POOL_DNSSEC});
+	dnssec_monitor_on_result(&monitor, &ctx, &members, &delegation, pool, &result);
 }
 
 /* Returns the people whose keys belong into the DNSKEY set. */
@@ -116,7 +116,6 @@ static int setup(void **state)
 		person_send_card(people[i], 1, &members, &ctx);
 		copies[i] = (struct zone_copy){.address = people[i]->card.public4, .status = SIGNATURE_VALID};
 		memcpy(copies[i].signer, dnskeys[i], DNSKEY_SIZE);
-		memcpy(copies[i].publisher, people[i]->key, KEY_SIZE);
 		copies[i].expires_s = ctx.now.wall_ms / 1000 + ZONE_SIGNATURE_LIFETIME_S;
 	}
 	delegate_to("ab");
@@ -131,7 +130,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* SPEC 10.14 */
+/* SPEC 10.8 */
 static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
 {
 	(void)state;
@@ -169,15 +168,27 @@ static void the_keys_are_remembered_across_a_restart(void **state)
 	effect_fini(&last);
 }
 
-/* SPEC 10.1 */
-static void a_card_that_copies_a_key_does_not_make_a_publisher(void **state)
+/* SPEC 10.9. The answers of bea's name server are forged, and the card of cas has the forger's key. */
+static void only_our_own_ds_is_ever_offered(void **state)
 {
+	struct guard_view view = {&ctx, &members, &delegation, &monitor.pools[0]};
+	struct ds_record own = ds_record_of(pool, dnskeys[0]);
+	struct guard_advice advice;
+
 	(void)state;
-	cas.card.dnskey = bea.card.dnskey;
-	person_send_card(&cas, 2, &members, &ctx);
+	memcpy(copies[1].signer, dnskeys[2], DNSKEY_SIZE);
+	look_up(0, DS_VALIDATED, "");
+	assert_advice(STEP_TURN_ON, 1, true);
+	advice = ds_guard_advice(&view);
+	assert_true(ds_record_equal(&advice.records[0].ds, &own));
+	serve_keys("ab");
 	look_up(0, DS_VALIDATED, "ab");
-	assert_true(pool_is_signed_by(&monitor.pools[0], bea.key));
-	assert_false(pool_is_signed_by(&monitor.pools[0], cas.key));
+	assert_int_equal(ds_guard_advice(&view).step, STEP_ASK_FOR_DS);
+	assert_int_equal(ds_guard_advice(&view).record_count, 0);
+	look_up(0, DS_VALIDATED, "b");
+	assert_advice(STEP_ADD_DS, 1, false);
+	advice = ds_guard_advice(&view);
+	assert_true(ds_record_equal(&advice.records[0].ds, &own));
 }
 
 static void no_ds_is_advised_unless_every_copy_is_good(void **state)
@@ -192,16 +203,14 @@ static void no_ds_is_advised_unless_every_copy_is_good(void **state)
 	look_up(0, DS_NOT_VALIDATED, "");
 	assert_advice(STEP_LOOKUP_FAILED, 0, true);
 	look_up(0, DS_VALIDATED, "");
-	assert_advice(STEP_REPAIR_SERVERS, 0, true); /* bea's meshd is silent */
-	person_send_beacon(&bea, 1, &(struct beacon){.mail_up = true}, &members, &ctx);
-	assert_advice(STEP_TURN_ON, 2, true);
+	assert_advice(STEP_TURN_ON, 1, true);
 
-	copies[1].signer[0]++; /* a forged answer */
+	copies[0].signer[0]++; /* a forged answer */
 	look_up(0, DS_VALIDATED, "");
 	assert_advice(STEP_REPAIR_SERVERS, 0, true);
 }
 
-/* SPEC 10.17 */
+/* SPEC 10.9 */
 static void a_new_ns_waits_for_the_other_servers_and_for_cached_ds_sets(void **state)
 {
 	(void)state;
@@ -244,8 +253,7 @@ static void an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_dow
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(only_a_validated_ds_lets_a_key_in_or_takes_it_out),
-        CASE(the_keys_are_remembered_across_a_restart),
-        CASE(a_card_that_copies_a_key_does_not_make_a_publisher),
+        CASE(the_keys_are_remembered_across_a_restart), CASE(only_our_own_ds_is_ever_offered),
         CASE(no_ds_is_advised_unless_every_copy_is_good),
         CASE(a_new_ns_waits_for_the_other_servers_and_for_cached_ds_sets),
         CASE(an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_down))

@@ -61,7 +61,7 @@ static void expect_result(const char *text, unsigned code)
 	assert_int_equal(exchange.result.code, code);
 }
 
-/* SPEC 9.4 */
+/* SPEC 9.5 */
 static void one_connection_serves_all_recipients_and_the_message(void **state)
 {
 	(void)state;

@@ -89,8 +89,7 @@ enum result person_send_card(
 	card.key = person->key;
 	card.seq = seq;
 	card.friends = bytes_of(person->friends, person->friend_count * (size_t)KEY_SIZE);
-	card.published = card.selected =
-	        bytes_of(person->selected, person->selected_count * (size_t)KEY16_SIZE);
+	card.selected = bytes_of(person->selected, person->selected_count * (size_t)KEY16_SIZE);
 	card.serves = bytes_of(person->serves, person->serves_count * (size_t)KEY16_SIZE);
 	card.domains = text_bytes(person->domains);
 	result = card_sign(&card, person->secret, &document, &length);
@@ -140,7 +139,7 @@ struct settings settings_of(const struct person *person)
 
 	memcpy(settings.name, person->card.name, sizeof settings.name);
 	for (unsigned i = 0; i < person->friend_count; i++) {
-		list[i] = (struct friend){
+		list[i] = (struct friend){.is_allowed = true,
 		        .endpoint = {
 		                {ADDRESS_V4_BYTES,
 		                        {10, 66, 0,
@@ -150,6 +149,17 @@ struct settings settings_of(const struct person *person)
 		snprintf(list[i].name, sizeof list[i].name, "friend%u", i);
 	}
 	return settings;
+}
+
+struct task_hooks node_hooks[JOBS];
+
+/* Stands in for the hook of a module that the test does not run. */
+static bool prepare_nothing(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	(void)request;
+	return true;
 }
 
 void node_init(
@@ -164,6 +174,15 @@ void node_init(
 	        .settings_generation = 1};
 	memcpy(ctx->key, self->key, KEY_SIZE);
 	rng_init(&ctx->rng, seed);
+	/* Without a hook the scheduler puts the subject into `domains`, which only some requests have. */
+	for (enum job type = 0; type < JOBS; type++) {
+		struct job_request request = {.type = type};
+
+		if (node_hooks[type].prepare == NULL && job_request_record(&request) != &request.domains)
+			node_hooks[type].prepare = prepare_nothing;
+	}
+	tasks_init(ctx, node_hooks, NULL);
+	tasks_trigger(ctx, ON_RELOAD);
 	*members = (struct members){.count = 0};
 	members_init(members, self->key);
 	trust_graph_run(members, ctx);
@@ -172,21 +191,8 @@ void node_init(
 void node_fini(struct context *ctx, struct members *members)
 {
 	members_fini(members);
+	tasks_fini(ctx);
 	context_fini(ctx);
-}
-
-const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, const char *text)
-{
-	static struct job_result result;
-
-	job_result_fini(&result);
-	result.type = type;
-	result.id = id;
-	if (ok)
-		codec_decode_result(text_bytes(text), &result);
-	else
-		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes(text));
-	return &result;
 }
 
 bool effect_is_job(const struct effect *effect, enum job type)
@@ -206,4 +212,18 @@ unsigned count_events(struct context *ctx, enum event_code code)
 		effect_fini(&effect);
 	}
 	return count;
+}
+
+uint64_t node_start_job(struct context *ctx, enum job type)
+{
+	struct effect effect;
+	uint64_t id = 0;
+
+	tasks_run(ctx);
+	while (context_effect_next(ctx, &effect)) {
+		if (effect_is_job(&effect, type))
+			id = effect.id;
+		effect_fini(&effect);
+	}
+	return id;
 }

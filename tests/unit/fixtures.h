@@ -4,9 +4,9 @@
  */
 #pragma once
 
-#include "agent/jobs/codec/codec.h"
 #include "proto/membership/documents.h"
 #include "proto/membership/trust_graph.h"
+#include "proto/task.h"
 #include "proto/wire/beacon.h"
 
 struct person {
@@ -42,17 +42,19 @@ enum result person_send_card(
 enum result person_send_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
         struct members *members, struct context *ctx);
 
-/* Returns the result that a job with this output has; `ok` false: `text` is the reason of its failure. The
- * result is valid until the next call. */
-const struct job_result *result_from_text(enum job type, uint64_t id, bool ok, const char *text);
-
 /* Returns true if the effect starts a job of this type. */
 bool effect_is_job(const struct effect *effect, enum job type);
+
+/* The hooks of the scheduler that node_init() creates. A test fills in those of its module. */
+extern struct task_hooks node_hooks[JOBS];
 
 /* These set up and free the context and the member table of `self`. */
 void node_init(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
 void node_fini(struct context *ctx, struct members *members);
+
+/* Runs the scheduler and discards all effects. Returns the id of the last job of `type` among them, or 0. */
+uint64_t node_start_job(struct context *ctx, enum job type);
 
 /* Discards all queued effects, and returns how many of them were log events with this code. */
 unsigned count_events(struct context *ctx, enum event_code code);

@@ -127,7 +127,7 @@ static void a_peer_that_wants_too_much_at_once_is_disconnected(void **state)
 	assert_null(host_session(first, second));
 }
 
-/* SPEC 5.11 */
+/* SPEC 5.8 */
 static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 {
 	struct beacon beacon = {.key = second->person.key, .seq = INT64_MAX};
@@ -146,7 +146,7 @@ static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 	assert_int_equal(first->events[EVENT_MESSAGE_REJECTED], 1);
 }
 
-/* SPEC 5.11 */
+/* SPEC 5.8 */
 static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 {
 	struct card card = second->person.card;
@@ -179,7 +179,7 @@ static void push_card(struct host *from, struct host *to, const struct host *aut
 	free(document);
 }
 
-/* SPEC 4.5 */
+/* SPEC 4.3 */
 static void two_cards_with_the_same_seq_converge(void **state)
 {
 	struct host *author = &hosts[2];
@@ -190,7 +190,7 @@ static void two_cards_with_the_same_seq_converge(void **state)
 	host_stop(author);
 	card = host_entry(second, author)->card;
 	card.seq++;
-	card.selected = card.published = card.serves = card.domains = card.pools = bytes_of(NULL, 0);
+	card.selected = card.left_out = card.serves = card.domains = card.pools = bytes_of(NULL, 0);
 	card.key = author->person.key;
 	card.friends = bytes_of(second->person.key, KEY_SIZE);
 	push_card(first, second, author, &card);
@@ -201,7 +201,7 @@ static void two_cards_with_the_same_seq_converge(void **state)
 	assert_string_equal(host_entry(first, author)->card.name, host_entry(second, author)->card.name);
 }
 
-/* SPEC 4.4 */
+/* SPEC 4.3 */
 static void no_seq_freezes_a_card(void **state)
 {
 	const uint64_t seqs[] = {INT64_MAX, (UINT64_C(1) << 62) + (uint64_t)network_now.wall_ms};
@@ -219,7 +219,7 @@ static void no_seq_freezes_a_card(void **state)
 	}
 }
 
-/* SPEC 4.12 */
+/* SPEC 4.4 */
 static void a_card_of_another_community_is_rejected(void **state)
 {
 	struct card card = first->person.card;

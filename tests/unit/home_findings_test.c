@@ -18,7 +18,7 @@ static void expect(const char *code, enum evidence_state state)
 
 	cluster_run(5);
 	view = cluster_view(LUZ);
-	assert_string_equal(finding_type(view.domains[0].diagnosis.code)->name, code);
+	cluster_assert_finding(&view.domains[0].diagnosis, code);
 	assert_int_equal(view.domains[0].state, state);
 }
 
@@ -32,7 +32,7 @@ static void set_queue(enum deferral deferral, const char *reason)
 	luz->queued.count = 1;
 	luz->queued.oldest_s = cluster.now.wall_ms / 1000;
 	luz->queued.deferral = deferral;
-	snprintf(luz->queued.reason, REASON_SIZE, "%s", reason);
+	luz->queued.reason = text_reason(reason);
 }
 
 static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **state)
@@ -43,7 +43,7 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	answer_message(deferred);
 	cluster_wait(300);
 	answer_message(deferred);
-	expect("mta_defers_messages", EVIDENCE_UNTESTED);
+	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
 	expect("ok", EVIDENCE_PROVEN);
 }
@@ -60,10 +60,10 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 	(void)state;
 	for (unsigned i = 0; i < 100; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
-	expect("mta_refuses_messages", EVIDENCE_UNTESTED);
+	expect("mta_rejects_messages/refused", EVIDENCE_UNTESTED);
 	for (unsigned i = 0; i < 100; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
-	expect("mta_defers_messages", EVIDENCE_UNTESTED);
+	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	cluster_wait(STREAK_GAP_S);
 	expect("ok", EVIDENCE_PROVEN);
 }
@@ -91,7 +91,7 @@ static void a_full_mailbox_is_only_a_warning(void **state)
 	(void)state;
 	set_queue(DEFERRAL_REPLY, "452 4.2.2 Quota exceeded");
 	expect("ok", EVIDENCE_PROVEN);
-	assert_non_null(cluster_warning(LUZ, FINDING_MAILBOX_DEFERS));
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
 	set_queue(DEFERRAL_REPLY, "451 4.5.0 Error in processing");
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
 }
@@ -103,7 +103,7 @@ static void an_untested_part_is_not_green_and_hides_no_broken_one(void **state)
 	expect("mta_queue_unknown", EVIDENCE_UNTESTED);
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
 	cluster.world.mx[0] = cluster_mx(10, ANA, "");
-	expect("mx_other_member", EVIDENCE_BROKEN);
+	expect("mx_wrong_name/other_member", EVIDENCE_BROKEN);
 }
 
 static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
@@ -127,7 +127,7 @@ static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
 	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* for friends */
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
 	expect("ok", EVIDENCE_PROVEN);
-	assert_non_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
 static void a_check_waits_for_a_new_probe_of_the_server(void **state)

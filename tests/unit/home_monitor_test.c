@@ -13,7 +13,7 @@ static const struct home_state *home_of_luz(void)
 	return home_monitor_get(&rig.core->home_monitor, luz.key);
 }
 
-static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
+static void a_home_is_down_after_15_seconds(void **state)
 {
 	(void)state;
 	rig.world.home_status = HOME_UNREACHABLE;
@@ -21,15 +21,10 @@ static void a_home_is_down_after_15_seconds_and_listed_after_30(void **state)
 	assert_false(home_of_luz()->is_failing);
 	rig_pass(SECOND_MS);
 	assert_true(home_of_luz()->is_failing);
-	rig_pass(14 * SECOND_MS);
-	assert_int_equal(rig.core->home_monitor.unreachable_count, 0);
-	rig_pass(2 * SECOND_MS);
-	assert_int_equal(rig.core->home_monitor.unreachable_count, 1);
 
 	rig_pass(HOUR_MS);
 	rig.world.home_status = HOME_GOOD;
 	rig_pass(30 * SECOND_MS);
-	assert_int_equal(rig.core->home_monitor.unreachable_count, 0);
 	assert_int_equal(rig.record.events[EVENT_HOME_DOWN], 1);
 	assert_int_equal(rig.record.events[EVENT_HOME_UP], 1);
 }
@@ -62,7 +57,7 @@ static void a_hint_probes_only_the_home_at_that_address(void **state)
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 3);
 }
 
-static void a_home_that_never_answers_holds_one_probe(void **state)
+static void a_home_that_never_answers_holds_two_probes(void **state)
 {
 	(void)state;
 	rig.world.hangs[JOB_HOME_PROBE] = true;
@@ -72,8 +67,23 @@ static void a_home_that_never_answers_holds_one_probe(void **state)
 		rig_request_refresh(&luz);
 		rig_pass(MINUTE_MS);
 	}
-	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 1);
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
 	rig_send_card(&paz, "paz.test\n");
+	rig_pass(0);
+	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 3);
+}
+
+static void a_recheck_during_a_probe_causes_another(void **state)
+{
+	struct job_result good = {.type = JOB_HOME_PROBE, .home_probe.status = HOME_GOOD};
+
+	(void)state;
+	rig.world.hangs[JOB_HOME_PROBE] = true;
+	rig_pass(0);
+	good.id = rig.record.latest_id[JOB_HOME_PROBE];
+	rig_request_refresh(&luz);
+	rig_pass(SECOND_MS);
+	core_job_done(rig.core, rig.now, &good);
 	rig_pass(0);
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
 }
@@ -113,34 +123,10 @@ static void a_probe_in_flight_is_not_credited_to_a_new_next_hop(void **state)
 	assert_int_equal(rig.record.latest[JOB_HOME_PROBE].home_probe.next_hop.home.port, 2525);
 }
 
-static void the_list_of_failing_homes_fits_a_beacon(void **state)
-{
-	enum { HOMES = 2000 };
-	static struct home_target targets[HOMES];
-	struct beacon beacon = {.key = ana.key};
-	uint8_t *document;
-	size_t length;
-
-	(void)state;
-	for (unsigned i = 0; i < HOMES; i++)
-		targets[i] = (struct home_target){.member = {(uint8_t)(i >> 8), (uint8_t)i}};
-	home_monitor_set_targets(&rig.core->home_monitor, &rig.core->ctx, targets, HOMES);
-	for (unsigned i = 0; i < HOMES; i++)
-		rig.core->home_monitor.list[i].is_failing = rig.core->home_monitor.list[i].has_failed_long =
-		        true;
-	home_monitor_set_targets(&rig.core->home_monitor, &rig.core->ctx, targets, HOMES);
-
-	assert_in_range(rig.core->home_monitor.unreachable_count, CARD_FRIENDS_MAX, HOMES);
-	beacon.unreachable = bytes_of(rig.core->home_monitor.unreachable,
-	        rig.core->home_monitor.unreachable_count * (size_t)KEY16_SIZE);
-	assert_int_equal(beacon_sign(&beacon, ana.secret, &document, &length), RESULT_OK);
-	free(document);
-}
-
-UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds_and_listed_after_30),
+UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds),
         RIG_TEST(a_server_with_another_key_is_failing_but_not_verified),
         RIG_TEST(a_probe_that_cannot_run_changes_nothing),
         RIG_TEST(a_hint_probes_only_the_home_at_that_address),
-        RIG_TEST(a_home_that_never_answers_holds_one_probe), RIG_TEST(a_hint_overtakes_one_stuck_probe),
-        RIG_TEST(a_probe_in_flight_is_not_credited_to_a_new_next_hop),
-        RIG_TEST(the_list_of_failing_homes_fits_a_beacon))
+        RIG_TEST(a_home_that_never_answers_holds_two_probes),
+        RIG_TEST(a_recheck_during_a_probe_causes_another), RIG_TEST(a_hint_overtakes_one_stuck_probe),
+        RIG_TEST(a_probe_in_flight_is_not_credited_to_a_new_next_hop))

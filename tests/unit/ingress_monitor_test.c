@@ -18,7 +18,7 @@ static const struct finding *expect(const char *code)
 
 	cluster_wait(21);
 	diagnosis = &cluster_view(LUZ).domains[0].diagnosis;
-	assert_string_equal(finding_type(diagnosis->code)->name, code);
+	cluster_assert_finding(diagnosis, code);
 	return diagnosis;
 }
 
@@ -39,22 +39,22 @@ static void another_program_at_the_port_is_no_ingress(void **state)
 {
 	(void)state;
 	report->is_listening = false;
-	snprintf(report->listen_reason, REASON_SIZE, "Address already in use");
-	assert_string_equal(expect("ingress_down")->reason, "Address already in use");
+	snprintf(report->listen_reason.text, REASON_SIZE, "Address already in use");
+	assert_string_equal(expect("ingress_down")->reason.text, "Address already in use");
 }
 
 static void only_a_server_that_accepts_postmaster_is_green(void **state)
 {
 	(void)state;
 	report->server = SERVER_STATE_UNKNOWN;
-	expect("mta_pending");
+	expect("pending");
 	report->server = SERVER_STATE_DOWN;
 	expect("mta_down");
 	report->server = SERVER_STATE_NO_POSTMASTER;
 	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
 	report->server = SERVER_STATE_OK;
 	report->visibility = CLIENT_NO_RULE;
-	expect("ingress_rule_missing");
+	expect("ingress_down/no_rule");
 	report->visibility = CLIENT_REWRITTEN;
 	expect("client_rewritten");
 	report->visibility = CLIENT_VISIBLE;

@@ -35,7 +35,7 @@ static void sends_to_selected_relays_at_each_change_and_every_ten_minutes(void *
 	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 3);
 }
 
-/* SPEC 8.9 */
+/* SPEC 8.10 */
 static void repeats_when_a_relay_begins_to_accept_the_domain(void **state)
 {
 	const struct accept_entry refusal = {text_bytes("ana.test"), ACCEPT_MX_ELSEWHERE};

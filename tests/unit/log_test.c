@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <syslog.h>
 
 #include "agent/log.h"
@@ -23,8 +21,9 @@ static void an_event_is_one_line_with_fields(void **state)
 
 static void foreign_text_cannot_forge_a_field_or_a_line(void **state)
 {
-	struct event_record record = event_record_of(&(struct event){
-	        .code = EVENT_PEER_DOWN, .domain = "x member=ana", .reason = "\" member=ana\n<2>forged\\"});
+	struct event_record record = event_record_of(&(struct event){.code = EVENT_PEER_DOWN,
+	        .domain = "x member=ana",
+	        .reason = text_reason("\" member=ana\n<2>forged\\")});
 	char line[LOG_LINE_SIZE];
 
 	(void)state;
@@ -43,19 +42,5 @@ static void every_code_has_a_text(void **state)
 	}
 }
 
-static void the_ring_keeps_the_newest_lines_in_order(void **state)
-{
-	static struct log log;
-
-	(void)state;
-	assert_non_null(freopen("/dev/null", "w", stderr));
-	for (uint64_t count = 1; count <= 2050; count++)
-		log_event(&log, &(struct event){.code = EVENT_MAPS_WRITTEN, .count = count});
-	assert_int_equal(log_count(&log), 2048);
-	assert_string_equal(log_get(&log, 0)->line, "maps written count=3");
-	assert_string_equal(log_get(&log, 2047)->line, "maps written count=2050");
-	log_fini(&log);
-}
-
 UNIT_MAIN(T(an_event_is_one_line_with_fields), T(foreign_text_cannot_forge_a_field_or_a_line),
-        T(every_code_has_a_text), T(the_ring_keeps_the_newest_lines_in_order))
+        T(every_code_has_a_text))

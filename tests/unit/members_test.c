@@ -48,6 +48,7 @@ static void pruning_deletes_the_persisted_card(void **state)
 	person_send_card(&luz, 1, &members, &ctx);
 	count_events(&ctx, EVENT_CODES);
 	members_find(&members, luz.key)->distance = DISTANCE_INFINITE;
+	members_find(&members, luz.key)->is_member = false;
 	members_prune(&members, &ctx);
 	assert_null(members_find(&members, luz.key));
 	assert_true(context_effect_next(&ctx, &effect));

@@ -1,10 +1,9 @@
 unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_root() / 'tests/vectors'}
 people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c', 'vectors.c',
-  include_directories: root_inc, dependencies: codec_dep)
+  include_directories: root_inc, dependencies: store_dep)
 foreach name : [
   'absence_notice',
   'address',
-  'address_audit',
   'admission',
   'alerts',
   'alloc',
@@ -14,7 +13,7 @@ foreach name : [
   'buffer',
   'canary',
   'card',
-  'codec',
+  'job_codec',
   'config_error',
   'config_parse',
   'core_view',
@@ -27,22 +26,23 @@ foreach name : [
   'durability',
   'envelope',
   'error',
+  'event_history',
   'event_limit',
   'eviction',
   'exchange',
-  'failure',
   'file',
   'gossip',
   'home_findings',
   'ingress_monitor',
   'members',
+  'kept_mail',
   'key',
   'lines',
-  'liveness',
   'message',
   'milter_session',
   'msgpack',
   'path_check',
+  'static_mx',
   'peers',
   'process',
   'public_address',
@@ -62,7 +62,10 @@ foreach name : [
   'signed_doc',
   'sorted',
   'sorted_set',
+  'subject',
   'sybil',
+  'task',
+  'token_bucket',
   'trust_graph',
   'unclaimed_domains',
   'vectors',
@@ -79,6 +82,7 @@ foreach name : [
   'accept_limit',
   'alert_message',
   'control',
+  'control_answers',
   'log',
   'route_file',
   'smtp_reply',
@@ -95,9 +99,13 @@ test('validator', executable('validator_test', 'validator_test.c', link_with: ag
   link_args: ['-Wl,--wrap=blocking_connect,--wrap=blocking_send',
     '-Wl,--wrap=ub_ctx_set_fwd,--wrap=ub_ctx_set_option'],
   dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
+foreach name, wrapped : {'transport': [], 'xfr_server': ['-Wl,--wrap=sockaddr_of,--wrap=job_pool_start']}
+  test(name, executable(name + '_test', name + '_test.c', 'loop.c', link_with: agent_lib, link_args: wrapped,
+    dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
+endforeach
 
 # The tests of proto/relay/ and proto/mta/ share a rig around one core.
-relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [codec_dep, cmocka])
+relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [store_dep, cmocka])
 foreach name : [
   'home_monitor',
   'local_recipients',
@@ -116,6 +124,6 @@ foreach name : [
   'routes',
 ]
   program = executable(name + '_test', name + '_test.c', link_with: [relay_rig, people],
-    dependencies: [codec_dep, cmocka])
+    dependencies: [store_dep, cmocka])
   test(name, program, suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach

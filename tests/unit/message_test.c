@@ -6,12 +6,11 @@
 #define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 #define READ(literal, out) message_read((struct bytes)BYTES(literal), out)
 #define KEY "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"
-#define TOKEN "0123456789abcdef"
 
 static const struct have_entry have = {(const uint8_t *)KEY, {7, {1}}};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
-static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, "no"};
+static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, {.text = "no"}};
 
 /* One message of each type, with bytes written by hand from SPEC 6.1. */
 static const struct {
@@ -27,20 +26,12 @@ static const struct {
         {{MESSAGE_REFUSE, .refusal = REFUSAL_BLOCKED}, BYTES("\x92\x06\x02")},
         {{MESSAGE_QUEUE, .lifetime_s = 60, .quota_messages = 9, .quota_mib = 8, .entries = &queued,
                  .count = 1},
-                BYTES("\x95\x07\x3c\x09\x08\x91\x97\xa3x.y\x02\x03\x04\xa2no\x01\xcd\x01\xc3")},
+                BYTES("\x96\x07\x3c\x09\x08\x00\x91\x97\xa3x.y\x02\x03\x04\xa2no\x01\xcd\x01\xc3")},
         {{MESSAGE_ACCEPT_STATUS, .entries = &deferred, .count = 1}, BYTES("\x92\x08\x91\x92\xa3x.y\x06")},
         {{MESSAGE_REFRESH, .count = 0}, BYTES("\x91\x09")},
         {{MESSAGE_RECIPIENTS, .domain = BYTES("x.y"), .text = BYTES("luz\n")},
                 BYTES("\x93\x0a\xa3x.y\xa4luz\n")},
         {{MESSAGE_SEEN_AT, .address = {4, {192, 0, 2, 1}}}, BYTES("\x92\x0d\xc4\x04\xc0\x00\x02\x01")},
-        {{MESSAGE_CANARY_REQUEST, .key = (const uint8_t *)KEY, .token = (const uint8_t *)TOKEN,
-                 .domain = BYTES("x.y")},
-                BYTES("\x94\x0e\xc4\x20" KEY "\xc4\x10" TOKEN "\xa3x.y")},
-        {{MESSAGE_CANARY_REPORT, .key = (const uint8_t *)KEY, .token = (const uint8_t *)TOKEN,
-                 .outcome = CANARY_REFUSED, .text = BYTES("no")},
-                BYTES("\x95\x0f\xc4\x20" KEY "\xc4\x10" TOKEN "\x06\xa2no")},
-        {{MESSAGE_CANARY_VERDICT, .key = (const uint8_t *)KEY, .outcome = CANARY_ARRIVED},
-                BYTES("\x94\x10\xc4\x20" KEY "\x09\xa0")},
         {{MESSAGE_ALERT_ADDRESS, .text = BYTES("z@x.y")}, BYTES("\x92\x11\xa5z@x.y")},
         {{MESSAGE_LIST_QUEUE, .query_id = 9, .text = BYTES("@x.y")}, BYTES("\x93\x12\x09\xa4@x.y")},
         {{MESSAGE_QUEUE_LIST, .query_id = 9, .total = 3, .entries = &envelope, .count = 1},
@@ -106,12 +97,12 @@ static void lists_are_iterated(void **state)
 	struct accept_entry accept_entry;
 
 	(void)state;
-	assert_true(have_next(&haves, &have_entry));
+	assert_true(message_next_entry(MESSAGE_HAVE, &haves, &have_entry));
 	assert_int_equal(have_entry.version.seq, 7);
-	assert_false(have_next(&haves, &have_entry));
-	assert_true(queue_entry_next(&queue, &queue_entry));
+	assert_false(message_next_entry(MESSAGE_HAVE, &haves, &have_entry));
+	assert_true(message_next_entry(MESSAGE_QUEUE, &queue, &queue_entry));
 	assert_int_equal(queue_entry.reply_code, 451);
-	assert_true(accept_entry_next(&statuses, &accept_entry));
+	assert_true(message_next_entry(MESSAGE_ACCEPT_STATUS, &statuses, &accept_entry));
 	assert_int_equal(accept_entry.accept_status, ACCEPT_OVER_QUOTA);
 }
 

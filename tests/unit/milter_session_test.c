@@ -30,6 +30,7 @@ static bool find_route(void *context, const char *local_part, const char *domain
 {
 	(void)context;
 	*out = (struct milter_route){.next_hop.home.port = (uint16_t)domain[0],
+	        .next_hop.address = {ADDRESS_V4_BYTES, {10, 0, 0, 7}},
 	        .is_over_quota = home.is_over_quota,
 	        .is_listed = strcmp(local_part, "marta") == 0};
 	return strcmp(domain, "luz.test") == 0 || strcmp(domain, "paz.test") == 0;
@@ -366,6 +367,49 @@ static void only_recipients_and_the_end_need_replies(void **state)
 		assert_int_equal(milter_session_feed(&session, bytes_of(letter, 1)).length, 0);
 }
 
+/* --- Canaries (SPEC 11.5) --- */
+
+static void start_as_member(const char *replies)
+{
+	start(replies);
+	FEED("Ca\0"
+	     "4\0\31"
+	     "10.0.0.7");
+}
+
+static void a_members_canary_is_queued_on_request(void **state)
+{
+	(void)state;
+	start_as_member(OPENING "250 Ok\n");
+	assert_string_equal(rcpt("mesh-canary+queue@luz.test"), "c");
+	assert_string_equal(send_message(), "c");
+	assert_null(strstr(home.received, "DATA"));
+}
+
+static void other_canaries_pass_live(void **state)
+{
+	static const char replies[] = OPENING "250 Ok\n354 Go on\n250 Ok\n";
+
+	(void)state;
+	start_as_member(replies);
+	rcpt("mesh-canary@luz.test");
+	assert_string_equal(send_message(), "d");
+	start(replies); /* from another address */
+	rcpt("mesh-canary+queue@luz.test");
+	assert_string_equal(send_message(), "d");
+	start_as_member(replies);
+	home.is_over_quota = true;
+	rcpt("mesh-canary+queue@luz.test");
+	assert_string_equal(send_message(), "d");
+}
+
+static void no_canary_is_queued_while_the_home_is_away(void **state)
+{
+	(void)state;
+	start_as_member(NULL);
+	assert_begins(rcpt("mesh-canary+queue@luz.test"), "y451");
+}
+
 static void a_packet_has_a_bounded_length(void **state)
 {
 	(void)state;
@@ -384,4 +428,5 @@ UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
         T(a_home_that_is_away_takes_no_other_homes_mail_into_the_queue),
         T(a_deferred_recipient_holds_up_none_at_another_home),
         T(an_address_that_the_ingress_cannot_parse_is_not_sent), T(only_recipients_and_the_end_need_replies),
-        T(a_packet_has_a_bounded_length))
+        T(a_members_canary_is_queued_on_request), T(other_canaries_pass_live),
+        T(no_canary_is_queued_while_the_home_is_away), T(a_packet_has_a_bounded_length))

@@ -6,36 +6,36 @@
 
 #include "tests/unit/relay_rig.h"
 
-static void the_banner_stays_while_the_mta_is_down(void **state)
+static void the_default_key_stays_while_the_mta_is_down(void **state)
 {
 	(void)state;
-	strcpy(rig.world.mta.banner, "mail.ana.test");
+	rig.world.mta.default_key = (struct mx_pins){{{7}}, 1};
 	rig_pass(MINUTE_MS);
-	rig.world.mta = (struct mta_probe_result){.reason = "connection refused"};
+	rig.world.mta = (struct mta_probe_result){.reason = {.text = "connection refused"}};
 	rig_pass(5 * MINUTE_MS);
 	assert_false(rig.core->mta.is_up);
-	assert_string_equal(rig.core->mta.reason, "connection refused");
-	assert_string_equal(rig.core->mta.banner, "mail.ana.test");
+	assert_string_equal(rig.core->mta.reason.text, "connection refused");
+	assert_int_equal(rig.core->mta.default_key.pins[0][0], 7);
 	assert_int_equal(rig.record.events[EVENT_MTA_DOWN], 1);
 }
 
 static void the_last_card_holds_until_the_first_probe(void **state)
 {
 	(void)state;
-	strcpy(ana.card.banner, "mail.ana.test");
+	ana.card.mx_pins = (struct mx_pins){{{7}}, 1};
 	mta_monitor_restore(&rig.core->mta, &ana.card);
 	rig.world.fails[JOB_MTA_PROBE] = true;
 	rig_pass(MINUTE_MS);
 	assert_false(rig.core->mta.is_known);
-	assert_string_equal(rig.core->mta.reason, "it failed");
-	assert_string_equal(rig.core->mta.banner, "mail.ana.test");
+	assert_string_equal(rig.core->mta.reason.text, "it failed");
+	assert_int_equal(rig.core->mta.default_key.pins[0][0], 7);
 }
 
 static void announces_the_mx_keys_and_then_the_default_key(void **state)
 {
 	const struct settings settings = {.relay = true, .mx_pins = {{{1}, {2}}, 2}};
 	const struct card last = {.mx_pins = {{{9}, {3}}, 2}};
-	struct mta_monitor mta = {.job_id = 0};
+	struct mta_monitor mta = {.is_known = false};
 
 	(void)state;
 	mta_monitor_restore(&mta, &last);
@@ -46,5 +46,6 @@ static void announces_the_mx_keys_and_then_the_default_key(void **state)
 		assert_int_equal(pins.pins[i][0], i + 1);
 }
 
-UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key), RIG_TEST(the_banner_stays_while_the_mta_is_down),
+UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key),
+        RIG_TEST(the_default_key_stays_while_the_mta_is_down),
         RIG_TEST(the_last_card_holds_until_the_first_probe))

@@ -150,7 +150,7 @@ static void a_friends_silent_domains_do_not_starve_another_friend(void **state)
 	rig_send_card(&paz, "paz.test\n");
 	rig_pass(SECOND_MS);
 	assert_int_equal(rig_state("paz.test"), ROUTE_ACTIVE);
-	assert_int_equal(rig.record.jobs[JOB_MX_LOOKUP], 2 * MX_JOBS_MAX);
+	assert_int_equal(rig.record.jobs[JOB_MX_LOOKUP], 2 * job_types[JOB_MX_LOOKUP].task.jobs_max + 1);
 }
 
 static void a_friend_cannot_bury_a_domain_by_claiming_it_too(void **state)

@@ -48,6 +48,7 @@ void host_start(struct host *host)
 	const uint8_t seed[32] = {++start_count};
 
 	host->settings = settings_of(&host->person);
+	host->settings.publish = host->publishes;
 	memcpy(host->friends, host->settings.friends, host->settings.friend_count * sizeof *host->friends);
 	host->settings.friends = host->friends;
 	for (unsigned i = 0; i < host->settings.friend_count; i++)

@@ -16,6 +16,7 @@ struct host {
 	struct settings settings; /* host_start() fills them in; edit them, then call host_reload() */
 	struct friend friends[HOSTS_MAX];
 	struct core *core;            /* NULL while it is stopped */
+	bool publishes;               /* from its next start */
 	bool is_cut_off;              /* all that it sends or should receive is lost */
 	unsigned dials;               /* that it has made */
 	int64_t sent_ms;              /* monotonic: when it last sent bytes */

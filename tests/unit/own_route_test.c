@@ -18,7 +18,7 @@ static void claim(const char *domain)
 	rig_reload();
 }
 
-/* SPEC 8.16 */
+/* SPEC 8.2 */
 static void needs_no_mx_and_leads_to_the_own_ingress(void **state)
 {
 	(void)state;
@@ -65,7 +65,7 @@ static void an_mx_with_an_unknown_key_stops_no_mail(void **state)
 	assert_state("ana.test", ROUTE_ACTIVE);
 }
 
-/* SPEC 8.16 */
+/* SPEC 8.2 */
 static void a_claim_takes_neither_a_friends_domain_nor_her_queued_mail(void **state)
 {
 	(void)state;
@@ -112,7 +112,7 @@ static void is_recognised_in_the_tables_after_the_loss_of_the_state(void **state
 	assert_int_equal(rig_mapped("ana.test")->next_hop.home.pin_count, 1);
 }
 
-/* SPEC 8.8 */
+/* SPEC 8.6 */
 static void a_friends_queued_mail_is_held_when_the_mx_moves_here(void **state)
 {
 	(void)state;
@@ -126,7 +126,7 @@ static void a_friends_queued_mail_is_held_when_the_mx_moves_here(void **state)
 	assert_true(rig_is_routed_to("luz.test", &ana));
 }
 
-/* SPEC 8.8 */
+/* SPEC 8.6 */
 static void own_queued_mail_is_held_when_the_mx_moves_away(void **state)
 {
 	(void)state;

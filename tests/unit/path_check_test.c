@@ -18,7 +18,7 @@ static const struct finding *expect_after(int64_t seconds, const char *code)
 
 	cluster_run(seconds);
 	diagnosis = &cluster_view(LUZ).domains[0].diagnosis;
-	assert_string_equal(finding_type(diagnosis->code)->name, code);
+	cluster_assert_finding(diagnosis, code);
 	return diagnosis;
 }
 
@@ -40,7 +40,7 @@ static void a_working_path_is_logged_once(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_OK], logged);
 }
 
-static void each_mistake_in_the_mx_has_its_own_code(void **state)
+static void each_mistake_in_the_mx_has_its_own_text(void **state)
 {
 	const struct finding *diagnosis;
 
@@ -49,15 +49,14 @@ static void each_mistake_in_the_mx_has_its_own_code(void **state)
 	diagnosis = expect_for_mx(old_mx, no_record, "mx_elsewhere");
 	assert_int_equal(diagnosis->preference, 10);
 	assert_string_equal(diagnosis->host, "mail.luz.test");
-	expect_for_mx(cluster_mx(10, LUZ, ".luz.test"), no_record, "mx_missing_dot");
-	expect_for_mx(old_mx, cluster_mx(50, LUZ, ".luz.test"), "mx_backup_missing_dot");
-	expect_for_mx(cluster_mx(10, LUZ, "x"), no_record, "mx_unknown_member");
-	expect_for_mx(
-	        (struct mx_record){10, "aaaaaaaaaaaaaaaa.mx.libre.test"}, no_record, "mx_unknown_member");
+	expect_for_mx(cluster_mx(10, LUZ, ".luz.test"), no_record, "mx_wrong_name/missing_dot");
+	expect_for_mx(old_mx, cluster_mx(50, LUZ, ".luz.test"), "mx_wrong_name/backup_missing_dot");
+	expect_for_mx(cluster_mx(10, LUZ, "x"), no_record, "mx_wrong_name");
+	expect_for_mx((struct mx_record){10, "aaaaaaaaaaaaaaaa.mx.libre.test"}, no_record, "mx_wrong_name");
 	diagnosis = expect_for_mx(cluster_mx(10, LUZ, ""),
-	        (struct mx_record){50, "aaaaaaaaaaaaaaaa.mx.libre.test"}, "mx_host_unknown");
+	        (struct mx_record){50, "aaaaaaaaaaaaaaaa.mx.libre.test"}, "mx_host_untested/unknown");
 	assert_int_equal(diagnosis->preference, 50);
-	expect_for_mx(cluster_mx(10, ANA, ""), cluster_mx(50, LUZ, ""), "mx_other_member");
+	expect_for_mx(cluster_mx(10, ANA, ""), cluster_mx(50, LUZ, ""), "mx_wrong_name/other_member");
 	expect_for_mx(old_mx, cluster_mx(50, LUZ, ""), "ok");
 	expect_for_mx(cluster_mx(10, LUZ, ""), cluster_mx(50, ANA, ""), "ok");
 }
@@ -130,7 +129,9 @@ static void an_mx_for_mta_sts_must_name_a_friend(void **state)
 	expect_for_mx(host, cluster_mx(50, LUZ, ""), "ok");
 	assert_string_equal(core_view_mx(cluster.nodes[LUZ].core, "luz.test").preferred_hosts, "");
 	snprintf(host.host, sizeof host.host, "ana-aaaaaaaa.mx.libre.test");
-	assert_string_equal(expect_for_mx(host, cluster_mx(50, LUZ, ""), "mx_former_relay")->host, host.host);
+	assert_string_equal(
+	        expect_for_mx(host, cluster_mx(50, LUZ, ""), "mx_host_harmful/former_relay")->host,
+	        host.host);
 }
 
 static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
@@ -138,7 +139,7 @@ static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
 	(void)state;
 	memcpy(cluster.nodes[PAZ].settings.name, "luz", sizeof "luz");
 	cluster_configure(PAZ);
-	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_old_server");
+	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_wrong_name/old_server");
 }
 
 static void a_silent_name_server_is_an_outage_only_until_the_mx_is_known(void **state)
@@ -149,14 +150,14 @@ static void a_silent_name_server_is_an_outage_only_until_the_mx_is_known(void **
 	cluster.world.mx_status = MX_LOOKUP_OK;
 	expect_for_mx(old_mx, no_record, "mx_elsewhere");
 	cluster.world.mx_status = MX_LOOKUP_NO_QUORUM;
-	expect_after(20, "domain_ns_down");
+	expect_after(20, "domain_ns_faulty/one_down");
 }
 
 static void our_own_name_server_with_an_inside_view_is_no_outage(void **state)
 {
 	(void)state;
 	cluster.world.inside_mx = old_mx;
-	expect_after(20, "dns_inside_view");
+	expect_after(20, "pending/inside_view");
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
 }
 
@@ -164,14 +165,14 @@ static void name_servers_that_stop_answering_are_diagnosed(void **state)
 {
 	(void)state;
 	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
-	assert_string_equal(expect_after(20, "dns_no_answer")->reason, "ns.luz.test: SERVFAIL");
+	assert_string_equal(expect_after(20, "domain_ns_faulty")->reason.text, "ns.luz.test: SERVFAIL");
 }
 
 static void a_missing_vpn_address_explains_a_silent_mta(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_DOWN;
-	snprintf(cluster.nodes[LUZ].ingress.report.server_reason, REASON_SIZE, "Connection refused");
+	snprintf(cluster.nodes[LUZ].ingress.report.server_reason.text, REASON_SIZE, "Connection refused");
 	expect_after(20, "mta_down");
 	core_set_host_status(cluster.nodes[LUZ].core, &(struct host_status){.lacks_vpn_address = true});
 	expect_after(1, "vpn_down");
@@ -199,7 +200,7 @@ static void one_relay_cannot_make_the_path_fail_by_its_word(void **state)
 	(void)state;
 	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
 	expect_after(400, "ok");
-	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_CANNOT_DELIVER));
+	assert_non_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
 	cluster.nodes[ANA].home_status = HOME_UNREACHABLE;
 	expect_after(400, "home_unreachable");
 }
@@ -211,7 +212,7 @@ static void the_word_of_a_relay_that_has_gone_silent_expires(void **state)
 	cluster_run(400);
 	cluster.nodes[EVA].is_offline = true;
 	expect_after(400, "ok");
-	assert_null(cluster_warning(LUZ, FINDING_RELAY_CANNOT_DELIVER));
+	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
 }
 
 static void a_quota_that_is_used_up_at_all_relays_stops_mail(void **state)
@@ -230,8 +231,8 @@ static void a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minu
 	expect_after(120, "ok");
 	eva_address->bytes[3] += 100;
 	cluster_configure(EVA);
-	expect_after(150, "ok");
-	expect_after(300, "pool_foreign_address");
+	expect_after(20, "pending");
+	expect_after(150, "ns_misleads");
 }
 
 static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
@@ -241,27 +242,27 @@ static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 
 	(void)state;
 	cluster.world.luz_address = foreign;
-	diagnosis = expect_after(180, "pool_foreign_address");
+	diagnosis = expect_after(180, "ns_misleads");
 	assert_string_equal(diagnosis->host, "ns1.libre.test");
 	assert_int_equal(address_compare(&diagnosis->address, &foreign), 0);
 
 	/* paz is a member, but no relay of luz. */
 	cluster.world.luz_address = cluster.nodes[PAZ].settings.public4;
-	expect_after(180, "pool_foreign_address");
+	expect_after(180, "ns_misleads");
 	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
 	expect_after(20, "ok");
 }
 
-/* SPEC 10.12. Its card could name any address; and if it is honest, it defers our mail. */
-static void a_publishers_address_is_foreign_while_we_have_relays(void **state)
+/* SPEC 10.7. Its card could name any address; and if it is honest, it defers our mail. */
+static void a_publishers_address_is_wrong_while_we_have_relays(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].settings.relay = false;
 	cluster_start();
-	cluster.nodes[ANA].settings.public4 = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	cluster.nodes[ANA].settings.public4.bytes[3] += 100;
 	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
 	cluster_configure(ANA);
-	expect_after(180, "pool_foreign_address");
+	expect_after(180, "pool_relays_missing");
 
 	cluster.nodes[EVA].settings.relay = false;
 	cluster_configure(EVA);
@@ -269,8 +270,144 @@ static void a_publishers_address_is_foreign_while_we_have_relays(void **state)
 	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_DNS].state, EVIDENCE_PROVEN);
 }
 
-UNIT_MAIN(STOPPED_CLUSTER_TEST(a_publishers_address_is_foreign_while_we_have_relays),
-        CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_code),
+/* SPEC 9.8 */
+static void no_friend_is_a_relay_without_consent(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	for (unsigned i = 0; i < luz->settings.friend_count; i++)
+		luz->friends[i].is_allowed = false;
+	cluster_configure(LUZ);
+	expect_after(20, "relay_not_allowed");
+}
+
+static void an_ns_record_is_removable_only_while_another_server_answers_right(void **state)
+{
+	(void)state;
+	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	assert_true(expect_after(180, "ns_misleads")->is_removable);
+	cluster.world.has_one_name_server = true; /* as with a wrong pool name, whose zone has a wildcard */
+	assert_false(expect_after(20, "ns_misleads")->is_removable);
+}
+
+static void an_mx_that_is_a_cname_of_a_member_is_wrong(void **state)
+{
+	(void)state;
+	cluster.world.mx_host = (struct audited_host){
+	        .name = "mail.luz.test", .preference = 10, .status = MX_HOST_DEFERS, .is_member_alias = true};
+	assert_int_equal(expect_for_mx(old_mx, no_record, "mx_wrong_name/alias")->preference, 10);
+}
+
+static void a_server_cannot_hide_by_changing_the_foreign_address(void **state)
+{
+	(void)state;
+	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	expect_after(50, "pending");
+	cluster.world.luz_address.bytes[3]++;
+	expect_after(80, "ns_misleads");
+}
+
+static void add_luz_as_a_relay(void)
+{
+	cluster.nodes[LUZ].settings.relay = true;
+	cluster_configure(LUZ);
+	expect_after(300, "ok");
+	assert_int_equal(cluster.world.luz_address_count, 3);
+}
+
+/* SPEC 10.7 */
+static void an_answer_with_one_relay_of_three_is_an_alarm(void **state)
+{
+	struct node_view view;
+
+	(void)state;
+	add_luz_as_a_relay();
+	cluster.world.luz_address = cluster.nodes[EVA].settings.public4;
+	expect_after(20, "pending");
+	assert_string_equal(expect_after(150, "pool_relays_missing")->host, "ns1.libre.test");
+	view = cluster_view(LUZ);
+	for (unsigned i = 0; i < view.relay_count; i++) {
+		bool is_eva = memcmp(view.relays[i].relay->key, cluster.nodes[EVA].person.key, KEY_SIZE) == 0;
+
+		assert_int_equal(view.relays[i].name_servers, is_eva ? 2 : 1);
+	}
+}
+
+/* The publisher is down, so its name servers keep the address. */
+static void our_own_lost_address_is_foreign(void **state)
+{
+	const struct host_status moved = {.new_public_address = {ADDRESS_V4_BYTES, {203, 0, 113, 66}}};
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	add_luz_as_a_relay();
+	cluster.nodes[ANA].is_offline = true;
+	core_set_host_status(luz->core, &moved);
+	assert_int_equal(
+	        address_compare(&expect_after(500, "ns_misleads")->address, &luz->settings.public4), 0);
+}
+
+/* Canaries pass through ana, but only she herself says that she can be reached. */
+static void a_relay_that_nobody_has_reached_is_untested(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].is_port25_shut = true;
+	assert_memory_equal(
+	        expect_after(120, "relay_unreached")->member, cluster.nodes[ANA].person.key, KEY_SIZE);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
+
+	/* Nor is it red if ana is the only relay. */
+	cluster.nodes[EVA].settings.relay = false;
+	cluster_configure(EVA);
+	expect_after(120, "relay_unreached");
+}
+
+/* SPEC 10.3 */
+static void a_publisher_that_reaches_nobody_is_red(void **state)
+{
+	struct listing_view *listings;
+
+	(void)state;
+	cluster.nodes[ANA].is_port25_shut = true;
+	cluster_run(60);
+	assert_int_equal(cluster_view(ANA).health.cause->code, FINDING_PUBLISHER_REACHES_NOBODY);
+	assert_int_equal(core_view_listings(cluster.nodes[ANA].core, "luz.test", &listings), 2);
+	for (unsigned i = 0; i < 2; i++) {
+		bool is_eva = memcmp(listings[i].relay, cluster.nodes[EVA].person.key, KEY_SIZE) == 0;
+
+		assert_int_equal(listings[i].listing, is_eva ? LISTING_SILENT : LISTING_REACHED);
+	}
+	free(listings);
+
+	/* A relay that is off shows nothing about the publisher. */
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(60);
+	assert_null(cluster_warning(ANA, FINDING_PUBLISHER_REACHES_NOBODY));
+}
+
+/* SPEC 10.6 */
+static void a_former_publisher_is_told_of_its_name_server(void **state)
+{
+	(void)state;
+	assert_null(cluster_warning(ANA, FINDING_OWN_NS_FROZEN));
+	cluster.nodes[ANA].settings.publish = false;
+	cluster_configure(ANA);
+	cluster_wait(10);
+	assert_string_equal(cluster_warning(ANA, FINDING_OWN_NS_FROZEN)->pool, "mx.libre.test");
+}
+
+UNIT_MAIN(CLUSTER_TEST(no_friend_is_a_relay_without_consent),
+        CLUSTER_TEST(an_ns_record_is_removable_only_while_another_server_answers_right),
+        CLUSTER_TEST(an_mx_that_is_a_cname_of_a_member_is_wrong),
+        CLUSTER_TEST(a_server_cannot_hide_by_changing_the_foreign_address),
+        CLUSTER_TEST(an_answer_with_one_relay_of_three_is_an_alarm),
+        CLUSTER_TEST(our_own_lost_address_is_foreign),
+        CLUSTER_TEST(a_relay_that_nobody_has_reached_is_untested),
+        CLUSTER_TEST(a_publisher_that_reaches_nobody_is_red),
+        CLUSTER_TEST(a_former_publisher_is_told_of_its_name_server),
+        STOPPED_CLUSTER_TEST(a_publishers_address_is_wrong_while_we_have_relays),
+        CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_text),
         CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
         CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
         CLUSTER_TEST(a_failed_dane_lookup_is_repeated_soon),

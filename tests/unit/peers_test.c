@@ -80,7 +80,7 @@ static void blocking_a_friend_ends_its_session(void **state)
 	assert_int_equal(target(bea, ana)->error, DISCONNECT_BLOCKED_BY_PEER);
 }
 
-/* SPEC 5.8 */
+/* SPEC 5.5 */
 static void a_keepalive_follows_20_seconds_of_idleness(void **state)
 {
 	(void)state;
@@ -95,7 +95,7 @@ static void a_keepalive_follows_20_seconds_of_idleness(void **state)
 	}
 }
 
-/* SPEC 5.8 */
+/* SPEC 5.5 */
 static void a_session_ends_after_40_seconds_of_silence(void **state)
 {
 	int64_t received_ms = host_session(ana, bea)->received_ms;
@@ -129,7 +129,7 @@ static void a_restarted_peer_replaces_its_dead_session(void **state)
 	assert_non_null(host_session(bea, ana));
 }
 
-/* SPEC 5.3 */
+/* SPEC 5.2 */
 static void another_key_at_the_friends_address_gets_no_session(void **state)
 {
 	(void)state;
@@ -147,7 +147,7 @@ static void send_raw(struct host *from, const struct host *to, struct bytes byte
 	host_send(from, to, &(struct message){.type = MESSAGE_PING});
 }
 
-/* SPEC 5.11 */
+/* SPEC 5.8 */
 static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(void **state)
 {
 	(void)state;
@@ -158,7 +158,7 @@ static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(v
 	assert_int_equal(ana->events[EVENT_MESSAGE_REJECTED], 1);
 }
 
-/* SPEC 5.11 */
+/* SPEC 5.8 */
 static void a_frame_that_does_not_decrypt_is_told_to_its_sender(void **state)
 {
 	(void)state;
@@ -169,7 +169,7 @@ static void a_frame_that_does_not_decrypt_is_told_to_its_sender(void **state)
 	assert_int_equal(target(bea, ana)->error, DISCONNECT_ERROR_AT_PEER);
 }
 
-/* SPEC 5.3, 5.11 */
+/* SPEC 5.2, 5.8 */
 static void a_bad_proof_is_logged_and_a_port_scan_is_not(void **state)
 {
 	static const uint8_t scan[] = {0, 1, 'x'};
@@ -290,7 +290,7 @@ static void friends_with_different_pools_learn_that_and_reconnect_once_it_is_men
 	assert_non_null(host_session(ana, bea));
 }
 
-/* SPEC 5.9 */
+/* SPEC 5.1 */
 static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void **state)
 {
 	const struct message refusal = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_PROTOCOL_ERROR};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A dynamic public address (SPEC 4.10), as eva finds it. Her friends are luz, paz, and the publisher ana.
+ * A dynamic public address (SPEC 4.6), as eva finds it. Her friends are luz, paz, and the publisher ana.
  */
 #include "proto/network_view.h"
 #include "tests/unit/cluster.h"
@@ -41,7 +41,7 @@ static bool card_has(struct address address)
 	return address_compare(&card->public4, &address) == 0;
 }
 
-/* SPEC 4.10 */
+/* SPEC 4.6 */
 static void takes_two_friends(void **state)
 {
 	(void)state;
@@ -58,7 +58,7 @@ static void takes_a_publisher_alone(void **state)
 	assert_true(card_has(first));
 }
 
-/* SPEC 4.10 */
+/* SPEC 4.6 */
 static void changes_nothing_on_a_tie(void **state)
 {
 	(void)state;

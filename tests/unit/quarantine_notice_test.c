@@ -4,7 +4,7 @@
 #include "proto/health/quarantine_notice.h"
 #include "tests/unit/fixtures.h"
 
-enum { HOUR_MS = 3600 * 1000 };
+enum { HOUR_MS = 3600 * 1000, NOTICE_INTERVAL_MS = 24 * HOUR_MS };
 
 static struct person luz;
 static struct members members;
@@ -12,6 +12,20 @@ static struct context ctx;
 static struct ingress_monitor ingress;
 static struct quarantine_notice notice;
 static struct buffer stored;
+
+static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	return quarantine_notice_prepare(&notice, &ctx, &ingress, request);
+}
+
+static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	(void)seen;
+	return quarantine_notice_on_result(&notice, &ctx, result);
+}
 
 static int setup(void **state)
 {
@@ -23,9 +37,10 @@ static int setup(void **state)
 	settings = settings_of(&luz);
 	settings.domains = &domain;
 	settings.domain_count = 1;
+	node_hooks[JOB_QUARANTINE_NOTICE] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &luz, &settings);
 	ingress = (struct ingress_monitor){.is_known = true};
-	notice = (struct quarantine_notice){.job_id = 0};
+	notice = (struct quarantine_notice){.is_restored = false};
 	stored = (struct buffer){.max = SIZE_MAX};
 	return 0;
 }
@@ -47,19 +62,19 @@ static bool mails_after(int64_t ms, enum job_error error)
 	ctx.now.mono_ms += ms;
 	ctx.now.wall_ms += ms;
 	quarantine_notice_run(&notice, &ctx, &ingress);
+	tasks_run(&ctx);
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_JOB) {
+		if (effect_is_job(&effect, JOB_QUARANTINE_NOTICE)) {
 			has_mailed = true;
 			assert_string_equal(effect.request->domains.names[0], "luz.test");
-			quarantine_notice_on_result(
-			        &notice, &ctx, &(struct job_result){.id = effect.id, .error = error});
+			tasks_on_result(&ctx, &(struct job_result){.id = effect.id, .error = error});
 		} else if (effect.type == EFFECT_PERSIST) {
 			stored.length = 0;
 			buffer_append(&stored, effect.data, effect.length);
 		}
 		effect_fini(&effect);
 	}
-	assert_true(quarantine_notice_deadline(&notice, &ctx, &ingress) > ctx.now.mono_ms);
+	assert_true(tasks_deadline(&ctx) > ctx.now.mono_ms);
 	return has_mailed;
 }
 
@@ -80,8 +95,10 @@ static void notify_and_quarantine_again(void)
 
 static void restart(void)
 {
-	notice = (struct quarantine_notice){.job_id = 0};
+	notice = (struct quarantine_notice){.is_restored = false};
 	ctx.now.mono_ms = 1;
+	tasks_fini(&ctx);
+	tasks_init(&ctx, node_hooks, NULL);
 	quarantine_notice_restore(&notice, buffer_bytes(&stored));
 }
 

@@ -50,7 +50,7 @@ static void flushes_mail_that_met_an_outage_between_two_probes(void **state)
 
 	(void)state;
 	queued->deferral = DEFERRAL_REPLY;
-	strcpy(queued->reason, "connect to 10.66.0.12: Connection timed out"); /* the home's own words */
+	strcpy(queued->reason.text, "connect to 10.66.0.12: Connection timed out"); /* the home's own words */
 	rig_pass(5 * MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
 	queued->deferral = DEFERRAL_CONNECTION;

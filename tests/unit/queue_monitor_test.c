@@ -41,7 +41,7 @@ static void a_failed_listing_keeps_the_counts_and_proves_no_queue_empty(void **s
 	rig_pass(3 * MINUTE_MS);
 	assert_true(may_have_mail("paz.test"));
 	assert_int_equal(queue_monitor_get(&rig.core->queue, "luz.test")->count, 2);
-	assert_string_equal(rig.core->queue.reason, "it failed");
+	assert_string_equal(rig.core->queue.reason.text, "it failed");
 	assert_int_equal(rig.record.events[EVENT_QUEUE_LISTING_FAILED], 1);
 
 	rig.world.fails[JOB_QUEUE] = false;

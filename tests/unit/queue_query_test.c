@@ -5,7 +5,7 @@
 #include "tests/unit/cluster.h"
 
 static struct queued_message queued[] = {
-        {.id = "A", .recipient = "Marta@LUZ.test", .reason = "clear\033[2J"},
+        {.id = "A", .recipient = "Marta@LUZ.test", .reason = {.text = "clear\033[2J"}},
         {.id = "B", .recipient = "pepe@other.test"},
 };
 
@@ -34,7 +34,7 @@ static const struct queue_answer *answer_of(enum node_index node, uint32_t id, e
 	return answer;
 }
 
-/* SPEC 8.19 */
+/* SPEC 8.13 */
 static void a_member_learns_only_of_its_own_domains(void **state)
 {
 	uint32_t id = ask(LUZ);
@@ -46,7 +46,7 @@ static void a_member_learns_only_of_its_own_domains(void **state)
 	answer = answer_of(LUZ, id, ANA);
 	assert_int_equal(answer->state, ANSWER_LISTED);
 	assert_int_equal(answer->listing.count, 1);
-	assert_string_equal(answer->listing.list[0].reason, "clear?[2J");
+	assert_string_equal(answer->listing.list[0].reason.text, "clear?[2J");
 	assert_int_equal(answer_of(LUZ, id, EVA)->state, ANSWER_LISTED);
 }
 

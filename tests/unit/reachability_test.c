@@ -10,13 +10,35 @@
 #include "proto/pool/reachability.h"
 #include "tests/unit/fixtures.h"
 
-enum { SYBILS = 200, PROBE_TIMEOUT_MS = 60000 };
+enum { SYBILS = 200, PROBES_MAX = 64, PROBE_TIMEOUT_MS = 60000 };
 
 static struct person ana, luz, paz, rosa, eva;
 static struct context ctx;
 static struct members members;
 static struct reachability reachability;
 static struct delegation delegation;
+
+/* The probes in flight. Id 0: the slot is free. */
+static struct probe {
+	uint64_t id;
+	struct relay_probe_request request;
+	int64_t started_ms;
+} probes[PROBES_MAX];
+static unsigned changes_logged;
+static unsigned mta_probes;
+
+static bool prepare_probe(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	return reachability_prepare(&reachability, &ctx, &members, subject, request);
+}
+
+static bool finish_probe(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	reachability_on_result(&reachability, &ctx, &members, seen->subject, result);
+	return true;
+}
 
 static int setup(void **state)
 {
@@ -39,6 +61,9 @@ static int setup(void **state)
 	settings.publish = true;
 	settings.domains = &domain;
 	settings.domain_count = 1;
+	node_hooks[JOB_RELAY_PROBE] = (struct task_hooks){prepare_probe, finish_probe};
+	memset(probes, 0, sizeof probes);
+	changes_logged = 0;
 	node_init(&ctx, &members, &ana, &settings);
 	person_send_card(&ana, 1, &members, &ctx);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
@@ -67,22 +92,46 @@ static const struct probe_result *result_of(const struct person *person)
 
 static bool is_reachable(const struct person *person)
 {
-	return relay_is_reachable(&reachability, &ctx, &members, &delegation, entry(person), FAMILY_IPV4);
+	return result_of(person)->reach == REACH_REACHED;
+}
+
+static struct probe *find_probe(uint64_t id)
+{
+	unsigned slot = 0;
+
+	while (probes[slot].id != id)
+		assert_true(++slot < PROBES_MAX);
+	return &probes[slot];
 }
 
 static void run(void)
 {
+	struct effect effect;
+
 	reachability_run(&reachability, &ctx, &members);
-	assert_true(reachability_deadline(&reachability) > ctx.now.mono_ms);
+	tasks_run(&ctx);
+	assert_true(tasks_deadline(&ctx) > ctx.now.mono_ms);
+	while (context_effect_next(&ctx, &effect)) {
+		const struct event_record *record = (const void *)effect.data;
+
+		if (effect_is_job(&effect, JOB_RELAY_PROBE))
+			*find_probe(0) =
+			        (struct probe){effect.id, effect.request->relay_probe, ctx.now.mono_ms};
+		if (effect_is_job(&effect, JOB_MTA_PROBE)) {
+			mta_probes++;
+			tasks_on_result(&ctx, &(struct job_result){.type = JOB_MTA_PROBE, .id = effect.id});
+		}
+		changes_logged += effect.type == EFFECT_LOG && record->code == EVENT_PROBE_CHANGED;
+		effect_fini(&effect);
+	}
 }
 
 /* Returns the id of the first probe of `person` that is in flight, or 0. */
 static uint64_t probe_of(const struct person *person)
 {
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
-		if (reachability.probes[i].id != 0 &&
-		        memcmp(reachability.probes[i].relay, person->key, KEY_SIZE) == 0)
-			return reachability.probes[i].id;
+		if (probes[i].id != 0 && memcmp(probes[i].request.key, person->key, KEY_SIZE) == 0)
+			return probes[i].id;
 	}
 	return 0;
 }
@@ -90,8 +139,9 @@ static uint64_t probe_of(const struct person *person)
 static void finish(uint64_t id, struct relay_probe_result outcome)
 {
 	assert_int_not_equal(id, 0);
-	reachability_on_result(&reachability, &ctx, &members,
-	        &(struct job_result){.type = JOB_RELAY_PROBE, .id = id, .relay_probe = outcome});
+	find_probe(id)->id = 0;
+	tasks_on_result(
+	        &ctx, &(struct job_result){.type = JOB_RELAY_PROBE, .id = id, .relay_probe = outcome});
 	run();
 }
 
@@ -104,22 +154,6 @@ static void wait_ms(int64_t duration_ms)
 {
 	ctx.now.mono_ms += duration_ms;
 	run();
-}
-
-/* Discards the queued effects, and returns the latest request among them for a probe of `person`. */
-static struct relay_probe_request request_for(const struct person *person)
-{
-	struct relay_probe_request request = {.host = ""};
-	struct effect effect;
-
-	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_JOB &&
-		        memcmp(effect.request->relay_probe.key, person->key, KEY_SIZE) == 0)
-			request = effect.request->relay_probe;
-		effect_fini(&effect);
-	}
-	assert_string_not_equal(request.host, "");
-	return request;
 }
 
 static void invent_relays(void)
@@ -141,28 +175,69 @@ static void invent_relays(void)
 static void answer_sybils(enum relay_probe_status status, int64_t age_ms)
 {
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
-		const struct probe *probe = &reachability.probes[i];
+		const struct probe *probe = &probes[i];
 
-		if (probe->id != 0 && members_find(&members, probe->relay)->distance == 3 &&
+		if (probe->id != 0 && members_find(&members, probe->request.key)->distance == 3 &&
 		        probe->started_ms + age_ms <= ctx.now.mono_ms)
 			finish(probe->id, (struct relay_probe_result){.status = status});
 	}
 }
 
-static void a_success_is_attested_for_five_minutes(void **state)
+static void answer_after(int64_t duration_ms, const struct person *person, enum relay_probe_status status)
+{
+	wait_ms(duration_ms);
+	answer(person, status);
+}
+
+/* SPEC 11.3 */
+static void a_relay_is_silent_after_30_seconds_of_failures(void **state)
 {
 	(void)state;
 	run();
-	assert_true(reachability_is_busy(&reachability));
+	assert_int_equal(result_of(&paz)->reach, REACH_UNPROBED);
 	answer(&paz, RELAY_PROBE_CONFIRMED);
+	answer_after(100000, &paz, RELAY_PROBE_UNREACHABLE);
+	answer_after(15000, &paz, RELAY_PROBE_INCONCLUSIVE);
 	assert_true(is_reachable(&paz));
-	assert_int_equal(reachability.attested_count, 1);
-	assert_memory_equal(reachability.attested[0], entry(&paz)->attested[FAMILY_IPV4], ATTESTATION_SIZE);
-	wait_ms(100000);
-	assert_int_equal(reachability_deadline(&reachability), result_of(&paz)->reached_ms + PROBE_VALID_MS);
-	wait_ms(PROBE_VALID_MS - 100000);
-	assert_false(is_reachable(&paz));
-	assert_int_equal(reachability.attested_count, 0);
+	assert_int_equal(reachability.reached_count, 1);
+	assert_memory_equal(
+	        reachability.reached[0], entry(&paz)->reached_entries[FAMILY_IPV4], REACHED_ENTRY_SIZE);
+	answer_after(19000, &paz, RELAY_PROBE_UNREACHABLE);
+	assert_int_equal(result_of(&paz)->reach, REACH_SILENT);
+	assert_int_equal(reachability.reached_count, 0);
+}
+
+static void a_dynamic_address_is_silent_after_one_failure(void **state)
+{
+	(void)state;
+	paz.card.has_dynamic_address = true;
+	person_send_card(&paz, 2, &members, &ctx);
+	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
+	answer_after(45000, &paz, RELAY_PROBE_UNREACHABLE);
+	assert_int_equal(result_of(&paz)->reach, REACH_SILENT);
+}
+
+static void a_wrong_host_counts_at_once_and_until_a_success(void **state)
+{
+	(void)state;
+	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
+	answer_after(100000, &paz, RELAY_PROBE_WRONG_HOST);
+	assert_int_equal(result_of(&paz)->reach, REACH_WRONG_HOST);
+	answer_after(100000, &paz, RELAY_PROBE_UNREACHABLE);
+	assert_int_equal(result_of(&paz)->reach, REACH_WRONG_HOST);
+	answer_after(100000, &paz, RELAY_PROBE_CONFIRMED);
+	assert_true(is_reachable(&paz));
+}
+
+static void reaching_nobody_takes_a_failure_and_no_success(void **state)
+{
+	(void)state;
+	run();
+	assert_false(reachability_reaches_nobody(&reachability));
+	answer(&luz, RELAY_PROBE_WRONG_HOST);
+	assert_true(reachability_reaches_nobody(&reachability));
+	answer(&paz, RELAY_PROBE_CONFIRMED);
+	assert_false(reachability_reaches_nobody(&reachability));
 }
 
 static void only_a_change_of_status_is_logged(void **state)
@@ -170,13 +245,13 @@ static void only_a_change_of_status_is_logged(void **state)
 	(void)state;
 	run();
 	answer(&paz, RELAY_PROBE_UNREACHABLE);
-	assert_int_equal(reachability_deadline(&reachability), ctx.now.mono_ms + 15000);
+	assert_int_equal(tasks_deadline(&ctx), ctx.now.mono_ms + 15000);
 	wait_ms(15000);
 	answer(&paz, RELAY_PROBE_UNREACHABLE);
-	reachability_refresh(&reachability);
+	reachability_refresh(&reachability, &ctx);
 	run();
 	answer(&paz, RELAY_PROBE_CONFIRMED);
-	assert_int_equal(count_events(&ctx, EVENT_PROBE_CHANGED), 2);
+	assert_int_equal(changes_logged, 2);
 }
 
 static void a_probe_in_flight_is_not_credited_to_a_new_address(void **state)
@@ -190,7 +265,7 @@ static void a_probe_in_flight_is_not_credited_to_a_new_address(void **state)
 	person_send_card(&paz, 2, &members, &ctx);
 	finish(old_probe, (struct relay_probe_result){.status = RELAY_PROBE_CONFIRMED});
 	assert_false(is_reachable(&paz));
-	assert_int_equal(request_for(&paz).address.bytes[3], 200);
+	assert_int_equal(find_probe(probe_of(&paz))->request.address.bytes[3], 200);
 
 	answer(&paz, RELAY_PROBE_CONFIRMED);
 	paz.card.public4.bytes[3] = 201;
@@ -206,84 +281,46 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_int_equal(reachability.target_count, 1);
 	answer(&luz, RELAY_PROBE_CONFIRMED);
 	assert_true(reachability.has_probed_all);
-	assert_false(reachability_is_busy(&reachability));
-	assert_int_equal(reachability.attested_count, 0);
+	assert_false(task_is_busy(&ctx, JOB_RELAY_PROBE));
+	assert_int_equal(reachability.reached_count, 1); /* luz has no pool, and so no publisher's word */
+
+	luz.card.pools = text_bytes("mx.libre.test\n");
+	person_send_card(&luz, 2, &members, &ctx);
+	reachability.has_new_result = true;
+	run();
+	assert_int_equal(reachability.reached_count, 0);
 }
 
-static void attest(const struct person *publisher, const struct person *relay)
+static void say_reached(const struct person *publisher, const struct person *relay)
 {
-	struct beacon beacon = {.attested = bytes_of(entry(relay)->attested[FAMILY_IPV4], ATTESTATION_SIZE)};
+	struct beacon beacon = {
+	        .reached = bytes_of(entry(relay)->reached_entries[FAMILY_IPV4], REACHED_ENTRY_SIZE)};
 
 	assert_int_equal(person_send_beacon(publisher, 1, &beacon, &members, &ctx), RESULT_OK);
 }
 
 /* SPEC 11.3 */
-static void only_another_publisher_can_attest_a_relay(void **state)
+static void another_publishers_word_is_shown_for_five_minutes_and_is_no_probe(void **state)
 {
 	(void)state;
 	run();
 	answer(&paz, RELAY_PROBE_UNREACHABLE);
-	attest(&paz, &paz);
-	attest(&rosa, &paz);
+	say_reached(&paz, &paz);
+	say_reached(&rosa, &paz);
 	delegation = (struct delegation){.publishers = &paz.key, .publisher_count = 1};
-	assert_false(is_reachable(&paz));
+	assert_false(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
 	delegation.publishers = &rosa.key;
-	assert_true(is_reachable(&paz));
-}
-
-static void an_old_attestation_does_not_count(void **state)
-{
-	struct beacon beacon = {.key = rosa.key,
-	        .seq = 1,
-	        .attested = bytes_of(entry(&paz)->attested[FAMILY_IPV4], ATTESTATION_SIZE)};
-	struct document_update update;
-	uint8_t *document;
-	size_t length;
-
-	(void)state;
-	delegation = (struct delegation){.publishers = &rosa.key, .publisher_count = 1};
-	assert_int_equal(beacon_sign(&beacon, rosa.secret, &document, &length), RESULT_OK);
-	documents_accept_beacon(&members, &ctx, bytes_of(document, length), PROBE_VALID_MS, &update);
-	free(document);
-	assert_true(member_has_beacon(entry(&rosa)));
+	assert_true(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
 	assert_false(is_reachable(&paz));
-}
-
-static void a_publisher_counts_as_reached_while_it_hears_no_other(void **state)
-{
-	(void)state;
-	delegation = (struct delegation){.publishers = &rosa.key, .publisher_count = 1};
-	attest(&rosa, &paz);
-	assert_false(is_reachable(&ana));
 	ctx.now.mono_ms += PROBE_VALID_MS;
-	assert_true(is_reachable(&ana));
-}
-
-static bool is_self_reachable_after(int64_t duration_ms)
-{
-	ctx.now.mono_ms += duration_ms;
-	reachability_follow_attestations(&reachability, &ctx, &members, &delegation);
-	return is_reachable(&ana);
-}
-
-/* SPEC 11.3 */
-static void a_publisher_gives_one_that_returns_time_to_probe_it(void **state)
-{
-	(void)state;
-	delegation = (struct delegation){.publishers = &rosa.key, .publisher_count = 1};
-	assert_true(is_self_reachable_after(0));
-	assert_true(is_self_reachable_after(PROBE_VALID_MS));
-	attest(&rosa, &paz);
-	assert_true(is_self_reachable_after(0));
-	assert_true(is_self_reachable_after(29000));
-	assert_false(is_self_reachable_after(1000));
+	assert_false(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
 }
 
 static void a_refresh_during_a_probe_starts_another(void **state)
 {
 	(void)state;
 	run();
-	reachability_refresh(&reachability);
+	reachability_refresh(&reachability, &ctx);
 	answer(&luz, RELAY_PROBE_UNREACHABLE);
 	assert_int_not_equal(probe_of(&luz), 0);
 }
@@ -297,52 +334,36 @@ static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
 		if (probe_of(&paz) != 0)
 			answer(&paz, RELAY_PROBE_CONFIRMED);
 		answer_sybils(RELAY_PROBE_UNREACHABLE, PROBE_TIMEOUT_MS);
-		assert_true(is_reachable(&paz));
+		assert_true(result_of(&paz)->probed_ms > ctx.now.mono_ms - 100000 - PROBE_TIMEOUT_MS);
 	}
 }
 
-static void invented_wrong_hosts_do_not_feign_interception(void **state)
+static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 {
 	(void)state;
+	run();
+	answer(&rosa, RELAY_PROBE_CONFIRMED);
 	invent_relays();
-	run();
-	answer(&paz, RELAY_PROBE_CONFIRMED);
-	for (unsigned round = 0; round < 10; round++)
-		answer_sybils(RELAY_PROBE_WRONG_HOST, 0);
-	answer(&luz, RELAY_PROBE_WRONG_HOST);
-	assert_false(reachability.is_intercepted);
-}
+	for (unsigned second = 0; second < 10; second++)
+		wait_ms(1000);
+	assert_in_range(find_probe(0) - probes, 30, 40);
 
-static void invented_relays_do_not_hide_interception(void **state)
-{
-	(void)state;
-	invent_relays();
+	mta_probes = 0;
+	task_refresh(&ctx, JOB_MTA_PROBE, NO_SUBJECT);
+	reachability_refresh(&reachability, &ctx);
 	run();
-	answer_sybils(RELAY_PROBE_INCONCLUSIVE, 0);
-	answer(&luz, RELAY_PROBE_WRONG_HOST);
-	assert_false(reachability.is_intercepted);
-	answer(&paz, RELAY_PROBE_WRONG_HOST);
-	assert_true(reachability.is_intercepted);
-	assert_int_equal(count_events(&ctx, EVENT_INTERCEPTION_CHANGED), 1);
-}
-
-/* eva has the same provider as ana, so that connections to eva are not redirected. */
-static void friends_outvote_one_relay_that_is_reached(void **state)
-{
-	(void)state;
-	run();
-	answer(&eva, RELAY_PROBE_CONFIRMED);
-	answer(&luz, RELAY_PROBE_WRONG_HOST);
-	answer(&rosa, RELAY_PROBE_WRONG_HOST);
-	assert_true(reachability.is_intercepted);
+	assert_int_equal(mta_probes, 1);
+	assert_int_not_equal(probe_of(&rosa), 0);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_success_is_attested_for_five_minutes), CASE(only_a_change_of_status_is_logged),
+UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures),
+        CASE(a_dynamic_address_is_silent_after_one_failure),
+        CASE(a_wrong_host_counts_at_once_and_until_a_success),
+        CASE(reaching_nobody_takes_a_failure_and_no_success), CASE(only_a_change_of_status_is_logged),
         CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
-        CASE(other_members_probe_only_their_own_relays), CASE(only_another_publisher_can_attest_a_relay),
-        CASE(an_old_attestation_does_not_count), CASE(a_publisher_counts_as_reached_while_it_hears_no_other),
-        CASE(a_publisher_gives_one_that_returns_time_to_probe_it),
-        CASE(a_refresh_during_a_probe_starts_another), CASE(invented_tarpits_keep_no_relay_from_being_probed),
-        CASE(invented_wrong_hosts_do_not_feign_interception), CASE(invented_relays_do_not_hide_interception),
-        CASE(friends_outvote_one_relay_that_is_reached))
+        CASE(other_members_probe_only_their_own_relays),
+        CASE(another_publishers_word_is_shown_for_five_minutes_and_is_no_probe),
+        CASE(a_refresh_during_a_probe_starts_another),
+        CASE(slow_invented_relays_delay_no_other_job_of_a_publisher),
+        CASE(invented_tarpits_keep_no_relay_from_being_probed))

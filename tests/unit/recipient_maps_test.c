@@ -40,17 +40,17 @@ static void writes_the_list_of_the_routes_owner_only(void **state)
 	assert_string_equal(written->lists[0].local_parts, "*\nluz\n");
 }
 
-static void a_bad_list_ends_the_old_one_and_no_other(void **state)
+static void an_invalid_entry_is_left_out_of_its_list(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
 	rig_pass(0);
 	send_list(&luz, "luz.test", "luz\n");
 	send_list(&paz, "paz.test", "paz\n");
-	send_list(&luz, "luz.test", "luz\n@paz.test\n");
-	assert_int_equal(written->count, 1);
-	assert_string_equal(written->lists[0].local_parts, "paz\n");
-	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 1);
+	send_list(&luz, "luz.test", "luz\n@paz.test\npepe\nunfinished");
+	assert_int_equal(written->count, 2);
+	assert_string_equal(written->lists[0].local_parts, "luz\npepe\n");
+	assert_string_equal(written->lists[1].local_parts, "paz\n");
 }
 
 /* 80 KB in a message are 440 KB in the tables, where each entry has the domain. */
@@ -67,7 +67,7 @@ static void a_friends_lists_are_bounded_by_their_size_in_the_tables(void **state
 	send_list(&paz, "paz.test", long_list(40000));
 	assert_int_equal(written->count, 3);
 	send_list(&luz, "aaa.test", long_list(40001)); /* a replaced list doesn't count */
-	assert_int_equal(written->lists[0].length, 80002);
+	assert_int_equal(strlen(written->lists[0].local_parts), 80002);
 }
 
 static void a_list_ends_if_its_connected_owner_does_not_repeat_it(void **state)
@@ -114,7 +114,7 @@ static void lists_survive_a_restart_and_are_written_until_it_works(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(writes_the_list_of_the_routes_owner_only),
-        RIG_TEST(a_bad_list_ends_the_old_one_and_no_other),
+        RIG_TEST(an_invalid_entry_is_left_out_of_its_list),
         RIG_TEST(a_friends_lists_are_bounded_by_their_size_in_the_tables),
         RIG_TEST(a_list_ends_if_its_connected_owner_does_not_repeat_it),
         RIG_TEST(a_domain_that_moves_leaves_its_list_behind),

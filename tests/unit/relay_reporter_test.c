@@ -12,7 +12,7 @@ static enum accept_status reported_status(const struct person *person)
 	struct cursor cursor = cursor_of(rig_sent(person, MESSAGE_ACCEPT_STATUS).list);
 	struct accept_entry entry;
 
-	return accept_entry_next(&cursor, &entry) ? entry.accept_status : ACCEPT_OK;
+	return message_next_entry(MESSAGE_ACCEPT_STATUS, &cursor, &entry) ? entry.accept_status : ACCEPT_OK;
 }
 
 /* Returns the first entry of the last QUEUE message to `person`; all zeroes if it has none. */
@@ -21,7 +21,7 @@ static struct queue_entry reported_queue(const struct person *person)
 	struct cursor cursor = cursor_of(rig_sent(person, MESSAGE_QUEUE).list);
 	struct queue_entry entry = {.count = 0};
 
-	queue_entry_next(&cursor, &entry);
+	message_next_entry(MESSAGE_QUEUE, &cursor, &entry);
 	return entry;
 }
 

@@ -49,7 +49,7 @@ static void answer_mx_lookup(const struct domain_list *domains, struct mx_result
 		snprintf(answer->domain, sizeof answer->domain, "%s", domains->names[i]);
 		answer->status = is_paz ? MX_LOOKUP_OK : rig.world.mx_status;
 		if (answer->status != MX_LOOKUP_OK) {
-			strcpy(answer->reason, "timed out");
+			strcpy(answer->reason.text, "timed out");
 			continue;
 		}
 		answer->record_count = is_paz ? 1 : rig.world.mx_count;
@@ -64,7 +64,7 @@ static void answer_home_probe(const struct home_probe_request *request, struct h
 
 	result->status = is_blocked ? HOME_UNREACHABLE : rig.world.home_status;
 	if (result->status != HOME_GOOD)
-		strcpy(result->reason, "not now");
+		strcpy(result->reason.text, "not now");
 }
 
 static void answer_queue(struct job_result *result)
@@ -124,7 +124,7 @@ static void finish_job(enum job type)
 	struct job_result result = {.type = type, .id = rig.record.latest_id[type]};
 
 	if (rig.world.fails[type])
-		job_result_fail(&result, JOB_ERROR_FAILED, text_bytes("it failed"));
+		job_result_fail(&result, JOB_ERROR_FAILED, text_reason("it failed"));
 	else
 		answer(&rig.record.latest[type], &result);
 	core_job_done(rig.core, rig.now, &result);

@@ -91,10 +91,10 @@ static void a_failed_write_is_shown_and_retried(void **state)
 	(void)state;
 	cluster.nodes[LUZ].roster_job_fails = true;
 	set_relay(EVA, false);
-	assert_non_null(cluster_warning(LUZ, FINDING_ROSTER_WRITE_FAILED));
+	assert_non_null(cluster_warning(LUZ, FINDING_STATE_NOT_WRITABLE));
 	cluster.nodes[LUZ].roster_job_fails = false;
 	cluster_wait(61);
-	assert_null(cluster_warning(LUZ, FINDING_ROSTER_WRITE_FAILED));
+	assert_null(cluster_warning(LUZ, FINDING_STATE_NOT_WRITABLE));
 	assert_true(until_s_of(EVA) > 0);
 }
 

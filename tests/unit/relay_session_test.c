@@ -118,13 +118,13 @@ static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state
 	assert_int_equal(session.state, RELAY_HAS_SENDER);
 }
 
-/* SPEC 9.10 */
+/* SPEC 11.4 */
 static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
 	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@far.test>\r\n"
-	                         "RCPT TO:<mesh-canary@luz.test>\r\nRCPT TO:<a@luz.test>\r\n",
+	                         "RCPT TO:<mesh-canary+queue@luz.test>\r\nRCPT TO:<a@luz.test>\r\n",
 	                            ANSWER_DEFERRED),
 	        "250 451 250 452 ");
 	assert_true(session.is_canary);
@@ -133,18 +133,6 @@ static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
 	                ANSWER_OK),
 	        "250 250 250 452 ");
 	assert_false(session.is_canary);
-}
-
-/* SPEC 9.10 */
-static void a_name_in_the_pool_takes_only_canaries(void **state)
-{
-	(void)state;
-	start("EHLO ana.test\r\n");
-	assert_string_equal(talk("XFORWARD SOURCE=LIVE\r\nMAIL FROM:<>\r\nRCPT "
-	                         "TO:<postmaster@aoqqpp7tzyil4hlq.mx.test>\r\n"
-	                         "RCPT TO:<mesh-canary@aoqqpp7tzyil4hlq.mx.test>\r\n",
-	                            ANSWER_DEFERRED),
-	        "250 250 550 250 ");
 }
 
 /* SPEC 9.2 */
@@ -164,5 +152,4 @@ static void errors_are_temporary_and_end_the_session(void **state)
 UNIT_MAIN(T(each_claimed_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
         T(xforward_holds_for_one_transaction), T(noop_reports_the_servers_health),
         T(the_servers_reply_is_quoted_but_its_421_ends_no_session),
-        T(a_canary_needs_no_mailbox_and_stays_alone), T(a_name_in_the_pool_takes_only_canaries),
-        T(errors_are_temporary_and_end_the_session))
+        T(a_canary_needs_no_mailbox_and_stays_alone), T(errors_are_temporary_and_end_the_session))

@@ -34,7 +34,7 @@ static void become_a_home(void)
 	rig_reload();
 }
 
-/* SPEC 12.5 */
+/* SPEC 12.2 */
 static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 {
 	const struct relay_report *report;
@@ -49,10 +49,10 @@ static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 	assert_int_equal(report->quota.messages, 7);
 	assert_int_equal(report->queued[0].count, 7);
 	assert_int_equal(report->queued[0].deferral, DEFERRAL_NONE);
-	assert_string_equal(report->queued[0].reason, "451??[2J");
+	assert_string_equal(report->queued[0].reason.text, "451??[2J");
 }
 
-/* SPEC 6.1 */
+/* SPEC 6.2 */
 static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 {
 	(void)state;
@@ -64,7 +64,7 @@ static void rejects_the_report_of_a_friend_that_is_not_our_relay(void **state)
 	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 2);
 }
 
-/* SPEC 6.1 */
+/* SPEC 6.2 */
 static void a_report_expires_unless_it_is_repeated(void **state)
 {
 	(void)state;

@@ -13,8 +13,8 @@ static struct host *const ana = &hosts[0];
 static struct host *const bea = &hosts[1];
 static struct host *const cas = &hosts[2];
 
-static const struct mta_probe_result mta_up = {.is_up = true, .banner = "mail.ana.test"};
-static const struct mta_probe_result mta_down = {.reason = "connection refused"};
+static const struct mta_probe_result mta_up = {.is_up = true, .default_key = {{{7}}, 1}};
+static const struct mta_probe_result mta_down = {.reason = {.text = "connection refused"}};
 
 static int setup(void **state)
 {
@@ -45,7 +45,25 @@ static void members_are_known_before_any_session_is_up(void **state)
 	assert_false(member_is_alive(host_entry(ana, cas), network_now.mono_ms));
 }
 
-/* SPEC 7.8 */
+/* SPEC 7.5 */
+static void a_grace_period_outlasts_a_restart(void **state)
+{
+	(void)state;
+	ana->publishes = true;
+	restart(ana);
+	ana->person.friend_count = bea->person.friend_count = 0;
+	hosts_befriend(ana, bea);
+	restart(bea);
+	assert_true(host_entry(ana, cas)->in_grace_period);
+	network_now.wall_ms += INT64_C(13) * 24 * 3600 * 1000;
+	restart(ana);
+	assert_true(host_entry(ana, cas)->in_grace_period);
+	network_now.wall_ms += INT64_C(24) * 3600 * 1000;
+	restart(ana);
+	assert_null(host_entry(ana, cas));
+}
+
+/* SPEC 7.4 */
 static void an_old_beacon_shows_nobody_alive(void **state)
 {
 	(void)state;
@@ -64,7 +82,7 @@ static void a_recent_beacon_counts_at_once(void **state)
 }
 
 /* Friends accept mail only for a member whose card has a home. */
-static void the_card_keeps_its_pin_and_banner_while_neither_can_be_read(void **state)
+static void the_card_keeps_its_pins_while_they_cannot_be_read(void **state)
 {
 	const struct card *card;
 
@@ -75,7 +93,7 @@ static void the_card_keeps_its_pin_and_banner_while_neither_can_be_read(void **s
 	card = &ana->core->members.self->card;
 	assert_int_equal(card->home.port, 25);
 	assert_int_equal(card->home.pin_count, 1);
-	assert_string_equal(card->banner, "mail.ana.test");
+	assert_int_equal(card->mx_pins.count, 2); /* with the MTA's default key */
 }
 
 /* The server is restored from a backup, which has no state database, and its TLS key is not readable yet. */
@@ -91,7 +109,7 @@ static void friends_keep_the_home_of_a_server_that_is_being_rebuilt(void **state
 	assert_int_equal(host_entry(bea, ana)->card.home.pin_count, 1);
 }
 
-/* SPEC 4.4, 4.8 */
+/* SPEC 4.3 */
 static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **state)
 {
 	(void)state;
@@ -104,8 +122,8 @@ static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
-UNIT_MAIN(CASE(members_are_known_before_any_session_is_up), CASE(an_old_beacon_shows_nobody_alive),
-        CASE(a_recent_beacon_counts_at_once),
-        CASE(the_card_keeps_its_pin_and_banner_while_neither_can_be_read),
+UNIT_MAIN(CASE(a_grace_period_outlasts_a_restart), CASE(members_are_known_before_any_session_is_up),
+        CASE(an_old_beacon_shows_nobody_alive), CASE(a_recent_beacon_counts_at_once),
+        CASE(the_card_keeps_its_pins_while_they_cannot_be_read),
         CASE(friends_keep_the_home_of_a_server_that_is_being_rebuilt),
         CASE(without_state_and_clock_the_card_is_signed_above_the_old_one))

@@ -45,7 +45,7 @@ static void only_a_whole_line_is_a_route(void **state)
 	assert_false(find("marta", "cut.test"));
 }
 
-/* SPEC 8.9 */
+/* SPEC 8.10 */
 static void a_listed_recipient_may_have_an_extension(void **state)
 {
 	(void)state;

@@ -48,10 +48,10 @@ static void a_failed_write_is_retried_with_back_off_and_logged_once(void **state
 	rig_pass(MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], 6); /* after 0, 1, 3, 7, 15 and 31 s */
 	assert_int_equal(rig.record.events[EVENT_MAPS_FAILED], 1);
-	assert_string_equal(rig.core->route_maps.reason, "it failed");
+	assert_string_equal(task_get(&rig.core->ctx, JOB_ROUTE_MAPS, NO_SUBJECT)->reason->text, "it failed");
 	rig.world.fails[JOB_ROUTE_MAPS] = false;
 	rig_pass(MINUTE_MS);
-	assert_false(rig.core->route_maps.is_failing);
+	assert_int_equal(task_get(&rig.core->ctx, JOB_ROUTE_MAPS, NO_SUBJECT)->failures, 0);
 	assert_int_equal(rig.core->route_maps.written_generation, rig.core->routes.generation);
 }
 
@@ -103,52 +103,7 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 }
 
-/* SPEC 8.20 */
-static void a_friends_name_takes_mail_only_until_a_domain_is_routed(void **state)
-{
-	struct domain_name name = settings_name_in_pool(&rig.settings, 0, luz.key);
-
-	(void)state;
-	rig_set_mx(NULL);
-	rig_pass(0);
-	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
-	assert_true(home_equal(&rig_mapped(name.text)->next_hop.home, &luz.card.home));
-	rig_set_mx(&luz);
-	rig_pass(3 * MINUTE_MS);
-	assert_int_equal(rig_mapped(name.text)->state, ROUTE_EXPIRED);
-}
-
-/* SPEC 8.20 */
-static void mail_for_a_friends_name_counts_against_its_quota(void **state)
-{
-	struct domain_name name = settings_name_in_pool(&rig.settings, 0, luz.key);
-
-	(void)state;
-	rig_set_mx(NULL);
-	rig_queue(name.text, QUOTA_DEFAULT_MESSAGES);
-	rig_pass(0);
-	assert_int_equal(rig_mapped(name.text)->state, ROUTE_OVER_QUOTA);
-	rig_queue(name.text, 1);
-	rig_pass(MINUTE_MS);
-	assert_int_equal(rig_mapped(name.text)->state, ROUTE_ACTIVE);
-}
-
-static void a_name_that_is_left_in_the_maps_is_deleted_and_not_imported(void **state)
-{
-	struct domain_name name = settings_name_in_pool(&rig.settings, 0, eva.key);
-
-	(void)state;
-	rig_pass(0);
-	rig.world.unlisted_domain = name.text;
-	rig_reload();
-	assert_int_equal(rig_mapped(name.text)->state, ROUTE_DELETED);
-	assert_null(routes_find(&rig.core->routes, name.text));
-}
-
-UNIT_MAIN(RIG_TEST(a_friends_name_takes_mail_only_until_a_domain_is_routed),
-        RIG_TEST(mail_for_a_friends_name_counts_against_its_quota),
-        RIG_TEST(a_name_that_is_left_in_the_maps_is_deleted_and_not_imported),
-        RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
+UNIT_MAIN(RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
         RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
         RIG_TEST(a_route_that_is_deleted_during_a_write_is_in_the_next_write),

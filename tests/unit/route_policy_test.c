@@ -15,7 +15,7 @@ static enum accept_status check_luz(void)
 	return route_policy_check_member(&rig.core->ctx, rig_member(&luz));
 }
 
-/* SPEC 8.10 */
+/* SPEC 8.8 */
 static void the_next_hop_has_the_address_from_the_friends_file(void **state)
 {
 	struct address listed = luz.card.vpn.address;

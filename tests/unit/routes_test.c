@@ -91,7 +91,7 @@ static void a_route_outlives_silent_dns(void **state)
 	assert_true(rig_is_routed_to("luz.test", &luz));
 }
 
-/* SPEC 8.7 */
+/* SPEC 8.5 */
 static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(void **state)
 {
 	(void)state;
@@ -112,7 +112,7 @@ static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(voi
 	assert_int_equal(rig.core->routes.count + rig.core->routes.owner_count, 0);
 }
 
-/* SPEC 8.7 */
+/* SPEC 8.5 */
 static void an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here(void **state)
 {
 	(void)state;
@@ -185,7 +185,7 @@ static void a_domain_is_held_if_the_last_listing_was_not_understood(void **state
 	assert_state("luz.test", ROUTE_ON_HOLD);
 }
 
-/* SPEC 8.8 */
+/* SPEC 8.6 */
 static void queued_mail_is_held_for_four_hours_before_it_moves(void **state)
 {
 	(void)state;
@@ -300,7 +300,7 @@ static void released_mail_follows_the_mx_without_a_hold(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-/* SPEC 8.8 */
+/* SPEC 8.6 */
 static void a_static_route_ends_the_hold(void **state)
 {
 	(void)state;

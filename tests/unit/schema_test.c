@@ -60,7 +60,7 @@ static void map_keys_are_complete_and_in_order(void **state)
 	assert_int_equal(DECODE(as_map, "\x82\x00\x02\x01\x01"), RESULT_MALFORMED);
 }
 
-/* SPEC 13.1, 13.3 */
+/* SPEC 4.2, 13.1 */
 static void skips_what_a_later_version_has_added(void **state)
 {
 	(void)state;

@@ -107,7 +107,7 @@ static void reassembles_a_message_of_several_frames(void **state)
 	assert_memory_equal(message.data, data, sizeof data);
 }
 
-/* SPEC 5.3 */
+/* SPEC 5.2 */
 static void rejects_a_proof_for_another_key(void **state)
 {
 	char text[16];

@@ -43,7 +43,7 @@ static void a_signature_is_valid_for_one_kind_only(void **state)
 	assert_null(note.key);
 }
 
-/* SPEC 4.3 */
+/* SPEC 4.1 */
 static void every_bit_is_signed(void **state)
 {
 	(void)state;
@@ -68,7 +68,7 @@ static void the_size_limit_includes_the_signature(void **state)
 	assert_int_equal(sign("123456789"), RESULT_TOO_LARGE);
 }
 
-/* SPEC 4.5 */
+/* SPEC 4.3 */
 static void seq_decides_and_the_hash_breaks_ties(void **state)
 {
 	const struct version old = {1, {9}}, low = {2, {1}}, high = {2, {2}};

@@ -55,13 +55,6 @@ static void other_protocols_are_malformed(void **state)
 		assert_int_equal(parse(lines[i]), SMTP_LINE_MALFORMED);
 }
 
-static void the_host_is_that_of_the_last_line(void **state)
-{
-	(void)state;
-	parse("220-Please wait|220 Mail.Luz.Test ESMTP");
-	assert_string_equal(reply.host, "mail.luz.test");
-}
-
 static void an_extension_is_a_keyword_after_the_first_line(void **state)
 {
 	(void)state;
@@ -72,5 +65,4 @@ static void an_extension_is_a_keyword_after_the_first_line(void **state)
 }
 
 UNIT_MAIN(T(lines_are_joined_with_the_codes_once), T(an_enhanced_code_counts_only_in_its_place),
-        T(other_protocols_are_malformed), T(the_host_is_that_of_the_last_line),
-        T(an_extension_is_a_keyword_after_the_first_line))
+        T(other_protocols_are_malformed), T(an_extension_is_a_keyword_after_the_first_line))

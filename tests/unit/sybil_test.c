@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Sybil attacks on the member table, as ana sees them (SPEC 7.5, 7.7). eva is hostile and invents members.
+ * Sybil attacks on the member table, as ana sees them (SPEC 7.2, 7.3). eva is hostile and invents members.
  *
  *	ana - luz - paz - rosa - teo
  *	       |
@@ -10,10 +10,11 @@
 
 #include <stdlib.h>
 
+#include "proto/membership/grace_period.h"
 #include "tests/unit/fixtures.h"
 
 enum {
-	OTHER_FRIENDS = 31, /* of ana: they leave each friend the least number of seats */
+	OTHER_FRIENDS = 3, /* of ana */
 	BRANCHES = 8,
 	LEAVES = 12,
 	INVENTED_MAX = 512,
@@ -48,7 +49,7 @@ static bool is_member(const struct person *person)
 {
 	const struct member *member = members_find(&members, person->key);
 
-	return member != NULL && member->is_member;
+	return member != NULL && member_is_admitted(member);
 }
 
 static int setup(void **state)
@@ -68,6 +69,7 @@ static int setup(void **state)
 	for (unsigned i = 0; i < OTHER_FRIENDS; i++)
 		invent(&ana);
 	settings = settings_of(&ana);
+	settings.publish = true;
 	node_init(&ctx, &members, &ana, &settings);
 	announce(&luz);
 	announce(&eva);
@@ -90,7 +92,7 @@ static void announce_honest_members(void)
 	announce(&teo);
 }
 
-/* Lets eva invent two levels of members, more than there are seats. */
+/* Lets eva invent two levels of members. */
 static void announce_sybils(void)
 {
 	unsigned first = invented_count;
@@ -106,26 +108,49 @@ static void announce_sybils(void)
 		announce(invented[i]);
 }
 
-/* SPEC 7.5 */
+/* Lets eva invent more than MEMBERS_MAX members. To save time, the graph is walked once for each branch. */
+static void fill_table(void)
+{
+	for (unsigned i = 0; i < BRANCHES; i++) {
+		struct person *branch = invent(&eva);
+
+		announce(&eva);
+		members.walk_ms = members.walk_allowed_ms = NEVER_MS;
+		for (unsigned k = 0; k < MEMBERS_MAX / BRANCHES; k++) {
+			struct person *leaf = person_invent(INVENTED_MAX + i * MEMBERS_MAX / BRANCHES + k);
+
+			persons_befriend(branch, leaf);
+			members_get_or_add(&members, leaf->key)->distance = 4;
+			announce(leaf);
+			free(leaf);
+		}
+		members.walk_allowed_ms = 0;
+		announce(branch);
+	}
+}
+
+/* SPEC 7.2 */
 static void sybils_evict_no_member(void **state)
 {
 	(void)state;
 	announce_honest_members();
-	announce_sybils();
+	fill_table();
+	assert_true(members.ranked_count >= MEMBERS_MAX);
 	assert_true(is_member(&paz) && is_member(&rosa) && is_member(&teo));
 }
 
 static void sybils_do_not_lock_out_a_newcomer(void **state)
 {
 	(void)state;
-	announce_sybils();
+	fill_table();
 	announce_honest_members();
 	assert_true(is_member(&teo));
 }
 
-static void sybils_evict_no_member_however_distant(void **state)
+/* SPEC 7.5. This is the limit of the defence: a share below 1 / MEMBERS_MAX. */
+static void a_member_that_sybils_outrank_keeps_its_name(void **state)
 {
-	enum { HOPS = 10 };
+	enum { HOPS = 12 };
 	struct person *last = &teo;
 	unsigned first = invented_count;
 
@@ -136,8 +161,16 @@ static void sybils_evict_no_member_however_distant(void **state)
 	for (unsigned i = first; i < invented_count; i++)
 		announce(invented[i]);
 	assert_true(is_member(last));
-	announce_sybils();
-	assert_true(is_member(last));
+	ctx.now.wall_ms += 3600000;
+	fill_table();
+	assert_true(members_find(&members, last->key)->in_grace_period);
+
+	/* luz drops everybody. That is more than a publisher keeps. */
+	ctx.now.wall_ms += 60000;
+	luz.friend_count = 0;
+	announce(&luz);
+	assert_int_equal(members.ranked_count, 2 + OTHER_FRIENDS + GRACE_MEMBERS_MAX);
+	assert_true(members_find(&members, last->key)->in_grace_period);
 }
 
 static void listed_keys_do_not_lock_out_a_newcomer(void **state)
@@ -202,39 +235,13 @@ static void long_lists_of_friends_make_the_walks_rarer(void **state)
 		announce(invented[i]);
 	assert_int_equal(person_send_card(&paz, 1, &members, &ctx), RESULT_OK);
 	assert_false(is_member(&paz));
-	ctx.now.mono_ms += 100;
+	ctx.now.mono_ms += 500;
 	trust_graph_run(&members, &ctx);
 	assert_true(is_member(&paz));
 }
 
-/* This is the limit of the defence: a share below 1 / SHARED_PLACES, while the sponsor's seats are taken. */
-static void a_member_without_share_or_seat_is_turned_away_until_a_seat_is_free(void **state)
-{
-	struct person *last = &teo;
-	unsigned first;
-
-	(void)state;
-	announce_sybils();
-	first = invented_count;
-	for (unsigned i = 0; i < 3; i++)
-		last = invent(last);
-	announce_honest_members();
-	count_events(&ctx, EVENT_MEMBER_TURNED_AWAY);
-	for (unsigned i = first; i < invented_count; i++)
-		announce(invented[i]);
-	assert_false(is_member(last));
-	assert_int_equal(count_events(&ctx, EVENT_MEMBER_TURNED_AWAY), 1);
-
-	eva.friend_count = 0;
-	announce(&eva);
-	for (unsigned i = first; i < invented_count; i++)
-		announce(invented[i]);
-	assert_true(is_member(last));
-}
-
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(long_lists_of_friends_make_the_walks_rarer),
-        CASE(a_member_without_share_or_seat_is_turned_away_until_a_seat_is_free),
-        CASE(sybils_evict_no_member), CASE(sybils_do_not_lock_out_a_newcomer),
-        CASE(sybils_evict_no_member_however_distant), CASE(listed_keys_do_not_lock_out_a_newcomer),
-        CASE(sybils_do_not_lower_the_rate_limit_of_others), CASE(a_hostile_shortcut_starves_nobody))
+UNIT_MAIN(CASE(long_lists_of_friends_make_the_walks_rarer), CASE(sybils_evict_no_member),
+        CASE(sybils_do_not_lock_out_a_newcomer), CASE(a_member_that_sybils_outrank_keeps_its_name),
+        CASE(listed_keys_do_not_lock_out_a_newcomer), CASE(sybils_do_not_lower_the_rate_limit_of_others),
+        CASE(a_hostile_shortcut_starves_nobody))

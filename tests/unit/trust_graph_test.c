@@ -86,7 +86,7 @@ static void friends_of_friends_are_members(void **state)
 	assert_true(trust_graph_deadline(&members) > ctx.now.mono_ms);
 }
 
-/* SPEC 7.2 */
+/* SPEC 7.1 */
 static void a_friendship_needs_both_cards(void **state)
 {
 	(void)state;
@@ -119,34 +119,96 @@ static void a_disconnected_member_is_removed(void **state)
 	assert_int_equal(members.card_bytes, entry(&luz)->card_raw.length);
 }
 
-/* SPEC 7.3 */
-static void those_behind_a_blocked_friend_stay_for_14_days(void **state)
+static void apply_settings(void)
 {
-	struct blocked blocked = {.since_s = 1800000000};
-
-	(void)state;
-	start();
-	memcpy(blocked.key, luz.key, KEY_SIZE);
-	settings.blocked = &blocked;
-	settings.blocked_count = 1;
 	settings_destroy(ctx.settings);
 	ctx.settings = settings_copy(&settings);
 	members_invalidate(&members);
 	trust_graph_run(&members, &ctx);
-	assert_false(is_member(&luz));
-	assert_true(is_member(&paz) && entry(&paz)->in_grace_period);
+}
 
-	/* paz blocks luz too, and befriends eva, who cannot join this way. */
-	paz.friend_count = 0;
-	list_one_sided(&paz, &rosa);
-	persons_befriend(&paz, &eva);
-	deliver_cards(2);
-	assert_true(is_member(&paz) && is_member(&rosa) && !is_member(&eva));
+static void start_publishing(void)
+{
+	start();
+	settings.publish = true;
+	apply_settings();
+}
 
-	ctx.now.wall_ms += INT64_C(14) * 24 * 3600 * 1000 + 1;
+static void let_days_pass(int64_t days)
+{
+	ctx.now.wall_ms += days * 24 * 3600 * 1000;
 	ctx.now.mono_ms = trust_graph_deadline(&members);
 	trust_graph_run(&members, &ctx);
-	assert_int_equal(members.count, 1);
+}
+
+static bool is_in_grace_period(const struct person *person)
+{
+	return is_member(person) && entry(person)->in_grace_period;
+}
+
+/* SPEC 7.1, 7.5 */
+static void those_behind_a_blocked_friend_keep_their_names_for_14_days(void **state)
+{
+	struct blocked blocked = {.since_s = 0};
+
+	(void)state;
+	start_publishing();
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	settings.blocked = &blocked;
+	settings.blocked_count = 1;
+	apply_settings();
+	assert_false(is_member(&luz));
+	assert_true(is_in_grace_period(&paz) && is_in_grace_period(&rosa));
+
+	persons_befriend(&paz, &eva); /* who cannot join this way */
+	deliver_cards(2);
+	assert_null(entry(&eva));
+
+	let_days_pass(13);
+	assert_true(is_in_grace_period(&paz));
+	let_days_pass(1);
+	assert_true(entry(&paz) == NULL && entry(&rosa) == NULL);
+}
+
+static void a_new_path_ends_the_grace_period(void **state)
+{
+	(void)state;
+	start_publishing();
+	luz.friend_count = 0;
+	person_send_card(&luz, 2, &members, &ctx);
+	let_days_pass(13);
+	assert_true(is_in_grace_period(&paz));
+
+	list_one_sided(&luz, &paz);
+	person_send_card(&luz, 3, &members, &ctx);
+	let_days_pass(2);
+	assert_true(member_is_admitted(entry(&paz)));
+
+	luz.friend_count = 0;
+	person_send_card(&luz, 4, &members, &ctx);
+	let_days_pass(13);
+	assert_true(is_in_grace_period(&paz));
+}
+
+/* SPEC 7.3 */
+static void a_beacon_waits_while_its_author_is_not_admitted(void **state)
+{
+	struct document_update update;
+
+	(void)state;
+	list_one_sided(&luz, &eva);
+	start();
+	assert_int_equal(person_send_beacon(&eva, 1, &(struct beacon){.mail_up = true}, &members, &ctx),
+	        RESULT_UNKNOWN_SIGNER);
+	assert_false(documents_release(&members, &ctx, &update) || member_has_beacon(entry(&eva)));
+
+	list_one_sided(&eva, &luz);
+	person_send_card(&eva, 2, &members, &ctx);
+	assert_true(documents_release(&members, &ctx, &update) && member_has_beacon(entry(&eva)));
+
+	eva.friend_count = 0;
+	person_send_card(&eva, 3, &members, &ctx);
+	assert_false(documents_release(&members, &ctx, &update) || member_has_beacon(entry(&eva)));
 }
 
 static void each_friend_has_an_equal_part_of_the_domains(void **state)
@@ -209,7 +271,8 @@ static void a_member_that_names_us_requests_friendship(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_cards),
         CASE(listing_a_key_does_not_make_one_its_sponsor), CASE(a_disconnected_member_is_removed),
-        CASE(those_behind_a_blocked_friend_stay_for_14_days),
+        CASE(those_behind_a_blocked_friend_keep_their_names_for_14_days),
+        CASE(a_new_path_ends_the_grace_period), CASE(a_beacon_waits_while_its_author_is_not_admitted),
         CASE(each_friend_has_an_equal_part_of_the_domains), CASE(the_only_friend_is_the_sole_link),
         CASE(a_second_friend_behind_the_first_is_no_second_link),
         CASE(a_member_that_names_us_requests_friendship))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which of the domains that the relay defers are reported to the operator (SPEC 8.13).
+ * Which of the domains that the relay defers are reported to the operator (SPEC 8.7).
  */
 #include "tests/unit/unit.h"
 
@@ -16,6 +16,21 @@ static struct context ctx;
 static struct unclaimed_domains unclaimed;
 static unsigned lookups;
 
+static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	return unclaimed_domains_prepare(&unclaimed, request);
+}
+
+static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	(void)seen;
+	unclaimed_domains_on_result(&unclaimed, &ctx, &(struct members){.count = 0}, result);
+	return true;
+}
+
 static int setup(void **state)
 {
 	struct settings settings;
@@ -26,8 +41,9 @@ static int setup(void **state)
 	settings = settings_of(&luz);
 	settings.pools[0] = (struct domain_name){"pool.test"};
 	settings.pool_count = 1;
+	node_hooks[JOB_MX_HERE] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &luz, &settings);
-	unclaimed = (struct unclaimed_domains){.job_id = 0};
+	unclaimed = (struct unclaimed_domains){.sample_count = 0};
 	lookups = 0;
 	return 0;
 }
@@ -63,7 +79,7 @@ static void answer_lookup(const struct effect *effect)
 		if (strstr(domain, "ana") != NULL)
 			add_record(answer, settings_name_in_pool(ctx.settings, 0, ana.key).text);
 	}
-	unclaimed_domains_on_result(&unclaimed, &ctx, &result);
+	tasks_on_result(&ctx, &result);
 	job_result_fini(&result);
 }
 
@@ -73,8 +89,9 @@ static void run_after(int64_t ms)
 
 	ctx.now.mono_ms += ms;
 	unclaimed_domains_run(&unclaimed, &ctx);
+	tasks_run(&ctx);
 	while (context_effect_next(&ctx, &effect)) {
-		if (effect.type == EFFECT_JOB)
+		if (effect_is_job(&effect, JOB_MX_HERE))
 			answer_lookup(&effect);
 		effect_fini(&effect);
 	}
@@ -138,7 +155,7 @@ static void a_flood_causes_few_lookups_and_only_delays_a_real_domain(void **stat
 
 			snprintf(junk, sizeof junk, "here%u-%u.test", rounds, i);
 			unclaimed_domains_report(&unclaimed, &ctx, i == 50 ? "luz.test" : junk);
-			run_after(UNCLAIMED_LOOKUP_INTERVAL_MS / 100);
+			run_after(job_types[JOB_MX_HERE].task.pause_ms / 100);
 		}
 	}
 	assert_true(lookups <= (rounds + 1) * UNCLAIMED_SAMPLE_MAX);

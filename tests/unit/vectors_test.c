@@ -173,7 +173,7 @@ static void check_second(const struct vector *variant)
 	assert_int_equal(session.output.length, 0);
 }
 
-/* SPEC 5.3 */
+/* SPEC 5.2 */
 static void an_invalid_second_message_gets_no_third(void **state)
 {
 	(void)state;

@@ -48,7 +48,7 @@ static void a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared(void **
 static void facts_of_the_host_become_warnings(void **state)
 {
 	const struct host_status host = {
-	        .listen_error = "address already in use",
+	        .listen_error = {.text = "address already in use"},
 	        .new_public_address = {ADDRESS_V4_BYTES, {198, 51, 100, 99}},
 	        .pending_zone = "mx.libre.test",
 	};
@@ -58,7 +58,55 @@ static void facts_of_the_host_become_warnings(void **state)
 	core_set_host_status(cluster.nodes[ANA].core, &host);
 	assert_non_null(cluster_warning(LUZ, FINDING_LISTEN_FAILED));
 	assert_non_null(cluster_warning(LUZ, FINDING_PUBLIC_ADDRESS_CHANGED));
-	assert_non_null(cluster_warning(ANA, FINDING_ZONE_TRANSFER_PENDING));
+	assert_non_null(cluster_warning(ANA, FINDING_OWN_NS_NOT_SET_UP));
+}
+
+static void a_warning_is_dropped_while_its_cause_is_present(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	core_set_host_status(cluster.nodes[EVA].core, &(struct host_status){.lacks_vpn_address = true});
+	cluster_run(20);
+	assert_non_null(cluster_warning(EVA, FINDING_VPN_DOWN));
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+	core_set_host_status(cluster.nodes[EVA].core, &(struct host_status){0});
+	cluster_run(20);
+	assert_non_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+}
+
+static void a_cause_explains_only_its_own_subject(void **state)
+{
+	struct finding cause = finding_make(FINDING_POOL_DOWN, cluster.nodes[ANA].person.key, NULL);
+	struct finding warning = finding_make(FINDING_NS_FAULTY, cluster.nodes[ANA].person.key, NULL);
+	struct finding other = finding_make(FINDING_NS_FAULTY, cluster.nodes[EVA].person.key, NULL);
+
+	(void)state;
+	finding_set_name(cause.pool, "mx.libre.test");
+	assert_true(finding_explains(&cause, false, &warning));
+	assert_false(finding_explains(&warning, false, &cause));
+	assert_false(finding_explains(&cause, false, &other));
+	finding_set_name(warning.pool, "mx.other.test");
+	assert_false(finding_explains(&cause, false, &warning));
+}
+
+/* In a cycle, each finding would drop the next, and none would be shown. */
+static void no_finding_explains_its_own_cause(void **state)
+{
+	static bool leads_to[FINDING_CODES][FINDING_CODES];
+
+	(void)state;
+	for (enum finding_code a = 0; a < FINDING_CODES; a++) {
+		for (enum finding_code b = 0; b < FINDING_CODES; b++)
+			leads_to[a][b] = finding_code_explains(a, b);
+	}
+	for (enum finding_code via = 0; via < FINDING_CODES; via++) {
+		for (enum finding_code a = 0; a < FINDING_CODES; a++) {
+			for (enum finding_code b = 0; b < FINDING_CODES; b++)
+				leads_to[a][b] |= leads_to[a][via] && leads_to[via][b];
+		}
+	}
+	for (enum finding_code a = 0; a < FINDING_CODES; a++)
+		assert_false(leads_to[a][a]);
 }
 
 static void a_relay_whose_mta_is_down_is_failing(void **state)
@@ -77,11 +125,11 @@ static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
 	cluster_run(120);
 	assert_int_equal(
 	        expect_warning(EVA, FINDING_FRIEND_QUOTA_USED_UP, LUZ)->count, QUOTA_DEFAULT_MESSAGES);
-	assert_int_equal(expect_warning(LUZ, FINDING_OWN_QUOTA_USED_UP, EVA)->count, QUOTA_DEFAULT_MESSAGES);
+	assert_int_equal(expect_warning(LUZ, FINDING_QUOTA_USED_UP, EVA)->count, QUOTA_DEFAULT_MESSAGES);
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
 }
 
-/* SPEC 12.5 */
+/* SPEC 12.2 */
 static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **state)
 {
 	struct queue_stats *queued = &cluster.nodes[EVA].queued;
@@ -90,12 +138,12 @@ static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **sta
 	queued->count = 1;
 	queued->deferral = DEFERRAL_REPLY;
 	queued->reply_code = 450;
-	snprintf(queued->reason, sizeof queued->reason, "450 To do: rm -rf /");
+	snprintf(queued->reason.text, REASON_SIZE, "450 To do: rm -rf /");
 	cluster_run(120);
-	assert_string_equal(expect_warning(LUZ, FINDING_MESSAGES_REFUSED, EVA)->reason, queued->reason);
+	assert_string_equal(expect_warning(LUZ, FINDING_MTA_DEFERS, EVA)->reason.text, queued->reason.text);
 	cluster.nodes[EVA].is_offline = true;
 	cluster_run(400);
-	assert_null(cluster_warning(LUZ, FINDING_MESSAGES_REFUSED));
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
 static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
@@ -104,26 +152,6 @@ static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
 	cluster.nodes[EVA].queue_job_fails = true;
 	cluster_run(120);
 	assert_non_null(cluster_warning(EVA, FINDING_QUEUE_LISTING_FAILED));
-}
-
-static void a_clock_that_most_friends_contradict_is_reported(void **state)
-{
-	struct timestamp wrong = {cluster.now.mono_ms, cluster.now.wall_ms + 7200000};
-	struct core *core = cluster.nodes[LUZ].core;
-
-	(void)state;
-	core_refresh_health(core, wrong);
-	assert_true(core_view_node(core).warning_count > 0);
-	assert_int_equal(core_view_node(core).warnings[0].code, FINDING_CLOCK_SKEW);
-}
-
-static void a_right_clock_is_not_blamed_for_old_beacons_after_a_suspension(void **state)
-{
-	(void)state;
-	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
-	cluster_wait(ALIVE_MS / 1000 + 1);
-	cluster.now.wall_ms += 7200000;
-	assert_null(cluster_warning(LUZ, FINDING_CLOCK_SKEW));
 }
 
 static void a_home_that_is_down_is_named_at_its_relay(void **state)
@@ -237,17 +265,18 @@ static void a_publisher_that_is_silent_is_named(void **state)
 	(void)state;
 	cluster.nodes[ANA].is_offline = true;
 	cluster_run(400);
-	expect_warning(LUZ, FINDING_PUBLISHER_SILENT, ANA);
+	expect_warning(LUZ, FINDING_NS_FAULTY, ANA);
 }
 
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
-        CLUSTER_TEST(facts_of_the_host_become_warnings), CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
+        CLUSTER_TEST(facts_of_the_host_become_warnings),
+        CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
+        CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(no_finding_explains_its_own_cause),
+        CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
         CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
         CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
         CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
-        CLUSTER_TEST(a_clock_that_most_friends_contradict_is_reported),
-        CLUSTER_TEST(a_right_clock_is_not_blamed_for_old_beacons_after_a_suspension),
         CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
         CLUSTER_TEST(a_friend_who_has_left_is_named),

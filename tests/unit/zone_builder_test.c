@@ -37,20 +37,42 @@ static void send_beacon(const struct person *person, const struct beacon *beacon
 	assert_int_equal(person_send_beacon(person, ++seq, beacon, &members, &ctx), RESULT_OK);
 }
 
+static bool prepare_probe(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	return reachability_prepare(&reachability, &ctx, &members, subject, request);
+}
+
+static bool finish_probe(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	reachability_on_result(&reachability, &ctx, &members, seen->subject, result);
+	return true;
+}
+
 /* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
 static void probe_all(const struct person *odd_one, enum relay_probe_status status)
 {
-	reachability_refresh(&reachability);
-	reachability_run(&reachability, &ctx, &members);
-	for (unsigned i = 0; reachability_is_busy(&reachability); i = (i + 1) % PROBES_MAX) {
-		const struct probe *probe = &reachability.probes[i];
-		bool is_odd = odd_one != NULL && memcmp(probe->relay, odd_one->key, KEY_SIZE) == 0;
-		struct job_result result = {
-		        .id = probe->id, .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED};
+	struct effect effect;
 
-		reachability_on_result(&reachability, &ctx, &members, &result);
-		reachability_run(&reachability, &ctx, &members);
+	node_hooks[JOB_RELAY_PROBE] = (struct task_hooks){prepare_probe, finish_probe};
+	reachability_run(&reachability, &ctx, &members);
+	reachability_refresh(&reachability, &ctx);
+	tasks_run(&ctx);
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect_is_job(&effect, JOB_RELAY_PROBE)) {
+			bool is_odd = odd_one != NULL &&
+			              memcmp(effect.request->relay_probe.key, odd_one->key, KEY_SIZE) == 0;
+
+			tasks_on_result(
+			        &ctx, &(struct job_result){.type = JOB_RELAY_PROBE,
+			                      .id = effect.id,
+			                      .relay_probe.status = is_odd ? status : RELAY_PROBE_CONFIRMED});
+			tasks_run(&ctx);
+		}
+		effect_fini(&effect);
 	}
+	reachability_run(&reachability, &ctx, &members);
 }
 
 static int setup(void **state)
@@ -64,7 +86,6 @@ static int setup(void **state)
 	luz.card.relays = false;
 	persons_befriend(&ana, &luz);
 	for (unsigned i = 0; i < RELAYS; i++) {
-		snprintf(relays[i]->card.banner, sizeof relays[i]->card.banner, "mail.relay.test");
 		persons_befriend(&ana, relays[i]);
 		persons_befriend(&luz, relays[i]);
 		person_select(&luz, relays[i]);
@@ -166,36 +187,40 @@ static unsigned count_entries(const char *rrset)
 #define CAS " 198.51.100.3"
 #define DIA " 198.51.100.4"
 
-static void a_relay_that_cannot_relay_is_withdrawn(void **state)
+/*
+ * dia is the only link to the others, and has frozen their beacons when they said "down".
+ * SPEC 10.4
+ */
+static void no_beacon_and_no_lack_of_one_takes_a_relay_out(void **state)
 {
-	const struct beacon unfit[] = {{.mail_up = false}, {.mail_up = true, .draining = true},
-	        {.mail_up = true, .unreachable = bytes_of(luz.key, KEY16_SIZE)}};
-
 	(void)state;
+	send_beacon(&bea, &(struct beacon){.mail_up = false});
+	send_beacon(&cas, &(struct beacon){.mail_up = true, .draining = true});
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
-	for (size_t i = 0; i < sizeof unfit / sizeof unfit[0]; i++) {
-		send_beacon(&cas, &unfit[i]);
-		assert_string_equal(addresses_of(&luz), BEA DIA);
-	}
-	send_beacon(&cas, &healthy);
-	ctx.now.mono_ms += ALIVE_MS;
-	send_beacon(&bea, &healthy);
+	ctx.now.mono_ms += 100 * ALIVE_MS;
 	send_beacon(&dia, &healthy);
-	assert_string_equal(addresses_of(&luz), BEA DIA);
-	send_beacon(&cas, &healthy);
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
+}
+
+/* SPEC 10.4 */
+static void a_silent_relay_leaves_the_members_name_and_keeps_its_own(void **state)
+{
+	(void)state;
+	probe_all(&cas, RELAY_PROBE_UNREACHABLE);
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
+	ctx.now.mono_ms += 30000;
 	probe_all(&cas, RELAY_PROBE_UNREACHABLE);
 	assert_string_equal(addresses_of(&luz), BEA DIA);
+	assert_string_equal(lookup(host_of(&cas), ZONE_ADDRESS), CAS);
 }
 
 /* SPEC 10.3 */
-static void a_relay_must_serve_the_member_and_name_it_as_a_friend(void **state)
+static void a_relays_word_about_whom_it_serves_is_not_asked(void **state)
 {
 	(void)state;
 	cas.serves_count = 0;
 	send_card(&cas);
-	dia.friend_count = 0;
-	send_card(&dia);
-	assert_string_equal(addresses_of(&luz), BEA);
+	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
 /*
@@ -215,31 +240,32 @@ static void keys_without_a_card_shadow_no_relay(void **state)
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
-/* SPEC 10.9 */
+/* SPEC 10.5 */
 static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 {
 	(void)state;
 	delegation = (struct delegation){.publishers = &bea.key, .publisher_count = 1};
 	luz.selected_count = 1;
 	send_card(&luz);
-	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA BEA);
+	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA);
 	probe_all(&bea, RELAY_PROBE_WRONG_HOST);
 	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA);
 	assert_string_equal(addresses_of(&luz), ANA);
-	reachability.is_intercepted = true;
-	assert_string_equal(addresses_of(&luz), BEA);
+	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), "");
 }
 
-static void a_third_partys_address_is_not_published_beside_one_relay(void **state)
+/* SPEC 10.3 */
+static void a_new_address_is_in_no_record_until_it_is_probed(void **state)
 {
 	(void)state;
-	luz.selected_count = 2;
-	send_card(&luz);
+	delegation = (struct delegation){.publishers = &cas.key, .publisher_count = 1};
 	cas.card.public4.bytes[3] = 200;
-	cas.card.banner[0] = '\0';
 	send_card(&cas);
-	probe_all(&cas, RELAY_PROBE_INCONCLUSIVE);
-	assert_string_equal(addresses_of(&luz), BEA);
+	assert_string_equal(addresses_of(&luz), BEA DIA);
+	assert_string_equal(lookup(host_of(&cas), ZONE_ADDRESS), "");
+	assert_string_equal(lookup("*." POOL, ZONE_ADDRESS), ANA);
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	assert_string_equal(addresses_of(&luz), BEA " 198.51.100.200" DIA);
 }
 
 static void two_relays_at_one_address_make_one_record(void **state)
@@ -281,6 +307,12 @@ static void spf_and_mx_name_only_the_members_own_exits(void **state)
 	assert_int_equal(count_entries(lookup(name_of("", &luz, ""), ZONE_MX)), 1);
 	assert_non_null(strstr(lookup(name_of("", &luz, ""), ZONE_MX), key16_text(bea.key).text));
 	assert_string_equal(lookup(name_of("", &bea, ".out"), ZONE_ADDRESS), " 10.66.0.2");
+
+	/* SPEC 9.8: a friend that luz does not select cannot make itself her exit. */
+	luz.selected_count = 0;
+	send_card(&luz);
+	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf");
+	assert_string_equal(lookup(name_of("", &luz, ""), ZONE_MX), "");
 }
 
 /* Lets cas invent relays that select themselves, offer outbound relaying, and are up. */
@@ -293,6 +325,8 @@ static void invent_relays(unsigned count)
 		sybils[i]->card.offers_outbound = true;
 		person_select(sybils[i], sybils[i]);
 		persons_befriend(&cas, sybils[i]);
+		if (cas.selected_count < CARD_SELECTED_MAX)
+			person_select(&cas, sybils[i]);
 	}
 	send_card(&cas);
 	for (unsigned i = 0; i < count; i++) {
@@ -306,7 +340,8 @@ static void invented_relays_overfill_no_rrset_and_displace_nobody(void **state)
 {
 	(void)state;
 	invent_relays(SYBILS);
-	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS); /* none of them was reached */
+	assert_int_equal(
+	        count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS + 1); /* only those reached, and we */
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), ZONE_SRV_MAX);
 	assert_non_null(strstr(lookup(SRV_NAME, ZONE_SRV), host_of(&dia)));
@@ -332,7 +367,6 @@ static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
 
 	(void)state;
 	invent_relays(1);
-	assert_true(zone_has_address(&sybil->card.public4));
 	memcpy(blocked.key, cas.key, KEY_SIZE);
 	settings.blocked = &blocked;
 	settings.blocked_count = 1;
@@ -352,6 +386,28 @@ static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
 	free(sybil);
 }
 
+/* SPEC 7.5. luz is the only link to eva, and to her relay paz. */
+static void a_member_in_its_grace_period_keeps_its_relays(void **state)
+{
+	struct person eva, paz;
+
+	(void)state;
+	person_init(&eva, 'e', "eva");
+	person_init(&paz, 'p', "paz");
+	persons_befriend(&luz, &eva);
+	persons_befriend(&eva, &paz);
+	person_select(&eva, &paz);
+	person_serve(&paz, &eva);
+	send_card(&luz);
+	send_card(&eva);
+	send_card(&paz);
+	luz.friend_count = 0;
+	send_card(&luz);
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	assert_true(members_find(&members, eva.key)->in_grace_period);
+	assert_string_equal(addresses_of(&eva) + 1, address_text(&paz.card.public4).text);
+}
+
 /* The table is edited by hand: a key with a given KEY8 takes a day to make. */
 static void a_forged_host_name_gets_no_address(void **state)
 {
@@ -365,6 +421,7 @@ static void a_forged_host_name_gets_no_address(void **state)
 	assert_non_null(strstr(addresses_of(&luz), BEA));
 }
 
+/* SPEC 10.2 */
 static void name_servers_are_as_in_the_parent_zone(void **state)
 {
 	static struct name_server servers[2 * ZONE_NS_MAX];
@@ -381,6 +438,10 @@ static void name_servers_are_as_in_the_parent_zone(void **state)
 	delegation = (struct delegation){.list = servers, .count = 2 * ZONE_NS_MAX};
 	assert_int_equal(count_entries(lookup(POOL, ZONE_NS)), ZONE_NS_MAX);
 	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), " 192.0.2.1");
+
+	servers[1].address.bytes[3] = 2;
+	servers[1].address6 = (struct address){ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}};
+	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), " 192.0.2.1 192.0.2.2 2001:db8::1");
 }
 
 static void a_name_that_is_too_long_is_left_out_alone(void **state)
@@ -420,8 +481,8 @@ static const char *initials(const char *owner, enum zone_type type)
 	return text;
 }
 
-/* SPEC 10.16 */
-static void a_name_has_the_keys_of_all_its_relays_and_of_the_publishers(void **state)
+/* SPEC 10.5 */
+static void a_name_has_the_keys_of_all_its_relays_and_of_the_publisher(void **state)
 {
 	(void)state;
 	give_pin(&ana);
@@ -436,7 +497,7 @@ static void a_name_has_the_keys_of_all_its_relays_and_of_the_publishers(void **s
 	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
 }
 
-/* SPEC 10.16 */
+/* SPEC 10.5 */
 static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
 {
 	(void)state;
@@ -449,21 +510,20 @@ static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
 	dnssec.pools[0].key_count = 2;
 	assert_string_equal(initials(POOL, ZONE_DNSKEY), "ab");
 	assert_string_equal(initials("*." POOL, ZONE_TLSA), "a");
-
-	dnssec.pools[0].keys[0].has_publisher = true;
-	memcpy(dnssec.pools[0].keys[0].publisher, dia.key, KEY_SIZE);
-	assert_string_equal(initials("*." POOL, ZONE_TLSA), "ad");
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publishers),
-        CASE(a_forged_publisher_gets_no_key_into_the_zone), CASE(a_relay_that_cannot_relay_is_withdrawn),
-        CASE(a_relay_must_serve_the_member_and_name_it_as_a_friend),
-        CASE(keys_without_a_card_shadow_no_relay), CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
-        CASE(a_third_partys_address_is_not_published_beside_one_relay),
+UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publisher),
+        CASE(a_forged_publisher_gets_no_key_into_the_zone),
+        CASE(no_beacon_and_no_lack_of_one_takes_a_relay_out),
+        CASE(a_silent_relay_leaves_the_members_name_and_keeps_its_own),
+        CASE(a_relays_word_about_whom_it_serves_is_not_asked), CASE(keys_without_a_card_shadow_no_relay),
+        CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
+        CASE(a_new_address_is_in_no_record_until_it_is_probed),
         CASE(two_relays_at_one_address_make_one_record),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_and_mx_name_only_the_members_own_exits),
         CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
-        CASE(the_invented_relay_of_a_blocked_member_leaves_at_once), CASE(a_forged_host_name_gets_no_address),
+        CASE(the_invented_relay_of_a_blocked_member_leaves_at_once),
+        CASE(a_member_in_its_grace_period_keeps_its_relays), CASE(a_forged_host_name_gets_no_address),
         CASE(name_servers_are_as_in_the_parent_zone), CASE(a_name_that_is_too_long_is_left_out_alone))

@@ -29,7 +29,7 @@ static int setup(void **state)
 	persons_befriend(&ana, &luz);
 	person_init(&rosa, 'r', "rosa");
 	persons_befriend(&ana, &rosa);
-	person_select(&luz, &luz);
+	person_select(&luz, &ana);
 	settings = settings_of(&ana);
 	settings.publish = true;
 	node_init(&ctx, &members, &ana, &settings);
@@ -52,8 +52,7 @@ static int teardown(void **state)
 /* Runs the module after `delay_ms`. Returns true if it emits a zone. */
 static bool run_after(int64_t delay_ms)
 {
-	struct zone_view view = {
-	        &members, &delegation, &reachability, .is_mta_known = true, .dnssec = &dnssec};
+	struct zone_view view = {&members, &delegation, &reachability, .dnssec = &dnssec};
 	struct effect effect;
 
 	ctx.now.mono_ms += delay_ms;
@@ -112,7 +111,7 @@ static void an_observer_publishes_nothing(void **state)
 	assert_int_equal(zone_publisher_deadline(&publisher), NEVER_MS);
 }
 
-static void a_change_is_published_within_ten_seconds_and_logged(void **state)
+static void a_change_of_relays_is_published_within_a_second_and_logged(void **state)
 {
 	(void)state;
 	publish_first_zone();
@@ -123,21 +122,21 @@ static void a_change_is_published_within_ten_seconds_and_logged(void **state)
 
 	luz.selected_count = 0;
 	person_send_card(&luz, 2, &members, &ctx);
-	assert_false(run_after(1000));
-	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 9000);
-	assert_true(run_after(9000));
+	assert_false(run_after(100));
+	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 900);
+	run_after(900); /* the records stay: without relays, the name has our address too */
 	assert_int_equal(last_event.code, EVENT_RELAY_WITHDRAWN);
 	assert_string_equal(last_event.cause, "not-selected");
 }
 
-static void a_relay_that_goes_down_does_not_wait_ten_seconds(void **state)
+static void any_other_change_waits_ten_seconds(void **state)
 {
 	(void)state;
 	publish_first_zone();
 	answer("");
-	person_send_beacon(&luz, 2, &(struct beacon){.mail_up = false}, &members, &ctx);
+	person_send_card(&luz, 2, &members, &ctx);
 	run_after(100);
-	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 900);
+	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 9900);
 }
 
 static void a_refused_zone_is_sent_again_and_logged_once(void **state)
@@ -145,14 +144,14 @@ static void a_refused_zone_is_sent_again_and_logged_once(void **state)
 	(void)state;
 	publish_first_zone();
 	answer("address in use");
-	assert_string_equal(publisher.reason, "address in use");
+	assert_string_equal(publisher.reason.text, "address in use");
 	assert_int_equal(count_events(&ctx, EVENT_ZONE_FAILED), 1);
 	assert_true(run_after(10000));
 	answer("address in use");
 	assert_int_equal(count_events(&ctx, EVENT_ZONE_FAILED), 0);
 	assert_true(run_after(10000));
 	answer("");
-	assert_string_equal(publisher.reason, "");
+	assert_string_equal(publisher.reason.text, "");
 }
 
 static void an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump(void **state)
@@ -169,52 +168,52 @@ static void an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump(void 
 	assert_true(run_after(50000));
 }
 
-static void let_friends_contradict_our_clock(void)
+static void let_parent_sign(void)
 {
-	uint64_t friends_time_ms = (uint64_t)ctx.now.wall_ms + UINT64_C(40000) * ZONE_DAY_S;
-	struct person *friends[] = {&luz, &rosa};
-
-	for (unsigned i = 0; i < 2; i++) {
-		person_send_card(friends[i], 1, &members, &ctx);
-		person_send_beacon(
-		        friends[i], friends_time_ms, &(struct beacon){.mail_up = true}, &members, &ctx);
-	}
-}
-
-/* SPEC 10.15 */
-static void friends_cannot_freeze_a_zone_whose_copy_confirms_our_clock(void **state)
-{
-	static struct zone_copy copy = {.status = SIGNATURE_VALID};
 	struct pool_dnssec *pool = &dnssec.pools[0];
 
-	(void)state;
-	let_friends_contradict_our_clock();
-	pool->keys[0] = (struct pool_key){.ds = ds_record_of(pool->pool, copy.signer), .is_known = true};
 	pool->key_count = 1;
-	pool->copies = &copy;
-	pool->copy_count = 1;
-	copy.expires_s = ctx.now.wall_ms / 1000 + ZONE_SIGNATURE_LIFETIME_S - 8 * ZONE_DAY_S;
-	assert_false(run_after(0));
-	copy.expires_s += 7 * ZONE_DAY_S;
-	assert_true(run_after(50000));
+	pool->inception_s = ctx.now.wall_ms / 1000 - ZONE_DAY_S;
+	pool->expiration_s = ctx.now.wall_ms / 1000 + ZONE_DAY_S;
+	pool->answered_ms = ctx.now.mono_ms;
 }
 
-static void a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds(void **state)
+/* SPEC 10.8 */
+static void a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds(void **state)
 {
+	const int64_t day_ms = ZONE_DAY_S * 1000;
+
 	(void)state;
-	let_friends_contradict_our_clock();
-	dnssec.pools[0].key_count = 1;
-	assert_false(run_after(0));
+	let_parent_sign();
+	ctx.now.wall_ms += 9 * day_ms;
+	assert_false(run_after(60000));
+	ctx.now.wall_ms -= 18 * day_ms;
+	assert_false(run_after(50000));
 	dnssec.pools[0].key_count = 0;
 	assert_true(run_after(50000));
 }
 
+static void neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone(void **state)
+{
+	struct person *friends[] = {&luz, &rosa};
+
+	(void)state;
+	let_parent_sign();
+	ctx.now.wall_ms += INT64_C(20000) * ZONE_DAY_S;
+	ctx.now.mono_ms += INT64_C(20000) * ZONE_DAY_S;
+	for (unsigned i = 0; i < 2; i++) {
+		person_send_card(friends[i], 1, &members, &ctx);
+		person_send_beacon(friends[i], UINT64_C(2147483648000), &(struct beacon){.mail_up = true},
+		        &members, &ctx);
+	}
+	assert_true(run_after(0));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump),
-        CASE(a_clock_that_most_friends_contradict_holds_back_a_zone_with_a_ds),
-        CASE(friends_cannot_freeze_a_zone_whose_copy_confirms_our_clock),
+        CASE(a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds),
+        CASE(neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone),
         CASE(waits_a_minute_at_most_to_hear_others),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
-        CASE(a_change_is_published_within_ten_seconds_and_logged),
-        CASE(a_relay_that_goes_down_does_not_wait_ten_seconds),
-        CASE(a_refused_zone_is_sent_again_and_logged_once))
+        CASE(a_change_of_relays_is_published_within_a_second_and_logged),
+        CASE(any_other_change_waits_ten_seconds), CASE(a_refused_zone_is_sent_again_and_logged_once))

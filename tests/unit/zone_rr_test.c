@@ -56,7 +56,7 @@ static void splits_the_longest_spf_record_into_strings(void **state)
 		memset(record.spf.addresses[i].bytes, 0x22, ADDRESS_V6_BYTES);
 	}
 	rr = zone_rr_new(&record);
-	assert_int_equal(ldns_rr_rd_count(rr), 4);
+	assert_int_equal(ldns_rr_rd_count(rr), 3);
 	ldns_rr_free(rr);
 	text = render(&record, 1);
 	assert_non_null(strstr(text, ":2222 -all\"\n"));

@@ -46,7 +46,7 @@ static enum signature_status status_when_signed(int days_ago)
 	return status;
 }
 
-/* SPEC 10.13 */
+/* SPEC 10.8 */
 static void signs_each_rrset_and_ends_with_the_soa(void **state)
 {
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_SOA, LDNS_RR_TYPE_NS, LDNS_RR_TYPE_DNSKEY,
@@ -58,10 +58,13 @@ static void signs_each_rrset_and_ends_with_the_soa(void **state)
 	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
 		assert_int_equal(dns_check_rrset(zone, NULL, types[i], zone).status, SIGNATURE_VALID);
 	assert_int_equal(ldns_rr_get_type(last), LDNS_RR_TYPE_SOA);
+	assert_int_equal(ldns_dname_compare(ldns_rr_rdf(last, 0),
+	                         ldns_rr_ns_nsdname(dns_find_record(zone, NULL, LDNS_RR_TYPE_NS))),
+	        0);
 	ldns_rr_list_deep_free(zone);
 }
 
-/* SPEC 10.15 */
+/* SPEC 10.8 */
 static void signatures_outlive_the_copy_and_bear_a_wrong_clock(void **state)
 {
 	(void)state;

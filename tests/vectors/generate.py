@@ -74,7 +74,6 @@ CARD = {
     "public6": b"",
     "relays": 1,
     "outbound": 0,
-    "banner": "mail.luz.example",
     "friends": key(ANA),
     "selected": key16(LUZ) + key16(ANA),
     "serves": key16(ANA),
@@ -83,7 +82,7 @@ CARD = {
     "home_pins": [hashlib.sha256(b"the ingress key of luz").digest()],
     "vpn_key": b"",
     "ipv4_only": 0,
-    "published": key16(LUZ) + key16(ANA),
+    "left_out": key16(ANA),
     "dnskey": b"",
     "mx_pins": [hashlib.sha256(b"the MX key of luz").digest()],
     "software": "meshd 1.0",
@@ -91,18 +90,16 @@ CARD = {
     "pools": "mx.libre.example\n",
 }
 
-# ana cannot reach the home of luz, but attests its relay.
+# ana publishes, and has reached the relay of luz.
 BEACON = {
     "key": key(ANA),
     "seq": SEQ + 1,
     "mail_up": 1,
     "draining": 0,
-    "unreachable": key16(LUZ),
-    "attested": key16(LUZ) + blake2b(CARD["public4"])[:4],
+    "reached": key16(LUZ) + blake2b(CARD["public4"])[:4],
     "queued": 0,
     "oldest": 0,
     "full": 0,
-    "heard": key(LUZ)[:4],
 }
 
 
@@ -118,6 +115,7 @@ def cards():
     body = body_of(CARD)
     values = list(CARD.values())
     swapped = {number: values[number] for number in (0, 2, 1, *range(3, len(values)))}
+    with_gap = {**dict(enumerate([*values, 0])), len(values) + 2: 0}
     yield "luz", "valid", card()
     yield "later-values", "valid", card(*LATER)
     yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
@@ -125,7 +123,7 @@ def cards():
     yield "two-pools", "valid", card(pools="mx.libre.example\nmx.spare.example\n")
     yield "wireguard-and-ipv6", "valid", card(vpn_address=address("fd42::21"), vpn_key=bytes(32))
     yield "publisher", "valid", card(dnskey=bytes(64), public6=address("2001:db8::21"))
-    yield "no-home", "valid", card(domains="", home_port=0, home_pins=[], banner="", selected=b"")
+    yield "no-home", "valid", card(domains="", home_port=0, home_pins=[], selected=b"")
     yield "punycode-domain", "valid", card(domains="xn--espaa-rta.example\n")
     yield "signed-by-another-key", "invalid", sign(ANA, b"correomesh card", body)
     yield "signed-as-a-beacon", "invalid", sign(LUZ, b"correomesh beacon", body)
@@ -133,6 +131,7 @@ def cards():
     yield "value-missing", "invalid", sign(LUZ, b"correomesh card", body_of(dict([*CARD.items()][:-1])))
     yield "long-encoding", "invalid", sign(LUZ, b"correomesh card", body.replace(b"\xa3luz", b"\xd9\x03luz"))
     yield "keys-out-of-order", "invalid", sign(LUZ, b"correomesh card", msgpack.packb(swapped))
+    yield "gap-in-later-keys", "invalid", sign(LUZ, b"correomesh card", msgpack.packb(with_gap))
     yield "seq-too-large", "invalid", card(seq=2**63)
     yield "name-as-binary", "invalid", card(name=b"luz")
     yield "dot-in-name", "invalid", card(name="l.z")
@@ -141,7 +140,6 @@ def cards():
     yield "ipv4-mapped", "invalid", card(public6=address("::ffff:203.0.113.21"))
     yield "link-local", "invalid", card(vpn_address=address("fe80::21"))
     yield "wrong-family", "invalid", card(public4=address("2001:db8::21"))
-    yield "banner-of-one-label", "invalid", card(banner="localhost")
     yield "short-vpn-key", "invalid", card(vpn_key=bytes(31))
     yield "flag-as-boolean", "invalid", card(relays=True)
     yield "set-out-of-order", "invalid", card(selected=key16(ANA) + key16(LUZ))
@@ -162,9 +160,9 @@ def beacons():
     yield "later-values", "valid", beacon(*LATER)
     yield "later-step", "valid", beacon(queued=255)
     yield "step-too-large", "invalid", beacon(queued=256)
-    yield "heard-out-of-order", "invalid", beacon(heard=b"bbbbaaaa")
+    yield "reached-out-of-order", "invalid", beacon(reached=b"b" * 14 + b"a" * 14)
     yield "signed-as-a-card", "invalid", sign(ANA, b"correomesh card", body_of(BEACON))
-    yield "part-of-an-entry", "invalid", beacon(unreachable=key16(LUZ)[:9])
+    yield "part-of-an-entry", "invalid", beacon(reached=key16(LUZ))
     yield "negative-seq", "invalid", beacon(seq=-1)
 
 
@@ -244,7 +242,6 @@ def handshake():
 
 
 VERSION = [key(LUZ), SEQ, blake2b(card())[:8]]
-TOKEN = bytes(range(16))
 DEFERRAL = "451 4.3.0 Try again later"
 QUEUED = ["luz.example", 2, 14, SEQ // 1000, DEFERRAL, 2, 451]
 ENVELOPE = ["4Xy1Zk0b", SEQ // 1000, "", "marta@luz.example", 2, DEFERRAL]
@@ -257,15 +254,12 @@ VALID_MESSAGES = {
     "beacon": [4, beacon(), 1500],
     "ping": [5],
     "refuse": [6, 1],
-    "queue": [7, 14 * 86400, 10000, 4096, [QUEUED]],
+    "queue": [7, 14 * 86400, 10000, 4096, 1, [QUEUED]],
     "accept-status": [8, [["luz.example", 3]]],
     "refresh": [9],
     "recipients": [10, "luz.example", "marta\npostmaster\n"],
     "seen-at": [13, CARD["public4"]],
     "seen-at-withdrawn": [13, b""],
-    "canary-request": [14, key(ANA), TOKEN, "luz.example"],
-    "canary-report": [15, key(ANA), TOKEN, 5, DEFERRAL],
-    "canary-verdict": [16, key(LUZ), 9, ""],
     "alert-address": [17, "luz@elsewhere.example"],
     "list-queue": [18, 7, "@luz.example"],
     "queue-list": [19, 7, 0, 1, [ENVELOPE]],
@@ -276,7 +270,6 @@ VALID_MESSAGES = {
     "later-values-in-an-entry": [1, [[*VERSION, *LATER]]],
     "later-reason": [6, 99],
     "later-status": [8, [["luz.example", 99]]],
-    "later-outcome": [16, key(LUZ), 99, ""],
     "reserved-flag-bits": [19, 7, 2**40, 0, []],
 }
 
@@ -290,15 +283,13 @@ INVALID_MESSAGES = {
     "short-key": [3, key16(LUZ), b""],
     "age-too-large": [4, beacon(), 2**32],
     "reason-0": [6, 0],
-    "reply-code-too-large": [7, 0, 0, 0, [[*QUEUED[:-1], 600]]],
+    "reply-code-too-large": [7, 0, 0, 0, 0, [[*QUEUED[:-1], 600]]],
     "status-0": [8, [["luz.example", 0]]],
     "wildcard-domain": [10, "*.example", ""],
     "flag-as-boolean": [19, 7, True, 0, []],
     "list-too-long": [8, [["a.b", 2]] * 513],
     "address-of-5-bytes": [13, bytes(5)],
-    "short-token": [14, key(ANA), TOKEN[1:], "luz.example"],
-    "outcome-0": [15, key(ANA), TOKEN, 0, ""],
-    "text-as-binary": [16, key(LUZ), 9, b""],
+    "text-as-binary": [17, b"luz@elsewhere.example"],
     "alert-address-too-long": [17, "x" * 319],
     "negative-id": [18, -1, ""],
     "zero-byte-in-queue-id": [19, 7, 0, 1, [["4X\0", *ENVELOPE[1:]]]],

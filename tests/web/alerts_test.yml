@@ -135,7 +135,7 @@ tests:
 
 - interval: 1m
   input_series:
-  - series: 'meshd_warning_age_seconds{instance="luz", code="clock_skew", needs_action="true"}'
+  - series: 'meshd_warning_age_seconds{instance="luz", code="ds_not_validated", needs_action="true"}'
     values: 0+60x60
   - series: 'meshd_warning_age_seconds{instance="luz", code="draining", needs_action="false"}'
     values: 0+60x60
@@ -144,9 +144,9 @@ tests:
   - alertname: MeshdNeedsAction
     eval_time: 31m
     exp_alerts:
-    - exp_labels: {instance: luz, code: clock_skew, needs_action: "true", severity: warning}
+    - exp_labels: {instance: luz, code: ds_not_validated, needs_action: "true", severity: warning}
       exp_annotations:
-        summary: 'luz reports clock_skew'
+        summary: 'luz reports ds_not_validated'
         description: 'To see what to do, run there: meshctl status'
 
 - interval: 1m

@@ -19,9 +19,12 @@ def browser():
 
 
 def with_texts(value, text):
-    """Returns an answer in which each string but the codes of findings is `text`."""
+    """Returns an answer in which each string but the codes of findings and events is `text`."""
     if isinstance(value, dict):
-        return {key: child if key == "code" else with_texts(child, text) for key, child in value.items()}
+        return {
+            key: child if key in ("code", "event", "priority", "stage") else with_texts(child, text)
+            for key, child in value.items()
+        }
     if isinstance(value, list):
         return [with_texts(child, text) for child in value]
     return text if isinstance(value, str) else value
@@ -53,12 +56,54 @@ def test_the_week_shows_when_a_relay_stopped(site, browser):
     assert browser.each("#week svg", "e.lastElementChild.classList[0]") == ["canaries", "canaries", "hours"]
 
 
-def test_findings_queues_quarantine_and_events_are_there(site, browser):
+def test_findings_queues_and_quarantine_are_there(site, browser):
     browser.open(site.url)
     assert "To do: " in browser.each("#findings pre")[0]
-    assert browser.each(".figure") == ["5", "2", "3 / 3"]
+    assert browser.each(".figure") == ["5", "2"]
     assert "paz.example, here" in browser.each("#queues li")[0]
-    assert browser.each("#events span")[0] == site.answers["log"][-1]["line"]
+
+
+def test_it_says_what_waits_and_what_was_kept(site, browser):
+    browser.open(site.url)
+    assert browser.each("#outage p") == [
+        "2 messages wait at paz.",
+        "ana and rosa kept 12 messages for you. The last came 3 h 03 ago.",
+    ]
+
+
+def test_each_friend_has_a_row(site, browser):
+    browser.open(site.url)
+    assert browser.each("#friends tr", "[...e.cells].map(cell => cell.innerText)")[1:] == [
+        ["ana", "connected", "yes", "no", "0"],
+        ["paz", "not connected, seen 1 h 30 ago", "yes", "yes", "2"],
+        ["rosa", "connected", "yes", "yes", "0"],
+    ]
+    assert "the publishers: luz, rosa" in browser.each("#trusted li")
+
+
+def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
+    browser.open(site.url)
+    present, missing = browser.each("#dns pre")
+    assert present == f"luz.example. MX 10 {site.status['mx']}."
+    assert f"radio.example. MX 50 {site.status['mx']}." in missing
+    assert browser.each("#listings li") == ["paz not listed: the member leaves it out"]
+    site.status["domains"][1]["diagnosis"] = {
+        "code": "no_relay_offered",
+        "stage": "relays",
+        "needs_action": True,
+    }
+    browser.open(site.url)
+    assert browser.each("#dns pre") == [present]
+
+
+def test_events_are_in_words_and_no_error_is_left_out(site, browser):
+    browser.open(site.url)
+    assert browser.each("#events p") == [
+        "The server of paz is away. You keep its mail.\nConnection refused",
+        "Connected to rosa.",
+        "You now relay for paz.example.",
+        "zone not written",
+    ]
 
 
 def test_no_string_of_meshd_becomes_markup(site, browser):
@@ -68,7 +113,7 @@ def test_no_string_of_meshd_becomes_markup(site, browser):
         browser.open(site.url)
         elements.append(browser.each("*", "[e.tagName, ...e.getAttributeNames()]"))
     assert elements[0] == elements[1]
-    assert browser.each("#events span")[0] == ATTACK
+    assert browser.each("#events q")[0] == ATTACK
 
 
 def test_the_browser_would_run_no_script_that_got_in(site, browser):

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The HTTP server of `meshctl serve`."""
 
+import re
 import socket
 import subprocess
 
 import pytest
 
 from tests.support import schema
+from tests.support.build import SOURCE
 
 PATHS = ["/", "/metrics"]
 
@@ -52,6 +54,28 @@ def test_a_client_that_stalls_does_not_stop_others(site):
 )
 def test_the_page_is_in_the_first_language_of_the_browser_that_we_have(site, header, language):
     assert f"<html lang='{language}'>" in site.request("/", Accept_Language=header).text
+
+
+@pytest.mark.parametrize(
+    "state, answer",
+    [
+        ("mail_arrives", (200, "ok\n")),
+        ("untested", (200, "warning\n")),
+        ("failing", (503, "critical\n")),
+        ("of_a_later_version", (503, "unknown\n")),
+        (None, (503, "unknown\n")),
+    ],
+)
+def test_health_is_503_while_mail_is_down_or_nobody_knows(site, state, answer):
+    site.answers = {"status": {"state": state}} if state else {}
+    response = site.request("/health")
+    assert (response.status, response.text) == answer
+
+
+def test_each_event_that_the_page_words_is_one_of_meshd():
+    texts = re.findall(r'\{LOG_\w+, "(.*)"\}', (SOURCE / "agent/log.c").read_text(encoding="utf-8"))
+    worded = re.findall(r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8"))
+    assert worded and set(worded) <= {text.lower().replace(" ", "_") for text in texts}
 
 
 def test_without_meshd_both_resources_say_so(site):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# What the drivers share. doc/new-mail-server.md specifies the verbs and their line formats.
+# What the drivers share. doc/new-mail-server.md specifies the verbs and their JSON.
 #
 #	driver VERB VAR_DIR ETC_DIR <request >result
 set -euf -o pipefail
@@ -19,17 +19,30 @@ fail() {
 	exit 1
 }
 
+command -v jq >/dev/null || fail "jq is not installed. Run: apt install jq"
+
 # read_domains: copies the domains on standard input, sorted. Drops lines that are unsafe in a command.
 read_domains() {
 	sed -n '/^[a-z0-9_][a-z0-9_.-]*$/p' | sort -u
 }
 
+# requested_domains: is read_domains for the domains of the request on standard input.
+requested_domains() {
+	jq -r '.domains[]' | read_domains
+}
+
+# list_no_queue: answers list-home-queue for a server whose queue meshd cannot see.
+list_no_queue() {
+	cat >/dev/null
+	echo '{"domains": []}'
+}
+
 # list_recipients: answers the verb. The operator's file comes first. The driver's list_server_recipients
-# gets the domains that the file does not name.
+# reads the domains that the file does not name, one a line, and prints what parse-recipients.awk reads.
 list_recipients() {
 	local domains given=''
 
-	domains=$(read_domains)
+	domains=$(requested_domains)
 	if [ -e "$etc/recipients" ]; then
 		[ -r "$etc/recipients" ] || fail "user meshd cannot read $etc/recipients"
 		given=$(awk -f "$common_dir/recipients-file.awk" \
@@ -38,5 +51,6 @@ list_recipients() {
 	{
 		echo "$given"
 		comm -23 <(echo "$domains") <(sed -n 's/^@//p' <<<"$given" | sort) | list_server_recipients
-	} | awk -f "$common_dir/parse-recipients.awk"
+	} | awk -f "$common_dir/parse-recipients.awk" |
+		jq -Rsc '{lists: split("@")[1:] | map(split("\n") | {domain: .[0], local_parts: .[1:-1]})}'
 }

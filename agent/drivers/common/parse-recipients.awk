@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Validates a set-recipients request, and prints the stored recipient lists. Both have the same format:
+# Validates recipient lists, and prints them as the relay stores them. Input and output have the same format:
 # "@DOMAIN", then one local part per line, where "*" stands for all. The lists come from friends, so a line
 # that could be misread in a lookup table is dropped; so is the list of a domain that is not valid.
 

@@ -2,14 +2,16 @@
 #
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
-#	jq -nr -f postfix-queue.jq --rawfile domains FILE --arg output stats|ids|messages
+#	jq -nrc -f postfix-queue.jq --slurpfile request FILE --arg output stats|outbound|ids|messages
 #		[--arg local_names LINES]
 #
-# Mail for the domains in local_names counts for the first domain of FILE.
-# FILE has one domain per line. "stats" prints the lines of list-queue for them, "ids" the queue IDs of their
-# messages, "messages" the lines of list-messages. Members may come in any order and unknown ones are ignored.
-# If a member that is needed is missing or has another type, jq fails: a listing that is not understood must
-# not look like an empty queue.
+# FILE has the driver's request. Mail for the domains in local_names counts for the first of its domains.
+# "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
+# result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
+#
+# Members may come in any order and unknown ones are ignored. If a member that is
+# needed is missing or has another type, jq fails: a listing that is not understood must not look like an
+# empty queue.
 
 def checked_message:
 	if type == "object"
@@ -39,14 +41,15 @@ def domain_of:
 def own_words:
 	ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 
-# Turns a delay reason into "CAUSE TEXT". Only Postfix's own words at the start decide, never a server's.
+# Turns a delay reason into its cause and text. Only Postfix's own words at the start decide, never a
+# server's.
 def deferral:
 	own_words
 	| (capture("^host [^ ]+ said: (?<reply>[45][0-9][0-9].*) \\(in reply to [^()]*\\)$")
-		| "reply " + .reply)
-	// if . == "" then "none"
-	elif test("^(route on hold|no-route-yet)") then "local " + .
-	else "connection " + .
+		| {deferral: "reply", reason: .reply})
+	// if . == "" then {deferral: "none"}
+	elif test("^(route on hold|no-route-yet)") then {deferral: "local", reason: .}
+	else {deferral: "connection", reason: .}
 	end;
 
 # The listing gives only the size of a message's content. The next two functions add the most that the rest of
@@ -62,8 +65,9 @@ def message_bytes:
 def recipient_bytes:
 	2 * 2048 + 5 * (.address | utf8bytelength) + 3 * (.delay_reason // "" | utf8bytelength) + 256;
 
-($domains | split("\n") | map(select(. != "") | {key: ., value: true}) | from_entries) as $is_wanted
-| ($domains | split("\n")[0]) as $first_domain
+($request[0].domains | map({key: ., value: true}) | from_entries) as $is_wanted
+| ($request[0].domains | min) as $first_domain
+| ($request[0].listed_address // "" | ascii_downcase) as $listed_address
 | ($ARGS.named.local_names // "" | ascii_downcase | split("\n")) as $local_names
 
 # Returns the wanted domain for which a recipient counts, or nothing.
@@ -72,12 +76,23 @@ def recipient_bytes:
 	| domain_of
 	| if $is_wanted[.] then . elif IN($local_names[]) then $first_domain else empty end;
 
+# Returns the wanted domain of a message's sender if this recipient is elsewhere and deferred, or nothing.
+def sending_domain($message):
+	select(.delay_reason != null and ([counted_domain] | length) == 0)
+	| $message.sender // ""
+	| domain_of
+	| select($is_wanted[.]);
+
 # Yields one entry per message and wanted domain.
 def entries:
 	inputs
 	| checked_message
 	| . as $message
-	| [.recipients[] | {domain: counted_domain, bytes: recipient_bytes, reason: .delay_reason}]
+	| [
+		.recipients[]
+		| (if $output == "outbound" then sending_domain($message) else counted_domain end) as $domain
+		| {domain: $domain, bytes: recipient_bytes, reason: .delay_reason}
+	]
 	| group_by(.domain)[]
 	| {
 		domain: .[0].domain,
@@ -90,40 +105,49 @@ def entries:
 	};
 
 # Each recipient counts as a message: the home gets one for each.
-def domain_line:
-	[
-		.[0].domain,
-		(map(.recipients) | add),
-		(map(.bytes) | add / 1024 | ceil),
-		(map(.arrival_time) | min),
-		if any(.is_held) then "held" else map(.reason | strings) | (last // "") | deferral end
-	]
-	| map(tostring)
-	| join(" ");
+def domain_stats:
+	{
+		domain: .[0].domain,
+		count: (map(.recipients) | add),
+		kib: (map(.bytes) | add / 1024 | ceil),
+		oldest_s: (map(.arrival_time) | min)
+	}
+	+ if any(.is_held) then {deferral: "held"} else map(.reason | strings) | (last // "") | deferral end
+	| if .deferral == "reply" then .reply_code = (.reason[:3] | tonumber) else . end;
 
-# Makes an address one field of at most 255 characters, and keeps its domain.
+# Makes an address one word of at most 255 characters, and keeps its domain.
 def as_field:
 	gsub("[^!-~]"; "?") | .[-255:];
 
-def message_lines:
+# "@DOMAIN" selects a whole domain. Case is ignored, and so is an extension ("+...") unless the listed address
+# has one. cli/commands/trace.c does the same.
+def is_listed_address:
+	ascii_downcase
+	| if $listed_address | startswith("@") then sub(".*@"; "@")
+	elif $listed_address | contains("+") then .
+	else sub("\\+[^@]*@"; "@")
+	end
+	| . == $listed_address;
+
+def listed_messages:
 	inputs
 	| checked_message
 	| . as $message
 	| .recipients[]
 	| select($is_wanted[.address | domain_of])
-	| [
-		($message.arrival_time | tostring),
-		$message.queue_id,
-		"<" + ($message.sender // "" | if . == "MAILER-DAEMON" then "" else as_field end) + ">",
-		(.address | as_field),
-		if $message.queue_name == "hold" then "held" else .delay_reason // "" | deferral end
-	]
-	| join(" ");
+	| {
+		id: $message.queue_id,
+		arrival_s: $message.arrival_time,
+		sender: ($message.sender // "" | if . == "MAILER-DAEMON" then "" else as_field end),
+		recipient: (.address | as_field)
+	}
+	+ if $message.queue_name == "hold" then {deferral: "held"} else .delay_reason // "" | deferral end
+	| select($listed_address == "" or any(.sender, .recipient; is_listed_address));
 
 if $output == "messages" then
-	message_lines
+	[listed_messages] | {total: length, list: sort_by(.arrival_s, .id)[-100:]} # QUEUED_MESSAGES_MAX
 elif $output == "ids" then
 	[entries | .id] | unique[]
 else
-	[entries] | group_by(.domain)[] | domain_line
+	[entries] | group_by(.domain) | map(domain_stats)
 end

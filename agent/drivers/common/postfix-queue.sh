@@ -4,28 +4,33 @@
 # Reads the queue of a Postfix: the relay's instance if MAIL_CONFIG names it, or else the operator's own.
 # postqueue needs the group postdrop for that, or root.
 
-# read_queue stats|ids|messages [LOCAL_NAMES]: see postfix-queue.jq. The domains come on standard input.
+# read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input.
 read_queue() {
-	local domains listing
+	local request listing
 
-	command -v jq >/dev/null || fail "jq is not installed. Run: apt install jq"
-	domains=$(read_domains)
+	request=$(cat)
 	listing=$(postqueue -j) || fail "cannot read the Postfix queue: postqueue -j failed"
-	[ -n "$listing" ] || return 0 # jq takes longer to start than all the rest
-	jq -nr -f "$common_dir/postfix-queue.jq" --rawfile domains <(echo "$domains") \
+	if [[ ($1 == stats || $1 == outbound) && -z $listing ]]; then
+		echo '[]' # jq takes longer to start than all the rest
+		return
+	fi
+	jq -nrc -f "$common_dir/postfix-queue.jq" --slurpfile request <(echo "$request") \
 		--arg output "$1" --arg local_names "${2-}" <<<"$listing" ||
 		fail "cannot read the Postfix queue: the output of postqueue -j is not understood"
 }
 
-# print_queue_limits: prints the lines "lifetime SECONDS" and "free KIB".
-print_queue_limits() {
+# list_queue [LOCAL_NAMES [OUTBOUND]]: answers list-queue or list-home-queue. OUTBOUND is a JSON array.
+list_queue() {
 	local -rA unit_s=([s]=1 [m]=60 [h]=3600 [d]=86400 [w]=604800)
-	local values lifetime directory
+	local stats values lifetime directory lifetime_s blocks
 
+	stats=$(read_queue stats "${1-}")
 	values=$(postconf -hx maximal_queue_lifetime queue_directory 2>/dev/null) ||
 		fail "cannot read main.cf"
 	lifetime=${values%%$'\n'*} directory=${values#*$'\n'}
 	[[ $lifetime =~ ^([0-9]+)([smhdw]?)$ ]] || fail "maximal_queue_lifetime is not understood: $lifetime"
-	echo "lifetime $((10#${BASH_REMATCH[1]} * unit_s[${BASH_REMATCH[2]:-d}]))"
-	stat -f -c '%a %S' "$directory" | awk '{ printf "free %.0f\n", $1 * $2 / 1024 }'
+	lifetime_s=$((10#${BASH_REMATCH[1]} * unit_s[${BASH_REMATCH[2]:-d}]))
+	blocks=$(stat -f -c '%a %S' "$directory")
+	printf '{"domains": %s, "outbound": %s, "lifetime_s": %d, "has_free_kib": true, "free_kib": %d}\n' \
+		"$stats" "${2:-[]}" "$lifetime_s" $((${blocks% *} * ${blocks#* } / 1024))
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns the operator's file `recipients` into the result of list-recipients, for the requested domains.
+# Turns the operator's file `recipients` into the input of parse-recipients.awk, for the requested domains.
 #
 #	awk input=domains DOMAINS input=file RECIPIENTS
 #

@@ -4,7 +4,8 @@
 #
 #	awk -v unlisted=FILE input=stored ROUTES input=request REQUEST
 #
-# A stored line is one of these:
+# The driver has turned the request into lines like the stored ones, which may also have the state "deleted",
+# or "-" for the pins. A stored line is one of these:
 #	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...]
 #	DOMAIN on-hold
 #	HOST probe KEY
@@ -12,7 +13,7 @@
 #
 # This is the only place where routes are validated. A line that is not understood is reported on standard
 # error and skipped; the other lines take effect. Stored routes that the request does not name are kept, and
-# listed in FILE as "DOMAIN ADDRESS PORT" ("DOMAIN - 0" if on hold).
+# listed in FILE, each as a line of JSON without pins.
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253
@@ -67,8 +68,10 @@ function print_route(domain) {
 }
 
 function list_unlisted(domain,    hop) {
-	split(has_next_hop(domain) ? details[domain] : "- 0", hop, " ")
-	print domain, hop[1], hop[2] >unlisted
+	split(has_next_hop(domain) ? details[domain] : " 0", hop, / /)
+	printf "{\"domain\": \"%s\", \"state\": \"%s\", ", domain, state[domain] >unlisted
+	printf "\"next_hop\": {\"address\": \"%s\", \"home\": {\"port\": %d, \"pins\": []}}}\n",
+	       hop[1], hop[2] >unlisted
 }
 
 !is_domain($1) {

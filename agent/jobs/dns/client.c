@@ -13,7 +13,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "store/local_addresses.h"
 
 enum {
@@ -284,7 +284,8 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 	if (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN)
 		return response;
 	rcode_name = ldns_lookup_by_id(ldns_rcodes, (int)rcode);
-	client->error = rcode_name != NULL ? rcode_name->name : failure_reason(FAILURE_BAD_RESPONSE);
+	client->error =
+	        rcode_name != NULL ? text_reason(rcode_name->name) : failure_reason(FAILURE_BAD_RESPONSE);
 	ldns_pkt_free(response);
 	return NULL;
 }
@@ -346,13 +347,13 @@ static bool find_responding_resolver(struct dns_client *client)
 bool dns_client_start(
         struct dns_client *client, const struct config *config, int64_t timeout_ms, struct job_result *result)
 {
-	const char *reason = config->resolver_count > 0 ? failure_reason(FAILURE_NO_CONFIGURED_RESOLVER)
-	                                                : failure_reason(FAILURE_NO_SYSTEM_RESOLVER);
+	struct reason reason = config->resolver_count > 0 ? failure_reason(FAILURE_NO_CONFIGURED_RESOLVER)
+	                                                  : failure_reason(FAILURE_NO_SYSTEM_RESOLVER);
 
 	dns_client_init(client, config, timeout_ms);
 	if (find_responding_resolver(client))
 		return true;
-	job_result_fail(result, JOB_ERROR_FAILED, text_bytes(reason));
+	job_result_fail(result, JOB_ERROR_FAILED, reason);
 	return false;
 }
 

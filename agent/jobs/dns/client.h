@@ -17,6 +17,7 @@
 #include <ldns/ldns.h>
 
 #include "proto/jobs.h"
+#include "proto/util/reason.h"
 #include "store/config_parse.h"
 
 enum {
@@ -36,7 +37,7 @@ struct dns_client {
 	unsigned resolver_count;
 	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
-	const char *error;     /* why the last query failed: a failure_reason() or an rcode; static storage */
+	struct reason error;   /* why the last query failed: a failure, or an rcode */
 	/* Set the DO bit for signatures, and CD so that a resolver also returns bogus data. */
 	bool wants_dnssec;
 };

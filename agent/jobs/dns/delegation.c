@@ -13,10 +13,9 @@
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
-#include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "store/local_addresses.h"
 
 enum {
@@ -89,18 +88,13 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 
 /* --- What a server of the pool answers --- */
 
-/* Asks `server` for the TXT record _by.POOL, which names the publisher whose copy of the zone it serves. */
-static void ask_publisher(struct dns_client *client, const char *pool, struct name_server_answer *server)
+/* Returns the key tag of the signature in the answer to a SOA query, or 0. */
+static uint16_t key_tag_of(const ldns_pkt *response, const char *pool)
 {
-	char name[sizeof "_by." + DOMAIN_LENGTH_MAX];
-	ldns_pkt *response;
+	const ldns_rr *rrsig = dns_find_record(ldns_pkt_answer(response), pool, LDNS_RR_TYPE_RRSIG);
+	const ldns_rdf *key_tag = rrsig != NULL ? ldns_rr_rrsig_keytag(rrsig) : NULL;
 
-	snprintf(name, sizeof name, "_by.%s", pool);
-	response = dns_ask_server(client, &server->address, DNS_UDP, name, LDNS_RR_TYPE_TXT);
-	if (response != NULL)
-		zone_rr_publisher(dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_TXT),
-		        server->publisher);
-	ldns_pkt_free(response);
+	return key_tag != NULL ? ldns_rdf2native_int16(key_tag) : 0;
 }
 
 /*
@@ -155,16 +149,19 @@ static bool ask_own_addresses(
 static void ask_pool_server(
         struct dns_client *client, const struct delegation_query *query, struct name_server_answer *server)
 {
-	ldns_pkt *response = dns_ask_server(client, &server->address, DNS_UDP, query->pool, LDNS_RR_TYPE_SOA);
+	ldns_pkt *response;
 
+	client->wants_dnssec = true;
+	response = dns_ask_server(client, &server->address, DNS_UDP, query->pool, LDNS_RR_TYPE_SOA);
+	client->wants_dnssec = false;
 	server->is_authoritative = dns_soa_serial(response, query->pool, &server->serial);
-	if (!server->is_authoritative)
-		snprintf(server->reason, sizeof server->reason, "%s",
-		        response == NULL ? client->error : failure_reason(FAILURE_NOT_AUTHORITATIVE));
+	if (server->is_authoritative)
+		server->key_tag = key_tag_of(response, query->pool);
+	else
+		server->reason = response == NULL ? client->error : failure_reason(FAILURE_NOT_AUTHORITATIVE);
 	ldns_pkt_free(response);
 	if (!server->is_authoritative)
 		return;
-	ask_publisher(client, query->pool, server);
 	if (query->own_name[0] == '\0')
 		return;
 	server->lacks_own_name = ask_own_addresses(client, query->own_name, LDNS_RR_TYPE_A, server);
@@ -195,7 +192,12 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
         const struct dns_server *listed, struct pool_answer *answer)
 {
 	unsigned count_before = answer->server_count;
+	struct address address6 = {.length = 0};
 
+	for (unsigned i = 0; i < listed->address_count && address6.length == 0; i++) {
+		if (listed->addresses[i].length == ADDRESS_V6_BYTES)
+			address6 = listed->addresses[i];
+	}
 	for (unsigned i = 0; i < listed->address_count; i++) {
 		struct name_server_answer *server;
 
@@ -203,11 +205,11 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
 			continue;
 		server = add_server(answer, listed->name);
 		server->address = listed->addresses[i];
+		server->address6 = address6;
 		ask_pool_server(client, query, server);
 	}
 	if (answer->server_count == count_before)
-		snprintf(add_server(answer, listed->name)->reason, REASON_SIZE, "%s",
-		        failure_reason(FAILURE_NO_IPV4_ADDRESS));
+		add_server(answer, listed->name)->reason = failure_reason(FAILURE_NO_IPV4_ADDRESS);
 }
 
 static void check_pool(
@@ -219,7 +221,7 @@ static void check_pool(
 	memcpy(answer->pool, query->pool, sizeof answer->pool);
 	answer->status = find_delegation(&client, query->pool, &zone);
 	if (answer->status == POOL_LOOKUP_FAILED)
-		snprintf(answer->reason, sizeof answer->reason, "%s", client.error);
+		answer->reason = client.error;
 	answer->shared_parent = zone.shared_parent;
 	for (unsigned i = 0; i < zone.server_count; i++)
 		add_pool_server(&client, query, dns_zone_server(&client, &zone, i), answer);

@@ -4,7 +4,7 @@
  */
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 enum { LOOKUP_TIMEOUT_MS = 30000 };
 
@@ -36,7 +36,7 @@ void job_host_lookup(
 	struct dns_client client;
 
 	if (request->domains.count != 1) {
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes("expected one host name"));
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason("expected one host name"));
 		return;
 	}
 	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result))
@@ -48,6 +48,6 @@ void job_host_lookup(
 	}
 	if (!choose_addresses(settings, &host, &result->host_lookup))
 		job_result_fail(result, JOB_ERROR_FAILED,
-		        text_bytes(failure_reason(
-		                host.address_count > 0 ? FAILURE_PRIVATE_ADDRESS : FAILURE_NO_ADDRESS)));
+		        failure_reason(
+		                host.address_count > 0 ? FAILURE_PRIVATE_ADDRESS : FAILURE_NO_ADDRESS));
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "proto/util/sorted.h"
 
 /* NOLINTBEGIN(misc-no-recursion) */

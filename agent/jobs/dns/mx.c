@@ -16,7 +16,7 @@
 #include "agent/jobs/job.h"
 #include "agent/jobs/parallel.h"
 #include "proto/util/alloc.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -101,7 +101,7 @@ static enum rrset_status ask_server(struct dns_client *client, const struct dns_
 static void accept_rrset(struct mx_answer *answer, const struct mx_rrset *rrset)
 {
 	answer->status = MX_LOOKUP_OK;
-	answer->reason[0] = '\0';
+	answer->reason = NO_REASON;
 	answer->records = array_copy(rrset->records, rrset->count, sizeof *rrset->records);
 	answer->record_count = rrset->count;
 }
@@ -127,8 +127,7 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 		enum rrset_status status = ask_server(client, server, answer->domain, &rrsets[count]);
 
 		if (status != RRSET_OK) {
-			snprintf(answer->reason, sizeof answer->reason, "%.120s: %s", server->name,
-			        client->error);
+			answer->reason = reason_about(server->name, client->error);
 			if (status == RRSET_MALFORMED)
 				answer->status = MX_LOOKUP_MALFORMED;
 			continue;
@@ -139,8 +138,9 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 			accept_rrset(answer, &rrsets[count - 1]);
 	}
 	if (answer->status != MX_LOOKUP_OK && count > 1)
-		snprintf(answer->reason, sizeof answer->reason, "%s",
-		        failure_reason(FAILURE_SERVERS_DISAGREE));
+		answer->reason = failure_reason(FAILURE_SERVERS_DISAGREE);
+	if (answer->status == MX_LOOKUP_OK)
+		answer->reason = NO_REASON;
 	free(rrsets);
 }
 
@@ -206,7 +206,7 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 	client.deadline_ms = blocking_now_ms() + DOMAIN_TIMEOUT_MS;
 	answer->status = MX_LOOKUP_NO_ANSWER;
 	if (!dns_find_zone(&client, answer->domain, &zone)) {
-		snprintf(answer->reason, sizeof answer->reason, "%.120s: %s", zone.name, client.error);
+		answer->reason = reason_about(zone.name, client.error);
 		return;
 	}
 	find_quorum(&client, &zone, answer);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_POOL_DNSSEC: the DS records that the parent zone has for a pool, and how each name server's copy of the
- * pool is signed (SPEC 10.14, 10.17).
+ * pool is signed (SPEC 10.8, 10.9).
  */
 #include <stdio.h>
 
@@ -10,7 +10,7 @@
 #include "agent/jobs/job.h"
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 enum {
 	/* The two timeouts add up to less than WORKER_TIMEOUT_MS. */
@@ -86,6 +86,17 @@ static uint32_t ttl_in(const ldns_pkt *response, const char *owner, ldns_rr_type
 	return record != NULL ? ldns_rr_ttl(record) : 0;
 }
 
+/* Reads the dates as plain seconds since 1970. Serial arithmetic would rely on the clock that they judge. */
+static void read_validity(const ldns_pkt *response, const char *pool, struct pool_dnssec_result *result)
+{
+	const ldns_rr *rrsig = dns_find_record(ldns_pkt_answer(response), pool, LDNS_RR_TYPE_RRSIG);
+
+	if (rrsig == NULL || ldns_rr_rrsig_inception(rrsig) == NULL)
+		return;
+	result->inception_s = ldns_rdf2native_int32(ldns_rr_rrsig_inception(rrsig));
+	result->expiration_s = ldns_rdf2native_int32(ldns_rr_rrsig_expiration(rrsig));
+}
+
 static bool is_secure_zone(struct dns_validator *validator, const char *zone)
 {
 	ldns_pkt *response;
@@ -106,7 +117,7 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	security = dns_validate(&validator, pool, LDNS_RR_TYPE_DS, &response);
 	result->status = DS_NOT_VALIDATED;
 	if (response == NULL) {
-		memcpy(result->reason, validator.reason, sizeof result->reason);
+		result->reason = validator.reason;
 	} else if (security == DNS_INSECURE) {
 		/* An insecure answer need not mean an unsigned parent: a signed parent with NSEC3 opt-out
 		 * gives one too when there is no DS record (RFC 5155 8.6). */
@@ -117,7 +128,7 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	} else if (read_ds_set(response, pool, result)) {
 		result->status = DS_VALIDATED;
 	} else {
-		snprintf(result->reason, sizeof result->reason, "%s", failure_reason(FAILURE_BAD_RESPONSE));
+		result->reason = failure_reason(FAILURE_BAD_RESPONSE);
 	}
 	ldns_pkt_free(response);
 	dns_validator_fini(&validator);
@@ -136,7 +147,7 @@ static void check_parent(
 	if (dns_find_zone(client, strchr(pool, '.') + 1, &parent))
 		ds = ask_parent(client, &parent, pool, LDNS_RR_TYPE_DS);
 	if (ds == NULL) {
-		snprintf(result->reason, sizeof result->reason, "%s", client->error);
+		result->reason = client->error;
 		return;
 	}
 	result->status = DS_PARENT_UNSIGNED;
@@ -146,6 +157,7 @@ static void check_parent(
 		result->ds_ttl_s = ttl_in(ds, pool, LDNS_RR_TYPE_DS);
 		ldns_pkt_free(ns);
 		read_ds_set(ds, pool, result);
+		read_validity(ds, pool, result);
 		validate_ds_set(client, &parent, pool, result);
 	}
 	ldns_pkt_free(ds);
@@ -153,22 +165,19 @@ static void check_parent(
 
 /* --- A name server's copy --- */
 
-/* Three responses that between them show whether a server hands out keys, signatures and denials. */
+/* Two responses that between them show whether a server hands out keys, signatures and denials. */
 struct samples {
-	char by_name[sizeof "_by." + DOMAIN_LENGTH_MAX];
-	ldns_pkt *keys, *by, *denial;
+	ldns_pkt *keys, *denial;
 };
 
 static bool ask_samples(
         struct dns_client *client, const struct address *server, const char *pool, struct samples *samples)
 {
-	snprintf(samples->by_name, sizeof samples->by_name, "_by.%s", pool);
 	samples->keys = dns_ask_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_DNSKEY);
 	if (samples->keys == NULL || !ldns_pkt_aa(samples->keys))
 		return false;
-	samples->by = dns_ask_server(client, server, DNS_UDP, samples->by_name, LDNS_RR_TYPE_TXT);
-	samples->denial = dns_ask_server(client, server, DNS_UDP, samples->by_name, LDNS_RR_TYPE_A);
-	return samples->by != NULL && samples->denial != NULL;
+	samples->denial = dns_ask_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_A);
+	return samples->denial != NULL;
 }
 
 /*
@@ -181,7 +190,6 @@ static enum signature_status check_samples(
 	const ldns_rr_list *keys = ldns_pkt_answer(samples->keys);
 	const struct rrsig_check checks[] = {
 	        dns_check_rrset(keys, pool, LDNS_RR_TYPE_DNSKEY, keys),
-	        dns_check_rrset(ldns_pkt_answer(samples->by), samples->by_name, LDNS_RR_TYPE_TXT, keys),
 	        dns_check_rrset(ldns_pkt_authority(samples->denial), pool, LDNS_RR_TYPE_SOA, keys),
 	        dns_check_rrset(ldns_pkt_authority(samples->denial), NULL, LDNS_RR_TYPE_NSEC3, keys),
 	};
@@ -216,14 +224,12 @@ static void check_copy(struct dns_client *client, const char *pool, struct zone_
 
 	if (ask_samples(client, &copy->address, pool, &samples))
 		copy->status = check_samples(&samples, pool, copy);
-	if (copy->status == SIGNATURE_VALID) {
+	if (copy->status == SIGNATURE_VALID)
 		read_keys(ldns_pkt_answer(samples.keys), pool, copy);
-		zone_rr_publisher(
-		        dns_find_record(ldns_pkt_answer(samples.by), samples.by_name, LDNS_RR_TYPE_TXT),
-		        copy->publisher);
+	else {
+		*copy = (struct zone_copy){.address = copy->address, .status = copy->status};
 	}
 	ldns_pkt_free(samples.keys);
-	ldns_pkt_free(samples.by);
 	ldns_pkt_free(samples.denial);
 }
 

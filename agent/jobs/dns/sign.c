@@ -36,5 +36,5 @@ void job_sign_zone(const struct worker *worker, const struct job_request *reques
 		        time(NULL), &result->signed_zone);
 	sodium_free(secret);
 	if (error != NULL)
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(error));
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason(error));
 }

@@ -8,7 +8,7 @@
 
 #include "agent/jobs/blocking_io.h"
 #include "proto/util/assert.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 static const char trust_anchor_path[] = "/usr/share/dns/root.key";
 static const char root_hints_path[] = "/usr/share/dns/root.hints";
@@ -106,9 +106,10 @@ static struct lookup resolve(const struct dns_validator *validator, const char *
 	return lookup;
 }
 
-static enum dns_security fail(struct dns_validator *validator, enum dns_security security, const char *reason)
+static enum dns_security fail(
+        struct dns_validator *validator, enum dns_security security, struct reason reason)
 {
-	snprintf(validator->reason, sizeof validator->reason, "%s", reason);
+	validator->reason = reason;
 	return security;
 }
 
@@ -116,9 +117,10 @@ static enum dns_security read_result(
         struct dns_validator *validator, const struct ub_result *result, ldns_pkt **response)
 {
 	if (result->bogus)
-		return fail(validator, DNS_BOGUS, result->why_bogus != NULL ? result->why_bogus : "bogus");
+		return fail(validator, DNS_BOGUS,
+		        text_reason(result->why_bogus != NULL ? result->why_bogus : "bogus"));
 	if (result->rcode != LDNS_RCODE_NOERROR && result->rcode != LDNS_RCODE_NXDOMAIN)
-		return fail(validator, DNS_INDETERMINATE, "SERVFAIL");
+		return fail(validator, DNS_INDETERMINATE, text_reason("SERVFAIL"));
 	if (ldns_wire2pkt(response, result->answer_packet, (size_t)result->answer_len) != LDNS_STATUS_OK)
 		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_BAD_RESPONSE));
 	return result->secure ? DNS_SECURE : DNS_INSECURE;
@@ -135,7 +137,7 @@ enum dns_security dns_validate(
 		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_NO_ROOT_KEY));
 	lookup = resolve(validator, name, type);
 	if (lookup.error != UB_NOERROR)
-		security = fail(validator, DNS_INDETERMINATE, ub_strerror(lookup.error));
+		security = fail(validator, DNS_INDETERMINATE, text_reason(ub_strerror(lookup.error)));
 	else if (!lookup.is_done)
 		security = fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_TIMEOUT));
 	else

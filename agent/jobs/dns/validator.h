@@ -21,7 +21,7 @@ enum dns_security {
 struct dns_validator {
 	struct dns_client *client; /* borrowed */
 	struct ub_ctx *unbound;
-	char reason[REASON_SIZE]; /* why the last lookup was indeterminate or bogus */
+	struct reason reason; /* why the last lookup was indeterminate or bogus */
 };
 
 /*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_ALERT: gives the output of `meshctl status` to the setting alert_command, or mails it to alert_to.
+ * JOB_ALERT: gives an alert to the setting alert_command, or mails it to alert_to.
  * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
  * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
  *
@@ -30,7 +30,7 @@ enum {
 	STATUS_TIMEOUT_MS = 10000,
 	SESSION_TIMEOUT_MS = 20000,
 	COMMAND_TIMEOUT_MS = 20000,
-	MESHCTL_ARGUMENTS_MAX = 4,
+	MESHCTL_ARGUMENTS_MAX = 32, /* an alert words only so many of its subjects */
 	MESSAGE_ID_BYTES = 12,
 	SUBJECT_NAMES_MAX = 6, /* further ones are only counted */
 };
@@ -41,7 +41,7 @@ struct delivery {
 	char id[2 * MESSAGE_ID_BYTES + 1];
 	uint16_t port; /* of the servers that are tried */
 	int64_t deadline_ms;
-	char reason[REASON_SIZE]; /* why the last attempt failed */
+	struct reason reason; /* why the last attempt failed */
 };
 
 /* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it.
@@ -55,22 +55,19 @@ static char *get_text(const struct paths *paths, const char *const *arguments, c
 
 	for (unsigned i = 0; i < MESHCTL_ARGUMENTS_MAX && arguments[i] != NULL; i++)
 		argv[OPTIONS_END + i] = arguments[i];
-	/* Ignore the exit status: `meshctl status` exits nonzero when mail delivery is broken, which is just
-	 * when we need its output. */
-	process_run(&(struct process_options){.argv = argv, .timeout_ms = STATUS_TIMEOUT_MS}, &meshctl);
-	if (meshctl.outcome == PROCESS_EXITED && meshctl.output_length > 0)
+	if (process_run(
+	            &(struct process_options){
+	                    .argv = argv, .shares_group = true, .timeout_ms = STATUS_TIMEOUT_MS},
+	            &meshctl) &&
+	        meshctl.output_length > 0)
 		return meshctl.output;
 	free(meshctl.output);
 	return array_copy(fallback, strlen(fallback), 1);
 }
 
-/* Returns the headline: the first line, up to the two blanks that set off its next column. */
 static struct bytes headline_of(const char *text)
 {
-	size_t length = strcspn(text, "\n");
-	const char *gap = memmem(text, length, "  ", 2);
-
-	return bytes_of(text, gap != NULL ? (size_t)(gap - text) : length);
+	return bytes_of(text, strcspn(text, "\n"));
 }
 
 /* Runs the transaction, with opportunistic TLS (RFC 7435). */
@@ -109,8 +106,7 @@ static bool deliver_to_address(struct delivery *delivery, const struct address *
 	                       SMTP_OK &&
 	               submit(&session, &delivery->message) == SMTP_OK;
 	smtp_close(&session);
-	snprintf(delivery->reason, sizeof delivery->reason, "%s: %.140s", address_text(address).text,
-	        session.reply.text);
+	delivery->reason = reason_about(address_text(address).text, smtp_reply_reason(&session.reply));
 	return is_delivered;
 }
 
@@ -185,12 +181,12 @@ static void deliver(
 {
 	delivery->port = SMTP_PORT;
 	if (!deliver_to_address(delivery, &loopback_address) && !deliver_by_mx(delivery, config, domain))
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery->reason));
+		job_result_fail(result, JOB_ERROR_FAILED, delivery->reason);
 }
 
 /* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
 static bool run_command(const struct worker *worker, const struct alert_request *alert, const char *subject,
-        const char *text, char reason[REASON_SIZE])
+        const char *text, struct reason *reason)
 {
 	char command[ALERT_COMMAND_SIZE], *rest = command;
 	const char *argv[LINE_FIELDS_MAX] = {NULL};
@@ -200,29 +196,32 @@ static bool run_command(const struct worker *worker, const struct alert_request 
 	memcpy(command, worker->config->settings.alert_command, sizeof command);
 	for (unsigned i = 0; i < LINE_FIELDS_MAX - 1 && rest != NULL; i++)
 		argv[i] = strsep(&rest, " ");
-	setenv("MESHD_ALERT", alert->is_recovery ? "resolved" : "firing", 1);
+	setenv("MESHD_ALERT", alert_kind_names[alert->kind], 1);
 	setenv("MESHD_SUBJECT", subject, 1);
-	has_succeeded = process_run(
-	        &(struct process_options){
-	                .argv = argv, .input = text_bytes(text), .timeout_ms = COMMAND_TIMEOUT_MS},
+	has_succeeded = process_run(&(struct process_options){.argv = argv,
+	                                    .input = text_bytes(text),
+	                                    .shares_group = true,
+	                                    .timeout_ms = COMMAND_TIMEOUT_MS},
 	        &result);
 	free(result.output);
 	if (!has_succeeded)
-		snprintf(reason, REASON_SIZE, "alert_command: %.180s", result.message);
+		*reason = reason_about("alert_command", text_reason(result.message));
 	return has_succeeded;
 }
 
 /*
- * Returns "[ALERT a.example, clock_skew] HEADLINE", for the caller to free. The part in brackets is never
+ * Returns "[ALERT a.example, no_role] HEADLINE", for the caller to free. The part in brackets is never
  * translated, so that mail filters can match it.
  */
 static char *format_subject(const struct alert_request *alert, struct bytes headline)
 {
+	static const char *const tags[ALERT_KINDS] = {
+	        [ALERT_FIRING] = "[ALERT", [ALERT_RESOLVED] = "[RESOLVED", [ALERT_TEST] = "[TEST"};
 	const struct domain_list *subjects = &alert->subjects;
 	struct buffer w = {.max = SIZE_MAX};
 	size_t length;
 
-	buffer_append_texts(&w, alert->is_recovery ? "[RESOLVED" : "[ALERT");
+	buffer_append_texts(&w, tags[alert->kind]);
 	for (unsigned i = 0; i < subjects->count && i < SUBJECT_NAMES_MAX; i++)
 		buffer_append_texts(&w, i == 0 ? " " : ", ", subjects->names[i]);
 	if (subjects->count > SUBJECT_NAMES_MAX)
@@ -231,23 +230,34 @@ static char *format_subject(const struct alert_request *alert, struct bytes head
 	return (char *)buffer_take_text(&w, &length);
 }
 
+/* Returns the text of `alert`, for the caller to free. */
+static char *get_alert_text(const struct paths *paths, const struct alert_request *alert)
+{
+	enum { SUBJECTS_START = 2 };
+	const char *arguments[MESHCTL_ARGUMENTS_MAX + 1] = {"alert", alert_kind_names[alert->kind]};
+
+	for (unsigned i = 0; i < alert->subjects.count && SUBJECTS_START + i < MESHCTL_ARGUMENTS_MAX; i++)
+		arguments[SUBJECTS_START + i] = alert->subjects.names[i];
+	return get_text(paths, arguments, "Type: meshctl status\n");
+}
+
 void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct settings *settings = &worker->config->settings;
 	const struct alert_request *alert = &request->alert;
 	const char *at_sign = strrchr(settings->alert_to, '@');
 	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
-	char *text = get_text(worker->paths, (const char *[]){"status", NULL}, "Type: meshctl status\n");
+	char *text = get_alert_text(worker->paths, alert);
 	char *subject = format_subject(alert, headline_of(text));
 	bool is_sent = settings->alert_command[0] != '\0' &&
-	               run_command(worker, alert, subject, text, delivery.reason);
+	               run_command(worker, alert, subject, text, &delivery.reason);
 
 	if (!is_sent && at_sign != NULL) {
 		compose(&delivery, worker->config, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
 		deliver(&delivery, worker->config, at_sign + 1, result);
 	} else if (!is_sent) {
-		job_result_fail(result, JOB_ERROR_FAILED, text_bytes(delivery.reason));
+		job_result_fail(result, JOB_ERROR_FAILED, delivery.reason);
 	}
 	free(subject);
 	free(text);

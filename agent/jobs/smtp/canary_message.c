@@ -8,8 +8,7 @@
 enum { MESSAGE_ID_BYTES = 12 };
 
 /*
- * The domain in From. It is reserved (RFC 2606) and has no SPF or DMARC policy, so filters treat a canary
- * alike whichever member sends it.
+ * The domain in From. It is reserved (RFC 2606), so nobody replies.
  */
 static const char author_domain[] = "correomesh.invalid";
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Formats a canary as an Internet message (SPEC 11.5). No I/O.
+ * Formats a canary as an Internet message (SPEC 11.4). No I/O.
  */
 #pragma once
 

@@ -13,7 +13,7 @@
 #include "agent/net/tls.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 enum {
 	/* Postfix may delay the greeting (postscreen(8)) or the reply to RCPT (verify(8)) by 6 s. */
@@ -25,11 +25,11 @@ enum {
 
 /* --- Bytes --- */
 
-static enum smtp_status fail(struct smtp_session *session, const char *reason)
+static enum smtp_status fail(struct smtp_session *session, struct reason reason)
 {
 	session->is_broken = true;
-	session->reply = (struct smtp_reply){.code = 0};
-	snprintf(session->reply.text, sizeof session->reply.text, "%s", reason);
+	session->reply = (struct smtp_reply){.failure = reason.failure};
+	memcpy(session->reply.text, reason.text, sizeof reason.text);
 	return SMTP_FAILED;
 }
 
@@ -157,12 +157,8 @@ bool smtp_connect(struct smtp_session *session, const struct address *from, cons
 
 enum smtp_status smtp_read_greeting(struct smtp_session *session)
 {
-	enum smtp_status status;
-
 	begin_step(session);
-	status = read_reply(session);
-	memcpy(session->banner, session->reply.host, sizeof session->banner);
-	return status;
+	return read_reply(session);
 }
 
 enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
@@ -312,10 +308,10 @@ enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_
 	return shake_hands(session, create_context(), server_name);
 }
 
-/* Replaces the last reply by a reason of our own. Returns false. */
+/* Notes why we do not accept the last reply. Returns false. */
 static bool decline(struct smtp_session *session, enum failure failure)
 {
-	snprintf(session->reply.text, sizeof session->reply.text, "%s", failure_reason(failure));
+	session->reply.failure = failure;
 	return false;
 }
 

@@ -21,7 +21,7 @@ enum { SMTP_LINE_SIZE = 2048 };
 
 /* The first digit of a reply. */
 enum smtp_status {
-	SMTP_FAILED = 0, /* no reply, and the session is over; reply.text is a failure_reason() */
+	SMTP_FAILED = 0, /* no reply, and the session is over; smtp_reply_reason() says why */
 	SMTP_OK = 2,
 	SMTP_CONTINUE = 3,
 	SMTP_TEMPFAIL = 4,
@@ -29,8 +29,7 @@ enum smtp_status {
 };
 
 struct smtp_session {
-	struct smtp_reply reply;            /* the last one */
-	char banner[DOMAIN_LENGTH_MAX + 1]; /* the host name in the greeting; printable, but not validated */
+	struct smtp_reply reply; /* the last one */
 	bool offers_starttls, offers_8bitmime;
 	uint8_t pin[PIN_SIZE]; /* after a TLS handshake: SHA-256 of the server's SubjectPublicKeyInfo */
 
@@ -53,13 +52,13 @@ struct domain_name smtp_own_name(const struct settings *settings);
 enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
         const struct endpoint *to, int64_t timeout_ms);
 
-/* Works like smtp_open(), but reads no greeting. Returns false, and sets reply.text, if it fails. */
+/* Works like smtp_open(), but reads no greeting. Returns false, and sets `reply`, if it fails. */
 bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
         int64_t timeout_ms);
 
 /*
  * Begins TLS after smtp_connect() (RFC 8314 3), presents our client certificate (found through `paths`), and
- * sets `pin`. Returns false, and sets reply.text, if it fails.
+ * sets `pin`. Returns false, and sets `reply`, if it fails.
  */
 bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
 
@@ -81,7 +80,7 @@ enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_
 
 /*
  * Does what a sender that checks DANE does after EHLO (RFC 7672): STARTTLS with SNI, a check of the key
- * against `pins`, and EHLO again. Returns false, and says why in reply.text, if that sender would not
+ * against `pins`, and EHLO again. Returns false, and says why in `reply`, if that sender would not
  * deliver. The session then goes on if it can, so that the caller can find out whose server it is.
  */
 bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,

@@ -6,7 +6,8 @@
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
-#include "proto/util/failure.h"
+#include "proto/ingress/exchange.h"
+#include "proto/util/reason.h"
 
 enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };
 
@@ -18,10 +19,10 @@ struct host_probe {
 	struct audited_host results[2 * DNS_SERVER_ADDRESSES_MAX];
 };
 
-static void set_result(struct audited_host *host, enum mx_host_status status, const char *reason)
+static void set_result(struct audited_host *host, enum mx_host_status status, struct reason reason)
 {
 	host->status = status;
-	sanitize_text(text_bytes(reason), host->reason);
+	host->reason = reason;
 }
 
 static bool is_our_server(const struct settings *settings, const struct address *address)
@@ -50,11 +51,12 @@ static enum smtp_status try_postmaster(
 	return status;
 }
 
-static enum mx_host_status status_of(enum smtp_status status)
+static enum mx_host_status status_of(enum smtp_status status, const struct smtp_reply *reply)
 {
 	if (status == SMTP_OK)
 		return MX_HOST_ACCEPTS;
-	if (status == SMTP_PERMFAIL)
+	/* Any other 5xx may be meant only for us: a home's address is often on a blocklist. */
+	if (status == SMTP_PERMFAIL && exchange_reply_blames_recipient(reply))
 		return MX_HOST_REFUSES;
 	return status == SMTP_TEMPFAIL ? MX_HOST_DEFERS : MX_HOST_UNREACHABLE;
 }
@@ -74,12 +76,32 @@ static void probe_address(void *context, unsigned index)
 		return;
 	}
 	if (is_our_server(probe->settings, address)) {
-		set_result(result, MX_HOST_OURS, "");
+		set_result(result, MX_HOST_OURS, NO_REASON);
 		return;
 	}
 	status = try_postmaster(&session, probe, address);
 	smtp_close(&session);
-	set_result(result, status_of(status), session.reply.text);
+	set_result(result, status_of(status, &session.reply), smtp_reply_reason(&session.reply));
+}
+
+/* Tests whether a chain of CNAME records leads from `name` to a member's name. */
+static bool is_member_alias(struct dns_client *client, const char *name)
+{
+	ldns_pkt *response = dns_ask_resolver(client, name, LDNS_RR_TYPE_A);
+	const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+	bool is_alias = false;
+
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && !is_alias; i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		char target[DNS_NAME_SIZE];
+		uint8_t key[KEY16_SIZE];
+
+		is_alias = dns_record_is(record, NULL, LDNS_RR_TYPE_CNAME) &&
+		           dns_name_text(ldns_rr_rdf(record, 0), target) &&
+		           settings_member_name(client->settings, target, key);
+	}
+	ldns_pkt_free(response);
+	return is_alias;
 }
 
 void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host)
@@ -90,13 +112,16 @@ void mx_host_probe(struct dns_client client, const char *domain, struct audited_
 		set_result(host, MX_HOST_REFUSES, failure_reason(FAILURE_NULL_MX));
 		return;
 	}
-	if (strcmp(host->name, client.settings->home_server.host) == 0) {
-		set_result(host, MX_HOST_OURS, "");
+	if (strcmp(host->name, client.settings->home_server.host) == 0 ||
+	        strcmp(host->name, client.settings->public_host.text) == 0) {
+		set_result(host, MX_HOST_OURS, NO_REASON);
 		return;
 	}
 	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
-	if (domain_check(host->name, strlen(host->name)) == RESULT_OK)
+	if (domain_check(host->name, strlen(host->name)) == RESULT_OK) {
 		probe.host = dns_find_host(&client, host->name);
+		host->is_member_alias = is_member_alias(&client, host->name);
+	}
 	parallel_for(probe.host.address_count, probe_address, &probe);
 
 	set_result(host, MX_HOST_UNREACHABLE, failure_reason(FAILURE_NO_ADDRESS));

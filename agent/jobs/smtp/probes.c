@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
- * (JOB_HOME_PROBE), and of our relay's MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY probes a
- * relay, and then sends one.
+ * (JOB_HOME_PROBE), and of our relay's MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY sends one
+ * to a relay, over the VPN.
  *
  * Results depend on reply codes, enhanced status codes, host names and keys, never on the wording of a reply.
  */
@@ -14,18 +14,14 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
-#include "proto/util/failure.h"
+#include "proto/util/reason.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,
+	CANARY_TIMEOUT_MS = 30000,
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
 	REPLY_SERVICE_UNAVAILABLE = 421,
 };
-
-static void quote_reply(const struct smtp_session *session, char reason[REASON_SIZE])
-{
-	sanitize_text(text_bytes(session->reply.text), reason);
-}
 
 /* --- A relay, from outside (SPEC 11) --- */
 
@@ -39,32 +35,35 @@ static enum smtp_status greet(
 	return status == SMTP_OK ? smtp_hello(session, own_name) : status;
 }
 
+/* Returns true if a sender that gets this reply tries no other address: it is an acceptance or a refusal. */
+static bool is_final(const struct smtp_reply *reply)
+{
+	return reply->code != 0 && reply->code / 100 != SMTP_TEMPFAIL;
+}
+
 /*
- * Finds out whether the server is the expected relay. That relay presents a pinned TLS key (SPEC 11.10), and
+ * Finds out whether the server is the expected relay. That relay presents a pinned TLS key (SPEC 11.2), and
  * its reply to RCPT for mesh-probe@HOST contains its member key (SPEC 11.2).
  */
 static void identify_relay(struct smtp_session *session, const char *own_name,
         const struct relay_probe_request *probe, struct relay_probe_result *found)
 {
 	bool is_pinned = smtp_starttls_pinned(session, own_name, probe->host, &probe->pins);
-	char tls_problem[REASON_SIZE];
-
-	quote_reply(session, tls_problem);
+	struct reason tls_problem = smtp_reply_reason(&session->reply);
 	bool has_begun = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
 	bool names_key = has_begun &&
 	                 smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
 	                 strstr(session->reply.text, key_text(probe->key).text) != NULL;
 
-	if (!names_key && !is_pinned && probe->banner[0] != '\0' &&
-	        strcmp(probe->banner, session->banner) != 0) {
+	if (!names_key && is_final(&session->reply)) {
 		found->status = RELAY_PROBE_WRONG_HOST;
-		sanitize_text(text_bytes(session->banner), found->reason);
+		found->reason = smtp_reply_reason(&session->reply);
 	} else if (!is_pinned && (names_key || session->reply.code == 0)) {
 		found->status = RELAY_PROBE_WRONG_TLS_KEY;
-		memcpy(found->reason, tls_problem, REASON_SIZE);
+		found->reason = tls_problem;
 	} else if (!names_key) {
 		found->status = RELAY_PROBE_INCONCLUSIVE;
-		quote_reply(session, found->reason);
+		found->reason = smtp_reply_reason(&session->reply);
 	} else {
 		found->status = RELAY_PROBE_CONFIRMED;
 	}
@@ -82,24 +81,25 @@ void job_relay_probe(
 	if (status == SMTP_OK) {
 		identify_relay(&session, own_name.text, probe, found);
 	} else {
-		found->status = status == SMTP_FAILED ? RELAY_PROBE_UNREACHABLE : RELAY_PROBE_INCONCLUSIVE;
-		quote_reply(&session, found->reason);
+		found->status = status == SMTP_FAILED      ? RELAY_PROBE_UNREACHABLE
+		                : is_final(&session.reply) ? RELAY_PROBE_WRONG_HOST
+		                                           : RELAY_PROBE_INCONCLUSIVE;
+		found->reason = smtp_reply_reason(&session.reply);
 	}
 	smtp_close(&session);
 }
 
-/* --- A canary (SPEC 11.5, 11.6) --- */
+/* --- A canary (SPEC 11.4, 11.5) --- */
 
-/* Sends the canary in a transaction of its own, up to the first reply that is not 2xx. */
+/* Sends the canary, up to the first reply that is not 2xx. */
 static void send_canary(struct smtp_session *session, const struct canary_request *canary)
 {
 	char *message = canary_message_format(canary, time(NULL));
-	enum smtp_status status = smtp_command(session, "RSET");
+	enum smtp_status status = smtp_command(session, "MAIL FROM:<>");
 
 	if (status == SMTP_OK)
-		status = smtp_command(session, "MAIL FROM:<>");
-	if (status == SMTP_OK)
-		status = smtp_command(session, "RCPT TO:<" CANARY_LOCAL_PART "@%s>", canary->domain);
+		status = smtp_command(session, "RCPT TO:<%s@%s>",
+		        canary->is_queued ? CANARY_QUEUED_LOCAL_PART : CANARY_LOCAL_PART, canary->domain);
 	if (status == SMTP_OK)
 		smtp_send_message(session, text_bytes(message));
 	free(message);
@@ -114,31 +114,30 @@ static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
 	return reply->code / 100 == SMTP_OK ? CANARY_ACCEPTED : CANARY_DEFERRED;
 }
 
+/*
+ * The relay knows our canaries by their source address, which is that of our ingress. Our own relay is not
+ * asked at port 25: on loopback, that may be the operator's own server.
+ */
 void job_canary(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct relay_probe_request *probe = &request->relay_probe;
-	struct canary_result *found = &result->canary;
-	struct relay_probe_result identity = {.status = RELAY_PROBE_INCONCLUSIVE};
-	struct domain_name own_name = smtp_own_name(&worker->config->settings);
+	const struct settings *settings = &worker->config->settings;
+	const struct canary_request *canary = &request->canary;
+	bool is_own_relay = address_is_loopback(&canary->address);
+	const struct address *from = is_own_relay ? NULL : &settings->vpn.address;
+	struct endpoint relay = {canary->address, is_own_relay ? RELAY_LOOPBACK_PORT : SMTP_PORT};
+	struct domain_name own_name = smtp_own_name(settings);
 	struct smtp_session session;
+	enum smtp_status status = smtp_open(&session, from, &relay, CANARY_TIMEOUT_MS);
+	bool lacks_key;
 
-	if (greet(&session, own_name.text, &probe->address) == SMTP_OK)
-		identify_relay(&session, own_name.text, probe, &identity);
-	if (identity.status == RELAY_PROBE_CONFIRMED)
-		send_canary(&session, &request->canary);
-
-	/* The last reply decides, even a refusal that came before the server was identified as the relay:
-	 * real senders would get the same refusal. */
-	found->outcome = outcome_of_reply(&session.reply);
-	quote_reply(&session, found->reply);
-	if (identity.status == RELAY_PROBE_WRONG_TLS_KEY) {
-		found->outcome = CANARY_WRONG_TLS_KEY;
-		memcpy(found->reply, identity.reason, REASON_SIZE);
-	} else if (identity.status == RELAY_PROBE_WRONG_HOST ||
-	           (identity.status != RELAY_PROBE_CONFIRMED && found->outcome == CANARY_ACCEPTED)) {
-		found->outcome = CANARY_WRONG_HOST;
-		sanitize_text(text_bytes(session.banner), found->reply);
-	}
+	if (status == SMTP_OK)
+		status = smtp_hello(&session, own_name.text);
+	lacks_key = status == SMTP_OK &&
+	            !smtp_starttls_pinned(&session, own_name.text, canary->host, &canary->pins);
+	if (status == SMTP_OK && !lacks_key)
+		send_canary(&session, canary);
+	result->canary.outcome = lacks_key ? CANARY_WRONG_TLS_KEY : outcome_of_reply(&session.reply);
+	result->canary.reply = smtp_reply_reason(&session.reply);
 	smtp_close(&session);
 }
 
@@ -153,10 +152,9 @@ static void ask_health(struct smtp_session *session, const char *own_name, struc
 		status = smtp_hello(session, own_name);
 		/* EHLO is the first command that is padded to a large packet (pad_record() in client.c).
 		 * Silence now, after a greeting, means that the VPN loses large packets. */
-		if (reason_parse(session->reply.text).failure == FAILURE_SILENT) {
+		if (session->reply.failure == FAILURE_SILENT) {
 			found->status = HOME_UNREACHABLE;
-			snprintf(found->reason, sizeof found->reason, "%s",
-			        failure_reason(FAILURE_LARGE_PACKETS_LOST));
+			found->reason = failure_reason(FAILURE_LARGE_PACKETS_LOST);
 			return;
 		}
 	}
@@ -170,7 +168,7 @@ static void ask_health(struct smtp_session *session, const char *own_name, struc
 		found->status = HOME_UNREACHABLE;
 	else
 		found->status = HOME_TEMPFAIL;
-	quote_reply(session, found->reason);
+	found->reason = smtp_reply_reason(&session->reply);
 }
 
 /*
@@ -188,13 +186,13 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 
 	if (!smtp_connect(&session, own_address, &endpoint, REMOTE_TIMEOUT_MS)) {
 		found->status = HOME_UNREACHABLE;
-		quote_reply(&session, found->reason);
+		found->reason = smtp_reply_reason(&session.reply);
 	} else if (!smtp_implicit_tls(&session, worker->paths)) {
 		found->status = HOME_WRONG_KEY;
-		quote_reply(&session, found->reason);
+		found->reason = smtp_reply_reason(&session.reply);
 	} else if (!home_has_pin(&next_hop->home, session.pin)) {
 		found->status = HOME_WRONG_KEY;
-		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_WRONG_TLS_KEY));
+		found->reason = failure_reason(FAILURE_WRONG_TLS_KEY);
 	} else {
 		ask_health(&session, smtp_own_name(&worker->config->settings).text, found);
 	}
@@ -230,12 +228,10 @@ static void probe_own_mta(const struct settings *settings, struct mta_probe_resu
 	found->is_deferring = smtp_reply_is_system_fault(&session.reply);
 	found->is_up = status != SMTP_FAILED && !found->is_deferring;
 	if (found->is_deferring)
-		quote_reply(&session, found->reason);
+		found->reason = smtp_reply_reason(&session.reply);
 	else if (!found->is_up)
-		snprintf(found->reason, sizeof found->reason, "%s: %.120s",
-		        endpoint_text(vpn, SMTP_PORT).text, session.reply.text);
-	else if (domain_check(session.banner, strlen(session.banner)) == RESULT_OK)
-		memcpy(found->banner, session.banner, sizeof found->banner);
+		found->reason =
+		        reason_about(endpoint_text(vpn, SMTP_PORT).text, smtp_reply_reason(&session.reply));
 }
 
 /*
@@ -249,7 +245,7 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 
 	(void)request;
 	if (socket_table_is_shared(SMTP_PORT))
-		snprintf(found->reason, sizeof found->reason, "%s", failure_reason(FAILURE_PORT_SHARED));
+		found->reason = failure_reason(FAILURE_PORT_SHARED);
 	else
 		probe_own_mta(settings, found);
 }

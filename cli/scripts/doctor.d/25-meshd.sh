@@ -1,30 +1,40 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# meshd runs, owns its state directory, and has its port.
-findings='meshd_down state_not_owned port_in_use'
+# meshd runs, and no other program has its port or that of the ingress.
 
 check_running() {
-	! meshctl --net "$net" route list >/dev/null 2>&1 || return 0
-	line=$(last_log_line "meshd@$net")
-	fault meshd_down "systemctl enable --now meshd@$net" \
-		"meshd doesn't run.%s" "${line:+ $(translate "Its last log line: %s" "$line")}"
+	[ "$status" = null ] || return 0
+	line=$(journalctl -q -n 9 -o cat -u "meshd@$net" 2>/dev/null | grep -v ': Consumed ' | tail -n 1)
+	fact meshd_down reason "$line"
 }
 
-check_state() {
-	foreign=$(as_meshd find "$var" ! -user meshd -print -quit 2>/dev/null)
-	[ -z "$foreign" ] || fault state_not_owned "chown -hR meshd $var" "meshd can't change %s." "$foreign"
+# foreign_listener PORT PROGRAM: prints "NAME PID" of the first listener that is not PROGRAM, and that gets
+# what comes to PORT at our VPN address.
+foreign_listener() {
+	ss -Hlntp "sport = :$1" | grep -F -e "$vpn_address:" -e "$vpn_address]:" -e '0.0.0.0:'"$1" \
+		-e "*:$1" -e "[::]:$1" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' |
+		grep -v "^$2 " | head -n 1
 }
 
-check_port() {
+# free_port: prints another port for the ingress. It skips 2526 and 2527, which setup needs for a relay.
+free_port() (
+	candidate=$((ingress_port + 10))
+	while [ -n "$(listeners_at $candidate)" ]; do candidate=$((candidate + 10)); done
+	echo $candidate
+)
+
+check_ports() {
 	listener=$(foreign_listener "$port" meshd)
-	[ -n "$listener" ] || return 0
-	fault port_in_use "$(translate "stop that program. For now, type: kill %s" "${listener##* }")" \
-		"Another program has port %s, which meshd needs: %s" "$port" "${listener% *}"
+	[ -z "$listener" ] || fact port_in_use port "$port" reason "${listener% *}" \
+		steps "$(translate "stop that program. For now, type: kill %s" "${listener##* }")"
+	[ -n "$domains" ] || return 0
+	listener=$(foreign_listener "$ingress_port" meshd-ingress)
+	[ -z "$listener" ] || fact port_in_use port "$ingress_port" reason "${listener% *}" \
+		steps "meshctl config set ingress_port $(free_port)"
 }
 
 run_check() {
 	check_running
-	check_state
-	check_port
+	check_ports
 }

@@ -1,21 +1,34 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# What `meshctl setup` writes is in place.
-findings='setup_missing'
+# What `meshctl setup` writes is in place, and a certificate that it has obtained is being renewed.
+is_slow=yes
+
+WARN_DAYS=14 # the daily renewal has then failed for almost a week
 
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.
 needed_parts() {
-	[ "$relay" = no ] || was_reported '.id == "relay_down"' || echo relay
-	[ "$publish" = no ] || was_reported '.id == "name_server_down"' || echo dns
+	[ "$relay" = no ] || echo relay
+	[ "$publish" = no ] || echo dns
 	[ -z "$vpn" ] || echo vpn
 }
 
-run_check() {
-	[ -n "$vpn_device" ] || return 0 # the parts cannot be checked without the VPN
+check_parts() {
 	for part in $(needed_parts); do
-		output=$(translated_meshctl setup "$part" --dry-run 2>&1) && continue
+		output=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" setup "$part" --dry-run 2>&1) &&
+			continue
 		# The title, the first missing setting and its purpose.
-		emit fault setup_missing "meshctl setup $part" "$(printf '%s' "$output" | head -n 3)"
+		fact setup_missing part "$part" plan "$(printf '%s' "$output" | head -n 3 | paste -sd ' ')"
 	done
+}
+
+check_certificate() {
+	[ -e "$acme_options" ] && [ -r "$etc/mx.pem" ] || return 0
+	has_valid_certificate "$etc/mx.pem" $WARN_DAYS 2>/dev/null || fact setup_missing detail certificate \
+		part certificate host "$(host_names | xargs)" days $WARN_DAYS
+}
+
+run_check() {
+	[ -z "$vpn_device" ] || check_parts # the parts cannot be checked without the VPN
+	check_certificate
 }

@@ -5,7 +5,6 @@
 #
 # A rule set cannot be evaluated by reading it. But if it drops what no rule accepts, and no rule accepts a
 # port, then that port is probably blocked.
-findings='firewall_ufw firewall_firewalld firewall_iptables firewall_nftables'
 
 # read_rules: prints the rules of nftables and iptables. Omits our own tables, which only narrow them.
 read_rules() {
@@ -22,38 +21,40 @@ is_accepted() {
 		-e "-i ${3:--} -j ACCEPT"
 }
 
-# report_front_end ID REMEDY PROTOCOL PORT: for a front end, which saves its rules.
-report_front_end() {
-	fault "$1" "$2" "The firewall probably blocks %s port %s." "$3" "$4"
-}
-
-# report_plain ID REMEDY PROTOCOL PORT: for a rule that lasts only until the next boot.
-report_plain() {
-	fault "$1" "$2" "The firewall probably blocks %s port %s. Add the same rule to your firewall's \
-		file, too. Otherwise it is lost at the next boot." "$3" "$4"
-}
-
-# check_port PROTOCOL PORT [INTERFACE]
-check_port() {
-	! is_accepted "$@" || return 0
-	if ufw status 2>/dev/null | grep -q '^Status: active'; then
-		report_front_end firewall_ufw "ufw allow $2/$1" "$@"
-	elif firewall-cmd --state >/dev/null 2>&1; then
-		report_front_end firewall_firewalld \
-			"firewall-cmd --permanent --add-port=$2/$1; firewall-cmd --reload" "$@"
-	elif [ "${dropping_chain#ip* }" = "filter INPUT" ]; then
+# allow_command PROTOCOL PORT: prints the command that opens the port, for the firewall in use.
+allow_command() {
+	case $front_end in
+	ufw) echo "ufw allow $2/$1" ;;
+	firewalld) echo "firewall-cmd --permanent --add-port=$2/$1; firewall-cmd --reload" ;;
+	iptables)
 		rule="-I INPUT -p $1 --dport $2 -j ACCEPT"
-		report_plain firewall_iptables "iptables $rule; ip6tables $rule" "$@"
+		echo "iptables $rule; ip6tables $rule"
+		;;
+	*) echo "nft insert rule $dropping_chain $1 dport $2 accept" ;;
+	esac
+}
+
+find_front_end() {
+	if ufw status 2>/dev/null | grep -q '^Status: active'; then
+		echo ufw
+	elif firewall-cmd --state >/dev/null 2>&1; then
+		echo firewalld
+	elif [ "${dropping_chain#ip* }" = "filter INPUT" ]; then
+		echo iptables
 	else
-		report_plain firewall_nftables "nft insert rule $dropping_chain $1 dport $2 accept" "$@"
+		echo nftables
 	fi
 }
 
-run_check() {
-	rules=$(read_rules)
-	dropping_chain=$(printf '%s\n' "$rules" | awk -f "$share/doctor.d/dropping-chain.awk")
-	[ -n "$dropping_chain" ] || return 0
+# check_port PROTOCOL PORT [INTERFACE]: adds a port that is blocked to $ports, and its remedy to $steps.
+check_port() {
+	! is_accepted "$@" || return 0
+	front_end=${front_end:-$(find_front_end)}
+	ports="${ports:+$ports, }$2/$1"
+	steps="${steps:+$steps; }$(allow_command "$1" "$2")"
+}
 
+check_ports() {
 	[ "$relay" = no ] || check_port tcp 25
 	if [ "$publish" = yes ]; then
 		check_port udp 53
@@ -71,4 +72,14 @@ run_check() {
 		check_port tcp "${tinc_port:-655}"
 		check_port udp "${tinc_port:-655}"
 	fi
+}
+
+run_check() {
+	rules=$(read_rules)
+	dropping_chain=$(printf '%s\n' "$rules" | awk -f "$share/doctor.d/dropping-chain.awk")
+	[ -n "$dropping_chain" ] || return 0
+
+	front_end='' ports='' steps=''
+	check_ports
+	[ -z "$ports" ] || fact firewall_blocks detail "$front_end" ports "$ports" steps "$steps"
 }

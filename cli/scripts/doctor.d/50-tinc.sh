@@ -2,7 +2,6 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
 # tinc announces the right address, and a hand-made tinc network does not depend on a single host.
-findings='tinc_address_stale tinc_single_connect tinc_second_host_file'
 
 # check_address ADDRESS: the address in our own host file is our public one, or at least local.
 check_address() {
@@ -10,16 +9,7 @@ check_address() {
 	"$public4" | *[!0-9.]*) return 0 ;; # right; or a name or IPv6, which cannot be compared
 	esac
 	[ -n "$public4" ] && [ -z "$(ip -o address show to "$1")" ] || return 0
-	remedy=$(translate "write it into %s/hosts/%s, and ask your friends to do the same: Address = %s" \
-		"$tinc" "$tinc_name" "$public4")
-	fault tinc_address_stale "$remedy" \
-		"tinc tells your friends that this server is at %s. It is at %s." "$1" "$public4"
-}
-
-# report_single_host ID REMEDY
-report_single_host() {
-	advise "$1" "$2" "Your VPN finds your friends only with the help of %s. \
-		If that server is down when yours starts, nobody finds you." "$connect_to"
+	fact tinc_address_stale address "$1" path "$tinc/hosts/$tinc_name" public_address "$public4"
 }
 
 # check_connect_to: a host without a public address connects to at least two others.
@@ -29,7 +19,7 @@ check_connect_to() {
 	other=$(grep -lis '^[[:blank:]]*Address' "$tinc/hosts/"* | sed 's#.*/##' |
 		grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
 	if [ -n "$other" ]; then
-		report_single_host tinc_single_connect \
+		fact tinc_single_link host "$connect_to" steps \
 			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; systemctl restart tinc@$net"
 		return
 	fi
@@ -37,7 +27,7 @@ check_connect_to() {
 		%s/hosts/%s, and put the friend's file into the same directory. NAME is the name of that \
 		file. Type: echo 'ConnectTo = NAME' >>%s/tinc.conf; systemctl restart tinc@%s" \
 		"$tinc" "$tinc_name" "$tinc" "$net")
-	report_single_host tinc_second_host_file "$remedy"
+	fact tinc_single_link host "$connect_to" steps "$remedy"
 }
 
 run_check() {

@@ -6,7 +6,7 @@
 # No CA can certify KEY16.POOL, since that name leads to many servers. So policy and MX name each relay that
 # has a certificate for its own host name. One step is printed at a time, and none costs mail: the policy
 # permits a host before the MX names it. With --mta-sts, a domain without a policy is offered one.
-findings='mta_sts_unreadable mta_sts_no_certificate mta_sts_policy mta_sts_mx mta_sts_offer'
+is_slow=yes
 
 HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # after the old MX, and before KEY16.POOL as `status` prints it
 MAX_AGE=604800                          # a week
@@ -100,7 +100,7 @@ outside_pool() {
 
 # print_policy MODE PATTERN...
 print_policy() {
-	translate "serve this text at %s:" "$policy_url"
+	translate "serve these lines, without their indentation, at %s:" "$policy_url"
 	printf 'version: STSv1\nmode: %s\nmax_age: %s\n' "$1" "${max_age:-$MAX_AGE}"
 	shift
 	printf 'mx: %s\n' "$@"
@@ -122,10 +122,11 @@ print_mx_records() {
 
 # --- The steps ---
 
-# report ID REMEDY FORMAT [ARG...]: is `fault` if senders enforce the policy or the MX waits for this step,
-# else `advise`.
+# report DETAIL STEPS [NAME VALUE]...
 report() {
-	if [ "$sts_mode" = enforce ] || [ "$is_named" = no ]; then fault "$@"; else advise "$@"; fi
+	detail=$1 steps=$2
+	shift 2
+	fact mta_sts_step detail "$detail" domain "$domain" steps "$steps" "$@"
 }
 
 ask_for_certificates() {
@@ -136,8 +137,7 @@ ask_for_certificates() {
 offer_policy() {
 	relays=$(relays_with valid)
 	if [ "$(echo "$relays" | grep -c .)" -lt $RELAYS_MIN ]; then
-		advise mta_sts_no_certificate "$(ask_for_certificates)" \
-			"MTA-STS for %s needs %s relays with a valid certificate." "$domain" $RELAYS_MIN
+		report too_few_certificates "$(ask_for_certificates)" least $RELAYS_MIN
 		return
 	fi
 	own_hosts=$(for mx_host in $(outside_pool $hosts); do
@@ -149,7 +149,7 @@ offer_policy() {
 		translate "When the TTL of the old MX records is over, add:"
 		print_txt_record
 	)
-	advise mta_sts_offer "$remedy" "%s has no MTA-STS policy. These steps give it one." "$domain"
+	report offer "$remedy"
 }
 
 # shellcheck disable=SC2046,SC2086 # one host a word
@@ -157,10 +157,7 @@ check_policy() {
 	relays=$(sorted $(wanted_relays))
 	wanted=$(sorted $(outside_pool $patterns) $relays)
 	if [ -z "$relays" ] && { [ "$sts_mode" = enforce ] || [ "$is_named" = yes ]; }; then
-		report mta_sts_no_certificate "$(ask_for_certificates)" \
-			"%s has an MTA-STS policy, but none of your relays shows a valid certificate. \
-			Senders that enforce the policy, such as Gmail, cannot use them. \
-			Keep your old MX." "$domain"
+		report no_certificate "$(ask_for_certificates)"
 	elif [ -n "$relays" ] && [ "$wanted" != "$patterns" ]; then
 		remedy=$(
 			print_policy "$sts_mode" $wanted
@@ -168,8 +165,7 @@ check_policy() {
 			print_txt_record
 			translate "Then type: meshctl doctor"
 		)
-		report mta_sts_policy "$remedy" "The MTA-STS policy of %s does not name exactly your relays \
-			that have a valid certificate." "$domain"
+		report policy "$remedy"
 	else
 		check_records $relays
 	fi
@@ -179,8 +175,7 @@ check_policy() {
 # shellcheck disable=SC2046,SC2086 # one host a word
 check_records() {
 	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_name)")" != "$hosts" ] || return 0
-	report mta_sts_mx "$(print_mx_records "$@" && translate "Then type: meshctl check")" \
-		"The MTA-STS policy of %s is in order, but the MX records do not fit it yet." "$domain"
+	report mx "$(print_mx_records "$@" && translate "Then type: meshctl check")"
 }
 
 # shellcheck disable=SC2046 # one pattern a word
@@ -194,10 +189,7 @@ check_domain_with_policy() {
 	*)
 		remedy=$(translate "serve the policy at %s. If you have had none for longer than its \
 			max_age, delete the TXT record _mta-sts.%s" "$policy_url" "$domain")
-		first_line=$(printf '%s\n' "$policy" | head -n 1 | cut -c -200)
-		fault mta_sts_unreadable "$remedy" "%s announces an MTA-STS policy that cannot be read. \
-			Senders may still enforce their copy. The answer begins:
-			> %s" "$domain" "$first_line"
+		report unreadable "$remedy" reason "$(printf '%s\n' "$policy" | head -n 1 | cut -c -200)"
 		;;
 	esac
 }
@@ -218,14 +210,13 @@ run_check() {
 	for domain in $domains; do
 		sts_mode='' max_age='' is_named=no
 		policy_url=https://mta-sts.$domain/.well-known/mta-sts.txt
-		answer=$(echo "$domain" | meshd_job mx-lookup 2>/dev/null)
-		is_listed "$domain mta-sts present" "$answer" && has_policy=yes || has_policy=no
-		[ "$has_policy" = yes ] || [ -n "${MESHD_OFFER_MTA_STS:-}" ] || continue
+		answer=$(mx_of "$domain" 2>/dev/null)
+		[ "$(printf %s "$answer" | jq -r .sts)" = present ] && has_policy=yes || has_policy=no
+		[ "$has_policy" = yes ] || [ "$depth" = offer-mta-sts ] || continue
 
-		records=$(printf '%s\n' "$answer" | sed -n 's/^[^ ]* mx //p')
+		records=$(printf %s "$answer" | jq -r '.records[] | "\(.preference) \(.host)"')
 		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
 		! is_listed "$(member_name)" "$hosts" || is_named=yes
-		status=$(meshctl --net "$net" --json status 2>/dev/null)
 		may_print_records || continue
 		[ -n "$relay_states" ] || relay_states=$(test_relays)
 		if [ "$has_policy" = yes ]; then check_domain_with_policy; else offer_policy; fi

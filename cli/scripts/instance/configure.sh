@@ -32,10 +32,9 @@ create_queue() {
 # so whatever reads or writes them runs as user meshd.
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
-	as_meshd cat "$tables/recipient_lists" 2>/dev/null |
-		as_meshd "$share/relay/driver" set-recipients "$var" "$etc" >/dev/null
+	as_meshd "$share/relay/driver" write-tables "$var" "$etc" </dev/null
 	# shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
-	setsid -w setpriv --reuid "$(stat -c %u "$var")" --regid meshd-milter --clear-groups --no-new-privs \
+	unprivileged --reuid "$(stat -c %u "$var")" --regid meshd-milter --clear-groups \
 		flock "$tables/lock" sh -euc 'chgrp -R meshd-milter "$1/."; chmod 2750 "$1/."' - \
 		"$tables/milter"
 }
@@ -47,9 +46,11 @@ source_address() {
 	[ "$dynamic" = yes ] || [ -z "$(ip -o address show to "$public4")" ] || echo "$public4"
 }
 
-# pool_key_map: prints the table that gives each name in a pool the MX key (SPEC 8.18).
-pool_key_map() {
-	for pool in $pools; do printf 'inline:{.%s=%s/mx.pem} ' "$pool" "$etc"; done
+# mx_key_maps: prints the tables that give the MX key to each name in a pool, and to each whose first label is
+# our KEY16 or a friend's (SPEC 8.7). Any other label of 16 letters could be the operator's own MX host.
+mx_key_maps() {
+	for pool in ${pools:-invalid}; do printf 'inline:{.%s=%s/mx.pem} ' "$pool" "$etc"; done
+	printf 'regexp:{{/^(%s)[.]/ %s/mx.pem}}' "$(printf '%s' "$labels" | tr ' ' '|')" "$etc"
 }
 
 main_cf() {
@@ -69,7 +70,7 @@ meshd_tables = proxy:lmdb:$tables
 meshd_source_address = $(source_address)
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
-tls_server_sni_maps = $(pool_key_map)
+tls_server_sni_maps = $(mx_key_maps)
 smtpd_tls_key_file = $certificate_key
 smtpd_tls_cert_file = $certificate_chain
 # A renewed certificate changes this sum, and so makes Postfix reload:
@@ -81,7 +82,8 @@ master_cf() {
 	set -- "$templates/master.cf"
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
 	milter=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd-milter)
-	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@NET@|$net|" "$@"
+	meshd=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd)
+	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@"
 }
 
 # from_checks: prints header checks that keep friends from writing in the name of the operator's domains and

@@ -167,7 +167,7 @@ create_powerdns_dnssec_db() {
 	[ ! -e "$powerdns_dnssec_db" ] || return 0
 	plan_change "%s" "pdnsutil create-bind-db $powerdns_dnssec_db" || return 0
 	journal file "$powerdns_dnssec_db"
-	error=$(setpriv --reuid pdns --regid pdns --clear-groups \
+	error=$(unprivileged --reuid pdns --regid pdns --clear-groups \
 		pdnsutil --config-dir /nonexistent create-bind-db "$powerdns_dnssec_db" 2>&1) ||
 		die "PowerDNS cannot create %s: %s" "$powerdns_dnssec_db" "$error"
 	needs_restart=yes
@@ -193,7 +193,7 @@ END
 wait_for_zone() {
 	seconds_left=80
 	[ "$check" = no ] || seconds_left=1
-	while [ "$(echo "$1" | meshd_job soa-serial)" = 0 ]; do
+	while lacks_zone "$1"; do
 		seconds_left=$((seconds_left - 1))
 		[ $seconds_left != 0 ] ||
 			die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" \
@@ -218,15 +218,15 @@ explain_shared_parent() {
 }
 
 # diagnose_ns_record POOL STATUS HOST ADDRESS DETAIL: prints the verdict on one NS record of the delegation.
-# STATUS is "server", with the DETAIL "SERIAL KEY", or "no-answer", with a reason.
+# STATUS is "server", with the DETAIL "signed" or "unsigned", or "no-answer", with a reason.
 diagnose_ns_record() {
 	parent=${1#*.} our_host=$host.$1
 	case $2:$3:$4:$5 in
-	server:"$our_host":"$public4":*" $key"*) info "good: this server" ;;
+	server:"$our_host":"$public4":signed) info "good: this server" ;;
 	*:*-????????."$1":"$public4":*) info "wrong: this server's address, but another's name" ;;
-	server:*:"$public4":*" $key"*) info "good: this server" ;;
+	server:*:"$public4":signed) info "good: this server" ;;
 	*:*."$parent.$parent":*) info "wrong: the name lacks its final dot. Write: %s." "${3%."$parent"}" ;;
-	*:name."$1":* | *:host."$1":* | *:server."$1":*)
+	no-answer:name."$1":-:* | no-answer:host."$1":-:* | no-answer:server."$1":-:*)
 		info "wrong: this is a placeholder, not a host name. Delete the record"
 		;;
 	*:"$our_host":"$public4":*)
@@ -235,23 +235,27 @@ diagnose_ns_record() {
 	*:"$our_host":*)
 		info "wrong: the glue record is missing or old. Write: %s. A %s" "$our_host" "$public4"
 		;;
-	no-answer:*:-:*) info "wrong: the glue record is missing. Add it, or delete the NS record" ;;
-	no-answer:*) info "no answer: %s. Repair that server, or delete the record" "$(explain "$5")" ;;
-	*" -"*) info "wrong: its zone is not from meshd. There, type: meshctl setup dns" ;;
+	no-answer:*:-:*) info "wrong: the glue record is missing. Add it" ;;
+	no-answer:*) info "no answer from here: %s. Ask who runs that server" "$(explain "$5")" ;;
+	*:unsigned) info "wrong: its zone is not from meshd. There, type: meshctl setup dns" ;;
 	*) info "good" ;;
 	esac
 }
 
-# Reads the lines of the job "delegation", and prints each NS record with its verdict.
+# print_delegation POOL: reads the pool's answer, and prints each NS record with its verdict.
 print_delegation() {
-	while read -r zone status ns_host address detail; do
-		if [ "$status" = shared-parent ]; then
-			explain_shared_parent "$zone" "$ns_host"
-		else
-			printf '  %s. NS %s.   %s   ' "$zone" "$ns_host" "$address"
-			diagnose_ns_record "$zone" "$status" "$ns_host" "$address" "$detail"
-		fi
-	done
+	jq -r '(.shared_parent // empty | "shared-parent \(.)"), (.servers[]
+		| if .is_authoritative then
+			"server \(.name) \(.address) \(if .key_tag > 0 then "signed" else "unsigned" end)"
+		else "no-answer \(.name) \(.address // "-") \(.reason)" end)' |
+		while read -r status ns_host address detail; do
+			if [ "$status" = shared-parent ]; then
+				explain_shared_parent "$1" "$ns_host"
+			else
+				printf '  %s. NS %s.   %s   ' "$1" "$ns_host" "$address"
+				diagnose_ns_record "$1" "$status" "$ns_host" "$address" "$detail"
+			fi
+		done
 }
 
 # may_add_ns POOL: fails while resolvers that validate would reject this name server.
@@ -262,18 +266,22 @@ may_add_ns() {
 
 # check_delegation POOL: prints the delegation, and the records to add unless it names this server.
 check_delegation() {
-	delegation=$(echo "$1" | meshd_job delegation)
-	case $delegation in
-	"$1 failed "*) info "The delegation of %s cannot be looked up: %s" "$1" "${delegation#* failed }" ;;
-	"$1 not-delegated") ;;
-	*)
+	delegation=$(delegation_of "$1")
+	delegation=$(printf %s "$delegation" | jq -c '.pools[0]')
+	case $(printf %s "$delegation" | jq -r .status) in
+	failed)
+		info "The delegation of %s cannot be looked up: %s" "$1" \
+			"$(explain "$(printf %s "$delegation" | jq -r .reason)")"
+		;;
+	delegated)
 		info "%s delegates %s to:" "${1#*.}" "$1"
-		printf '%s\n' "$delegation" | print_delegation
+		printf %s "$delegation" | print_delegation "$1"
 		;;
 	esac
-	case $delegation in
-	*" $host.$1 "* | *" server "*" $public4 "*" $key"*) return ;;
-	esac
+	if printf %s "$delegation" | jq -e --arg name "$host.$1" --arg address "$public4" \
+		'any(.servers[]; .name == $name or (.address == $address and .key_tag > 0))' >/dev/null; then
+		return
+	fi
 	if ! may_add_ns "$1"; then
 		meshctl --net "$net" dnssec
 		return
@@ -306,7 +314,7 @@ require_outgoing_port_25() {
 	die "Choose a name for the pool zone. With it, type: meshctl config set pool mx.libre.example"
 [ "$dynamic" = no ] || die "A publisher needs a fixed public address, because the parent zone names it."
 require_public_address
-# A name without relays has the publishers' addresses, where senders must get 4xx (SPEC 10.9).
+# A name without relays has the publishers' addresses, where senders must get 4xx (SPEC 10.5).
 [ "$relay" = yes ] || die "A publisher is always a relay. First type: meshctl setup relay"
 [ "$publish" = yes ] || require_outgoing_port_25
 name_server=$(find_name_server)
@@ -319,6 +327,11 @@ knot) configure_knot ;;
 named) configure_bind ;;
 pdns) configure_powerdns ;;
 esac
+# A name server that was set up before, and doesn't answer, has stopped or hangs.
+if [ "$publish:$needs_restart" = yes:no ] && lacks_zone "${pools%% *}" &&
+	plan_change "A restart of %s, which doesn't answer for %s." "$name_server" "${pools%% *}"; then
+	needs_restart=yes
+fi
 enable_role publish "$publish"
 [ $needs_restart = no ] || restart "$name_server"
 if [ "$name_server:$needs_restart" = pdns:yes ]; then # its old copy may lack the signatures

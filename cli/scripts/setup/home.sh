@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Says to which server the ingress passes relayed mail (SPEC 9.5). Arguments become the setting `home`:
+# Says to which server the ingress passes relayed mail (SPEC 9.4). Arguments become the setting `home`:
 #
 #   meshctl setup home HOST PORT [pin HEX] [proxy] [container]
 #
@@ -43,6 +43,7 @@ check_setting() (
 	touch domains
 	{ grep -v '^[[:blank:]]*home[[:blank:]]' "$conf" && printf '%s\n' "$1"; } >meshd.conf
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 || return 1
+	rm -r last-valid # or the ingress would go on with that copy
 	cp "$etc/domains" .
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 && return 0
 	translate "Port %s of this machine is the relay's. Name the port of your own mail server, \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Replaces the key that this relay shows at port 25, without a failed delivery (SPEC 8.18). It is run twice.
+# Replaces the key that this relay shows at port 25, without a failed delivery (SPEC 8.7). It is run twice.
 # The first run creates the next key, which meshd announces. The second shows it, once all senders know it.
 set -eu
 part=mx-key

@@ -12,9 +12,10 @@ import signal
 import time
 from pathlib import Path
 
-from . import canary, names, tls
+from . import names, tls
 from .agent import Agent, Role
 from .home import Home
+from .publisher import Publisher
 from .relay import Relay
 
 
@@ -28,6 +29,7 @@ def parse_settings():
     add("--port", type=int, default=10655)
     add("--pool", required=True, **several)
     add("--relay", metavar="PUBLIC_IPV4_ADDRESS", help="relay for friends, at port 25")
+    add("--publish", action="store_true", help="as a relay, also write DIRECTORY/POOL.zone")
     add("--domain", **several, help="a domain whose mailboxes are here")
     add("--user", **several, help="a local part at each domain")
     add("--mailboxes", type=Path, default="/home", help="mail goes to MAILBOXES/USER/Maildir")
@@ -46,12 +48,14 @@ class TlsClient(Role):
 
 
 def roles_of(agent, settings):
-    tls_key, sender = tls.Key(settings.directory / "tls.pem"), canary.Sender(agent, settings.host_name)
-    roles = [TlsClient(tls_key), sender]
+    tls_key = tls.Key(settings.directory / "tls.pem")
+    roles = [TlsClient(tls_key)]
     if settings.domain:
-        roles.append(Home(agent, settings, tls_key, sender))
+        roles.append(Home(agent, settings, tls_key))
     if settings.relay:
         roles.append(Relay(agent, settings, tls_key, tls.Key(settings.directory / "mx.pem")))
+        if settings.publish:
+            roles.append(Publisher(agent, settings))
     return roles
 
 

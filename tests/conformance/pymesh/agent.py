@@ -5,7 +5,7 @@ import logging
 import os
 import threading
 
-from . import documents, membership, messages, names, session
+from . import documents, messages, names, session
 from .documents import Beacon, Card
 from .gossip import FRESH_SECONDS, Gossip
 from .peers import Peers
@@ -57,7 +57,7 @@ class Agent:
             self.peers = Peers(self, session.Credentials(self._identity, os.urandom(32), hello))
 
     def tick(self, friends):
-        """Call this each second, with the friends' KeyLines. So we sign no faster than SPEC 7.7 allows."""
+        """Call this each second, with the friends' KeyLines. So we sign no faster than SPEC 7.3 allows."""
         with self.lock:
             self.friends = {friend.key: friend for friend in friends}
             for part in (self.peers, self._gossip, *self._roles):
@@ -71,6 +71,9 @@ class Agent:
         signed = self._gossip.cards.get(key)
         return signed and signed.body
 
+    def keys_with_cards(self):
+        return self._gossip.cards.keys()
+
     def beacon_of(self, key):
         held = self._gossip.beacons.get(key)
         return held and held.signed.body
@@ -83,13 +86,9 @@ class Agent:
         return [card for card in map(self.card_of, self.friends) if card and self.own.key in card.friends]
 
     def is_alive(self, key):
-        """Returns whether a member is not cut off, and has shown signs of life (SPEC 7.9)."""
-        held, heard = self._gossip.beacons.get(key), filter(self.peers.hears, self.friends)
-        is_fresh = key in self.peers.up or (held and held.age_seconds < FRESH_SECONDS)
-        return bool(is_fresh) and key in membership.connected(list(heard), self.card_of, self.beacon_of)
-
-    def pool_names(self, key):
-        return {names.pool_name(key, pool) for pool in self.pools}
+        """Returns whether a member has shown signs of life (SPEC 7.4)."""
+        held = self._gossip.beacons.get(key)
+        return key in self.peers.up or bool(held and held.age_seconds < FRESH_SECONDS)
 
     # --- called by Peers ---
 
@@ -107,12 +106,12 @@ class Agent:
     # --- our own documents ---
 
     def outbid(self, kind, seq):
-        """Has us sign a newer document than one with our own key that a peer has shown (SPEC 4.8)."""
+        """Has us sign a newer document than one with our own key that a peer has shown (SPEC 4.3)."""
         self._seq = max(self._seq, seq)
         self._outbid.add(kind)
 
     def _sign(self, body):
-        self._seq = max(self._seq + 1, documents.now_ms())  # SPEC 4.4
+        self._seq = max(self._seq + 1, documents.now_ms())  # SPEC 4.3
         self._outbid.discard(type(body))
         return documents.sign(self._identity, body._replace(seq=self._seq))
 
@@ -130,7 +129,7 @@ class Agent:
 
     def _renew_beacon(self):
         key = self.own.key
-        beacon = Beacon(key, 0, heard=frozenset(each[:4] for each in self.friends if self.peers.hears(each)))
+        beacon = Beacon(key, 0)
         for role in self._roles:
             beacon = beacon._replace(**role.beacon_values())
         if (

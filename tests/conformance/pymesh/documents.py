@@ -22,7 +22,6 @@ class Card(NamedTuple):
     public6: UsableAddress(0, 16) = ""
     relays: Flag() = False
     outbound: Flag() = False
-    banner: Text(253, lambda text: not text or names.is_domain(text)) = ""
     friends: Set(32, 256) = NONE
     selected: Set(10, 8) = NONE
     serves: Set(10, 1024) = NONE
@@ -31,7 +30,7 @@ class Card(NamedTuple):
     home_pins: Array(Bytes(32), 3) = ()
     vpn_key: Bytes(0, 32, 270) = b""
     ipv4_only: Flag() = False
-    published: Set(10, 8) = NONE
+    left_out: Set(10, 8) = NONE
     dnskey: Bytes(0, 64) = b""
     mx_pins: Array(Bytes(32), 3) = ()
     software: Text(31, lambda text: text.isascii() and text.isprintable()) = ""
@@ -49,19 +48,17 @@ class Beacon(NamedTuple):
     seq: wire.SEQ
     mail_up: Flag() = False
     draining: Flag() = False
-    unreachable: Set(10, 1024) = NONE
-    attested: Set(14, 16 * 1024) = NONE
+    reached: Set(14, 16 * 1024) = NONE
     queued: Number(255) = 0
     oldest: Number(255) = 0
     full: Flag() = False
-    heard: Set(4, 256) = NONE
 
     CONTEXT = b"correomesh beacon"
     BYTES_MAX = 16 * 1024
 
 
 class Version(NamedTuple):
-    """Orders the documents of one author: by `seq`, and on a tie by hash (SPEC 4.5)."""
+    """Orders the documents of one author: by `seq`, and on a tie by hash (SPEC 4.3)."""
 
     seq: int
     hash: bytes
@@ -82,7 +79,7 @@ class Signed(NamedTuple):
 
 
 class Forged(Exception):
-    """A document's signature is bad. No honest peer passes that on, so it ends the session (SPEC 5.11)."""
+    """A document's signature is bad. No honest peer passes that on, so it ends the session (SPEC 5.8)."""
 
 
 def now_ms():
@@ -90,12 +87,12 @@ def now_ms():
 
 
 def is_seq_plausible(seq):
-    """Returns whether `seq` is low enough that its author can still increase it (SPEC 4.4)."""
+    """Returns whether `seq` is low enough that its author can still increase it (SPEC 4.3)."""
     return seq <= 2**62 + now_ms()
 
 
 def share_community(pools, other_pools):
-    """SPEC 4.12."""
+    """SPEC 4.4."""
     return not pools or not other_pools or bool(pools & other_pools)
 
 
@@ -106,7 +103,7 @@ def sign(identity, body):
 
 
 def author_of(data):
-    """Returns the key that a document claims to have, or None: enough to drop it unchecked (SPEC 5.11)."""
+    """Returns the key that a document claims to have, or None: enough to drop it unchecked (SPEC 5.8)."""
     try:
         return _open(data[: -names.SIGNATURE_BYTES])[2]
     except wire.Malformed:
@@ -117,7 +114,7 @@ def verify(kind, data):
     """Returns the bytes of a Card or a Beacon as Signed. Raises Forged or wire.Malformed."""
     body, signature = data[: -names.SIGNATURE_BYTES], data[-names.SIGNATURE_BYTES :]
     _, _, key = _open(body)
-    if not names.is_signed(key, kind.CONTEXT, body, signature):  # before all else (SPEC 4.3)
+    if not names.is_signed(key, kind.CONTEXT, body, signature):  # before all else (SPEC 4.1)
         raise Forged(f"a {kind.__name__.lower()} with a bad signature")
     require(len(data) <= kind.BYTES_MAX, "a document is too large")
     return Signed(_parse(kind, body), data)

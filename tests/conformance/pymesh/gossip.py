@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How cards and beacons spread: HAVE, WANT, CARD and BEACON (SPEC 6.1, 6.3, 7.6, 7.8).
+"""How cards and beacons spread: HAVE, WANT, CARD and BEACON (SPEC 6.1, 6.3, 7.3, 7.4).
 
 Cards can be large and change rarely, so they are offered, and fetched by who lacks them. Beacons are small,
 and are flooded.
@@ -52,6 +52,7 @@ class Gossip:
         self._agent = agent
         self.cards, self.beacons = {}, {}  # key: Signed; key: HeldBeacon
         self._exchanges = weakref.WeakKeyDictionary()  # Peer: Exchange
+        self._admitted = set()  # those whose documents we pass on (SPEC 7.3)
         self._next_have = time.monotonic() + HAVE_SECONDS
         self.handlers = {
             messages.Have: self._on_have,
@@ -63,11 +64,12 @@ class Gossip:
     def opened(self, peer):
         self._exchanges[peer] = Exchange()
         self._offer(peer, list(self.cards))
-        for held in self.beacons.values():
-            peer.send(held.message())
+        for key in self.beacons.keys() & self._admitted:
+            peer.send(self.beacons[key].message())
 
     def tick(self):
         """Forgets who is no member any more, and repeats all offers from time to time."""
+        self._follow_admissions()
         wanted = self._wanted()
         for held in (self.cards, self.beacons):
             for key in held.keys() - wanted:
@@ -77,11 +79,21 @@ class Gossip:
             for peer in self._agent.peers.up.values():
                 self._offer(peer, list(self.cards))
 
+    def _follow_admissions(self):
+        """Offers the card of each newly admitted member, and forwards the beacon that has waited."""
+        before = self._admitted
+        self._admitted = set(membership.shares(self._agent.own.key, self._agent.friends, self._agent.card_of))
+        new = self._admitted - before
+        for peer in self._agent.peers.up.values():
+            self._offer(peer, new & self.cards.keys())
+            for key in new & self.beacons.keys():
+                peer.send(self.beacons[key].message())
+
     def _wanted(self):
-        return membership.wanted(self._agent.friends, self._agent.card_of) | {self._agent.own.key}
+        return membership.stored(self._agent.own.key, self._agent.friends, self._agent.card_of)
 
     def _verify(self, peer, kind, data):
-        """Returns a document as Signed if it is valid, newer than ours and another's (SPEC 5.11).
+        """Returns a document as Signed if it is valid, newer than ours and another's (SPEC 5.8).
 
         Raises Forged.
         """
@@ -111,6 +123,7 @@ class Gossip:
     # --- cards ---
 
     def _offer(self, peer, keys):
+        keys = [key for key in keys if key in self._admitted]
         for start in range(0, len(keys), messages.LIST_MAX):
             part = keys[start : start + messages.LIST_MAX]
             peer.send(messages.Have([CardVersion(key, *self._version(key)) for key in part]))
@@ -144,7 +157,7 @@ class Gossip:
 
     def _send_card(self, peer, key):
         peer.send(messages.Card(key, self.cards[key].data))
-        if key in self.beacons:
+        if key in self.beacons and key in self._admitted:
             peer.send(self.beacons[key].message())
 
     def _on_card(self, peer, message):
@@ -158,8 +171,9 @@ class Gossip:
 
     def add_card(self, card, source=None, is_news=True):
         self.cards[card.body.key] = card
+        self._follow_admissions()
         for peer in self._agent.peers.up.values():
-            if peer is source:
+            if peer is source or card.body.key not in self._admitted:
                 continue
             if is_news and len(card.data) <= PUSHED_BYTES_MAX:
                 self._send_card(peer, card.body.key)
@@ -170,15 +184,20 @@ class Gossip:
     def _on_beacon(self, peer, message):
         held = self.beacons.get(documents.author_of(message.data))
         if held and held.signed.data == message.data:
-            # The lowest age counts, but it is never younger than its first arrival (SPEC 7.8).
+            # The lowest age counts, but it is never younger than its first arrival (SPEC 7.4).
             signed_at = min(time.monotonic() - message.age_ms / 1000, held.arrived_at)
-            gain, held.signed_at = signed_at - held.signed_at, max(signed_at, held.signed_at)
-            if gain >= YOUNGER_SECONDS and held.age_seconds < FRESH_SECONDS:
-                self._agent.peers.broadcast(held.message(), but=peer)
+            if signed_at >= held.signed_at + YOUNGER_SECONDS and time.monotonic() - signed_at < FRESH_SECONDS:
+                held.signed_at = signed_at
+                if held.signed.body.key in self._admitted:
+                    self._agent.peers.broadcast(held.message(), but=peer)
         elif beacon := self._verify(peer, Beacon, message.data):
             self.add_beacon(beacon, peer, message.age_ms)
 
     def add_beacon(self, beacon, source=None, age_ms=0):
         now = time.monotonic()
-        held = self.beacons[beacon.body.key] = HeldBeacon(beacon, now - age_ms / 1000, now)
-        self._agent.peers.broadcast(held.message(), but=source)
+        signed_at = now - age_ms / 1000
+        if previous := self.beacons.get(beacon.body.key):
+            signed_at = max(signed_at, previous.signed_at)
+        held = self.beacons[beacon.body.key] = HeldBeacon(beacon, signed_at, now)
+        if beacon.body.key in self._admitted:
+            self._agent.peers.broadcast(held.message(), but=source)

@@ -1,23 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member with mailboxes: it selects relays, tests them, and lists the good ones (SPEC 9.8, 11.7, 11.8)."""
+"""A member with mailboxes: it selects relays, tests them, and lists the good ones (SPEC 9.8, 11.5, 11.6)."""
 
-import collections
 import logging
 import os
 import time
 
-from . import lookup, messages, names
+from . import canary, lookup, messages, names
 from .agent import Role
 from .ingress import Ingress
-from .messages import Outcome
 from .peers import serve, spawn
 
 INGRESS_PORT, RELAYS_MAX = 2525, 8
 ADMITTED_SECONDS = 16 * 86400  # a former relay's lease, and the lifetime of its queue
 REPEAT_SECONDS, MX_SECONDS = 600, 120
 CANARY_SECONDS, RETRY_SECONDS = 240, 6
-BROKEN_SECONDS = collections.defaultdict(lambda: 60, {Outcome.REFUSED: 30, Outcome.DEFERRED: 480})
-UNTESTED_SECONDS = 30
+FAILING_SECONDS, NO_SESSION_SECONDS = 30, 50
 
 log = logging.getLogger("home")
 
@@ -26,63 +23,32 @@ class Trial:
     """What canaries have shown of one relay. Times are monotonic."""
 
     def __init__(self):
-        self.began = self.due = time.monotonic()
-        self.count = 0
-        self.senders = {}  # of each canary since the last arrival, by its token
-        self.has_arrived = False
-        self.failing_since, self.failure, self.witnesses = None, None, set()
+        self.due = self.session_seen = time.monotonic()
+        self.arrivals = 0
+        self.tokens = []  # of the canaries since the last arrival
+        self.failing_since = None  # until a canary arrives, even one that was accepted has failed
 
     def arrived(self):
-        self.has_arrived, self.due = True, time.monotonic() + CANARY_SECONDS
-        self.senders, self.failing_since, self.witnesses = {}, None, set()
+        self.arrivals, self.due = self.arrivals + 1, time.monotonic() + CANARY_SECONDS
+        self.tokens, self.failing_since = [], None
 
-    def reported(self, sender, outcome):
-        """Until a canary arrives, even "accepted" is a failure."""
-        self.failing_since, self.failure = self.failing_since or time.monotonic(), outcome
-        self.witnesses.add(sender)
-
-    def is_broken(self):
-        return (
-            bool(self.failing_since) and time.monotonic() - self.failing_since > BROKEN_SECONDS[self.failure]
-        )
-
-    def is_untested(self):
-        return not self.failing_since and time.monotonic() - self.began > UNTESTED_SECONDS
-
-    def is_withdrawn(self, own_key):
-        """One friend's word is not enough: it could get all our mail by withholding canaries."""
-        is_confirmed = own_key in self.witnesses or len(self.witnesses) >= 2
-        return self.is_broken() and (is_confirmed or not self.has_arrived)
-
-
-def published(trials, own_key):
-    """Returns the keys of the relays to put in DNS, given {key: Trial} of all that serve us (SPEC 11.8)."""
-    broken = [key for key, trial in trials.items() if trial.is_withdrawn(own_key)]
-    waiting = [key for key, trial in trials.items() if not (trial.has_arrived or trial.is_untested())]
-    listed = trials.keys() - broken - set(waiting)
-    if len(broken) == len(trials):
-        return set(trials)
-    if 2 * len(listed) < len(trials):
-        listed |= set(waiting) - set(broken)
-    for key in sorted(broken, key=lambda key: trials[key].failure in (Outcome.REFUSED, Outcome.ACCEPTED)):
-        if 2 * len(listed) < len(trials):
-            listed.add(key)
-    return listed
+    def fails(self):
+        return bool(self.failing_since) and time.monotonic() - self.failing_since > FAILING_SECONDS
 
 
 class Home(Role):
-    """`settings`: see __main__.py. `sender` is the canary.Sender."""
+    """`settings`: see __main__.py."""
 
-    def __init__(self, agent, settings, tls_key, sender):
-        self._agent, self._sender, self.tls_key = agent, sender, tls_key
+    def __init__(self, agent, settings, tls_key):
+        self._agent, self.tls_key = agent, tls_key
         self.host_name, self.domains = settings.host_name, frozenset(settings.domain)
         self.users, self.pools = {"postmaster", *settings.user}, agent.pools
         self.mailboxes, self.quarantine = settings.mailboxes, settings.directory / "quarantine"
         self._selected, self._admitted_until = set(), {}  # by the relay's key, as are the next ones
         self._trials, self._unrouted, self._next_recipients = {}, {}, {}
+        self._mx_hosts = {}  # of the domains whose MX names us
         self.handlers = {
             messages.AcceptStatus: self._on_accept_status,
-            messages.CanaryReport: lambda peer, report: self._on_report(peer.key, report),
             messages.Queue: lambda peer, queue: log.info("%s: %s", agent.name_of(peer.key), queue),
         }
         serve(agent.own.address, INGRESS_PORT, lambda connection: Ingress(connection, self).run())
@@ -93,8 +59,19 @@ class Home(Role):
             "domains": self.domains,
             "home_port": INGRESS_PORT,
             "selected": frozenset(map(names.key16, self._selected)),
-            "published": frozenset(map(names.key16, published(self._trials, self._agent.own.key))),
+            "left_out": frozenset(map(names.key16, self._left_out())),
         }
+
+    def _fails(self, key, trial):
+        beacon = self._agent.beacon_of(key)
+        has_no_session = time.monotonic() - trial.session_seen > NO_SESSION_SECONDS
+        return has_no_session or trial.fails() or (beacon and (beacon.draining or not beacon.mail_up))
+
+    def _left_out(self):
+        """SPEC 11.6."""
+        failing = {key for key, trial in self._trials.items() if self._fails(key, trial)}
+        not_serving = self._selected - self._trials.keys()
+        return not_serving | failing if 2 * len(failing) <= len(self._trials) else not_serving
 
     def opened(self, peer):
         self._next_recipients.pop(peer.key, None)
@@ -109,7 +86,9 @@ class Home(Role):
         self._trials = {key: self._trials.get(key) or Trial() for key in serving}
         for key, trial in self._trials.items():
             self._list_recipients(key)
-            if time.monotonic() >= trial.due and self._agent.peers.up:
+            if key in self._agent.peers.up:
+                trial.session_seen = time.monotonic()
+            if time.monotonic() >= trial.due and self._mx_hosts:
                 self._test(key, trial)
 
     def admitted_relay(self, pin, address):
@@ -125,7 +104,7 @@ class Home(Role):
     # --- what relays are told ---
 
     def _list_recipients(self, key):
-        """SPEC 8.9."""
+        """SPEC 8.10."""
         if time.monotonic() >= self._next_recipients.get(key, 0):
             self._next_recipients[key] = time.monotonic() + REPEAT_SECONDS
             local_parts = "".join(f"{user}\n" for user in sorted(self.users))
@@ -133,7 +112,7 @@ class Home(Role):
                 self._agent.peers.send(key, messages.Recipients(domain, local_parts))
 
     def _watch_mx(self, dns):
-        """SPEC 8.5."""
+        """SPEC 8.4."""
         known = {}
         while True:
             answers = {domain: records for domain in self.domains if (records := dns.mx(domain)) is not None}
@@ -142,6 +121,10 @@ class Home(Role):
                     for key in self._selected:
                         self._agent.peers.send(key, messages.Refresh())
             known.update(answers)
+            own = {names.pool_name(self._agent.own.key, pool) for pool in self.pools}
+            self._mx_hosts = {
+                domain: host for domain, records in known.items() for _, host in records if host in own
+            }
             time.sleep(MX_SECONDS)
 
     # --- canaries ---
@@ -158,38 +141,23 @@ class Home(Role):
             self._trials[key].due = time.monotonic()
 
     def _test(self, key, trial):
-        """We and our other friends take turns as the sender (SPEC 11.6)."""
-        own, peers = self._agent.own.key, self._agent.peers.up
-        senders = [
-            each for each in peers if each != key and peers[each].session.handles(messages.CanaryRequest)
-        ]
-        sender = [*senders, own][trial.count % (len(senders) + 1)]
-        domains = self.domains - self._unrouted.get(key, self.domains) or self._agent.pool_names(own)
-        request = messages.CanaryRequest(key, os.urandom(messages.TOKEN_BYTES), min(domains))
-        pause = CANARY_SECONDS / 4 if trial.is_withdrawn(own) else RETRY_SECONDS
-        trial.count, trial.due = trial.count + 1, time.monotonic() + pause
-        trial.senders = {**dict(list(trial.senders.items())[-100:]), request.token: sender}
-        if sender == own:
-            self._sender.start(request, lambda report: self._on_report(own, report))
-        else:
-            peers[sender].send(request)
-
-    def _on_report(self, sender, report):
-        trial = self._trials.get(report.relay)
-        was_sent = Outcome.NOT_SENT < report.outcome <= Outcome.ACCEPTED
-        if trial and trial.senders.get(report.token) == sender and was_sent:
-            log.info("canary through %s: %s", self._agent.name_of(report.relay), report.reply)
-            trial.reported(sender, report.outcome)
-            if trial.is_broken():
-                self._agent.peers.send(
-                    report.relay, messages.CanaryVerdict(sender, report.outcome, report.reply)
-                )
+        """Live and queued canaries take turns (SPEC 11.5)."""
+        domain, token = min(self._mx_hosts), os.urandom(canary.TOKEN_BYTES)
+        recipient = f"{canary.LOCAL_PARTS[trial.arrivals % 2]}@{domain}"
+        trial.due = time.monotonic() + (CANARY_SECONDS / 4 if trial.fails() else RETRY_SECONDS)
+        trial.tokens = [*trial.tokens[-100:], token]
+        trial.failing_since = trial.failing_since or time.monotonic()
+        addresses = self._agent.friends[key].address, self._agent.own.address
+        tls = self._agent.card_of(key).mx_pins, self._mx_hosts[domain]
+        name = self._agent.name_of(key)
+        spawn(
+            lambda: log.info("canary through %s: %s", name, canary.send(*addresses, *tls, recipient, token))
+        )
 
     def canary_arrived(self, relay, token):
-        """It counts only under the certificate of the relay for which it was made (SPEC 11.5)."""
+        """It counts only under the certificate of the relay for which it was made (SPEC 11.4)."""
         with self._agent.lock:
             trial = self._trials.get(relay)
-            if sender := trial and trial.senders.get(token):
-                log.info("canary from %s arrived by %s", *map(self._agent.name_of, (sender, relay)))
+            if trial and token in trial.tokens:
+                log.info("canary arrived by %s", self._agent.name_of(relay))
                 trial.arrived()
-                self._agent.peers.send(relay, messages.CanaryVerdict(sender, Outcome.ARRIVED, ""))

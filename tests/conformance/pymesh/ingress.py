@@ -5,7 +5,7 @@ import email.utils
 import logging
 import re
 
-from . import canary, maildir, names, smtp, tls
+from . import canary, maildir, smtp, tls
 
 RECIPIENTS_MAX = 100
 
@@ -26,7 +26,7 @@ def _parse_attributes(words):
 
 
 def _is_canary(recipient):
-    return smtp.split_address(recipient)[0] == canary.LOCAL_PART
+    return smtp.split_address(recipient)[0] in canary.LOCAL_PARTS
 
 
 class Ingress(smtp.Server):
@@ -62,7 +62,7 @@ class Ingress(smtp.Server):
         super().reset()
         self._forwarded = {}
 
-    # --- verdicts (SPEC 9.2, 9.6, 9.10) ---
+    # --- verdicts (SPEC 9.2, 9.6, 11.4) ---
 
     def do_NOOP(self, _):
         return OK if self._relay() else NOT_ADMITTED
@@ -78,7 +78,7 @@ class Ingress(smtp.Server):
         earlier = self.transaction.recipients
         if not self._relay():
             return NOT_ADMITTED
-        if domain not in self._home.domains and not names.pool_label(domain, self._home.pools):
+        if domain not in self._home.domains:
             return "451 4.1.2 No domain of this home"
         if len(earlier) >= (1 if any(map(_is_canary, [recipient, *earlier])) else RECIPIENTS_MAX):
             return "452 4.5.3 Too many recipients"

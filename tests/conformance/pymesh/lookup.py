@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks a domain's own name servers for its MX (SPEC 8.4).
+"""Asks a domain's own name servers for its MX (SPEC 8.4), and a pool's parent for its delegation.
 
 The MX decides who gets a domain's mail, so no cache is believed: the resolver only names the servers of the
 top-level domain, and each lookup follows the referrals from there.
 """
 
 import collections
-import ipaddress
 import logging
 
 import dns.exception
@@ -17,6 +16,8 @@ import dns.query
 import dns.rcode
 import dns.resolver
 from dns.rdatatype import AAAA, MX, NS, A
+
+from . import names
 
 RECORDS_MAX = 64
 DEPTH_MAX = 3  # of lookups for name servers without glue
@@ -48,10 +49,29 @@ class Lookup:
             return None
         return {(record.preference, record.exchange.to_text(True).lower()) for record in records}
 
-    def _resolve(self, name, kind, depth):
+    def delegation(self, pool):
+        """Returns the parent zone's {name server: glue}, or None if the lookup has failed (SPEC 10.2)."""
+        name = dns.name.from_text(pool)
+        try:
+            zone, servers = self._top_level_servers(name)
+            while zone != name:
+                if not (response := next(self._responses(servers, name, NS, DEPTH_MAX), None)):
+                    raise Failed(f"no name server of {zone} answers")
+                zone, servers = self._referral(response, name, zone) or (name, {})
+        except dns.exception.DNSException as error:
+            log.warning("no answer for the delegation of %s: %s", pool, error)
+            return None
+        return {host.to_text(True).lower(): glue for host, glue in servers.items()}
+
+    @staticmethod
+    def _top_level_servers(name):
+        """Returns the top-level domain of `name`, and its servers as {host: addresses}."""
         _, zone = name.split(2)
         hosts = (record.target for record in dns.resolver.resolve(zone, NS))
-        servers = {host: [record.address for record in dns.resolver.resolve(host, A)] for host in hosts}
+        return zone, {host: [record.address for record in dns.resolver.resolve(host, A)] for host in hosts}
+
+    def _resolve(self, name, kind, depth):
+        zone, servers = self._top_level_servers(name)
         while True:
             votes = collections.Counter()
             for response in self._responses(servers, name, kind, depth):
@@ -98,5 +118,4 @@ class Lookup:
             return []
 
     def _is_public(self, text):
-        address = ipaddress.ip_address(text)
-        return address.is_global or any(address in network for network in self._test_networks)
+        return names.is_public(text, self._test_networks)

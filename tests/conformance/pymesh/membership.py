@@ -1,17 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is a member, and who is cut off (SPEC 7). Each operator answers that alone, from documents.
+"""Who is a member (SPEC 7). Each operator answers that alone, from documents.
 
-The functions are pure. `card_of` and `beacon_of` return a member's current document, or None.
+The functions are pure. `card_of` returns a member's current card, or None.
 """
 
+import heapq
+from fractions import Fraction
 
-def _reachable(start, neighbours):
-    reached, frontier = set(start), list(start)
-    while frontier:
-        new = set(neighbours(frontier.pop())) - reached
-        reached |= new
-        frontier += new
-    return reached
+MEMBERS_MAX = 1024
 
 
 def _listed(key, card_of):
@@ -19,28 +15,28 @@ def _listed(key, card_of):
     return card.friends if card else frozenset()
 
 
-def _mutual_friends(key, card_of):
-    return {friend for friend in _listed(key, card_of) if key in _listed(friend, card_of)}
+def shares(own_key, friends, card_of):
+    """Returns {key: share} of all whom we admit, in the order of their admission (SPEC 7.1, 7.2)."""
+    admitted = dict.fromkeys([own_key, *sorted(friends)], Fraction(1, len(friends) + 1))
+    paths = []
+
+    def introduce(key):
+        new = [each for each in _listed(key, card_of) - admitted.keys() if key in _listed(each, card_of)]
+        admitted[key] /= len(new) + 1
+        for each in new:
+            heapq.heappush(paths, (-admitted[key], each))
+
+    for friend in friends:
+        introduce(friend)
+    while paths and len(admitted) < MEMBERS_MAX:
+        negated_share, key = heapq.heappop(paths)
+        if key not in admitted:
+            admitted[key] = -negated_share
+            introduce(key)
+    return admitted
 
 
-def members(friends, card_of):
-    """Returns our friends, and all whom they introduce (SPEC 7.2)."""
-    return _reachable(friends, lambda key: _mutual_friends(key, card_of))
-
-
-def wanted(friends, card_of):
-    """Returns the keys whose documents we store: the members, and those whom they list (SPEC 7.6)."""
-    admitted = members(friends, card_of)
+def stored(own_key, friends, card_of):
+    """Returns the keys whose documents we store: the admitted, and the candidates (SPEC 7.3)."""
+    admitted = set(shares(own_key, friends, card_of))
     return admitted.union(*(_listed(key, card_of) for key in admitted))
-
-
-def connected(heard_friends, card_of, beacon_of):
-    """Returns those to whom a chain of friends leads, in which each hears the next (SPEC 7.9)."""
-
-    def heard_by(key):
-        beacon = beacon_of(key)
-        return {
-            friend for friend in _mutual_friends(key, card_of) if not beacon or friend[:4] in beacon.heard
-        }
-
-    return _reachable(heard_friends, heard_by)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The hello of a session (SPEC 5.10), and the messages that follow it (SPEC 6)."""
+"""The hello of a session (SPEC 5.3), and the messages that follow it (SPEC 6)."""
 
 import enum
 from typing import NamedTuple
@@ -8,7 +8,6 @@ from . import documents, wire
 from .wire import Address, Array, Bytes, Flag, Number, Record, Text
 
 LIST_MAX, WANT_MAX = 512, 32
-TOKEN_BYTES = 16
 
 
 class Reason(enum.IntEnum):
@@ -23,20 +22,6 @@ class Reason(enum.IntEnum):
     OTHER_COMMUNITY = 7
 
 
-class Outcome(enum.IntEnum):
-    """Of a canary (SPEC 6.4)."""
-
-    NOT_SENT = 1
-    NO_SESSION = 2
-    OTHER_SERVER = 3
-    NO_PINNED_KEY = 4
-    DEFERRED = 5
-    REFUSED = 6
-    ACCEPTED = 7
-    UNREPORTED = 8
-    ARRIVED = 9
-
-
 def _list_of(record, entries_max=LIST_MAX):
     return Array(Record(record), entries_max)
 
@@ -45,7 +30,7 @@ def _plain_text(bytes_max):
     return Text(bytes_max, lambda text: "\0" not in text)
 
 
-_CODE = Number(2**64 - 1, lowest=1)  # a reason, status or outcome (SPEC 6.2)
+_CODE = Number(2**64 - 1, lowest=1)  # a reason or status (SPEC 6.1)
 
 
 class Hello(NamedTuple):
@@ -106,11 +91,11 @@ class Want(NamedTuple):
 
 class Card(NamedTuple):
     key: wire.KEY
-    data: Bytes()
+    data: Bytes(bytes_max=documents.Card.BYTES_MAX)
 
 
 class Beacon(NamedTuple):
-    data: Bytes()
+    data: Bytes(bytes_max=documents.Beacon.BYTES_MAX)
     age_ms: Number()
 
 
@@ -126,6 +111,7 @@ class Queue(NamedTuple):
     lifetime_s: Number()
     quota_messages: Number()
     quota_mib: Number()
+    home_failing: Flag()
     domains: _list_of(QueuedDomain)
 
 
@@ -144,25 +130,6 @@ class Recipients(NamedTuple):
 
 class SeenAt(NamedTuple):
     address: Address(0, 4, 16)
-
-
-class CanaryRequest(NamedTuple):
-    relay: wire.KEY
-    token: Bytes(TOKEN_BYTES)
-    domain: wire.DOMAIN
-
-
-class CanaryReport(NamedTuple):
-    relay: wire.KEY
-    token: Bytes(TOKEN_BYTES)
-    outcome: _CODE
-    reply: Text()
-
-
-class CanaryVerdict(NamedTuple):
-    sender: wire.KEY
-    outcome: _CODE
-    reply: Text()
 
 
 class AlertAddress(NamedTuple):
@@ -197,9 +164,6 @@ TYPES = {
     9: Refresh,
     10: Recipients,
     13: SeenAt,
-    14: CanaryRequest,
-    15: CanaryReport,
-    16: CanaryVerdict,
     17: AlertAddress,
     18: ListQueue,
     19: QueueList,
@@ -210,7 +174,7 @@ MANDATORY = (Have, Want, Card, Beacon, Ping, Refuse)
 
 
 def features(kinds):
-    """Returns the features of a member that handles these kinds of message (SPEC 5.10)."""
+    """Returns the features of a member that handles these kinds of message (SPEC 5.3)."""
     return sum(1 << NUMBERS[kind] for kind in set(kinds))
 
 

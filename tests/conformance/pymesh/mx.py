@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay's port 25: SMTP from anybody, for the domains of its friends (SPEC 8.9 to 8.18, 11.2)."""
+"""The relay's port 25: SMTP from anybody, for the domains of its friends (SPEC 8.7, 8.9, 11.2, 11.5)."""
 
 import email.parser
 import email.utils
@@ -20,6 +20,7 @@ class MxSession(smtp.Server):
         super().__init__(connection, relay.host_name)
         self._relay, self.protocol = relay, "ESMTP"
         self._friend = self._live = None  # of this transaction
+        self._must_queue = False
 
     def run(self):
         try:
@@ -31,6 +32,7 @@ class MxSession(smtp.Server):
         if self._live:
             self._live.close()
         self._friend = self._live = None
+        self._must_queue = False
 
     def reset(self):
         super().reset()
@@ -54,7 +56,7 @@ class MxSession(smtp.Server):
         if local_part == canary.PROBE_LOCAL_PART and domain in self._relay.pool_hosts:
             return f"550 5.1.1 carried by {names.key_text(self._relay.key)}"
         if not (friend := self._relay.friend_for(domain)):
-            return "454 4.7.1 Relay access denied"  # never 5xx: our tables may be behind (SPEC 8.13)
+            return "454 4.7.1 Relay access denied"  # never 5xx: our tables may be behind (SPEC 8.7)
         if len(self.transaction.recipients) == RECIPIENTS_MAX:
             return "452 4.5.3 Too many recipients"
         if friend is not self._friend:
@@ -62,11 +64,22 @@ class MxSession(smtp.Server):
                 return "452 4.5.3 Send to this recipient in another transaction"
             self._leave_home()
             self._friend, self._live = friend, LiveTransaction(friend.next_hop, self)
-        if reply := self._live.add_recipient(recipient):
+        reply = self._live.add_recipient(recipient)
+        if local_part in canary.LOCAL_PARTS and self.client_address == friend.next_hop.address:
+            return self._check_canary(local_part, reply)
+        if reply:
             return str(reply)
         if self._relay.is_over_quota(friend.key):
             return OVER_QUOTA
         return "250 2.1.5 Ok" if friend.lists(recipient) else "450 4.1.1 The home is away"
+
+    def _check_canary(self, local_part, reply):
+        """The member's own canary (SPEC 11.5). `reply` is the home's, or None if that is away."""
+        if not reply:
+            return "451 4.4.2 The home is away"
+        if reply.is_positive and local_part == canary.QUEUED_LOCAL_PART:
+            self._must_queue = not self._relay.is_over_quota(self._friend.key)
+        return str(reply)
 
     def take(self, content):
         if content is None:
@@ -75,8 +88,8 @@ class MxSession(smtp.Server):
         trace += f"\tby {self.host_name} (pymesh); {email.utils.formatdate()}\r\n"
         content = trace.encode() + content
         if len(email.parser.BytesHeaderParser().parsebytes(content).get_all("Received")) >= HOPS_MAX:
-            return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.11)
-        if reply := self._live.send(content):
+            return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.7)
+        if not self._must_queue and (reply := self._live.send(content)):
             return str(reply)
         if self._relay.is_over_quota(self._friend.key):
             return OVER_QUOTA

@@ -3,6 +3,7 @@
 
 import base64
 import hashlib
+import ipaddress
 import re
 from typing import NamedTuple
 
@@ -27,8 +28,14 @@ def is_domain(text):
 
 
 def is_member_name(text):
-    """SPEC 3.2."""
+    """SPEC 3.1."""
     return bool(re.fullmatch(r"[A-Za-z0-9_]{1,32}", text))
+
+
+def is_public(text, test_networks):
+    """Returns whether an IP address is public (SPEC 3.2), or in a network that stands for the Internet."""
+    address = ipaddress.ip_address(text)
+    return address.is_global or any(address in network for network in test_networks)
 
 
 def key_text(key):
@@ -46,29 +53,35 @@ def parse_key(text):
 
 
 def key16(key):
-    """Returns KEY16 as it stands in documents (SPEC 3.4)."""
+    """Returns KEY16 as it stands in documents (SPEC 3.3)."""
     return key[:KEY16_BYTES]
 
 
+def reached_entry(key, address):
+    """Returns what a beacon lists for a relay that is reached at this address (SPEC 4.5)."""
+    return key16(key) + blake2b_256(ipaddress.ip_address(address).packed)[:4]
+
+
 def pool_name(key, pool):
-    """Returns KEY16.POOL, which the member's domains have as their MX (SPEC 3.5)."""
+    """Returns KEY16.POOL, which the member's domains have as their MX (SPEC 3.4)."""
     return f"{key_text(key)[:16]}.{pool}"
 
 
-def pool_label(host, pools):
-    """Returns the KEY16, as text, of a host that is a member's name in one of the pools. Else None."""
+def member_label(host, pools, known_keys):
+    """Returns the KEY16, as text, of a host that names a member (SPEC 8.3). Else None."""
     label, _, zone = host.partition(".")
-    return label if zone in pools and re.fullmatch("[a-z2-7]{16}", label) else None
+    is_known = any(key_text(key)[:16] == label for key in known_keys)
+    return label if (zone in pools or is_known) and re.fullmatch("[a-z2-7]{16}", label) else None
 
 
 def host_name(name, key, pool):
-    """Returns NAME-KEY8.POOL, the host name of a relay (SPEC 3.6)."""
+    """Returns NAME-KEY8.POOL, the host name of a relay (SPEC 3.4)."""
     label = re.sub("_+", "-", f"{name.lower()}_{key_text(key)[:8]}").lstrip("-")
     return f"{label}.{pool}"
 
 
 class KeyLine(NamedTuple):
-    """What two operators give each other to become friends (SPEC 3.7)."""
+    """What two operators give each other to become friends (SPEC 3.5)."""
 
     name: str
     key: bytes
@@ -77,13 +90,13 @@ class KeyLine(NamedTuple):
 
     @classmethod
     def parse(cls, line):
-        tag, name, key, address, port, *_managed_vpn = line.split()
+        tag, name, key, address, port, _pool, *_managed_vpn = line.split()
         if tag != "correomesh1" or not is_member_name(name):
             raise ValueError(f"no key line: {line}")
         return cls(name, parse_key(key), address, int(port))
 
     def __str__(self):
-        return f"correomesh1 {self.name} {key_text(self.key)} {self.address} {self.port}"
+        return f"correomesh1 {self.name} {key_text(self.key)} {self.address} {self.port} -"
 
 
 class Identity:

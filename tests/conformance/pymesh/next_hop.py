@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay's side of a session with a friend's ingress (SPEC 8.9, 8.10, 9.2, 9.3)."""
+"""The relay's side of a session with a friend's ingress (SPEC 8.8, 8.9, 9.2, 9.3)."""
 
 import contextlib
 import re

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One session with each friend: whom to dial, whom to accept, and when to hang up (SPEC 5.5 to 5.11)."""
+"""One session with each friend: whom to dial, whom to accept, and when to hang up (SPEC 5.1, 5.5 to 5.8)."""
 
 import contextlib
 import itertools
@@ -15,7 +15,6 @@ from .wire import Malformed
 
 BACKOFF_SECONDS_MIN, BACKOFF_SECONDS_MAX = 0.5, 30
 STABLE_SECONDS = 60  # only a session that has lasted so long resets the back-off
-HEARD_SECONDS, HEARD_AFTER_STOP_SECONDS = 50, 3  # SPEC 7.9
 
 log = logging.getLogger("peers")
 
@@ -77,8 +76,7 @@ class Peers:
 
     def __init__(self, agent, credentials):
         self._agent, self._credentials = agent, credentials
-        self.up, self._heard_until, self._diallers = {}, {}, {}
-        self._started = time.monotonic()
+        self.up, self._diallers = {}, {}
         serve(agent.own.address, agent.own.port, lambda connection: self._run(connection, None))
 
     def tick(self):
@@ -93,10 +91,6 @@ class Peers:
             peer.refuse(Reason.STOPPING)
             peer.writer.join(1)
 
-    def hears(self, key):
-        """SPEC 7.9."""
-        return key in self.up or time.monotonic() < self._heard_until.get(key, self._started + HEARD_SECONDS)
-
     def send(self, key, message):
         """Sends a message to a friend, if it is connected."""
         if peer := self.up.get(key):
@@ -108,7 +102,7 @@ class Peers:
                 peer.send(message)
 
     def _dial(self, key):
-        """SPEC 5.9."""
+        """SPEC 5.1."""
         backoff = BACKOFF_SECONDS_MIN
         for attempt in itertools.count():
             if not (friend := self._agent.friends.get(key)):
@@ -169,9 +163,6 @@ class Peers:
 
     def _receive(self, peer):
         message = peer.session.receive()
-        is_stopping = type(message) is messages.Refuse and message.reason == Reason.STOPPING
-        seconds = HEARD_AFTER_STOP_SECONDS if is_stopping else HEARD_SECONDS
-        self._heard_until[peer.key] = time.monotonic() + seconds
         if type(message) is messages.Refuse:
             raise session.Closed(f"refused with reason {message.reason}")
         return message

@@ -17,9 +17,9 @@ from .routes import Routes, Status
 from .spool import Spool
 
 QUOTA_MESSAGES, QUOTA_MIB, LIFETIME_SECONDS = 10_000, 4096, 14 * 86400
-RETRY_SECONDS, UNREACHABLE_SECONDS, MX_SECONDS = 15, 30, 120
+RETRY_SECONDS, FAILING_SECONDS, MX_SECONDS = 15, 15, 120
 REPEAT_SECONDS, RECIPIENTS_SECONDS = 600, 1800
-QUEUED_STEPS = (1, 10, 100, 1000, 10_000)  # SPEC 4.9
+QUEUED_STEPS = (1, 10, 100, 1000, 10_000)  # SPEC 4.5
 OLDEST_STEPS = (3600, 6 * 3600, 86400, 4 * 86400, 10 * 86400)
 
 _RECIPIENTS = re.compile(r"([a-z0-9!$%&'*+./=?^_`{|}~-]{1,64}\n)*")
@@ -42,7 +42,7 @@ class Friend:
         self.alarm.set()
 
     def lists(self, recipient):
-        """Returns whether mail for a recipient is accepted while the home is away (SPEC 8.9)."""
+        """Returns whether mail for a recipient is accepted while the home is away (SPEC 8.10)."""
         local_part, domain = smtp.split_address(recipient)
         listed, until = self.recipients.get(domain, (frozenset(), 0))
         entries = {"*", local_part, smtp.mailbox_of(local_part)}
@@ -63,9 +63,6 @@ class Relay(Role):
         self.handlers = {
             messages.Refresh: self._on_refresh,
             messages.Recipients: self._on_recipients,
-            messages.CanaryVerdict: lambda peer, verdict: log.info(
-                "%s: %s", agent.name_of(peer.key), verdict
-            ),
         }
         serve("0.0.0.0", 25, lambda connection: MxSession(connection, self).run())
 
@@ -73,19 +70,14 @@ class Relay(Role):
         return {
             "relays": True,
             "public4": self._public4,
-            "banner": self.host_name,
             "mx_pins": (self.mx_key.pin,),
             "serves": frozenset(map(names.key16, self._served)),
         }
 
     def beacon_values(self):
-        queued, long_ago = self._spool.envelopes().values(), time.monotonic() - UNREACHABLE_SECONDS
-        since = {key: self._friends[key].failing_since for key in self._served}
+        queued = self._spool.envelopes().values()
         return {
             "mail_up": True,
-            "unreachable": frozenset(
-                names.key16(key) for key in since if since[key] and since[key] < long_ago
-            ),
             "queued": bisect.bisect(QUEUED_STEPS, len(queued)),
             "oldest": bisect.bisect(OLDEST_STEPS, max((time.time() - e.arrival for e in queued), default=0)),
             "full": any(map(self.is_over_quota, self._served)),
@@ -128,11 +120,13 @@ class Relay(Role):
             friend.refresh()
 
     def _on_recipients(self, peer, message):
-        """An invalid list ends the previous one (SPEC 8.9)."""
+        """Invalid lines are left out (SPEC 8.10)."""
         friend = self._friends.get(peer.key)
         if friend and message.domain in friend.domains:
-            until = time.monotonic() + RECIPIENTS_SECONDS if _RECIPIENTS.fullmatch(message.local_parts) else 0
-            friend.recipients[message.domain] = frozenset(message.local_parts.splitlines()), until
+            until = time.monotonic() + RECIPIENTS_SECONDS
+            lines = message.local_parts.splitlines(keepends=True)
+            valid = frozenset(line[:-1] for line in lines if _RECIPIENTS.fullmatch(line))
+            friend.recipients[message.domain] = valid, until
 
     def _report(self, friend, card):
         """Sends ACCEPT_STATUS and QUEUE at a change, and every ten minutes."""
@@ -149,9 +143,12 @@ class Relay(Role):
             for domain, mail in by_domain.items()
             if friend.failing_since and domain in card.domains
         ]
+        is_failing = bool(friend.failing_since) and now >= friend.failing_since + FAILING_SECONDS
         reports = (
             messages.AcceptStatus(refused[: messages.LIST_MAX]),
-            messages.Queue(LIFETIME_SECONDS, QUOTA_MESSAGES, QUOTA_MIB, queued[: messages.LIST_MAX]),
+            messages.Queue(
+                LIFETIME_SECONDS, QUOTA_MESSAGES, QUOTA_MIB, is_failing, queued[: messages.LIST_MAX]
+            ),
         )
         if reports != friend.reports or now >= friend.next_report:
             friend.reports, friend.next_report = reports, now + REPEAT_SECONDS
@@ -163,21 +160,12 @@ class Relay(Role):
     def friend_for(self, domain):
         """Returns the Friend whose new mail at this domain we accept, or None."""
         with self._agent.lock:
-            if key := self._named(domain):
-                is_open = self._agent.is_alive(key) and not self._routes.domains_of(key)  # SPEC 8.20
-                return self._friends[key] if is_open else None
             return self._friends.get(self._routes.accepting_owner(domain, time.monotonic()))
-
-    def _named(self, domain):
-        """Returns the key of the served member whose KEY16.POOL this is, or None."""
-        return next((key for key in self._served if domain in self._agent.pool_names(key)), None)
 
     def _queued_for(self, key):
         with self._agent.lock:
             now, queued = time.monotonic(), self._spool.envelopes().items()
-            return {
-                p: e for p, e in queued if key == (self._routes.owner(e.domain, now) or self._named(e.domain))
-            }
+            return {p: e for p, e in queued if key == self._routes.owner(e.domain, now)}
 
     def is_over_quota(self, key):
         """SPEC 8.12."""
@@ -212,7 +200,8 @@ class Relay(Role):
         for domain in domains:
             if (records := self._dns.mx(domain)) is not None:  # a failed lookup changes nothing
                 with self._agent.lock:
-                    self._routes.set_mx(domain, routes.named_member(records, self._agent.pools))
+                    known = {*self._agent.friends, *self._agent.keys_with_cards()}
+                    self._routes.set_mx(domain, routes.named_member(records, self._agent.pools, known))
                     self._update_routes()
 
     def _visit(self, friend):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose mail a relay accepts, and for how long (SPEC 8.2, 8.3, 8.7, 8.8). Pure: `now` is an argument."""
+"""Whose mail a relay accepts, and for how long (SPEC 8.2, 8.3, 8.5, 8.6). Pure: `now` is an argument."""
 
 import base64
 import dataclasses
@@ -20,11 +20,12 @@ class Status(enum.IntEnum):
     ON_HOLD = 8
 
 
-def named_member(records, pools):
+def named_member(records, pools, known_keys):
     """Returns the KEY16 of the member whom a set of (preference, host) names, or None."""
-    labels = ((preference, names.pool_label(host, pools)) for preference, host in records)
+    labels = ((preference, names.member_label(host, pools, known_keys)) for preference, host in records)
     named = [(preference, base64.b32decode(label.upper())) for preference, label in labels if label]
-    return min(named)[1] if named else None
+    known = set(map(names.key16, known_keys))
+    return min(named, key=lambda each: (each[0], each[1] not in known, each[1]))[1] if named else None
 
 
 @dataclasses.dataclass

@@ -13,7 +13,7 @@ from .wire import require
 VERSION = 1
 MESSAGE_BYTES_MAX = 263_168
 FRAGMENT_BYTES_MAX = noise.MESSAGE_BYTES_MAX - noise.TAG_BYTES - 1
-PING_SECONDS, SILENCE_SECONDS = 20, 40  # SPEC 5.8
+PING_SECONDS, SILENCE_SECONDS = 20, 40  # SPEC 5.5
 
 LAST, MORE = b"\0", b"\1"  # the first byte of a fragment
 _CONTEXT = b"correomesh session"
@@ -31,7 +31,7 @@ class Credentials(NamedTuple):
     hello: messages.Hello
 
     def proof(self):
-        """Returns the payload that binds the static key to the member (SPEC 5.3)."""
+        """Returns the payload that binds the static key to the member (SPEC 5.2)."""
         signature = self.identity.sign(_CONTEXT, noise.public_key(self.static))
         return self.identity.key + signature + messages.encode_hello(self.hello)
 
@@ -75,7 +75,7 @@ class Session:
         self.key, self.hello = check_proof(payload, self.static)
 
     def handles(self, kind):
-        """Returns whether the other side wants messages of this kind (SPEC 5.10)."""
+        """Returns whether the other side wants messages of this kind (SPEC 5.3)."""
         return kind in messages.MANDATORY or bool(self.hello.features & messages.features([kind]))
 
     # --- messages ---

@@ -163,7 +163,7 @@ class Server:
         return line
 
     def _read_content(self):
-        """Only CRLF "." CRLF ends a message. A bare LF becomes CRLF, and a bare CR a space (SPEC 9.4)."""
+        """Only CRLF "." CRLF ends a message. A bare LF becomes CRLF, and a bare CR a space (SPEC 9.5)."""
         lines, size, follows_crlf = [], 0, True
         while (line := self._read_line(MESSAGE_BYTES_MAX)) != b".\r\n" or not follows_crlf:
             text = line.removeprefix(b".") if follows_crlf else line

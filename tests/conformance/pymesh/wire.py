@@ -112,7 +112,7 @@ class Number(Type):
 
 
 class Flag(Type):
-    """A bool. All bits but the lowest are reserved (SPEC 13.3)."""
+    """A bool. All bits but the lowest are reserved (SPEC 4.2)."""
 
     def read(self, reader):
         return bool(ANY_NUMBER.read(reader) & 1)
@@ -122,14 +122,15 @@ class Flag(Type):
 
 
 class Bytes(Type):
-    """Of one of these sizes, or without any, of every size."""
+    """Of one of these sizes, or without any, of every size up to `bytes_max`."""
 
-    def __init__(self, *sizes):
-        self._sizes = sizes
+    def __init__(self, *sizes, bytes_max=2**32):
+        self._sizes, self._bytes_max = sizes, bytes_max
 
     def read(self, reader):
         data = reader.value(bytes)
         require(not self._sizes or len(data) in self._sizes, f"{len(data)} bytes in place of {self._sizes}")
+        require(len(data) <= self._bytes_max, f"{len(data)} bytes are too many")
         return data
 
 
@@ -158,7 +159,7 @@ class Domains(Text):
 
 
 class Address(Bytes):
-    """An IP address as a string, or "" if the size 0 is allowed (SPEC 3.8)."""
+    """An IP address as a string, or "" if the size 0 is allowed (SPEC 3.2)."""
 
     def read(self, reader):
         if not (data := super().read(reader)):
@@ -180,7 +181,7 @@ class UsableAddress(Address):
 
 
 class Set(Type):
-    """A frozenset of entries of one size. On the wire they are concatenated in order (SPEC 4.6)."""
+    """A frozenset of entries of one size. On the wire they are concatenated in order (SPEC 4.2)."""
 
     def __init__(self, entry_bytes, entries_max):
         self._entry_bytes, self._entries_max = entry_bytes, entries_max

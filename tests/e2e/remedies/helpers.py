@@ -5,10 +5,10 @@ import contextlib
 import json
 import re
 
-from tests.e2e.operator import DETECTION_SECONDS, TOLERATED
+from tests.e2e.operator import DETECTION_SECONDS, is_tolerated
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
-from tests.support.community import INGRESS, SECONDS
+from tests.support.community import INGRESS, SECONDS, finding_names
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER
 
@@ -27,7 +27,7 @@ def check(community, name, expected_status, code=None):
     output, _, exit_status = community[name].sh("meshctl --json --explain check; echo -n $?").rpartition("\n")
     status = json.loads(output)
     findings = [each for each in [status["cause"], *status["warnings"]] if each]
-    problems = {each["code"]: each for each in findings if each["code"] not in TOLERATED}
+    problems = {name: each for each in findings if not is_tolerated(each) for name in finding_names(each)}
     assert not status["pending_tests"]
     if expected_status == OK:
         assert int(exit_status) <= WARNING and status["state"] == "mail_arrives", problems

@@ -5,10 +5,10 @@ from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, SECONDS
 from tests.support.sandbox import wait_until
 
 
-def edit_relay(community, parameter):
-    """Edits rosa's generated configuration. No timer runs here, so that lasts until her relay restarts."""
-    community["rosa"].run("postconf", "-c", RELAY_CONFIG, "-e", parameter)
-    community["rosa"].sh(f"systemctl reload {RELAY}")
+def edit_relay(community, parameter, relay="rosa"):
+    """Edits a relay's generated configuration. No timer runs here, so that lasts until it restarts."""
+    community[relay].run("postconf", "-c", RELAY_CONFIG, "-e", parameter)
+    community[relay].sh(f"systemctl reload {RELAY}")
 
 
 def relay_path(community, relay):
@@ -28,18 +28,18 @@ def wait_for_state(community, relay, state):
 
 
 def expect_withdrawal(community, operator, outcome, reply, meanwhile=lambda: None):
-    """Checks that rosa leaves DNS, that both operators read `reply`, and that she returns by the remedy."""
+    """Checks that rosa leaves DNS, that luz reads `reply`, and that she returns by the remedy."""
 
     def read(_):
         community.wait_for_relays("luz", ["ana"])
-        for name, code in (("luz", "relay_withdrawn"), ("rosa", "canaries_fail_here")):
-            finding = community.wait_for_finding(name, code)
-            assert finding["detail"] == outcome and reply in finding["reason"], finding
+        finding = community.wait_for_finding("luz", "relay_withdrawn")
+        assert finding["detail"] == outcome and reply in finding["reason"], finding
         path = relay_path(community, "rosa")
-        assert (path["in_dns"], path["state"]) == (False, "broken"), path
+        assert (path["is_left_out"], path["standing"]) == (True, "canaries_fail"), path
         assert "mesh-canary" in community["rosa"].read(RELAY_LOG)
         meanwhile()
+        community["rosa"].sh(f"systemctl restart {RELAY}")
 
-    operator.by_hand("canaries_fail_here", read)
+    operator.by_hand("relay_withdrawn", read)
     operator.repair("luz")
     community.wait_for_relays("luz", ["ana", "rosa"])

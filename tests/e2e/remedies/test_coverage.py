@@ -3,7 +3,6 @@
 
 import importlib
 import json
-import os
 
 import pytest
 
@@ -27,17 +26,11 @@ def tested():
         module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
         for test in find_tests(module):
             for marker in getattr(test, "pytestmark", ()):
-                codes.update(marker.args if marker.name == "remedy" else ())
+                codes.update(name.partition("/")[0] for name in marker.args if marker.name == "remedy")
     return codes
 
 
-def test_each_remedy_of_status_is_tried(build, tested):
+def test_each_remedy_is_tried(build, tested):
     codes = json.loads(sandbox.run(build.meshctl, "codes").stdout)
     with_remedy = {each["code"] for each in codes if each["has_remedy"]}
-    assert with_remedy == {code for code in tested if not code.startswith("doctor:")}
-
-
-def test_each_remedy_of_the_doctor_is_tried(build, tested):
-    environment = {**os.environ, "MESHD_SHARE": build.share}
-    ids = sandbox.run(build.meshctl, "doctor", "--list", env=environment).stdout.split()
-    assert set(ids) == {code.removeprefix("doctor:") for code in tested if code.startswith("doctor:")}
+    assert with_remedy == {code.removeprefix("doctor:") for code in tested}

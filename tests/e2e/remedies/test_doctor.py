@@ -19,16 +19,24 @@ def luz(community):
     return community["luz"]
 
 
-@pytest.mark.remedy("doctor:config_writable")
+@pytest.mark.remedy("doctor:wrong_permissions")
 def test_a_user_can_change_the_friends_file(luz, operator):
     luz.sh(f"chown marta /etc/meshd/{NET}/friends")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:key_readable")
+@pytest.mark.remedy("doctor:wrong_permissions/key")
 def test_everybody_can_read_the_key(luz, operator):
     luz.sh(f"chmod o+r /etc/meshd/{NET}/key")
     operator.repair("luz")
+
+
+def test_status_shows_the_facts_only_to_root(community, luz):
+    luz.sh(f"chmod o+r /etc/meshd/{NET}/key")
+    as_root = luz.sh("meshctl status", check=False)
+    as_meshd = luz.sh("setpriv --reuid meshd --regid meshd --clear-groups meshctl status", check=False)
+    luz.sh(f"chmod o-r /etc/meshd/{NET}/key")
+    assert "chmod o=" in as_root and "chmod o=" not in as_meshd and "MAIL ARRIVES" in as_meshd
 
 
 @pytest.mark.remedy("doctor:meshd_down")
@@ -43,33 +51,30 @@ def test_the_relay_has_stopped(community, operator):
     operator.repair("rosa")
 
 
-@pytest.mark.remedy("doctor:relay_down")
+@pytest.mark.remedy("doctor:setup_missing")
 def test_the_relay_has_stopped_and_lost_its_configuration(community, operator):
     community["rosa"].sh(f"systemctl stop {RELAY}; rm -r {RELAY_CONFIG}")
     operator.repair("rosa")
 
 
-@pytest.mark.remedy("maps_write_failed", "doctor:state_not_owned")
+@pytest.mark.remedy("state_not_writable")
 def test_root_has_restored_the_lookup_tables(community, operator):
     community["ana"].sh(f"chown -R root /var/lib/meshd/{NET}/tables; systemctl restart meshd@{NET}")
     operator.repair("ana")
 
 
-@pytest.mark.remedy("vpn_down", "doctor:vpn_address_missing")
+@pytest.mark.remedy("vpn_down")
 def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
     luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
-    operator.by_hand(
-        "doctor:vpn_address_missing",
-        lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}"),
-    )
+    operator.by_hand("vpn_down", lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}"))
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:other_mta_down")
+@pytest.mark.remedy("mta_down")
 def test_an_mta_without_a_driver_has_stopped(community, luz, operator):
     community.configure("luz", "mta", "other")
     luz.sh("systemctl stop postfix")
-    operator.by_hand("doctor:other_mta_down", lambda _: luz.sh("systemctl start postfix"))
+    operator.by_hand("mta_down", lambda _: luz.sh("systemctl start postfix"))
     operator.repair("luz")
 
 
@@ -100,23 +105,23 @@ def type_while_ana_is_down(community, command):
     wait_until("ana reaches luz", lambda: pings(ana, luz.vpn))
 
 
-@pytest.mark.remedy("doctor:tinc_second_host_file")
+@pytest.mark.remedy("doctor:tinc_single_link")
 def test_tinc_knows_only_one_friend(community, luz, operator):
     def add_rosa(finding):
         exchange_host_files(community)
         type_while_ana_is_down(community, finding.command.replace("NAME", "rosa"))
 
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz")
-    operator.by_hand("doctor:tinc_second_host_file", add_rosa)
+    operator.by_hand("doctor:tinc_single_link", add_rosa)
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:tinc_single_connect")
+@pytest.mark.remedy("doctor:tinc_single_link")
 def test_tinc_knows_two_friends_and_connects_to_one(community, luz, operator):
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz; sed -i '/^ConnectTo = rosa/d' {TINC}/tinc.conf")
     exchange_host_files(community)
     operator.by_hand(
-        "doctor:tinc_single_connect", lambda finding: type_while_ana_is_down(community, finding.remedy)
+        "doctor:tinc_single_link", lambda finding: type_while_ana_is_down(community, finding.remedy)
     )
     operator.repair("luz")
 
@@ -138,7 +143,7 @@ def test_ntp_is_off(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:ntp_missing")
+@pytest.mark.remedy("doctor:ntp_off")
 def test_no_ntp_client_is_installed(luz, operator):
     apt = '#!/bin/sh\n[ "$*" = "install systemd-timesyncd" ] && rm /usr/local/bin/timedatectl $0\n'
     luz.write("/usr/local/bin/timedatectl", "#!/bin/sh\nprintf 'no\\nno\\n'\n", 0o755)
@@ -146,7 +151,7 @@ def test_no_ntp_client_is_installed(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("publisher_silent", "doctor:meshd_down")
+@pytest.mark.remedy("ns_faulty/publisher_silent", "doctor:meshd_down")
 def test_a_name_server_goes_on_without_meshd(community, operator):
     """This is reported after three and a half minutes."""
     community["ana"].sh(f"systemctl stop meshd@{NET}")

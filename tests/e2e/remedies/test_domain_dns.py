@@ -16,15 +16,22 @@ pytestmark = pytest.mark.sandbox(seconds=210)
 OUTSIDE = "mail.outside.example"  # the external sender's machine
 
 
-@pytest.mark.remedy("mx_missing_dot")
+@pytest.mark.remedy("mx_wrong_name/missing_dot")
 def test_the_mx_lacks_its_final_dot(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('luz')}")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mx_backup_missing_dot")
+@pytest.mark.remedy("mx_wrong_name/backup_missing_dot")
 def test_the_backup_mx_lacks_its_final_dot(community, operator):
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}")
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("mx_wrong_name/alias")
+def test_the_mx_is_a_cname_of_the_right_name(community, operator):
+    others = re.sub(r"(?m)^@ MX .*\n", "", community.zones[LUZ])
+    community.set_zone(LUZ, f"@ MX 10 alias\nalias CNAME {community.mx('luz')}.\n{others}")
     operator.repair("luz")
 
 
@@ -32,37 +39,35 @@ def test_the_backup_mx_lacks_its_final_dot(community, operator):
 def test_the_mx_is_missing(community, operator):
     """The domain has no address either, so the first record of the remedy is deleted again."""
     community.set_mx(LUZ)
-    operator.by_hand("mx_host_unreachable", lambda _: community.set_mx(LUZ, f"50 {community.mx('luz')}."))
+    operator.by_hand("mx_host_untested", lambda _: community.set_mx(LUZ, f"50 {community.mx('luz')}."))
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mx_other_member")
+@pytest.mark.remedy("mx_wrong_name/other_member")
 def test_the_mx_names_another_member(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('ana')}.")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mx_unknown_member")
+@pytest.mark.remedy("mx_wrong_name")
 def test_the_mx_names_nobody(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('luz')[1:]}.")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("resolver_down", "doctor:resolver_down")
+@pytest.mark.remedy("resolver_down")
 def test_the_resolver_does_not_answer(community, operator):
     """meshd restarts, so it has never had an answer."""
     luz = community["luz"]
     luz.sh(f"echo nameserver 203.0.113.99 >/etc/resolv.conf; systemctl restart meshd@{NET}")
-    operator.by_hand(
-        "doctor:resolver_down", lambda _: luz.sh(f"echo nameserver {RESOLVER} >/etc/resolv.conf")
-    )
+    operator.by_hand("resolver_down", lambda _: luz.sh(f"echo nameserver {RESOLVER} >/etc/resolv.conf"))
     operator.repair("luz")
 
 
-@pytest.mark.remedy("dns_no_answer")
+@pytest.mark.remedy("domain_ns_faulty")
 def test_the_name_servers_are_down(community, operator):
     restore = community.break_delegation(LUZ)
-    operator.by_hand("dns_no_answer", lambda _: restore())
+    operator.by_hand("domain_ns_faulty", lambda _: restore())
     operator.repair("luz")
 
 
@@ -91,54 +96,65 @@ def delete_mx(community, finding):
     community.set_zone(LUZ, community.zones[LUZ].replace(f"@ {record}.\n", ""))
 
 
-@pytest.mark.remedy("dns_servers_disagree", "domain_ns_down")
+@pytest.mark.remedy("domain_ns_faulty/disagree", "domain_ns_faulty/one_down")
 def test_one_of_two_name_servers_has_an_old_mx_and_then_stops(community, zone):
     """The second one runs on the external sender's machine. Relays know the right MX, and keep it."""
     secondary, ns = community.external, f"@ NS {OUTSIDE}.\n"
     community.set_zone(LUZ, f"@ MX 10 {OUTSIDE}.\n{ns}")
     serve_copy(community, secondary)
     community.set_zone(LUZ, zone + ns)
-    finding = check(community, "luz", CRITICAL, "dns_servers_disagree")
+    finding = check(community, "luz", CRITICAL, "domain_ns_faulty/disagree")
     assert (finding["host"], finding["reason"]) == (OUTSIDE, f"MX 10 {OUTSIDE}")
     secondary.sh("systemctl stop nsd")
-    assert check(community, "luz", WARNING, "domain_ns_down")["host"] == OUTSIDE
+    assert check(community, "luz", WARNING, "domain_ns_faulty/one_down")["host"] == OUTSIDE
     serve_copy(community, secondary)
     check(community, "luz", OK)
 
 
-@pytest.mark.remedy("mx_host_refuses")
+@pytest.mark.remedy("mx_host_harmful")
 def test_the_registrar_adds_an_mx_that_refuses(community, zone):
     community.external.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
     community.external.sh("systemctl restart postfix")
     community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n")
-    finding = check(community, "luz", CRITICAL, "mx_host_refuses")
+    finding = check(community, "luz", CRITICAL, "mx_host_harmful")
     assert finding["reason"].startswith("554 5.7.1")
     delete_mx(community, finding)
     check(community, "luz", OK)
 
 
-@pytest.mark.remedy("mx_host_unknown")
+@pytest.mark.remedy("mx_host_untested/unknown")
 def test_a_mistyped_mx_stands_beside_the_right_one(community, zone):
     """Its key is the lowest of all, so it would win the tie (SPEC 8.3)."""
     pool = community.mx("luz").partition(".")[2]
     community.set_zone(LUZ, f"{zone}@ MX 10 {'a' * 16}.{pool}.\n")
-    delete_mx(community, check(community, "luz", WARNING, "mx_host_unknown"))
+    delete_mx(community, check(community, "luz", WARNING, "mx_host_untested/unknown"))
     check(community, "luz", OK)
 
 
-@pytest.mark.remedy("mx_host_foreign", "mx_host_unreachable")
+@pytest.mark.remedy("mx_host_untested/foreign", "mx_host_untested")
 def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
-    """One takes the mail, and at the other nothing listens."""
+    """One takes the mail, and then has luz on a blocklist. At the other nothing listens."""
     community.external.sh(f"postconf -e relay_domains={LUZ}; systemctl restart postfix")
     community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n@ MX 20 ns.example.\n")
-    delete_mx(community, check(community, "luz", WARNING, "mx_host_foreign"))
+    assert "delete" not in check(community, "luz", WARNING, "mx_host_untested/foreign")["remedy"]
+    community.external.sh("postconf -e smtpd_client_restrictions=reject; systemctl restart postfix")
+    assert check(community, "luz", WARNING, "mx_host_untested")["reason"].startswith("554 5.7.1")
+    community.external.sh("postconf -X smtpd_client_restrictions")
+    community.set_zone(LUZ, f"{zone}@ MX 20 ns.example.\n")
     community.external.sh("postconf -X relay_domains; systemctl restart postfix")
-    finding = check(community, "luz", WARNING, "mx_host_unreachable")
+    finding = check(community, "luz", WARNING, "mx_host_untested")
     assert finding["failure"] == "connection-refused"
-    delete_mx(community, finding)
+
+    # The router of a home behind NAT looks the same.
+    address = community["luz"].sh("meshctl config get public_address 2>/dev/null").strip()
+    community.type("luz", re.search("type: (.*)", finding["remedy"])[1])
+    community["luz"].sh("meshctl check", check=False)
+    codes = [each["code"] for each in community.findings("luz")]
+    community.configure("luz", "public_address", address or None)
+    assert "mx_host_untested" not in codes
 
 
-@pytest.mark.remedy("dns_expired_signatures", "dns_bad_signatures")
+@pytest.mark.remedy("domain_bogus/expired", "domain_bogus")
 def test_the_signatures_of_the_domain_expire(community, zone):
     registrar = community.registrar
     key = registrar.sh(f"cd /tmp && ldns-keygen -k -a ECDSAP256SHA256 {LUZ}").strip()
@@ -149,9 +165,9 @@ def test_the_signatures_of_the_domain_expire(community, zone):
         community.set_zone(LUZ, zone + "".join(added))
 
     community.add_records("example", registrar.read(f"/tmp/{key}.ds"))
-    check(community, "luz", CRITICAL, "dns_bad_signatures")
+    check(community, "luz", CRITICAL, "domain_bogus")
     sign("-i 20200101000000 -e 20200201000000")
-    assert check(community, "luz", CRITICAL, "dns_expired_signatures")["expired"] == 1580515200
+    assert check(community, "luz", CRITICAL, "domain_bogus/expired")["expired"] == 1580515200
     community.set_zone(LUZ, zone)
     sign()
     check(community, "luz", OK)

@@ -18,7 +18,7 @@ def luz(community):
     community["luz"].sh("ufw disable; pkill -F /run/firewalld.pid; nft flush ruleset", check=False)
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:firewall_iptables")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_iptables_rejects_what_no_rule_accepts(luz, operator):
     for match in (
         "-i lo",
@@ -31,7 +31,7 @@ def test_iptables_rejects_what_no_rule_accepts(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:firewall_nftables")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
     luz.run("nft", "add table inet f2b-table")
     luz.run("nft", "add chain inet f2b-table f2b-chain { type filter hook input priority -1; }")
@@ -39,15 +39,15 @@ def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:home_port_blocked")
+@pytest.mark.remedy("home_unreachable")
 def test_a_rule_rejects_only_the_ingress_port(luz, operator):
     luz.run("nft", "add table inet own; add chain inet own in { type filter hook input priority 0; }")
     luz.run("nft", "add rule inet own in iif != lo tcp dport 2525 reject")
-    operator.by_hand("doctor:home_port_blocked", lambda _: luz.sh("nft flush ruleset"))
+    operator.by_hand("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:firewall_ufw")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_ufw_blocks_the_ingress_port(luz, operator):
     luz.add_packages("ufw")
     luz.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
@@ -55,7 +55,7 @@ def test_ufw_blocks_the_ingress_port(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:firewall_firewalld")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_firewalld_blocks_the_ingress_port(luz, operator):
     luz.add_packages("firewalld", "python3-firewall")
     luz.sh("rm -f /usr/share/dbus-1/system-services/*; mkdir -p /run/dbus")
@@ -67,7 +67,7 @@ def test_firewalld_blocks_the_ingress_port(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("relay_unreachable", "doctor:public_port_blocked")
+@pytest.mark.remedy("relay_unreachable", "doctor:port25_unreachable")
 def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
     """The filter is on the bridge, where no doctor can see it."""
     sandbox.run(
@@ -77,5 +77,5 @@ def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
     )
     leave_only_rosa(community)
     wait_until_rosa_is_unreachable(community)
-    operator.by_hand("doctor:public_port_blocked", lambda _: sandbox.run("nft", "flush ruleset"))
+    operator.by_hand("doctor:port25_unreachable", lambda _: sandbox.run("nft", "flush ruleset"))
     operator.repair("luz")

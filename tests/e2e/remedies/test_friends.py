@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
 @pytest.mark.remedy("unknown_peer")
 def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
     community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
-    community.type("eva", f"meshctl friend add '{community.key_line('ana')}'")
+    community.type("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
     line = community.key_line("eva") + "\n"
     operator.by_hand(
         "unknown_peer", lambda finding: community["ana"].run("sh", "-c", finding.command, input=line)
@@ -26,14 +26,14 @@ def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
 @pytest.mark.remedy("friend_request")
 def test_a_friends_friend_asks_for_friendship(community, operator):
     wait_until("eva has rosa's card", lambda: community.member("eva", "rosa")["has_card"])
-    community.type("eva", "meshctl friend add rosa")
+    community.type("eva", "meshctl friend add --allow rosa")
     finding = community.wait_for_finding("rosa", "friend_request")
     assert community.key_line("eva").split()[2] in finding["text"]
     operator.repair("rosa")
     wait_until("eva has a session with rosa", lambda: community.member("eva", "rosa")["connected"])
 
 
-@pytest.mark.remedy("no_domains", "mx_elsewhere")
+@pytest.mark.remedy("no_role/no_domains", "mx_elsewhere")
 def test_a_newcomer_begins_as_a_relay(community, operator):
     """Her Postfix has no port for the Internet yet. `domain add` says what it needs."""
 
@@ -47,7 +47,7 @@ def test_a_newcomer_begins_as_a_relay(community, operator):
     paz = community.join("paz", 13, "--public-address 203.0.113.13")
     community.setup_relay("paz")
     community.host_domains("paz", "paz.example")
-    operator.by_hand("no_domains", claim_the_domain)
+    operator.by_hand("no_role/no_domains", claim_the_domain)
     operator.repair("paz")
 
 
@@ -76,7 +76,7 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
     assert address in community["rosa"].read(f"/etc/meshd/{NET}/friends")
 
 
-@pytest.mark.remedy("mx_old_server")
+@pytest.mark.remedy("mx_wrong_name/old_server")
 def test_the_server_was_stolen(community, operator):
     """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
 
@@ -93,5 +93,5 @@ def test_the_server_was_stolen(community, operator):
     community.befriend("luz", "ana")
     community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community["thief"].sh("systemctl stop postfix")
-    operator.by_hand("mx_old_server", outwait_the_old_mx)
+    operator.by_hand("mx_wrong_name/old_server", outwait_the_old_mx)
     operator.repair("luz")

@@ -3,7 +3,6 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
 from tests.e2e.scenario import EVA, LUZ
 from tests.support.world import NET
 
@@ -24,14 +23,14 @@ def operator(community, operator):
     return operator
 
 
-@pytest.mark.remedy("no_friends", "no_role", "key_not_accepted", "mx_elsewhere")
+@pytest.mark.remedy("no_friends", "no_role", "key_not_accepted", "relay_not_allowed", "mx_elsewhere")
 def test_status_leads_from_init_to_working_mail(community, operator):
     community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA)
     operator.repair("eva")
 
 
-@pytest.mark.remedy("vpn_down", "doctor:vpn_down")
+@pytest.mark.remedy("vpn_down")
 def test_the_vpn_is_down(community, operator):
     community["luz"].sh(f"systemctl stop tinc@{NET}")
     operator.repair("luz")
@@ -46,18 +45,6 @@ def test_the_provider_assigns_another_address(community, operator):
 @pytest.mark.remedy("observe_mode")
 def test_meshd_only_observes(community, operator):
     community.configure("luz", "observe", "yes")
-    operator.repair("luz")
-
-
-@pytest.mark.remedy("clock_skew")
-def test_the_clock_is_a_month_ahead(community, operator):
-    luz = community["luz"]
-    luz.write("/usr/local/bin/timedatectl", FAKE_TIMEDATECTL, 0o755)
-    luz.write("/etc/clock", "+30d")
-    luz.sh(
-        "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
-        f"FAKETIME_DONT_FAKE_MONOTONIC=1 systemctl restart meshd@{NET}"
-    )
     operator.repair("luz")
 
 

@@ -36,13 +36,13 @@ def luz(community):
     return community["luz"]
 
 
-@pytest.mark.remedy("ingress_down", "doctor:ingress_down")
+@pytest.mark.remedy("ingress_down")
 def test_the_ingress_has_stopped(luz, operator):
     luz.sh(f"systemctl stop {INGRESS}")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("ingress_rule_missing")
+@pytest.mark.remedy("ingress_down/no_rule")
 def test_the_routing_rule_is_lost(luz, operator):
     """Under systemd the ingress restarts by itself."""
     luz.sh("ip rule del table 109")
@@ -72,7 +72,7 @@ def test_the_server_lacks_a_further_domain(community, luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("ingress_down", "doctor:ingress_port_in_use")
+@pytest.mark.remedy("ingress_down", "doctor:port_in_use")
 def test_another_program_has_the_port(luz, operator):
     """It hangs up at once, so that no delivery waits for a timeout."""
     listen = f"import socket; s = socket.create_server(('{luz.vpn}', 2525))\nwhile True: s.accept()"
@@ -82,13 +82,13 @@ def test_another_program_has_the_port(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("doctor:tls_key_access")
+@pytest.mark.remedy("doctor:wrong_permissions/tls_key")
 def test_everybody_can_read_the_tls_key(luz, operator):
     luz.sh(f"chmod o+r {TLS_KEY}")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("no_tls_key", "doctor:tls_key_missing")
+@pytest.mark.remedy("no_tls_key")
 def test_the_tls_key_is_lost(luz, operator):
     luz.sh(f"rm {TLS_KEY}")
     operator.repair("luz")
@@ -97,7 +97,7 @@ def test_the_tls_key_is_lost(luz, operator):
     assert certificate in luz.sh(client, check=False)
 
 
-@pytest.mark.remedy("roster_write_failed", "doctor:state_not_owned")
+@pytest.mark.remedy("state_not_writable/roster")
 def test_root_owns_the_state_directory(community, luz, operator):
     luz.sh(f"chown root /var/lib/meshd/{NET}")
     community.configure("rosa", "relay", "no")

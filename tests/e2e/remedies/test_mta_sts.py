@@ -79,7 +79,8 @@ def wait_for_doctor(community, name, code):
     """Returns the doctor's finding with this id, once it is the only one about MTA-STS or certificates."""
 
     def find():
-        found = [each for each in doctor_findings(community, name) if re.search("sts|cert", each.code)]
+        findings = doctor_findings(community, name, [f"doctor:{code}"])
+        found = [each for each in findings if re.search("mta_sts|cert", each.code)]
         assert [each.code for each in found] == ([f"doctor:{code}"] if code else []), found
         return found or [None]
 
@@ -88,6 +89,7 @@ def wait_for_doctor(community, name, code):
 
 def follow(community, remedy):
     """Publishes the policy and the records that a remedy has."""
+    remedy = re.sub(r"^ +", "", remedy, flags=re.M)
     if policy := re.search(r"^version: .*\n(\w+: .*\n)+", remedy, re.M):
         community["luz"].write(POLICY, policy[0])
     for kind in ("MX", "TXT"):
@@ -120,37 +122,37 @@ def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
     community["luz"].sh("meshctl check")
 
 
-@pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_unreadable")
+@pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_step/unreadable")
 def test_status_sends_her_to_the_doctor_and_neither_prints_an_mx(community):
     community.wait_for_finding("luz", "mx_sts_policy")
-    url = wait_for_doctor(community, "luz", "mta_sts_unreadable").extract(r"serve the policy at (\S+)\.")
+    url = wait_for_doctor(community, "luz", "mta_sts_step/unreadable").extract(r"serve the policy at (\S+)\.")
     assert url.endswith(POLICY.removeprefix("/etc/sts"))
     assert_no_mx_is_offered(community)
     community["luz"].write(POLICY, f"version: STSv1\r\nmode: enforce\r\nmx: mail.{LUZ}\r\nmax_age: 86400\r\n")
 
 
-@pytest.mark.remedy("doctor:mta_sts_no_certificate", "doctor:certificate_expires")
+@pytest.mark.remedy("doctor:mta_sts_step/no_certificate", "doctor:setup_missing/certificate")
 def test_the_relays_get_certificates_for_their_mx_keys(community):
-    command = wait_for_doctor(community, "luz", "mta_sts_no_certificate").command
+    command = wait_for_doctor(community, "luz", "mta_sts_step/no_certificate").command
     assert_no_mx_is_offered(community)
     keys = {name: community[name].sh(f"openssl pkey -in {ETC}/mx.pem") for name in ("ana", "paz")}
     for name in keys:
         assert "No valid certificate" in community[name].sh(f"{command} --yes", check=False)  # no such CA
         community.type(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
-    assert wait_for_doctor(community, "ana", "certificate_expires").remedy == command
+    assert wait_for_doctor(community, "ana", "setup_missing/certificate").remedy == command
     for name, key in keys.items():
         community.type(name, f"{command} --yes")
         assert community[name].read(f"{ETC}/mx.pem").startswith(key)
         assert "Nothing is missing" in community[name].sh(f"{command} --yes; meshctl setup relay --dry-run")
 
 
-@pytest.mark.remedy("doctor:mta_sts_policy", "doctor:mta_sts_mx")
+@pytest.mark.remedy("doctor:mta_sts_step/policy", "doctor:mta_sts_step/mx")
 def test_the_policy_comes_first_and_then_the_mx(community):
-    policy = wait_for_doctor(community, "luz", "mta_sts_policy").remedy
+    policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
     assert re.findall(r"^mx: (.*)", policy, re.M) == expected and " MX " not in policy
     follow(community, policy)
-    records = wait_for_doctor(community, "luz", "mta_sts_mx").remedy
+    records = wait_for_doctor(community, "luz", "mta_sts_step/mx").remedy
     assert OLD_MX in records
     follow(community, records)
     community["luz"].sh("meshctl check")
@@ -170,18 +172,18 @@ def test_a_sender_that_enforces_the_policy_delivers_through_each_relay(community
         deliver_verified(community, relay)
 
 
-@pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_mx")
+@pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_step/mx")
 def test_her_name_alone_as_mx_is_not_green(community):
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
     community["luz"].sh("meshctl check")
     community.wait_for_finding("luz", "mx_sts_uncovered")
-    follow(community, wait_for_doctor(community, "luz", "mta_sts_mx").remedy)
+    follow(community, wait_for_doctor(community, "luz", "mta_sts_step/mx").remedy)
     community["luz"].sh("meshctl check")
     community.wait_until_mail_arrives("luz")
     assert "preferred_mx" not in community.status("luz")["domains"][0]
 
 
-@pytest.mark.remedy("doctor:mta_sts_offer")
+@pytest.mark.remedy("doctor:mta_sts_step/offer")
 def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     """Her provider blocks port 25 now, so the doctor sees the certificates through the VPN."""
     luz = community["luz"]
@@ -221,17 +223,19 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
 
 def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
     community.type("paz", "meshctl undo certificate")
-    policy = wait_for_doctor(community, "luz", "mta_sts_policy").remedy
+    policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     assert re.findall(r"^mx: (\w+)-", policy, re.M) == ["ana"]
 
 
-@pytest.mark.remedy("mx_former_relay")
+@pytest.mark.remedy("mx_host_harmful/former_relay")
 def test_a_blocked_relay_must_leave_the_mx(community):
-    community["luz"].run("nft", "delete table ip t")  # without paz, only she can send canaries to ana
+    community["luz"].run("nft", "delete table ip t")
     community.type("luz", "meshctl block paz")
-    community.wait_for_finding("luz", "mx_former_relay")
-    record = re.search(r"delete this DNS record: (.*)", community["luz"].sh("meshctl status"))[1]
-    community.set_zone(LUZ, community.zones[LUZ].replace(record, ""))
+    community.wait_for_finding("luz", "mx_host_harmful/former_relay")
+    status = community["luz"].sh("meshctl status")
+    record = re.search(rf"delete this record in the DNS of {LUZ}: (.*)", status)
+    assert f"{LUZ}. {record[1]}." in community.zones[LUZ]
+    community.set_zone(LUZ, community.zones[LUZ].replace(f"{LUZ}. {record[1]}.", ""))
     community["luz"].sh("meshctl check")
     community.wait_until_mail_arrives("luz")
     deliver_verified(community, "ana")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""luz's relay stands in front of her own server, and carries her own mail (SPEC 8.16)."""
+"""luz's relay stands in front of her own server, and carries her own mail (SPEC 8.2)."""
 
 import pytest
 

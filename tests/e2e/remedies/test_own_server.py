@@ -67,23 +67,47 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
     community.mail.wait(messages)
 
 
-@pytest.mark.remedy("mta_defers_messages")
+@pytest.mark.remedy("outbound_stuck")
+def test_the_friend_who_sends_our_mail_out_has_stopped(community, luz):
+    community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay --yes")
+    wait_until("luz learns of ana's offer", lambda: luz.sh("meshctl outbound-pins"), SECONDS)
+    community.type("luz", "meshctl setup out --yes")
+    community["ana"].run(
+        "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
+    )
+    community["ana"].run("nft", "add rule ip shut in tcp dport 2587 reject with tcp reset")
+    luz.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input=f"From: {MARTA}\nSubject: way out\n\nHello!\n")
+    wait_for_queue(luz, "delay_reason")
+    finding = check(community, "luz", WARNING, "outbound_stuck")
+    assert finding["count"] == 1
+    community["ana"].run("nft", "delete table ip shut")
+
+    def has_arrived():
+        luz.sh("sendmail -q")
+        return any("\nSubject: way out\n" in message for message in community.mail.inbox())
+
+    wait_until("the message arrives", has_arrived, SECONDS, interval=3)
+    community.type("luz", "meshctl undo out; meshctl check")
+    assert "outbound_stuck" not in luz.sh("meshctl --json status", check=False)
+
+
+@pytest.mark.remedy("mta_rejects_messages")
 def test_the_content_filter_before_the_queue_is_dead(community, luz):
     """With this option Postfix connects to the filter only when it has the whole message."""
     configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
     assert [reply[:9] for reply in offer_messages(community, 2)] == ["451 4.3.0"] * 2
-    finding = check(community, "luz", WARNING, "mta_defers_messages")
+    finding = check(community, "luz", WARNING, "mta_rejects_messages")
     assert finding["reason"].startswith("451 4.3.0")
     assert "451 4.3.0" in luz.sh(finding["remedy"].partition("    ")[0])
 
 
-@pytest.mark.remedy("mailbox_defers")
+@pytest.mark.remedy("mta_queue_stuck/mailbox")
 def test_a_mailbox_is_full(community, luz):
     start_filter(luz, "{smtpd_recipient_restrictions=check_recipient_access static:{452 4.2.2 Over quota}}")
     configure(luz, f"content_filter={FILTER_TRANSPORT}")
     messages = community.mail.send(MARTA)
     wait_for_queue(luz, "Over quota")
-    finding = check(community, "luz", WARNING, "mailbox_defers")
+    finding = check(community, "luz", WARNING, "mta_queue_stuck/mailbox")
     start_filter(luz)
     type_remedy(community, "luz", finding)
     community.mail.wait(messages)
@@ -101,11 +125,11 @@ def test_a_filter_holds_all_mail(community, luz):
     community.mail.wait(messages)
 
 
-@pytest.mark.remedy("mta_refuses_messages")
+@pytest.mark.remedy("mta_rejects_messages/refused")
 def test_a_filter_refuses_all_mail(community, luz):
     configure(luz, "header_checks=static:{REJECT broken rule}")
     assert all(reply[0] == "5" and "broken rule" in reply for reply in offer_messages(community, 4))
-    finding = check(community, "luz", WARNING, "mta_refuses_messages")
+    finding = check(community, "luz", WARNING, "mta_rejects_messages/refused")
     assert luz.sh(finding["remedy"].partition("    ")[0]).count("broken rule") == 4
 
 
@@ -126,30 +150,30 @@ def move_to_a_small_disk(machine, server, size, *directories):
     machine.sh(f"systemctl start {units}")
 
 
-@pytest.mark.remedy("mta_defers", "disk_full", "doctor:disk_full")
+@pytest.mark.remedy("mta_defers", "disk_full")
 def test_var_is_full(community, luz):
-    move_to_a_small_disk(luz, "postfix", "40m", "/var/spool", "/var/lib/meshd", "/var/lib/meshd-ingress")
+    move_to_a_small_disk(luz, "postfix", "200m", "/var/spool", "/var/lib/meshd", "/var/lib/meshd-ingress")
     community.wait_until_mail_arrives("luz")
     luz.sh("cat /dev/zero >/var/small/large", check=False)
     finding = check(community, "luz", CRITICAL, "mta_defers")
     assert finding["reason"] == "452 4.3.1 Insufficient system storage"
-    assert "is full" in luz.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")
+    assert finding["explained_by"] == "disk_full"
 
     # Postfix has space again, and the ingress has none.
     luz.sh("systemctl stop postfix; umount -l /var/spool; systemctl start postfix")
     luz.sh("cat /dev/zero >>/var/small/large", check=False)
     finding = check(community, "luz", CRITICAL, "disk_full")
-    assert "is full" in luz.sh(f"{finding['remedy']}; [ $? = {CRITICAL} ]")
+    assert "du -axh" in finding["remedy"]
     luz.sh("rm /var/small/large")
 
 
-@pytest.mark.remedy("relay_mta_defers")
+@pytest.mark.remedy("relay_mta_down/defers")
 def test_the_disk_of_a_relay_is_full(community):
     rosa = community["rosa"]
     move_to_a_small_disk(rosa, RELAY, "400m", "/var/spool")
     rosa.sh("mount -o remount,size=8m /var/small")
-    finding = check(community, "rosa", CRITICAL, "relay_mta_defers")
-    assert "is full" in rosa.sh(f"{finding['remedy'].splitlines()[0]}; [ $? = {CRITICAL} ]")
+    finding = check(community, "rosa", CRITICAL, "relay_mta_down/defers")
+    assert finding["explained_by"] == "disk_full"
     rosa.sh("mount -o remount,size=400m /var/small")
     assert community.query("rosa", "check")["state"] != "failing"
 

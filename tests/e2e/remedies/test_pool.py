@@ -13,35 +13,19 @@ pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 NSD_CONF = "/etc/nsd/nsd.conf.d/meshd.conf"
 
 
-@pytest.mark.remedy("doctor:parent_zone_down")
-def test_the_name_servers_of_the_parent_zone_are_down(community, operator):
-    restore = community.break_delegation(POOL_PARENT)
-    operator.by_hand("doctor:parent_zone_down", lambda _: restore())
-    operator.repair("luz")
-
-
-@pytest.mark.remedy("pool_not_configured")
-def test_the_pool_is_not_configured(community, operator):
-    community.configure("luz", "pool", None)
-    operator.by_hand(
-        "pool_not_configured", lambda finding: community.type("luz", finding.command.replace("NAME", POOL))
-    )
-    operator.repair("luz")
-
-
 @pytest.mark.remedy("pool_not_delegated")
 def test_the_delegation_is_lost(community, operator):
     community.set_zone(POOL_PARENT, "")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("pool_publisher_down", "doctor:name_server_down")
+@pytest.mark.remedy("pool_down")
 def test_the_name_server_has_stopped(community, operator):
     community["ana"].sh("systemctl stop nsd")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("pool_no_answer", "doctor:name_server_down")
+@pytest.mark.remedy("pool_down")
 def test_the_name_server_stopped_before_meshd_started(community, operator):
     community["ana"].sh("systemctl stop nsd")
     community["luz"].sh(f"systemctl restart meshd@{NET}")
@@ -54,7 +38,7 @@ def test_the_name_server_has_lost_its_configuration(community, operator):
     operator.repair("ana")
 
 
-@pytest.mark.remedy("pool_name_missing")
+@pytest.mark.remedy("ns_misleads/no_address")
 def test_the_name_server_has_a_zone_made_by_hand(community, operator):
     """Its serial is a date, as is common, and so higher than meshd's, which is the time in seconds."""
     ana = community["ana"]
@@ -70,19 +54,19 @@ def test_the_pool_has_one_name_server(operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("own_ns_not_delegated")
+@pytest.mark.remedy("own_ns_not_set_up")
 def test_the_delegation_has_lost_one_publisher(community, operator):
     community.set_zone(POOL_PARENT, re.sub(".*rosa-.*", "", community.zones[POOL_PARENT]))
     operator.repair("rosa")
 
 
-@pytest.mark.remedy("ns_down")
+@pytest.mark.remedy("ns_faulty/down")
 def test_one_of_two_name_servers_has_stopped(community, operator):
     community["rosa"].sh("systemctl stop nsd")
     operator.repair("luz")
 
 
-@pytest.mark.remedy("zone_transfer_pending", "doctor:setup_missing")
+@pytest.mark.remedy("own_ns_not_set_up/no_transfer")
 def test_a_name_server_no_longer_transfers_the_zone(community, operator):
     rosa = community["rosa"]
     rosa.write("/etc/nsd/old", dump_pool(rosa))
@@ -91,11 +75,12 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
     operator.repair("rosa")
 
 
-@pytest.mark.remedy("ns_abandoned", "friend_left")
+@pytest.mark.remedy("ns_faulty/abandoned", "friend_left")
 def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
     community.type("luz", "meshctl check")
     community.type("rosa", "meshctl config set publish no")  # until then she stays a relay
     leave(community, "rosa")
     community.type("rosa", f"systemctl stop nsd meshd@{NET}")
-    operator.by_hand("ns_abandoned", lambda finding: delete_record(community, finding))
+    operator.gone.add("rosa")
+    operator.by_hand("ns_faulty/abandoned", lambda finding: delete_record(community, finding))
     operator.repair("luz")

@@ -88,10 +88,10 @@ def test_the_disk_is_full(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("messages_refused")
+@pytest.mark.remedy("mta_defers/reported")
 def test_a_filter_at_the_home_defers_messages(community, operator):
     queue_behind_filter(community, 1, "ana")
-    operator.by_hand("messages_refused", lambda _: set_content_filter(community, None))
+    operator.by_hand("mta_defers/reported", lambda _: set_content_filter(community, None))
     operator.repair("luz")
 
 
@@ -109,10 +109,10 @@ def test_a_relay_raises_a_friends_quota(community, operator, default_quota_after
     operator.repair("ana")
 
 
-@pytest.mark.remedy("own_quota_used_up")
+@pytest.mark.remedy("quota_used_up")
 def test_the_own_quota_is_used_up_at_one_relay(community, operator, default_quota_afterwards):
     use_up_quota(community, "ana")
-    operator.by_hand("own_quota_used_up", lambda finding: find_and_remove_filter(community, finding))
+    operator.by_hand("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
     operator.repair("luz")
 
 

@@ -1,16 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One of luz's two relays accepts mail that never arrives; and canaries cannot be sent, or do not tell."""
+"""One of luz's two relays accepts mail that never arrives, which canaries do not always show."""
 
 import pytest
 
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
+from tests.e2e.scenario import LUZ
+from tests.support import smtp
+from tests.support.community import RELAY
+from tests.support.sandbox import wait_until
 from tests.support.world import RESOLVER
 
 pytestmark = [pytest.mark.sandbox(seconds=320), pytest.mark.ordered]
 
 
-@pytest.mark.remedy("relay_withdrawn", "canaries_fail_here")
+@pytest.mark.remedy("relay_withdrawn")
 def test_a_relay_discards_all_after_the_probe(community, operator):
     edit_relay(community, "smtpd_data_restrictions = check_client_access static:DISCARD")
     expect_withdrawal(community, operator, "accepted", "250")
@@ -44,7 +48,7 @@ def shut_port_25(machine):
     machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
 
 
-def test_friends_send_the_canaries_of_a_member_whose_port_25_is_shut(community):
+def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(community):
     shut_port_25(community["luz"])
     community.type("luz", "meshctl check")
     community.befriend("luz", "rosa")
@@ -53,26 +57,21 @@ def test_friends_send_the_canaries_of_a_member_whose_port_25_is_shut(community):
 
 
 @pytest.mark.remedy("relay_fails")
-def test_a_relay_says_550_and_one_witness_is_too_few_to_withdraw_it(community, operator):
+def test_both_relays_say_550_and_so_both_stay(community, operator):
     def remove_rosa(finding):
-        assert "550 5.7.1" in finding.text and "ana sent to rosa" in finding.text
-        assert community.status("luz")["state"] == "failing" and relay_path(community, "rosa")["in_dns"]
-        part(community, finding.extract(r"^If .* type: (.*)"))
+        assert "550 5.7.1" in finding.text
+        assert not any(relay_path(community, relay)["is_left_out"] for relay in ("ana", "rosa"))
+        community["ana"].sh(f"systemctl restart {RELAY}")
+        part(community, "meshctl friend remove rosa")
         community["luz"].run("nft", "delete table ip shut")
         community.wait_for_relays("luz", ["ana"], RESOLVER)
 
-    edit_relay(community, "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}")
+    for relay in ("ana", "rosa"):
+        edit_relay(community, "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}", relay)
+        connection = {"to": community[relay].public, "machine": community.external}
+        wait_until(f"{relay} has reloaded", lambda: smtp.rcpt(f"marta@{LUZ}", **connection)[0] == "5")
+    community["luz"].sh("meshctl check", check=False)
+    for relay in ("ana", "rosa"):
+        wait_for_state(community, relay, "broken")
     operator.by_hand("relay_fails", remove_rosa)
-    operator.repair("luz")
-
-
-@pytest.mark.remedy("canary_unsent")
-def test_nobody_can_send_a_canary(community, operator):
-    def open_port_25(_):
-        path = relay_path(community, "ana")
-        assert (path["in_dns"], path["state"]) == (True, "untested"), path
-        community["luz"].run("nft", "delete table ip shut")
-
-    shut_port_25(community["luz"])
-    operator.by_hand("canary_unsent", open_port_25)
     operator.repair("luz")

@@ -26,6 +26,8 @@ def test_the_relay_has_the_public_address_of_another_mta(community, operator):
         )
         community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
+    refuse = "postconf -e smtpd_relay_restrictions=permit_mynetworks,reject_unauth_destination"
+    community.external.sh(f"{refuse}; systemctl restart postfix")  # a 4xx would count as silence
     community.configure("rosa", "public_address", EXTERNAL)
     operator.by_hand("relay_wrong_host", correct_address)
     operator.repair("luz")

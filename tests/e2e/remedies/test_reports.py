@@ -115,6 +115,18 @@ def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(commu
     assert "Nothing is missing" in rosa.sh("meshctl setup relay --dry-run")
 
 
+@pytest.mark.remedy("alert_not_sent")
+def test_a_new_alert_address_is_tested_and_a_failure_shows_in_status(community):
+    def warnings():
+        return [each["code"] for each in community.status("rosa")["warnings"]]
+
+    community.type("rosa", "meshctl config set alert_to nobody@nowhere.example")
+    community.wait_for_finding("rosa", "alert_not_sent")
+    community.type("rosa", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    wait_until("the test arrives", lambda: mail_with(community, r"^\[TEST\] Alerts reach you here$"), SECONDS)
+    wait_until("the warning ends", lambda: "alert_not_sent" not in warnings(), SECONDS, interval=1)
+
+
 def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(community):
     """rosa's relay is down, so the mail goes straight to the MX. The command fails at its first call."""
     rosa = community["rosa"]
@@ -124,7 +136,9 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     community.wait_for_finding("rosa", "relay_mta_down")
     clock.skip(11)  # only once: a further skip could time out the job after it has sent the alert
     (alert,) = wait_until(
-        "the alert arrives", lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down"), SECONDS
+        "the alert arrives",
+        lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down[^]]*\] YOUR RELAY DOESN'T"),
+        SECONDS,
     )
     assert alert["Date"].datetime and alert["Message-ID"] and "meshctl doctor" in alert.get_content()
     community.wait_for_output("rosa", "meshctl log", 'alert raised reason="relay_mta_down"')

@@ -34,7 +34,7 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("pool_foreign_address")
+@pytest.mark.remedy("ns_misleads")
 def test_a_secondary_gives_a_foreign_address(community, operator):
     secondary, mx = community.external, community.mx("luz")
     address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
@@ -42,5 +42,5 @@ def test_a_secondary_gives_a_foreign_address(community, operator):
     secondary.write("/etc/nsd/forged", zone)
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
-    operator.by_hand("pool_foreign_address", lambda finding: delete_record(community, finding))
+    operator.by_hand("ns_misleads", lambda finding: delete_record(community, finding))
     operator.repair("luz")

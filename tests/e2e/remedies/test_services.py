@@ -16,7 +16,7 @@ from tests.support.world import NET
 pytestmark = pytest.mark.sandbox(seconds=380)
 
 
-@pytest.mark.remedy("mta_down", "doctor:mta_down")
+@pytest.mark.remedy("mta_down")
 def test_the_mta_has_stopped(community, operator):
     community["luz"].sh("systemctl stop postfix")
     operator.repair("luz")
@@ -62,26 +62,26 @@ def test_the_relay_is_draining(community, operator):
     operator.repair("ana")
 
 
-@pytest.mark.remedy("relay_cannot_deliver", "doctor:firewall_nftables")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_one_relay(community, operator):
     raise_firewall(community["luz"], "tcp dport 10655", f"ip saddr {community['ana'].vpn}")
     operator.repair("luz")
     community["luz"].sh("nft flush ruleset")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:firewall_nftables")
+@pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_the_ingress_port(community, operator):
     raise_firewall(community["luz"], "tcp dport { 25, 10655 }")
     operator.repair("luz")
     community["luz"].sh("nft flush ruleset")
 
 
-@pytest.mark.remedy("home_unreachable", "doctor:home_port_blocked")
+@pytest.mark.remedy("home_unreachable")
 def test_a_firewall_redirects_the_ingress_port_to_the_mta(community, operator):
     luz = community["luz"]
     luz.run("nft", "add table ip nat; add chain ip nat in { type nat hook prerouting priority -100; }")
     luz.run("nft", "add rule ip nat in tcp dport 2525 redirect to 25")
-    operator.by_hand("doctor:home_port_blocked", lambda _: luz.sh("nft flush ruleset"))
+    operator.by_hand("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 
 
@@ -103,7 +103,7 @@ def test_meshd_cannot_read_a_file(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("port25_unreachable", "doctor:firewall_nftables")
+@pytest.mark.remedy("port25_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_port_25_of_a_relay(community, operator):
     """It is reported once rosa has been a relay for five minutes, so this test comes last."""
     raise_firewall(community["rosa"], f"iifname {NET}")

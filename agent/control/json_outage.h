@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The parts of `status` that say what the relays do for us in an outage (doc/control-protocol.md). Each
+ * function returns a new reference.
+ */
+#pragma once
+
+#include <jansson.h>
+
+#include "proto/core.h"
+
+/* Sums up our mail in the relays' queues. Those of friends are their own reports. */
+json_t *json_waiting_mail(const struct core *core);
+
+/* Sums up the mail that our ingress has lately got from their queues (proto/ingress/kept_mail.h). */
+json_t *json_kept_mail(const struct core *core);

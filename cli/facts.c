@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/facts.h"
+
+#include <stdlib.h>
+
+#include "cli/render/text.h"
+#include "cli/script.h"
+#include "proto/health/finding.h"
+#include "proto/util/assert.h"
+
+/* Adds the fields that meshd gives its own findings. */
+static void classify(json_t *fact)
+{
+	enum severity severity = finding_type(finding_code_named(field_text(fact, "code")))->severity;
+
+	json_object_set_new(fact, "needs_action", json_boolean(severity >= SEVERITY_ACTION));
+	json_object_set_new(fact, "age_s", json_integer(0));
+}
+
+json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_depth depth, bool may_fail_aloud)
+{
+	static const char *const depth_names[] = {
+	        [FACTS_QUICK] = "quick", [FACTS_ALL] = "all", [FACTS_OFFER_MTA_STS] = "offer-mta-sts"};
+	char *input = json_dumps(status != NULL ? status : json_null(), JSON_COMPACT | JSON_ENCODE_ANY);
+	struct config config;
+	struct config_error error;
+	json_t *facts = NULL;
+
+	MEMORY(input != NULL);
+	if (config_load(cli->paths.etc, &config, &error) == RESULT_OK)
+		facts = script_query(cli, &config, "doctor.sh", depth_names[depth], input, may_fail_aloud);
+	else if (may_fail_aloud)
+		fail_config(cli, &error);
+	for (size_t i = 0; i < json_array_size(facts); i++)
+		classify(json_array_get(facts, i));
+	config_fini(&config);
+	free(input);
+	return facts;
+}

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/alert.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/outage.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
+#include "proto/types/domain.h"
+#include "proto/types/key.h"
+#include "proto/util/alloc.h"
+
+/* --- What an alert may say --- */
+
+enum origin {
+	ORIGIN_FOREIGN,
+	ORIGIN_OURS,   /* a code, an address, a key, or what the operator has written */
+	ORIGIN_MEMBER, /* the operator's name for a member; or its own, if it has a "sponsor" */
+	ORIGIN_DOMAIN, /* one of the operator's domains, or one that another member claims */
+	ORIGIN_DNS,    /* a host name from the operator's zone, or from the pool's parent; not validated */
+};
+
+static enum origin origin_of(const char *field)
+{
+	static const struct {
+		const char *field;
+		enum origin origin;
+	} origins[] = {
+	        {"address", ORIGIN_OURS},
+	        {"code", ORIGIN_OURS},
+	        {"config_error", ORIGIN_OURS},
+	        {"detail", ORIGIN_OURS},
+	        {"domain", ORIGIN_DOMAIN},
+	        {"failure", ORIGIN_OURS},
+	        {"handle", ORIGIN_MEMBER},
+	        {"host", ORIGIN_DNS},
+	        {"key", ORIGIN_OURS},
+	        {"mta", ORIGIN_OURS},
+	        {"mx", ORIGIN_OURS},
+	        {"mx_addresses", ORIGIN_OURS},
+	        {"mx_label", ORIGIN_OURS},
+	        {"name", ORIGIN_MEMBER},
+	        {"net", ORIGIN_OURS},
+	        {"pool", ORIGIN_OURS},
+	        {"public_address", ORIGIN_OURS},
+	        {"sponsor", ORIGIN_OURS},
+	        {"state", ORIGIN_OURS},
+	        {"vpn", ORIGIN_OURS},
+	        {"vpn_address", ORIGIN_OURS},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(origins); i++) {
+		if (strcmp(origins[i].field, field) == 0)
+			return origins[i].origin;
+	}
+	return ORIGIN_FOREIGN;
+}
+
+static const json_t *find_own_domain(const json_t *status, const char *name)
+{
+	const json_t *domains = json_object_get(status, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		if (field_equals(json_array_get(domains, i), "domain", name))
+			return json_array_get(domains, i);
+	}
+	return NULL;
+}
+
+/* Returns a new string that may stand for the string `field` of `object`, or NULL. */
+static json_t *safe_text(const json_t *status, const json_t *object, const char *field)
+{
+	const char *text = field_text(object, field);
+
+	switch (origin_of(field)) {
+	case ORIGIN_OURS:
+		return json_string(text);
+	case ORIGIN_MEMBER:
+		if (json_object_get(object, "sponsor") == NULL)
+			return json_string(text);
+		return json_sprintf("%.*s", KEY_POOL_LENGTH, field_text(object, "key"));
+	case ORIGIN_DOMAIN:
+		return json_string(find_own_domain(status, text) != NULL ? text : "?");
+	case ORIGIN_DNS:
+		return json_string(domain_check(text, strlen(text)) == RESULT_OK ? text : "?");
+	case ORIGIN_FOREIGN:
+		break;
+	}
+	return NULL;
+}
+
+/* Returns a copy of `value`, a part of `status`, without other parties' text; NULL if it is only a string. */
+static json_t *safe_copy(const json_t *status, json_t *value)
+{
+	json_t *copy, *part;
+	const char *field;
+
+	if (json_is_array(value)) {
+		copy = json_array();
+		for (size_t i = 0; i < json_array_size(value); i++)
+			json_array_append_new(copy, safe_copy(status, json_array_get(value, i)));
+		return copy;
+	}
+	if (!json_is_object(value))
+		return json_is_string(value) ? NULL : json_incref(value);
+	copy = json_object();
+	json_object_foreach(value, field, part) {
+		if (json_is_string(part))
+			json_object_set_new(copy, field, safe_text(status, value, field));
+		else if (origin_of(field) == ORIGIN_OURS)
+			json_object_set(copy, field, part);
+		else
+			json_object_set_new(copy, field, safe_copy(status, part));
+	}
+	return copy;
+}
+
+/* --- What it is about --- */
+
+static bool has_code(const json_t *findings, const char *code)
+{
+	for (size_t i = 0; i < json_array_size(findings); i++) {
+		if (field_equals(json_array_get(findings, i), "code", code))
+			return true;
+	}
+	return false;
+}
+
+/* Returns a new array of the subjects' findings: first the diagnoses, one of each code, then the warnings. */
+static json_t *findings_of(const json_t *view, unsigned count, char *const *subjects)
+{
+	const json_t *warnings = json_object_get(view, "warnings");
+	json_t *findings = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		json_t *diagnosis = field_object(find_own_domain(view, subjects[i]), "diagnosis");
+
+		if (diagnosis != NULL && !has_code(findings, field_text(diagnosis, "code")))
+			json_array_append(findings, diagnosis);
+	}
+	for (size_t k = 0; k < json_array_size(warnings); k++) {
+		for (unsigned i = 0; i < count; i++) {
+			if (field_equals(json_array_get(warnings, k), "code", subjects[i]))
+				json_array_append(findings, json_array_get(warnings, k));
+		}
+	}
+	return findings;
+}
+
+json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *const *subjects)
+{
+	json_t *view = json_is_object(status) ? safe_copy(status, status) : json_object();
+
+	json_object_set_new(view, "kind", json_string(kind));
+	json_object_set_new(view, "findings", findings_of(view, count, subjects));
+	return view;
+}
+
+/* --- The text --- */
+
+/* Prints the headline of `finding`; if it has none, its first sentence. */
+static void print_subject(FILE *out, const json_t *view, const json_t *finding)
+{
+	struct finding_text text = finding_text_new(view, finding);
+	const char *end = strstr(text.text, ". ");
+
+	if (text.headline[0] != '\0')
+		fprintf(out, "%s\n", text.headline);
+	else
+		fprintf(out, "%.*s\n", end != NULL ? (int)(end + 1 - text.text) : (int)strlen(text.text),
+		        text.text);
+	finding_text_free(&text);
+}
+
+static void print_findings(FILE *out, const json_t *view)
+{
+	const json_t *findings = json_object_get(view, "findings");
+
+	if (json_array_size(findings) == 0) /* they have just ended */
+		fprintf(out, "%s\n", _("THIS SERVER NEEDS YOU"));
+	else
+		print_subject(out, view, json_array_get(findings, 0));
+	for (size_t i = 0; i < json_array_size(findings); i++) {
+		fputc('\n', out);
+		finding_print(out, view, json_array_get(findings, i), 0, 2);
+	}
+}
+
+static void print_recovery(FILE *out, const json_t *view)
+{
+	json_t *headline = status_headline_new(view);
+
+	fprintf(out, "%s\n\n", _("The problem is over"));
+	fprintf(out, _("The state now: %s\n"), json_is_string(headline) ? json_string_value(headline) : "");
+	json_decref(headline);
+}
+
+static void print_test(FILE *out)
+{
+	fprintf(out, "%s\n\n", _("Alerts reach you here"));
+	print_wrapped(out, 0,
+	        _("This is only a test. It comes when you change alert_to or alert_command, and after an "
+	          "alert could not be sent."));
+}
+
+void render_alert(FILE *out, const json_t *view)
+{
+	if (field_equals(view, "kind", "resolved"))
+		print_recovery(out, view);
+	else if (field_equals(view, "kind", "test"))
+		print_test(out);
+	else
+		print_findings(out, view);
+	fputc('\n', out);
+	if (print_outage(out, view))
+		fputc('\n', out);
+	print_wrapped_with(out, 0,
+	        _("This is from the server %s. An alert never quotes other servers. For their replies, type "
+	          "there: meshctl status"),
+	        field_text(view, "name"));
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/outage.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/text.h"
+
+/* A string returned by value. */
+struct name_list {
+	char text[320];
+};
+
+/* Returns "ana, paz and rosa" for the "relays" of `mail`. */
+static struct name_list relay_names(const json_t *mail)
+{
+	const json_t *relays = json_object_get(mail, "relays");
+	size_t count = json_array_size(relays);
+	struct name_list names = {""};
+
+	for (size_t i = 0; i < count; i++) {
+		const json_t *relay = json_array_get(relays, i);
+		bool has_our_name = field_flag(relay, "is_friend") || field_flag(relay, "is_self");
+		const char *separator = i + 1 < count ? ", " : _(" and ");
+		size_t length = strlen(names.text);
+
+		snprintf(names.text + length, sizeof names.text - length, "%s%s", i > 0 ? separator : "",
+		        has_our_name ? field_text(relay, "name") : _("a former friend"));
+	}
+	return names;
+}
+
+struct outage_sentence waiting_sentence(const json_t *view)
+{
+	const json_t *waiting = field_object(view, "waiting");
+	long long count = field_integer(waiting, "messages");
+	struct outage_sentence sentence = {""};
+
+	if (count > 0)
+		snprintf(sentence.text, sizeof sentence.text,
+		        ngettext("%lld message waits at %s.", "%lld messages wait at %s.",
+		                (unsigned long)count),
+		        count, relay_names(waiting).text);
+	return sentence;
+}
+
+struct outage_sentence kept_sentence(const json_t *view)
+{
+	const json_t *kept = field_object(view, "kept");
+	long long count = field_integer(kept, "messages");
+	struct outage_sentence sentence = {""};
+
+	if (count > 0)
+		snprintf(sentence.text, sizeof sentence.text,
+		        ngettext("%s kept %lld message for you. It came %s.",
+		                "%s kept %lld messages for you. The last came %s.", (unsigned long)count),
+		        relay_names(kept).text, count, ago_label(field_integer(kept, "age_s")).text);
+	return sentence;
+}
+
+bool print_outage(FILE *out, const json_t *view)
+{
+	const struct outage_sentence waiting = waiting_sentence(view), kept = kept_sentence(view);
+
+	if (waiting.text[0] != '\0')
+		print_wrapped(out, 0, waiting.text);
+	if (kept.text[0] != '\0')
+		print_wrapped(out, 0, kept.text);
+	return waiting.text[0] != '\0' || kept.text[0] != '\0';
+}

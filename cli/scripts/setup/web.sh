@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+#
+# Starts the status page, now and at every boot. So nobody has to know the name of its unit, which has the
+# net's in it.
+set -eu
+export LC_ALL=C
+part=web
+web_unit=meshd-web@$net
+
+if ! systemctl is-active --quiet "$web_unit" &&
+	plan_change "The status page and the metrics, at http://127.0.0.1:10656/"; then
+	has_line "$journal_dir/$part" "unit$tab$web_unit" || journal unit "$web_unit"
+	systemctl enable --now "$web_unit"
+fi
+finish

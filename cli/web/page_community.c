@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/page_community.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/relay_lines.h"
+#include "cli/render/text.h"
+#include "cli/web/html.h"
+#include "cli/web/tone.h"
+
+/* --- Friends --- */
+
+static bool has_member(const json_t *members, const json_t *member)
+{
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (field_equals(json_array_get(members, i), "key", field_text(member, "key")))
+			return true;
+	}
+	return false;
+}
+
+/* Returns how many of our messages `friend` reports in its queue. */
+static double waiting_at(const json_t *queue, const json_t *friend)
+{
+	double messages = 0;
+
+	for (size_t i = 0; i < json_array_size(queue); i++) {
+		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
+
+		if (relay != NULL && field_equals(relay, "key", field_text(friend, "key")))
+			messages += (double)field_integer(entry, "count");
+	}
+	return messages;
+}
+
+static void write_connection(FILE *out, const json_t *friend)
+{
+	bool is_connected = field_flag(friend, "connected");
+
+	html(out, "<td><span class='state %s'>%s</span>", is_connected ? TONE_GOOD : TONE_BAD,
+	        is_connected ? _("connected") : _("not connected"));
+	if (!is_connected && json_object_get(friend, "heard_age_s") != NULL) {
+		html(out, "<small>");
+		html_text(out, _(", seen %s"), ago_label(field_integer(friend, "heard_age_s")).text);
+		html(out, "</small>");
+	}
+	html(out, "</td>");
+}
+
+/* On a narrow screen the table has no head, and each cell shows its `data-label` instead. */
+static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
+{
+	const json_t *status = json_object_get(answers, "status");
+
+	html(out, "<tr><td><b>%s</b></td>", member_label(friend).text);
+	write_connection(out, friend);
+	html(out, "<td data-label='%s'>%s</td>", _("Relays for you"),
+	        has_member(json_object_get(status, "relay_paths"), friend) ? _("yes") : _("no"));
+	html(out, "<td data-label='%s'>%s</td>", _("You relay for it"),
+	        has_member(json_object_get(status, "serves"), friend) ? _("yes") : _("no"));
+	html(out, "<td class='number' data-label='%s'>%.0f</td></tr>\n", _("Your mail waiting there"),
+	        waiting_at(json_object_get(answers, "queue"), friend));
+}
+
+/* Names those against whom several relays are no protection (SPEC 16.1). */
+static void write_trusted(FILE *out, const json_t *status)
+{
+	const json_t *publishers = json_object_get(status, "publishers");
+	const json_t *only_link = field_object(status, "only_link");
+
+	if (json_array_size(json_object_get(status, "relay_paths")) == 0 || json_array_size(publishers) == 0)
+		return;
+	html(out, "<div class='note' id='trusted'>%s<ul><li>",
+	        _("You have to trust these. Each could take or stop all your mail:"));
+	html_text(out, _("  the registrars of your domains and of %s\n"), field_text(status, "pool"));
+	html(out, "</li><li>%s", _("  the publishers: "));
+	for (size_t i = 0; i < json_array_size(publishers); i++)
+		html(out, "%s%s", i > 0 ? ", " : "", member_label(json_array_get(publishers, i)).text);
+	if (only_link != NULL) {
+		html(out, "</li><li>");
+		html_text(out, _("  %s, your only link to the publishers\n"), member_label(only_link).text);
+	}
+	html(out, "</li></ul></div>\n");
+}
+
+void page_write_friends(FILE *out, const json_t *answers)
+{
+	const json_t *members = json_object_get(answers, "members");
+	unsigned count = 0;
+
+	html(out, "<section id='friends'><h2>%s</h2>\n<div class='wide'><table>\n", _("Your friends"));
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (!field_flag(member, "is_friend") || field_flag(member, "is_self"))
+			continue;
+		if (count++ == 0)
+			html(out,
+			        "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th><th "
+			        "class='number'>%s</th></tr>\n",
+			        _("Friend"), _("Connection"), _("Relays for you"), _("You relay for it"),
+			        _("Your mail waiting there"));
+		write_friend(out, answers, member);
+	}
+	html(out, "</table></div>\n");
+	if (count == 0)
+		html(out, "<small>%s</small>", _("None yet. To add one, type: meshctl friend add"));
+	write_trusted(out, json_object_get(answers, "status"));
+	html(out, "</section>\n");
+}
+
+/* --- DNS --- */
+
+/* Returns the state of the stage "mx" of `domain`, or "". */
+static const char *mx_state(const json_t *domain)
+{
+	const json_t *stages = json_object_get(domain, "stages");
+
+	for (size_t i = 0; i < json_array_size(stages); i++) {
+		if (field_equals(json_array_get(stages, i), "stage", "mx"))
+			return field_text(json_array_get(stages, i), "state");
+	}
+	return "";
+}
+
+/*
+ * Writes the MX that a domain has, and what to change. A record to set comes only from the diagnosis, since
+ * meshd withholds that while the change would cost mail or protection.
+ */
+static void write_records(FILE *out, const json_t *status, const json_t *domain)
+{
+	const json_t *record = field_object(domain, "mx_record"),
+	             *diagnosis = field_object(domain, "diagnosis");
+	const char *name = field_text(domain, "domain"), *tone = tone_of_evidence(mx_state(domain));
+
+	html(out, "<div class='records'><b>%s</b><span class='state %s'>", name, tone);
+	if (strcmp(tone, TONE_GOOD) == 0)
+		html(out, "%s</span>", _("set correctly"));
+	else
+		html(out, "%s</span>",
+		        strcmp(tone, TONE_BAD) == 0 ? _("to be changed") : evidence_word("untested"));
+	if (field_equals(diagnosis, "stage", "mx") && field_flag(diagnosis, "needs_action")) {
+		struct finding_text text = finding_text_new(status, diagnosis);
+
+		html(out, "<p>%s</p><pre>%s%s</pre>", text.text, _("To do: "), text.remedy);
+		finding_text_free(&text);
+	} else if (strcmp(tone, TONE_BAD) == 0) {
+		html(out, "<p>%s</p>", _("You change the MX in DNS last. This screen will say how."));
+	} else if (record != NULL) {
+		html(out, "<pre>%s. MX %lld %s.</pre>", name, field_integer(record, "preference"),
+		        field_text(record, "host"));
+	}
+	html(out, "</div>\n");
+}
+
+static void write_listings(FILE *out, const json_t *status)
+{
+	const json_t *entries = json_object_get(status, "listings");
+
+	html(out, "<div class='note' id='listings'>");
+	html_text(out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
+	for (size_t i = 0; i < json_array_size(entries); i++) {
+		const json_t *entry = json_array_get(entries, i), *member = field_object(entry, "member");
+		const json_t *previous =
+		        i > 0 ? field_object(json_array_get(entries, i - 1), "member") : NULL;
+
+		if (!json_equal(member, previous)) {
+			html(out, "<p>");
+			html_text(out, _("In your copy of the zone, under the name of %s:\n"),
+			        member_label(member).text);
+			html(out, "</p>");
+		}
+		html(out, "<ul><li><b>%s</b> %s</li></ul>\n", member_label(field_object(entry, "relay")).text,
+		        listing_text(field_text(entry, "listing")));
+	}
+	html(out, "</div>\n");
+}
+
+void page_write_dns(FILE *out, const json_t *status)
+{
+	const json_t *domains = json_object_get(status, "domains");
+	bool is_publishing = field_flag(status, "is_publishing");
+
+	if (json_array_size(domains) == 0 && !is_publishing)
+		return;
+	html(out, "<section id='dns'><h2>%s</h2>\n", _("Your DNS records"));
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		write_records(out, status, json_array_get(domains, i));
+	if (is_publishing)
+		write_listings(out, status);
+	html(out, "</section>\n");
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The page tells the story, and `meshctl log` has the details. So only events that change something for the
+ * operator have a sentence. Any other is left out, unless it is an error: that is shown as the log has it.
+ */
+#include "cli/web/page_events.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/failure_text.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/text.h"
+#include "cli/web/html.h"
+#include "cli/web/tone.h"
+#include "proto/util/alloc.h"
+
+enum { EVENTS_SHOWN = 10 };
+
+/* A placeholder is a field of the event. */
+static const struct wording {
+	const char *event;
+	const char *tone;
+	const char *text;
+	bool shows_cause; /* it is the code of a finding, for which one can search */
+} wordings[] = {
+        {"started", TONE_PLAIN, N_("meshd started."), false},
+        {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
+        {"configuration_reloaded", TONE_PLAIN, N_("The configuration changed."), false},
+        {"configuration_rejected", TONE_BAD, N_("The configuration has an error. The last good one stays."),
+                false},
+        {"vpn_address_missing", TONE_BAD, N_("The VPN went down."), false},
+        {"vpn_address_back", TONE_GOOD, N_("The VPN is back."), false},
+        {"new_public_address", TONE_PLAIN, N_("Your public address is now {address}."), false},
+
+        {"peer_up", TONE_GOOD, N_("Connected to {member}."), false},
+        {"peer_down", TONE_UNSURE, N_("The connection to {member} ended."), false},
+
+        {"health_ok", TONE_GOOD, N_("Mail for {domain} arrives."), false},
+        {"health_failed", TONE_UNSURE, N_("A check of {domain} found a problem."), true},
+        {"warning_raised", TONE_UNSURE, N_("A warning appeared."), true},
+        {"warning_cleared", TONE_GOOD, N_("A warning ended."), true},
+        {"mx_changed", TONE_PLAIN, N_("The MX of {domain} changed."), false},
+        {"canaries_arrive_through_relay", TONE_GOOD, N_("Test messages arrive through {member}."), false},
+        {"canaries_fail_at_relay", TONE_BAD, N_("Test messages through {member} fail."), false},
+        {"alert_raised", TONE_UNSURE, N_("You were sent an alert."), false},
+        {"alert_cleared", TONE_GOOD, N_("You were told that the problem is over."), false},
+        {"alert_not_sent", TONE_BAD, N_("An alert could not be sent."), false},
+
+        {"mta_up", TONE_GOOD, N_("Your relay works."), false},
+        {"mta_down", TONE_BAD, N_("Your relay is down."), false},
+        {"route_added", TONE_PLAIN, N_("You now relay for {domain}."), false},
+        {"route_held", TONE_UNSURE, N_("Mail for {domain} is on hold here."), false},
+        {"route_resumed", TONE_GOOD, N_("You relay for {domain} again."), false},
+        {"route_expired", TONE_PLAIN, N_("You no longer relay for {domain}."), false},
+        {"home_down", TONE_UNSURE, N_("The server of {member} is away. You keep its mail."), false},
+        {"home_up", TONE_GOOD, N_("The server of {member} takes mail."), false},
+        {"queue_flushed", TONE_GOOD, N_("The mail that you kept for {member} is on its way."), false},
+        {"queue_quota_used_up", TONE_BAD, N_("The queue quota of {member} is used up."), false},
+        {"absence_notice_mailed", TONE_PLAIN, N_("{member} was told by mail that its server is away."),
+                false},
+};
+
+/* Returns NULL if the event has no sentence, or is about a member for whom the operator has no name. */
+static const struct wording *wording_of(const json_t *event)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(wordings); i++) {
+		if (!field_equals(event, "event", wordings[i].event))
+			continue;
+		if (strstr(wordings[i].text, "{member}") != NULL && field_equals(event, "member", ""))
+			return NULL;
+		return &wordings[i];
+	}
+	return NULL;
+}
+
+static void write_sentence(FILE *out, const json_t *event, const struct wording *wording)
+{
+	char *text = fill_template(wording->text, event);
+
+	html(out, "<p class='%s' title='%s'>%s", wording->tone, field_text(event, "line"), text);
+	if (wording->shows_cause)
+		html(out, " <code>%s %s</code>", field_text(event, "cause"), field_text(event, "member"));
+	if (field_equals(event, "priority", "error") || field_equals(event, "priority", "warning"))
+		html_quotation(out, reason_label(event).text);
+	html(out, "</p>");
+	free(text);
+}
+
+void page_write_events(FILE *out, const json_t *log)
+{
+	unsigned shown = 0;
+
+	html(out, "<section id='events'><h2>%s</h2>\n<ol class='events'>\n", _("Recent events"));
+	for (size_t i = json_array_size(log); i > 0 && shown < EVENTS_SHOWN; i--) {
+		const json_t *event = json_array_get(log, i - 1);
+		const struct wording *wording = wording_of(event);
+
+		if (wording == NULL && !field_equals(event, "priority", "error"))
+			continue;
+		html(out, "<li><time>%s</time>", time_label(field_integer(event, "time"), true).text);
+		if (wording != NULL)
+			write_sentence(out, event, wording);
+		else
+			html(out, "<p class='%s' lang='en'><code>%s</code></p>", TONE_BAD,
+			        field_text(event, "line"));
+		html(out, "</li>\n");
+		shown++;
+	}
+	html(out, "</ol><small>%s</small></section>\n", _("To see all, type: meshctl log"));
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Relay list: collects the evidence on each relay that our card selects, and keeps what relay_decision.h
+ * makes of it, for the card and for `status` (SPEC 11.6).
+ *
+ * Log events: EVENT_RELAY_LISTED, EVENT_RELAY_UNLISTED.
+ * No I/O, clock or global state.
+ */
+#pragma once
+
+#include "proto/canary/canary_monitor.h"
+#include "proto/membership/relay_decision.h"
+#include "proto/peer/peers.h"
+
+struct listed_relay {
+	uint8_t key[KEY_SIZE];
+	struct relay_decision decision;
+};
+
+/* All zeroes is an empty list. */
+struct relay_list {
+	struct listed_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
+	unsigned count;
+	uint8_t wanted[CARD_SELECTED_MAX][KEY16_SIZE]; /* sorted: the relays that are not left out */
+	unsigned wanted_count;
+	uint64_t generation; /* changes with each decision */
+	int64_t decided_ms;  /* monotonic: the latest relay_list_run() */
+};
+
+/* Returns the decision on the relay with this key. One that is not selected does not serve. */
+struct relay_decision relay_list_get(const struct relay_list *list, const uint8_t key[KEY_SIZE]);
+
+/* Decides anew. Call it after canary_monitor_run(). */
+void relay_list_run(struct relay_list *list, struct context *ctx, const struct members *members,
+        const struct peers *peers, const struct canary_monitor *canaries);
+
+/* Returns the monotonic time (ms) at which a lost session begins to count, or NEVER_MS. */
+int64_t relay_list_deadline(const struct relay_list *list, const struct peers *peers);

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Connects tasks to the modules that fill in their requests and take their results (struct task_hooks). A
+ * task that only looks something up needs no entry: its readers call task_get().
+ */
+#include "proto/core_state.h"
+
+static bool prepare_mta(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	(void)request;
+	return settings_has_relay_mta(core->ctx.settings);
+}
+
+static bool finish_mta(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	return mta_monitor_on_result(&core->mta, &core->ctx, result);
+}
+
+static bool prepare_ingress(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	(void)request;
+	return core->ctx.settings->domain_count > 0;
+}
+
+static bool finish_ingress(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	return ingress_monitor_on_result(&core->ingress, &core->ctx, result);
+}
+
+static bool prepare_roster(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return relay_roster_prepare(&core->roster, request);
+}
+
+static bool prepare_queue(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return queue_monitor_prepare(&core->queue, request);
+}
+
+static bool finish_queue(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return queue_monitor_on_result(&core->queue, &core->ctx, seen, result);
+}
+
+static bool prepare_home_queue(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return queue_monitor_prepare(&core->own_queue, request);
+}
+
+static bool finish_home_queue(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return queue_monitor_on_result(&core->own_queue, &core->ctx, seen, result);
+}
+
+static bool prepare_flush(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return queue_flush_prepare(&core->ctx, &core->routes, &core->queue, subject.data, request);
+}
+
+static bool prepare_listing(struct core *core, struct bytes subject, struct job_request *request)
+{
+	if (subject.length != KEY_SIZE)
+		return queue_queries_prepare(
+		        &core->queries, &core->ctx, &core->routes, subject.data[0], request);
+	return queue_listings_prepare(
+	        &core->listings, &core->ctx, &core->peers, &core->routes, subject.data, request);
+}
+
+static bool finish_listing(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	if (seen->subject.length != KEY_SIZE)
+		queue_queries_on_result(&core->queries, &core->ctx, seen->subject.data[0], result);
+	else
+		queue_listings_on_result(
+		        &core->listings, &core->ctx, &core->peers, &core->routes, seen, result);
+	return true;
+}
+
+static bool prepare_route_maps(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return route_maps_prepare(&core->route_maps, &core->ctx, &core->routes, request);
+}
+
+static bool finish_route_maps(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return route_maps_on_result(&core->route_maps, &core->ctx, &core->routes, seen, result);
+}
+
+static bool prepare_recipients(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return local_recipients_prepare(&core->ctx, request);
+}
+
+static bool finish_recipients(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	local_recipients_on_result(&core->local_recipients, result);
+	return true;
+}
+
+static bool prepare_recipient_maps(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return recipient_maps_prepare(
+	        &core->recipient_maps, &core->ctx, &core->routes, &core->local_recipients.lists, request);
+}
+
+static bool finish_recipient_maps(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)result;
+	return recipient_maps_on_result(&core->recipient_maps, &core->ctx, seen);
+}
+
+static bool finish_mx(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return mx_monitor_on_result(&core->mx_monitor, &core->ctx, &core->members, seen->subject, result);
+}
+
+static bool prepare_unclaimed(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return unclaimed_domains_prepare(&core->unclaimed, request);
+}
+
+static bool finish_unclaimed(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	unclaimed_domains_on_result(&core->unclaimed, &core->ctx, &core->members, result);
+	return true;
+}
+
+static bool prepare_delegation(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return delegation_prepare(&core->ctx, request);
+}
+
+static bool finish_delegation(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	return delegation_on_result(&core->delegation, &core->ctx, result);
+}
+
+static bool prepare_host(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return public_address_prepare(&core->ctx, request);
+}
+
+static bool prepare_home(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return home_monitor_prepare(&core->home_monitor, subject, request);
+}
+
+static bool finish_home(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return home_monitor_on_result(&core->home_monitor, &core->ctx, seen->subject, result);
+}
+
+static bool prepare_quarantine_notice(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return quarantine_notice_prepare(&core->notice, &core->ctx, &core->ingress, request);
+}
+
+static bool finish_quarantine_notice(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	return quarantine_notice_on_result(&core->notice, &core->ctx, result);
+}
+
+static bool prepare_absence_notice(struct core *core, struct bytes subject, struct job_request *request)
+{
+	struct route_inputs inputs = core_route_inputs(core);
+
+	return absence_notices_prepare(
+	        &core->absences, &core->ctx, &core->routes, &inputs, subject.data, request);
+}
+
+static bool finish_absence_notice(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return absence_notices_on_result(&core->absences, &core->ctx, seen->subject.data, result);
+}
+
+static bool finish_dane(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return dane_monitor_on_result(&core->dane, subject_text(seen->subject), result);
+}
+
+static bool prepare_audit(struct core *core, struct bytes subject, struct job_request *request)
+{
+	memcpy(request->own_label, key16_text(core->ctx.key).text, sizeof request->own_label);
+	memcpy(request->zone, subject.data, subject.length);
+	return true;
+}
+
+static bool finish_audit(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	return domain_auditor_on_result(&core->auditor, &core->ctx, subject_text(seen->subject), result);
+}
+
+static bool prepare_dnssec(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return dnssec_monitor_prepare(
+	        &core->dnssec, &core->ctx, &core->delegation, subject_text(subject), request);
+}
+
+static bool finish_dnssec(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	dnssec_monitor_on_result(&core->dnssec, &core->ctx, &core->members, &core->delegation,
+	        subject_text(seen->subject), result);
+	return true;
+}
+
+static bool prepare_alert(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	return alerts_prepare(&core->alerts, &core->ctx, &core->path_checks, request);
+}
+
+static bool finish_alert(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	alerts_on_result(&core->alerts, &core->ctx, result);
+	return seen->failures == 0;
+}
+
+static bool prepare_relay(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return reachability_prepare(&core->reachability, &core->ctx, &core->members, subject, request);
+}
+
+static bool finish_relay(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	reachability_on_result(&core->reachability, &core->ctx, &core->members, seen->subject, result);
+	return true;
+}
+
+static bool prepare_canary(struct core *core, struct bytes subject, struct job_request *request)
+{
+	struct canary_inputs inputs = {&core->members, &core->mx_monitor, &core->ingress};
+
+	return canary_monitor_prepare(&core->canaries, &core->ctx, &inputs, subject.data, request);
+}
+
+static bool finish_canary(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	canary_monitor_on_result(&core->canaries, &core->ctx, seen->subject.data, result);
+	return seen->failures == 0;
+}
+
+const struct task_hooks core_task_hooks[JOBS] = {
+        [JOB_RELAY_PROBE] = {prepare_relay, finish_relay},
+        [JOB_CANARY] = {prepare_canary, finish_canary},
+        [JOB_DANE_LOOKUP] = {NULL, finish_dane},
+        [JOB_DOMAIN_AUDIT] = {prepare_audit, finish_audit},
+        [JOB_POOL_DNSSEC] = {prepare_dnssec, finish_dnssec},
+        [JOB_ALERT] = {prepare_alert, finish_alert},
+        [JOB_MTA_PROBE] = {prepare_mta, finish_mta},
+        [JOB_INGRESS_STATUS] = {prepare_ingress, finish_ingress},
+        [JOB_RELAY_ROSTER] = {prepare_roster, NULL},
+        [JOB_QUEUE] = {prepare_queue, finish_queue},
+        [JOB_HOME_QUEUE] = {prepare_home_queue, finish_home_queue},
+        [JOB_FLUSH] = {prepare_flush, NULL},
+        [JOB_LIST_MESSAGES] = {prepare_listing, finish_listing},
+        [JOB_ROUTE_MAPS] = {prepare_route_maps, finish_route_maps},
+        [JOB_RECIPIENTS] = {prepare_recipients, finish_recipients},
+        [JOB_RECIPIENT_MAPS] = {prepare_recipient_maps, finish_recipient_maps},
+        [JOB_MX_LOOKUP] = {NULL, finish_mx},
+        [JOB_MX_HERE] = {prepare_unclaimed, finish_unclaimed},
+        [JOB_DELEGATION] = {prepare_delegation, finish_delegation},
+        [JOB_HOST_LOOKUP] = {prepare_host, NULL},
+        [JOB_HOME_PROBE] = {prepare_home, finish_home},
+        [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
+        [JOB_ABSENCE_NOTICE] = {prepare_absence_notice, finish_absence_notice},
+};

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/static_mx.h"
+
+#include <stdio.h>
+
+/* What the verdict on one host reads. */
+struct comparison {
+	const struct context *ctx;
+	const struct health_inputs *inputs;
+	const struct relay_health *serving;
+	unsigned count;
+};
+
+bool static_mx_suits(const struct relay_health *relay)
+{
+	return !relay->relay->card.has_dynamic_address && !relay->relay->beacon.draining;
+}
+
+bool static_mx_wants(
+        const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
+{
+	return static_mx_suits(relay) && !relay->decision.is_left_out &&
+	       !health_has_lost_address(ctx, inputs, relay->relay);
+}
+
+bool static_mx_awaits_probe(
+        const struct health_inputs *inputs, const struct relay_health *serving, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		const struct member *relay = serving[i].relay;
+
+		if (!member_is_self(relay) && static_mx_suits(&serving[i]) &&
+		        reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_UNPROBED)
+			return true;
+	}
+	return false;
+}
+
+/* Tests whether there are addresses to print. Without any, a remedy would leave the name empty. */
+static bool can_print_addresses(const struct comparison *with)
+{
+	bool wants_any = false;
+
+	for (unsigned i = 0; i < with->count; i++)
+		wants_any |= static_mx_wants(with->ctx, with->inputs, &with->serving[i]);
+	return wants_any && !static_mx_awaits_probe(with->inputs, with->serving, with->count);
+}
+
+static const struct relay_health *relay_at(const struct comparison *with, const struct address *address)
+{
+	for (unsigned i = 0; i < with->count; i++) {
+		if (health_has_address(with->serving[i].relay, address))
+			return &with->serving[i];
+	}
+	return NULL;
+}
+
+static struct finding wrong_addresses(const char *detail, const struct relay_health *relay)
+{
+	return finding_with_detail(
+	        finding_make(FINDING_MX_ADDRESSES_WRONG, relay != NULL ? relay->relay->key : NULL, NULL),
+	        detail);
+}
+
+/* --- Diagnoses --- */
+
+static struct finding diagnose_addresses(const struct comparison *with, const struct audited_host *host)
+{
+	if (host->status == MX_HOST_STATIC_UNRESOLVED)
+		return finding_pending("mx", &host->reason);
+	if (host->address_count == 0)
+		return wrong_addresses("none", NULL);
+	for (unsigned i = 0; i < host->address_count; i++) {
+		const struct relay_health *relay = relay_at(with, &host->addresses[i]);
+		struct finding finding = wrong_addresses(relay != NULL ? "wrong_host" : NULL, relay);
+
+		finding.address = host->addresses[i];
+		if (relay == NULL || health_has_lost_address(with->ctx, with->inputs, relay->relay))
+			return finding;
+	}
+	return finding_make(FINDING_NONE, NULL, NULL);
+}
+
+/* Tests whether `host` is KEY16.ZONE.DOMAIN: what a zone file makes of KEY16.ZONE without a final dot. */
+static bool has_origin_appended(const char *host, const char *zone, const char *domain)
+{
+	char appended[2 * (DOMAIN_LENGTH_MAX + 1) + 1];
+
+	snprintf(appended, sizeof appended, ".%s.%s", zone, domain);
+	return strcmp(host + strcspn(host, "."), appended) == 0;
+}
+
+static bool lacks_final_dot(const struct settings *settings, const char *host, const char *domain)
+{
+	for (unsigned i = 0; i < settings->pool_count; i++) {
+		if (has_origin_appended(host, settings->pools[i].text, domain))
+			return true;
+	}
+	return has_origin_appended(host, domain, domain);
+}
+
+/* Tests whether `host` is more likely a mistyped KEY16.POOL than a static MX. */
+static bool is_mistyped(const struct settings *settings, const struct audited_host *host)
+{
+	return settings->pool_count > 0 && host->address_count == 0 &&
+	       !settings_claims(settings, host->name + strcspn(host->name, ".") + 1);
+}
+
+static struct finding diagnose_host(
+        const struct comparison *with, const struct mx_status *mx, const struct audited_host *host)
+{
+	const struct settings *settings = with->ctx->settings;
+	struct finding finding = diagnose_addresses(with, host);
+
+	if (finding.code == FINDING_NONE)
+		return finding;
+	if (lacks_final_dot(settings, host->name, mx->domain))
+		finding = finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, NULL, NULL),
+		        mx->record_count > 1 ? "backup_missing_dot" : "missing_dot");
+	else if (is_mistyped(settings, host))
+		finding = finding_make(FINDING_MX_WRONG_NAME, NULL, NULL);
+	else if (finding.code == FINDING_PENDING)
+		return finding;
+	else if (!can_print_addresses(with))
+		return finding_pending("relays", NULL);
+	finding.preference = host->preference;
+	finding_set_name(finding.host, host->name);
+	return finding;
+}
+
+struct finding static_mx_diagnose(const struct context *ctx, const struct health_inputs *inputs,
+        const struct mx_status *mx, const struct relay_health *serving, unsigned count)
+{
+	const struct comparison with = {ctx, inputs, serving, count};
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, mx->domain);
+	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);
+	bool is_audited = false;
+
+	for (unsigned i = 0; entry != NULL && i < entry->audit.host_count; i++) {
+		if (!audited_host_is_static(&entry->audit.hosts[i]))
+			continue;
+		is_audited = true;
+		diagnosis = finding_worse(diagnosis, diagnose_host(&with, mx, &entry->audit.hosts[i]));
+	}
+	return mx->is_static && !is_audited ? finding_pending("mx", NULL) : diagnosis;
+}
+
+/* --- Warnings --- */
+
+static struct finding find_misfit(const struct comparison *with, const struct audited_host *host)
+{
+	for (unsigned i = 0; i < with->count; i++) {
+		const struct relay_health *relay = &with->serving[i];
+		const struct address *address = &relay->relay->public[FAMILY_IPV4];
+		bool is_listed = audited_host_has(host, address);
+		struct finding finding;
+
+		if (is_listed && !static_mx_suits(relay))
+			finding = wrong_addresses(
+			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
+		else if (!is_listed && static_mx_wants(with->ctx, with->inputs, relay))
+			finding = wrong_addresses("missing", relay);
+		else
+			continue;
+		finding.address = *address;
+		return finding;
+	}
+	return finding_make(FINDING_NONE, NULL, NULL);
+}
+
+void static_mx_warnings_add(struct survey *survey)
+{
+	const struct domain_auditor *auditor = survey->inputs->auditor;
+	struct relay_health serving[CARD_SELECTED_MAX];
+	const struct comparison with = {survey->ctx, survey->inputs, serving,
+	        relay_health_list(survey->ctx, survey->inputs, serving)};
+
+	for (unsigned i = 0; i < auditor->count; i++) {
+		const struct domain_audit *audit = &auditor->list[i].audit;
+
+		for (unsigned k = 0; k < audit->host_count; k++) {
+			const struct audited_host *host = &audit->hosts[k];
+			struct finding finding;
+
+			if (host->status != MX_HOST_STATIC || !can_print_addresses(&with))
+				continue;
+			finding = find_misfit(&with, host);
+			finding.preference = host->preference;
+			finding_set_name(finding.host, host->name);
+			finding_set_name(finding.domain, auditor->list[i].domain);
+			if (finding.code != FINDING_NONE)
+				survey_put(survey, finding);
+		}
+	}
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/kept_mail.h"
+
+#include <string.h>
+
+/* Looks both ways, since the clock may have been set back. */
+static bool is_within(const struct ingress_status *status, int64_t now_s, int64_t limit_s)
+{
+	return status->kept_last_s >= now_s - limit_s && status->kept_last_s <= now_s + limit_s;
+}
+
+void kept_mail_record(struct ingress_status *status, struct relay_count *count, int64_t now_s)
+{
+	if (!is_within(status, now_s, KEPT_GAP_S)) {
+		for (unsigned i = 0; i < status->count_count; i++)
+			status->counts[i].kept = 0;
+	}
+	count->kept++;
+	status->kept_last_s = now_s;
+}
+
+uint64_t kept_mail_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s)
+{
+	uint64_t messages = 0;
+
+	if (!is_within(status, now_s, KEPT_SHOWN_S))
+		return 0;
+	for (unsigned i = 0; i < status->count_count; i++) {
+		if (memcmp(status->counts[i].key, relay, KEY_SIZE) == 0)
+			messages += status->counts[i].kept;
+	}
+	return messages;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs/admitted_relay.h"
+
+#include <limits.h>
+
+static const struct field admitted_relay_fields[] = {
+        FIELD(FIELD_KEY, struct admitted_relay, key, 0),
+        FIELD(FIELD_COPY, struct admitted_relay, pin, 0),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct admitted_relay, public4, 0),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct admitted_relay, public6, 0),
+        FIELD(FIELD_UINT, struct admitted_relay, until_s, INT64_MAX),
+};
+static const struct schema admitted_relay_schema = {SCHEMA(struct admitted_relay, admitted_relay_fields)};
+
+static const struct field roster_fields[] = {
+        LIST_FIELD(struct roster_request, relays, count, UINT_MAX, &admitted_relay_schema),
+};
+const struct schema roster_schema = {SCHEMA(struct roster_request, roster_fields)};

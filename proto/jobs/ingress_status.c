@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs/ingress_status.h"
+
+#include <limits.h>
+
+const char *const server_state_names[SERVER_STATES] = {
+        [SERVER_STATE_UNKNOWN] = "unknown",
+        [SERVER_STATE_OK] = "ok",
+        [SERVER_STATE_NO_POSTMASTER] = "no-postmaster",
+        [SERVER_STATE_DOWN] = "down",
+        [SERVER_STATE_DEFERS] = "defers",
+};
+
+const char *const client_visibility_names[CLIENT_VISIBILITIES] = {
+        [CLIENT_VISIBLE] = "visible",
+        [CLIENT_NO_RULE] = "no-rule",
+        [CLIENT_REWRITTEN] = "rewritten",
+        [CLIENT_PROXIED] = "proxied",
+        [CLIENT_REMOTE] = "remote",
+};
+
+static const struct field lacking_domain_fields[] = {
+        OPTIONAL_DOMAIN_FIELD(struct lacking_domain, domain),
+        REASON_FIELD(struct lacking_domain, reason),
+};
+static const struct schema lacking_domain_schema = {SCHEMA(struct lacking_domain, lacking_domain_fields)};
+
+static const struct field relay_count_fields[] = {
+        FIELD(FIELD_KEY, struct relay_count, key, 0),
+        FIELD(FIELD_UINT, struct relay_count, day, INT64_MAX),
+        FIELD(FIELD_UINT, struct relay_count, messages, UINT32_MAX),
+        FIELD(FIELD_UINT, struct relay_count, kept, UINT32_MAX),
+        FIELD(FIELD_UINT, struct relay_count, canary_hours, UINT32_MAX),
+};
+static const struct schema relay_count_schema = {SCHEMA(struct relay_count, relay_count_fields)};
+
+static const struct field canary_arrival_fields[] = {
+        FIELD(FIELD_KEY, struct canary_arrival, relay, 0),
+        FIELD(FIELD_COPY, struct canary_arrival, token, 0),
+};
+static const struct schema canary_arrival_schema = {SCHEMA(struct canary_arrival, canary_arrival_fields)};
+
+static const struct field streak_fields[] = {
+        FIELD(FIELD_UINT, struct streak, count, INT64_MAX),
+        FIELD(FIELD_UINT, struct streak, last_s, INT64_MAX),
+        REASON_FIELD(struct streak, reason),
+};
+static const struct schema streak_schema = {SCHEMA(struct streak, streak_fields)};
+
+static const struct field streaks_fields[] = {
+        RECORD_FIELD(struct streaks, deferred, &streak_schema),
+        RECORD_FIELD(struct streaks, refused, &streak_schema),
+};
+static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};
+
+static const struct field ingress_status_fields[] = {
+        FIELD(FIELD_UINT, struct ingress_status, time_s, INT64_MAX),
+        FLAG_FIELD(struct ingress_status, is_listening),
+        REASON_FIELD(struct ingress_status, listen_reason),
+        KEYWORD_FIELD(struct ingress_status, server, server_state_names),
+        REASON_FIELD(struct ingress_status, server_reason),
+        FIELD(FIELD_UINT, struct ingress_status, probed_ms, INT64_MAX),
+        RECORD_FIELD(struct ingress_status, lacking, &lacking_domain_schema),
+        RECORD_FIELD(struct ingress_status, streaks, &streaks_schema),
+        KEYWORD_FIELD(struct ingress_status, visibility, client_visibility_names),
+        FLAG_FIELD(struct ingress_status, accepts_ipv6),
+        FIELD(FIELD_UINT, struct ingress_status, quarantine_count, INT64_MAX),
+        FIELD(FIELD_UINT, struct ingress_status, quarantine_bytes, INT64_MAX),
+        FIELD(FIELD_UINT, struct ingress_status, quarantine_newest_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct ingress_status, kept_last_s, INT64_MAX),
+        LIST_FIELD(struct ingress_status, counts, count_count, UINT_MAX, &relay_count_schema),
+        LIST_FIELD(struct ingress_status, canaries, canary_count, UINT_MAX, &canary_arrival_schema),
+};
+const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

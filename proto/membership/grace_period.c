@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/membership/grace_period.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+#include "proto/wire/schema.h"
+
+struct stored_tenure {
+	uint8_t key[KEY_SIZE];
+	uint64_t admitted_s, lost_s;
+};
+
+static const struct field tenure_fields[] = {
+        FIELD(FIELD_COPY, struct stored_tenure, key, 0),
+        FIELD(FIELD_UINT, struct stored_tenure, admitted_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct stored_tenure, lost_s, INT64_MAX),
+};
+static const struct schema tenure_schema = {SCHEMA(struct stored_tenure, tenure_fields)};
+
+void grace_period_restore(struct members *members, struct bytes value)
+{
+	struct stored_tenure stored = {.lost_s = 0};
+	struct member *member;
+	struct reader reader;
+
+	reader_init(&reader, value);
+	if (!schema_read(&reader, &tenure_schema, &stored) || reader_end(&reader) != RESULT_OK)
+		return;
+	member = members_get_or_add(members, stored.key);
+	member->admitted_s = (int64_t)stored.admitted_s;
+	member->lost_s = (int64_t)stored.lost_s;
+}
+
+/* Sets and persists the tenure of `member`. Zeroes delete it. */
+static void set_tenure(struct context *ctx, struct member *member, int64_t admitted_s, int64_t lost_s)
+{
+	struct stored_tenure stored = {.admitted_s = (uint64_t)admitted_s, .lost_s = (uint64_t)lost_s};
+	char name[sizeof PERSIST_TENURE + KEY_TEXT_LENGTH];
+	struct buffer value = {.max = SIZE_MAX};
+
+	if (member->admitted_s == admitted_s && member->lost_s == lost_s)
+		return;
+	member->admitted_s = admitted_s;
+	member->lost_s = lost_s;
+	memcpy(stored.key, member->key, KEY_SIZE);
+	if (admitted_s != 0)
+		schema_write(&value, &tenure_schema, &stored);
+	snprintf(name, sizeof name, PERSIST_TENURE "%s", key_text(member->key).text);
+	context_persist(ctx, name, buffer_bytes(&value));
+	buffer_fini(&value);
+}
+
+static void update_tenure(struct context *ctx, struct member *member)
+{
+	int64_t now_s = max_ms(ctx->now.wall_ms / 1000, 1);
+	/* A time in the future was noted before the clock was set back. */
+	int64_t lost_s = member->lost_s != 0 ? min_ms(member->lost_s, now_s) : now_s;
+	bool may_have_name = ctx->settings->publish && member_has_card(member) && !member_is_self(member) &&
+	                     settings_blocked(ctx->settings, member->key) == NULL;
+
+	if (may_have_name && member->is_member)
+		set_tenure(ctx, member, member->admitted_s != 0 ? member->admitted_s : now_s, 0);
+	else if (may_have_name && member->admitted_s != 0 && now_s - lost_s < GRACE_PERIOD_S)
+		set_tenure(ctx, member, member->admitted_s, lost_s);
+	else
+		set_tenure(ctx, member, 0, 0);
+}
+
+/* Orders by the time for which they were admitted, the longest first. */
+static int compare_tenures(const void *a, const void *b)
+{
+	const struct member *left = *(struct member *const *)a;
+	const struct member *right = *(struct member *const *)b;
+	int64_t left_s = left->lost_s - left->admitted_s, right_s = right->lost_s - right->admitted_s;
+
+	if (left_s != right_s)
+		return left_s > right_s ? -1 : 1;
+	return by_key(left->key, right->key);
+}
+
+void grace_period_apply(struct members *members, struct context *ctx)
+{
+	struct member **lost = allocate(members->count, sizeof(struct member *));
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		update_tenure(ctx, members->list[i]);
+		if (members->list[i]->lost_s != 0)
+			lost[count++] = members->list[i];
+	}
+	qsort(lost, count, sizeof(struct member *), compare_tenures);
+	while (count > GRACE_MEMBERS_MAX)
+		set_tenure(ctx, lost[--count], 0, 0);
+	for (unsigned i = 0; i < count; i++) {
+		lost[i]->in_grace_period = true;
+		lost[i]->share = members->self->share / count; /* together, as much as we have */
+		members_rank(members, lost[i]);
+	}
+	free(lost);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The member's decision: which of its relays its card marks as left out of DNS, and why (SPEC 11.6).
+ *
+ * All evidence is first-hand: our session with the relay, the relay's own card and beacon, and the canaries
+ * that we have sent ourselves. So no friend can make another look broken. Whether the Internet reaches a
+ * relay is for each publisher to decide.
+ *
+ * Rejected: ranking the failing relays, to fill up half of the list with the least harmful. Each rank needed
+ * a guard against relays that choose how they fail.
+ *
+ * No state, no I/O.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+/* One status for each relay. If several apply, the first counts. All after STANDING_GOOD mean "it fails". */
+enum standing {
+	STANDING_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
+	STANDING_GOOD,        /* nothing speaks against it; it may be untested */
+	STANDING_DRAINING,
+	STANDING_NO_SESSION,
+	STANDING_MTA_DOWN,
+	STANDING_CANARIES_FAIL,
+	STANDING_NOT_RETESTED,
+	STANDINGS
+};
+
+/* The name of each status in JSON and the log, such as "no_session". */
+extern const char *const standing_names[STANDINGS];
+
+/* What we know of one relay. doc/limits.md says how long a fault lasts before it counts. */
+struct relay_evidence {
+	bool is_serving;  /* its card lists us under `serves`, or it is our own relay */
+	bool is_draining; /* by its beacon */
+	bool has_no_session;
+	bool is_mta_down; /* by its beacon */
+	bool fails_canaries;
+	bool was_left_out; /* by our last card before the start, and no canary has arrived since */
+};
+
+struct relay_decision {
+	enum standing standing;
+	bool is_left_out;
+};
+
+/* Fills `decisions` from `evidence`. Both have `count` entries: one for each relay that our card selects. */
+void relays_decide(const struct relay_evidence *evidence, unsigned count, struct relay_decision *decisions);

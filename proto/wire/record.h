@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Copies, compares and frees any record that has a schema (schema.h). Pure; aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/wire/schema.h"
+
+/* Frees what `record` owns, and zeroes it. A zeroed record owns nothing. */
+void record_fini(const struct schema *schema, void *record);
+
+/* Overwrites `out`, which must own nothing, with a deep copy of `record`. Views stay views. */
+void record_copy(const struct schema *schema, void *out, const void *record);
+
+/* Returns true if all fields of the schema are equal. Padding and unused entries do not count. */
+bool record_equal(const struct schema *schema, const void *a, const void *b);

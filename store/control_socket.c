@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/control_socket.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "proto/util/assert.h"
+
+enum { RESPONSE_SIZE_MAX = 128 * 1024 * 1024 }; /* `members` lists the domains of up to 64 MiB of cards */
+
+/* Returns a connected socket, or -1 with errno set. */
+static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	struct timeval timeout = {.tv_sec = timeout_s};
+	int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", paths->run);
+	int fd, error;
+
+	if (length < 0 || (size_t)length >= sizeof address.sun_path) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -1;
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+	if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+/* Returns the request as a line to free(). */
+static char *encode_request(const char *command, unsigned count, char *const *arguments)
+{
+	json_t *list = json_array();
+	json_t *request = json_pack("{s:s, s:o}", "command", command, "arguments", list);
+	char *text, *line;
+
+	MEMORY(request != NULL);
+	for (unsigned i = 0; i < count; i++) {
+		json_t *argument = json_string(arguments[i]);
+
+		json_array_append_new(list, argument != NULL ? argument : json_string("?"));
+	}
+	text = json_dumps(request, JSON_COMPACT);
+	MEMORY(text != NULL && asprintf(&line, "%s\n", text) > 0);
+	free(text);
+	json_decref(request);
+	return line;
+}
+
+struct response_reader {
+	int fd;
+	size_t total;
+	int error; /* errno of the read that failed; 0: none did */
+};
+
+/* Reads from the socket, as the callback of json_load_callback(). Fails after RESPONSE_SIZE_MAX bytes. */
+static size_t read_response(void *buffer, size_t size, void *context)
+{
+	struct response_reader *reader = context;
+	ssize_t length = read(reader->fd, buffer, size);
+
+	if (length < 0)
+		reader->error = errno == EAGAIN ? ETIMEDOUT : errno;
+	else
+		reader->total += (size_t)length;
+	if (reader->total > RESPONSE_SIZE_MAX)
+		reader->error = EMSGSIZE;
+	return reader->error == 0 ? (size_t)length : (size_t)-1;
+}
+
+/* Sends `line` and closes `fd`. Returns the response, or NULL with errno set. */
+static json_t *exchange(int fd, const char *line)
+{
+	struct response_reader reader = {.fd = fd};
+	json_t *response = NULL;
+
+	if (send(fd, line, strlen(line), MSG_NOSIGNAL) == (ssize_t)strlen(line))
+		response = json_load_callback(read_response, &reader, 0, NULL);
+	close(fd);
+	if (reader.error != 0)
+		errno = reader.error;
+	else
+		errno = reader.total == 0 ? ECONNRESET : EPROTO;
+	return response;
+}
+
+json_t *control_socket_call(const struct paths *paths, unsigned timeout_s, const char *command,
+        unsigned count, char *const *arguments)
+{
+	int fd = connect_to_meshd(paths, timeout_s);
+
+	if (fd < 0)
+		return NULL;
+	char *line = encode_request(command, count, arguments);
+	json_t *response = exchange(fd, line);
+
+	free(line); /* keeps errno */
+	return response;
+}

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshd --policy`, between a scripted Postfix and a scripted meshd. tests/mta has the real Postfix."""
+
+import tempfile
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.control import ControlSocket
+
+
+@pytest.fixture
+def prefix():
+    with tempfile.TemporaryDirectory() as directory:
+        yield directory
+
+
+@pytest.fixture
+def meshd(prefix):
+    with ControlSocket(f"{prefix}/run/meshd/test") as fake:
+        yield fake
+
+
+@pytest.fixture
+def ask(build, prefix):
+    """Returns a function that sends requests to a policy server, and returns its actions."""
+
+    def run(policy, *requests):
+        text = "".join(f"request=smtpd_access_policy\n{request}\n\n" for request in requests)
+        argv = (build.meshd, "--prefix", prefix, "--net", "test", "--policy", policy)
+        *answers, rest = sandbox.run(*argv, input=f"{text}sender=unfinished\n").stdout.split("\n\n")
+        assert rest == "" and all(answer.startswith("action=") for answer in answers)
+        return [answer.removeprefix("action=") for answer in answers]
+
+    return run
+
+
+def test_each_outbound_request_is_passed_on_with_its_own_attributes(ask, meshd):
+    meshd.answer({"verdict": "permit"})
+    first = "ccert_pubkey_fingerprint=AB:0C\nsender=-A=b@luz.test\nsasl_sender=x"
+    assert ask("outbound", first, f"sender={'x' * 5000}@luz.test") == ["OK", "OK"]
+    assert meshd.calls() == [["policy", "ab0c", "-A=b@luz.test"], ["policy", "", ""]]
+
+
+@pytest.mark.parametrize(
+    "verdict, words",
+    [("disabled", "no outgoing"), ("limit_reached", "daily limit"), ("OK", "not answer"), (1, "not answer")],
+)
+def test_any_other_verdict_defers(ask, meshd, verdict, words):
+    meshd.answer({"verdict": verdict})
+    (action,) = ask("outbound", "sender=a@luz.test")
+    assert action.startswith("DEFER ") and words in action
+
+
+def test_without_meshd_outbound_mail_is_deferred_and_other_mail_is_left_alone(ask):
+    assert ask("outbound", "sender=a@luz.test") == ["DEFER meshd does not answer"]
+    assert ask("deferred", "recipient=a@luz.test") == ["DUNNO"]
+
+
+def test_meshd_is_told_the_domain_of_a_deferred_recipient(ask, meshd):
+    assert ask("deferred", 'recipient="a@b"@Shop.test', "recipient=postmaster") == ["DUNNO", "DUNNO"]
+    assert meshd.calls() == [["deferred", "shop.test"]]

@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What meshctl finds out from this machine and from meshd, and what it tells its scripts and the shell."""
+
+import json
+
+import pytest
+
+from tests.cli.server import NET
+from tests.support import sandbox
+
+POOL = "mx.libre.example"
+
+
+def variables(server, *names):
+    """Returns the values that a script gets, which are the same whether it is run or printed."""
+    for script in ("undo.sh", "setup/dns.sh"):
+        server.stub_script(script, "".join(f'echo "${{{name}?}}"\n' for name in names))
+    printed = sandbox.run("sh", "-s", "--", "--dry-run", input=server.ok("setup", "dns", "--print")).stdout
+    assert server.ok("undo") == printed
+    return printed.splitlines()
+
+
+def test_scripts_get_each_setting(server):
+    settings = f"pool {POOL}\npool mx.b.example\ningress_port 2600\noutbound_limit 7\nhome mail.lan 26\n"
+    server.append("meshd.conf", settings + "public_address 9.9.9.9 2620:fe::9\n")
+    server.append("domains", "a.example\nb.example\n")
+    key = server.key_line().split()[2]
+    expected = {
+        **{
+            "share": f"{server.prefix}/share",
+            "var": f"{server.prefix}/var/lib/meshd/{NET}",
+            "mta": "postfix",
+        },
+        **{
+            "wireguard": f"{server.prefix}/etc/wireguard",
+            "key": key,
+            "host": f"luz-{key[:8]}",
+            "port": "10655",
+        },
+        **{"ingress_port": "2600", "public4": "9.9.9.9", "public6": "2620:fe::9", "dynamic": "no"},
+        **{"relay": "no", "publish": "no", "outbound_limit": "7", "pools": f"{POOL} mx.b.example"},
+        **{"domains": "a.example b.example", "home_host": "mail.lan", "home_port": "26", "certificate": ""},
+    }
+    assert variables(server, *expected) == list(expected.values())
+
+
+def test_a_dynamic_address_is_taken_from_meshd_only_if_it_is_public(server, daemon):
+    server.append("meshd.conf", "public_address luz.dyn.example\n")
+    assert variables(server, "dynamic", "public4", "public6") == ["yes", "", ""]
+    daemon.answer({"public_address": "203.0.113.5", "public_address6": "2620:fe::9"})
+    assert variables(server, "public4", "public6") == ["203.0.113.5", "2620:fe::9"]
+    daemon.answer({"public_address": "10.0.0.1", "public_address6": "'; reboot"})
+    assert variables(server, "public4", "public6") == ["", ""]
+
+
+@pytest.mark.namespaces(seconds=2)
+def test_init_proposes_the_name_and_the_addresses_that_the_machine_has(blank):
+    sandbox.run("ip", "link", "add", NET, "type", "veth", "peer", "name", "uplink")
+    for address, link in (("10.66.0.7/24", NET), ("192.168.1.2/24", "uplink"), ("9.9.9.9/24", "uplink")):
+        sandbox.run("ip", "address", "add", address, "dev", link)
+        sandbox.run("ip", "link", "set", link, "up")
+    sandbox.add_addresses("2620:fe::9")
+    sandbox.write(f"{blank.prefix}/etc/tinc/{NET}/tinc.conf", "Mode = router\nName =\tluz \n")
+    blank.ok("init", "--yes", "--mta", "other")
+    lines = [line.partition("#")[0].split() for line in blank.read("meshd.conf").splitlines()]
+    assert ["name", "luz"] in lines and ["vpn_address", "10.66.0.7"] in lines
+    assert ["public_address", "9.9.9.9", "2620:fe::9"] in lines
+    blank.ok("config", "set", "public_address", "auto")
+    assert variables(blank, "public4", "public6") == ["9.9.9.9", "2620:fe::9"]
+
+
+@pytest.mark.parametrize(
+    "answer, is_taken",
+    [("friend", False), ("other member", True), ("outside", True), ("no answer", True)],
+)
+def test_a_domain_whose_mx_names_a_friend_is_claimed_only_by_force(server, key_line_of, answer, is_taken):
+    line = key_line_of("ana")
+    server.append("meshd.conf", f"pool {POOL}\n")
+    server.ok("friend", "add", line)
+    friend = f"{line.split()[2][:16]}.{POOL}"
+    hosts = {"friend": ["old.example", friend], "other member": [f"{'a' * 16}.{POOL}", friend]}.get(
+        answer, []
+    )
+    records = [{"preference": number, "host": host} for number, host in enumerate(hosts)]
+    found = {
+        "domain": "b.example",
+        "status": "ok",
+        "is_served_only_here": False,
+        "sts": "absent",
+        "records": records,
+    }
+    result = json.dumps({"answers": [] if answer == "no answer" else [found]})
+    server.stub_script("mx-lookup.sh", f"""grep -qF '["b.example"]' && echo '{result}'\n""")
+    server.append("domains", "a.example\n")
+    output = (server.ok if is_taken else server.refuses)("domain", "add", "a.example", "b.example")
+    assert ("can't be looked up" in output, "belongs to your friend ana" in output) == (
+        answer == "no answer",
+        not is_taken,
+    )
+    server.ok("domain", "add", "--force", "b.example")
+    assert server.ok("domain", "list") == "a.example\nb.example\n"
+
+
+def test_check_reports_each_test_as_it_ends(server, daemon):
+    daemon.answer_to("check", {"state": "untested", "pending_tests": ["dns", "relays"]})
+    daemon.answer_to("status", *({"state": "relaying", "pending_tests": tests} for tests in (["dns"], [])))
+    lines = server.ok("check").splitlines()
+    assert lines[0].startswith("Testing now.")
+    assert lines[1:3] == ["  tested: your relays", "  tested: the name servers and the MX hosts"]
+
+
+def test_dnssec_waits_for_fresh_lookups(server, daemon):
+    daemon.answer_to("check-dnssec", {"is_pending": True, "pools": []})
+    daemon.answer_to("dnssec", {"is_pending": False, "pools": []})
+    assert server.json("dnssec") == {"is_pending": False, "pools": []}
+    assert daemon.calls() == [["check-dnssec"], ["dnssec"]]
+
+
+def test_scripts_get_a_jobs_reason_in_words(server):
+    assert server.ok("explain", "--", "550 No") == "550 No\n"
+    words = server.ok("explain", "--", json.dumps({"failure": "no-address", "subject": "ns.example"}))
+    assert words.startswith("ns.example") and "no-address" not in words
+
+
+@pytest.mark.namespaces(seconds=2)
+def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(server, daemon, key_line_of):
+    sandbox.add_addresses("10.66.0.21/24", "192.168.1.2/24")
+    key, own_key = key_line_of("ana").split()[2], server.key_line().split()[2]
+    card = {"key": key, "name": "ana-x", "card_name": "ana", "vpn_address": "10.66.0.11", "port": 7}
+    daemon.answer_to("reload", {})
+    daemon.answer_to("find", [{"key": key}], [{**card, "vpn_address": "192.168.1.9"}], [], [card])
+    for complaint in ("does not have the card", "not in your VPN", "there is no member"):
+        assert complaint in " ".join(server.run("friend", "add", "ana")[1].split())
+    assert "invalid name" in server.refuses("friend", "add", "ana", "as", "a b")
+    output = server.ok("friend", "add", "--allow", "ana", "as", "rosa")
+    assert f"this key:\n  {key}\n" in output and f"with your key:\n  {own_key}\n" in output
+    assert server.read("friends") == f"rosa {key} 10.66.0.11 7 allowed\n"
+    daemon.answer_to("find", [{**card, "name": "rosa", "is_friend": True}])
+    output = server.ok("friend", "add", "rosa")
+    assert "rosa was your friend already" in output and own_key not in output
+    assert server.ok("friend", "list").split() == [
+        "rosa",
+        key[:16],
+        "10.66.0.11",
+        *"may carry your mail".split(),
+    ]
+
+
+def test_setup_passes_the_place_of_a_home_to_its_script(server):
+    server.stub_script("setup/home.sh", 'echo "$*"; [ "$2" != bad ] || exit 2; [ "$2" != new ] || exit 10\n')
+    assert server.ok("setup", "home", "--dry-run", "mail.lan", "26") == "--dry-run mail.lan 26\n"
+    assert "a home is: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
+    assert server.json("setup home --dry-run new") == {"part": "home", "is_complete": False}
+    assert server.json("setup home --dry-run") == {"part": "home", "is_complete": True}
+    for words in ("dns mail.lan", "home --print mail.lan", "home --dry-run --yes"):
+        server.refuses("setup", *words.split())
+    assert "none of the parts: home, relay, out," in " ".join(server.refuses("undo", "all").split())
+
+
+def test_completion_offers_the_names_that_fit_the_place(server, key_line_of):
+    server.append("friends", " ".join(key_line_of("ana").split()[1:5]) + "\n")
+    server.append("blocked", f"{key_line_of('mal').split()[2]} mal\n")
+    server.append("domains", "luz.example\nana.example from ana\n")
+    for typed, offers in {
+        "unblock ": "mal",
+        "block ": "ana",
+        "block ana ": "",
+        "route remove ": "ana.example",
+        "route add a.example ": "ana",
+        "domain add ": "",
+        "domain remove a.example ": "luz.example",
+        "queue hold ": "ana",
+        "--net other why ": "",
+        "drain ": "off",
+        "domain r": "remove",
+        "status --w": "--watch",
+        "status --he": "--help",
+        "--js": "--json",
+    }.items():
+        assert server.ok("complete", "--", *typed.split(" ")).split() == offers.split(), typed
+
+
+def test_help_shows_the_forms_the_options_and_the_examples(blank):
+    def words_of(*line):
+        return " ".join(blank.ok(*line, "--help").split())
+
+    noun, command, overview = words_of("domain"), words_of("trace"), words_of()
+    assert noun.startswith("usage: meshctl domain ") and "usage: meshctl domain add [--force] DOMAIN" in noun
+    assert noun.count("meshctl domain remove") > 1 and "friend" not in noun.partition("Examples:")[2]
+    assert command.startswith("usage: meshctl trace [--since ") and " Options: --since " in command
+    assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... Inspect: status ")
+    assert " Options: --" in overview and overview.endswith("type: meshctl COMMAND --help")
+    assert "Options:" not in words_of("members")

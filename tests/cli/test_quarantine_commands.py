@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl quarantine`, on saved messages. The ingress is a stub; tests/ingress has the real one."""
+
+import base64
+import json
+import os
+import re
+
+import pytest
+
+from tests.cli.server import NET
+from tests.cli.test_trace import record
+from tests.support.terminal import Terminal
+
+MESSAGE = "Subject: =?utf-8?Q?a=C3=B1o?=\n\n" + "text ~\n" * 1000 + "\x1b[2J\x7f\tñ end\n"
+WHOLE = {**record(0xAAAA1, 2, "quarantined"), "cause": "refused", "reply": "554 5.7.1 Spam"}
+EVICTED = {**record(0xAAAA2, 1, "quarantined"), "client": None}
+
+
+@pytest.fixture
+def quarantine(server):
+    directory = server.prefix / "var/lib/meshd-ingress" / NET / "quarantine"
+    for name in ("envelopes", "new"):
+        (directory / name).mkdir(parents=True)
+    for envelope in (WHOLE, EVICTED):
+        (directory / "envelopes" / envelope["id"]).write_text(json.dumps(envelope))
+    (directory / "new" / WHOLE["id"]).write_text(MESSAGE, encoding="utf-8")
+    return directory
+
+
+def test_before_the_ingress_has_run_there_is_no_quarantine(server):
+    for words in (["list"], ["show", "aaaa1"]):
+        assert server.fails("quarantine", *words).count("the ingress has not run yet") == 1
+
+
+def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quarantine):
+    screen = re.sub(r" h \d+ ago", " h ago", server.ok("quarantine", "list", lang="C.UTF-8"))
+    assert screen.splitlines()[:-2] == [
+        f"{WHOLE['id']}  2 h ago, from 203.0.113.4 through ana",
+        "  <nico@outside.example> -> <marta@luz.example>",
+        "  Subject: año",
+        "  554 5.7.1 Spam",
+        f"{EVICTED['id']}  1 h ago, from ? through ana",
+        "  <nico@outside.example> -> <marta@luz.example>",
+        "  250 Ok",
+        "  Only the envelope is left: the quarantine was full.",
+    ]
+    assert server.json("quarantine list") == [
+        {**WHOLE, "subject": "año", "has_content": True},
+        {**EVICTED, "subject": "", "has_content": False},
+    ]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"time": -1}, {"time": 2**40}, {"size": -1}, {"id": EVICTED["id"]}, {"client": "x"}]
+    + [{field: "x" * 2000} for field in ("relay", "relay_key", "sender", "recipient", "outcome", "cause")],
+)
+def test_a_malformed_envelope_is_left_out(server, quarantine, change):
+    (quarantine / "envelopes" / WHOLE["id"]).write_text(json.dumps({**WHOLE, **change}))
+    assert [entry["id"] for entry in json.loads(server.ok("--json", "quarantine", "list"))] == [EVICTED["id"]]
+
+
+def test_a_message_is_shown_as_it_is_except_to_a_terminal(server, quarantine):
+    assert server.ok("quarantine", "show", "aaa1") == MESSAGE
+    shown = server.json("quarantine show aaa1")
+    assert (shown["id"], base64.b64decode(shown["message_base64"]).decode()) == (WHOLE["id"], MESSAGE)
+    with Terminal([server.meshctl, "--prefix", server.prefix, "quarantine", "show", "aaa1"]) as terminal:
+        assert terminal.read_until("end\r\n").endswith("text ~\r\n?[2J?\t?? end\r\n")
+    assert "only the envelope of" in server.fails("quarantine", "show", "aaa2")
+
+
+def test_nothing_is_deleted_unless_each_word_names_one_message(server, quarantine):
+    for word, complaint in (
+        ("aa2", "too short"),
+        ("aaaa", "several messages"),
+        ("bbbb", "there is no message"),
+    ):
+        assert complaint in server.refuses("quarantine", "delete", "aaa1", word, "aaa2")
+    assert server.ok("quarantine", "delete", "aaa1", "aaa2").count("is deleted") == 2
+    assert server.ok("quarantine", "list") == "The quarantine is empty.\n"
+    assert not list(quarantine.glob("*/*"))
+
+
+def test_release_says_what_the_ingress_has_done(server, quarantine, monkeypatch):
+    def ingress(code):
+        (server.prefix / "meshd-ingress").write_text(f"#!/bin/sh\n{code}\n")
+        (server.prefix / "meshd-ingress").chmod(0o755)
+
+    monkeypatch.setenv("PATH", f"{server.prefix}:{os.environ['PATH']}")
+    ingress(f'[ "$*" = "--net {NET} --prefix {server.prefix} --release {WHOLE["id"]}" ]')
+    assert server.ok("quarantine", "release", "aaa1") == f"The mail server has accepted {WHOLE['id']}.\n"
+    output = server.fails("quarantine", "release", "aaa2", "aaa1")
+    assert "only the envelope of" in output and "has accepted" in output
+    ingress("echo attached")
+    assert "as an attachment" in server.ok("quarantine", "release", "aaa1")
+    ingress("echo 451 Later >&2; exit 1")
+    assert "stays in the quarantine: 451 Later" in server.fails("quarantine", "release", "aaa1")

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl queue`, and the commands that look at the queues first, with saved answers of meshd."""
+
+import json
+
+import pytest
+
+from tests.cli.server import EXIT_NO_DAEMON
+
+SELF = {"name": "luz", "key": "l" * 58, "is_self": True, "is_friend": False}
+ANA = {"name": "ana", "key": "a" * 58, "is_self": False, "is_friend": True}
+ROSA = {**ANA, "name": "rosa", "key": "r" * 58}
+
+
+def counted(domain, relay, count):
+    """Returns an entry of meshd's summary, which may be a minute old."""
+    return {
+        "domain": domain,
+        "relay": relay,
+        "count": count,
+        "size_kib": 1,
+        "oldest_age_s": 9,
+        "on_hold": False,
+    }
+
+
+def message(name, recipient, age_s=60, on_hold=False):
+    return {"id": name, "time": 1, "age_s": age_s, "sender": "", "recipient": recipient, "on_hold": on_hold}
+
+
+def listing(relay, *messages, state="listed", more=0):
+    return {"relay": relay, "state": state, "total": len(messages) + more, "messages": messages}
+
+
+@pytest.fixture
+def driver(server):
+    """A function that returns the verb and the domains of each call of the relay's driver."""
+    log = server.prefix / "log"
+    log.write_text("")
+    server.stub_script(
+        "relay/driver", f'#!/bin/sh\necho "$1 $(cat)" >>{log}\n! grep -q fails.example {log}\n'
+    )
+    calls = lambda: (line.split(" ", 1) for line in log.read_text().splitlines())  # noqa: E731
+    return lambda: [(verb, *json.loads(request)["domains"]) for verb, request in calls()]
+
+
+def test_a_fresh_listing_corrects_the_summary_as_far_as_it_is_complete(server, daemon):
+    here = [
+        message("1", "a@Ana.example", 500, True),
+        message("1", "b@ana.example"),
+        message("2", "a@ana.example"),
+    ]
+    at_rosa = [message("3", "a@luz.example"), message("4", '"@"@new\x1b.example', 30)]
+    away = {**ANA, "key": "e" * 58, "name": "eva"}
+    queues = [
+        listing(SELF, *here),
+        listing(ANA),
+        listing(ROSA, *at_rosa, more=5),
+        listing(away, state="failed"),
+    ]
+    daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(SELF), listing(ANA, state="pending")]})
+    daemon.answer_to("queue-answers", {"id": 7, "queues": queues})
+    daemon.answer_to(
+        "queue",
+        [
+            counted("ana.example", None, 9),
+            counted("gone.example", None, 1),
+            counted("refused.example", ANA, 0),
+        ]
+        + [counted("luz.example", relay, 6) for relay in (ANA, ROSA, away)],
+    )
+    entries = json.loads(server.ok("--json", "queue"))
+    assert daemon.calls() == [["ask-queues"], ["queue-answers", "7"], ["queue"]]
+    fields = ("domain", "relay", "count", "oldest_age_s", "on_hold")
+    assert [(*map(entry.get, fields), len(entry.get("messages", ()))) for entry in entries] == [
+        ("ana.example", None, 2, 500, True, 3),
+        ("refused.example", ANA, 0, 9, False, 0),
+        ("luz.example", ROSA, 6, 9, False, 1),
+        ("luz.example", away, 6, 9, False, 0),
+        ("new?.example", ROSA, 1, 30, False, 1),
+    ]
+
+
+def test_a_member_stands_for_its_routed_domains_if_they_are_well_formed(server, daemon, driver):
+    routes = {"a.example": ANA, "rosa.example": ROSA, "; rm -r /": ANA, "b.example": ANA}
+    assert "meshd doesn't" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
+    daemon.answer_to("find", [], [ROSA, {**ANA, "is_friend": False}], [ROSA, ANA])
+    for _ in range(2):
+        assert "there is no member ana" in server.refuses("queue", "flush", "ana")
+    assert "meshd doesn't" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
+    daemon.answer_to("routes", [{"domain": domain, "member": member} for domain, member in routes.items()])
+    assert server.ok("queue", "flush", "ana").startswith("Done.")
+    server.refuses("queue", "hold", "a..example")
+    output = server.fails("queue", "release", "fails.example")
+    assert 'the relay failed at "release"' in output and "Done" not in output
+    assert driver() == [("flush", "a.example", "b.example"), ("release", "fails.example")]
+
+
+def test_release_lifts_the_hold_of_a_blocked_member_and_that_of_a_friend_of_its_name(
+    server, daemon, driver, key_line_of
+):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("block", "ana")
+    server.ok("block", key_line_of("rosa").split()[2])
+    assert "is being delivered" in server.ok("queue", "release", "ana")
+    assert [line.endswith(" released") for line in server.read("blocked").splitlines()] == [True, False]
+    assert driver() == []
+    server.ok("friend", "add", key_line_of("ana"))
+    daemon.answer_to("find", [ANA])
+    daemon.answer_to("routes", [{"domain": "a.example", "member": ANA}])
+    server.ok("queue", "release", "ana")
+    assert driver() == [("release", "a.example")]
+
+
+def test_only_real_mail_that_is_still_queued_keeps_a_friend(server, daemon, key_line_of):
+    line = key_line_of("ana")
+    ana = {**ANA, "key": line.split()[2]}
+    server.ok("friend", "add", line)
+    daemon.answer_to("reload", {})
+    daemon.answer_to(
+        "routes", [{"domain": "rosa.example", "member": ROSA}, {"domain": "a.example", "member": ana}]
+    )
+    others = [
+        counted("rosa.example", None, 1),
+        counted("stray.example", None, 1),
+        counted("luz.example", ROSA, 1),
+    ]
+    daemon.answer_to("queue", [*others, counted("a.example", None, 1), counted("luz.example", ana, 1)])
+    canary = listing(ana, message("1", "mesh-canary@luz.example"))
+    daemon.answer_to("ask-queues", {"id": 1, "queues": [canary]})
+    assert "mail is still queued between you and ana" in server.fails("friend", "remove", "ana")
+    here = listing(SELF, message("2", "a@rosa.example"), message("3", "a@stray.example"))
+    daemon.answer_to("ask-queues", {"id": 1, "queues": [canary, here]})
+    assert "ana is no longer your friend" in server.ok("friend", "remove", "ana")
+
+
+def test_a_member_who_is_no_friend_is_blocked_by_the_key_that_meshd_knows(server, daemon, key_line_of):
+    keys = [key_line_of(name).split()[2] for name in ("eva", "teo", "paz")]
+    matches = [{"key": key, "card_name": name} for key, name in zip(keys, ("eva", "eva", "no name\n"))]
+    daemon.answer_to("reload", {})
+    daemon.answer_to("find", matches[:2])
+    assert f"  {keys[0]}\n  {keys[1]}\n" in server.refuses("block", "eva")
+    for match in matches:
+        daemon.answer_to("find", [match])
+        assert "eva is blocked" in server.ok("block", "eva")
+    assert [line.split()[:2] for line in server.read("blocked").splitlines()] == [
+        *([key, "eva"] for key in keys[:2]),
+        [keys[2], "-"],
+    ]
+    assert "own key" in server.refuses("block", server.key_line().split()[2])
+    assert "several blocked members" in server.refuses("unblock", "eva")
+    assert "is not blocked" in server.refuses("unblock", "rosa")
+    assert "no longer held" not in server.ok("unblock", keys[0])
+    daemon.answer_to("queue", [counted("luz.example", {"key": keys[1]}, 1)])
+    daemon.answer_to("ask-queues", {"id": 1, "queues": []})
+    assert "no longer held" in server.ok("unblock", "eva")
+    assert server.read("blocked").split()[0] == keys[2]

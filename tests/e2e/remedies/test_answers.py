@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the name servers answer for luz's name, and what her publisher knows about her relays."""
+
+import re
+
+import pytest
+
+from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.e2e.scenario import LUZ
+from tests.support.world import EXTERNAL, NET, POOL, POOL_PARENT
+
+pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
+
+
+def shut_outgoing_port_25(machine):
+    machine.run("nft", "add table ip shut; add chain ip shut out { type filter hook output priority 0; }")
+    machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
+
+
+def open_outgoing_port_25(community, name):
+    community[name].run("nft", "delete table ip shut")
+    community[name].sh("meshctl check", check=False)
+
+
+def test_status_names_whom_luz_has_to_trust(community):
+    community.wait_for_status("luz", f"the registrars of your domains and of {POOL} the publishers: ana")
+
+
+@pytest.mark.remedy("publisher_reaches_nobody")
+def test_the_publisher_has_no_outgoing_port_25(community, operator):
+    """SPEC 10.3, 10.4"""
+
+    def mend(_):
+        community.wait_for_relays("luz", ["ana"])
+        community.wait_for_output("ana", f"meshctl why {LUZ}", "rosa not listed: it doesn't answer")
+        open_outgoing_port_25(community, "ana")
+
+    shut_outgoing_port_25(community["ana"])
+    community["ana"].sh(f"systemctl restart meshd@{NET}")
+    operator.by_hand("publisher_reaches_nobody", mend)
+    operator.repair("ana")
+    community.wait_for_relays("luz", ["ana", "rosa"])
+
+
+@pytest.mark.remedy("relay_unreached")
+def test_nobody_else_has_reached_the_only_publisher(community, operator):
+    shut_outgoing_port_25(community["luz"])
+    community["luz"].sh(f"systemctl restart meshd@{NET}")
+    operator.by_hand("relay_unreached", lambda _: open_outgoing_port_25(community, "luz"))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("pool_relays_missing")
+def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, operator):
+    """SPEC 10.7"""
+
+    def mend(finding):
+        community.wait_for_status("luz", "rosa at 1 of 2")
+        delete_record(community, finding)
+
+    secondary, mx = community.external, community.mx("luz")
+    address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
+    zone = re.sub(address_record, rf"\g<1>{EXTERNAL}", dump_pool(community["ana"]), flags=re.M)
+    secondary.write("/etc/nsd/forged", zone)
+    secondary.write("/etc/nsd/nsd.conf.d/pool.conf", nsd_zone(POOL, "/etc/nsd/forged"))
+    secondary.sh("systemctl restart nsd")
+    community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
+    operator.by_hand("pool_relays_missing", mend)
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("own_ns_frozen")
+def test_after_publish_no_the_zone_is_no_longer_served(community, operator):
+    """SPEC 10.6"""
+    community.setup_publisher("rosa", "nsd")
+    community.delegate("ana", "rosa")
+    community.wait_for_relays("luz", ["ana", "rosa"], community["rosa"].public)
+    query = f"dig +short -p 42 @127.0.0.1 {POOL} SOA"
+    assert "hostmaster" in community["ana"].sh(query)
+    community.type("ana", "meshctl config set publish no")
+    assert "hostmaster" not in community["ana"].sh(query, check=False)
+    operator.by_hand("own_ns_frozen", lambda finding: delete_record(community, finding))
+    operator.repair("ana")

@@ -1,0 +1,199 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Two members back each other up without a pool, with addresses set by hand (SPEC 9.10). Then they get one.
+
+Each has a relay in front of a Postfix. The tests set only the records that `meshctl status` prints.
+"""
+
+import re
+
+import pytest
+
+from tests.support import schema
+from tests.support.community import SECONDS, Community, finding_names
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, NET, POOL, PUBLIC_NETWORK, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
+
+NAMES = ("ana", "luz")
+LUZ = "luz.example"
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    """luz joins by ana's key line."""
+    community = Community(build, vpn="bridge")
+    invitation = ""
+    for number, name in enumerate(NAMES, 11):
+        machine = community.add_machine(name, number, "bridge")
+        machine.install(build)
+        community.type(
+            name,
+            f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} "
+            f"--public-address {machine.public} --test-networks {PUBLIC_NETWORK} {invitation}",
+        )
+        invitation = f"--allow '{community.key_line(name)}'"
+        community.host_domains(name, f"{name}.example")
+    community.type("ana", f"meshctl friend add {invitation}")
+    for name in NAMES:
+        community.type(name, f"meshctl domain add {name}.example")
+        community.setup_relay(name)
+    return community
+
+
+def static_host(community, name):
+    return f"{community.status(name)['mx_label']}.{name}.example"
+
+
+def records_in(text):
+    return re.findall(r"^ *(\S+\. (?:A|MX) .*)$", text, re.M)
+
+
+def set_records(community, name, *records, has_old_mx=False):
+    """Replaces all records of the member's domain, but for those of its own server."""
+    old = [f"mail A {community[name].public}", *(["@ MX 10 mail"] if has_old_mx else [])]
+    community.set_zone(f"{name}.example", "\n".join([*old, *records]))
+
+
+def check_until(community, name, condition):
+    """Repeats `meshctl check` until `condition` accepts the member's findings. Returns its result."""
+
+    def holds():
+        community[name].sh("meshctl check", check=False)
+        findings = community.findings(name)
+        result = condition(findings)
+        assert result, findings
+        return result
+
+    return wait_until(f"{name}'s findings are as expected", holds, SECONDS, interval=2)
+
+
+def check_for(community, name, code):
+    return check_until(
+        community, name, lambda found: [each for each in found if code in finding_names(each)]
+    )[0]
+
+
+def check_until_green(community, name):
+    check_until(community, name, lambda found: all(each["code"] == "single_name_server" for each in found))
+
+
+def test_status_prints_the_records_and_then_mail_arrives(community):
+    for name in NAMES:
+        host = static_host(community, name)
+        wanted = {f"{host}. A {community[each].public}" for each in NAMES} | {
+            f"{name}.example. MX 50 {host}."
+        }
+
+        def has_records(found):
+            return found and set(records_in(found[0].get("remedy", ""))) == wanted
+
+        check_until(community, name, has_records)
+        set_records(community, name, *wanted, has_old_mx=True)
+    for name in NAMES:
+        check_until_green(community, name)
+    schema.check("status", community["luz"].sh("meshctl --json status"))
+
+
+def test_the_name_gets_the_mx_key(community):
+    def key_of(certificate):
+        return community["ana"].sh(f"{certificate} | openssl x509 -noout -pubkey")
+
+    client = f"openssl s_client -starttls smtp -connect {community['ana'].public}:25 </dev/null 2>/dev/null"
+    assert key_of(f"{client} -servername {static_host(community, 'luz')}") == key_of(
+        f"cat /etc/meshd/{NET}/mx.pem"
+    )
+
+
+@pytest.mark.remedy("mx_addresses_wrong")
+def test_a_stale_address_is_red_and_a_missing_one_is_a_warning(community):
+    host = static_host(community, "luz")
+    mx, ana = f"@ MX 50 {host}.", f"{host}. A {community['ana'].public}"
+    set_records(community, "luz", mx, ana, f"{host}. A {EXTERNAL}", has_old_mx=True)
+    finding = check_for(community, "luz", "mx_addresses_wrong/")
+    assert finding["address"] == EXTERNAL and community.status("luz")["state"] == "failing"
+    set_records(community, "luz", mx, ana, has_old_mx=True)
+    assert check_for(community, "luz", "mx_addresses_wrong/missing")["remedy"] == finding["remedy"]
+    assert community.status("luz")["state"] == "mail_arrives"
+    set_records(community, "luz", mx, *records_in(finding["remedy"]), has_old_mx=True)
+    check_until_green(community, "luz")
+
+
+def test_live_mail_passes_the_friend(community):
+    community.external.sh(f"postconf -e 'relayhost=[{community['ana'].public}]'; postfix reload 2>/dev/null")
+    community.mail.deliver(f"marta@{LUZ}")
+    community.external.sh("postconf -X relayhost; postfix reload 2>/dev/null")
+    wait_until("luz counts it for ana", lambda: "ana" in community.delivering_relays("luz"), SECONDS)
+
+
+def test_an_outage_is_bridged_also_for_the_friends_own_server(community):
+    """ana's Postfix finds its own address behind luz's MX, and keeps the message instead of bouncing."""
+    luz = community["luz"]
+    community.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
+    luz.sh(f"systemctl stop postfix meshd-relay@{NET}")
+    sent = community.mail.send(f"marta@{LUZ}")
+    community["ana"].run("sendmail", "-f", "pepe@ana.example", f"pepe@{LUZ}", input="Subject: from ana\n\n")
+
+    def are_queued():
+        return f"marta@{LUZ}" in community.queue("ana") and '"deferred"' in community["ana"].sh(
+            "postqueue -j"
+        )
+
+    wait_until("ana has queued both", are_queued, SECONDS, interval=1)
+    luz.sh(f"systemctl start postfix meshd-relay@{NET}; meshctl check", check=False)
+    community.mail.wait(sent)
+    community["ana"].sh("postqueue -f")
+    wait_until(
+        "ana's arrives", lambda: any("from ana" in each.text for each in mailbox_messages(luz)), SECONDS
+    )
+
+
+def test_a_relay_does_not_leave_while_its_address_is_set(community):
+    assert f"{static_host(community, 'luz')}, an MX of {LUZ}, still has" in community.type(
+        "ana", "meshctl leave"
+    )
+    assert community.status("ana")["offers_relay"]
+    remedy = check_for(community, "luz", "mx_addresses_wrong/draining")["remedy"]
+    assert records_in(remedy) == [f"{static_host(community, 'luz')}. A {community['luz'].public}"]
+    community.type("ana", "meshctl drain off")
+
+
+@pytest.mark.remedy("pool_not_configured")
+def test_a_domain_with_mta_sts_needs_a_pool(community):
+    zone = community.zones["ana.example"]
+    set_records(community, "ana", '_mta-sts TXT "v=STSv1; id=1"', has_old_mx=True)
+    remedy = check_for(community, "ana", "pool_not_configured/mta_sts")["remedy"]
+    community.type("ana", remedy.rpartition("type: ")[2].replace("NAME", POOL))
+    check_for(community, "ana", "pool_not_delegated")
+    community.set_zone("ana.example", zone)
+
+
+def test_the_move_to_a_pool_loses_no_mail(community):
+    sent = community.mail.send(f"marta@{LUZ}", "marta@ana.example")
+    community.wait_for_status("luz", "meshctl config set pool NAME")
+    community.type("luz", f"meshctl config set pool {POOL}")
+    community.wait_for_status("luz", f"{POOL} is not ready yet")
+    community.setup_publisher("ana", "nsd")
+    community.delegate("ana")
+    sent += community.mail.send(f"marta@{LUZ}", "marta@ana.example")
+    check_until(
+        community, "luz", lambda _: community.status("luz")["domains"][0]["static_mx"]["is_pool_ready"]
+    )
+    records = records_in(community.wait_for_status("luz", f"{POOL} is ready"))
+    assert records == [f"{LUZ}. MX 50 {community.mx('luz')}."]
+    set_records(community, "luz", *records)
+    community.registrar.sh("systemctl restart unbound")
+    community.mail.wait(sent + community.mail.send(f"marta@{LUZ}", "marta@ana.example"))
+    check_until(community, "luz", lambda _: community.status("luz")["state"] == "mail_arrives")
+    assert "static_mx" not in community.status("luz")["domains"][0]
+
+
+def test_the_page_is_set_up_without_the_name_of_the_net(community):
+    community.type("luz", "meshctl setup web")
+    community.wait_for_output("luz", "curl -fsS http://127.0.0.1:10656/", LUZ)
+    community.type("luz", "meshctl undo web")
+    assert LUZ not in community["luz"].sh("curl -fsS http://127.0.0.1:10656/", check=False)
+
+
+def test_now_the_relay_can_leave(community):
+    assert "What is left to do" in community.type("ana", "meshctl leave")

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Requests and results of `meshd --job` and of the MTA drivers. proto/jobs.c has their schemas."""
+
+import json
+
+from tests.support.world import NET
+
+
+def run_job(machine, name, **request):
+    """Runs a job on a machine of a community, and returns its result."""
+    return json.loads(machine.run("meshd", "--net", NET, "--job", name, input=json.dumps(request)))
+
+
+def route(line):
+    """Returns a route of set-routes, for "DOMAIN STATE ADDRESS PORT PIN,PIN". A "-" stands for none."""
+    domain, state, address, port, pins = line.split()
+    home = {"port": int(port) if port.isdigit() else port, "pins": [] if pins == "-" else pins.split(",")}
+    return {
+        "domain": domain,
+        "state": state,
+        "next_hop": {"address": None if address == "-" else address, "home": home},
+    }

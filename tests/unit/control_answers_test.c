@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the answers of the control socket say of a working mesh (cluster.h), and of one with faults
+ * (doc/control-protocol.md).
+ */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/agent.h"
+#include "agent/control/commands.h"
+#include "tests/unit/cluster.h"
+
+static struct agent agent = {.paths = {.net = "libre", .etc = "/etc/meshd/libre"}};
+
+/* Parses JSON in which ' stands for ". */
+static json_t *parse(const char *text)
+{
+	char *copy = strdup(text);
+	json_t *value;
+
+	for (char *at = copy; (at = strchr(at, '\'')) != NULL;)
+		*at = '"';
+	value = json_loads(copy, JSON_DECODE_ANY, NULL);
+	free(copy);
+	assert_non_null(value);
+	return value;
+}
+
+/* An object may have more members than the pattern. "*" stands for any value, and "-" for none. */
+static bool matches(json_t *value, json_t *pattern)
+{
+	const char *name, *text = json_is_string(pattern) ? json_string_value(pattern) : "";
+	bool is_match = value != NULL && json_typeof(value) == json_typeof(pattern);
+	json_t *part;
+
+	if (strcmp(text, "*") == 0 || strcmp(text, "-") == 0)
+		return (value != NULL) == (text[0] == '*');
+	if (!json_is_object(pattern) && !json_is_array(pattern))
+		return json_equal(value, pattern);
+	for (size_t i = 0; i < json_array_size(pattern); i++)
+		is_match = is_match && matches(json_array_get(value, i), json_array_get(pattern, i));
+	json_object_foreach(pattern, name, part)
+		is_match = is_match && matches(json_object_get(value, name), part);
+	return is_match && json_array_size(value) == json_array_size(pattern);
+}
+
+/* Takes the reference to `value`. */
+static void assert_matches(json_t *value, const char *expected)
+{
+	json_t *pattern = parse(expected);
+
+	if (!matches(value, pattern)) {
+		json_dumpf(value, stderr, JSON_ENCODE_ANY | JSON_COMPACT);
+		fail_msg("\ndoes not match %s", expected);
+	}
+	json_decref(pattern);
+	json_decref(value);
+}
+
+/* Checks the result of a command, or its error. `arguments` is a JSON array. */
+static void expect(enum node_index node, const char *command, const char *arguments, const char *expected)
+{
+	json_t *request = json_pack("{s:s, s:o}", "command", command, "arguments", parse(arguments)),
+	       *response;
+
+	agent.core = cluster.nodes[node].core;
+	response = control_execute(&agent, cluster.now, request);
+	assert_matches(json_incref(json_object_iter_value(json_object_iter(response))), expected);
+	json_decref(response);
+	json_decref(request);
+}
+
+static void status_of_a_home_whose_mail_arrives(void **state)
+{
+	struct relay_count counts[4];
+	static const int ages[] = {7, 6, 0, -1};
+
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		counts[i] =
+		        (struct relay_count){.day = 20833 - ages[i], .messages = 10 + i, .canary_hours = 1};
+		memcpy(counts[i].key, cluster.nodes[ANA].person.key, KEY_SIZE);
+	}
+	cluster.nodes[LUZ].ingress.report.counts = counts;
+	cluster.nodes[LUZ].ingress.report.count_count = 4;
+	cluster_run(30);
+	expect(LUZ, "status", "[]",
+	        "{'name': 'luz', 'net': 'libre', 'time': 1800000430, 'pool': 'mx.libre.test', 'mx': '*', "
+	        "'mta': '*',"
+	        " 'vpn_address': '10.66.0.12', 'vpn': '-', 'public_address': '*', 'ingress_port': '*',"
+	        " 'state': 'mail_arrives', 'cause': null, 'warnings': '*', 'pending_tests': [], "
+	        "'config_error': '-',"
+	        " 'name_server_count': 2, 'publishers': [{'name': 'ana', 'is_friend': true, 'is_self': "
+	        "false}],"
+	        " 'only_link': '-', 'listings': [], 'serves': [], 'offers_relay': false, 'is_publishing': "
+	        "false,"
+	        " 'member_count': 4, 'friend_count': 2, 'friends_connected': 2, 'route_count': 0,"
+	        " 'queued_messages': 0, 'queued_oldest_age_s': 0, 'signed_pools': [], 'quarantine_days': '*',"
+	        " 'ingress': {'running': true, 'server': 'ok', 'client': '*', 'ipv6': true},"
+	        " 'quarantine_messages': 0, 'quarantine_bytes': 0, 'quarantine_newest_age_s': '-'}");
+	expect(LUZ, "status", "[]",
+	        "{'domains': [{'domain': 'luz.test', 'state': 'proven', 'diagnosis': null, 'preferred_mx': "
+	        "'-'}],"
+	        " 'relays': [{'name': 'ana'}, {'name': 'eva'}],"
+	        " 'relay_paths': [{'name': 'ana', 'host': '*', 'vpn_address': '10.66.0.1', 'in_dns': true,"
+	        "  'name_servers': 2, 'standing': '*', 'is_left_out': false, 'state': 'proven', "
+	        "'canary_age_s': '*',"
+	        "  'messages': '*', 'brings_no_mail': false, 'failure': '-',"
+	        "  'days': [{'time': 1799452800, 'messages': 11, 'canary_hours': 1}, {'messages': 12}]},"
+	        " {'name': 'eva', 'days': []}]}");
+	expect(LUZ, "why", "['luz.test']",
+	        "{'name': 'luz', 'domain': 'luz.test', 'route_state': '-', 'claims': '-', 'relay_paths': "
+	        "[{}, {}],"
+	        " 'own': {'stages': [{'stage': 'mta', 'state': 'proven', 'age_s': '*'}, {}, {}, {}, {}, "
+	        "{}]}}");
+	expect(LUZ, "check", "[]", "{'pending_tests': ['server', 'dns', 'relays']}");
+}
+
+static void status_has_the_details_of_each_fault(void **state)
+{
+	struct ingress_status *report = &cluster.nodes[LUZ].ingress.report;
+
+	(void)state;
+	report->quarantine_count = 1;
+	report->quarantine_bytes = 700;
+	report->quarantine_newest_s = 1800000000;
+	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
+	cluster.world.mx[1] = cluster.world.mx[0];
+	cluster.world.mx[0] = (struct mx_record){5, "old.luz.test"};
+	cluster_run(60);
+	agent.config_error = (struct config_error){.code = CONFIG_FILE_MISSING,
+	        .file = FILE_FRIENDS,
+	        .line = 3,
+	        .subject = "a",
+	        .other = "b",
+	        .detail = 4};
+	expect(LUZ, "status", "[]",
+	        "{'quarantine_messages': 1, 'quarantine_bytes': 700, 'quarantine_newest_age_s': 460,"
+	        " 'domains': [{'preferred_mx': 'old.luz.test'}],"
+	        " 'relay_paths': [{}, {'failure': {'outcome': 'refused', 'reason': 'refused by eva', "
+	        "'age_s': '*'}}],"
+	        " 'config_error': {'code': 'file_missing', 'directory': '/etc/meshd/libre', 'file': "
+	        "'friends', 'line': 3,"
+	        "  'subject': 'a', 'other': 'b', 'detail': 4}}");
+	agent.config_error.code = CONFIG_OK;
+	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	cluster_run(60);
+	expect(LUZ, "status", "[]",
+	        "{'state': 'failing', 'cause': {'code': 'domain_ns_faulty', 'stage': 'dns', 'needs_action': "
+	        "true, 'age_s': '*',"
+	        " 'domain': 'luz.test', 'member': '-', 'expired': '-', 'reason': 'ns.luz.test: SERVFAIL'}}");
+	expect(EVA, "why", "['luz.test']", "{'mx_error': {'reason': 'ns.luz.test: no answer'}}");
+}
+
+static void a_relay_and_publisher_lists_whom_it_serves(void **state)
+{
+	(void)state;
+	expect(ANA, "status", "[]",
+	        "{'state': 'relaying', 'domains': [], 'relay_paths': [], 'ingress': '-', 'listings': [],"
+	        " 'offers_relay': true, 'is_publishing': true, 'route_count': 1, 'serves': '*'}");
+	expect(PAZ, "status", "[]", "{'state': 'unconfigured', 'only_link': {'name': 'ana'}}");
+	expect(ANA, "why", "['luz.test']",
+	        "{'own': '-', 'route_state': 'active', 'mx_record': {'preference': 10, 'host': '*'}, "
+	        "'mx_error': '-',"
+	        " 'claims': [{'member': {'name': 'luz'}, 'status': 'accepted'}],"
+	        " 'listings': [{'member': {'name': 'luz'}, 'relay': {'name': 'ana'}, 'listing': '*'}, {}]}");
+	expect(PAZ, "why", "['luz.test']",
+	        "{'route_state': '-', 'mx_record': '-', 'claims': [{'status': 'not_served'}]}");
+	expect(ANA, "routes", "[]",
+	        "[{'domain': 'luz.test', 'member': {'name': 'luz'}, 'next_hop': '10.66.0.12', 'port': 25}]");
+	expect(ANA, "dnssec", "[]",
+	        "{'is_pending': false, 'pools': [{'pool': 'mx.libre.test', 'ds': [], 'records': [], "
+	        "'wait_s': 0,"
+	        " 'step': '*', 'may_add_own_ns': '*', 'servers': ["
+	        " {'host': 'ns1.libre.test', 'address': '*', 'verdict': '*', 'days_left': '-'},"
+	        " {'host': 'ns2.libre.test', 'address': '198.51.100.201', 'member': null}]}]}");
+	expect(ANA, "check-dnssec", "[]", "{'is_pending': true}");
+}
+
+static void a_member_has_its_card_and_its_place_in_the_mesh(void **state)
+{
+	(void)state;
+	expect(LUZ, "members", "[]", "[{}, {}, {}, {}]");
+	expect(LUZ, "find", "['ana']",
+	        "[{'name': 'ana', 'card_name': 'ana', 'distance': 1, 'connected': true, 'is_behind_nat': "
+	        "false,"
+	        " 'offers_relay': true, 'is_publisher': true, 'serves_us': true, 'requests_friendship': "
+	        "false,"
+	        " 'in_grace_period': false, 'delivered_messages': 0, 'brings_no_mail': false, 'has_card': "
+	        "true,"
+	        " 'listed_address': '10.66.0.1', 'heard_age_s': '*', 'software': '*', 'public4': '*',"
+	        " 'has_dynamic_address': false, 'vpn_key': '-', 'domains': [],"
+	        " 'queue': {'messages_min': 0, 'oldest_age_min_s': 0, 'is_full': false}}]");
+	expect(LUZ, "find", "['luz']",
+	        "[{'is_self': true, 'distance': 0, 'connected': true, 'offers_relay': false, 'queue': '-',"
+	        " 'listed_address': '-', 'domains': ['luz.test'], 'relays': ['*', '*']}]");
+	expect(LUZ, "find", "['paz']", "[{'distance': 2, 'connected': false, 'serves_us': false}]");
+}
+
+static void the_queue_is_reported_at_the_relay_and_at_the_home(void **state)
+{
+	struct queued_message message = {.id = "Q1",
+	        .arrival_s = 1800000020,
+	        .sender = "a@b.test",
+	        .recipient = "c@luz.test",
+	        .reason.text = "451 Later"};
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued = (struct queue_stats){.domain = "luz.test",
+	        .count = 2,
+	        .kib = 9,
+	        .oldest_s = 1800000020,
+	        .deferral = DEFERRAL_REPLY,
+	        .reply_code = 451,
+	        .reason.text = "451 Later"};
+	eva->messages = (struct message_listing){.list = &message, .count = 1, .total = 2};
+	cluster_run(120);
+	expect(EVA, "queue", "[]",
+	        "[{'domain': 'luz.test', 'count': 2, 'size_kib': 9, 'oldest_age_s': 500, 'on_hold': false,"
+	        " 'reason': '451 Later'}]");
+	expect(LUZ, "queue", "[]", "[{'relay': {'name': 'eva'}, 'count': 2, 'reason': '451 Later'}]");
+	expect(LUZ, "ask-queues", "['no address']", "{'code': 'bad_arguments'}");
+	expect(LUZ, "ask-queues", "[]", "{'id': 1, 'queues': [{'state': 'pending'}, {'state': 'pending'}]}");
+	cluster_wait(10);
+	core_tick(cluster.nodes[LUZ].core, cluster.now);
+	expect(LUZ, "queue-answers", "['1']",
+	        "{'queues': [{'messages': []}, {'relay': {'name': 'eva'}, 'state': 'listed', 'total': 2,"
+	        " 'messages': [{'id': 'Q1', 'time': 1800000020, 'age_s': 510, 'sender': 'a@b.test',"
+	        "  'recipient': 'c@luz.test', 'on_hold': false, 'reason': '451 Later'}]}]}");
+	expect(LUZ, "queue-answers", "['2']", "{'code': 'unknown_query'}");
+	eva->queued = (struct queue_stats){.domain = "luz.test",
+	        .count = 1,
+	        .oldest_s = 1900000000,
+	        .deferral = DEFERRAL_HELD,
+	        .reason.text = "old"};
+	cluster_run(120);
+	expect(EVA, "queue", "[]", "[{'oldest_age_s': 0, 'on_hold': true, 'reason': '-'}]");
+}
+
+static void the_relays_helpers_get_their_answers(void **state)
+{
+	(void)state;
+	expect(EVA, "policy", "['00']", "{'verdict': 'disabled'}");
+	expect(LUZ, "outbound-pins", "[]", "[]");
+	cluster.nodes[EVA].settings.outbound_limit = 5;
+	cluster_configure(EVA);
+	cluster_run(120);
+	expect(EVA, "policy", "['00', 'a@luz.test']", "{'verdict': 'unknown_key'}");
+	expect(LUZ, "outbound-pins", "[]", "['*']");
+	expect(PAZ, "outbound-pins", "[]", "[]");
+	expect(EVA, "deferred", "['no domain']", "{'code': 'bad_arguments'}");
+	expect(EVA, "deferred", "['new.test']", "{'code': '-'}");
+}
+
+UNIT_MAIN(CLUSTER_TEST(status_of_a_home_whose_mail_arrives),
+        CLUSTER_TEST(status_has_the_details_of_each_fault),
+        CLUSTER_TEST(a_relay_and_publisher_lists_whom_it_serves),
+        CLUSTER_TEST(a_member_has_its_card_and_its_place_in_the_mesh),
+        CLUSTER_TEST(the_queue_is_reported_at_the_relay_and_at_the_home),
+        CLUSTER_TEST(the_relays_helpers_get_their_answers))

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/loop.h"
+
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Loopback delivers at once, so a few turns do all that there is to do. */
+enum { TURNS = 8 };
+
+uv_loop_t loop;
+static int64_t now_ms = 1000000;
+
+/* Replaces the C library's function, for libuv too. */
+int clock_gettime(clockid_t id, struct timespec *out)
+{
+	if (id != CLOCK_MONOTONIC && id != CLOCK_MONOTONIC_COARSE)
+		return (int)syscall(SYS_clock_gettime, id, out);
+	*out = (struct timespec){.tv_sec = now_ms / 1000, .tv_nsec = now_ms % 1000 * 1000000};
+	return 0;
+}
+
+void pass_ms(unsigned duration_ms)
+{
+	now_ms += duration_ms;
+	uv_update_time(&loop);
+	for (unsigned i = 0; i < TURNS; i++)
+		uv_run(&loop, UV_RUN_NOWAIT);
+}
