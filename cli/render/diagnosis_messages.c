@@ -385,9 +385,10 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mx_wrong_name",
-                .headline = N_("THE MX OF {domain} NAMES NOBODY"),
-                .text = N_("The MX is {preference} {host}. No member has this name. Mail sent there is "
-                           "deferred, and bounces after some days."),
+                .headline = N_("THE MX OF {domain} DOES NOT NAME YOU"),
+                .text = N_("The MX is {preference} {host}. That is not the name of this server. If it is "
+                           "mistyped, mail sent there is deferred, and bounces after some days. If it is the "
+                           "name of your old server, whoever has that server can get your mail."),
                 .remedy = N_("in the DNS of {domain} change this MX to:\n{records}{domain}. MX {preference} "
                              "{mx}.\nThen type: meshctl check"),
         },
@@ -412,13 +413,6 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("The MX is {preference} {host}. That is a CNAME that leads to relays. They accept "
                            "mail only if the MX itself has your name. So they defer it, and it bounces after "
                            "some days."),
-        },
-        {
-                .code = "mx_wrong_name",
-                .detail = "old_server",
-                .headline = N_("YOUR MAIL STILL GOES TO YOUR OLD SERVER"),
-                .text = N_("The MX of {domain} is {preference} {host}. That name belongs to another server, "
-                           "probably your old one. Whoever has that server gets your mail."),
         },
         {
                 .code = "mx_wrong_name",
@@ -552,9 +546,9 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mx_host_untested",
                 .detail = "unknown",
-                .headline = N_("AN MX OF {domain} NAMES NOBODY"),
-                .text = N_("{domain} also has the MX {preference} {host}. No member has this name, so it "
-                           "takes no mail. Is it mistyped?"),
+                .headline = N_("AN MX OF {domain} HAS AN UNKNOWN NAME"),
+                .text = N_("{domain} also has the MX {preference} {host}. No member that is known here has "
+                           "this name. Is it mistyped, or the name of your old server?"),
         },
 
         /* Diagnoses of STAGE_REACHABILITY */

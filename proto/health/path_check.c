@@ -239,15 +239,14 @@ static struct finding classify_mx_host(const struct path *path, const char *host
 	return plain(FINDING_MX_ELSEWHERE);
 }
 
-/* Classifies an MX that names a member, but not us. */
+/* Classifies an MX that names another key. A member with our own name is probably our old server. */
 static struct finding classify_mx_owner(const struct path *path)
 {
 	const struct member *owner = members_find16(path->inputs->members, path->mx->owner);
 
-	if (owner == NULL)
+	if (owner == NULL || strcmp(owner->card.name, path->ctx->settings->name) == 0)
 		return plain(FINDING_MX_WRONG_NAME);
-	return finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, owner->key, NULL),
-	        strcmp(owner->card.name, path->ctx->settings->name) == 0 ? "old_server" : "other_member");
+	return finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, owner->key, NULL), "other_member");
 }
 
 /* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */

@@ -139,7 +139,7 @@ static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
 	(void)state;
 	memcpy(cluster.nodes[PAZ].settings.name, "luz", sizeof "luz");
 	cluster_configure(PAZ);
-	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_wrong_name/old_server");
+	expect_for_mx(cluster_mx(10, PAZ, ""), no_record, "mx_wrong_name");
 }
 
 static void a_silent_name_server_is_an_outage_only_until_the_mx_is_known(void **state)

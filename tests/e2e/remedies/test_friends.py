@@ -76,12 +76,13 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
     assert address in community["rosa"].read(f"/etc/meshd/{NET}/friends")
 
 
-@pytest.mark.remedy("mx_wrong_name/old_server")
+@pytest.mark.remedy("mx_wrong_name")
 def test_the_server_was_stolen(community, operator):
     """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
 
-    def outwait_the_old_mx(_):
+    def outwait_the_old_mx(finding):
         """Until its TTL ends, senders hand mail to the old server's relays."""
+        assert "your old server" in finding.text
         record = f"10 {community.mx('luz')}."
         wait_until("senders see the new MX", lambda: community.dig(LUZ, "MX") == [record], interval=1)
 
@@ -93,5 +94,5 @@ def test_the_server_was_stolen(community, operator):
     community.befriend("luz", "ana")
     community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community["thief"].sh("systemctl stop postfix")
-    operator.by_hand("mx_wrong_name/old_server", outwait_the_old_mx)
+    operator.by_hand("mx_wrong_name", outwait_the_old_mx)
     operator.repair("luz")
