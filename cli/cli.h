@@ -72,6 +72,9 @@ enum exit_status become_ingress_user(const struct cli *cli);
 /* The valid values of PART in `meshctl setup PART`. Ends with NULL. */
 extern const char *const setup_parts[];
 
+/* The valid values of SERVICE in `meshctl service`. Ends with NULL. */
+extern const char *const service_names[];
+
 /* The commands, in commands/. meshctl(1) describes them. */
 enum exit_status command_status(struct cli *cli);
 enum exit_status command_check(struct cli *cli);
@@ -116,6 +119,9 @@ enum exit_status command_domain_list(struct cli *cli);
 enum exit_status command_route_add(struct cli *cli);
 enum exit_status command_route_remove(struct cli *cli);
 enum exit_status command_route_list(struct cli *cli);
+enum exit_status command_service_restart(struct cli *cli);
+enum exit_status command_service_stop(struct cli *cli);
+enum exit_status command_service_log(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
 enum exit_status command_outbound_pins(struct cli *cli);

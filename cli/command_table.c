@@ -209,6 +209,27 @@ const struct command command_table[] = {
 			"servers with the same key."),
 		.examples = {"restore /root/luz.tar"},
 	},
+	{
+		.name = "service restart", .run = command_service_restart, .group = GROUP_SET_UP,
+		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("start a service anew, and at every boot"),
+		.details = N_("The services are meshd, ingress, relay, vpn and web."),
+		.examples = {"service restart ingress relay"},
+	},
+	{
+		.name = "service stop", .run = command_service_stop, .group = GROUP_SET_UP,
+		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("stop a service, and do not start it at boot"),
+		.details = N_("The services are meshd, ingress, relay, vpn and web."),
+		.examples = {"service stop web"},
+	},
+	{
+		.name = "service log", .run = command_service_log, .group = GROUP_SET_UP,
+		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
+		.summary = N_("show the end of a service's own log"),
+		.details = N_("The services are meshd, ingress, relay, vpn and web."),
+		.examples = {"service log relay"},
+	},
 
 	/* --- Friends and domains --- */
 	{

@@ -28,18 +28,16 @@ enum exit_status client_call(
 	return status;
 }
 
-enum exit_status client_fail(const struct cli *cli)
+enum exit_status client_fail(void)
 {
 	int error = errno;
-	char remedy[128];
 
 	if (error == EACCES || error == EPERM) {
 		fail_as(ERROR_NO_DAEMON, _("type it as root"), "%s",
 		        _("only root and the group meshd may ask meshd"));
 	} else if (error == ENOENT || error == ECONNREFUSED) {
-		snprintf(remedy, sizeof remedy, "systemctl enable --now meshd@%s; meshctl doctor",
-		        cli->paths.net);
-		fail_as(ERROR_NO_DAEMON, remedy, _("meshd doesn't run for the net %s"), cli->paths.net);
+		fail_as(ERROR_NO_DAEMON, "meshctl service restart meshd; meshctl doctor", "%s",
+		        _("meshd doesn't run"));
 	} else {
 		fail_as(ERROR_NO_DAEMON, "meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
 	}

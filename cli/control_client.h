@@ -20,7 +20,7 @@ enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer);
 
 /* Prints why client_call() returned EXIT_NO_DAEMON, according to errno. Returns EXIT_NO_DAEMON. */
-enum exit_status client_fail(const struct cli *cli);
+enum exit_status client_fail(void);
 
 /* Reports an error object of client_call() to the operator. Returns EXIT_FAILED. */
 enum exit_status client_fail_with(const struct cli *cli, const json_t *error);

@@ -144,7 +144,7 @@ static bool start_unit(const struct location *location, const char *net)
 	char unit[PATH_SIZE];
 
 	snprintf(unit, sizeof unit, "%s%s", location->unit, net);
-	if (run_program((const char *[]){"systemctl", "enable", unit, NULL}, NULL) &&
+	if (run_program((const char *[]){"systemctl", "enable", "--quiet", unit, NULL}, NULL) &&
 	        run_program((const char *[]){"systemctl", "restart", unit, NULL}, NULL))
 		return true;
 	fail("meshctl doctor", _("the files are restored, but %s did not start"), unit);
@@ -181,8 +181,8 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 	}
 	if (!is_running)
 		return EXIT_FAILED;
-	print(_("The net %s is restored. To see what this machine still lacks, type: meshctl doctor\n"),
-	        copy->net);
+	print("%s",
+	        _("This server is restored. To see what this machine still lacks, type: meshctl doctor\n"));
 	return EXIT_OK;
 }
 
@@ -210,8 +210,7 @@ static enum exit_status restore_member(
 	paths_init(&target.paths, cli->paths.prefix, copy->net);
 	if (access(target.paths.etc, F_OK) == 0)
 		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
-		        _("this server is already in the net %s. Its files are in %s"), copy->net,
-		        target.paths.etc);
+		        _("this server is a member already. Its files are in %s"), target.paths.etc);
 	return install_vpn(&target, copy, config) ? install_member(cli, archive, copy) : EXIT_FAILED;
 }
 

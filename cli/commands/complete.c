@@ -135,6 +135,8 @@ static enum exit_status offer_argument(const struct completion *completion, cons
 		offer(completion, "off");
 	for (unsigned i = 0; takes(command, index, "PART") && setup_parts[i] != NULL; i++)
 		offer(completion, setup_parts[i]);
+	for (unsigned i = 0; takes(command, index, "SERVICE") && service_names[i] != NULL; i++)
+		offer(completion, service_names[i]);
 	for (unsigned i = 0;
 	        command_has_noun(command, "config") && index == 0 && config_setting_name(i) != NULL; i++)
 		offer(completion, config_setting_name(i));

@@ -186,7 +186,7 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 		print("%s", _("That was so already.\n"));
 	/* a restart puts the new port into the ingress' routing rule */
 	else if (strcmp(setting, "home") == 0)
-		print(_("Now type: systemctl restart meshd-ingress@%s\n"), cli->paths.net);
+		print("%s", _("Now type: meshctl service restart ingress\n"));
 	else if (json_array_size(new) > 0 && strncmp(setting, "alert_", strlen("alert_")) == 0)
 		print("%s", _("meshd sends a test alert now. If it doesn't arrive, type: meshctl status\n"));
 	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)

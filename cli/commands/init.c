@@ -431,7 +431,7 @@ static bool is_test(const struct cli *cli)
 static void start_daemon(const struct cli *cli)
 {
 	char unit[sizeof "meshd@" + NET_NAME_MAX];
-	const char *const enable[] = {"systemctl", "enable", unit, NULL};
+	const char *const enable[] = {"systemctl", "enable", "--quiet", unit, NULL};
 	const char *const restart[] = {"systemctl", "restart", unit, NULL};
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
@@ -440,7 +440,7 @@ static void start_daemon(const struct cli *cli)
 	else if (run_program(enable, NULL) && run_program(restart, NULL))
 		print("%s", _("meshd is running, and will start at every boot.\n"));
 	else
-		print(_("meshd did not start. To see why, type: journalctl -u %s\n"), unit);
+		print("%s", _("meshd did not start. To see why, type: meshctl service log meshd\n"));
 }
 
 static bool print_own_key_line(const struct cli *cli)
@@ -484,8 +484,7 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 	if (status == EXIT_OK && new_vpn != VPN_OWN)
 		status = vpn_create(cli, &config, new_vpn, is_approved);
 	if (status == EXIT_OK) {
-		print(_("This server is %s in the net %s. Its files are in %s\n"), config.settings.name,
-		        cli->paths.net, cli->paths.etc);
+		print(_("This server is %s. Its settings: meshctl config get\n"), config.settings.name);
 		start_daemon(cli);
 	}
 	config_fini(&config);
@@ -566,16 +565,17 @@ enum exit_status command_init(struct cli *cli)
 	static const char *const groups[] = {MESHD_GROUP, INGRESS_GROUP};
 
 	if (cli->paths.net[0] == '\0') {
-		struct net_list nets = autodetect_nets(cli->paths.prefix, "tinc");
+		struct net_list nets = autodetect_nets(cli->paths.prefix, "meshd");
 
+		if (nets.count != 1)
+			nets = autodetect_nets(cli->paths.prefix, "tinc");
 		paths_init(&cli->paths, cli->paths.prefix, nets.count == 1 ? nets.names : DEFAULT_NET);
 	}
 	bool exists = member_exists(cli);
 
 	if (exists && has_tls_key(cli) && !was_interrupted(cli))
 		return fail_as(ERROR_CONFLICT, "meshctl key",
-		        _("this server is already in the net %s. Its files are in %s"), cli->paths.net,
-		        cli->paths.etc);
+		        _("this server is a member already. Its files are in %s"), cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
 		return fail_as(ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"),
 		        cli->paths.etc);

@@ -101,13 +101,13 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        step++);
 	/* All instances share the package and the changes that setup has made. */
 	if (has_other_instance(cli))
-		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && systemctl disable "
-		        "--now meshd@%s meshd-ingress@%s && rm -r /etc/meshd/%s\n"),
-		        step, net, net, net, net);
+		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && meshctl --net %s "
+		        "service stop meshd ingress && rm -r /etc/meshd/%s\n"),
+		        step, net, net, net);
 	else
 		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		        "undo && systemctl disable --now meshd@%s && apt purge meshd\n"),
-		        step, net);
+		        "undo && meshctl service stop meshd && apt purge meshd\n"),
+		        step);
 	print_way_back(cli);
 }
 

@@ -46,7 +46,7 @@ enum exit_status query_fetch(
 	enum exit_status status = client_call(cli, command, count, arguments, view);
 
 	if (status == EXIT_NO_DAEMON)
-		return client_fail(cli);
+		return client_fail();
 	if (status == EXIT_OK) {
 		json_object_del(*view, "facts"); /* they have commands for root, so only root may make them */
 		return EXIT_OK;

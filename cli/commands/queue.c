@@ -26,7 +26,7 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 	if (status == EXIT_OK)
 		status = client_call(cli, "routes", 0, NULL, &routes);
 	if (status == EXIT_NO_DAEMON)
-		client_fail(cli);
+		client_fail();
 	else if (status == EXIT_FAILED)
 		client_fail_with(cli, routes);
 	for (size_t i = 0; i < json_array_size(routes); i++) {

@@ -75,7 +75,7 @@ static bool write_page(void *context, FILE *body, const char *accept_language)
 
 	select_language(server, accept_language);
 	if (answers == NULL) {
-		page_write_unavailable(body, server->cli->paths.net, strerror(error));
+		page_write_unavailable(body, strerror(error));
 		return false;
 	}
 	page_write(body, answers);
@@ -122,7 +122,7 @@ enum exit_status command_metrics(struct cli *cli)
 	json_t *answers = ask_meshd(cli, metrics_commands);
 
 	if (answers == NULL)
-		return client_fail(cli);
+		return client_fail();
 	if (!cli->is_json)
 		metrics_write(stdout, cli->paths.net, answers);
 	print_json(json_incref(json_object_get(answers, "status")));

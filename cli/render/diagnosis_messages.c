@@ -61,9 +61,8 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Your mail server answers, but accepts no mail at present. Relays queue your mail "
                            "meanwhile."),
                 .quote = N_("Its reply was:"),
-                .remedy =
-                        N_("journalctl -u meshd-ingress@{net}    shows the replies of your mail server\nIts "
-                           "own log says why. When you have changed something, type: meshctl check"),
+                .remedy = N_("meshctl service log ingress    shows the replies of your mail server\nIts "
+                             "own log says why. When you have changed something, type: meshctl check"),
         },
         {
                 .code = "mta_defers",
@@ -146,14 +145,14 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Your own relay doesn't pass mail for {domain} to your mail server. Messages "
                            "queued there: {count}."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("systemctl restart meshd-ingress@{net} meshd-relay@{net}\nIf messages are on "
+                .remedy = N_("meshctl service restart ingress relay\nIf messages are on "
                              "hold, type: meshctl queue release {domain}\nIf that doesn't help, type: "
-                             "journalctl -u meshd-relay@{net}"),
+                             "meshctl service log relay"),
         },
         {
                 .code = "no_tls_key",
                 .headline = N_("THIS SERVER HAS NO TLS KEY"),
-                .text = N_("meshd can't read /etc/meshd/{net}/tls.pem. Friends identify this server by that "
+                .text = N_("meshd can't read its file tls.pem. Friends identify this server by that "
                            "key."),
                 .remedy = N_("meshctl init    makes a new one, if the file is lost"),
         },
@@ -163,8 +162,8 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("The ingress receives your mail from your relays, on port {port}. It doesn't run, "
                            "or doesn't report. Relays queue your mail meanwhile."),
                 .quote = N_("The error was:"),
-                .remedy = N_("systemctl restart meshd-ingress@{net}\nIf that doesn't help, type: journalctl "
-                             "-u meshd-ingress@{net}"),
+                .remedy = N_("meshctl service restart ingress\nIf that doesn't help, type: meshctl service "
+                             "log ingress"),
         },
         {
                 .code = "ingress_down",
@@ -187,15 +186,15 @@ const struct message_template diagnosis_templates[] = {
                 .code = "identity_cloned",
                 .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
                 .text = N_("Another machine has the same key as this one. Some of your mail may go there."),
-                .remedy = N_("on the other machine type: systemctl disable --now meshd@{net}; systemctl "
-                             "disable --now {vpn_unit}@{net}"),
+                .remedy = N_("on the other machine type: meshctl service stop meshd ingress; meshctl service "
+                             "stop vpn"),
         },
         {
                 .code = "vpn_down",
                 .headline = N_("YOUR VPN IS DOWN"),
                 .text = N_("This machine doesn't have its VPN address, {vpn_address}. Relays queue your mail "
                            "meanwhile."),
-                .remedy = N_("systemctl restart {vpn_unit}@{net}\nIf your VPN has another name, start that. "
+                .remedy = N_("meshctl service restart vpn\nIf your VPN has another name, start that. "
                              "If it has another address, type: meshctl config set vpn_address ADDRESS"),
         },
 
@@ -218,7 +217,7 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("NO RELAY IS CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. Relays queue your mail meanwhile."),
                 .remedy = N_("ask your friends to type: meshctl doctor\nIf nothing is wrong there, type "
-                             "here: systemctl restart {vpn_unit}@{net}\nIf the VPN has never connected, "
+                             "here: meshctl service restart vpn\nIf the VPN has never connected, "
                              "compare the lines of meshctl key: each of you needs the other's."),
         },
         {

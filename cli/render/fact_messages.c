@@ -28,7 +28,7 @@ const struct message_template fact_templates[] = {
                 .code = "meshd_down",
                 .text = N_("meshd doesn't run."),
                 .quote = N_("Its last log line:"),
-                .remedy = "systemctl enable --now meshd@{net}",
+                .remedy = "meshctl service restart meshd",
         },
         {
                 .code = "port_in_use",

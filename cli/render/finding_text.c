@@ -137,7 +137,7 @@ static void set_mx_values(json_t *values, const json_t *view, const json_t *find
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"net", "vpn_address", "public_address"};
+	static const char *const from_view[] = {"vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_text(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *dot = strchr(pool, '.');
@@ -154,7 +154,6 @@ static json_t *placeholder_values(
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
 	set_text(values, "pool", pool);
-	set_text(values, "vpn_unit", strcmp(field_text(view, "vpn"), "wireguard") == 0 ? "wg-quick" : "tinc");
 	set_text(values, "parent", dot != NULL ? dot + 1 : "");
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
@@ -221,7 +220,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 {
 	static const struct message_template unknown = {
 	        .text = N_("meshd reports {code}, which this meshctl doesn't know."),
-	        .remedy = "systemctl restart meshd@{net}",
+	        .remedy = "meshctl service restart meshd",
 	};
 	struct message_template known = message_template_find(
 	        field_text(finding, "code"), field_text(finding, "detail"), field_text(finding, "failure"));

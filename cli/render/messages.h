@@ -15,8 +15,7 @@
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
  *   {expired}      when a signature expired, as local time; {time} is the present
- *   {net} {mx} {vpn_address} {public_address} {port}   facts about this server
- *   {vpn_unit}     the name of the VPN's systemd unit, before the "@"
+ *   {mx} {vpn_address} {public_address} {port}         facts about this server
  *   {start_mta}    the command that starts the home's mail server, if it is known; else words
  *   {path}         the directory of the ingress, unless a fact names another
  *   {config_error} {config_remedy}                     what is wrong in a configuration file

@@ -59,10 +59,9 @@ static void print_headline(FILE *out, const json_t *view)
 {
 	json_t *headline = status_headline_new(view);
 	const char *left = json_is_string(headline) ? json_string_value(headline) : "";
-	char right[128];
+	const char *right = field_text(view, "name");
 	int gap;
 
-	snprintf(right, sizeof right, _("%s in %s"), field_text(view, "name"), field_text(view, "net"));
 	gap = SCREEN_WIDTH - text_width(left, strlen(left)) - text_width(right, strlen(right));
 	fprintf(out, "%s%s" STYLE_END "%*s%s\n", state_style(field_text(view, "state")), left,
 	        gap > 2 ? gap : 2, "", right);

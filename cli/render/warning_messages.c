@@ -71,8 +71,8 @@ const struct message_template warning_templates[] = {
                 .headline = N_("YOUR RELAY DOESN'T ANSWER"),
                 .text = N_("Your relay doesn't answer at port 25. Meanwhile mail goes through other relays."),
                 .quote = N_("The error was:"),
-                .remedy = N_("systemctl restart meshd-relay@{net}\nIf that doesn't help, type: journalctl -u "
-                             "meshd-relay@{net}; meshctl doctor"),
+                .remedy = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl service log "
+                             "relay; meshctl doctor"),
         },
         {
                 .code = "relay_mta_down",
@@ -104,14 +104,14 @@ const struct message_template warning_templates[] = {
                 .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
                            "the relay may defer all mail for a home that is away."),
                 .quote = N_("The error was:"),
-                .remedy = N_("systemctl restart meshd-relay@{net}\nIf that doesn't help, type: journalctl -u "
-                             "meshd-relay@{net}; meshctl doctor"),
+                .remedy = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl service log "
+                             "relay; meshctl doctor"),
         },
         {
                 .code = "state_not_writable",
                 .text = N_("The relay's lookup tables can't be written."),
                 .quote = N_("The error was:"),
-                .remedy = "chown -hR meshd /var/lib/meshd/{net}",
+                .remedy = "chown -hR meshd /var/lib/meshd/*",
         },
         {
                 .code = "state_not_writable",
@@ -133,9 +133,9 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
                              "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
                              "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
-                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/{net}/hosts/*\n4. Tell meshd "
+                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n4. Tell meshd "
                              "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/{net}/meshd.conf\nIf it changes often, type: meshctl config set "
+                             "/etc/meshd/*/meshd.conf\nIf it changes often, type: meshctl config set "
                              "public_address auto"),
         },
         {
@@ -173,7 +173,7 @@ const struct message_template warning_templates[] = {
                            "address. If your server trusts the proxy, forged mail passes."),
                 .remedy = N_("restart Docker, which restores its firewall rules. Or, with the container's "
                              "address, type: meshctl config set home ADDRESS 25 container\nThen type: "
-                             "systemctl restart meshd-ingress@{net}"),
+                             "meshctl service restart ingress"),
         },
         {
                 .code = "client_hidden_remote",

@@ -170,7 +170,7 @@ list_managed_vpns() {
 
 stop_vpn() {
 	systemctl disable --now "$1" 2>/dev/null || die "Stop the VPN yourself, please: %s" "$1"
-	info "The VPN is stopped. Its keys stay. To start it again, type: systemctl enable --now %s" "$1"
+	info "The VPN is stopped. Its keys stay. To start it again, type: meshctl service restart vpn"
 }
 
 # --- Main ---

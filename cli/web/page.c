@@ -46,14 +46,11 @@ static void write_header(FILE *out, const json_t *status)
 {
 	json_t *headline = status_headline_new(status);
 	const char *text = json_is_string(headline) ? json_string_value(headline) : "";
-	struct label server;
+	const char *server = field_text(status, "name");
 
-	snprintf(server.text, sizeof server.text, _("%s in %s"), field_text(status, "name"),
-	        field_text(status, "net"));
-	write_head(out, text, server.text);
+	write_head(out, text, server);
 	html(out, "<header><h1 class='%s'>%s</h1>\n<p><b>%s</b><small>%s</small></p></header>\n",
-	        tone_of_server(status), text, server.text,
-	        time_label(field_integer(status, "time"), true).text);
+	        tone_of_server(status), text, server, time_label(field_integer(status, "time"), true).text);
 	json_decref(headline);
 }
 
@@ -194,16 +191,15 @@ void page_write(FILE *out, const json_t *answers)
 	write_footer(out);
 }
 
-void page_write_unavailable(FILE *out, const char *net, const char *reason)
+void page_write_unavailable(FILE *out, const char *reason)
 {
 	const char *headline = _("MESHD DOES NOT ANSWER");
 
-	write_head(out, headline, net);
-	html(out, "<header><h1 class='%s'>%s</h1><p><b>%s</b></p></header>\n", TONE_UNSURE, headline, net);
+	write_head(out, headline, "correomesh");
+	html(out, "<header><h1 class='%s'>%s</h1></header>\n", TONE_UNSURE, headline);
 	html(out, "<section><p>%s</p>",
 	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
 	html_quotation(out, reason);
-	html(out, "<pre>%ssystemctl enable --now meshd@%s; meshctl doctor</pre></section>\n", _("To do: "),
-	        net);
+	html(out, "<pre>%smeshctl service restart meshd; meshctl doctor</pre></section>\n", _("To do: "));
 	write_footer(out);
 }

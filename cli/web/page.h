@@ -12,7 +12,7 @@
 void page_write(FILE *out, const json_t *answers);
 
 /* Writes the page that says that meshd does not answer, and why. */
-void page_write_unavailable(FILE *out, const char *net, const char *reason);
+void page_write_unavailable(FILE *out, const char *reason);
 
 /* Returns the ISO 639-1 code of the page's actual language: "en" if the selected one has no translation. */
 const char *page_language(void);

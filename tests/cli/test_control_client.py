@@ -12,7 +12,7 @@ from tests.cli.server import EXIT_NO_DAEMON
     "command", ["status", "why luz.example", "check", "members", "route", "queue", "log", "metrics"]
 )
 def test_a_query_without_meshd_names_its_unit(server, command):
-    assert "meshd@libre" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
+    assert "service restart meshd" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
 
 
 def test_watch_keeps_running_without_meshd(server):

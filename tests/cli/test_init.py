@@ -76,7 +76,7 @@ def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):
 
 def test_init_never_replaces_a_key(server):
     key = server.read("key")
-    assert "is already in the net libre" in server.refuses("--net", NET, "init", "--yes")
+    assert "is a member already" in server.refuses("init", "--yes")
     (server.etc / "meshd.conf").unlink()
     server.init()
     assert server.read("key") == key
@@ -126,7 +126,7 @@ def test_a_backup_restores_the_member(server, build):
     restored.prefix.mkdir()
     restored.ok("restore", archive)
     assert restored.key_line() == server.key_line()
-    assert "already in the net" in restored.refuses("restore", archive)
+    assert "a member already" in restored.refuses("restore", archive)
 
 
 def test_restore_writes_nothing_from_another_file(server, build):

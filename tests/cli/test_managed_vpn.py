@@ -85,7 +85,7 @@ def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
 
 def test_an_interrupted_init_resumes(blank, tinc):
     before = blank.snapshot()
-    assert "is already in the net" in blank.refuses("--net", NET, "init", "--yes")
+    assert "is a member already" in blank.refuses("--net", NET, "init", "--yes")
     shutil.rmtree(tinc)
     output = blank.ok("--net", NET, "init", "--yes")
     assert f"{tinc}\n<create>\n" in output

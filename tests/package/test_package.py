@@ -68,12 +68,12 @@ def test_init_starts_the_unit(debian):
         "meshctl --net libre init --yes --name ana --vpn-address 10.66.0.11 --public-address 203.0.113.11 "
         "--pool mx.libre.example --test-networks 203.0.113.0/24"
     )
-    assert "ana in libre" in debian.sh("meshctl status")
+    assert "  ana\n" in debian.sh("meshctl status")
     assert debian.sh(f"systemctl is-enabled {UNIT}") == "enabled\n"
 
 
 def test_the_translation_is_installed(debian):
-    assert "ana en libre" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
+    assert "Por hacer" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
 
 
 @pytest.mark.parametrize("unit", [UNIT, INGRESS, WEB])
@@ -122,7 +122,7 @@ def test_events_reach_the_journal(debian):
 
 def test_group_meshd_may_query_but_not_configure(debian):
     debian.sh("useradd -m pepe; usermod -aG meshd pepe")
-    assert "ana in libre" in debian.sh("su - pepe -c 'meshctl status'")
+    assert "  ana\n" in debian.sh("su - pepe -c 'meshctl status'")
     assert "as root" in debian.sh("su - pepe -c 'meshctl domain add ana.example'", check=False)
     assert "group meshd" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
 

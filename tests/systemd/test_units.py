@@ -141,9 +141,10 @@ def test_killed_services_come_back(community, ana):
 
 
 def test_the_services_stop_cleanly_and_restart(community, ana):
-    ana.sh(f"systemctl stop {' '.join(SERVICES)}")
+    ana.sh("meshctl service stop meshd ingress relay web vpn")
     assert [show(ana, unit, "Result") for unit in SERVICES] == ["success"] * len(SERVICES)
-    ana.sh(f"systemctl start {' '.join(SERVICES)} && systemctl restart {' '.join(SERVICES)}")
+    ana.sh(f"meshctl service restart vpn meshd relay web && systemctl restart {' '.join(SERVICES)}")
+    assert RECIPIENT in ana.sh("meshctl service log relay")
     wait_until_all_run(ana)
     deliver(community)
 

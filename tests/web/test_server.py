@@ -81,7 +81,7 @@ def test_each_event_that_the_page_words_is_one_of_meshd():
 def test_without_meshd_both_resources_say_so(site):
     site.answers.clear()
     page, metrics = map(site.request, PATHS)
-    assert page.status == 503 and "meshd@libre" in page.text
+    assert page.status == 503 and "service restart meshd" in page.text
     assert metrics.status == 200 and metrics.text.endswith('\nmeshd_up{net="libre"} 0\n')
 
 

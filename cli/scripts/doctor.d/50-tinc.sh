@@ -20,13 +20,13 @@ check_connect_to() {
 		grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
 	if [ -n "$other" ]; then
 		fact tinc_single_link host "$connect_to" steps \
-			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; systemctl restart tinc@$net"
+			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; meshctl service restart vpn"
 		return
 	fi
 	remedy=$(translate "choose a second friend who has a public address. Give that friend your file \
 		%s/hosts/%s, and put the friend's file into the same directory. NAME is the name of that \
-		file. Type: echo 'ConnectTo = NAME' >>%s/tinc.conf; systemctl restart tinc@%s" \
-		"$tinc" "$tinc_name" "$tinc" "$net")
+		file. Type: echo 'ConnectTo = NAME' >>%s/tinc.conf; meshctl service restart vpn" \
+		"$tinc" "$tinc_name" "$tinc")
 	fact tinc_single_link host "$connect_to" steps "$remedy"
 }
 

@@ -155,7 +155,7 @@ wait_for_greeting() {
 	until relay_is_running && smtp_replies 127.0.0.1 2527 >/dev/null; do
 		[ $((tries -= 1)) -gt 0 ] ||
 			die "The relay has not started, and port 25 is closed. To see why, type: \
-				journalctl -u %s" "$relay_unit"
+				meshctl service log relay"
 		sleep 0.2
 	done
 }

@@ -11,6 +11,6 @@ web_unit=meshd-web@$net
 if ! systemctl is-active --quiet "$web_unit" &&
 	plan_change "The status page and the metrics, at http://127.0.0.1:10656/"; then
 	has_line "$journal_dir/$part" "unit$tab$web_unit" || journal unit "$web_unit"
-	systemctl enable --now "$web_unit"
+	systemctl enable --quiet --now "$web_unit"
 fi
 finish

@@ -52,7 +52,7 @@ def test_a_firewall_stands_between_the_relay_and_the_ingress(community):
     finding = community.wait_for_finding("luz", "own_relay_stuck")
     assert community.status("luz")["state"] == "failing"
     assert f"Queued here for {LUZ}: 1 message" in community.type("luz", "meshctl queue")
-    assert f"journalctl -u {RELAY}" in finding["remedy"] and "Connection refused" in luz.read(RELAY_LOG)
+    assert "service log relay" in finding["remedy"] and "Connection refused" in luz.read(RELAY_LOG)
     luz.sh("nft delete table inet local")
     wait_for_delivery(community, 2)
 

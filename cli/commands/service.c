@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl service`: restarts or stops a service of this net, or shows its log. Remedies name these commands,
+ * so the operator needs neither the net's name nor the units'.
+ */
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/script.h"
+#include "store/vpn_config.h"
+
+const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", NULL};
+
+struct unit {
+	char name[sizeof "meshd-ingress@" + NET_NAME_MAX];
+	bool is_enabled_alone; /* false: another unit starts it at boot */
+};
+
+static bool is_service(const char *word)
+{
+	for (const char *const *name = service_names; *name != NULL; name++) {
+		if (strcmp(word, *name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Finds the unit of `service`. Prints the error if this server has none. */
+static enum exit_status find_unit(const struct paths *paths, const char *service, struct unit *out)
+{
+	const char *prefix = strcmp(service, "meshd") == 0 ? "" : "meshd-";
+
+	if (!is_service(service))
+		return fail_as(ERROR_INVALID_VALUE, "meshctl service restart --help",
+		        _("there is no service %s"), service);
+	if (strcmp(service, "relay") == 0 && access(paths->relay_queue, F_OK) != 0)
+		return fail_as(ERROR_NOT_FOUND, "meshctl setup relay", "%s", _("this server has no relay"));
+	if (strcmp(service, "vpn") == 0) {
+		bool is_tinc = vpn_config_kind(paths) != VPN_WIREGUARD && vpn_config_exists(paths, VPN_TINC);
+
+		if (!is_tinc && !vpn_config_exists(paths, VPN_WIREGUARD))
+			return fail_as(ERROR_NOT_FOUND, _("use the commands of that VPN"), "%s",
+			        _("meshctl has not created your VPN"));
+		prefix = "";
+		service = is_tinc ? "tinc" : "wg-quick";
+	}
+	snprintf(out->name, sizeof out->name, "%s%s@%s", prefix, service, paths->net);
+	out->is_enabled_alone = strcmp(service, "ingress") != 0;
+	return EXIT_OK;
+}
+
+/* Applies `action` to the unit of each argument, or to none if an argument is wrong. */
+static enum exit_status for_each_unit(const struct cli *cli, bool (*action)(const struct unit *unit))
+{
+	struct unit unit;
+	bool is_done = true;
+
+	for (unsigned i = 0; i < cli->argc; i++) {
+		if (find_unit(&cli->paths, cli->argv[i], &unit) != EXIT_OK)
+			return EXIT_FAILED;
+	}
+	for (unsigned i = 0; i < cli->argc; i++)
+		is_done &= find_unit(&cli->paths, cli->argv[i], &unit) == EXIT_OK && action(&unit);
+	return is_done ? EXIT_OK
+	               : fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor", _("%s has failed"),
+	                         cli->command);
+}
+
+static bool restart(const struct unit *unit)
+{
+	if (unit->is_enabled_alone &&
+	        !run_program((const char *[]){"systemctl", "enable", "--quiet", unit->name, NULL}, NULL))
+		return false;
+	return run_program((const char *[]){"systemctl", "restart", unit->name, NULL}, NULL);
+}
+
+static bool stop(const struct unit *unit)
+{
+	return run_program(
+	        (const char *[]){"systemctl", "disable", "--quiet", "--now", unit->name, NULL}, NULL);
+}
+
+static bool show_log(const struct unit *unit)
+{
+	return run_program((const char *[]){"journalctl", "-e", "-n", "200", "-u", unit->name, NULL}, NULL);
+}
+
+enum exit_status command_service_restart(struct cli *cli)
+{
+	return for_each_unit(cli, restart);
+}
+
+enum exit_status command_service_stop(struct cli *cli)
+{
+	return for_each_unit(cli, stop);
+}
+
+enum exit_status command_service_log(struct cli *cli)
+{
+	return for_each_unit(cli, show_log);
+}

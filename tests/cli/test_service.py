@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which units `meshctl service` acts on. tests/systemd/ runs it under systemd."""
+
+import pytest
+
+from tests.cli.server import NET
+from tests.support.build import SOURCE
+
+
+@pytest.fixture(autouse=True)
+def tools_that_print_their_arguments(tmp_path, monkeypatch):
+    for name in ("systemctl", "journalctl"):
+        (tmp_path / name).write_text(f'#!/bin/sh\necho {name} "$@"\n')
+        (tmp_path / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+
+
+def test_a_restart_also_holds_after_a_boot(server):
+    assert server.ok("service", "restart", "meshd", "ingress").splitlines() == [
+        f"systemctl enable --quiet meshd@{NET}",
+        f"systemctl restart meshd@{NET}",
+        f"systemctl restart meshd-ingress@{NET}",
+    ]
+
+
+def test_the_log_can_be_read_while_the_configuration_is_invalid(server):
+    server.append("meshd.conf", "nonsense\n")
+    assert server.ok("service", "log", "meshd").endswith(f" -u meshd@{NET}\n")
+
+
+@pytest.mark.parametrize("missing", ["relay", "vpn", "sshd"])
+def test_nothing_stops_if_a_service_does_not_exist(server, missing):
+    assert "systemctl" not in server.refuses("service", "stop", "meshd", missing)
+
+
+def test_no_screen_has_a_unit_of_the_net():
+    for screens in (SOURCE / "tests/cli/screens").glob("*.txt"):
+        assert f"@{NET}" not in screens.read_text("utf-8"), screens.name
