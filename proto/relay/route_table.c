@@ -194,3 +194,48 @@ void routes_restore_next_hop(struct routes *routes, struct bytes value)
 	if (route_owner_decode(value, &owner))
 		*route_table_get_or_add_owner(routes, owner.member) = owner;
 }
+
+void route_table_count_routes(struct routes *routes, struct context *ctx)
+{
+	unsigned count = 0;
+
+	if (routes->is_counted)
+		return;
+	routes->is_counted = true;
+	for (unsigned i = 0; i < routes->owner_count; i++)
+		routes->owners[i].route_count = 0;
+	for (unsigned i = 0; i < routes->count; i++) {
+		struct route *route = &routes->list[i];
+		struct route_owner *owner;
+
+		if (!route_has_owner(route))
+			continue;
+		owner = route_table_owner_of(routes, route);
+		if (owner == NULL)
+			owner = route_table_get_or_add_owner(routes, route->member);
+		route->owner_index = (unsigned)(owner - routes->owners);
+		owner->route_count++;
+	}
+	for (unsigned i = 0; i < routes->owner_count; i++) {
+		if (routes->owners[i].route_count > 0)
+			routes->owners[count++] = routes->owners[i];
+		else
+			route_owner_forget(&routes->owners[i], ctx);
+	}
+	routes->owner_count = count;
+}
+
+void route_table_count_queued(struct routes *routes, const struct queue_monitor *queue)
+{
+	for (unsigned i = 0; i < routes->owner_count; i++)
+		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
+	for (unsigned i = 0; i < queue->count; i++) {
+		const struct route *route = route_table_find(routes, queue->list[i].domain);
+		struct route_owner *owner = route != NULL ? route_table_owner_of(routes, route) : NULL;
+
+		if (owner != NULL) {
+			owner->queued_messages += queue->list[i].count;
+			owner->queued_kib += queue->list[i].kib;
+		}
+	}
+}

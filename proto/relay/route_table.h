@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "proto/mta/queue_monitor.h"
 #include "proto/relay/claims.h"
 #include "proto/relay/route_owner.h"
 
@@ -118,3 +119,9 @@ void route_log(struct context *ctx, const struct route *route, enum event_code c
 
 /* Stores the route, or deletes its record if it is ROUTE_DELETED. */
 void route_persist(struct context *ctx, const struct route *route);
+
+/* Counts each owner's routes, and drops the owners that have none. Invalidates pointers to owners. */
+void route_table_count_routes(struct routes *routes, struct context *ctx);
+
+/* Sets each owner's `queued_messages` and `queued_kib` from the latest listing. */
+void route_table_count_queued(struct routes *routes, const struct queue_monitor *queue);

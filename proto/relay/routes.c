@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/relay/route_targets.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -13,8 +14,6 @@ enum {
 	DELETE_DELAY_MS = 10 * 60 * 1000,
 	/* How long a Postfix process may cache a valid recipient: 100 sessions, up to 100 s apart. */
 	REMEMBERED_MS = 3 * 60 * 60 * 1000,
-	/* Domains added singly to the MX monitor; beyond that, replacing its whole set is cheaper. */
-	MX_ADDITIONS_MAX = 32,
 };
 
 /* --- Changes of one route --- */
@@ -410,59 +409,12 @@ static void wind_down_route(struct pass *pass, struct route *route)
 
 /* --- Owners --- */
 
-/* Counts each owner's routes, and drops the owners that have no routes. */
-static void count_routes(struct pass *pass)
-{
-	struct routes *routes = pass->routes;
-	unsigned count = 0;
-
-	if (routes->is_counted)
-		return;
-	routes->is_counted = true;
-	for (unsigned i = 0; i < routes->owner_count; i++)
-		routes->owners[i].route_count = 0;
-	for (unsigned i = 0; i < routes->count; i++) {
-		struct route *route = &routes->list[i];
-		struct route_owner *owner;
-
-		if (!route_has_owner(route))
-			continue;
-		owner = route_table_owner_of(routes, route);
-		if (owner == NULL)
-			owner = route_table_get_or_add_owner(routes, route->member);
-		route->owner_index = (unsigned)(owner - routes->owners);
-		owner->route_count++;
-	}
-	for (unsigned i = 0; i < routes->owner_count; i++) {
-		if (routes->owners[i].route_count > 0)
-			routes->owners[count++] = routes->owners[i];
-		else
-			route_owner_forget(&routes->owners[i], pass->ctx);
-	}
-	routes->owner_count = count;
-}
-
-static void count_queued_mail(struct routes *routes, const struct queue_monitor *queue)
-{
-	for (unsigned i = 0; i < routes->owner_count; i++)
-		routes->owners[i].queued_messages = routes->owners[i].queued_kib = 0;
-	for (unsigned i = 0; i < queue->count; i++) {
-		const struct route *route = route_table_find(routes, queue->list[i].domain);
-		struct route_owner *owner = route != NULL ? route_table_owner_of(routes, route) : NULL;
-
-		if (owner != NULL) {
-			owner->queued_messages += queue->list[i].count;
-			owner->queued_kib += queue->list[i].kib;
-		}
-	}
-}
-
 static void update_owners(struct pass *pass)
 {
 	struct routes *routes = pass->routes;
 
-	count_routes(pass);
-	count_queued_mail(routes, pass->inputs->queue);
+	route_table_count_routes(routes, pass->ctx);
+	route_table_count_queued(routes, pass->inputs->queue);
 	for (unsigned i = 0; i < routes->owner_count; i++) {
 		struct route_owner *owner = &routes->owners[i];
 
@@ -493,144 +445,6 @@ static void update_open_states(struct pass *pass)
 		if (route_state_is_leased(routes->list[i].state))
 			open_route(pass, &routes->list[i]);
 	}
-}
-
-/* --- What the monitors watch --- */
-
-static int by_target_domain(const void *a, const void *b)
-{
-	return bytes_compare(((const struct mx_target *)a)->domain, ((const struct mx_target *)b)->domain);
-}
-
-/*
- * Makes the MX monitor watch our own domains, the domains of all routes, and all domains that served friends
- * claim.
- */
-static void set_mx_targets(const struct pass *pass)
-{
-	const struct settings *settings = pass->ctx->settings;
-	struct routes *routes = pass->routes;
-	const struct claims *claims = &routes->claims;
-	uint64_t generation = pass->ctx->settings_generation + routes->generation + claims->generation;
-	struct mx_target *targets, *more;
-	unsigned count = routes->count;
-
-	if (generation == routes->mx_targets_generation && !routes->has_other_domains)
-		return;
-	routes->mx_targets_generation = generation;
-	routes->mx_additions = 0;
-	targets = allocate(count, sizeof *targets);
-	more = allocate((size_t)settings->domain_count + claims->count, sizeof *more);
-
-	for (unsigned i = 0; i < count; i++)
-		targets[i] =
-		        (struct mx_target){text_bytes(routes->list[i].domain), routes->list[i].member, 0};
-	for (unsigned i = 0; i < settings->domain_count; i++)
-		more[i] = (struct mx_target){text_bytes(settings->domains[i].text), pass->ctx->key, 0};
-	sorted_merge(&targets, &count, sizeof *more, more, settings->domain_count, by_target_domain);
-
-	/*
-	 * Lookups are scheduled round-robin by claimant. A domain that two friends claim counts for the one
-	 * with the shorter domain list. Otherwise a friend could delay the lookup of another's domain by
-	 * claiming it along with thousands of its own.
-	 */
-	for (unsigned i = 0; i < claims->count; i++) {
-		const struct member *member = claims->list[i].member;
-
-		more[i] =
-		        (struct mx_target){claims->list[i].domain, member->key, member->card.domains.length};
-	}
-	sorted_merge(&targets, &count, sizeof *more, more, claims->count, by_target_domain);
-
-	mx_monitor_set_domains(pass->inputs->mx, pass->ctx, targets, count);
-	free(targets);
-	free(more);
-}
-
-/*
- * Adds the newly claimed domains to the MX monitor. Returns false if there are too many to add one by one;
- * the caller must then call set_mx_targets().
- */
-static bool add_mx_targets(const struct pass *pass)
-{
-	struct routes *routes = pass->routes;
-
-	for (unsigned i = 0; i < routes->claims.count; i++) {
-		const struct claim *claim = &routes->claims.list[i];
-
-		if (!claim->is_pending ||
-		        mx_monitor_get(pass->inputs->mx, domain_name_of(claim->domain).text) != NULL)
-			continue;
-		if (++routes->mx_additions > MX_ADDITIONS_MAX)
-			return false;
-		mx_monitor_add_domain(pass->inputs->mx, pass->ctx,
-		        &(struct mx_target){claim->domain, claim->member->key, 0});
-	}
-	return true;
-}
-
-/*
- * Returns an array, indexed like `owners`, of the route whose domain is the home's target: the owner's first
- * confirmed route, else its first that delivers mail, else NULL. The caller frees the array.
- */
-static const struct route **choose_probe_routes(const struct routes *routes)
-{
-	const struct route **chosen = allocate(routes->owner_count + 1, sizeof(const struct route *));
-	unsigned confirmed_count = 0;
-
-	for (unsigned i = 0; i < routes->count && confirmed_count < routes->owner_count; i++) {
-		const struct route *route = &routes->list[i];
-		const struct route_owner *owner = route_table_owner_of(routes, route);
-		const struct route **slot;
-
-		if (owner == NULL || !route_state_delivers(route->state))
-			continue;
-		slot = &chosen[owner - routes->owners];
-		if (*slot == NULL || (route->is_confirmed && !(*slot)->is_confirmed)) {
-			*slot = route;
-			confirmed_count += route->is_confirmed;
-		}
-	}
-	return chosen;
-}
-
-static void set_home_targets(const struct pass *pass)
-{
-	const struct routes *routes = pass->routes;
-	const struct route **chosen = choose_probe_routes(routes);
-	struct home_target *targets = allocate(routes->owner_count + 1, sizeof *targets);
-	unsigned count = 0;
-
-	for (unsigned i = 0; i < routes->owner_count; i++) {
-		const struct route_owner *owner = &routes->owners[i];
-		struct home_target *target = &targets[count];
-
-		if (chosen[i] == NULL || owner->next_hop.home.pin_count == 0)
-			continue;
-		memcpy(target->member, owner->member, KEY_SIZE);
-		memcpy(target->domain, chosen[i]->domain, strlen(chosen[i]->domain) + 1);
-		target->next_hop = route_owner_wanted_next_hop(owner, pass->ctx, pass->inputs->members);
-		count++;
-	}
-	home_monitor_set_targets(pass->inputs->homes, pass->ctx, targets, count);
-	free(targets);
-	free(chosen);
-}
-
-static void set_queue_domains(const struct pass *pass)
-{
-	struct routes *routes = pass->routes;
-	const char **domains;
-
-	if (!routes->has_other_domains)
-		return;
-	routes->has_other_domains = false;
-	domains = allocate(routes->count + 1, sizeof *domains);
-	for (unsigned i = 0; i < routes->count; i++)
-		domains[i] = routes->list[i].domain;
-	queue_monitor_set_domains(pass->inputs->queue, domains, routes->count);
-	task_want(pass->ctx, JOB_QUEUE, NO_SUBJECT);
-	free(domains);
 }
 
 /* --- The pass --- */
@@ -664,10 +478,9 @@ static void run_pass(
 	pass.served = allocate(inputs->members->count + 1, sizeof(const struct member *));
 	find_served_friends(&pass);
 	claims_update(&routes->claims, pass.served, pass.served_count);
-	if (is_full || routes->claims.count < claims_before || !add_mx_targets(&pass))
-		set_mx_targets(&pass);
+	route_targets_set_mx(routes, ctx, inputs->mx, is_full || routes->claims.count < claims_before);
 
-	count_routes(&pass);
+	route_table_count_routes(routes, ctx);
 	doubt_routes(&pass);
 	add_claimed_routes(&pass);
 	add_own_routes(&pass);
@@ -682,8 +495,8 @@ static void run_pass(
 	update_owners(&pass);
 	update_open_states(&pass);
 
-	set_home_targets(&pass);
-	set_queue_domains(&pass);
+	route_targets_set_homes(routes, ctx, inputs->members, inputs->homes);
+	route_targets_set_queue(routes, ctx, inputs->queue);
 	free(pass.served);
 }
 

@@ -26,7 +26,7 @@
  * A full pass checks every claim: once a minute, and after new settings. The passes between check only the
  * claims whose card or MX has changed, and the claims to domains whose route is closed or unconfirmed.
  *
- * This module also tells the MX, home and queue monitors what to watch.
+ * Each pass also tells the MX, home and queue monitors what to watch (route_targets.h).
  *
  * Effects: EFFECT_PERSIST. Log events: EVENT_ROUTE_*.
  * No I/O, clock or global state. Aborts when out of memory.
