@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "proto/util/alloc.h"
 #include "store/file.h"
 #include "store/paths.h"
 
@@ -28,10 +27,11 @@ bool json_file_read_record(const char *directory, const char *name, const struct
 	return is_valid;
 }
 
-/* Takes `text`; NULL is an error. */
-static bool write_text(const char *directory, const char *name, char *text, mode_t mode)
+bool json_file_write_record(
+        const char *directory, const char *name, const struct schema *schema, const void *record, mode_t mode)
 {
-	int fd = text != NULL ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	char *text = record_to_json(schema, record);
+	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	bool is_written = fd >= 0 && file_replace(fd, name, text, FILE_ACCESS(mode));
 	int error = errno;
 
@@ -42,48 +42,4 @@ static bool write_text(const char *directory, const char *name, char *text, mode
 	free(text);
 	errno = error;
 	return is_written;
-}
-
-bool json_file_write(const char *directory, const char *name, json_t *value, mode_t mode)
-{
-	char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
-
-	json_decref(value);
-	return write_text(directory, name, text, mode);
-}
-
-bool json_file_write_record(
-        const char *directory, const char *name, const struct schema *schema, const void *record, mode_t mode)
-{
-	return write_text(directory, name, record_to_json(schema, record), mode);
-}
-
-json_t *json_of_address(const struct address *address)
-{
-	return address->length > 0 ? json_string(address_text(address).text) : json_null();
-}
-
-bool json_to_address(const json_t *value, struct address *out)
-{
-	*out = (struct address){.length = 0};
-	if (!json_is_string(value))
-		return json_is_null(value);
-	return address_parse(json_string_value(value), json_string_length(value), out) == RESULT_OK;
-}
-
-json_t *json_of_foreign_text(const char *text)
-{
-	json_t *value = json_string(text);
-	char *ascii;
-
-	if (value != NULL)
-		return value;
-	ascii = array_copy(text, strlen(text), 1);
-	for (char *c = ascii; *c != '\0'; c++) {
-		if ((unsigned char)*c > '~')
-			*c = '?';
-	}
-	value = json_string(ascii);
-	free(ascii);
-	return value;
 }

@@ -16,9 +16,9 @@ static bool read_file(const char *path, message_log_visit_fn *visit, void *conte
 		return errno == ENOENT;
 	while (getline(&line, &size, file) > 0) {
 		json_t *object = json_loads(line, 0, NULL);
-		struct message_record record;
+		struct message_record record = {.size = 0};
 
-		if (object != NULL && message_record_from_json(object, &record))
+		if (record_from_json(&message_record_schema, object, &record, NULL))
 			visit(context, &record);
 		json_decref(object);
 	}

@@ -19,41 +19,46 @@
 
 enum { HEADER_SCANNED_MAX = 65536 };
 
-json_t *message_record_to_json(const struct message_record *record)
+static bool has_valid_id(const void *record)
 {
-	return json_pack("{s:s,s:I,s:s,s:s,s:o,s:o,s:o,s:I,s:s,s:s,s:s}", "id", record->id, "time",
-	        (json_int_t)record->time_s, "relay", record->relay, "relay_key", record->relay_key, "client",
-	        json_of_address(&record->client), "sender", json_of_foreign_text(record->sender), "recipient",
-	        json_of_foreign_text(record->recipient), "size", (json_int_t)record->size, "outcome",
-	        record->outcome, "cause", record->cause, "reply", record->reply);
+	return quarantine_id_is_valid(((const struct message_record *)record)->id);
 }
 
-static bool copy_string(const json_t *object, const char *field, char *out, size_t size)
-{
-	const char *text = json_string_value(json_object_get(object, field));
+static const struct field record_fields[] = {
+        FIELD(FIELD_STRING, struct message_record, id, 0),
+        {.name = "time",
+                .type = FIELD_UINT,
+                .offset = offsetof(struct message_record, time_s),
+                .size = sizeof(int64_t),
+                .max = RECORD_TIME_MAX_S},
+        FREE_TEXT_FIELD(struct message_record, relay),
+        FIELD(FIELD_STRING, struct message_record, relay_key, 0, .is_optional = true),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct message_record, client, 0),
+        FREE_TEXT_FIELD(struct message_record, sender),
+        FREE_TEXT_FIELD(struct message_record, recipient),
+        FIELD(FIELD_UINT, struct message_record, size, INT64_MAX),
+        FREE_TEXT_FIELD(struct message_record, outcome),
+        FREE_TEXT_FIELD(struct message_record, cause),
+        FREE_TEXT_FIELD(struct message_record, reply),
+};
+const struct schema message_record_schema = {
+        SCHEMA(struct message_record, record_fields), .is_valid = has_valid_id};
 
-	return text != NULL && (size_t)snprintf(out, size, "%s", text) < size;
-}
+static const struct field summary_entry_fields[] = {
+        FIELD(FIELD_STRING, struct summary_entry, id, 0),
+        FREE_TEXT_FIELD(struct summary_entry, sender),
+        FREE_TEXT_FIELD(struct summary_entry, recipient),
+        FREE_TEXT_FIELD(struct summary_entry, subject),
+};
+static const struct schema summary_entry_schema = {SCHEMA(struct summary_entry, summary_entry_fields)};
 
-bool message_record_from_json(json_t *object, struct message_record *out)
-{
-	json_int_t time_s, size;
-
-	if (json_unpack(object, "{s:I,s:I}", "time", &time_s, "size", &size) != 0 || time_s < 0 ||
-	        time_s > RECORD_TIME_MAX_S || size < 0)
-		return false;
-	out->time_s = time_s;
-	out->size = (uint64_t)size;
-	return copy_string(object, "id", out->id, sizeof out->id) && quarantine_id_is_valid(out->id) &&
-	       copy_string(object, "relay", out->relay, sizeof out->relay) &&
-	       copy_string(object, "relay_key", out->relay_key, sizeof out->relay_key) &&
-	       json_to_address(json_object_get(object, "client"), &out->client) &&
-	       copy_string(object, "sender", out->sender, sizeof out->sender) &&
-	       copy_string(object, "recipient", out->recipient, sizeof out->recipient) &&
-	       copy_string(object, "outcome", out->outcome, sizeof out->outcome) &&
-	       copy_string(object, "cause", out->cause, sizeof out->cause) &&
-	       copy_string(object, "reply", out->reply, sizeof out->reply);
-}
+static const struct field summary_fields[] = {
+        {.type = FIELD_ARRAY,
+                .max = QUARANTINE_SUMMARY_MAX,
+                .element = &summary_entry_schema,
+                .count_offset = offsetof(struct quarantine_summary, count)},
+};
+const struct schema quarantine_summary_schema = {SCHEMA(struct quarantine_summary, summary_fields)};
 
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE])
 {
@@ -132,8 +137,8 @@ bool quarantine_commit(
 	int error;
 
 	if (fsync(spool_fd) == 0 &&
-	        json_file_write(
-	                path_in(paths, "envelopes", "").text, id, message_record_to_json(record), 0600) &&
+	        json_file_write_record(
+	                path_in(paths, "envelopes", "").text, id, &message_record_schema, record, 0600) &&
 	        link(path_in(paths, "tmp", spool_id).text, path_in(paths, "new", id).text) == 0 &&
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
@@ -145,11 +150,8 @@ bool quarantine_commit(
 
 bool quarantine_read_record(const struct paths *paths, const char *id, struct message_record *out)
 {
-	json_t *object = json_file_read(path_in(paths, "envelopes", "").text, id);
-	bool is_valid = message_record_from_json(object, out) && strcmp(out->id, id) == 0;
-
-	json_decref(object);
-	return is_valid;
+	return json_file_read_record(path_in(paths, "envelopes", "").text, id, &message_record_schema, out) &&
+	       strcmp(out->id, id) == 0;
 }
 
 bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)

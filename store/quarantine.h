@@ -11,16 +11,27 @@
  */
 #pragma once
 
-#include <jansson.h>
-
 #include "proto/ingress/envelope.h"
 #include "proto/ingress/eviction.h"
 #include "proto/util/reason.h"
 #include "store/paths.h"
+#include "store/record_json.h"
 #include "store/subject.h"
 
-/* Beside the quarantine, and readable by meshd: id, sender, recipient and subject of the newest messages. */
+/* Beside the quarantine, and readable by meshd: the messages that the notice names. */
 #define QUARANTINE_SUMMARY_FILE "quarantine-summary.json"
+
+enum { QUARANTINE_SUMMARY_MAX = 10 };
+
+struct quarantine_summary {
+	struct summary_entry {
+		char id[QUARANTINE_ID_SIZE], sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
+		char subject[SUBJECT_SIZE];
+	} entries[QUARANTINE_SUMMARY_MAX]; /* the newest first */
+	unsigned count;
+};
+
+extern const struct schema quarantine_summary_schema;
 
 /* What happened to one message. Stored as a line of messages.log, and as the file envelopes/ID. */
 struct message_record {
@@ -34,11 +45,8 @@ struct message_record {
 	char reply[REASON_SIZE];     /* of the home's server */
 };
 
-/* Returns the record as a new JSON object. */
-json_t *message_record_to_json(const struct message_record *record);
-
-/* Parses such an object. Returns false if it is malformed. The texts may hold any bytes but NUL. */
-bool message_record_from_json(json_t *object, struct message_record *out);
+/* The texts that it reads may hold control characters. */
+extern const struct schema message_record_schema;
 
 /* Writes a new id for a message that arrives at `time_s`. */
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);

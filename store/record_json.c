@@ -56,6 +56,20 @@ static void write_text(struct buffer *out, const char *text)
 		buffer_append_texts(out, "null");
 }
 
+/* Writes the value of a FIELD_STRING or FIELD_TEXT. Free text is escaped without loss, if it is UTF-8. */
+static void write_text_field(struct buffer *out, const struct field *field, const char *text)
+{
+	json_t *value = field->is_free_text ? json_string(text) : NULL;
+	char *escaped = value != NULL ? json_dumps(value, JSON_ENCODE_ANY | JSON_ENSURE_ASCII) : NULL;
+
+	if (escaped != NULL)
+		buffer_append_texts(out, escaped);
+	else
+		write_text(out, text);
+	free(escaped);
+	json_decref(value);
+}
+
 static void write_hex(struct buffer *out, struct bytes data)
 {
 	size_t size = 2 * data.length + 1;
@@ -136,7 +150,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		                        : key_text(member).text);
 		break;
 	case FIELD_STRING:
-		write_text(out, member);
+		write_text_field(out, field, member);
 		break;
 	case FIELD_REASON:
 		write_reason(out, member);
@@ -153,7 +167,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		write_entries(out, field, record);
 		break;
 	case FIELD_TEXT:
-		write_text(out, *(char *const *)member);
+		write_text_field(out, field, *(char *const *)member);
 		break;
 	case FIELD_LINES:
 		write_lines(out, *(char *const *)member);
@@ -196,6 +210,16 @@ char *record_to_json(const struct schema *schema, const void *record)
 	return (char *)buffer_take_text(&out, &length);
 }
 
+json_t *record_to_json_value(const struct schema *schema, const void *record)
+{
+	char *text = record_to_json(schema, record);
+	json_t *value = json_loads(text, JSON_DECODE_ANY, NULL);
+
+	MEMORY(value != NULL);
+	free(text);
+	return value;
+}
+
 /* --- Reading. Each function returns false if it does not understand its value. --- */
 
 /* Quotes `value` if it is the first error. Returns false. */
@@ -227,6 +251,13 @@ static bool is_word(const struct field *field, struct bytes word, size_t length_
 	}
 	return word.length > 0 && word.length <= length_max &&
 	       (field->check == NULL || field->check((const char *)word.data, word.length) == RESULT_OK);
+}
+
+static bool is_valid_text(const struct field *field, const json_t *value, size_t length_max)
+{
+	if (field->is_free_text)
+		return json_is_string(value) && json_string_length(value) <= length_max;
+	return is_word(field, string_of(value), length_max);
 }
 
 static bool read_number(const struct field *field, const json_t *value, void *record)
@@ -325,7 +356,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 	const struct bytes text = string_of(value);
 	void *member = record + field->offset;
 
-	if (is_absent(value))
+	if (is_absent(value) && !field->is_free_text)
 		return field->is_optional || field->type == FIELD_OPTIONAL_ADDRESS;
 	switch (field->type) {
 	case FIELD_UINT:
@@ -340,7 +371,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 		return key_parse((const char *)text.data, text.length, member) == RESULT_OK;
 	case FIELD_STRING:
 		memcpy(member, text.data, text.length < field->size ? text.length : 0);
-		return is_word(field, text, field->size - 1);
+		return is_valid_text(field, value, field->size - 1);
 	case FIELD_REASON:
 		sanitize_text(text, ((struct reason *)member)->text);
 		return json_is_string(value) || read_record(&failure_schema, value, member, errors);
@@ -354,7 +385,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 		return read_entries(field, value, record, errors);
 	case FIELD_TEXT:
 		text_set(member, text);
-		return is_word(field, text, (size_t)field->max);
+		return is_valid_text(field, value, (size_t)field->max);
 	case FIELD_LINES:
 	case FIELD_NAMES:
 		return read_words(field, value, member, errors);

@@ -4,7 +4,7 @@
  *
  * A record is an object with a member for each field. Enums are keywords, keys are KEYs (SPEC 3.3), other
  * bytes are hexadecimal, and an absent address or key is null. A reason is a string, or else
- * {"failure": NAME, "subject": HOST}. All text is printable ASCII.
+ * {"failure": NAME, "subject": HOST}. Text is printable ASCII, unless its field is free text.
  *
  * Reading is where another process' output is validated, and it is strict: a member that is unknown, missing
  * or out of bounds is an error, never "empty" or "fine". Reasons are sanitized. No I/O.
@@ -27,6 +27,9 @@ struct json_errors {
 
 /* Returns the record as one line with its line feed, for free(). Values are not checked. */
 char *record_to_json(const struct schema *schema, const void *record);
+
+/* Returns the same as a new value, to which the caller can add members. */
+json_t *record_to_json_value(const struct schema *schema, const void *record);
 
 /*
  * Reads `value`, which may be NULL, into the zeroed `record`. Returns false, and leaves it zeroed, if it is

@@ -17,7 +17,6 @@
 enum {
 	HOUR_S = 3600,
 	DAY_S = 86400,
-	SUMMARY_COUNT = 10,                 /* messages that the notice names */
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
 };
 
@@ -57,20 +56,22 @@ static void reindex_if_changed(struct ingress *ingress)
 static void write_summary(struct ingress *ingress)
 {
 	const struct quarantine_index *index = &ingress->quarantine;
-	json_t *list = json_array();
+	struct quarantine_summary summary = {.count = 0};
 
-	for (unsigned i = index->count; i-- > 0 && json_array_size(list) < SUMMARY_COUNT;) {
+	for (unsigned i = index->count; i-- > 0 && summary.count < QUARANTINE_SUMMARY_MAX;) {
+		struct summary_entry *entry = &summary.entries[summary.count];
 		struct message_record record;
-		char subject[SUBJECT_SIZE];
 
 		if (!quarantine_read_record(&ingress->paths, index->items[i].id, &record))
 			continue;
-		quarantine_read_subject(&ingress->paths, record.id, subject);
-		json_array_append_new(
-		        list, json_pack("{s:s, s:s, s:s, s:s}", "id", record.id, "sender", record.sender,
-		                      "recipient", record.recipient, "subject", subject));
+		memcpy(entry->id, record.id, sizeof entry->id);
+		memcpy(entry->sender, record.sender, sizeof entry->sender);
+		memcpy(entry->recipient, record.recipient, sizeof entry->recipient);
+		quarantine_read_subject(&ingress->paths, record.id, entry->subject);
+		summary.count++;
 	}
-	if (json_file_write(ingress->paths.ingress, QUARANTINE_SUMMARY_FILE, list, 0640))
+	if (json_file_write_record(ingress->paths.ingress, QUARANTINE_SUMMARY_FILE,
+	            &quarantine_summary_schema, &summary, 0640))
 		ingress->summary_stamp = ingress->quarantine_stamp;
 }
 
@@ -134,21 +135,18 @@ static void append_line(const struct paths *paths, const char *line)
 
 	if (fd < 0)
 		return;
-	dprintf(fd, "%s\n", line);
+	dprintf(fd, "%s", line);
 	if (lseek(fd, 0, SEEK_END) > MESSAGE_LOG_MAX)
 		rename(path.text, path_join(paths->ingress, MESSAGE_LOG_OLD_FILE).text);
 	close(fd);
 }
 
-/* Appends `record` to messages.log. Returns the line, which the caller frees; NULL if it is not UTF-8. */
+/* Appends `record` to messages.log. Returns the line, which the caller frees. */
 static char *append_record(const struct paths *paths, const struct message_record *record)
 {
-	json_t *object = message_record_to_json(record);
-	char *line = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII);
+	char *line = record_to_json(&message_record_schema, record);
 
-	json_decref(object);
-	if (line != NULL)
-		append_line(paths, line);
+	append_line(paths, line);
 	return line;
 }
 
@@ -157,8 +155,7 @@ void records_log(struct ingress *ingress, const struct message_record *record, c
 {
 	char *line = append_record(&ingress->paths, record);
 
-	if (line != NULL)
-		fprintf(stderr, "message %s %s\n", record->outcome, line);
+	fprintf(stderr, "message %s %s", record->outcome, line);
 	free(line);
 	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED) {
 		struct relay_count *count = get_count(&ingress->status, relay, record->time_s);

@@ -74,7 +74,7 @@ static void print_entry(void *context, const struct message_record *record, bool
 static void append_entry(void *context, const struct message_record *record, bool has_content)
 {
 	struct listing *listing = context;
-	json_t *entry = message_record_to_json(record);
+	json_t *entry = record_to_json_value(&message_record_schema, record);
 	char subject[SUBJECT_SIZE];
 
 	quarantine_read_subject(listing->paths, record->id, subject);

@@ -102,7 +102,7 @@ static bool is_traced(const struct trace *trace, const struct message_record *re
 
 static json_t *message_of(const struct message_record *record, const char *state)
 {
-	json_t *message = message_record_to_json(record);
+	json_t *message = record_to_json_value(&message_record_schema, record);
 
 	json_object_del(message, "outcome");
 	json_object_set_new(message, "state", json_string(state));

@@ -57,6 +57,7 @@ struct field {
 	unsigned keyword_count;
 	/* What each word must pass, such as domain_check(). Any word is printable ASCII without a blank. */
 	enum result (*check)(const char *word, size_t length);
+	bool is_free_text; /* FIELD_STRING, FIELD_TEXT: not a word, but any UTF-8, or "" */
 	bool is_optional;  /* it may be absent, null or "", and is then zero */
 	bool skips_errors; /* the entries of the list are independent: a bad one costs no other */
 };
@@ -82,6 +83,7 @@ struct field {
 #define RECORD_FIELD(record, member, schema) FIELD(FIELD_RECORD, record, member, 0, .element = (schema))
 #define FLAG_FIELD(record, member) FIELD(FIELD_FLAG, record, member, 0)
 #define REASON_FIELD(record, member) FIELD(FIELD_REASON, record, member, 0, .is_optional = true)
+#define FREE_TEXT_FIELD(record, member) FIELD(FIELD_STRING, record, member, 0, .is_free_text = true)
 #define DOMAIN_FIELD(record, member) FIELD(FIELD_STRING, record, member, 0, .check = domain_check)
 #define OPTIONAL_DOMAIN_FIELD(record, member)                                                                \
 	FIELD(FIELD_STRING, record, member, 0, .check = domain_check, .is_optional = true)
