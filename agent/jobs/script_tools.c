@@ -1,17 +1,37 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/jobs/script_tools.h"
 
-#include <sodium.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
-#include "store/lines.h"
+#include "store/record_json.h"
 
 enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
+
+/* The request and the result of any tool. Its two schemas say which members it uses. */
+struct call {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	uint8_t pin[PIN_SIZE];
+	struct address address;
+	uint16_t port;
+	struct domain_list domains;
+
+	char **records;
+	struct address *lacking;
+	unsigned record_count, lacking_count;
+	struct reason refusal;
+};
+
+struct script_tool {
+	const char *name;
+	/* Fills in the result, and returns the exit status. */
+	int (*run)(const struct worker *worker, struct call *call);
+	struct schema request, result;
+};
 
 static int fail(const char *message)
 {
@@ -19,176 +39,189 @@ static int fail(const char *message)
 	return EXIT_FAILURE;
 }
 
-static bool read_domain(struct bytes input, char domain[DOMAIN_LENGTH_MAX + 1])
-{
-	struct bytes line = line_take(&input);
+/* --- txt-lookup --- */
 
-	if (domain_check((const char *)line.data, line.length) != RESULT_OK)
-		return false;
-	snprintf(domain, DOMAIN_LENGTH_MAX + 1, "%s", domain_name_of(line).text);
-	return true;
-}
+static const struct field text_fields[] = {{.type = FIELD_TEXT, .max = UINT16_MAX, .is_free_text = true}};
+static const struct schema text_schema = {SCHEMA(char *, text_fields)};
 
-/* Prints the character-strings of a TXT record without separators, as SPF reads them (RFC 7208 3.3). */
-static void print_txt(const ldns_rr *record)
+static const struct field txt_request[] = {DOMAIN_FIELD(struct call, domain)};
+static const struct field txt_result[] = {
+        LIST_FIELD(struct call, records, record_count, UINT_MAX, &text_schema),
+};
+
+/* Joins the character-strings of a TXT record, as SPF reads them (RFC 7208 3.3). The caller frees it. */
+static char *join_strings(const ldns_rr *record)
 {
+	struct buffer text = {.max = SIZE_MAX};
+	size_t length;
+
 	for (size_t i = 0; i < ldns_rr_rd_count(record); i++) {
 		const ldns_rdf *string = ldns_rr_rdf(record, i);
 
 		for (size_t k = 1; k < ldns_rdf_size(string); k++) { /* byte 0 is the length */
-			uint8_t byte = ldns_rdf_data(string)[k];
+			const char *byte = (const char *)&ldns_rdf_data(string)[k];
 
-			putchar(byte >= ' ' && byte <= '~' ? byte : '?');
+			buffer_append(&text, *byte >= ' ' && *byte <= '~' ? byte : "?", 1);
 		}
 	}
-	putchar('\n');
+	return (char *)buffer_take_text(&text, &length);
 }
 
-static int txt_lookup(const struct worker *worker, struct bytes input)
+static int txt_lookup(const struct worker *worker, struct call *call)
 {
-	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct dns_client client;
 	ldns_pkt *response;
 
-	if (!read_domain(input, domain))
-		return fail("malformed request");
 	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
-	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_TXT);
+	response = dns_ask_resolver(&client, call->domain, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
 		return fail(reason_as_text(client.error).text);
 	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
 		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
 
 		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT))
-			print_txt(record);
+			*(char **)array_add(&call->records, &call->record_count, sizeof(char *)) =
+			        join_strings(record);
 	}
 	ldns_pkt_free(response);
 	return EXIT_SUCCESS;
 }
 
-static void print_tlsa_pin(const ldns_rr *record)
+/* --- tlsa-check --- */
+
+static const struct field tlsa_request[] = {
+        DOMAIN_FIELD(struct call, domain),
+        FIELD(FIELD_COPY, struct call, pin, 0),
+};
+static const struct field tlsa_result[] = {
+        LIST_FIELD(struct call, lacking, lacking_count, UINT_MAX, &address_schema),
+};
+
+static bool is_tlsa_for(const ldns_rr *record, const uint8_t pin[PIN_SIZE])
 {
 	static const uint8_t parameters[] = {3, 1, 1}; /* DANE-EE, SPKI, SHA-256 (RFC 7218) */
-	const ldns_rdf *pin = ldns_rr_rdf(record, sizeof parameters);
-	char hex[2 * PIN_SIZE + 1];
+	const ldns_rdf *data = ldns_rr_rdf(record, sizeof parameters);
 
-	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_TLSA) || pin == NULL || ldns_rdf_size(pin) != PIN_SIZE)
-		return;
+	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_TLSA) || data == NULL)
+		return false;
 	for (size_t i = 0; i < sizeof parameters; i++) {
 		if (ldns_rdf2native_int8(ldns_rr_rdf(record, i)) != parameters[i])
-			return;
+			return false;
 	}
-	printf(" %s", sodium_bin2hex(hex, sizeof hex, ldns_rdf_data(pin), PIN_SIZE));
+	return bytes_equal(bytes_of(ldns_rdf_data(data), ldns_rdf_size(data)), bytes_of(pin, PIN_SIZE));
 }
 
-static void print_tlsa_pins(struct dns_client *client, const struct address *server, const char *owner)
+/* Adds `server` to `call->lacking`, unless it serves the pin. */
+static void check_pin_at(struct dns_client *client, const struct address *server, struct call *call)
 {
-	ldns_pkt *response = dns_ask_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
+	char owner[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
+	ldns_pkt *response;
+	bool has_pin = false;
 
-	fputs(address_text(server).text, stdout);
-	if (response == NULL || !ldns_pkt_aa(response)) {
-		fputs(" failed", stdout);
-	} else {
+	snprintf(owner, sizeof owner, "_25._tcp.%s", call->domain);
+	response = dns_ask_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
+	if (response != NULL && ldns_pkt_aa(response)) {
 		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++)
-			print_tlsa_pin(ldns_rr_list_rr(ldns_pkt_answer(response), i));
+			has_pin |= is_tlsa_for(ldns_rr_list_rr(ldns_pkt_answer(response), i), call->pin);
 	}
-	putchar('\n');
 	ldns_pkt_free(response);
+	if (!has_pin)
+		*(struct address *)array_add(&call->lacking, &call->lacking_count, sizeof *server) = *server;
 }
 
-static int tlsa_lookup(const struct worker *worker, struct bytes input)
+static int tlsa_check(const struct worker *worker, struct call *call)
 {
-	char host[DOMAIN_LENGTH_MAX + 1], owner[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
 	struct dns_client client;
 	struct dns_zone zone;
 
-	if (!read_domain(input, host))
-		return fail("malformed request");
-	snprintf(owner, sizeof owner, "_25._tcp.%s", host);
 	dns_client_init(&client, worker->config, TLSA_TIMEOUT_MS);
-	if (!dns_find_zone(&client, host, &zone))
+	if (!dns_find_zone(&client, call->domain, &zone))
 		return fail(reason_as_text(client.error).text);
 	for (unsigned i = 0; i < zone.server_count; i++) {
 		const struct dns_server *server = dns_zone_server(&client, &zone, i);
 
 		for (unsigned k = 0; k < server->address_count; k++) {
 			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* every relay has IPv4 */
-				print_tlsa_pins(&client, &server->addresses[k], owner);
+				check_pin_at(&client, &server->addresses[k], call);
 		}
 	}
 	return EXIT_SUCCESS;
 }
 
-static bool starts_message(struct bytes command)
+/* --- smtp-check --- */
+
+static const struct field smtp_request[] = {
+        FIELD(FIELD_ADDRESS, struct call, address, 0),
+        FIELD(FIELD_UINT, struct call, port, UINT16_MAX),
+        FIELD(FIELD_NAMES, struct call, domains, 0, .check = domain_check),
+};
+static const struct field smtp_result[] = {REASON_FIELD(struct call, refusal)};
+
+/* Sets `call->refusal`. Returns false if the session ends early. */
+static bool ask_for_postmasters(struct smtp_session *session, struct call *call)
 {
-	const char *text = (const char *)command.data;
-
-	return command.length >= 4 &&
-	       (strncasecmp(text, "DATA", 4) == 0 || strncasecmp(text, "BDAT", 4) == 0);
-}
-
-static int run_commands(struct smtp_session *session, struct bytes commands)
-{
-	const struct smtp_reply *reply = &session->reply;
-
-	while (commands.length > 0) {
-		struct bytes command = line_take(&commands);
-
-		if (command.length == 0)
-			continue;
-		if (command.data[0] <= ' ' || starts_message(command))
-			return fail("this job sends no messages");
-		if (smtp_command(session, "%.*s", (int)command.length, (const char *)command.data) ==
-		        SMTP_FAILED)
-			return fail(reason_as_text(smtp_reply_reason(reply)).text);
-		if (reply->has_enhanced_code)
-			printf("%u %u.%u.%u ", reply->code, reply->code / 100, reply->subject, reply->detail);
-		else
-			printf("%u - ", reply->code);
-		puts(reply->text + reply->prose_offset);
-	}
-	return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
-/* Parses "ADDRESS PORT". */
-static bool read_server(struct bytes text, struct endpoint *server)
-{
-	struct lines lines = lines_of(text);
-	struct line line;
-	uint64_t port;
-
-	if (!lines_next(&lines, &line) || line.count != 2 || !field_number(line.fields[1], UINT16_MAX, &port))
+	if (call->domains.count > 0 && smtp_command(session, "MAIL FROM:<>") == SMTP_FAILED)
 		return false;
-	server->port = (uint16_t)port;
-	return address_parse((const char *)line.fields[0].data, line.fields[0].length, &server->address) ==
-	       RESULT_OK;
+	for (unsigned i = 0; i < call->domains.count; i++) {
+		if (smtp_command(session, "RCPT TO:<postmaster@%s>", call->domains.names[i]) == SMTP_FAILED)
+			return false;
+		if (session->reply.code / 100 == 5) {
+			call->refusal = text_reason(session->reply.text);
+			break;
+		}
+	}
+	return true;
 }
 
-static int smtp_dialogue(const struct worker *worker, struct bytes input)
+static int smtp_check(const struct worker *worker, struct call *call)
 {
-	struct endpoint server = {.port = 0};
+	struct endpoint server = {.address = call->address, .port = call->port};
 	struct smtp_session session;
-	int status = EXIT_FAILURE;
+	bool has_answered = smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
+	                    smtp_hello(&session, smtp_own_name(&worker->config->settings).text) == SMTP_OK &&
+	                    ask_for_postmasters(&session, call);
 
-	if (!read_server(line_take(&input), &server))
-		return fail("malformed request");
-	if (smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
-	        smtp_hello(&session, smtp_own_name(&worker->config->settings).text) == SMTP_OK)
-		status = run_commands(&session, input);
-	else
+	if (!has_answered)
 		fprintf(stderr, "%s: %s\n", endpoint_text(&server.address, server.port).text,
 		        reason_as_text(smtp_reply_reason(&session.reply)).text);
 	smtp_close(&session);
-	return status;
+	return has_answered ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-script_tool_fn *script_tool_find(const char *name)
+/* --- The table --- */
+
+static const struct script_tool tools[] = {
+        {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
+        {"tlsa-check", tlsa_check, {SCHEMA(struct call, tlsa_request)}, {SCHEMA(struct call, tlsa_result)}},
+        {"smtp-check", smtp_check, {SCHEMA(struct call, smtp_request)}, {SCHEMA(struct call, smtp_result)}},
+};
+
+const struct script_tool *script_tool_find(const char *name)
 {
-	if (strcmp(name, "txt-lookup") == 0)
-		return txt_lookup;
-	if (strcmp(name, "tlsa-lookup") == 0)
-		return tlsa_lookup;
-	if (strcmp(name, "smtp") == 0)
-		return smtp_dialogue;
+	for (size_t i = 0; i < ARRAY_COUNT(tools); i++) {
+		if (strcmp(name, tools[i].name) == 0)
+			return &tools[i];
+	}
 	return NULL;
+}
+
+int script_tool_run(const struct script_tool *tool, const struct worker *worker, struct bytes input)
+{
+	json_t *value = json_loadb((const char *)input.data, input.length, JSON_REJECT_DUPLICATES, NULL);
+	struct call request = {.port = 0};
+	bool is_valid = record_from_json(&tool->request, value, &request, NULL);
+	struct call call = request; /* borrows the request's members, and owns the result's */
+	int status = is_valid ? tool->run(worker, &call) : fail("malformed request");
+
+	if (status == EXIT_SUCCESS) {
+		char *output = record_to_json(&tool->result, &call);
+
+		if (fputs(output, stdout) == EOF || fflush(stdout) != 0)
+			status = EXIT_FAILURE;
+		free(output);
+	}
+	record_fini(&tool->result, &call);
+	record_fini(&tool->request, &request);
+	json_decref(value);
+	return status;
 }

@@ -1,28 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs that only scripts call, so that no script needs a DNS or SMTP client of its
- * own. The core never starts them, so they have no structs in proto/jobs.h.
+ * Jobs that only scripts call, so that no script needs a DNS or SMTP client of its own. Each reads and writes
+ * JSON. The core never starts them, so their schemas are not in proto/jobs.c.
  *
- * meshd --job txt-lookup
- *	In:  DOMAIN
- *	Out: each of its TXT records on one line, the strings joined, as printable ASCII
- *
- * meshd --job tlsa-lookup
- *	In:  HOST
- *	Out: for each address of each name server of its zone: ADDRESS PIN... (those of the TLSA records
- *	     "3 1 1" for port 25 of HOST, in hexadecimal), or ADDRESS failed
- *
- * meshd --job smtp
- *	In:  ADDRESS PORT, then one command a line. EHLO is sent first; DATA and BDAT are refused.
- *	Out: for each command: CODE ENHANCED_CODE|- TEXT
- *	Fails if the session cannot be opened, or ends before the last reply.
+ * txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
+ * tlsa-check    {domain, pin} -> {lacking}: the IPv4 addresses of the name servers that do not serve the
+ *               TLSA record "3 1 1 PIN" for port 25 of that host.
+ * smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at one of
+ *               the domains, or "". Sends no message. Fails without a session, or if it ends early.
  */
 #pragma once
 
 #include "agent/jobs/job.h"
 
-/* Runs a tool: prints its output, or on failure one line on standard error. Returns the exit status. */
-typedef int script_tool_fn(const struct worker *worker, struct bytes input);
+struct script_tool;
 
 /* Returns the tool with this name, or NULL. */
-script_tool_fn *script_tool_find(const char *name);
+const struct script_tool *script_tool_find(const char *name);
+
+/* Runs a tool: prints its result, or on failure one line on standard error. Returns the exit status. */
+int script_tool_run(const struct script_tool *tool, const struct worker *worker, struct bytes input);

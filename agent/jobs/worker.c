@@ -96,7 +96,7 @@ static bool read_input(struct buffer *input)
 
 static int run_job(const struct worker *worker, const char *name)
 {
-	script_tool_fn *tool = script_tool_find(name);
+	const struct script_tool *tool = script_tool_find(name);
 	struct buffer input = {.max = PROCESS_OUTPUT_MAX};
 	enum job type = JOBS;
 	int status;
@@ -106,7 +106,7 @@ static int run_job(const struct worker *worker, const char *name)
 	if (!read_input(&input))
 		status = fail("cannot read the request");
 	else if (tool != NULL)
-		status = tool(worker, buffer_bytes(&input));
+		status = script_tool_run(tool, worker, buffer_bytes(&input));
 	else if (jobs[type] != NULL)
 		status = run_typed_job(worker, type, buffer_bytes(&input));
 	else

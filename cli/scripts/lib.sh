@@ -123,6 +123,12 @@ delegation_of() {
 	printf '{"pools": [{"pool": "%s"}]}' "$1" | meshd_job delegation
 }
 
+# smtp_check ADDRESS PORT [DOMAIN...]: prints the result of the job smtp-check, or why there is no session.
+smtp_check() {
+	jq -n '$ARGS.positional | {address: .[0], port: (.[1] | tonumber), domains: .[2:]}' --args "$@" |
+		meshd_job smtp-check 2>&1
+}
+
 # lacks_zone POOL: succeeds if this machine's name server doesn't answer for the pool.
 lacks_zone() {
 	[ "$(printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial)" = 0 ]

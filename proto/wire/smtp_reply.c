@@ -88,7 +88,6 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 
 	if (reply->line_count == 1) {
 		append_text(reply, bytes_of(line.data, line.length - prose.length));
-		reply->prose_offset = (unsigned)strlen(reply->text);
 		if (has_more)
 			reply->text[CODE_DIGITS] = ' ';
 	} else {

@@ -30,7 +30,6 @@ struct smtp_reply {
 
 	/* `code`, and all lines joined into one. Printable ASCII; cut if it is too long. */
 	char text[SMTP_REPLY_TEXT_SIZE];
-	unsigned prose_offset; /* where in `text` the words after the codes begin */
 	unsigned line_count;
 	enum failure failure; /* a client may note here why it has no reply, or does not accept this one */
 

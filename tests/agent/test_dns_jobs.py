@@ -72,11 +72,11 @@ def net(started):
 def job(build):
     """Returns a function that runs a job. It returns the result, or else the output as text."""
 
-    def run(name, text=None, /, **request):
+    def run(name, /, **request):
         argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--job", name)
-        done = sandbox.run(*argv, input=text or json.dumps(request), check=False)
+        done = sandbox.run(*argv, input=json.dumps(request), check=False)
         result = json.loads(done.stdout) if done.stdout.startswith("{") else done.stdout
-        assert text or done.returncode == (isinstance(result, str) or "failure" in result)
+        assert done.returncode == (isinstance(result, str) or "failure" in result)
         return result
 
     return run
@@ -341,7 +341,7 @@ def test_the_first_of_the_systems_resolvers_that_responds_is_used(net, job, look
     sandbox.write("/etc/resolv.conf", f"nameserver {NOBODY}\n" * 3 + f"nameserver {RESOLVER}\n")
     assert job("mx-lookup", domains=[DOMAIN]) == failure("no-system-resolver")
     sandbox.write("/etc/resolv.conf", "")
-    job("txt-lookup", DOMAIN)
+    job("txt-lookup", domain=DOMAIN)
     assert net.queries[-1] == ("127.0.0.1", "udp", f"{DOMAIN}. TXT")
 
 
@@ -355,7 +355,7 @@ def test_forged_datagrams_are_skipped_and_a_truncated_one_is_asked_again_over_tc
 
     host(net, {ONE: 'a CNAME b\nb TXT "v=spf1 " "~all\\010"'})
     net.tamper[RESOLVER] = tamper
-    assert job("txt-lookup", f"a.{DOMAIN}") == "v=spf1 ~all?\n"
+    assert job("txt-lookup", domain=f"a.{DOMAIN}") == {"records": ["v=spf1 ~all?"]}
 
 
 def test_a_lost_datagram_is_sent_again(net, job):
@@ -485,14 +485,15 @@ def test_a_new_serial_is_the_clock_or_above_ours_and_the_secondarys(net, job):
     assert [sign(serial)["serial"] - began_s for serial in (1, began_s + 6000)] == [5001, 6001]
 
 
-def test_scripts_get_the_tlsa_pins_that_each_server_has(net, job):
+def test_scripts_learn_which_servers_lack_a_tlsa_pin(net, job):
     tlsa = "".join(
         f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
     )
     host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", NOBODY: None, OWN6: f"a A {ONE}"})
-    assert job("tlsa-lookup", f"a.{DOMAIN}").splitlines() == [f"{ONE} {'ab' * 32}", TWO, f"{NOBODY} failed"]
-    assert job("tlsa-lookup", "a.nowhere") == "no-name-servers\n"
-    assert job("tlsa-lookup", "a b") == job("txt-lookup", "a b") == "malformed request\n"
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32) == {"lacking": [TWO, NOBODY]}
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, NOBODY]}
+    assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
+    assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
 
 
 # --- DNSSEC ---

@@ -260,10 +260,20 @@ def test_the_port_of_the_ingress_is_open_only_while_something_listens(job):
     assert not job("ingress-status")["has_listener"]
 
 
-def test_scripts_get_codes_and_cannot_send_a_message(job):
-    with serving(scripted({"RCPT": "550-5.1.1 two\r\n550 5.1.1 lines", "NOOP": "250 Fine"})):
-        result = job("smtp", f"{OTHER} 25\nNOOP\nRCPT TO:<x@luz.test>\ndata")
-    assert sorted(result.splitlines()) == ["250 - Fine", "550 5.1.1 two lines", "this job sends no messages"]
+def test_scripts_get_the_first_refusal_of_a_postmaster(job):
+    def check(*domains):
+        return job("smtp-check", address=OTHER, port=25, domains=domains)
+
+    replies = {"a": "450 Later", "b": "550-5.1.1 two\r\n550 5.1.1 lines", "c": "550 No", "d": "junk"}
+    server = {f"RCPT TO:<postmaster@{name}": reply for name, reply in replies.items()}
+    with serving(scripted(server)):
+        assert check("luz.test", "a.test", "b.test", "c.test") == {"refusal": "550 5.1.1 two lines"}
+    with serving(scripted(server)):
+        assert check("d.test").startswith(f"{OTHER}:25: ")
+    with serving(scripted({"MAIL": "junk"})):
+        assert check() == {"refusal": ""}
+    assert check() == f"{OTHER}:25: connection-refused\n"
+    assert check("luz.test>\r\nDATA") == "malformed request\n"
 
 
 @pytest.mark.parametrize(

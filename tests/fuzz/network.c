@@ -354,7 +354,7 @@ void network_run_tool(const struct servers *servers, const char *name, const cha
 	struct worker worker = start_worker(servers);
 
 	fuzz_capture_begin();
-	script_tool_find(name)(&worker, text_bytes(request));
+	script_tool_run(script_tool_find(name), &worker, text_bytes(request));
 	char *output = fuzz_capture_end();
 
 	INVARIANT(fuzz_is_printable(output, "\n"));

@@ -73,8 +73,10 @@ static void fuzz_dns_tools(struct bytes input)
 {
 	const struct servers servers = {.dns_responses = input};
 
-	network_run_tool(&servers, "txt-lookup", "luz.test\n");
-	network_run_tool(&servers, "tlsa-lookup", "luz.test\n");
+	network_run_tool(&servers, "txt-lookup", "{\"domain\": \"luz.test\"}");
+	network_run_tool(&servers, "tlsa-check",
+	        "{\"domain\": \"luz.test\", \"pin\": "
+	        "\"abababababababababababababababababababababababababababababababab\"}");
 }
 
 /* --- DNS queries --- */
@@ -128,7 +130,6 @@ static void fuzz_reply(struct bytes input)
 		kind = smtp_reply_add_line(&reply, fuzz_take_line(&input));
 	while (kind == SMTP_LINE_MORE);
 	INVARIANT(fuzz_is_printable(reply.text, ""));
-	INVARIANT(reply.prose_offset <= strlen(reply.text));
 	INVARIANT(kind == SMTP_LINE_MALFORMED || (reply.code >= 200 && reply.code <= 599));
 }
 
@@ -168,8 +169,8 @@ static void fuzz_mta_probe(struct bytes input)
 
 static void fuzz_smtp_tool(struct bytes input)
 {
-	network_run_tool(&(struct servers){.smtp_replies = input}, "smtp",
-	        "127.0.0.1 25\nMAIL FROM:<>\nRCPT TO:<a@b>\n");
+	network_run_tool(&(struct servers){.smtp_replies = input}, "smtp-check",
+	        "{\"address\": \"127.0.0.1\", \"port\": 25, \"domains\": [\"luz.test\"]}");
 }
 
 /* Sections: subject, body. Every line ends in CRLF and is short enough, whatever they are. */

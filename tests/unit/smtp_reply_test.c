@@ -30,7 +30,6 @@ static void lines_are_joined_with_the_codes_once(void **state)
 	assert_int_equal(parse("550-5.1.10 no such|550 5.1.10 user\x1b"), SMTP_LINE_LAST);
 	assert_true(reply.code == 550 && reply.has_enhanced_code && reply.subject == 1 && reply.detail == 10);
 	assert_string_equal(reply.text, "550 5.1.10 no such user?");
-	assert_string_equal(reply.text + reply.prose_offset, "no such user?");
 }
 
 static void an_enhanced_code_counts_only_in_its_place(void **state)

@@ -7,7 +7,8 @@ is_slow=yes
 # The mechanism "mx" (RFC 7208 5.4) now matches the relays, and us only if we are a relay.
 check_spf() {
 	[ "$relay" = no ] && [ "$dynamic" = no ] && [ -n "$public4" ] || return 0
-	record=$(echo "$domain" | meshd_job txt-lookup 2>/dev/null | grep -i '^v=spf1')
+	record=$(printf '{"domain": "%s"}' "$domain" | meshd_job txt-lookup 2>/dev/null |
+		jq -r '.records[]' | grep -i '^v=spf1')
 	case " $record " in
 	*" ip4:$public4 "*) ;;
 	*" mx "* | *" +mx "*) fact spf_mx domain "$domain" public_address "$public4" ;;

@@ -302,7 +302,7 @@ require_outgoing_port_25() {
 		return
 	fi
 	for address in $relays; do
-		problem=$(echo "$address 25" | meshd_job smtp 2>&1) && return
+		problem=$(smtp_check "$address" 25) && return
 	done
 	die "A publisher probes the relays at port 25, and this server reaches none: %s. Ask your provider \
 		to open outgoing port 25. Then type this again." "$problem"

@@ -27,9 +27,10 @@ require_published() {
 		die "The next key is less than an hour old, so senders may not know it yet. Type this \
 			again after %s." "$(date -d "@$known_s" +%H:%M)"
 	for pool in $pools; do
-		answers=$(echo "$host.$pool" | meshd_job tlsa-lookup 2>&1) ||
+		answers=$(printf '{"domain": "%s", "pin": "%s"}' "$host.$pool" "$(pin_of "$next")" |
+			meshd_job tlsa-check 2>&1) ||
 			die "The name servers of %s cannot be asked: %s" "$pool" "$answers"
-		lacking=$(printf '%s\n' "$answers" | grep -vF " $(pin_of "$next")" | cut -d ' ' -f 1 | xargs)
+		lacking=$(printf '%s\n' "$answers" | jq -r '.lacking | join(" ")')
 		[ -z "$lacking" ] || die "These name servers of %s do not serve the next key yet: %s. \
 			Nothing was changed. Type: meshctl status" "$pool" "$lacking"
 	done

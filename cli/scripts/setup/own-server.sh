@@ -65,13 +65,6 @@ server_at() {
 	fi
 }
 
-# smtp_replies ADDRESS PORT [COMMAND...]: prints the server's replies. Fails if there is no session.
-smtp_replies() (
-	server="$1 $2"
-	shift 2
-	printf '%s\n' "$server" "$@" | meshd_job smtp 2>&1
-)
-
 # port_25_is_taken: succeeds if another server has the port, or will take it at its next start.
 port_25_is_taken() {
 	[ -z "$(foreign_programs_at_port_25)" ] || return 0
@@ -80,7 +73,7 @@ port_25_is_taken() {
 	[ -z "$(postfix_services 25)" ] || postfix_is_loopback_only || return 0
 	# A container's port may have no listener, only a NAT rule.
 	! relay_is_running && [ -n "$(ip -o address show to "$vpn_address")" ] &&
-		smtp_replies "$vpn_address" 25 >/dev/null
+		smtp_check "$vpn_address" 25 >/dev/null
 }
 
 # find_own_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
@@ -91,7 +84,7 @@ find_own_server() {
 	elif ! home_is_relay; then
 		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port
 	elif [ -n "$(listeners_at $HOME_PORT; postfix_services $HOME_PORT)" ] ||
-		smtp_replies "$vpn_address" $HOME_PORT >/dev/null; then
+		smtp_check "$vpn_address" $HOME_PORT >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
 		server_port=25 # the ingress delivers there
@@ -193,13 +186,13 @@ is_certificate() {
 
 # test_own_server: exits unless the server answers at $server_port, and refuses none of $domains.
 test_own_server() {
-	set -- 'MAIL FROM:<>'
-	for domain in $domains; do set -- "$@" "RCPT TO:<postmaster@$domain>"; done
 	case $home_host in *:* | [0-9]*) address=$home_host ;; *) address=127.0.0.1 ;; esac
-	replies=$(smtp_replies "$address" "$server_port" "$@") ||
+	# shellcheck disable=SC2086 # a list of words
+	result=$(smtp_check "$address" "$server_port" $domains) ||
 		die "Your mail server does not answer at port %s: %s. Start it. Then type again: \
-			meshctl setup relay" "$server_port" "$replies"
-	refusal=$(printf '%s\n' "$replies" | sed 1d | grep -m 1 '^5') || return 0
+			meshctl setup relay" "$server_port" "$result"
+	refusal=$(printf '%s\n' "$result" | jq -r .refusal)
+	[ -n "$refusal" ] || return 0
 	die "Your mail server has to accept postmaster at each of your domains. It says: %s
 		To see these domains, type: meshctl domain list" "$refusal"
 }
