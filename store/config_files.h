@@ -17,7 +17,7 @@ enum config_reader {
 	CONFIG_FOR_MESHD,   /* in paths.var */
 	CONFIG_FOR_WORKER,  /* reads meshd's copy, and never writes it */
 	CONFIG_FOR_INGRESS, /* in paths.ingress */
-	CONFIG_FOR_ROOT,    /* in paths.etc; for what root runs before a unit starts */
+	CONFIG_FOR_ROOT,    /* in paths.etc; for what root runs unattended */
 };
 
 enum config_source {

@@ -104,8 +104,9 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		struct config config;
 		struct config_error error;
 
-		/* Skip this round silently if the configuration is invalid: meshd reports that error. */
-		if (config_load(cli->paths.etc, &config, &error) == RESULT_OK)
+		/* meshd reports an error in the files. */
+		if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
+		        CONFIG_FROM_NOWHERE)
 			follow_friends(cli, &config, kind);
 		config_fini(&config);
 		sleep(ROUND_S);

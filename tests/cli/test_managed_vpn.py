@@ -180,6 +180,8 @@ def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, t
     ]:
         daemon.answer([{"key": "other", "connected": True}, entry])
         assert first_round() == places
+    blank.append("meshd.conf", "a typing error\n")
+    assert first_round() == places
 
 
 def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
