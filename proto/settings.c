@@ -108,17 +108,6 @@ bool settings_is_public(const struct settings *settings, const struct address *a
 	               prefixes_contain(settings->test_networks, settings->test_network_count, address));
 }
 
-struct domain_name settings_name_in_pool(
-        const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE])
-{
-	struct domain_name name;
-
-	if (snprintf(name.text, sizeof name.text, "%s.%s", key16_text(key).text, settings->pools[pool].text) >
-	        DOMAIN_LENGTH_MAX)
-		name.text[0] = '\0';
-	return name;
-}
-
 struct pools_text settings_pools_text(const struct settings *settings)
 {
 	struct domain_name sorted[POOLS_MAX];

@@ -170,10 +170,6 @@ const uint8_t *settings_static_route(const struct settings *settings, const char
 /* Returns true if the address is global, or in one of the test networks. */
 bool settings_is_public(const struct settings *settings, const struct address *address);
 
-/* Returns KEY16.POOL for this key and the pool with this index (SPEC 3.4); "" if that is too long. */
-struct domain_name settings_name_in_pool(
-        const struct settings *settings, unsigned pool, const uint8_t key[KEY16_SIZE]);
-
 /* Stands for the pool in the host name of a relay that has none (SPEC 3.4). It never resolves (RFC 6761). */
 #define NO_POOL "invalid"
 

@@ -227,3 +227,11 @@ uint64_t node_start_job(struct context *ctx, enum job type)
 	}
 	return id;
 }
+
+struct domain_name name_in_pool(const struct settings *settings, const uint8_t key[KEY16_SIZE])
+{
+	struct domain_name name;
+
+	snprintf(name.text, sizeof name.text, "%s.%.200s", key16_text(key).text, settings->pools[0].text);
+	return name;
+}

@@ -62,3 +62,6 @@ unsigned count_events(struct context *ctx, enum event_code code);
 /* Returns settings with the person's friends and addresses. The next call for that initial overwrites them.
  */
 struct settings settings_of(const struct person *person);
+
+/* Returns KEY16.POOL for this key, in the first pool. */
+struct domain_name name_in_pool(const struct settings *settings, const uint8_t key[KEY16_SIZE]);

@@ -111,7 +111,7 @@ static void a_second_pool_helps_only_if_the_mx_names_it(void **state)
 	settings->pools[0] = (struct domain_name){"mx.lapsed.test"};
 	settings->pool_count = 2;
 	cluster_configure(LUZ);
-	finding_set_name(lapsed.host, settings_name_in_pool(settings, 0, cluster.nodes[LUZ].person.key).text);
+	finding_set_name(lapsed.host, name_in_pool(settings, cluster.nodes[LUZ].person.key).text);
 	expect_for_mx(lapsed, cluster_mx(10, LUZ, ""), "ok");
 	assert_string_equal(expect_for_mx(lapsed, no_record, "pool_not_delegated")->pool, "mx.lapsed.test");
 	expect_for_mx(old_mx, no_record, "pool_not_delegated"); /* the MX that would be offered is in it */

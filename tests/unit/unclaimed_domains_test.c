@@ -75,9 +75,9 @@ static void answer_lookup(const struct effect *effect)
 		if (strstr(domain, "here") != NULL)
 			add_record(answer, "mail.luz.test");
 		if (strstr(domain, "luz") != NULL)
-			add_record(answer, settings_name_in_pool(ctx.settings, 0, luz.key).text);
+			add_record(answer, name_in_pool(ctx.settings, luz.key).text);
 		if (strstr(domain, "ana") != NULL)
-			add_record(answer, settings_name_in_pool(ctx.settings, 0, ana.key).text);
+			add_record(answer, name_in_pool(ctx.settings, ana.key).text);
 	}
 	tasks_on_result(&ctx, &result);
 	job_result_fini(&result);
