@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the tests of the DNS jobs share: a configuration, and ways to delegate and to break a zone."""
+
+import dns.flags
+import dns.rcode
+import dns.rdatatype
+
+from tests.agent import scripted_dns
+from tests.agent.scripted_dns import REGISTRY, RESOLVER, Zone
+from tests.support import sandbox
+
+ETC = f"{sandbox.SCRATCH}/etc/meshd/test"
+DOMAIN, POOL = "luz.example", "mx.club.example"
+MEMBER_NAME = f"aoqqpp7tzyil4hlq.{POOL}"
+SETTINGS = f"""name ana
+vpn_address 10.66.0.1
+pool {POOL}
+test_networks {scripted_dns.NETWORK} 203.0.113.0/24 2001:db8::/32
+"""
+MX, MX_RECORDS = "@ MX 10 mail", [(10, f"mail.{DOMAIN}")]
+
+
+def configure(lines="", domains="", resolvers=RESOLVER):
+    settings = f"{SETTINGS}{lines}\n" + (f"resolvers {resolvers}\n" if resolvers else "")
+    for name, text in {"meshd.conf": settings, "friends": "", "domains": domains, "blocked": ""}.items():
+        sandbox.write(f"{ETC}/{name}", text)
+
+
+def failure(name, subject=""):
+    return {"failure": name, "subject": subject}
+
+
+def name_servers(zone, *addresses):
+    """Returns the NS records and the glue for ns1.ZONE, ns2.ZONE and so on."""
+    return "".join(
+        f"{zone}. NS ns{number}.{zone}.\nns{number}.{zone}. {'AAAA' if ':' in address else 'A'} {address}\n"
+        for number, address in enumerate(addresses, 1)
+    )
+
+
+def host(net, copies, zone=DOMAIN, parent="", is_parent_signed=False, **options):
+    """Delegates a zone. `copies` has the records that the server at each address serves; None: no zone."""
+    servers = name_servers(zone, *copies)
+    net.register(servers + parent, is_parent_signed)
+    for address, records in copies.items():
+        if address != REGISTRY:  # which is then a lame server
+            net.zones[address] = [] if records is None else [Zone(zone, servers + records, **options)]
+
+
+def records_of(answer):
+    return [(record["preference"], record["host"]) for record in answer["records"]]
+
+
+def without_authority(response, is_tcp):
+    response.flags &= ~dns.flags.AA
+
+
+def failing(*types):
+    """Returns a function for `tamper` that answers SERVFAIL for these types."""
+
+    def tamper(response, is_tcp):
+        if dns.rdatatype.to_text(response.question[0].rdtype) in types:
+            response.set_rcode(dns.rcode.SERVFAIL)
+
+    return tamper

@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The jobs that go from a domain's name servers to its MX hosts: the audit, and notices."""
+
+import contextlib
+import socket
+import threading
+
+import pytest
+
+from tests.agent import scripted_dns
+from tests.agent.dns_rig import (
+    DOMAIN,
+    MEMBER_NAME,
+    MX,
+    configure,
+    failing,
+    failure,
+    host,
+    records_of,
+    without_authority,
+)
+from tests.agent.scripted_dns import NOBODY, ONE, OWN, OWN6, PUBLIC, REGISTRY, THREE, TWO, UNROUTED, Key, Zone
+
+pytestmark = [pytest.mark.namespaces(seconds=4), pytest.mark.usefixtures("net")]
+
+
+# --- The audit of an own domain ---
+
+
+@pytest.fixture
+def audit(job):
+    return lambda domain=DOMAIN: job("domain-audit", zone=domain)
+
+
+def test_the_audit_asks_every_server_that_the_parent_or_the_zone_names(net, audit):
+    configure(f"public_address {PUBLIC}")
+    records = f"@ MX 10 {MEMBER_NAME}.\n@ NS extra.example."
+    host(
+        net,
+        {ONE: records, TWO: records, REGISTRY: None, PUBLIC: None},
+        parent=f"extra A {THREE}\nluz NS ns5.luz",
+    )
+    net.zones[THREE], net.tamper[TWO] = [Zone(DOMAIN, "")], without_authority
+    found = audit()
+    assert [found[field] for field in ("security", "reason", "resolver_answers", "hosts")] == [
+        "unsigned",
+        "",
+        False,
+        [],
+    ]
+    assert [
+        (each["name"], each["is_local"], each["has_answered"], each["reason"]) for each in found["servers"]
+    ] == [
+        (f"ns1.{DOMAIN}", False, True, ""),
+        (f"ns2.{DOMAIN}", False, False, failure("not-authoritative")),
+        (f"ns3.{DOMAIN}", False, False, failure("not-authoritative")),
+        (f"ns4.{DOMAIN}", True, False, "REFUSED"),
+        (f"ns5.{DOMAIN}", False, False, failure("no-address")),
+        ("extra.example", False, True, ""),
+    ]
+    assert list(map(records_of, found["servers"])) == [[(10, MEMBER_NAME)], [], [], [], [], []]
+
+
+def test_the_audit_tells_dead_servers_from_a_path_that_only_we_lack(net, audit):
+    host(net, {NOBODY: MX})
+    assert audit()["resolver_answers"]
+    host(net, {NOBODY: ""})
+    assert not audit()["resolver_answers"]
+    net.tamper[REGISTRY] = failing("DS")
+    assert [audit()[field] for field in ("security", "reason")] == ["unknown", "example: SERVFAIL"]
+    net.tamper[REGISTRY] = failing("NS")
+    assert [audit()[field] for field in ("servers", "reason")] == [[], "example: SERVFAIL"]
+
+
+def test_the_audit_follows_the_signatures_from_the_ds_record_to_the_mx_set(net, audit):
+    key, other, records = Key(), Key(), f"@ MX 10 {MEMBER_NAME}."
+    host(net, {ONE: f"{records}\n@ DNSKEY {other.dnskey}"}, parent=f"luz DS {key.ds(DOMAIN)}", key=key)
+    expired = Zone(DOMAIN, "", key=key, age_days=2)
+    for exceptions, verdict in [
+        ({"MX": Zone(DOMAIN, "", key=other)}, ("valid", 0)),
+        ({"DNSKEY": Zone(DOMAIN, "", key=other)}, ("invalid", 0)),
+        ({"MX": Zone(DOMAIN, "")}, ("missing", 0)),
+        ({"MX": expired}, ("expired", expired.validity[1])),
+    ]:
+        net.zones[ONE][0].exceptions = exceptions
+        found = audit()
+        assert (found["security"], *map(found["servers"][0].get, ("signature", "expires_s"))) == (
+            "signed",
+            *verdict,
+        )
+    assert audit(f"no-mx.{DOMAIN}")["servers"][0]["signature"] == "valid"
+    net.tamper[ONE] = failing("DNSKEY")
+    assert audit()["servers"][0]["reason"] == "SERVFAIL"
+    host(net, {ONE: records}, parent=f"luz DS 1 200 2 {'ab' * 32}")
+    assert audit()["security"] == "unsigned"
+
+
+@contextlib.contextmanager
+def mail_server(address, verdict, heard):
+    """Answers RCPT with `verdict`, offers STARTTLS and then refuses it. Adds each command to `heard`."""
+    replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
+
+    def serve():
+        while True:
+            try:
+                connection = listener.accept()[0]
+            except OSError:
+                return
+            with contextlib.suppress(OSError), connection, connection.makefile() as lines:
+                connection.sendall(b"220 mail\r\n")
+                for line in lines:
+                    heard.append(line.strip())
+                    if heard[-2:-1] == ["DATA"]:
+                        heard.extend(iter(lambda: lines.readline().strip(), "."))
+                    connection.sendall(f"{replies.get(line[:4], '250 Ok')}\r\n".encode())
+
+    with scripted_dns.listen(address, 25) as listener:
+        threading.Thread(target=serve, daemon=True).start()
+        yield
+        listener.shutdown(socket.SHUT_RDWR)  # ends accept(), which would keep the port
+
+
+def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, audit):
+    def hosts():
+        return [(each["preference"], each["status"], each["reason"]) for each in audit()["hosts"]]
+
+    heard = []
+    addresses = f"a A {UNROUTED}\na A {ONE}\nb A {TWO}\nc A {ONE}\nc A {THREE}\n"
+    addresses += f"d A {UNROUTED}\ne A 10.0.0.1\nf A {OWN}"
+    host(
+        net,
+        {
+            ONE: f"{addresses}\n@ MX 1 a\n@ MX 9 b\n@ MX 10 c",
+            TWO: f"{addresses}\n@ MX 2 b\n@ MX 3 c\n@ MX 4 a",
+        },
+    )
+    with mail_server(ONE, "250 Yes", heard), mail_server(TWO, "450 Later", []), mail_server(
+        THREE, "550 5.1.1 No", []
+    ):
+        assert hosts() == [
+            (1, "accepts", "250 Yes"),
+            (2, "defers", "450 Later"),
+            (3, "refuses", "550 5.1.1 No"),
+        ]
+    assert heard[1:4] == ["STARTTLS", "MAIL FROM:<>", f"RCPT TO:<postmaster@{DOMAIN}>"]
+    host(net, {ONE: f"{addresses}\n@ MX 1 d\n@ MX 2 e\n@ MX 3 f\n@ MX 4 none\n@ MX 5 ."})
+    assert hosts() == [
+        (1, "unreachable", failure("no-route")),
+        (2, "unreachable", failure("private-address")),
+        (3, "ours", ""),
+        (4, "unreachable", failure("no-address")),
+        (5, "refuses", failure("null-mx")),
+    ]
+
+
+# --- Notices, while our own mail server is down ---
+
+
+def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
+    def notify(domain):
+        return job("absence-notice", kind="away", name="eva", address=f"eva@{domain}", duration_s=3700)
+
+    first, second, third = [], [], []
+    host(net, {ONE: f"@ MX 30 c\n@ MX 10 a\n@ MX 20 b\na A {ONE}\nb A {NOBODY}\nb AAAA {OWN6}\nc A {TWO}"})
+    with mail_server(ONE, "450 Later", first), mail_server(OWN6, "250 Ok", second), mail_server(
+        TWO, "250 Ok", third
+    ):
+        assert notify(DOMAIN) == {}
+        assert ("DATA" in first, f"RCPT TO:<eva@{DOMAIN}>" in first, "DATA" in second, third) == (
+            False,
+            True,
+            True,
+            [],
+        )
+        assert notify(f"c.{DOMAIN}") == {} and "DATA" in third
+        assert notify(f"a.{DOMAIN}") == f"{ONE}: 450 Later\n"
+    assert notify(f"none.{DOMAIN}") == failure("connection-refused", "127.0.0.1")
+
+
+@pytest.mark.parametrize("server", [TWO, f"c.{DOMAIN}"])
+def test_the_quarantine_notice_goes_to_a_home_server_elsewhere(net, job, server):
+    heard = []
+    configure(f"home {server} 25")
+    host(net, {ONE: f"c A {TWO}"})
+    with mail_server(TWO, "250 Ok", heard):
+        assert job("quarantine-notice", domains=[DOMAIN]) == {}
+    assert f"RCPT TO:<postmaster@{DOMAIN}>" in heard

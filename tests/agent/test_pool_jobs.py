@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The jobs for the pool's delegation, its serial and DNSSEC, against scripted name servers."""
+
+import copy
+import struct
+import time
+
+import dns.dnssec
+import dns.name
+import dns.rdatatype
+import pytest
+
+from tests.agent.dns_rig import (
+    DOMAIN,
+    ETC,
+    MEMBER_NAME,
+    MX,
+    POOL,
+    configure,
+    failing,
+    failure,
+    host,
+    name_servers,
+    without_authority,
+)
+from tests.agent.scripted_dns import NOBODY, ONE, OWN6, PUBLIC, REGISTRY, THREE, TTL_S, TWO, Key, Zone
+from tests.support import sandbox
+
+pytestmark = [pytest.mark.namespaces(seconds=5), pytest.mark.usefixtures("net")]
+
+
+# --- The pool ---
+
+
+@pytest.fixture
+def delegation(job):
+    return lambda **query: job("delegation", pools=[{"pool": POOL, **query}])["pools"][0]
+
+
+def test_each_server_of_the_pool_is_asked_for_its_serial_and_our_name(net, delegation):
+    """SPEC 10.1"""
+    key, more = Key(), f"ns1.mx AAAA {OWN6}\nmx NS ns7.mx\nforged A {NOBODY}"
+    servers = name_servers(POOL, ONE, TWO, THREE, NOBODY, OWN6, REGISTRY)
+    net.register(name_servers("club.example", REGISTRY))
+    net.zones[REGISTRY].append(Zone("club.example", servers + more))
+    net.zones[ONE] = [Zone(POOL, f"{MEMBER_NAME}. A {TWO}\n{MEMBER_NAME}. AAAA {OWN6}", serial=7, key=key)]
+    net.zones[TWO] = [Zone(POOL, f"{MEMBER_NAME}. AAAA {OWN6}", serial=8)]
+    net.zones[THREE] = net.zones[OWN6] = [Zone(POOL, f"{MEMBER_NAME}. CNAME forged.club.example.")]
+    pool = delegation(own_name=MEMBER_NAME)
+    assert (pool["pool"], pool["status"], pool["reason"]) == (POOL, "delegated", "")
+    assert [server["name"] for server in pool["servers"]] == [f"ns{n}.{POOL}" for n in range(1, 8)]
+    fields = ("address", "is_authoritative", "reason", "serial", "key_tag", "lacks_own_name", "own_addresses")
+    assert [tuple(map(server.get, fields)) for server in pool["servers"]] == [
+        (ONE, True, "", 7, dns.dnssec.key_id(key.dnskey), False, [TWO, OWN6]),
+        (TWO, True, "", 8, 0, True, [OWN6]),
+        (THREE, True, "", 1, 0, False, [NOBODY]),
+        (NOBODY, False, failure("connection-refused"), 0, 0, False, []),
+        (OWN6, True, "", 1, 0, False, [NOBODY]),
+        (REGISTRY, False, failure("not-authoritative"), 0, 0, False, []),
+        (None, False, failure("no-ipv4-address"), 0, 0, False, []),
+    ]
+    net.tamper[TWO] = failing("A")
+    assert not delegation(own_name=MEMBER_NAME)["servers"][1]["lacks_own_name"]
+    assert not any(server["lacks_own_name"] for server in delegation()["servers"])
+
+
+def test_a_pool_is_undelegated_only_if_the_parent_says_so(net, delegation):
+    host(net, {ONE: "", TWO: None}, "club.example")
+    assert delegation()["status"] == "not-delegated"
+    host(net, {ONE: "", TWO: name_servers(POOL, THREE)}, "club.example")
+    assert delegation()["status"] == "delegated"
+    host(net, {ONE: None}, "club.example")
+    assert (delegation()["status"], delegation()["reason"]) == ("failed", "REFUSED")
+
+
+@pytest.mark.parametrize("server, asked_at", [(ONE, ONE), (PUBLIC, "127.0.0.1")])
+def test_a_parent_that_holds_the_pool_too_is_read_by_a_transfer(net, delegation, server, asked_at):
+    def in_parts(response, is_tcp):
+        if dns.rdatatype.to_text(response.question[0].rdtype) != "AXFR":
+            return None
+        parts = [copy.copy(response) for _ in response.answer]
+        for part, rrset in zip(parts, response.answer):
+            part.sections = [response.question if part is parts[0] else [], [rrset], [], []]
+        return parts[:length]
+
+    configure(f"public_address {PUBLIC}")
+    host(net, {server: name_servers(POOL, TWO)}, "club.example")
+    net.zones[asked_at] = [*net.zones[server], Zone(POOL, f"@ NS own\nown A {THREE}")]
+    net.tamper[asked_at] = in_parts
+    for length, shared_parent, address in ((None, None, TWO), (-1, server, THREE)):
+        pool = delegation()
+        assert (pool["shared_parent"], [each["address"] for each in pool["servers"]]) == (
+            shared_parent,
+            [address],
+        )
+
+
+@pytest.mark.parametrize("at_loopback, at_public", [(7, 9), (9, 7)])
+def test_the_secondarys_serial_is_the_higher_of_its_two_addresses(net, job, at_loopback, at_public):
+    configure(f"public_address {ONE}")
+    assert job("soa-serial", zone=POOL) == {"soa_serial": 0}
+    net.zones["127.0.0.1"], net.zones[ONE] = ([Zone(POOL, "", serial)] for serial in (at_loopback, at_public))
+    assert job("soa-serial", zone=POOL) == {"soa_serial": 9}
+
+
+def test_a_new_serial_is_the_clock_or_above_ours_and_the_secondarys(net, job):
+    """SPEC 10.6"""
+    owner, target = (dns.name.from_text(name).to_wire() for name in (POOL, "ns.example"))
+    records = (owner + struct.pack(">HHIH", dns.rdatatype.NS, 1, TTL_S, len(target)) + target).hex()
+
+    def sign(serial):
+        return job(
+            "sign-zone", zone=POOL, unsigned_zone={"serial": serial, "expires_s": 0, "records": records}
+        )
+
+    assert sign(1) == "the key file cannot be read\n"
+    sandbox.write(f"{ETC}/key", "01" * 32 + "\n")
+    began_s = int(time.time())
+    assert began_s <= sign(1)["serial"] <= time.time()
+    net.zones["127.0.0.1"] = [Zone(POOL, "", serial=began_s + 5000)]
+    assert [sign(serial)["serial"] - began_s for serial in (1, began_s + 6000)] == [5001, 6001]
+
+
+def test_scripts_learn_which_servers_lack_a_tlsa_pin(net, job):
+    tlsa = "".join(
+        f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
+    )
+    host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", NOBODY: None, OWN6: f"a A {ONE}"})
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32) == {"lacking": [TWO, NOBODY]}
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, NOBODY]}
+    assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
+    assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
+
+
+# --- DNSSEC ---
+
+
+@pytest.fixture
+def pool_dnssec(job):
+    def run(*servers, had_ds=False):
+        return job("pool-dnssec", zone="mx.example", pool_dnssec={"servers": servers, "had_ds": had_ds})
+
+    return run
+
+
+def test_the_pools_ds_records_are_validated(net, pool_dnssec):
+    """SPEC 10.8"""
+    ds = Key().ds("mx.example")
+    parent = net.register(f"mx 700 NS ns.example.\nmx 500 DS {ds}", is_signed=True)
+    digest = {"digest_type": 2, "digest_length": 32, "digest": ds.digest.hex()}
+    found = pool_dnssec()
+    found["ds"][0]["digest"] = found["ds"][0]["digest"][:64]
+    assert found == {
+        **{"status": "validated", "reason": "", "ds": [{"key_tag": ds.key_tag, "algorithm": 13, **digest}]},
+        **{"ds_ttl_s": 500, "ns_ttl_s": 700, "copies": []},
+        **dict(zip(("inception_s", "expiration_s"), parent.validity)),
+    }
+    parent.exceptions["DS"] = Zone("example", "", key=Key())
+    found = pool_dnssec()
+    assert (found["status"], len(found["ds"])) == ("not-validated", 1) and "validation" in found["reason"]
+
+
+def test_no_ds_record_is_believed_only_from_a_parent_that_proves_it(net, pool_dnssec):
+    assert pool_dnssec()["status"] == pool_dnssec(had_ds=True)["status"] == "parent-unsigned"
+    parent = net.register("mx NS ns.example.", is_signed=True)
+    assert [pool_dnssec()[field] for field in ("status", "ds")] == ["validated", []]
+    parent.exceptions = dict.fromkeys(("SOA", "NSEC"), Zone("example", ""))
+    assert [pool_dnssec(had_ds=had_ds)["status"] for had_ds in (False, True)] == [
+        "parent-unsigned",
+        "not-validated",
+    ]
+    net.tamper[REGISTRY] = failing("DS")
+    assert [pool_dnssec()[field] for field in ("status", "reason")] == ["unknown", "SERVFAIL"]
+
+
+def test_a_copy_of_the_pool_is_valid_only_if_one_key_signs_keys_and_denials(net, pool_dnssec):
+    """SPEC 10.9"""
+    key, other = Key(), Key()
+    zone = Zone("mx.example", f"@ DNSKEY {other.dnskey}", key=key)
+    zone.has_nsec3, net.zones[ONE] = True, [zone]
+    zone.exceptions["SOA"] = sooner = Zone("mx.example", "", key=key, age_days=0.5)
+    valid, silent = pool_dnssec(ONE, NOBODY)["copies"]
+    assert (valid["status"], valid["signer"]) == ("valid", key.dnskey.key.hex())
+    assert sorted(valid["keys"]) == sorted(each.dnskey.key.hex() for each in (key, other))
+    assert (valid["expires_s"], silent["status"], silent["address"]) == (
+        sooner.validity[1],
+        "no-answer",
+        NOBODY,
+    )
+    for kind, signer, status in [
+        ("NSEC3", {}, "missing"),
+        ("SOA", {"key": other}, "invalid"),
+        ("DNSKEY", {"key": Key()}, "invalid"),
+        ("SOA", {"key": key, "age_days": 2}, "expired"),
+        ("NSEC3", {"key": key, "age_days": -2}, "not-yet-valid"),
+    ]:
+        zone.exceptions = {kind: Zone("mx.example", "", **signer)}
+        [found] = pool_dnssec(ONE)["copies"]
+        assert (found["status"], found["keys"], found["expires_s"]) == (status, [], 0)
+    zone.exceptions = {}
+    for net.tamper[ONE] in (without_authority, failing("A")):
+        assert pool_dnssec(ONE)["copies"][0]["status"] == "no-answer"
+
+
+def test_dane_needs_a_signed_mx_set_and_a_signed_tlsa_record(net, job):
+    key, tlsa = Key(), f"TLSA 3 1 1 {'ab' * 32}"
+    records = f"@ MX 1 b\n@ MX 2 a\n@ MX 3 a\n@ MX 4 c.plain.example.\n@ MX 5 .\n_25._tcp.a {tlsa}"
+    host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}\nplain NS ns", is_parent_signed=True, key=key)
+    net.zones[TWO] = [Zone("plain.example", f"{MX}\n_25._tcp.c {tlsa}")]
+    signed, plain = job("dane-lookup", domains=[DOMAIN, "plain.example"])["answers"]
+    assert (signed["status"], plain) == (
+        "signed",
+        {"domain": "plain.example", "status": "unsigned", "hosts": []},
+    )
+    hosts = [(each["name"], each["has_tlsa"]) for each in signed["hosts"]]
+    assert hosts == [(f"a.{DOMAIN}", True), (f"b.{DOMAIN}", False), ("c.plain.example", False)]
+    for kind in ("TLSA", "MX"):
+        net.zones[ONE][0].exceptions = {kind: Zone(DOMAIN, "")}
+        assert job("dane-lookup", domains=[DOMAIN])["answers"] == [
+            {"domain": DOMAIN, "status": "unknown", "hosts": []}
+        ]
