@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "cli/public_address.h"
-#include "proto/health/finding.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"

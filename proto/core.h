@@ -29,7 +29,7 @@ struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 /* Frees the core and the effects that were not taken. NULL is allowed. */
 void core_destroy(struct core *core);
 
-/* Restores a value that an EFFECT_PERSIST has stored. A malformed or outdated value is ignored is ignored. */
+/* Restores a value that an EFFECT_PERSIST has stored. A malformed or outdated value is ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
 /* Restores one entry of the list that JOB_RELAY_ROSTER wrote last. */

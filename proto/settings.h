@@ -24,6 +24,9 @@ struct queue_quota {
 /* The default quota holds two weeks of mail, at about 700 messages and 290 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
+/* With less space a disk is full. The relay's Postfix then defers all mail: 1.5 x message_size_limit. */
+enum { DISK_FREE_MIN_MB = 150 };
+
 /* The setting `home`: where the ingress finds the server with the mailboxes. */
 struct home_server {
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address; "": any address of this machine */

@@ -10,7 +10,6 @@
 
 #include "agent/jobs/job.h"
 #include "agent/net/sockaddr.h"
-#include "proto/health/finding.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
 

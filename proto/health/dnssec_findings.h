@@ -18,7 +18,7 @@ struct guard_view dnssec_guard_view(
         const struct context *ctx, const struct health_inputs *inputs, unsigned pool);
 
 /*
- * Returns FINDING_POOL_BOGUS if all responding name servers of a pool fail DNSSEC validation; else
+ * Returns FINDING_DS_WRONG if all responding name servers of a pool fail DNSSEC validation; else
  * FINDING_NONE.
  */
 struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs);

@@ -49,12 +49,7 @@ enum finding_code {
 	FINDING_CODES
 };
 
-enum {
-	FINDING_CAUSES_MAX = 4,
-	/* With less space a disk is full. The relay's Postfix then defers all mail: 1.5 x message_size_limit.
-	 */
-	DISK_FREE_MIN_MB = 150,
-};
+enum { FINDING_CAUSES_MAX = 4 };
 
 struct finding_type {
 	const char *name; /* stable: appears in JSON, metrics and the log */

@@ -6,10 +6,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum {
-	LISTING_VALID_MS = 10 * 60 * 1000, /* ten intervals */
-	FREE_MIN_KIB = 150 * 1024, /* Postfix wants space for 1.5 messages of 100 MiB, and else answers 452 */
-};
+enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten intervals */
 
 void queue_monitor_fini(struct queue_monitor *queue)
 {
@@ -104,7 +101,7 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	        listing->outbound_count > 0 ? listing->outbound[0] : (struct queue_stats){.count = 0};
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
-	queue->lacks_space = listing->has_free_kib && listing->free_kib < FREE_MIN_KIB;
+	queue->lacks_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;
 }
 
 bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, const struct observation *seen,
