@@ -129,9 +129,9 @@ def test_group_meshd_may_query_but_not_configure(debian):
 
 def test_user_meshd_can_write_nothing_that_root_reads(debian):
     paths = "/etc/meshd /usr/share/meshd /usr/sbin/meshd* /etc/meshd-relay /etc/postfix"
-    assert (
-        debian.sh(f"setpriv --reuid meshd --regid meshd --init-groups find {paths} -writable ! -type l") == ""
-    )
+    as_meshd = "setpriv --reuid meshd --regid meshd --init-groups"
+    debian.sh(f"{as_meshd} test -w /var/lib/meshd/libre")
+    assert debian.sh(f"find {paths} ! -type l -exec {as_meshd} test -w {{}} ';' -print") == ""
 
 
 def test_the_web_unit_serves_the_metrics_and_cannot_read_the_key(debian):
