@@ -63,11 +63,10 @@ meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: 
   dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # The ingress: a process of its own, without meshd's key or state.
-meshd_ingress = executable('meshd-ingress',
+ingress_lib = static_library('ingress',
   'ingress/confine.c',
   'ingress/connection.c',
   'ingress/domain_survey.c',
-  'ingress/main.c',
   'ingress/nat_check.c',
   'ingress/proxy_check.c',
   'ingress/records.c',
@@ -77,8 +76,9 @@ meshd_ingress = executable('meshd-ingress',
   'ingress/transaction.c',
   'ingress/transparent.c',
   'ingress/upstream.c',
-  link_with: agent_lib, dependencies: [agent_deps, dependency('libseccomp')],
-  install: true, install_dir: get_option('sbindir'))
+  dependencies: [agent_deps, dependency('libseccomp')])
+meshd_ingress = executable('meshd-ingress', 'ingress/main.c', link_with: [ingress_lib, agent_lib],
+  dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
 # The relay's Postfix starts one for each session, so it links no more than it needs.
 meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c',

@@ -262,6 +262,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		node->notices[effect->request->absence.kind]++;
 	else if (result.type == JOB_LIST_MESSAGES)
 		answer_listing(node, &result.messages);
+	if (cluster.tamper != NULL)
+		cluster.tamper((enum node_index)(node - cluster.nodes), &result);
 	core_job_done(node->core, cluster.now, &result);
 	job_result_fini(&result);
 }
@@ -402,6 +404,64 @@ void cluster_assert_finding(const struct finding *finding, const char *name)
 	snprintf(actual, sizeof actual, "%s%s%s", finding_type(finding->code)->name, has_detail ? "/" : "",
 	        has_detail ? finding->detail : "");
 	assert_string_equal(actual, name);
+}
+
+static void print_word(FILE *out, const char *word)
+{
+	if (word[0] != '\0')
+		fprintf(out, " %s", word);
+}
+
+static void print_number(FILE *out, long long number)
+{
+	if (number != 0)
+		fprintf(out, " %lld", number);
+}
+
+static void print_finding(FILE *out, const struct finding *finding)
+{
+	fputs(finding_type(finding->code)->name, out);
+	if (finding->detail != NULL)
+		fprintf(out, "/%s", finding->detail);
+	for (const struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
+		if (finding->has_member && memcmp(finding->member, node->person.key, KEY_SIZE) == 0)
+			print_word(out, node->settings.name);
+	}
+	print_word(out, finding->domain);
+	print_word(out, finding->pool);
+	print_word(out, finding->host);
+	print_number(out, finding->preference);
+	if (finding->address.length > 0)
+		print_word(out, address_text(&finding->address).text);
+	print_number(out, (long long)finding->count);
+	print_number(out, finding->expired_s);
+	print_word(out, finding->is_removable ? "removable" : "");
+	print_word(out, reason_as_text(finding->reason).text);
+}
+
+static const char *findings_text(const struct finding *list, unsigned count)
+{
+	static char text[2048];
+	FILE *out = fmemopen(text, sizeof text, "w+");
+
+	for (unsigned i = 0; i < count; i++) {
+		fputs(i > 0 ? "; " : "", out);
+		print_finding(out, &list[i]);
+	}
+	fclose(out);
+	return text;
+}
+
+const char *cluster_diagnosis_text(void)
+{
+	return findings_text(&cluster_view(LUZ).domains[0].diagnosis, 1);
+}
+
+const char *cluster_warnings_text(enum node_index node)
+{
+	struct node_view view = cluster_view(node);
+
+	return findings_text(view.warnings, view.warning_count);
 }
 
 struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix)

@@ -54,6 +54,8 @@ struct cluster {
 	unsigned canary_count;                           /* all that have */
 	bool is_flooded; /* each is followed by made-up tokens, and by the earlier ones again */
 	char canary_domain[DOMAIN_LENGTH_MAX + 1]; /* of the last canary that got a reply */
+	/* If set, may change each result before the node gets it. */
+	void (*tamper)(enum node_index node, struct job_result *result);
 	struct {
 		enum mx_lookup_status mx_status;
 		enum sts_record sts;
@@ -109,3 +111,14 @@ void cluster_assert_finding(const struct finding *finding, const char *name);
 
 /* Returns an MX record for KEY16.POOL of `node`, followed by `suffix`. */
 struct mx_record cluster_mx(uint16_t preference, enum node_index node, const char *suffix);
+
+/*
+ * Return luz's diagnosis, and a node's warnings with "; " between them, with all fields that are set:
+ * "CODE/DETAIL MEMBER DOMAIN POOL HOST PREFERENCE ADDRESS COUNT EXPIRED removable REASON". Static storage.
+ */
+const char *cluster_diagnosis_text(void);
+const char *cluster_warnings_text(enum node_index node);
+
+/* Have all nodes recheck everything, and then compare such a text. */
+#define assert_diagnosis(text) (cluster_run(20), assert_string_equal(cluster_diagnosis_text(), text))
+#define assert_warnings(node, text) (cluster_run(20), assert_string_equal(cluster_warnings_text(node), text))

@@ -3,6 +3,8 @@
  * What the answers of the control socket say of a working mesh (cluster.h), and of one with faults
  * (doc/control-protocol.md).
  */
+#include "agent/control/json.h"
+#include "proto/util/alloc.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
@@ -255,9 +257,137 @@ static void the_relays_helpers_get_their_answers(void **state)
 	expect(EVA, "deferred", "['new.test']", "{'code': '-'}");
 }
 
+static void a_log_entry_has_each_field_that_is_set(void **state)
+{
+	struct event_record record = {.code = EVENT_SUPPRESSED,
+	        .suppressed = EVENT_PEER_UP,
+	        .member = {"ana", "a"},
+	        .relay = {"eva", "e"},
+	        .domain = "\xff.test",
+	        .address = {ADDRESS_V4_BYTES, {192, 0, 2, 1}},
+	        .job = "flush",
+	        .cause = "why",
+	        .reason = {.failure = FAILURE_NO_ADDRESS, .text = "host"},
+	        .count = 1};
+
+	(void)state;
+	assert_matches(json_log_entry(&record, 7),
+	        "{'time': 7, 'priority': 'notice', 'event': 'events_suppressed', 'suppressed': 'peer_up',"
+	        " 'domain': '?.test', 'member': 'ana', 'key': 'a', 'relay': 'eva', 'relay_key': 'e',"
+	        " 'address': '192.0.2.1', 'count': 1, 'job': 'flush', 'cause': 'why',"
+	        " 'failure': 'no-address', 'subject': 'host'}");
+	assert_matches(json_log_entry(&(struct event_record){.code = EVENT_STARTED}, 7),
+	        "{'line': 'started', 'suppressed': '-', 'count': '-', 'job': '-', 'address': '-'}");
+}
+
+static void findings_have_only_the_fields_that_they_set(void **state)
+{
+	(void)state;
+	cluster.world.has_one_name_server = true;
+	cluster.world.mx[1] = (struct mx_record){50, "aaaaaaaaaaaaaaaa.mx.libre.test"};
+	cluster.nodes[EVA].queued.count = cluster.nodes[ANA].queued.count = 1;
+	cluster.nodes[EVA].settings.queue_quota = (struct queue_quota){1, 1};
+	cluster_configure(EVA);
+	cluster_run(120);
+	expect(LUZ, "status", "[]",
+	        "{'cause': {'host': '*', 'preference': 50, 'is_removable': true, 'detail': 'unknown',"
+	        "  'needs_action': false, 'count': '-'},"
+	        " 'warnings': [{'pool': 'mx.libre.test', 'member': {'handle': 'eva'}, 'stage': '-',"
+	        "  'preference': '-', 'is_removable': '-'}, {'code': 'quota_used_up', 'count': 1}],"
+	        " 'domains': [{'mx_record': {'preference': 10}, 'mx_ttl_s': '-', 'static_mx': '-'}],"
+	        " 'waiting': {'messages': 2, 'relays': [{'name': 'ana'}, {'name': 'eva'}]},"
+	        " 'kept': {'messages': 0, 'relays': [], 'age_s': '-'}, 'mx_label': '*'}");
+	expect(EVA, "status", "[]", "{'serves': [{'name': 'luz'}], 'waiting': {'messages': 0}}");
+	expect(EVA, "routes", "[]", "[{'state': 'over_quota'}]");
+}
+
+/* Checks that each "age_s" within `value` lies within the time for which the cluster has run. */
+static void assert_ages(json_t *value)
+{
+	const char *name;
+	json_t *part;
+
+	for (size_t i = 0; i < json_array_size(value); i++)
+		assert_ages(json_array_get(value, i));
+	json_object_foreach(value, name, part) {
+		if (strstr(name, "age_s") != NULL)
+			assert_in_range(json_integer_value(part), 0, 460);
+		assert_ages(part);
+	}
+}
+
+static void no_age_is_older_than_the_start(void **state)
+{
+	json_t *request = parse("{'command': 'status'}"), *response;
+
+	(void)state;
+	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
+	cluster_run(60);
+	agent.core = cluster.nodes[LUZ].core;
+	response = control_execute(&agent, cluster.now, request);
+	assert_ages(response);
+	json_decref(response);
+	json_decref(request);
+}
+
+static void a_member_without_a_pool_in_the_managed_vpn(void **state)
+{
+	struct settings *luz = &cluster.nodes[LUZ].settings;
+
+	(void)state;
+	luz->vpn_key = (struct vpn_key){.length = 32};
+	luz->public6 = (struct address){ADDRESS_V6_BYTES, {0x26, 0x20, [15] = 1}};
+	luz->pool_count = 0;
+	luz->pools[0] = (struct domain_name){""};
+	cluster_configure(LUZ);
+	cluster_run(60);
+	expect(LUZ, "status", "[]",
+	        "{'pool': '-', 'mx': '-', 'vpn': 'wireguard', 'public_address6': '2620::1',"
+	        " 'mx_addresses': ['198.51.100.1', '198.51.100.5'], 'relay_paths': [{'host': '-'}, {}],"
+	        " 'domains': [{'static_mx': {'preference': 10, 'is_pool_ready': false}}]}");
+	expect(ANA, "find", "['luz']",
+	        "[{'vpn_address': '10.66.0.12', 'port': 10655, 'public6': '2620::1', 'names_us': true,"
+	        " 'vpn_key': 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA='}]");
+}
+
+static void sign_pool(enum node_index node, struct job_result *result)
+{
+	struct zone_copy copy = {.address = cluster.nodes[ANA].settings.public4,
+	        .status = SIGNATURE_VALID,
+	        .expires_s = 1800000000 + 30 * 86400,
+	        .key_count = 1};
+
+	(void)node;
+	if (result->type == JOB_POOL_DNSSEC)
+		result->pool_dnssec = (struct pool_dnssec_result){.status = DS_VALIDATED,
+		        .ds = {ds_record_of("mx.libre.test", copy.signer),
+		                ds_record_of("other.test", copy.signer)},
+		        .ds_count = 2,
+		        .copies = array_copy(&copy, 1, sizeof copy),
+		        .copy_count = 1};
+}
+
+static void a_signed_pool_has_its_records_and_its_days(void **state)
+{
+	(void)state;
+	cluster.world.has_one_name_server = true;
+	cluster.tamper = sign_pool;
+	cluster_run(20);
+	expect(LUZ, "status", "[]", "{'signed_pools': [{'pool': 'mx.libre.test', 'days_left': 29}]}");
+	expect(LUZ, "dnssec", "[]",
+	        "{'pools': [{'servers': [{'member': {'name': 'ana'}, 'verdict': 'good', 'days_left': 29}],"
+	        " 'ds': [{'role': 'no-key'}, {'role': 'in-use', 'member': {'name': 'ana'}}],"
+	        " 'step': 'remove-ds', 'records': [{'ds': '*', 'member': null}]}]}");
+}
+
 UNIT_MAIN(CLUSTER_TEST(status_of_a_home_whose_mail_arrives),
         CLUSTER_TEST(status_has_the_details_of_each_fault),
         CLUSTER_TEST(a_relay_and_publisher_lists_whom_it_serves),
         CLUSTER_TEST(a_member_has_its_card_and_its_place_in_the_mesh),
         CLUSTER_TEST(the_queue_is_reported_at_the_relay_and_at_the_home),
-        CLUSTER_TEST(the_relays_helpers_get_their_answers))
+        CLUSTER_TEST(the_relays_helpers_get_their_answers),
+        CLUSTER_TEST(a_log_entry_has_each_field_that_is_set),
+        CLUSTER_TEST(findings_have_only_the_fields_that_they_set),
+        CLUSTER_TEST(no_age_is_older_than_the_start),
+        CLUSTER_TEST(a_member_without_a_pool_in_the_managed_vpn),
+        CLUSTER_TEST(a_signed_pool_has_its_records_and_its_days))

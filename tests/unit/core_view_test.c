@@ -114,9 +114,69 @@ static void queued_mail_is_shown_at_the_relay_and_at_the_home(void **state)
 	free(there);
 }
 
+static unsigned jobs[NODES][JOBS];
+
+static void count_job(enum node_index node, struct job_result *result)
+{
+	jobs[node][result->type]++;
+}
+
+static void only_a_server_that_has_begun_makes_the_relays_probe_it(void **state)
+{
+	(void)state;
+	cluster_run(20);
+	cluster.tamper = count_job;
+	core_server_hint(cluster.nodes[LUZ].core, cluster.now, false);
+	core_server_hint(cluster.nodes[EVA].core, cluster.now, false);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_MTA_PROBE], 1);
+	assert_int_equal(jobs[EVA][JOB_QUEUE] + jobs[EVA][JOB_HOME_PROBE], 0);
+	core_server_hint(cluster.nodes[EVA].core, cluster.now, true);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_QUEUE], 1);
+	core_server_hint(cluster.nodes[LUZ].core, cluster.now, true);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_HOME_PROBE], 1);
+}
+
+static struct timestamp a_moment_later(void)
+{
+	assert_int_equal(core_view_node(cluster.nodes[EVA].core).now.mono_ms, cluster.now.mono_ms);
+	cluster.now.mono_ms++;
+	return cluster.now;
+}
+
+static void each_input_sets_the_time(void **state)
+{
+	struct core *core = cluster.nodes[EVA].core;
+
+	(void)state;
+	core_tick(core, cluster.now);
+	core_settings(core, a_moment_later(), &cluster.nodes[EVA].settings);
+	core_opened(core, a_moment_later(), UINT32_MAX, &cluster.nodes[LUZ].settings.vpn);
+	core_recv(core, a_moment_later(), UINT32_MAX, text_bytes("x"));
+	core_closed(core, a_moment_later(), UINT32_MAX, DISCONNECT_CLOSED);
+	core_job_done(core, a_moment_later(), &(struct job_result){.id = UINT64_MAX});
+	core_zone_done(core, a_moment_later(), UINT64_MAX, true, text_bytes(""));
+	core_route_hint(core, a_moment_later(), &(struct address){.length = 0});
+	core_server_hint(core, a_moment_later(), false);
+	core_check(core, a_moment_later());
+	core_query_queues(core, a_moment_later(), "");
+	core_check_dnssec(core, a_moment_later());
+	core_refresh_health(core, a_moment_later());
+	core_set_network(core, a_moment_later(), &(struct network_view){.local4.length = 0});
+	core_log(core, a_moment_later(), &(struct event){.code = EVENT_STARTED});
+	core_outbound_check(core, a_moment_later(), NULL, "");
+	core_report_deferred(core, a_moment_later(), "new.test");
+	core_stop(core, a_moment_later());
+	a_moment_later();
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
         CLUSTER_TEST(members_are_found_by_name_and_by_a_prefix_of_the_key),
         CLUSTER_TEST(a_name_that_imitates_another_is_never_put_into_a_command),
         CLUSTER_TEST(a_name_that_imitates_a_key_makes_the_whole_key_necessary),
         CLUSTER_TEST(a_relay_shows_the_route_and_the_claim),
-        CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home))
+        CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home),
+        CLUSTER_TEST(only_a_server_that_has_begun_makes_the_relays_probe_it),
+        CLUSTER_TEST(each_input_sets_the_time))

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -60,5 +61,25 @@ static void replaces_a_file_or_leaves_nothing_behind(void **state)
 	assert_int_equal(rmdir(path), 0);
 }
 
+static void overwrites_a_file_only_within_the_blocks_that_it_has(void **state)
+{
+	static char large[1 << 20];
+	char path[] = "/tmp/meshd-test-XXXXXX", *text;
+	int fd = mkstemp(path);
+
+	(void)state;
+	assert_int_equal(write(fd, "the old text", 12), 12);
+	close(fd);
+	assert_true(file_overwrite(AT_FDCWD, path, "new"));
+	assert_false(file_overwrite(AT_FDCWD, path, memset(large, 'x', sizeof large - 1)));
+	text = file_read(path);
+	assert_string_equal(text, "new");
+	free(text);
+	assert_int_equal(open(path, O_RDONLY), fd); /* no descriptor was left open */
+	unlink(path);
+	assert_false(file_overwrite(AT_FDCWD, path, ""));
+	assert_true(file_read("/") == NULL && errno == EISDIR);
+}
+
 UNIT_MAIN(T(drops_the_byte_order_mark_and_exposes_nul_bytes), T(refuses_a_huge_file_and_does_not_truncate_it),
-        T(replaces_a_file_or_leaves_nothing_behind))
+        T(replaces_a_file_or_leaves_nothing_behind), T(overwrites_a_file_only_within_the_blocks_that_it_has))

@@ -5,6 +5,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/util/assert.h"
+
 /* Loopback delivers at once, so a few turns do all that there is to do. */
 enum { TURNS = 8 };
 
@@ -26,4 +28,22 @@ void pass_ms(unsigned duration_ms)
 	uv_update_time(&loop);
 	for (unsigned i = 0; i < TURNS; i++)
 		uv_run(&loop, UV_RUN_NOWAIT);
+}
+
+int listen_at_loopback(struct endpoint *out)
+{
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+	INVARIANT(
+	        fd >= 0 && bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 64) == 0);
+	getsockname(fd, (struct sockaddr *)&address, &(socklen_t){sizeof address});
+	*out = (struct endpoint){{ADDRESS_V4_BYTES, {127, 0, 0, 1}}, ntohs(address.sin_port)};
+	return fd;
+}
+
+int close_loop(void)
+{
+	pass_ms(0);
+	return uv_loop_close(&loop);
 }

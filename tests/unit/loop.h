@@ -6,9 +6,17 @@
 
 #include <uv.h>
 
-/* The test calls uv_loop_init() and uv_loop_close(). */
+#include "proto/types/address.h"
+
+/* The test calls uv_loop_init() and close_loop(). */
 extern uv_loop_t loop;
 
 /* Advances the monotonic clock in one step. Then lets the loop handle its timers, and what loopback brings.
  */
 void pass_ms(unsigned duration_ms);
+
+/* Returns a non-blocking socket that listens at a free port of 127.0.0.1, and stores where. */
+int listen_at_loopback(struct endpoint *out);
+
+/* Lets the loop finish, and closes it. Returns 0 unless a handle is still open. */
+int close_loop(void);

@@ -13,6 +13,7 @@ foreach name : [
   'buffer',
   'canary',
   'card',
+  'claims',
   'job_codec',
   'config_error',
   'config_parse',
@@ -20,8 +21,11 @@ foreach name : [
   'data_codec',
   'delegation',
   'dialer',
+  'dnssec_findings',
   'documents',
   'domain',
+  'domain_auditor',
+  'domain_findings',
   'ds_guard',
   'durability',
   'envelope',
@@ -44,6 +48,7 @@ foreach name : [
   'path_check',
   'static_mx',
   'peers',
+  'pool_warnings',
   'process',
   'public_address',
   'quarantine_notice',
@@ -66,6 +71,7 @@ foreach name : [
   'sybil',
   'task',
   'token_bucket',
+  'trial',
   'trust_graph',
   'unclaimed_domains',
   'vectors',
@@ -102,6 +108,23 @@ test('validator', executable('validator_test', 'validator_test.c', link_with: ag
 foreach name, wrapped : {'transport': [], 'xfr_server': ['-Wl,--wrap=sockaddr_of,--wrap=job_pool_start']}
   test(name, executable(name + '_test', name + '_test.c', 'loop.c', link_with: agent_lib, link_args: wrapped,
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
+endforeach
+
+# These play the surroundings of one module of the agent. Their stand-ins ignore most arguments.
+surroundings = static_library('surroundings', 'loop.c', 'scratch.c', dependencies: agent_deps)
+foreach name : [
+  'control_server',
+  'effects',
+  'host_monitor',
+  'path_watch',
+  'records',
+  'sd_notify',
+  'socket_table',
+  'upstream',
+]
+  test(name, executable(name + '_test', name + '_test.c', c_args: '-Wno-unused-parameter',
+    link_with: [surroundings, ingress_lib, agent_lib], dependencies: [agent_deps, cmocka]),
+    suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 
 # The tests of proto/relay/ and proto/mta/ share a rig around one core.

@@ -98,17 +98,46 @@ static void believes_its_own_interface_over_any_friend(void **state)
 	assert_true(card_has(first));
 }
 
-int main(void)
-{
-#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
-	const struct CMUnitTest tests[] = {
-	        TEST(takes_two_friends),
-	        TEST(takes_a_publisher_alone),
-	        TEST(changes_nothing_on_a_tie),
-	        TEST(ignores_a_private_address),
-	        TEST(keeps_the_last_address_and_warns_while_none_is_known),
-	        TEST(believes_its_own_interface_over_any_friend),
-	};
+static struct host_lookup_result resolved;
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+static void resolve(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_HOST_LOOKUP)
+		result->host_lookup = resolved;
 }
+
+static void assert_follows_name(unsigned logged)
+{
+	struct node *node = &cluster.nodes[PAZ];
+	const struct card *card;
+
+	cluster_run(20);
+	card = core_view_member(cluster.nodes[ANA].core, node->person.key).card;
+	assert_int_equal(address_compare(&card->public6, &resolved.address6), 0);
+	assert_string_equal(address_text(&card->public4).text, "9.0.0.0");
+	assert_int_equal(node->events[EVENT_PUBLIC_ADDRESS_FOUND], logged);
+}
+
+static void follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address(void **state)
+{
+	const struct address address4 = {ADDRESS_V4_BYTES, {9}}, address6 = {ADDRESS_V6_BYTES, {0x26}};
+
+	(void)state;
+	cluster.tamper = resolve;
+	cluster.nodes[PAZ].settings.public_source = ADDRESS_BY_NAME;
+	cluster.nodes[PAZ].settings.public_host = (struct domain_name){"dyn.test"};
+	cluster_configure(PAZ);
+	resolved = (struct host_lookup_result){.address4 = address4};
+	assert_follows_name(1);
+	resolved = (struct host_lookup_result){.address6 = address6};
+	assert_follows_name(2);
+	resolved = (struct host_lookup_result){.address4 = address4};
+	assert_follows_name(2);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
+UNIT_MAIN(TEST(takes_two_friends), TEST(takes_a_publisher_alone), TEST(changes_nothing_on_a_tie),
+        TEST(ignores_a_private_address), TEST(keeps_the_last_address_and_warns_while_none_is_known),
+        TEST(believes_its_own_interface_over_any_friend),
+        TEST(follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address))

@@ -149,7 +149,31 @@ static void errors_are_temporary_and_end_the_session(void **state)
 	assert_string_equal(talk("VRFY luz\r\nNOOP\r\n", ANSWER_OK), "421 ");
 }
 
+static void a_command_out_of_order_or_malformed_is_deferred(void **state)
+{
+	(void)state;
+	start("EHLO ana.test\r\n");
+	assert_string_equal(talk("RCPT TO:<a@luz.test>\r\nMAIL FROM:a\r\n", ANSWER_OK), "451 451 ");
+	assert_string_equal(
+	        talk("MAIL FROM:<> SIZE=1209 SMTPUTF8\r\nMAIL FROM:<>\r\n", ANSWER_OK), "250 451 ");
+	assert_true(session.envelope.size == 1209 && session.envelope.is_utf8 && !session.envelope.is_8bit);
+	assert_string_equal(talk("RCPT TO:a\r\nRCPT TO:<a>\r\n", ANSWER_OK), "451 451 ");
+}
+
+static void an_unavailable_attribute_replaces_the_earlier_one(void **state)
+{
+	(void)state;
+	start("EHLO ana.test\r\n");
+	talk("XFORWARD ADDR=IPv6:2001:db8::1 HELO=a+zz+4\r\n", ANSWER_OK);
+	assert_string_equal(session.envelope.origin.helo, "a+zz+4");
+	talk("XFORWARD ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n", ANSWER_OK);
+	assert_int_equal(session.envelope.origin.address.length, 0);
+	assert_string_equal(session.envelope.origin.helo, "");
+}
+
 UNIT_MAIN(T(each_claimed_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
         T(xforward_holds_for_one_transaction), T(noop_reports_the_servers_health),
         T(the_servers_reply_is_quoted_but_its_421_ends_no_session),
-        T(a_canary_needs_no_mailbox_and_stays_alone), T(errors_are_temporary_and_end_the_session))
+        T(a_canary_needs_no_mailbox_and_stays_alone), T(errors_are_temporary_and_end_the_session),
+        T(a_command_out_of_order_or_malformed_is_deferred),
+        T(an_unavailable_attribute_replaces_the_earlier_one))

@@ -2,6 +2,7 @@
  *
  * Warnings and the summary, as faults are injected into a working mesh (cluster.h).
  */
+#include "proto/util/alloc.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
@@ -268,6 +269,140 @@ static void a_publisher_that_is_silent_is_named(void **state)
 	expect_warning(LUZ, FINDING_NS_FAULTY, ANA);
 }
 
+static enum job failing_job;
+
+static void fail_job(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == failing_job)
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason("why"));
+}
+
+static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
+{
+	struct settings *luz = &cluster.nodes[LUZ].settings;
+
+	(void)state;
+	cluster.tamper = fail_job;
+	failing_job = JOB_DELEGATION;
+	assert_warnings(EVA, "");
+	assert_warnings(EVA, "resolver_down");
+	failing_job = JOB_RELAY_ROSTER;
+	assert_warnings(LUZ, "state_not_writable/roster why");
+	failing_job = JOB_ALERT;
+	snprintf(luz->alert_to, sizeof luz->alert_to, "luz@far.test");
+	cluster_configure(LUZ);
+	assert_warnings(LUZ, "alert_not_sent why");
+	luz->alert_to[0] = '\0';
+	luz->public_source = ADDRESS_BY_NAME;
+	luz->public_host = (struct domain_name){"dyn.test"};
+	failing_job = JOB_HOST_LOOKUP;
+	cluster_configure(LUZ);
+	assert_warnings(LUZ, "public_host_unresolved dyn.test why");
+}
+
+static void find_faults(enum node_index node, struct job_result *result)
+{
+	static const struct queue_stats stuck = {.domain = "luz.test", .count = 3, .reason.text = "451 No"};
+	static const struct mx_record record = {10, "mail.new.test"};
+	struct mx_answer here = {.domain = "new.test", .record_count = 1};
+
+	(void)node;
+	if (result->type == JOB_HOME_QUEUE) {
+		result->queue.outbound = array_copy(&stuck, 1, sizeof stuck);
+		result->queue.outbound_count = 1;
+	} else if (result->type == JOB_MX_LOOKUP) {
+		result->mx.answers->is_served_only_here = true;
+	} else if (result->type == JOB_MX_HERE) {
+		here.records = array_copy(&record, 1, sizeof record);
+		result->mx = (struct mx_result){array_copy(&here, 1, sizeof here), 1};
+	}
+}
+
+static void what_jobs_find_about_a_domain_names_it(void **state)
+{
+	(void)state;
+	cluster.tamper = find_faults;
+	assert_warnings(LUZ, "outbound_stuck luz.test 3 451 No; dns_self_hosted_only luz.test");
+	core_report_deferred(cluster.nodes[EVA].core, cluster.now, "new.test");
+	assert_warnings(EVA, "domain_unclaimed new.test");
+}
+
+static void settings_that_stop_a_relays_work_are_warnings(void **state)
+{
+	struct settings *paz = &cluster.nodes[PAZ].settings;
+
+	(void)state;
+	paz->friend_count = paz->ingress.pin_count = 0;
+	paz->observe = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_role; observe_mode");
+	paz->observe = false;
+	paz->relay = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_role/no_domains; no_tls_key");
+	paz->drain = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_tls_key; draining");
+	paz->relay = false;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends");
+}
+
+static void a_relays_report_is_passed_on_with_all_its_details(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued = (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_HELD};
+	cluster_run(60);
+	assert_warnings(LUZ, "messages_on_hold eva luz.test");
+	eva->queued.deferral = DEFERRAL_REPLY;
+	eva->queued.reply_code = 451;
+	eva->queued.reason = text_reason("451 No");
+	cluster_run(60);
+	assert_warnings(LUZ, "mta_defers/reported eva luz.test 451 No");
+	eva->home_status = HOME_TEMPFAIL;
+	cluster_run(120);
+	assert_warnings(LUZ, "home_unreachable/replied eva 451 No");
+	assert_warnings(EVA, "friend_home_down luz");
+	cluster.nodes[ANA].home_status = HOME_TEMPFAIL;
+	cluster_run(120);
+	assert_diagnosis("home_unreachable/replied eva luz.test 451 No");
+}
+
+static bool is_parted_from_ana(void)
+{
+	cluster_configure(PAZ);
+	cluster_run(20);
+	return cluster_warning(PAZ, FINDING_FRIEND_BEHIND_NAT) != NULL;
+}
+
+static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void **state)
+{
+	struct settings *paz = &cluster.nodes[PAZ].settings, *ana = &cluster.nodes[ANA].settings;
+	const struct address public = paz->public4, none = {.length = 0};
+
+	(void)state;
+	ana->relay = ana->publish = false;
+	ana->public4 = paz->public4 = none;
+	paz->vpn_key.length = 32;
+	cluster_configure(ANA);
+	assert_false(is_parted_from_ana());
+	cluster.nodes[ANA].is_offline = true;
+	cluster_run(200);
+	assert_true(is_parted_from_ana());
+	paz->public4 = public;
+	assert_false(is_parted_from_ana());
+	paz->public4 = none;
+	cluster_restart(PAZ); /* now only the key line tells */
+	assert_false(is_parted_from_ana());
+	cluster.nodes[PAZ].friends[0].vpn_hosts.has_none = true;
+	assert_true(is_parted_from_ana());
+	paz->vpn_key.length = 0;
+	assert_false(is_parted_from_ana());
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
         CLUSTER_TEST(facts_of_the_host_become_warnings),
@@ -284,4 +419,9 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
         CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
         CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
-        CLUSTER_TEST(a_publisher_that_is_silent_is_named))
+        CLUSTER_TEST(a_publisher_that_is_silent_is_named),
+        CLUSTER_TEST(a_job_that_fails_is_a_warning_with_its_reason),
+        CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
+        CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
+        CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),
+        CLUSTER_TEST(nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address))
