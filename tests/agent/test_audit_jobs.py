@@ -95,6 +95,29 @@ def test_the_audit_follows_the_signatures_from_the_ds_record_to_the_mx_set(net, 
     assert audit()["security"] == "unsigned"
 
 
+def test_our_static_mx_is_resolved_at_its_own_servers_and_not_probed(net, job):
+    def hosts():
+        found = job("domain-audit", zone=DOMAIN, own_label=label)["hosts"]
+        return [(each["status"], each["addresses"], each["reason"]) for each in found]
+
+    label = MEMBER_NAME.partition(".")[0]
+    host(net, {ONE: f"@ MX 1 {label}\n@ MX 2 {'b' * 16}\n{label} A {TWO}\n{label} AAAA {OWN6}"})
+    net.cache = [Zone(DOMAIN, f"{label} A {THREE}")]
+    assert hosts() == [("static", [TWO, OWN6], ""), ("unreachable", [], failure("no-address"))]
+    for kind in ("A", "AAAA"):
+        net.tamper[ONE] = failing(kind)
+        assert hosts()[0] == ("static_unresolved", [], "SERVFAIL")
+
+
+def test_the_audit_knows_our_own_hosts_and_an_alias_of_a_member(net, audit):
+    configure(f"home a.{DOMAIN} 25\npublic_address b.{DOMAIN}")
+    host(net, {ONE: f"@ MX 1 a\n@ MX 2 b\n@ MX 3 c\n@ MX 4 d\nc CNAME {MEMBER_NAME}.\nd CNAME e"})
+    found = audit()
+    assert found["servers"][0]["ttl_s"] == scripted_dns.TTL_S
+    assert [each["status"] for each in found["hosts"]] == ["ours", "ours", "unreachable", "unreachable"]
+    assert [each["is_member_alias"] for each in found["hosts"]] == [False, False, True, False]
+
+
 @contextlib.contextmanager
 def mail_server(address, verdict, heard):
     """Answers RCPT with `verdict`, offers STARTTLS and then refuses it. Adds each command to `heard`."""

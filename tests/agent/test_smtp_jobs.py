@@ -365,3 +365,18 @@ def test_the_status_of_the_ingress_has_its_disk_and_a_bad_file_is_an_error(job):
     sandbox.write(f"{directory}/status.json", "{}")
     assert job("ingress-status") == f"{directory}/status.json: malformed\n"
     sandbox.run("rm", f"{directory}/status.json")
+
+
+def test_meshctl_words_each_notice_and_no_dot_ends_it_early(job, monkeypatch):
+    sandbox.write(f"{sandbox.SCRATCH}/bin/meshctl", '#!/bin/sh\nshift 4\necho "Head\n\n.\n$*"\n', 0o755)
+    monkeypatch.setenv("PATH", f"{sandbox.SCRATCH}/bin", prepend=":")
+    away = {"kind": "away", "name": "eva", "address": "eva@elsewhere.test", "duration_s": 7}
+    for name, request, arguments in (
+        ("alert", {"subjects": ["a", "b"], "kind": "firing"}, "alert firing a b"),
+        ("absence-notice", away, "absence-notice away eva 7"),
+    ):
+        received = []
+        with serving(scripted({}, received), "127.0.0.1"):
+            assert job(name, **request) == {}
+        message = email.message_from_bytes(received[0], policy=email.policy.strict)
+        assert message["Subject"].endswith("Head") and arguments in message.get_content()

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl drain and leave."""
 
+import json
+
+import pytest
+
 
 def test_drain_is_switched_on_and_off(server):
     server.ok("drain")
@@ -22,3 +26,27 @@ def test_a_publisher_that_leaves_relays_until_it_stops_publishing(server):
     assert "config set publish no" in " ".join(server.ok("leave").split())
     assert server.ok("config", "get", "relay").split()[-1] == "yes"
     assert "\ndrain yes\n" in server.read("meshd.conf")
+
+
+@pytest.mark.parametrize(
+    "pool, host, stays",
+    [
+        ("mx.libre.example", "aoqqpp7tzyil4hlq.ana.example", True),
+        ("mx.libre.example", "aoqqpp7tzyil4hlq.mx.libre.example", False),
+        ("mx.libre.example", None, False),
+        (None, "mail.ana.example", False),
+        (None, None, True),
+    ],
+)
+def test_a_relay_stays_while_a_friends_static_mx_may_have_its_address(server, daemon, pool, host, stays):
+    """Without a host the lookup fails, and what it has printed does not count."""
+    records = [{"preference": 1, "host": host}] if host else []
+    answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)
+    server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not host)}\n")
+    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\nhome localhost 2526\n")
+    server.append("meshd.conf", f"pool {pool}\n" if pool else "")
+    server.append("domains", "luz.example\n")
+    daemon.answer([{"domain": name} for name in ("ana.example", "luz.example", "no domain")])
+    output = server.ok("leave")
+    assert ("goes on relaying" in output) == ("relay yes" in server.read("meshd.conf")) == stays
+    assert ("ana.example" in output) == (stays or not host)

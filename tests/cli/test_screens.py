@@ -5,6 +5,7 @@
     screens/findings.json   one example of each diagnosis and warning; each is put into that answer
     screens/facts.json      one example of each fact, as doctor.sh prints it
     screens/views.json      the other screens: a command, and its "result" or what differs in "status"
+    screens/session.in      commands that one operator types in turn, while meshd does not run
     screens/*.txt           the expected output
 
 After an intended change, regenerate the expected output, and read its diff:
@@ -15,12 +16,14 @@ After an intended change, regenerate the expected output, and read its diff:
 import json
 import os
 import re
+import shlex
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from tests.support.build import SOURCE
+from tests.support.golden import assert_golden, changed_lines
 
 SCREENS = Path(__file__).parent / "screens"
 LANGUAGES = ["en", "es"]
@@ -59,19 +62,10 @@ def render(server, daemon):
     return run
 
 
-def assert_golden(name, screens):
-    """Compares (title, output) pairs with a file, or writes the file."""
-    path = SCREENS / name
-    actual = "\n".join(f"=== {title}\n{output}" for title, output in screens)
-    if os.environ.get("UPDATE_SCREENS"):
-        path.write_text(actual, encoding="utf-8")
-    assert actual == path.read_text(encoding="utf-8")
-
-
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_findings(render, language):
     screens = [(each["code"], render("status", status_with(each), language)) for each in load("findings")]
-    assert_golden(f"findings.{language}.txt", screens)
+    assert_golden(SCREENS / f"findings.{language}.txt", screens)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
@@ -80,7 +74,26 @@ def test_views(render, language):
     for title, view in load("views").items():
         result = view["result"] if "result" in view else {**load("status"), **view["status"]}
         screens.append((title, render(view["command"], result, language)))
-    assert_golden(f"views.{language}.txt", screens)
+    assert_golden(SCREENS / f"views.{language}.txt", screens)
+
+
+def test_a_session_with_its_exit_statuses_and_its_edits(server):
+    def files():
+        return "".join(map(server.read, ("meshd.conf", "friends", "domains", "blocked")))
+
+    keys, screens = {}, []
+    for number, name in enumerate(("ANA", "EVA", "PAZ", "LUZ")):
+        (server.etc / "key").write_text(f"{number:064x}\n")
+        keys[name] = server.key_line().split()[2]
+    server.stub_script("mx-lookup.sh", "exit 1\n")
+    for line in (SCREENS / "session.in").read_text(encoding="utf-8").splitlines():
+        before = files()
+        status, output = server.run(*shlex.split(line.format(**keys)))
+        output += f"[exit {status}]\n" * (status != 0) + changed_lines(before, files())
+        for name, key in keys.items():
+            output = output.replace(key, f"{{{name}}}")
+        screens.append((line, re.sub(r"\d{4}-\d\d-\d\d", "DATE", output.replace(str(server.prefix), ""))))
+    assert_golden(SCREENS / "session.txt", screens)
 
 
 def test_every_code_has_a_golden_screen(blank):
@@ -180,7 +193,7 @@ def test_facts(server, render, language):
     for fact in load("facts"):
         set_facts(server, fact)
         screens.append((fact["code"], render("doctor", load("status"), language)))
-    assert_golden(f"facts.{language}.txt", screens)
+    assert_golden(SCREENS / f"facts.{language}.txt", screens)
 
 
 def test_the_doctor_shows_a_fact_in_place_of_the_finding_that_it_explains(server, render):

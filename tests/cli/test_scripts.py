@@ -90,3 +90,18 @@ def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):
     with pytest.raises(subprocess.CalledProcessError):
         run_lib(blank, f"ulimit -f 0; trap '' XFSZ; write_lines {file} lost", "C")
     assert file.read_text() == "1\ntwo\nthree\n" and len(list(blank.prefix.iterdir())) == 2
+
+
+def test_the_relay_is_configured_from_the_last_valid_files(server):
+    server.stub_script("instance/configure.sh", 'echo "$name"\n')
+    assert server.ok("relay-config") == "luz\n"
+    server.append("meshd.conf", "nonsense 1\n")
+    assert server.ok("relay-config") == "luz\n"
+    (server.etc / "last-valid/meshd.conf").unlink()
+    assert "nonsense" in server.run("relay-config")[1]
+
+
+def test_a_quote_in_a_setting_stays_inside_its_variable(server):
+    server.stub_script("setup/dns.sh", 'echo "$share"\n')
+    server.share = server.share.rename(server.prefix / "a'b")
+    assert run_script(server.ok("setup", "dns", "--print")) == f"{server.share}\n"

@@ -8,6 +8,7 @@ runner.py     pytest plugin: a sandbox for each module, parallel runs, ordered s
 seed.py       seeds for random tests, from a hash of the code that they test
 touched.py    the tests that a change can affect
 jobs.py       requests and results of `meshd --job`
+golden.py     output that is compared with a saved file
 smtp.py       SMTP client
 control.py    a scripted control socket
 terminal.py   a program on a pseudo-terminal

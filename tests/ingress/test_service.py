@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The ingress as a service: its start, its end, its listeners, and what it reports."""
+
+import json
+import os
+import signal
+import socket
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.namespaces(seconds=15)
+
+
+def status():
+    return json.loads((rig.STATE / "status.json").read_text())
+
+
+def wait_for_end(home):
+    process, home.process = home.process, None
+    return process.wait(timeout=60)
+
+
+@pytest.fixture
+def log(installed):
+    """A function that returns what was logged during this test. Name it before `home`."""
+    sandbox.write(installed.log, "")
+    return lambda: sandbox.read(installed.log)
+
+
+def test_its_options(home):
+    def run(*options):
+        done = sandbox.run(home.program, *options, check=False)
+        return done.returncode, done.stdout.split()[0]
+
+    assert (run("--version"), run("--help")) == ((0, "meshd-ingress"), (0, "usage:"))
+    assert run() == run("--net", "../x") == run("--net", "test", "surplus") == (2, "usage:")
+    assert run("--net", "other")[0] == 1
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_signal_ends_it_and_the_next_one_has_its_counts(log, home, server, number):
+    relay = home.connect()
+    assert relay.send().startswith("250")
+    canary = f"\r\nmesh-canary {rig.canary_token('ana')}".encode()
+    assert relay.send(canary, to="<mesh-canary@luz.test>").startswith("250")
+    home.process.send_signal(number)
+    assert wait_for_end(home) == 0
+    assert "started" in log() and "message delivered {" in log() and log().endswith("stopped\n")
+    last = status()
+    assert not last["is_listening"] and last["counts"][-1]["canary_hours"]
+    home.start(keeps_status=True)
+    assert all(status()[field] == last[field] for field in ("counts", "canaries", "kept_last_s"))
+
+
+def test_under_systemd_it_ends_when_its_routing_rule_is_lost(log, home, monkeypatch):
+    monkeypatch.setenv("NOTIFY_SOCKET", "@systemd")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind("\0systemd")
+        systemd.settimeout(60)
+        home.stop()
+        home.start()
+        assert [systemd.recv(64) for _ in range(3)] == [b"WATCHDOG=1\n", b"READY=1\n", b"WATCHDOG=1\n"]
+        assert home.connect().send().startswith("250")
+        sandbox.run("ip", *"route flush table 109".split())
+        assert wait_for_end(home) == 1
+    assert log().count("routing rule missing") == 1
+
+
+def test_it_moves_to_a_new_port_once_that_is_free(log, home):
+    with socket.create_server((rig.HOME_VPN, 2600)):
+        home.configure("ingress_port 2600")
+        home.wait_for(is_listening=False, listen_reason="Address already in use")
+    home.wait_for(is_listening=True, listen_reason="")
+    assert (log().count("cannot listen for relays"), log().count("listening for relays")) == (1, 2)
+    with pytest.raises(ConnectionRefusedError):
+        home.connect()
+
+
+def test_a_new_tls_key_is_shown_at_once_and_a_damaged_one_never(home):
+    def shown():
+        return home.connect().socket.getpeercert(binary_form=True)
+
+    first = shown()
+    (rig.ETC / "tls.pem").write_text("damaged")
+    assert shown() == first
+    assert "tls.pem cannot be read" in sandbox.run(home.program, "--net", "test", check=False).stdout
+    home.own = rig.Certificate("luz", rig.ETC / "tls.pem")
+    assert shown() != first
+
+
+def test_each_state_of_the_server_is_reported_with_its_reply(log, home, server):
+    def is_reported():
+        home.connect().send()
+        assert home.connect().command("NOOP").startswith(code)
+        return (status()["server"], status()["server_reason"]) == (state, "".join(replies.values()))
+
+    for replies, state, code in (
+        ({"RCPT": "550 No"}, "no-postmaster", "451"),
+        ({"MAIL": "450 Later"}, "defers", "451"),
+        ({"EHLO": "421 Busy"}, "down", "421"),
+        ({}, "ok", "250"),
+    ):
+        server.replies = replies
+        sandbox.wait_until(f"the server is {state}", is_reported, interval=0.2)
+    assert "mail server failed cause=no-postmaster" in log() and "mail server ok" in log()
+
+
+def test_it_counts_what_the_server_defers_and_refuses_in_a_row(home, server):
+    def counts():
+        return [(each["count"], each["reason"]) for each in status()["streaks"].values()]
+
+    relay = home.connect()
+    for server.replies in ({".": "451 A"}, {"RCPT TO:<luz": "450 B"}, {".": "554 C"}):
+        relay.send(live=True)
+    sandbox.wait_until("they are counted", lambda: counts() == [(2, "450 B"), (1, "554 C")], interval=0.02)
+
+
+def test_nothing_of_a_session_stays_open_or_on_disk(log, home, server):
+    def descriptors():
+        return len(os.listdir(f"/proc/{home.process.pid}/fd"))
+
+    home.wait_for_first_probes()
+    before = descriptors()
+    for server.replies in ({}, {".": "554 No"}):
+        relay = home.connect()
+        assert relay.send().startswith("250") and relay.command("QUIT").startswith("221")
+        assert relay.read_reply() == ""
+    assert rig.Relay(home.rosa).greeting == ""
+    socket.create_connection((rig.HOME_VPN, 2525)).close()
+    sandbox.wait_until("both are logged", lambda: "not-our-relay" in log() and "tls-handshake" in log())
+    sandbox.wait_until("all is closed", lambda: descriptors() <= before, interval=0.02)
+    assert not list(rig.STATE.glob("quarantine/tmp/*"))

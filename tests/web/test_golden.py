@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The page's markup and the metrics' samples for answers.json. test_page.py shows the page in a browser.
+
+After an intended change, type this and read the diff: UPDATE_SCREENS=1 pytest tests/web/test_golden.py
+"""
+
+import re
+from pathlib import Path
+
+from tests.support.golden import assert_golden, changed_lines
+
+HERE = Path(__file__).parent
+
+
+def markup(site):
+    """Returns the page without style, version, and the findings' words, which tests/cli/screens has."""
+    page = site.request("/").text
+    page = re.sub(r"<p>[^<]+(?=</p><(pre|blockquote|q)\b)", "<p>...", page)
+    page = re.sub(r"(<style>|<pre>To do: |<span>correomesh )[^<]+", r"\1...", page)
+    return re.sub(
+        r"(<rect class='(\w+)'[^>]*>)(?:<rect class='\2'[^>]*/>)+(?=<rect class='\2')", r"\1...", page
+    )
+
+
+def test_the_page(site):
+    def add(title):
+        pages.append(markup(site))
+        screens.append((title, changed_lines(*pages[-2:])))
+
+    for relay in site.status["relay_paths"]:
+        relay["days"] = relay["days"][::3]
+    pages = [markup(site)]
+    screens = [("a home with faults", pages[0])]
+    site.status.update(warnings=[], quarantine_messages=0, kept={}, only_link={"name": "ana"})
+    site.status["listings"] *= 2
+    site.status["domains"][1]["diagnosis"] = None
+    site.status["domains"][0]["stages"][0]["state"] = "broken"
+    site.answers["queue"] = [{"domain": f"{name}.example", "count": 1} for name in "abcdefghi"]
+    site.answers["log"] = [{"event": "warning_raised", "cause": name} for name in "abcdefghijk"]
+    add("what changes with many queues and events")
+    site.answers = {**dict.fromkeys(site.answers, []), "status": {"name": "luz", "state": "unconfigured"}}
+    pages.append(markup(site))
+    screens.append(("a new server", pages[-1]))
+    site.answers["status"]["domains"] = [{"domain": "luz.example"}]
+    add("its first domain")
+    site.answers["status"]["relay_paths"] = [{"name": "ana", "in_dns": True, "state": "untested"}]
+    add("its first relay")
+    assert_golden(HERE / "page.txt", screens)
+
+
+def test_the_samples(site):
+    samples = re.sub(r"(?m)^#.*\n", "", site.request("/metrics").text)
+    assert_golden(HERE / "metrics.txt", [("answers.json", samples)])
