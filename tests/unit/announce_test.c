@@ -160,7 +160,59 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+static void an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin(void **state)
+{
+	const struct card *card = &members.self->card;
+	int64_t since_ms = ctx.now.mono_ms;
+
+	(void)state;
+	assert_false(card->offers_outbound);
+	settings.outbound_limit = 1;
+	run_after(1);
+	reload();
+	assert_true(card->offers_outbound && announce.offers_ms == since_ms);
+	settings.observe = true;
+	settings.ingress.pin_count = 0;
+	reload();
+	assert_false(card->offers_outbound || card->relays || selects_own_mta());
+	assert_true(announce.offers_ms == 0 && card->home.pin_count == 1 && card->software[0] != '\0');
+}
+
+static void each_input_reaches_the_card_at_once(void **state)
+{
+	static const uint8_t served[KEY16_SIZE] = {1};
+	const struct card *card = &members.self->card;
+
+	(void)state;
+	run_after(1);
+	inputs.is_ipv4_only = true;
+	run_after(1);
+	assert_true(card->is_ipv4_only);
+	run_after(1);
+	inputs.serves = bytes_of(served, sizeof served);
+	run_after(1);
+	assert_int_equal(card->serves.length, KEY16_SIZE);
+	inputs.peer_card_seq = card->seq + 1000;
+	run_after(1);
+	assert_int_equal(card->seq, inputs.peer_card_seq + 1);
+}
+
+static void a_known_relay_awaits_its_first_probe_for_five_seconds(void **state)
+{
+	(void)state;
+	announce = (struct announce){.beacon_seq = 0};
+	mta = (struct mta_monitor){.default_key.count = 1};
+	ctx.started_ms = ctx.now.mono_ms;
+	run_after(4999);
+	assert_int_equal(announce.beacon_seq, 0);
+	run_after(1);
+	assert_int_not_equal(announce.beacon_seq, 0);
+}
+
 UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
         CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
         CASE(a_large_community_slows_no_relays_beacon), CASE(we_select_ourselves_while_we_relay),
-        CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone))
+        CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone),
+        CASE(an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin),
+        CASE(each_input_reaches_the_card_at_once),
+        CASE(a_known_relay_awaits_its_first_probe_for_five_seconds))

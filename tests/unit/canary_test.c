@@ -43,7 +43,9 @@ static void each_relay_is_proven_by_a_canary_to_the_domain(void **state)
 	(void)state;
 	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
 	assert_true(is_published(ana) && is_published(eva));
-	assert_string_equal(cluster.canary_domain, "luz.test");
+	assert_string_equal(cluster.last_canary.domain, "luz.test");
+	assert_string_equal(cluster.last_canary.host, cluster.world.mx[0].host);
+	assert_int_equal(cluster.last_canary.pins.count, 1);
 	assert_int_equal(diagnosis(), FINDING_NONE);
 }
 
@@ -263,6 +265,66 @@ static void the_token_is_found_at_the_start_of_any_line(void **state)
 	assert_false(canary_find_token(text_bytes("mesh-canary 000102030405060708090a0b0c0d0e0"), token));
 }
 
+static unsigned refusals;
+
+static void count_refusal(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	refusals += result->canary.outcome == CANARY_REFUSED;
+}
+
+static void retries_back_off_and_only_changes_are_logged(void **state)
+{
+	const struct canary_monitor *monitor = &luz->core->canaries;
+
+	(void)state;
+	cluster_run(10);
+	assert_int_equal(luz->events[EVENT_CANARIES_ARRIVE], 2);
+	cluster.tamper = count_refusal;
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_run(20);
+	assert_true(canary_monitor_is_busy(monitor));
+	cluster_wait(180);
+	assert_false(canary_monitor_is_busy(monitor));
+	assert_in_range(refusals, 7, 8); /* after 0, 2, 6, 14, 30, 62 and 126 s */
+	assert_int_equal(luz->events[EVENT_CANARIES_FAIL], 1);
+	eva->canary_fault = CANARY_NONE;
+	cluster_run(2);
+	assert_int_equal(luz->events[EVENT_CANARIES_ARRIVE], 3);
+}
+
+static void checks_get_one_canary_in_two_seconds_and_an_observer_none(void **state)
+{
+	(void)state;
+	cluster_run(10);
+	cluster.canary_count = 0;
+	for (unsigned i = 0; i < 10; i++)
+		cluster_run(1);
+	assert_int_equal(cluster.canary_count, 2 * 5);
+	luz->settings.observe = true;
+	cluster_configure(LUZ);
+	cluster_run(10);
+	assert_int_equal(cluster.canary_count, 2 * 5);
+	assert_false(canary_monitor_is_busy(&luz->core->canaries));
+}
+
+static void time_out(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_CANARY)
+		job_result_fail(result, JOB_ERROR_TIMEOUT, NO_REASON);
+}
+
+static void a_job_that_fails_here_blames_no_relay(void **state)
+{
+	(void)state;
+	cluster.tamper = time_out;
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_run(120);
+	assert_true(is_published(eva) && health_of(eva).failure == NULL);
+	assert_false(canary_monitor_is_busy(&luz->core->canaries));
+}
+
 UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_returns),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
@@ -277,4 +339,7 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_dead_relay_is_left_out_within_50_seconds),
         CLUSTER_TEST(a_draining_relay_is_left_out_at_once_and_goes_on_serving),
         CLUSTER_TEST(a_relay_that_says_that_its_mta_is_down_is_left_out),
-        T(failing_relays_are_left_out_only_if_half_remain), T(the_token_is_found_at_the_start_of_any_line))
+        T(failing_relays_are_left_out_only_if_half_remain), T(the_token_is_found_at_the_start_of_any_line),
+        CLUSTER_TEST(retries_back_off_and_only_changes_are_logged),
+        CLUSTER_TEST(checks_get_one_canary_in_two_seconds_and_an_observer_none),
+        CLUSTER_TEST(a_job_that_fails_here_blames_no_relay))

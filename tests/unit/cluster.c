@@ -174,7 +174,7 @@ static void answer_canary(
 	result->outcome = relay->canary_fault != CANARY_NONE ? relay->canary_fault : CANARY_ACCEPTED;
 	snprintf(result->reply.text, REASON_SIZE, "%s by %s", canary_outcome_names[result->outcome],
 	        relay->settings.name);
-	memcpy(cluster.canary_domain, request->canary.domain, sizeof cluster.canary_domain);
+	cluster.last_canary = request->canary;
 	if (request->canary.is_queued && relay->queue_is_stuck)
 		return;
 	if (relay->canary_fault != CANARY_NONE || relay->home_status != HOME_GOOD)

@@ -52,8 +52,8 @@ struct cluster {
 	struct ingress_status arrived; /* only its canaries: those that luz's ingress lists */
 	struct canary_arrival sent[CANARIES_REMEMBERED]; /* the first that reached it */
 	unsigned canary_count;                           /* all that have */
+	struct canary_request last_canary;               /* that got a reply */
 	bool is_flooded; /* each is followed by made-up tokens, and by the earlier ones again */
-	char canary_domain[DOMAIN_LENGTH_MAX + 1]; /* of the last canary that got a reply */
 	/* If set, may change each result before the node gets it. */
 	void (*tamper)(enum node_index node, struct job_result *result);
 	struct {

@@ -3,8 +3,6 @@
  * What the answers of the control socket say of a working mesh (cluster.h), and of one with faults
  * (doc/control-protocol.md).
  */
-#include "agent/control/json.h"
-#include "proto/util/alloc.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
@@ -12,6 +10,8 @@
 
 #include "agent/agent.h"
 #include "agent/control/commands.h"
+#include "agent/control/json.h"
+#include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 
 static struct agent agent = {.paths = {.net = "libre", .etc = "/etc/meshd/libre"}};

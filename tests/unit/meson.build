@@ -2,7 +2,6 @@ unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_
 people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c', 'vectors.c',
   include_directories: root_inc, dependencies: store_dep)
 foreach name : [
-  'absence_notice',
   'address',
   'admission',
   'alerts',
@@ -22,6 +21,7 @@ foreach name : [
   'delegation',
   'dialer',
   'dnssec_findings',
+  'dnssec_monitor',
   'documents',
   'domain',
   'domain_auditor',
@@ -35,6 +35,7 @@ foreach name : [
   'eviction',
   'exchange',
   'file',
+  'finding',
   'gossip',
   'home_findings',
   'ingress_monitor',
@@ -55,6 +56,7 @@ foreach name : [
   'queue_query',
   'reachability',
   'reason',
+  'record_json',
   'relay_filter',
   'relay_roster',
   'relay_selection',
@@ -130,6 +132,7 @@ endforeach
 # The tests of proto/relay/ and proto/mta/ share a rig around one core.
 relay_rig = static_library('relay_rig', 'relay_rig.c', dependencies: [store_dep, cmocka])
 foreach name : [
+  'absence_notice',
   'home_monitor',
   'local_recipients',
   'mta_monitor',

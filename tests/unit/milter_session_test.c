@@ -20,6 +20,7 @@ static struct scripted_home {
 	const char *replies; /* one in each line; after the last, the link closes */
 	enum link_result send_result;
 	unsigned connect_count;
+	int64_t timeout_ms;
 	char received[16384];
 } home;
 
@@ -49,7 +50,7 @@ static bool connect_home(void *context, const struct next_hop *next_hop)
 static void set_timeout(void *context, int64_t timeout_ms)
 {
 	(void)context;
-	(void)timeout_ms;
+	home.timeout_ms = timeout_ms;
 }
 
 static enum link_result send_to_home(void *context, struct bytes data)
@@ -417,6 +418,50 @@ static void a_packet_has_a_bounded_length(void **state)
 	assert_int_equal(milter_packet_length((uint8_t[]){0, 2, 0, 1}), 0);
 }
 
+static void each_step_has_its_own_timeout(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n250 Ok\n354 Go on\n250 Queued\n");
+	rcpt("marta@luz.test");
+	home.timeout_ms = 0;
+	rcpt("pepe@luz.test");
+	assert_int_equal(home.timeout_ms, MILTER_COMMAND_TIMEOUT_MS);
+	feed(text_bytes("Bx"));
+	assert_int_equal(home.timeout_ms, MILTER_SEND_TIMEOUT_MS);
+	assert_begins(rcpt("late@luz.test"), "y451");
+	feed(text_bytes("E"));
+	assert_int_equal(home.timeout_ms, MILTER_VERDICT_TIMEOUT_MS);
+}
+
+static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
+	FEED("DCj\0a b");
+	FEED("Cunknown");
+	FEED("Ha b");
+	FEED("M<>\0SIZE=1 X\0SMTPUTF8\0SIZE=123456789012345678901");
+	rcpt("marta@luz.test");
+	send_message();
+	assert_begins(home.received,
+	        "EHLO ana.test\r\nXFORWARD SOURCE=LIVE PROTO=ESMTP ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n"
+	        "MAIL FROM:<> SMTPUTF8\r\n");
+	assert_non_null(strstr(home.received, "Received: from unknown ([unknown])"));
+}
+
+static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
+{
+	(void)state;
+	start("220 Hello\n250 Ok\n550 No\n250 Ok\n250 Ok\n");
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	start(OPENING "250 Ok\n");
+	home.send_result = LINK_TIMEOUT;
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	start(NULL);
+	rcpt("unlisted@luz.test");
+	assert_begins(send_message(), "y451");
+}
+
 UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
         T(a_refused_data_command_is_the_verdict), T(a_reply_gets_a_status_code_of_its_own_class),
         T(a_full_quota_stops_no_live_mail), T(no_content_ends_the_message),
@@ -429,4 +474,6 @@ UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
         T(a_deferred_recipient_holds_up_none_at_another_home),
         T(an_address_that_the_ingress_cannot_parse_is_not_sent), T(only_recipients_and_the_end_need_replies),
         T(a_members_canary_is_queued_on_request), T(other_canaries_pass_live),
-        T(no_canary_is_queued_while_the_home_is_away), T(a_packet_has_a_bounded_length))
+        T(no_canary_is_queued_while_the_home_is_away), T(a_packet_has_a_bounded_length),
+        T(each_step_has_its_own_timeout), T(what_is_unknown_or_unsafe_of_a_client_is_not_passed_on),
+        T(a_home_that_fails_before_the_recipient_gets_a_retry))

@@ -113,9 +113,28 @@ static void lists_survive_a_restart_and_are_written_until_it_works(void **state)
 	assert_string_equal(written->lists[0].local_parts, "luz\npepe\n");
 }
 
+static void a_list_that_grows_too_large_goes_and_a_changed_one_is_stored(void **state)
+{
+	(void)state;
+	rig_send_card(&luz, "a-domain-with-a-very-long-name.test\nb.test\n");
+	rig_pass(0);
+	send_list(&luz, "a-domain-with-a-very-long-name.test", "luz\n");
+	send_list(&luz, "b.test", "luz\n");
+	send_list(&luz, "b.test", "pepe\n");
+	send_list(&luz, "a-domain-with-a-very-long-name.test", long_list(40000));
+	assert_int_equal(rig.record.events[EVENT_MESSAGE_REJECTED], 1);
+	for (unsigned i = 0; i < 2; i++) {
+		assert_int_equal(written->count, 1);
+		assert_string_equal(written->lists[0].local_parts, "pepe\n");
+		rig_restart();
+		rig_pass(5 * SECOND_MS);
+	}
+}
+
 UNIT_MAIN(RIG_TEST(writes_the_list_of_the_routes_owner_only),
         RIG_TEST(an_invalid_entry_is_left_out_of_its_list),
         RIG_TEST(a_friends_lists_are_bounded_by_their_size_in_the_tables),
         RIG_TEST(a_list_ends_if_its_connected_owner_does_not_repeat_it),
         RIG_TEST(a_domain_that_moves_leaves_its_list_behind),
-        RIG_TEST(lists_survive_a_restart_and_are_written_until_it_works))
+        RIG_TEST(lists_survive_a_restart_and_are_written_until_it_works),
+        RIG_TEST(a_list_that_grows_too_large_goes_and_a_changed_one_is_stored))

@@ -15,12 +15,13 @@ static struct members members;
 static struct context ctx;
 static uint64_t started[STARTED_MAX]; /* ids of the jobs that the latest starts_after() has found */
 static bool has_work;
+static char order[STARTED_MAX]; /* the first letter of the subject of each JOB_RELAY_PROBE */
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)core;
-	(void)subject;
-	(void)request;
+	if (request->type == JOB_RELAY_PROBE && strlen(order) < sizeof order - 1)
+		order[strlen(order)] = subject_text(subject)[0];
 	return has_work;
 }
 
@@ -214,9 +215,107 @@ static void a_value_outlasts_a_failure(void **state)
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+static void add_relay(const char *name, uint8_t owner, double share)
+{
+	task_add_subject(&ctx, JOB_RELAY_PROBE,
+	        &(struct subject){text_bytes(name), (uint8_t[KEY16_SIZE]){owner}, share});
+}
+
+/* Makes the relays a, b and c due, and checks the order in which their probes start. */
+static void assert_order(const char *expected)
+{
+	memset(order, 0, sizeof order);
+	for (const char *name = "abc"; *name != '\0'; name++)
+		task_refresh(&ctx, JOB_RELAY_PROBE, bytes_of(name, 1));
+	starts_after(MINUTE_MS, JOB_RELAY_PROBE);
+	assert_string_equal(order, expected);
+}
+
+/* Ends the three probes, the first after `first_ms` and the others at once. */
+static void end_probes(int64_t first_ms)
+{
+	end_job(JOB_RELAY_PROBE, started[1], JOB_OK);
+	end_job(JOB_RELAY_PROBE, started[2], JOB_OK);
+	ctx.now.mono_ms += first_ms;
+	end_job(JOB_RELAY_PROBE, started[0], JOB_OK);
+}
+
+static void a_large_share_goes_first_unless_its_recent_jobs_were_slow(void **state)
+{
+	(void)state;
+	add_relay("a", 1, 2);
+	add_relay("b", 2, 7);
+	add_relay("c", 3, 3);
+	assert_order("bca");
+	end_probes(4 * SECOND_MS);
+	assert_order("cab");
+	end_probes(0); /* now b counts with 3 s, and then with 2.25 s */
+	assert_order("cba");
+	end_probes(0);
+	assert_order("bca");
+}
+
+static void of_equal_shares_the_one_that_has_waited_longest_goes_first(void **state)
+{
+	(void)state;
+	add_relay("a", 3, 0);
+	add_relay("b", 2, 0);
+	add_relay("c", 1, 0);
+	assert_order("abc");
+	end_probes(0);
+	task_schedule(&ctx, JOB_RELAY_PROBE, text_bytes("a"), ctx.now.mono_ms + 2);
+	task_schedule(&ctx, JOB_RELAY_PROBE, text_bytes("b"), ctx.now.mono_ms + 1);
+	starts_after(2, JOB_RELAY_PROBE);
+	assert_string_equal(order, "abcba");
+	end_probes(0);
+	assert_order("cab");
+}
+
+static void a_stuck_job_is_overtaken_but_not_without_end(void **state)
+{
+	const struct bytes home = text_bytes("1-0");
+
+	(void)state;
+	add_subjects(JOB_HOME_PROBE, 1, 1);
+	assert_true(task_is_busy(&ctx, JOB_HOME_PROBE));
+	assert_int_equal(starts_after(0, JOB_HOME_PROBE), 1);
+	for (unsigned jobs = 1; jobs <= job_types[JOB_HOME_PROBE].task.jobs_max; jobs++) {
+		ctx.now.mono_ms += WORKER_HELD_MS - 1;
+		task_overtake(&ctx, JOB_HOME_PROBE, home);
+		assert_int_equal(starts_after(1, JOB_HOME_PROBE), 0);
+		task_overtake(&ctx, JOB_HOME_PROBE, home);
+		assert_int_equal(
+		        starts_after(0, JOB_HOME_PROBE), jobs < job_types[JOB_HOME_PROBE].task.jobs_max);
+	}
+	assert_true(task_is_busy(&ctx, JOB_HOME_PROBE));
+	end_job(JOB_HOME_PROBE, started[0], JOB_OK);
+	assert_int_not_equal(task_get(&ctx, JOB_HOME_PROBE, home)->value_ms, 0);
+	assert_int_equal(starts_after(0, JOB_HOME_PROBE), 1);
+}
+
+static void a_success_and_a_refresh_each_reset_the_back_off(void **state)
+{
+	(void)state;
+	starts_after(0, JOB_QUEUE);
+	for (unsigned round = 0; round < 3; round++) {
+		end_job(JOB_QUEUE, started[0], JOB_ERROR_FAILED);
+		task_want(&ctx, JOB_QUEUE, NO_SUBJECT);
+		assert_false(task_is_busy(&ctx, JOB_QUEUE));
+		assert_int_equal(starts_after(2 * SECOND_MS, JOB_QUEUE), 1);
+		end_job(JOB_QUEUE, started[0], round == 0 ? JOB_OK : JOB_ERROR_FAILED);
+		if (round > 0)
+			task_refresh(&ctx, JOB_QUEUE, NO_SUBJECT);
+		assert_int_equal(starts_after(MINUTE_MS, JOB_QUEUE), 1);
+	}
+}
+
 UNIT_MAIN(TEST(a_value_outlasts_a_failure), TEST(a_job_is_repeated_an_interval_after_its_end),
         TEST(failures_back_off_and_are_observed), TEST(no_task_loses_a_recheck_during_its_job),
         TEST(a_check_waits_for_a_job_that_began_after_it), TEST(the_result_of_a_restarted_job_is_dropped),
         TEST(a_subject_without_work_rests_until_it_is_wanted), TEST(a_pause_outlasts_a_refresh),
         TEST(an_owner_with_silent_servers_delays_only_itself),
-        TEST(a_full_lane_delays_no_other_and_its_own_by_a_second))
+        TEST(a_full_lane_delays_no_other_and_its_own_by_a_second),
+        TEST(a_large_share_goes_first_unless_its_recent_jobs_were_slow),
+        TEST(of_equal_shares_the_one_that_has_waited_longest_goes_first),
+        TEST(a_stuck_job_is_overtaken_but_not_without_end),
+        TEST(a_success_and_a_refresh_each_reset_the_back_off))

@@ -2,11 +2,11 @@
  *
  * Warnings and the summary, as faults are injected into a working mesh (cluster.h).
  */
-#include "proto/util/alloc.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
 
+#include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 
 /* Checks that `node` has a warning with this code about `member`, and returns it. */
