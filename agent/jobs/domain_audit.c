@@ -292,7 +292,7 @@ static void audit_host(void *context, unsigned index)
 	        strcmp(key16_text(key).text, audit->own_label) == 0)
 		resolve_static_host(audit->client, host);
 	else
-		mx_host_probe(audit->client, audit->domain, host);
+		mx_host_probe(audit->client, audit->domain, audit->own_label, host);
 }
 
 /* --- The job --- */

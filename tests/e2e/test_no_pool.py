@@ -105,6 +105,19 @@ def test_the_name_gets_the_mx_key(community):
     )
 
 
+def test_an_alias_of_the_name_is_reported(community):
+    host = static_host(community, "luz")
+    set_records(
+        community,
+        "luz",
+        "@ MX 50 backup",
+        f"backup CNAME {host}.",
+        f"{host}. A {community['ana'].public}",
+        has_old_mx=True,
+    )
+    assert f"{LUZ}. MX 50 {host}." in check_for(community, "luz", "mx_wrong_name/alias")["remedy"]
+
+
 @pytest.mark.remedy("mx_addresses_wrong")
 def test_a_stale_address_is_red_and_a_missing_one_is_a_warning(community):
     host = static_host(community, "luz")

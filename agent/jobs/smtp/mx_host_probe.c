@@ -84,8 +84,8 @@ static void probe_address(void *context, unsigned index)
 	set_result(result, status_of(status, &session.reply), smtp_reply_reason(&session.reply));
 }
 
-/* Tests whether a chain of CNAME records leads from `name` to a member's name. */
-static bool is_member_alias(struct dns_client *client, const char *name)
+/* Tests whether a chain of CNAME records leads from `name` to a member's name, or to a static MX of ours. */
+static bool is_member_alias(struct dns_client *client, const char *name, const char *own_label)
 {
 	ldns_pkt *response = dns_ask_resolver(client, name, LDNS_RR_TYPE_A);
 	const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
@@ -98,13 +98,16 @@ static bool is_member_alias(struct dns_client *client, const char *name)
 
 		is_alias = dns_record_is(record, NULL, LDNS_RR_TYPE_CNAME) &&
 		           dns_name_text(ldns_rr_rdf(record, 0), target) &&
-		           settings_member_name(client->settings, target, key);
+		           (settings_member_name(client->settings, target, key) ||
+		                   (key16_parse_label(target, key) &&
+		                           strcmp(key16_text(key).text, own_label) == 0));
 	}
 	ldns_pkt_free(response);
 	return is_alias;
 }
 
-void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host)
+void mx_host_probe(
+        struct dns_client client, const char *domain, const char *own_label, struct audited_host *host)
 {
 	struct host_probe probe = {.settings = client.settings, .domain = domain};
 
@@ -120,7 +123,7 @@ void mx_host_probe(struct dns_client client, const char *domain, struct audited_
 	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
 	if (domain_check(host->name, strlen(host->name)) == RESULT_OK) {
 		probe.host = dns_find_host(&client, host->name);
-		host->is_member_alias = is_member_alias(&client, host->name);
+		host->is_member_alias = is_member_alias(&client, host->name, own_label);
 	}
 	parallel_for(probe.host.address_count, probe_address, &probe);
 

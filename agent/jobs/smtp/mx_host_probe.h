@@ -9,6 +9,8 @@
 
 /*
  * Probes all addresses of `host` within 35 s, and sets its status and reason. If the addresses differ, the
- * one with the highest enum mx_host_status counts. Does not change the caller's `client`.
+ * one with the highest enum mx_host_status counts. Does not change the caller's `client`. `own_label` is our
+ * KEY16.
  */
-void mx_host_probe(struct dns_client client, const char *domain, struct audited_host *host);
+void mx_host_probe(
+        struct dns_client client, const char *domain, const char *own_label, struct audited_host *host);
