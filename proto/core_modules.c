@@ -131,6 +131,7 @@ static int64_t gossip_due(const struct core *core)
 
 static void run_delegation(struct core *core)
 {
+	delegation_follow_settings(&core->delegation, core->ctx.settings);
 	delegation_find_publishers(&core->delegation, &core->members);
 	delegation_follow_card(&core->delegation, &core->ctx, core->members.self->card.seq);
 }

@@ -106,6 +106,12 @@ void delegation_find_publishers(struct delegation *delegation, const struct memb
 
 /* --- Requests --- */
 
+void delegation_follow_settings(struct delegation *delegation, const struct settings *settings)
+{
+	if (settings->pool_count == 0 && delegation->seen_ms != 0)
+		delegation_fini(delegation);
+}
+
 void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq)
 {
 	if (card_seq == delegation->card_seq)

@@ -59,6 +59,9 @@ void delegation_fini(struct delegation *delegation);
  */
 void delegation_find_publishers(struct delegation *delegation, const struct members *members);
 
+/* Forgets the name servers if there is no pool any more, since no lookup would replace them. */
+void delegation_follow_settings(struct delegation *delegation, const struct settings *settings);
+
 /* Shortens the intervals if `card_seq`, the seq of our card, has changed. */
 void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
 

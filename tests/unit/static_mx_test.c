@@ -188,9 +188,25 @@ static void the_move_to_a_pool_is_green_at_each_step(void **state)
 	assert_false(cluster_view(LUZ).domains[0].is_static);
 }
 
+static void a_pool_that_is_unset_is_forgotten(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].settings.publish = true;
+	for (enum node_index i = LUZ; i < EVA; i++) {
+		cluster.nodes[i].settings.pool_count = 1;
+		cluster_configure(i);
+	}
+	cluster_run(100);
+	assert_int_not_equal(cluster_view(LUZ).publishers.length, 0);
+	cluster.nodes[LUZ].settings.pool_count = 0;
+	cluster_configure(LUZ);
+	expect("ok");
+	assert_int_equal(cluster_view(LUZ).publishers.length, 0);
+}
+
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
-UNIT_MAIN(STATIC_TEST(mail_arrives_without_a_pool),
+UNIT_MAIN(STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_unset_is_forgotten),
         STATIC_TEST(the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut),
         STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),
         STATIC_TEST(an_address_that_is_no_relays_is_red),
