@@ -122,8 +122,9 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	if (concern_of(worst) == CONCERN_UNTESTABLE)
 		return relay_health_unsent();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
-	/* If all relays fail, the fault is more likely ours. */
+	/* If all relays fail, the fault is more likely ours. One that is down only costs a retry. */
 	finding.is_removable =
-	        finding.code == FINDING_RELAY_FAILS && is_any_proven && !member_is_self(worst->relay);
+	        finding.code == FINDING_RELAY_FAILS && is_any_proven && !member_is_self(worst->relay) &&
+	        (worst->failure->outcome == CANARY_REFUSED || worst->failure->outcome == CANARY_ACCEPTED);
 	return finding;
 }

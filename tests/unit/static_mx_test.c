@@ -120,9 +120,12 @@ static void a_name_without_its_final_dot_is_diagnosed_as_such(void **state)
 static void a_relay_that_bounces_is_red_while_the_mx_has_its_address(void **state)
 {
 	(void)state;
+	cluster.nodes[EVA].canary_fault = CANARY_UNREACHABLE;
+	cluster_run(300);
+	assert_false(expect("relay_fails")->is_removable);
 	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
 	cluster_run(300);
-	expect("relay_fails");
+	assert_true(expect("relay_fails")->is_removable);
 	set_addresses(1 << ANA);
 	expect("ok");
 	assert_null(cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG));
