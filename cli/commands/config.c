@@ -188,7 +188,8 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	else if (strcmp(setting, "home") == 0)
 		print("%s", _("Now type: meshctl service restart ingress\n"));
 	else if (json_array_size(new) > 0 && strncmp(setting, "alert_", strlen("alert_")) == 0)
-		print("%s", _("meshd sends a test alert now. If it doesn't arrive, type: meshctl status\n"));
+		print("%s", _("meshd sends a test alert now. If it doesn't arrive, read the log of "
+		              "your\nmail server, and type: meshctl status\n"));
 	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)
 		print_next_step(setting);
 }

@@ -208,3 +208,11 @@ def test_the_quarantine_notice_goes_to_a_home_server_elsewhere(net, job, server)
     with mail_server(TWO, "250 Ok", heard):
         assert job("quarantine-notice", domains=[DOMAIN]) == {}
     assert f"RCPT TO:<postmaster@{DOMAIN}>" in heard
+
+
+def test_a_test_alert_to_a_mistyped_domain_fails_although_our_server_would_accept_it(net, job):
+    configure(f"alert_to luz@none.{DOMAIN}")
+    host(net, {ONE: MX})
+    with mail_server("127.0.0.1", "250 Ok", []):
+        assert job("alert", subjects=[], kind="test") == failure("no-mx", f"none.{DOMAIN}")
+        assert job("alert", subjects=[DOMAIN], kind="firing") == {}

@@ -28,6 +28,7 @@
 enum {
 	JOB_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000,
 	STATUS_TIMEOUT_MS = 10000,
+	LOOKUP_TIMEOUT_MS = 5000,
 	SESSION_TIMEOUT_MS = 20000,
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 32, /* an alert words only so many of its subjects */
@@ -158,6 +159,20 @@ static bool deliver_by_mx(struct delivery *delivery, const struct config *config
 	return is_delivered;
 }
 
+/* Tests whether DNS denies that `domain` exists. The local MTA would accept mail for it, and then drop it. */
+static bool is_unknown_domain(const struct config *config, const char *domain)
+{
+	struct dns_client dns;
+	ldns_pkt *response;
+	bool is_unknown;
+
+	dns_client_init(&dns, config, LOOKUP_TIMEOUT_MS);
+	response = dns_ask_resolver(&dns, domain, LDNS_RR_TYPE_MX);
+	is_unknown = response != NULL && ldns_pkt_get_rcode(response) == LDNS_RCODE_NXDOMAIN;
+	ldns_pkt_free(response);
+	return is_unknown;
+}
+
 /* Prepares a message whose subject is the headline of `text`. It borrows `to` and `text`. */
 static void compose(struct delivery *delivery, const struct config *config, const char *to, const char *text)
 {
@@ -252,7 +267,11 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	bool is_sent = settings->alert_command[0] != '\0' &&
 	               run_command(worker, alert, subject, text, &delivery.reason);
 
-	if (!is_sent && at_sign != NULL) {
+	if (!is_sent && at_sign != NULL && alert->kind == ALERT_TEST &&
+	        is_unknown_domain(worker->config, at_sign + 1)) {
+		job_result_fail(
+		        result, JOB_ERROR_FAILED, reason_about(at_sign + 1, failure_reason(FAILURE_NO_MX)));
+	} else if (!is_sent && at_sign != NULL) {
 		compose(&delivery, worker->config, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
 		deliver(&delivery, worker->config, at_sign + 1, result);
