@@ -126,6 +126,7 @@ revert_entry() {
 	mask) systemctl unmask --quiet "$2" ;;                        # UNIT
 	unit) systemctl disable --now "$2" 2>/dev/null || : ;;        # UNIT
 	file) rm -f "$2" ;;                                           # FILE
+	directory) rm -rf "$2" ;;                                     # DIRECTORY
 	powerdns) pdnsutil delete-zone "$2" >/dev/null 2>&1 || : ;;   # ZONE
 	group) gpasswd -d "$2" "$3" >/dev/null 2>&1 || : ;;           # USER GROUP
 	restart) ;;                                                   # SERVICE; see revert_part

@@ -11,6 +11,7 @@ from tests.support.world import EXTERNAL_SENDER, NET
 
 pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
 
+NOTES = "/var/spool/meshd-exim"
 RECIPIENTS = [f"marta@{LUZ}", f"pepe@{LUZ}"] * 2
 
 
@@ -50,13 +51,19 @@ def test_the_relay_queues_while_the_home_is_down(community):
     community.mail.wait(numbers)
 
 
-def test_exim_sends_through_the_relay(community):
+def test_exim_sends_through_the_relay_and_stuck_mail_is_noticed(community):
     luz = community["luz"]
     community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
     wait_until("luz learns of ana's offer", lambda: luz.sh("meshctl outbound-pins"), SECONDS)
     community.type("luz", "meshctl setup out")
     text = f"From: marta@{LUZ}\nSubject: from luz\n\nHello!\n"
-    luz.run("exim4", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input=text)
+    luz.run(
+        "nft", "table ip shut { chain out { type filter hook output priority 0; tcp dport 2587 reject; }; }"
+    )
+    luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input=text)
+    luz.sh(f"touch -h -d '6 minutes ago' {NOTES}/*; meshctl check")
+    assert community.wait_for_finding("luz", "outbound_stuck")["count"] == 1
+    luz.sh("nft delete table ip shut")
 
     def received():
         luz.sh("exim4 -qff")  # the pool may not have named the smarthost yet
@@ -64,6 +71,7 @@ def test_exim_sends_through_the_relay(community):
 
     (message,) = wait_until("luz's message arrives", received, SECONDS, interval=3)
     assert community["ana"].public in message and luz.vpn not in message and luz.public not in message
+    wait_until("its note is gone", lambda: not luz.sh(f"ls {NOTES}"))
 
 
 @pytest.mark.remedy("mta_down")

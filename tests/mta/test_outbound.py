@@ -11,7 +11,7 @@ from tests.mta import fake_smtp, servers
 from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
 from tests.support.control import ControlSocket
-from tests.support.sandbox import write
+from tests.support.sandbox import run, write
 
 
 class SenderSuite:
@@ -72,6 +72,21 @@ class TestPostfixAsSender(SenderSuite):
 @pytest.mark.sandbox(seconds=10)
 class TestEximAsSender(SenderSuite):
     mta_class = servers.Exim
+
+    def test_the_driver_counts_mail_that_has_waited_until_it_is_removed(self, sender):
+        def counts():
+            return [
+                each["count"] for each in sender.driver("list-home-queue", "rosa.test").get("outbound", [])
+            ]
+
+        sender.sendmail("ana@Rosa.test", "stuck@example.com")
+        sender.wait_for_logged_deferral("stuck@example.com")
+        assert counts() == []
+        run("sh", "-c", "touch -h -d '6 minutes ago' /var/spool/meshd-exim/*")
+        sender.force_queue_run()
+        assert counts() == [1]
+        sender.empty_queue()
+        assert counts() == []
 
 
 @pytest.mark.sandbox(seconds=15)

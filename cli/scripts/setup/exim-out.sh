@@ -9,6 +9,7 @@ part=out
 exim=/etc/exim4
 debconf=$exim/update-exim4.conf.conf
 friends_pem=$exim/friends.pem
+notes=/var/spool/meshd-exim # the driver reads them
 
 # --- Debian's configuration ---
 
@@ -111,8 +112,12 @@ esac
 pins=$(outbound_pins)
 
 begin_changes
+if [ ! -d $notes ] && plan_change "%s: where Exim notes the mail that waits to leave." $notes; then
+	journal directory $notes
+	install -d -o Debian-exim -m 755 $notes
+fi
 install_fragments SENDERS "$(echo "$domains" | sed 's/^/*@/; s/ / : *@/g')" MEMBER_NAME "$(member_name)" \
-	PINS "$(printf '%s\n' "$pins" | paste -sd,)"
+	PINS "$(printf '%s\n' "$pins" | paste -sd,)" NOTES $notes
 advise_spf
 restart_exim
 finish
