@@ -148,6 +148,7 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE])
 		fprintf(out, " count=%" PRIu64, record->count);
 	print_field(out, "job", record->job);
 	print_field(out, "cause", record->cause);
+	print_field(out, "detail", record->detail);
 	if (record->reason.failure != FAILURE_NONE)
 		fprintf(out, " failure=%s", failure_names[record->reason.failure]);
 	print_quoted_field(

@@ -49,7 +49,8 @@ void context_persist(struct context *ctx, const char *name, struct bytes value)
 
 struct event_record event_record_of(const struct event *event)
 {
-	struct event_record record = {.code = event->code, .cause = event->cause, .count = event->count};
+	struct event_record record = {
+	        .code = event->code, .cause = event->cause, .detail = event->detail, .count = event->count};
 
 	record.job = event->job;
 	if (event->member != NULL)

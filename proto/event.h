@@ -126,6 +126,7 @@ struct event {
 	const struct address *address; /* length 0 also means "not set" */
 	const char *job;               /* the name of a job; static storage */
 	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
+	const char *detail;            /* of the finding that is the cause; static storage */
 	struct reason reason;
 	const char *software; /* name and version that a peer reports; any bytes */
 	uint64_t count;
@@ -147,7 +148,7 @@ struct event_record {
 	struct event_party member, relay;
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
-	const char *job, *cause;
+	const char *job, *cause, *detail;
 	struct reason reason;       /* printable ASCII */
 	char software[REASON_SIZE]; /* printable ASCII */
 	uint64_t count;

@@ -255,6 +255,7 @@ json_t *json_log_entry(const struct event_record *record, int64_t time_s)
 		set_count(object, "count", record->count);
 	set_optional_text(object, "job", record->job != NULL ? record->job : "");
 	set_optional_text(object, "cause", record->cause != NULL ? record->cause : "");
+	set_optional_text(object, "detail", record->detail != NULL ? record->detail : "");
 	set_reason(object, &record->reason);
 	set_text(object, "line", line);
 	return object;

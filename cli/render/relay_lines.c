@@ -19,6 +19,13 @@ static const struct code_text faults[] = {
         {NULL, NULL},
 };
 
+const char *relay_state(const json_t *relay)
+{
+	return field_equals(relay, "standing", "mta_down") && field_equals(relay, "state", "proven")
+	               ? "broken"
+	               : field_text(relay, "state");
+}
+
 /* Prints our own decision on a relay that fails. */
 static void print_decision(FILE *out, const json_t *relay)
 {
@@ -63,7 +70,7 @@ static void print_relay(FILE *out, const json_t *view, const json_t *relay, doub
 	fputs("  ", out);
 	print_cell(out, member_label(relay).text, NAME_COLUMNS - 2);
 	print_in_dns(out, view, relay);
-	print_cell(out, evidence_word(field_text(relay, "state")), STATE_COLUMNS);
+	print_cell(out, evidence_word(relay_state(relay)), STATE_COLUMNS);
 	print_cell(out, has_canary ? ago_label(field_integer(relay, "canary_age_s")).text : _("none yet"),
 	        CANARY_COLUMNS);
 	if (messages > 0 && total > 0)

@@ -16,3 +16,6 @@ const char *listing_text(const char *listing);
 
 /* Prints the first `max` "listings" in the answer to `status` or `why`: our decisions as a publisher. */
 void print_listing_lines(FILE *out, const json_t *view, size_t max);
+
+/* Returns the state to show for an entry of "relay_paths". An earlier canary proves no relay that is down. */
+const char *relay_state(const json_t *relay);

@@ -125,6 +125,18 @@ static const char *mx_state(const json_t *domain)
 	return "";
 }
 
+/* Writes the A records that the static MX `mx` should have. It may be NULL. */
+static void write_addresses(FILE *out, const json_t *status, const json_t *mx)
+{
+	const json_t *addresses = json_object_get(status, "mx_addresses");
+
+	for (size_t i = 0; mx != NULL && i < json_array_size(addresses); i++) {
+		const char *address = json_string_value(json_array_get(addresses, i));
+
+		html(out, "%s. A %s\n", field_text(mx, "host"), address != NULL ? address : "");
+	}
+}
+
 /*
  * Writes the MX that a domain has, and what to change. A record to set comes only from the diagnosis, since
  * meshd withholds that while the change would cost mail or protection.
@@ -149,7 +161,9 @@ static void write_records(FILE *out, const json_t *status, const json_t *domain)
 	} else if (strcmp(tone, TONE_BAD) == 0) {
 		html(out, "<p>%s</p>", _("You change the MX in DNS last. This screen will say how."));
 	} else if (record != NULL) {
-		html(out, "<pre>%s. MX %lld %s.</pre>", name, field_integer(record, "preference"),
+		html(out, "<pre>");
+		write_addresses(out, status, field_object(domain, "static_mx"));
+		html(out, "%s. MX %lld %s.</pre>", name, field_integer(record, "preference"),
 		        field_text(record, "host"));
 	}
 	html(out, "</div>\n");

@@ -11,6 +11,7 @@
 #include "cli/i18n.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
 #include "cli/web/tone.h"
@@ -23,7 +24,7 @@ static const struct wording {
 	const char *event;
 	const char *tone;
 	const char *text;
-	bool shows_cause; /* it is the code of a finding, for which one can search */
+	bool shows_cause; /* it is the code of a finding */
 } wordings[] = {
         {"started", TONE_PLAIN, N_("meshd started."), false},
         {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
@@ -38,9 +39,9 @@ static const struct wording {
         {"peer_down", TONE_UNSURE, N_("The connection to {member} ended."), false},
 
         {"health_ok", TONE_GOOD, N_("Mail for {domain} arrives."), false},
-        {"health_failed", TONE_UNSURE, N_("A check of {domain} found a problem."), true},
-        {"warning_raised", TONE_UNSURE, N_("A warning appeared."), true},
-        {"warning_cleared", TONE_GOOD, N_("A warning ended."), true},
+        {"health_failed", TONE_UNSURE, N_("A check of {domain} found a problem:"), true},
+        {"warning_raised", TONE_UNSURE, N_("Warning:"), true},
+        {"warning_cleared", TONE_GOOD, N_("This is over:"), true},
         {"mx_changed", TONE_PLAIN, N_("The MX of {domain} changed."), false},
         {"canaries_arrive_through_relay", TONE_GOOD, N_("Test messages arrive through {member}."), false},
         {"canaries_fail_at_relay", TONE_BAD, N_("Test messages through {member} fail."), false},
@@ -50,6 +51,7 @@ static const struct wording {
 
         {"mta_up", TONE_GOOD, N_("Your relay works."), false},
         {"mta_down", TONE_BAD, N_("Your relay is down."), false},
+        {"queue_not_listed", TONE_BAD, N_("The queue of your relay can't be listed."), false},
         {"route_added", TONE_PLAIN, N_("You now relay for {domain}."), false},
         {"route_held", TONE_UNSURE, N_("Mail for {domain} is on hold here."), false},
         {"route_resumed", TONE_GOOD, N_("You relay for {domain} again."), false},
@@ -75,13 +77,47 @@ static const struct wording *wording_of(const json_t *event)
 	return NULL;
 }
 
+/* Tests whether `event` has a text for each placeholder of `template`. */
+static bool can_fill(const char *template, const json_t *event)
+{
+	for (const char *at = strchr(template, '{'); at != NULL; at = strchr(at + 1, '{')) {
+		char name[32];
+
+		snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "}"), at + 1);
+		if (field_equals(event, name, ""))
+			return false;
+	}
+	return true;
+}
+
+/* Writes the finding's headline, or its first clause; or its code, if the event lacks a name for those. */
+static void write_cause(FILE *out, const json_t *event)
+{
+	struct message_template template = message_template_find(
+	        field_text(event, "cause"), field_text(event, "detail"), field_text(event, "failure"));
+	char title[512] = "";
+
+	if (template.code != NULL)
+		snprintf(title, sizeof title, "%s",
+		        _(template.headline != NULL ? template.headline : template.text));
+	title[strcspn(title, ".:")] = '\0';
+	if (title[0] != '\0' && can_fill(title, event)) {
+		char *text = fill_template(title, event);
+
+		html(out, " <small>%s</small>", text);
+		free(text);
+	} else {
+		html(out, " <code>%s %s</code>", field_text(event, "cause"), field_text(event, "domain"));
+	}
+}
+
 static void write_sentence(FILE *out, const json_t *event, const struct wording *wording)
 {
 	char *text = fill_template(wording->text, event);
 
 	html(out, "<p class='%s' title='%s'>%s", wording->tone, field_text(event, "line"), text);
 	if (wording->shows_cause)
-		html(out, " <code>%s %s</code>", field_text(event, "cause"), field_text(event, "member"));
+		write_cause(out, event);
 	if (field_equals(event, "priority", "error") || field_equals(event, "priority", "warning"))
 		html_quotation(out, reason_label(event).text);
 	html(out, "</p>");

@@ -158,6 +158,7 @@ struct event finding_event(const struct finding *finding, enum event_code code)
 	struct event event = {
 	        .code = code,
 	        .cause = finding_type(finding->code)->name,
+	        .detail = finding->detail,
 	        .member = finding->has_member ? finding->member : NULL,
 	        .domain = finding->domain,
 	        .address = &finding->address,

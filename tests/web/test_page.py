@@ -106,6 +106,29 @@ def test_events_are_in_words_and_no_error_is_left_out(site, browser):
     ]
 
 
+def test_an_event_words_the_case_of_its_finding(site, browser):
+    event = {
+        "event": "warning_raised",
+        "cause": "mx_addresses_wrong",
+        "detail": "draining",
+        "domain": "luz.example",
+    }
+    site.answers["log"] = [event, {**event, "member": "ana"}]
+    browser.open(site.url)
+    assert browser.each("#events p") == [
+        "Warning: ana is draining, or wants to leave",
+        "Warning: mx_addresses_wrong luz.example",
+    ]
+
+
+def test_a_static_mx_is_shown_with_its_addresses(site, browser):
+    site.status["mx_addresses"] = ["203.0.113.11"]
+    site.status["domains"][0]["static_mx"] = {"host": "key.luz.example"}
+    browser.open(site.url, 420)
+    assert browser.each("#dns pre")[0].startswith("key.luz.example. A 203.0.113.11\nluz.example. MX ")
+    assert browser.each("header p", "e.offsetHeight")[0] < 60
+
+
 def test_no_string_of_meshd_becomes_markup(site, browser):
     elements = []
     for text in ("harmless", ATTACK):
