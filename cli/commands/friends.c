@@ -322,7 +322,7 @@ enum exit_status command_friend_add(struct cli *cli)
 	if (status == EXIT_OK)
 		print_json(json_pack("{s:s, s:s}", "name", line.name, "key", key_text(line.key).text));
 	if (status == EXIT_OK && !is_by_name && !cli->is_json) {
-		print(_("%s needs your line, too. Type there: meshctl friend add, and paste this:\n"),
+		print(_("Unless %s has your line already, type there: meshctl friend add, and paste this:\n"),
 		        line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
 	} else if (status == EXIT_OK && !has_asked_us &&

@@ -574,7 +574,9 @@ enum exit_status command_init(struct cli *cli)
 	bool exists = member_exists(cli);
 
 	if (exists && has_tls_key(cli) && !was_interrupted(cli))
-		return fail_as(ERROR_CONFLICT, "meshctl key",
+		return fail_as(ERROR_CONFLICT,
+		        _("to add a friend by a key line, type: meshctl friend add\nFor your own line, type: "
+		          "meshctl key"),
 		        _("this server is a member already. Its files are in %s"), cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
 		return fail_as(ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"),

@@ -52,7 +52,7 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
                 .text = N_("Mail for {domain} can't be delivered. Your mail server doesn't answer."),
                 .quote = N_("The error was:"),
-                .remedy = N_("{start_mta}\nIf it is not at port 25 of this machine, type: meshctl setup home "
+                .remedy = N_("{start_mta}\nIf it runs at another address or port, type: meshctl setup home "
                              "HOST PORT"),
         },
         {
@@ -215,7 +215,8 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "relay_not_connected",
                 .headline = N_("NO RELAY IS CONNECTED"),
-                .text = N_("There is no connection to {member}: {detail}. Relays queue your mail meanwhile."),
+                .text = N_("There is no connection to {member}: {detail}. If it is up, it queues your mail "
+                           "meanwhile."),
                 .remedy = N_("ask your friends to type: meshctl doctor\nIf nothing is wrong there, type "
                              "here: meshctl service restart vpn\nIf the VPN has never connected, "
                              "compare the lines of meshctl key: each of you needs the other's."),
@@ -569,6 +570,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = N_("ask {member} to type: meshctl status"),
                 .removal = N_("ask {member} to type: meshctl status\nIf that isn't mended, type: meshctl "
                               "friend deny {handle}"),
+                .own_remedy = own_relay_remedy,
         },
         {
                 .code = "canary_pending",
@@ -599,10 +601,13 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "relay_unreached",
                 .headline = N_("{member} IS UNTESTED FROM THE INTERNET"),
-                .text = N_("{member} is in DNS, and test messages pass through it in the VPN. But neither "
-                           "this server nor another publisher has reached its port 25 from the Internet."),
-                .remedy = N_("allow outgoing connections to port 25 here, or find a second publisher.\nIf "
+                .text = N_("{member} is in DNS, and test messages pass through it in the VPN. But no other "
+                           "member has reached its port 25 from the Internet."),
+                .remedy = N_("allow outgoing connections to port 25 here. With a pool, a second publisher "
+                             "will do.\nIf "
                              "that doesn't help, {ask}meshctl doctor"),
+                .own_remedy = N_("let port 25 through at your firewall and your router.\nIf it is open, ask "
+                                 "whether your friends can make connections to port 25."),
         },
         {
                 .code = "relay_unreachable",
@@ -619,12 +624,14 @@ const struct message_template diagnosis_templates[] = {
                 .quote = N_("That server replies:"),
                 .remedy = N_("ask {member} to type, with the right address: meshctl config set "
                              "public_address ADDRESS"),
+                .own_remedy = N_("with the right address, type: meshctl config set public_address ADDRESS"),
         },
         {
                 .code = "relay_not_accepting",
                 .headline = N_("{member} DOESN'T ACCEPT MAIL FOR {domain} YET"),
                 .text = N_("{member} reports that it defers your mail: {detail}. Senders try again."),
                 .remedy = N_("meshctl check\nIf it stays so, {ask}meshctl why {domain}"),
+                .own_remedy = "meshctl check {domain}",
         },
         {
                 .code = "quota_used_up",
@@ -634,6 +641,9 @@ const struct message_template diagnosis_templates[] = {
                            "server, senders get a 4xx reply and try again."),
                 .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
                              "ask {member} to type: meshctl status"),
+                .own_remedy =
+                        N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
+                           "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
 
         /* Diagnoses of STAGE_HOME */
@@ -647,6 +657,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = N_("let the addresses of your VPN reach port {port}. Does a firewall block or "
                              "redirect them? To see its rules, type: nft list ruleset\nIf nothing is wrong "
                              "here, ask {member} to type: meshctl doctor"),
+                .own_remedy = "meshctl service restart ingress relay",
         },
 
         {.code = NULL},

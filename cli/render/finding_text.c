@@ -216,6 +216,14 @@ static char *fill_text(const struct message_template *template, const json_t *fi
 	return text;
 }
 
+static const char *remedy_of(const struct message_template *template, const json_t *finding)
+{
+	if (template->own_remedy != NULL && field_flag(field_object(finding, "member"), "is_self"))
+		return template->own_remedy;
+	return template->removal != NULL && field_flag(finding, "is_removable") ? template->removal
+	                                                                        : template->remedy;
+}
+
 struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 {
 	static const struct message_template unknown = {
@@ -226,7 +234,6 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	        field_text(finding, "code"), field_text(finding, "detail"), field_text(finding, "failure"));
 	const struct message_template *template = known.code != NULL ? &known : &unknown;
 	bool has_reason = reason_label(finding).text[0] != '\0';
-	bool is_removable = template->removal != NULL && field_flag(finding, "is_removable");
 	struct finding_text text;
 	json_t *values;
 
@@ -235,7 +242,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	text.headline = fill_template(template->headline, values);
 	text.text = fill_text(template, finding, values);
 	text.quote = fill_template(has_reason ? template->quote : NULL, values);
-	text.remedy = fill_template(is_removable ? template->removal : template->remedy, values);
+	text.remedy = fill_template(remedy_of(template, finding), values);
 	json_decref(values);
 	return text;
 }

@@ -32,6 +32,7 @@ struct message_template message_template_find(const char *code, const char *deta
 	template = special != NULL ? *special : *general;
 	template.remedy = general->remedy;
 	template.removal = general->removal;
+	template.own_remedy = general->own_remedy;
 	template.unknown_member = general->unknown_member;
 	return template;
 }

@@ -26,7 +26,7 @@
 
 struct message_template {
 	const char *code;
-	/* If set, the entry only words this case of its code: it has no remedy, removal or unknown_member. */
+	/* If set, the entry only words this case of its code: it has no remedies and no unknown_member. */
 	const char *detail;
 	const char *failure;  /* it is only for findings with this failure, and precedes the code's other; or
 	                         NULL */
@@ -37,8 +37,12 @@ struct message_template {
 	const char *remedy;   /* one step per line; NULL if the operator can only wait */
 	/* Replaces the remedy if the finding "is_removable". For advice to delete something. */
 	const char *removal;
+	const char *own_remedy;     /* replaces the remedy if {member} is this server; or NULL */
 	const char *unknown_member; /* stands for {member} if the finding names none; NULL: "a friend" */
 };
+
+/* The remedy for any fault of our own relay. */
+extern const char own_relay_remedy[];
 
 /* The tables of the three *_messages.c. Each ends with a NULL code. */
 extern const struct message_template diagnosis_templates[], warning_templates[], fact_templates[];

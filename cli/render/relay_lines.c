@@ -27,14 +27,16 @@ const char *relay_state(const json_t *relay)
 }
 
 /* Prints our own decision on a relay that fails. */
-static void print_decision(FILE *out, const json_t *relay)
+static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 {
 	const char *standing = field_text(relay, "standing");
 
 	if (standing[0] == '\0' || strcmp(standing, "good") == 0)
 		return;
 	fputs("    ", out);
-	if (field_flag(relay, "is_left_out"))
+	if (field_equals(view, "pool", "")) /* nobody acts on the decision */
+		fprintf(out, _("At present %s.\n"), code_text_get(faults, standing));
+	else if (field_flag(relay, "is_left_out"))
 		fprintf(out, _("Left out: %s.\n"), code_text_get(faults, standing));
 	else
 		fprintf(out, _("Kept, since most of your relays fail: %s.\n"),
@@ -77,7 +79,7 @@ static void print_relay(FILE *out, const json_t *view, const json_t *relay, doub
 		fprintf(out, "%.0f %% (%lld)\n", 100 * (double)messages / total, messages);
 	else
 		fprintf(out, "%s\n", _("none"));
-	print_decision(out, relay);
+	print_decision(out, view, relay);
 }
 
 void print_relay_lines(FILE *out, const json_t *view)

@@ -7,6 +7,9 @@
 #include "cli/i18n.h"
 #include "cli/render/messages.h"
 
+const char own_relay_remedy[] = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl "
+                                   "service log relay; meshctl doctor");
+
 const struct message_template warning_templates[] = {
 
         /* Warnings about this server */
@@ -71,8 +74,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("YOUR RELAY DOESN'T ANSWER"),
                 .text = N_("Your relay doesn't answer at port 25. Meanwhile mail goes through other relays."),
                 .quote = N_("The error was:"),
-                .remedy = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl service log "
-                             "relay; meshctl doctor"),
+                .remedy = own_relay_remedy,
         },
         {
                 .code = "relay_mta_down",
@@ -104,8 +106,7 @@ const struct message_template warning_templates[] = {
                 .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
                            "the relay may defer all mail for a home that is away."),
                 .quote = N_("The error was:"),
-                .remedy = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl service log "
-                             "relay; meshctl doctor"),
+                .remedy = own_relay_remedy,
         },
         {
                 .code = "state_not_writable",
@@ -337,6 +338,7 @@ const struct message_template warning_templates[] = {
                            "returns by itself when one arrives."),
                 .quote = N_("The last one through {member} ended with:"),
                 .remedy = N_("ask {member} to type: meshctl status"),
+                .own_remedy = own_relay_remedy,
         },
         {
                 .code = "relay_brings_no_mail",
@@ -344,11 +346,12 @@ const struct message_template warning_templates[] = {
                            "{count} messages all came through your other relays."),
                 .remedy = N_("ask {member} what its relay does with your mail.\nIf you don't trust the "
                              "answer, type: meshctl friend remove {handle}"),
+                .own_remedy = "meshctl service log relay",
         },
         {
                 .code = "messages_on_hold",
                 .text = N_("{member} reports that messages for {domain} are on hold there."),
-                .remedy = N_("ask {member} to type: meshctl queue release {domain}"),
+                .remedy = "{ask}meshctl queue release {domain}",
         },
         {
                 .code = "friend_home_down",

@@ -145,6 +145,16 @@ def test_an_alert_has_the_whole_remedy_of_status(render):
         assert all(line in alert for line in finding["remedy"].splitlines()), finding
 
 
+def test_no_remedy_for_our_own_relay_says_to_ask_ourselves(render):
+    codes = (
+        "relay_(fails|with|unreach|wrong|brings|not_accepting)|quota_used|messages_on_hold|home_unreachable"
+    )
+    us = {"name": "luz", "handle": "luz", "is_self": True}
+    warnings = [{**each, "member": us} for each in load("findings") if re.match(codes, each["code"])]
+    screen = render("status", {**load("status"), "warnings": warnings})
+    assert "service restart relay" in screen and "ask luz" not in screen
+
+
 def test_a_remedy_deletes_something_only_on_proof_of_harm(render):
     def deleting(is_removable):
         answer = {

@@ -166,8 +166,8 @@ start_relay() {
 		[ "$check" = yes ] || meshctl --net "$net" relay-config
 		return
 	fi
-	plan_change "The relay: a Postfix of its own at port 25, %s. It accepts and queues mail for \
-		friends." "$relay_unit" || return 0
+	plan_change "The relay: a Postfix of its own at port 25. It accepts and queues mail for \
+		friends." || return 0
 	has_line "$journal_dir/$part" "$entry" || journal "$entry"
 	meshctl --net "$net" relay-config
 	systemctl enable --quiet "$relay_unit"
