@@ -37,7 +37,7 @@ def python_files():
 
 def shell_files():
     maintainer_scripts = [f"debian/meshd.{name}" for name in ("postinst", "prerm", "postrm")]
-    return _find(DIRECTORIES, (".sh", ".bash"), ("/sh", "bash")) + maintainer_scripts
+    return _find((*DIRECTORIES, "debian/image"), (".sh", ".bash"), ("/sh", "bash")) + maintainer_scripts
 
 
 def other_code_files():

@@ -1,0 +1,12 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# users.sh ROOT: creates the users before their packages do. They own files in the volume, so their numbers
+# must be the same in each image: add new ones at the end. No distribution gives these to a host's users.
+set -eu
+id=60900
+for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd; do
+	id=$((id + 1))
+	echo "$name:*:$id:" >>"$1/etc/group"
+	echo "$name:*:$id:$id::/nonexistent:/usr/sbin/nologin" >>"$1/etc/passwd"
+done
