@@ -4,6 +4,7 @@
 import itertools
 import os
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -123,6 +124,30 @@ def test_the_log_is_followed_through_a_restart_and_has_what_came_before(meshd, b
             follower.terminate()
             fourth.terminate()
     assert events() == ["started"] * 4
+
+
+def test_systemd_hears_of_the_start_and_the_end(meshd, build):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind("\0systemd")
+        systemd.settimeout(30)
+        with subprocess.Popen(
+            command(build), stderr=subprocess.DEVNULL, env={**os.environ, "NOTIFY_SOCKET": "@systemd"}
+        ) as again:
+            try:
+                assert systemd.recv(64) == b"READY=1\n"
+            finally:
+                again.send_signal(signal.SIGINT)
+        assert set(iter(lambda: systemd.recv(64), b"STOPPING=1\n")) <= {b"WATCHDOG=1\n"}
+
+
+def test_its_options(meshd, build):
+    def run(*options):
+        done = sandbox.run(*command(build)[:3], *options, check=False)
+        return done.returncode, done.stdout.split()[0]
+
+    assert (run("--version"), run("--help")) == ((0, "meshd"), (0, "usage:"))
+    assert run() == run("--net", "../x") == run("--net", "test", "surplus") == (2, "usage:")
+    assert run("--net", "test2") == (1, f"{ETC}2/key")
 
 
 def test_without_any_valid_configuration_it_exits_for_good(meshd, build):

@@ -152,6 +152,15 @@ def test_glue_for_a_name_outside_the_parent_is_ignored(net, look_up):
     assert look_up(f"sub.{DOMAIN}") == ("no-answer", failure("no-address", "ns.other.example"))
 
 
+def test_a_referral_gives_no_vote_to_the_servers_of_another_zone(net, look_up):
+    def add_server(response, is_tcp):
+        response.authority.append(dns.rrset.from_text("other.example.", 1, "IN", "NS", "a.example."))
+
+    host(net, {ONE: MX})
+    net.tamper[REGISTRY] = add_server
+    assert look_up() == MX_RECORDS
+
+
 def test_servers_that_refer_to_each_other_end_the_lookup(net, look_up):
     net.register("luz NS ns.two\ntwo NS ns.luz")
     assert look_up() == ("no-answer", failure("no-address", "ns.two.example"))

@@ -3,6 +3,8 @@
 
 import json
 
+import subprocess
+
 import pytest
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
@@ -45,3 +47,9 @@ def test_a_bad_argument_is_unknown(server, daemon, command):
 def test_a_doctor_that_cannot_run_is_unknown(server):
     server.stub_script("doctor.sh", "exit 1")
     assert server.run("doctor")[0] == UNKNOWN
+
+
+def test_output_that_cannot_be_written_is_a_failure(blank):
+    with open("/dev/full", "wb") as full:
+        done = subprocess.run([blank.meshctl, "codes"], stdout=full, stderr=subprocess.PIPE, env={})
+    assert (done.returncode, done.stderr) == (1, b"meshctl: the output could not be written\n")

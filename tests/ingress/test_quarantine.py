@@ -100,7 +100,10 @@ def test_release_attaches_what_a_content_rule_refuses(home, server, quarantine, 
     server.replies = {"MAIL FROM:<postmaster": "550 5.7.23 SPF", ".": check_content}
     original = home.quarantine()[0]["content"]
     assert "as an attachment" in quarantine("release", refused).stdout
-    _, attachment = email.message_from_bytes(server.deliveries[-1].messages[0]).get_payload()
+    cover = email.message_from_bytes(server.deliveries[-1].messages[0])
+    assert cover["To"] == "<luz@luz.test>" and refused in cover["Subject"] and "+0000" in cover["Date"]
+    assert not cover.defects and "MAIL FROM:<> BODY=8BITMIME" in server.deliveries[-1].commands
+    _, attachment = cover.get_payload()
     assert attachment.get_payload(decode=True) == original
     assert not home.quarantine()
 

@@ -172,6 +172,25 @@ static void each_input_sets_the_time(void **state)
 	a_moment_later();
 }
 
+static struct member_view eva_at_luz(void)
+{
+	cluster_view(LUZ);
+	return core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key);
+}
+
+static void a_silent_members_beacon_is_no_longer_shown(void **state)
+{
+	struct member_view self = core_view_member(cluster.nodes[LUZ].core, cluster.nodes[LUZ].person.key);
+
+	(void)state;
+	assert_true(self.beacon != NULL && self.heard_age_s == -1 && eva_at_luz().beacon != NULL);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(600);
+	assert_null(eva_at_luz().beacon);
+	assert_in_range(eva_at_luz().heard_age_s, 600, 730);
+	assert_false(eva_at_luz().is_connected || eva_at_luz().is_served);
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
         CLUSTER_TEST(members_are_found_by_name_and_by_a_prefix_of_the_key),
         CLUSTER_TEST(a_name_that_imitates_another_is_never_put_into_a_command),
@@ -179,4 +198,4 @@ UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
         CLUSTER_TEST(a_relay_shows_the_route_and_the_claim),
         CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home),
         CLUSTER_TEST(only_a_server_that_has_begun_makes_the_relays_probe_it),
-        CLUSTER_TEST(each_input_sets_the_time))
+        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(a_silent_members_beacon_is_no_longer_shown))

@@ -192,9 +192,58 @@ static void a_utf8_recipient_that_cannot_pass_affects_no_other(void **state)
 	expect_command("250 Ok\r\n", "DATA\r\n");
 }
 
+static void a_parameter_is_sent_only_if_it_is_needed_and_offered(void **state)
+{
+	static const char *const offers[] = {
+	        "250 a\r\n", "250-a\r\n250-SIZE\r\n250-8BITMIME\r\n250 SMTPUTF8\r\n"};
+
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		bool is_needed = i >= 2;
+
+		exchange_init(&exchange,
+		        &(struct exchange_plan){
+		                .envelope = {.size = is_needed, .is_8bit = is_needed, .is_utf8 = is_needed}});
+		reply("220 a\r\n");
+		expect_command(offers[i % 2],
+		        i == 3 ? "MAIL FROM:<> SIZE=1 BODY=8BITMIME SMTPUTF8\r\n" : "MAIL FROM:<>\r\n");
+	}
+}
+
+static void a_refusal_is_classified_by_its_code_or_by_known_words(void **state)
+{
+	static const struct {
+		const char *reply;
+		bool is_unknown_user, is_relay_denied;
+	} cases[] = {
+	        {"550 Unknown user", true, false},
+	        {"550 Unrouteable address", true, false},
+	        {"550 5.1.2 Unknown user", false, false},
+	        {"550 5.2.1 Disabled", false, false},
+	        {"400 Relaying denied", false, true},
+	        {"250 Relaying denied", false, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		struct smtp_reply parsed = {.code = 0};
+
+		smtp_reply_add_line(&parsed, text_bytes(cases[i].reply));
+		connect_with(first_recipient);
+		reply(cases[i].reply);
+		expect_result("\r\n", parsed.code);
+		assert_int_equal(exchange.result.is_unknown_user, cases[i].is_unknown_user);
+		assert_int_equal(exchange.result.is_relay_denied, cases[i].is_relay_denied);
+		assert_int_equal(exchange_reply_blames_recipient(&parsed),
+		        cases[i].is_unknown_user || cases[i].is_relay_denied);
+	}
+}
+
 UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(a_message_follows_only_a_354),
         T(a_new_connection_repeats_the_accepted_recipients), T(a_changed_answer_is_no_result),
         T(a_421_ends_the_connection), T(the_text_begins_with_the_code_that_counts),
         T(helo_follows_a_refused_ehlo), T(wanted_tls_is_used_if_it_is_offered),
         T(no_reply_counts_before_required_tls), T(a_utf8_sender_needs_the_extension),
-        T(a_utf8_recipient_that_cannot_pass_affects_no_other))
+        T(a_utf8_recipient_that_cannot_pass_affects_no_other),
+        T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
+        T(a_refusal_is_classified_by_its_code_or_by_known_words))

@@ -120,10 +120,47 @@ static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **stat
 	assert_true(publisher_takes_luz_for_ipv4_only());
 }
 
+static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void **state)
+{
+	struct context ctx = {.now = {1, 1000000}, .key = {7}};
+	struct relay_count count = {.messages = 3};
+	struct job_result result = {.ingress = {.has_listener = true,
+	                                    .report = {.is_listening = true,
+	                                            .server = SERVER_STATE_OK,
+	                                            .counts = &count,
+	                                            .count_count = 1}}};
+	struct ingress_monitor monitor = {.is_known = false};
+
+	(void)state;
+	for (int64_t offset_s = -121; offset_s <= 121; offset_s++) {
+		bool is_fresh = offset_s >= -120 && offset_s <= 120;
+
+		result.ingress.report.time_s = 1000 + offset_s;
+		assert_int_equal(ingress_monitor_on_result(&monitor, &ctx, &result), is_fresh);
+		assert_int_equal(ingress_monitor_takes_mail(&monitor), is_fresh);
+	}
+	result.ingress.report.time_s = 1000;
+	for (enum server_state server = 0; server < SERVER_STATES; server++) {
+		result.ingress.report.server = server;
+		assert_int_equal(
+		        ingress_monitor_on_result(&monitor, &ctx, &result), server == SERVER_STATE_OK);
+		assert_int_equal(ingress_monitor_takes_mail(&monitor),
+		        server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN);
+	}
+	result.ingress.report.server = SERVER_STATE_OK;
+	result.ingress.report.visibility = CLIENT_NO_RULE;
+	assert_false(
+	        ingress_monitor_on_result(&monitor, &ctx, &result) || ingress_monitor_takes_mail(&monitor));
+	ingress_monitor_on_result(&monitor, &ctx, &(struct job_result){.reason.text = "why"});
+	assert_true(reason_is_set(&monitor.reason) && ingress_monitor_count(&monitor, ctx.key) == 3);
+	ingress_monitor_fini(&monitor);
+}
+
 UNIT_MAIN(CLUSTER_TEST(the_last_report_of_a_killed_ingress_is_not_believed),
         CLUSTER_TEST(another_program_at_the_port_is_no_ingress),
         CLUSTER_TEST(only_a_server_that_accepts_postmaster_is_green),
         CLUSTER_TEST(a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does),
         CLUSTER_TEST(a_server_that_does_not_see_the_client_is_a_warning),
         CLUSTER_TEST(the_messages_of_a_relay_are_summed_over_the_days),
-        CLUSTER_TEST(the_card_says_ipv4_only_and_keeps_that_through_an_outage))
+        CLUSTER_TEST(the_card_says_ipv4_only_and_keeps_that_through_an_outage),
+        T(a_report_counts_within_two_minutes_and_its_numbers_outlast_it))

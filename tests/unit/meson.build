@@ -12,6 +12,7 @@ foreach name : [
   'buffer',
   'canary',
   'card',
+  'check_round',
   'claims',
   'job_codec',
   'config_error',

@@ -46,6 +46,28 @@ static void announces_the_mx_keys_and_then_the_default_key(void **state)
 		assert_int_equal(pins.pins[i][0], i + 1);
 }
 
+static void only_a_change_is_news_and_only_a_running_mta_is_left_alone(void **state)
+{
+	struct job_result result = {.mta_probe = {.is_up = true, .default_key = {{{7}}, 1}}};
+	struct mta_monitor mta = {.is_known = false};
+	struct context *ctx = &rig.core->ctx;
+
+	(void)state;
+	assert_false(mta_monitor_on_result(&mta, ctx, &(struct job_result){.mta_probe.is_deferring = true}));
+	assert_true(mta.is_deferring && mta.since_ms == ctx->now.mono_ms && mta.generation == 1);
+	assert_true(mta_monitor_on_result(&mta, ctx, &result));
+	assert_true(mta_monitor_on_result(&mta, ctx, &result));
+	result.mta_probe.default_key = (struct mx_pins){.count = 0};
+	assert_true(mta_monitor_on_result(&mta, ctx, &result));
+	assert_false(mta_monitor_on_result(&mta, ctx, &(struct job_result){.error = JOB_ERROR_TIMEOUT}));
+	assert_true(mta.is_up && mta.generation == 3);
+	assert_int_equal(mta_announced_pins(&mta, &(struct settings){.relay = false}).count, 0);
+	mta_monitor_follow_settings(&mta, &(struct settings){.relay = false});
+	assert_true(mta.is_known && !mta.is_up && mta.generation == 4);
+	assert_int_equal(mta_announced_pins(&mta, &(struct settings){.relay = true}).count, 0);
+}
+
 UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key),
         RIG_TEST(the_default_key_stays_while_the_mta_is_down),
-        RIG_TEST(the_last_card_holds_until_the_first_probe))
+        RIG_TEST(the_last_card_holds_until_the_first_probe),
+        RIG_TEST(only_a_change_is_news_and_only_a_running_mta_is_left_alone))

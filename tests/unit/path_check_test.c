@@ -397,6 +397,49 @@ static void a_former_publisher_is_told_of_its_name_server(void **state)
 	assert_string_equal(cluster_warning(ANA, FINDING_OWN_NS_FROZEN)->pool, "mx.libre.test");
 }
 
+static void a_wrong_answer_counts_after_90_seconds_each_time(void **state)
+{
+	(void)state;
+	for (unsigned round = 0; round < 2; round++) {
+		cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {9, 9, 9, 9}};
+		assert_diagnosis("pending/answers luz.test mx.libre.test ns1.libre.test 9.9.9.9");
+		cluster_wait(100);
+		assert_diagnosis("ns_misleads luz.test mx.libre.test ns1.libre.test 9.9.9.9 removable");
+		cluster.world.luz_address.length = 0;
+		assert_diagnosis("ok luz.test");
+	}
+}
+
+static void find_wrong_hosts(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_RELAY_PROBE)
+		result->relay_probe =
+		        (struct relay_probe_result){RELAY_PROBE_WRONG_HOST, {.text = "550 Who?"}};
+}
+
+static void no_mx_is_offered_while_strangers_answer_for_all_relays(void **state)
+{
+	(void)state;
+	cluster.world.mx[0] = no_record;
+	cluster.tamper = find_wrong_hosts;
+	assert_diagnosis("relay_wrong_host eva luz.test 550 Who?");
+}
+
+static void a_diagnosis_is_logged_once_and_keeps_its_age(void **state)
+{
+	unsigned logged = cluster.nodes[LUZ].events[EVENT_HEALTH_FAILED];
+
+	(void)state;
+	cluster.nodes[LUZ].settings.friend_count = 0;
+	cluster_configure(LUZ);
+	assert_diagnosis("no_friends luz.test");
+	cluster_configure(LUZ);
+	assert_diagnosis("no_friends luz.test");
+	assert_in_range(cluster.now.mono_ms - cluster_view(LUZ).domains[0].diagnosis.since_ms, 21000, 40000);
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_FAILED], logged + 1);
+}
+
 UNIT_MAIN(CLUSTER_TEST(no_friend_is_a_relay_without_consent),
         CLUSTER_TEST(an_ns_record_is_removable_only_while_another_server_answers_right),
         CLUSTER_TEST(an_mx_that_is_a_cname_of_a_member_is_wrong),
@@ -424,4 +467,7 @@ UNIT_MAIN(CLUSTER_TEST(no_friend_is_a_relay_without_consent),
         CLUSTER_TEST(the_word_of_a_relay_that_has_gone_silent_expires),
         CLUSTER_TEST(a_quota_that_is_used_up_at_all_relays_stops_mail),
         CLUSTER_TEST(a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes),
-        CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named))
+        CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named),
+        CLUSTER_TEST(a_wrong_answer_counts_after_90_seconds_each_time),
+        CLUSTER_TEST(no_mx_is_offered_while_strangers_answer_for_all_relays),
+        CLUSTER_TEST(a_diagnosis_is_logged_once_and_keeps_its_age))

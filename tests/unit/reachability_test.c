@@ -357,6 +357,44 @@ static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+/* Ends the probe of luz, and returns the seconds until the next begins. */
+static unsigned pause_after(enum job_error error, enum relay_probe_status status)
+{
+	struct job_result result = {
+	        .id = probe_of(&luz), .error = error, .relay_probe = {status, {.text = "why"}}};
+	unsigned seconds = 0;
+
+	find_probe(result.id)->id = 0;
+	tasks_on_result(&ctx, &result);
+	for (run(); probe_of(&luz) == 0 && seconds < 200; seconds++) {
+		ctx.now.mono_ms += 1000;
+		run();
+	}
+	return seconds;
+}
+
+static void failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more_often(void **state)
+{
+	uint64_t generation;
+
+	(void)state;
+	run();
+	assert_int_equal(pause_after(JOB_OK, RELAY_PROBE_CONFIRMED), 100);
+	generation = reachability.generation;
+	assert_int_equal(pause_after(JOB_ERROR_TIMEOUT, RELAY_PROBE_CONFIRMED), 15);
+	assert_int_equal(pause_after(JOB_OK, RELAY_PROBE_UNREACHABLE), 19);
+	assert_true(reachability.generation == generation && reason_is_set(&result_of(&luz)->reason));
+	assert_int_equal(pause_after(JOB_OK, RELAY_PROBE_UNREACHABLE), 24);
+	assert_true(reachability.generation == generation + 1 && result_of(&luz)->pool_index == 3);
+	luz.card.has_dynamic_address = true;
+	luz.card.public4.bytes[3]++;
+	person_send_card(&luz, 2, &members, &ctx);
+	pause_after(JOB_OK, RELAY_PROBE_UNREACHABLE);
+	assert_int_equal(reachability.generation, generation + 2);
+	assert_int_equal(pause_after(JOB_OK, RELAY_PROBE_CONFIRMED), 45);
+	assert_false(reachability.has_probed_all);
+}
+
 UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures),
         CASE(a_dynamic_address_is_silent_after_one_failure),
         CASE(a_wrong_host_counts_at_once_and_until_a_success),
@@ -366,4 +404,5 @@ UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures),
         CASE(another_publishers_word_is_shown_for_five_minutes_and_is_no_probe),
         CASE(a_refresh_during_a_probe_starts_another),
         CASE(slow_invented_relays_delay_no_other_job_of_a_publisher),
-        CASE(invented_tarpits_keep_no_relay_from_being_probed))
+        CASE(invented_tarpits_keep_no_relay_from_being_probed),
+        CASE(failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more_often))

@@ -198,8 +198,19 @@ static void the_proxy_header_has_two_addresses_of_one_family(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+static void a_server_is_local_at_an_own_address_or_in_a_container(void **state)
+{
+	(void)state;
+	assert_true(upstream_is_local(&settings));
+	settings.home_server = (struct home_server){.host = "198.51.100.77"};
+	assert_false(upstream_is_local(&settings));
+	settings.home_server.is_container = true;
+	assert_true(upstream_is_local(&settings));
+}
+
 UNIT_MAIN(CASE(a_silent_server_gets_50_seconds),
         CASE(an_idle_connection_is_held_for_90_seconds_and_then_opened_anew),
         CASE(a_message_is_stuffed_and_its_last_line_ended),
         CASE(the_verdict_on_a_message_may_take_five_minutes), CASE(a_failure_says_how_far_the_connection_got),
-        CASE(the_proxy_header_has_two_addresses_of_one_family))
+        CASE(the_proxy_header_has_two_addresses_of_one_family),
+        CASE(a_server_is_local_at_an_own_address_or_in_a_container))

@@ -11,6 +11,8 @@
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
 
+enum { QUERY_ID = 4711 };
+
 static struct xfr_zone zone;
 static unsigned skipped_count;
 
@@ -53,6 +55,10 @@ static void add_message(struct response *response, const uint8_t *wire, size_t l
 	assert_int_equal(ldns_wire2pkt(&message, wire, length), LDNS_STATUS_OK);
 	response->message_count++;
 	response->rcode = ldns_pkt_get_rcode(message);
+	assert_true(
+	        ldns_pkt_qr(message) && ldns_pkt_id(message) == QUERY_ID && ldns_pkt_qdcount(message) == 1);
+	assert_int_equal(ldns_pkt_aa(message), response->rcode == LDNS_RCODE_NOERROR);
+	assert_true(length < 20000);
 	for (size_t i = 0; i < ldns_pkt_ancount(message); i++) {
 		response->last_type = ldns_rr_get_type(ldns_rr_list_rr(ldns_pkt_answer(message), i));
 		if (response->record_count++ == 0)
@@ -69,6 +75,7 @@ static struct response ask(const char *name, ldns_rr_type type, bool is_tcp)
 	uint8_t *wire = NULL;
 	size_t length = 0;
 
+	ldns_pkt_set_id(query, QUERY_ID);
 	assert_int_equal(ldns_pkt2wire(&wire, query, &length), LDNS_STATUS_OK);
 	xfr_respond(&out, (const struct xfr_zone *[]){&zone}, 1, bytes_of(wire, length), is_tcp);
 	if (!is_tcp)
