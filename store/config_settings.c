@@ -209,7 +209,7 @@ static bool set_home(struct parser *p)
 	for (unsigned i = FIRST_OPTION; i < p->field_count; i++) {
 		if (is(p->fields[i], "proxy"))
 			home->uses_proxy = true;
-		else if (is(p->fields[i], "container") && is_address)
+		else if (is(p->fields[i], "container") && (is_address || !is_named))
 			home->is_container = true;
 		else if (!is(p->fields[i], "pin") || i + 1 == p->field_count || home->pin_count == PINS_MAX)
 			return reject(p, CONFIG_BAD_HOME, "");

@@ -47,7 +47,7 @@ static bool proxy_is_running(uint16_t port)
 	return is_running;
 }
 
-bool proxy_check_intercepts(const struct address *server, uint16_t port)
+bool proxy_check_intercepts(const struct address *server, uint16_t port, bool is_container)
 {
 	struct pollfd connection = {.events = POLLOUT};
 	struct sockaddr_storage own;
@@ -55,7 +55,7 @@ bool proxy_check_intercepts(const struct address *server, uint16_t port)
 	struct endpoint client;
 	bool intercepts;
 
-	if (!proxy_is_running(port))
+	if (!is_container && !proxy_is_running(port))
 		return false;
 	connection.fd = transparent_connect(NULL, server, port);
 	if (connection.fd < 0)

@@ -15,5 +15,8 @@
 /*
  * Returns true if a port proxy runs for `port`, and a connection to `server`, an address of this machine, is
  * accepted on the host (by that proxy) and not in a container. Reads /proc, and blocks for 100 ms at most.
+ *
+ * `is_container`: the server is known to be in a container, so whatever accepts on the host is a proxy. An
+ * ingress that runs in a container itself cannot see the proxy's process.
  */
-bool proxy_check_intercepts(const struct address *server, uint16_t port);
+bool proxy_check_intercepts(const struct address *server, uint16_t port, bool is_container);

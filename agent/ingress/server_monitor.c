@@ -99,7 +99,8 @@ static bool is_proxied(const struct settings *settings, const struct address *ta
 	if (server->host[0] != '\0' &&
 	        address_parse(server->host, strlen(server->host), &address) != RESULT_OK)
 		return false;
-	return sockaddr_is_local(&address) && proxy_check_intercepts(&address, upstream_port(settings));
+	return sockaddr_is_local(&address) &&
+	       proxy_check_intercepts(&address, upstream_port(settings), server->is_container);
 }
 
 static void finish_round(struct ingress *ingress)

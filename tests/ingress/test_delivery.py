@@ -175,6 +175,11 @@ def test_a_port_proxy_is_noticed(home, setting):
         home.wait_for(visibility="proxied", accepts_ipv6=False)
 
 
+def test_what_accepts_on_the_host_for_a_container_is_a_proxy(home):
+    home.configure("home localhost 25 container")
+    home.wait_for(visibility="proxied", accepts_ipv6=False)
+
+
 def test_after_a_typing_error_and_a_reboot_the_last_valid_files_count(home):
     moved = rig.Server(2526)
     home.configure("home localhost 2526")
