@@ -104,6 +104,10 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && meshctl --net %s "
 		        "service stop meshd ingress && rm -r /etc/meshd/%s\n"),
 		        step, net, net, net);
+	else if (getenv("MESHD_IN_IMAGE") != NULL)
+		print(_("%u. Then undo the changes of setup. Type: meshctl undo. If that has worked, "
+		        "remove this container and its volume.\n"),
+		        step);
 	else
 		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
 		        "undo && meshctl service stop meshd && apt purge meshd\n"),

@@ -29,6 +29,12 @@ tab=$(printf '\t')
 newline='
 '
 
+# in_image: succeeds in the container of debian/image. It has the host's network, but sees neither the host's
+# processes nor its files.
+in_image() {
+	[ -n "${MESHD_IN_IMAGE:-}" ]
+}
+
 # --- Messages ---
 #
 # A message is an English printf format and its arguments. dev/translations extracts it from the calls of

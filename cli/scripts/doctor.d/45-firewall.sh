@@ -81,5 +81,6 @@ run_check() {
 
 	front_end='' ports='' steps=''
 	check_ports
+	! in_image || steps="$(translate "On the host, type:") $steps"
 	[ -z "$ports" ] || fact firewall_blocks detail "$front_end" ports "$ports" steps "$steps"
 }

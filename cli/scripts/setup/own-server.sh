@@ -5,11 +5,16 @@
 # stands in front of it. These functions find it, say what to change in it, and test the result. They never
 # change it.
 #
-# To add a server: a pattern in server_named, and a case in print_change.
+# To add a server: a pattern in server_named, a name in one of the lists, and a case in print_change.
 
 HOME_PORT=2526
 WAIT_TRIES=150 # of 0.2 s
 OWN_SERVER_TRANSPORT='smtp:[127.0.0.1]:2527' # see instance/master.cf
+
+# In the image, the operator chooses $named_server from these.
+CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'
+HOST_SERVERS='Postfix Exim Stalwart mox maddy other'
+named_server=''
 
 # --- Finding it ---
 
@@ -53,6 +58,10 @@ server_named() {
 
 # server_at PORT: prints the name of the server that has PORT.
 server_at() {
+	if in_image; then
+		echo "${named_server:-$(translate "outside this container")}"
+		return
+	fi
 	program=$(listeners_at "$1" | awk '{ print $2; exit }')
 	image=''
 	case $program in '' | docker-proxy | conmon | rootless* | pasta*) image=$(container_at "$1") ;; esac
@@ -65,11 +74,21 @@ server_at() {
 	fi
 }
 
+# can_share_port_25: succeeds if those that listen at the loopback addresses leave the others to the relay.
+# Only Postfix does (SO_REUSEPORT). The image cannot see the program, so it tries.
+can_share_port_25() {
+	if in_image; then
+		perl -MIO::Socket::INET -e \
+			'IO::Socket::INET->new(LocalPort => 25, ReuseAddr => 1, ReusePort => 1) or exit 1'
+	else
+		! listeners_at 25 | grep -qv ' master$'
+	fi
+}
+
 # port_25_is_taken: succeeds if another server has the port, or will take it at its next start.
 port_25_is_taken() {
 	[ -z "$(foreign_programs_at_port_25)" ] || return 0
-	# Only Postfix can keep the loopback addresses while the relay has the others.
-	! listeners_at 25 | grep -qv ' master$' || return 0
+	can_share_port_25 || return 0
 	[ -z "$(postfix_services 25)" ] || postfix_is_loopback_only || return 0
 	# A container's port may have no listener, only a NAT rule.
 	! relay_is_running && [ -n "$(ip -o address show to "$vpn_address")" ] &&
@@ -94,9 +113,15 @@ find_own_server() {
 
 # --- What the operator changes ---
 
+ask_to_type() {
+	if in_image; then info "On the host, type:"; else info "Type:"; fi
+}
+
 # postfix_moves FROM TO: prints the commands that give its services another port.
 postfix_moves() {
-	for service in $(postfix_services "$1"); do
+	services=$(postfix_services "$1")
+	! in_image || services=$(echo "$1" | sed 's/^25$/smtp/') # as distributions name it
+	for service in $services; do
 		case $service in *:*) address=${service%:*}: ;; *) address='' ;; esac
 		echo "  postconf -F '$service/inet/service=$address$2'"
 	done
@@ -104,20 +129,31 @@ postfix_moves() {
 
 # print_postfix_change: its second line keeps port 25 for programs on this machine, such as webmail.
 print_postfix_change() {
-	info "Type:"
+	ask_to_type
 	postfix_moves 25 $HOME_PORT
-	chroot=$(postconf -hF cleanup/unix/chroot 2>/dev/null)
+	chroot=n
+	in_image || chroot=$(postconf -hF cleanup/unix/chroot 2>/dev/null)
 	echo "  postconf -M 'localhost:25/inet=localhost:25 inet n - $chroot - - smtpd'"
 	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'"
 	echo "  systemctl reload-or-restart postfix"
 }
 
 print_postfix_way_back() {
-	info "Type:"
+	ask_to_type
 	echo "  postconf -MX localhost:25/inet"
 	postfix_moves "$server_port" smtp
 	echo "  postconf -X best_mx_transport"
 	echo "  systemctl reload-or-restart postfix"
+}
+
+# print_exim_change: Exim freezes a message if it finds its own address behind the best MX. With `self` it
+# connects there, to the relay. ignore_target_hosts would bounce the mail of a friend who has no other relay.
+print_exim_change() {
+	info "In the main part of Exim's configuration, write this. Keep any other port, such as 587:
+		%s" "  daemon_smtp_ports = $HOME_PORT"
+	info "Add this to its router dnslookup, or it freezes its mail for your friends as a loop:
+		%s" "  self = send"
+	info "Then restart it. Debian and Ubuntu have both in /etc/exim4/exim4.conf.template, or in conf.d."
 }
 
 # print_change FROM TO: says how to move $server from one port to the other.
@@ -125,6 +161,11 @@ print_change() {
 	case $server/$2 in
 	Postfix/25) print_postfix_way_back ;;
 	Postfix/*) print_postfix_change ;;
+	Exim/25)
+		info "In Exim's configuration, change %s to 25 in daemon_smtp_ports, and delete the line \
+			\"self = send\". Then restart it." "$1"
+		;;
+	Exim/*) print_exim_change ;;
 	mailcow/*) info "In mailcow.conf, write SMTP_PORT=%s. Then type there: docker compose up -d" "$2" ;;
 	docker-mailserver/*)
 		info "In compose.yaml, change the port \"%s:25\" to \"%s:25\". Then type there: \
@@ -157,7 +198,7 @@ print_change() {
 likely_domains() {
 	{
 		echo "$domains"
-		[ "$server" != Postfix ] ||
+		[ "$server" != Postfix ] || in_image ||
 			postconf -hx mydestination virtual_mailbox_domains virtual_alias_domains 2>/dev/null
 	} | tr -s ', ' '\n' | grep -x '[a-z0-9-]\{1,\}\(\.[a-z0-9-]\{1,\}\)\{1,\}' | grep -v '^localhost[.]' |
 		sort -u | xargs

@@ -11,6 +11,7 @@ part=relay
 . "$share/setup/own-server.sh"
 
 OUTBOUND_PORT=2587
+IMAGE_MANUAL=/usr/share/doc/meshd/doc/image.md
 
 # --- Postfix's programs ---
 
@@ -25,8 +26,9 @@ install_postfix() {
 	present_mta=$(printf '%s\n' "$packages" | awk '/ mail-transport-agent/ { print $1; exit }')
 	[ "${present_mta:-postfix}" = postfix ] ||
 		die "The relay needs the package postfix, and apt would remove %s for it. Setup never \
-			removes a mail server, so this machine cannot relay. It can still be a home: \
-			meshctl setup home" "$present_mta"
+			removes a mail server, so this machine can relay only with the container image: see \
+			%s. With the package it can be a home: meshctl setup home" \
+			"$present_mta" $IMAGE_MANUAL
 	if [ -n "$present_mta" ]; then
 		plan_change "apt-get install postfix-lmdb" || return 0
 	else
@@ -60,6 +62,26 @@ ask() {
 	answer=${answer:-$default}
 }
 
+# choose_server: asks which server it is, if setup cannot see that, and still has to stand in front of it.
+choose_server() {
+	in_image && { [ "$server_port" = 25 ] || home_is_relay; } || return 0
+	can_ask || die "Setup has to ask about your mail server. At a terminal, and without --yes, type: \
+		meshctl setup relay"
+	info "Setup cannot see your mail server from this container.
+		In a container with a published port, it is one of: %s
+		In the host's network, it is one of: %s" "$CONTAINER_SERVERS" "$HOST_SERVERS"
+	while [ -z "$named_server" ]; do
+		ask '' "Which is it?"
+		named_server=$(echo "$CONTAINER_SERVERS $HOST_SERVERS" | tr ' ' '\n' |
+			grep -iFx -e "$answer" || :)
+	done
+	server=$named_server
+	case $server in Postfix | Exim) ;; *) return 0 ;; esac
+	info "Make the whole change below. Setup can test the port, but not that your server still writes \
+		to your friends. Send one a message, once you relay for that friend."
+	[ "$server_port" = 25 ] || print_change 25 $HOME_PORT
+}
+
 # choose_domains: mail for a domain that is not claimed would be deferred until its sender gives up.
 choose_domains() {
 	if can_ask; then
@@ -78,7 +100,12 @@ choose_domains() {
 # choose_certificate: without its key, the TLSA records and the MTA-STS policy of the old MX name would fail.
 choose_certificate() {
 	[ -z "$certificate" ] || return 0
-	answer=$(likely_certificate)
+	answer=''
+	if in_image; then
+		info "This container sees only the host's files that you have mounted: see %s" $IMAGE_MANUAL
+	else
+		answer=$(likely_certificate)
+	fi
 	! can_ask || ask "$answer" "Which files have its TLS key and its certificate? Type both, or none:"
 	[ -n "$answer" ] ||
 		die "The relay shows senders the certificate of your mail server (%s). Type: \
@@ -120,6 +147,7 @@ stand_in_front() {
 			Setup says how, and changes nothing in it." "$server" $HOME_PORT || print_losses
 		return 0
 	fi
+	choose_server
 	choose_domains
 	choose_certificate
 	wait_for_move
@@ -138,7 +166,10 @@ stand_in_front() {
 # adopt_home: has the ingress deliver to the server's new port.
 adopt_home() {
 	home_is_relay || return 0
-	ensure_setting home "localhost $HOME_PORT"
+	case " $CONTAINER_SERVERS " in
+	*" $named_server "*) ensure_setting home "localhost $HOME_PORT container" ;; # see proxy_check.h
+	*) ensure_setting home "localhost $HOME_PORT" ;;
+	esac
 	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule names the server's port
 }
 
