@@ -28,6 +28,7 @@ def pytest_addoption(parser):
     group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
     group.addoption("--lint", action="append", metavar="FILE", help="the linters read only these files")
     group.addoption("--deb", help="the package that tests/package installs")
+    group.addoption("--image", help="the archive of dev/image that tests/package loads")
     group.addoption(
         "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"
     )

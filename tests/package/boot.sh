@@ -31,6 +31,10 @@ for name in null zero full random urandom tty net/tun; do
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
 ip link set lo up
+# Not chroot: whoever joins this mount namespace, or that of a container in it, would get the host's root.
+cd "$root"
+pivot_root . .
+umount -l .
 exec setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio,-syslog \
 	env -i container=lxc PATH=/usr/sbin:/usr/bin:/sbin:/bin \
-	chroot "$root" /lib/systemd/systemd --system --unit="$target" --log-target=journal
+	/lib/systemd/systemd --system --unit="$target" --log-target=journal

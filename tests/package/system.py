@@ -5,6 +5,7 @@ import contextlib
 import os
 import re
 import subprocess
+import tempfile
 import time
 
 from tests.support import sandbox
@@ -30,7 +31,7 @@ class System(Machine):
 
     def __init__(self, name, host, root, target="multi-user.target", prepare=lambda root: None):
         self.name, self.host, self._target = name, host, target
-        self.directory = f"{sandbox.SCRATCH}/{name}"
+        self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=sandbox.SCRATCH)
         if not os.path.exists(CGROUPS):
             os.mkdir(CGROUPS)
             sandbox.run("mount", "-t", "cgroup2", "cgroup", CGROUPS)
@@ -122,4 +123,5 @@ class System(Machine):
         self._holder.kill()
         self._holder.wait()
         delete = ("find", self._cgroup, "-depth", "-type", "d", "-delete")
-        wait_until(f"{self.name}'s control groups are deleted", lambda: sandbox.run(*delete))
+        if os.path.exists(self._cgroup):
+            wait_until(f"{self.name}'s control groups are deleted", lambda: sandbox.run(*delete))

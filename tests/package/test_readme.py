@@ -1,112 +1,259 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The README walk-through: four operators type its commands into real shells, on fresh Debian systems.
+"""The README's walk-through: its commands are read from it, and typed into real shells on fresh systems.
 
-Each --debian is a system with an MTA, without a VPN, and with the package in /root; dev/platforms creates
-them. All four take each step at the same time, once with tinc and once with WireGuard. Then comes the second
-day at the home of luz, who is behind NAT, and at last the package is purged.
+ana and rosa have the package under systemd. luz has the image under podman, in front of a Postfix in another
+container. Only records that meshctl prints go into DNS. A sender who checks DANE writes to all of them from
+the first step to the last.
+
+Each --debian is a system with an MTA, without a VPN, and with the package in /root. --image is the archive of
+dev/image. dev/platforms creates them.
 """
 
-import os
 import re
-import select
-import subprocess
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.package.system import System
-from tests.support import sandbox
+from tests.package.member import SECONDS, ContainerMember, Member, records_in
+from tests.support import container, dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
 from tests.support.prometheus import Prometheus
-from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, POOL, POOL_PARENT, PUBLIC_NETWORK, RESOLVER, World, attach
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, POOL, POOL_PARENT, World, mailbox_messages
 
-pytestmark = pytest.mark.package
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=900), pytest.mark.ordered]
 
-NET = "mesh"  # the default of init
-PUBLISHERS = ("ana", "rosa")  # they relay, too; the others only have mailboxes
-FRIENDS = {
-    "ana": ("rosa", "luz", "eva"),
-    "rosa": ("ana", "luz", "eva"),
-    "luz": ("ana", "rosa"),
-    "eva": ("ana", "rosa"),
+NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
+PUBLISHERS = ("ana", "rosa")
+COMMANDS_MAX = 7  # different ones, besides the change to one's own mail server that setup prints
+SEND_INTERVAL_SECONDS = 10
+SUCCESS = {  # by the beginning of a command: what it prints if it has worked
+    "apt install": "Setting up",
+    "podman load": "Loaded image",
+    "podman exec": "correomesh#",
+    "meshctl init": "meshd is running",
+    "meshctl friend add": "is your friend now",
+    "meshctl setup relay": "Done.",
+    "meshctl setup dns": f"answers for {POOL}",
+    "meshctl backup": "secret key",
+    "meshctl restore": "is restored",
 }
-HOME_COMMANDS_MAX, PUBLISHER_COMMANDS_MAX = 12, 16  # different ones; repeating one does not count
-YES = {"Make these changes?": "y"}
-PROMPT = r"\[(\d+)\] # $"
-TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
-SECONDS = 360
 
 
-class Member(System):
-    """A system with an MTA for NAME.example, and its operator's terminal."""
+def commands_in(text):
+    """Returns (who, command) for each line with a prompt. A command goes on after a backslash."""
+    return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
 
-    def __init__(self, name, number, root):
-        super().__init__(name, f"mail.{name}.example", root)
-        self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
-        self.commands, self.transcript = set(), ""
-        attach(self, "wan", self.public)
-        self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
 
-    def log_in(self):
-        """Sets up the MTA as it was before the walk-through, and opens a shell."""
-        self.wait_until_booted()
-        self.configure_postfix(self.domain)
-        self.sh("postconf -e home_mailbox=Maildir/ 'mydestination = $myhostname, $mydomain, localhost'")
-        self.sh("useradd -m -d /var/home/marta marta; systemctl restart postfix")
-        self._terminal, follower = os.openpty()
-        shell = "cd; exec setsid --ctty bash --norc --noprofile --noediting -i"
-        argv = [*self._prefix(), "PS1=[$?] # ", "sh", "-c", shell]
-        subprocess.Popen(argv, stdin=follower, stdout=follower, stderr=follower)
-        os.close(follower)
-        self._read_until_prompt({})
+def step(title):
+    """Returns the commands of the README's section or paragraph that begins with `title`."""
+    end = r"^(##|\*\*)" if title.startswith("**") else "^##"
+    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / "README.md"), re.M | re.S)[0]
+    assert commands_in(text), title
+    return commands_in(text)
 
-    def _read_until_prompt(self, answers):
-        """Returns the output. `answers` maps the beginning of a question to its answer; others get Enter."""
-        output, answered = "", 0
-        while not re.search(PROMPT, output):
-            assert select.select([self._terminal], [], [], SECONDS)[0], f"{self.name} hangs after: {output}"
-            output += os.read(self._terminal, 65536).decode("utf-8", "replace")
-            output = re.sub(TERMINAL_CODES, "", output)
-            question = re.search(r"([^\n]*)[:\]]\s$", output[answered:])
-            answer = next(
-                (answers[start] for start in answers if question and question[1].startswith(start)), ""
-            )
-            must_move_postfix = output[answered:].endswith("Then press Enter. ")
-            if must_move_postfix:
-                self.run_postfix_change(output[answered:])  # in another terminal
-            if answer or must_move_postfix or re.search(r"\]:? $", output[answered:]):
-                answered = len(output)
-                os.write(self._terminal, f"{answer}\n".encode())
-        self.transcript += output
-        return output
 
-    def type(self, line, *expected, answers=None):
-        """Types a command, and checks that its output has each expected text. Returns the output."""
-        answers = answers or {}
-        self.commands.add((line, *answers.values()))
-        os.write(self._terminal, f"{line}\n".encode())
-        output = self._read_until_prompt(answers)
-        for text in expected:
-            assert text in " ".join(output.split()), f"{self.name}: {line}"
-        return output
+class Friends(World):
+    def __init__(self, roots, image):
+        super().__init__()
+        self.roots, self.image = roots, image
+        self.typed, self.recipients = set(), []
+        self._is_over, self._sending = threading.Event(), threading.Lock()
+        dnssec.sign_world(self)
+        dnssec.make_postfix_check_dane(self.external)
+        self._sender = ThreadPoolExecutor(1).submit(self._send_all_the_time)
 
-    def diagnostics(self):
-        state = self.sh("meshctl status; systemctl --failed; journalctl -n 40 -u 'meshd*'", check=False)
-        return f"\n=== {self.name}\n{self.transcript[-6000:]}\n{state}"
+    def __getitem__(self, name):
+        return self.members[name]
 
-    def type_until(self, line, *expected):
-        return wait_until(
-            f"`{line}` prints {expected}", lambda: self.type(line, *expected), SECONDS, interval=4
+    def boot(self, name):
+        """With two releases, ana has the first and rosa the second."""
+        if name == "luz":
+            return ContainerMember(self, name, NUMBERS[name], self.roots[0], self.image, "podman")
+        return Member(self, name, NUMBERS[name], self.roots[-1 if name == "rosa" else 0])
+
+    def add(self, *names):
+        """Adds machines whose mail servers get their mail directly."""
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda member: member.log_in(), [self.boot(name) for name in names]))
+        for name in names:
+            self.set_zone(self[name].domain, f"@ MX 10 mail\nmail A {self[name].public}")
+            wait_until("senders see the domain", lambda: self.dig(self[name].domain, "MX"))
+            self.recipients.append(f"marta@{name}.example")
+
+    def type(self, commands, pasted=()):
+        """Types commands of the README. `pasted` says whose key line each `friend add` gets."""
+        outputs, pasted = [], iter(pasted)
+        for name, line in commands:
+            self.typed.add((name, line))
+            if line == "meshctl friend add":
+                self[name].answers["Paste"] = self[next(pasted)].key_line
+            expected = [text for start, text in SUCCESS.items() if line.startswith(start)]
+            outputs.append(self[name].type(line.replace("LINE", self["ana"].key_line or ""), *expected))
+        return "".join(outputs)
+
+    def type_until(self, command, *expected):
+        self.typed.add(command)
+        return self[command[0]].type_until(command[1], *expected)
+
+    def send(self, *recipients):
+        with self._sending:
+            return self.mail.send(*recipients)
+
+    def _send_all_the_time(self):
+        while not self._is_over.wait(SEND_INTERVAL_SECONDS):
+            self.send(*self.recipients)
+
+    def stop_sending(self):
+        self._is_over.set()
+        self._sender.result()
+
+    def wait_for_all_mail(self):
+        """Sends to everybody. Waits for these messages and all earlier ones; fails if any has bounced."""
+        self.mail.wait(range(1, max(self.send(*self.recipients)) + 1), SECONDS)
+
+    def wait_until_green(self):
+        for member in self.members.values():
+            member.type_until("meshctl status", "MAIL ARRIVES")
+        self.wait_for_all_mail()
+
+    def wait_until_connected(self):
+        def is_connected(member):
+            output = member.beside_meshd("meshctl members")
+            return len(re.findall(r"(?<!not) connected", output)) == len(self.members) - 1
+
+        wait_until("all are connected", lambda: all(map(is_connected, self.members.values())), SECONDS, 2)
+
+    def wait_until_queued(self, name):
+        """Sends to a new address of a member, until a friend has queued such a message. Returns it."""
+        recipient = f"marta+{len(self.mail.sent)}@{name}.example"
+        friends = [member for member in self.members.values() if member.name != name]
+
+        def is_queued():
+            self.send(recipient)  # the sender may choose the member's own relay
+            return any(recipient in friend.relay_queue() for friend in friends)
+
+        wait_until("a friend has queued one", is_queued, SECONDS, interval=4)
+        return recipient
+
+
+@pytest.fixture(scope="module")
+def friends(pytestconfig):
+    roots, image = pytestconfig.getoption("--debian"), pytestconfig.getoption("--image")
+    if not roots or not image:
+        pytest.skip("needs --debian and --image; dev/platforms passes them")
+    friends = Friends(roots, image)
+    sandbox.on_failure(lambda: "".join(member.diagnostics() for member in friends.members.values()))
+    try:
+        friends.add("ana", "luz")
+        yield friends
+    finally:
+        friends.stop_sending()
+        for member in friends.members.values():
+            member.shut_down()
+
+
+# --- Two friends ---
+
+
+def test_install(friends):
+    friends.type(step("### 1."))
+
+
+def test_ana_invites_luz(friends):
+    friends.type(step("### 2."), pasted=["luz"])
+    friends.wait_until_connected()
+
+
+def test_claim_the_domain_and_relay(friends):
+    friends.type(step("### 3."))
+    friends.wait_for_all_mail()
+
+
+def test_add_the_records(friends):
+    addresses = [f" A {member.public}" for member in friends.members.values()]
+    for command in step("### 4."):
+        output = friends.type_until(command, ". MX 50 ", *addresses)
+        friends.add_records(friends[command[0]].domain, *records_in(output))
+    friends.wait_until_green()
+
+
+def test_that_took_few_commands(friends):
+    for member in friends.members.values():
+        assert len(member.commands) <= COMMANDS_MAX, member.commands
+
+
+def test_ana_is_the_backup_mx_while_the_container_is_replaced(friends):
+    luz = friends["luz"]
+    luz.type("exit")
+    luz.sh("podman stop correomesh && podman rm correomesh")
+    friends.wait_until_queued("luz")
+    friends.type([command for command in step("### 1.") if command[0] == "luz"])
+    friends.wait_until_green()
+    luz.sh("podman healthcheck run correomesh")
+
+
+# --- The pool ---
+
+
+def test_a_third_friend_joins(friends):
+    friends.add("rosa")
+    friends.type(step("### 5."), pasted=["rosa", "rosa", "luz"])
+    friends.wait_until_connected()
+    friends.wait_for_all_mail()
+
+
+def test_publish_the_pool(friends):
+    output = friends.type([command for command in step("### 6.") if "dnssec" not in command[1]])
+    friends.add_records(POOL_PARENT, *records_in(output))
+    for name in PUBLISHERS:
+        friends[name].type_until("meshctl status", f"You publish {POOL}")
+
+
+def test_sign_the_pool(friends):
+    commands = [command for command in step("### 6.") if "dnssec" in command[1]]
+    output = "".join(friends.type_until(command, f"{POOL}. DS ") for command in commands)
+    friends.add_records(POOL_PARENT, *dnssec.printed_ds(output))
+    friends.wait_for_all_mail()
+
+
+def test_move_the_mx(friends):
+    for command in step("### 7."):
+        domain = friends[command[0]].domain
+
+        def printed_mx():
+            output = friends.type([command])
+            return [each for each in records_in(output) if re.fullmatch(rf"\S+ MX .*{POOL}\.", each)]
+
+        records = wait_until(f"status prints the MX of {domain} in the pool", printed_mx, SECONDS, 4)
+        friends.set_zone(domain, re.sub(r".* MX 50 .*\n", "", friends.zones[domain]) + records[0])
+    for member in friends.members.values():
+        wait_until(
+            f"{member.name} sets no address by hand",
+            lambda: "by hand" not in member.type("meshctl check", "MAIL ARRIVES"),
+            SECONDS,
+            interval=4,
         )
+    friends.wait_for_all_mail()
 
 
-def in_parallel(world, step, names=FRIENDS):
-    """Calls `step` with each of these members. Returns {name: result}."""
-    with ThreadPoolExecutor(len(names)) as pool:
-        return dict(zip(names, pool.map(step, (world.members[name] for name in names))))
+def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
+    for member in friends.members.values():
+        member.type("meshctl doctor", "Nothing is wrong")
+        friends.set_zone(member.domain, friends.zones[member.domain].replace("@ MX 10 mail\n", ""))
+    for member in friends.members.values():
+        verified = rf"Verified TLS connection established to \w+\.{POOL}\[{member.public}\]"
+        wait_until(
+            f"DANE holds at {member.name}",
+            lambda: re.search(verified, friends.external.read("/var/log/mail.log")),
+            SECONDS,
+        )
+    friends.wait_for_all_mail()
+
+
+# --- Running it ---
 
 
 class Beside:
@@ -120,206 +267,82 @@ class Beside:
         return self._machine.run("nsenter", f"--net={self._network}", "sh", "-c", line)
 
 
-def readme_commands():
-    """Returns the commands that the README's steps show on lines of their own."""
-    steps = re.search(r"^### 1\. .*?^## ", sandbox.read(SOURCE / "README.md"), re.M | re.S)[0]
-    return {line.strip() for line in re.findall(r"^    ((?:apt|meshctl) [^#\n]*)", steps, re.M)}
+def test_an_outage_is_bridged_and_shown(friends):
+    luz = friends["luz"]
+    luz.type("meshctl setup web", "Done.")
+    luz.sh(f"podman stop {container.NAME}")
+    trace = f"meshctl trace {friends.wait_until_queued('luz')}"
+    luz.type_until(trace, EXTERNAL_SENDER, "Queued at")
+    luz.type_until("meshctl status", "wait at")
+    with Prometheus(Beside(luz)) as prometheus:
+        assert prometheus.wait_for_alert("MeshdDomainBroken")["domain"] == luz.domain
+    luz.sh(f"podman start {container.NAME}")
+    friends.wait_until_green()
+    luz.type(trace, "Delivered")
+    luz.type_until("meshctl status", " kept ")
 
 
-class Walkthrough:
-    """A subclass gives the options of init, the VPN's unit and directory, and the order of the releases."""
-
-    @pytest.fixture(scope="class")
-    def world(self, pytestconfig):
-        roots = pytestconfig.getoption("--debian")
-        if not roots:
-            pytest.skip("needs --debian; dev/platforms passes it")
-        world = World()
-        members = world.members
-        sandbox.on_failure(lambda: "".join(member.diagnostics() for member in members.values()))
-        try:
-            for index, name in enumerate(FRIENDS):
-                members[name] = Member(name, 11 + index, roots[(index + self.first_root) % len(roots)])
-                world.set_zone(members[name].domain, f"@ MX 10 mail\nmail A {members[name].public}")
-            world.router = Router(members["luz"])
-            world.router.forward(25)
-            in_parallel(world, Member.log_in)
-            yield world
-        finally:
-            for member in members.values():
-                member.shut_down()
-
-    # --- the first evening ---
-
-    def test_install(self, world):
-        in_parallel(world, lambda member: member.type("apt install ./meshd_*.deb", "Setting up meshd"))
-        in_parallel(world, lambda member: member.type("meshctl --version", "meshctl "))
-
-    def test_init(self, world):
-        def init(member):
-            answers = {"Name of this server": member.name, "Your community's pool zone": POOL}
-            if member.name == "luz":
-                answers["Its public IP address"] = "auto"
-            line = f"meshctl init{self.options} --test-networks {PUBLIC_NETWORK}"
-            output = member.type(line, "Install them?", "correomesh1", answers=answers)
-            member.key_line = re.search(r"^correomesh1 .*$", output, re.M)[0]
-            assert member.sh(f"systemctl is-active {self.unit}") == "active\n"
-
-        in_parallel(world, init)
-
-    def test_exchange_keys(self, world):
-        def add_friends(member):
-            for name in FRIENDS[member.name]:
-                answers = {"Paste": world.members[name].key_line, "May this friend carry": "y"}
-                member.type("meshctl friend add", "is your friend now", answers=answers)
-
-        def are_connected(member):
-            output = member.type("meshctl members")
-            return all(
-                re.search(rf"^{name} .*(?<!not) connected", output, re.M) for name in FRIENDS[member.name]
-            )
-
-        in_parallel(world, add_friends)
-        in_parallel(
-            world, lambda member: wait_until("all connect", lambda: are_connected(member), SECONDS, 2)
-        )
-
-    def test_claim_the_domain(self, world):
-        def claim(member):
-            member.type(f"meshctl domain add {member.domain}")
-            member.type("meshctl setup home")
-
-        in_parallel(world, claim)
-
-    def test_relay_for_friends(self, world):
-        def set_up_relay(member):
-            answers = {**YES, "For which domains": member.domain}
-            member.type("meshctl setup relay", "Move it to port 2526", "Done.", answers=answers)
-
-        in_parallel(world, set_up_relay, PUBLISHERS)
-
-    def test_publish_the_pool(self, world):
-        def set_up_name_server(member):
-            member.type("apt install nsd")
-            output = member.type("meshctl setup dns", " NS ", answers=YES)
-            return re.findall(r"^  (\S+ (?:NS|A) .*)$", output, re.M)
-
-        records = in_parallel(world, set_up_name_server, PUBLISHERS)
-        world.set_zone(POOL_PARENT, "\n".join(sum(records.values(), [])))
-        in_parallel(
-            world, lambda member: member.type_until("meshctl status", f"You publish {POOL}"), PUBLISHERS
-        )
-
-    def test_change_the_mx(self, world):
-        def read_record(member):
-            output = member.type_until("meshctl status", f"{member.domain}. MX")
-            member.type("meshctl doctor", "Nothing is wrong")
-            return re.search(rf"{member.domain}\. +MX (.*)$", output, re.M)[1]
-
-        def confirm(member):
-            member.type("meshctl check")
-            member.type_until("meshctl status", "MAIL ARRIVES")
-
-        records = in_parallel(world, read_record)
-        for name, record in records.items():
-            world.set_mx(f"{name}.example", "10 mail", record)
-        in_parallel(world, confirm)
-        for name, record in records.items():
-            world.set_mx(f"{name}.example", record)
-
-    def test_mail_arrives(self, world):
-        world.mail.deliver(*(f"marta@{member.domain}" for member in world.members.values()))
-
-    def test_these_were_the_commands_of_the_readme_and_they_were_few(self, world):
-        typed = {line for member in world.members.values() for line, *_ in member.commands}
-        assert readme_commands() - typed == {"meshctl init"}  # which has got test_networks
-        for name, member in world.members.items():
-            assert len(member.commands) <= (
-                PUBLISHER_COMMANDS_MAX if name in PUBLISHERS else HOME_COMMANDS_MAX
-            )
-
-    # --- the second day ---
-
-    def test_the_home_is_away_and_returns_with_another_address(self, world):
-        ana, luz = world.members["ana"], world.members["luz"]
-        wait_until("senders know the new MX", lambda: len(world.dig(luz.domain, "MX")) == 1)
-        luz.sh("systemctl stop postfix")
-        world.router.run("ip", "link", "set", "wan", "down")
-        ana.type_until("meshctl members", "not connected")
-        world.queued = world.mail.send(f"marta@{luz.domain}")
-        world.mail.wait_until_relayed()
-        world.router.change_address("203.0.113.113")
-        world.router.run("ip", "link", "set", "wan", "up")
-        ana.type_until("meshctl --json members", luz.public)
-
-    def test_the_message_is_traced_while_it_is_queued(self, world):
-        world.members["luz"].type_until("meshctl trace marta@luz.example", EXTERNAL_SENDER, "Queued at")
-
-    def test_prometheus_scrapes_the_home_and_its_rule_fires(self, world):
-        luz = world.members["luz"]
-        assert luz.read("/usr/share/meshd/alerts.yml") == sandbox.read(SOURCE / "doc/alerts.yml")
-        luz.type(f"systemctl enable --now meshd-web@{NET}")
-        with Prometheus(Beside(luz)) as prometheus:
-            assert prometheus.wait_for_alert("MeshdDomainBroken")["domain"] == luz.domain
-
-    def test_the_message_is_traced_after_delivery(self, world):
-        luz = world.members["luz"]
-        luz.sh("systemctl start postfix")
-        world.mail.wait(world.queued)
-        wait_until(
-            "it has left the queue", lambda: "Queued at" not in luz.type("meshctl trace marta@luz.example")
-        )
-        luz.type("meshctl trace marta@luz.example", "Delivered")
-
-    def test_a_queued_message_that_is_refused_is_traced_in_the_quarantine(self, world):
-        luz = world.members["luz"]
-        luz.sh("systemctl stop postfix")
-        luz.sh("postconf -e 'header_checks = regexp:{{/^Subject: message/ REJECT no thanks}}'")
-        world.mail.send(f"marta@{luz.domain}")
-        world.mail.wait_until_relayed()
-        luz.sh("systemctl start postfix")
-        luz.type_until("meshctl trace marta@luz.example", "In quarantine", "no thanks")
-        assert not world.mail.bounces()
-
-    def test_while_the_home_is_up_the_sender_hears_the_refusal(self, world):
-        luz = world.members["luz"]
-        world.mail.send(f"marta@{luz.domain}")
-        luz.type_until("meshctl trace marta@luz.example", "Refused")
-        assert "no thanks" in wait_until("the sender's own server reports it", world.mail.bounces)[0]
-
-    # --- the end ---
-
-    def is_vpn_gone(self, member):
-        has_interface = NET in member.sh("ip link") or "meshd" in member.sh("nft list tables")
-        state = member.sh(f"systemctl is-active {self.unit}; systemctl is-enabled {self.unit}", check=False)
-        return not has_interface and state.split() == ["inactive", "disabled"]
-
-    @pytest.mark.parametrize("name", ["luz", "eva"])
-    def test_a_purge_stops_and_deletes_the_vpn_of_a_home(self, world, name):
-        home = world.members[name]
-        assert not self.is_vpn_gone(home)
-        home.type("apt purge meshd")
-        assert self.is_vpn_gone(home)
-        assert home.sh(f"find {self.directory} -name '{NET}*'; pgrep -l 'mesh|tinc|wireg'", check=False) == ""
-
-    def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(self, world):
-        ana = world.members["ana"]
-        ana.type("apt purge meshd", "undo.sh stops it")
-        assert not self.is_vpn_gone(ana)
-        ana.sh(f"postsuper -c /etc/meshd-relay/{NET} -d ALL")  # canaries for the homes that have gone
-        output = ana.type("sh /etc/meshd/undo.sh", "The relay is removed", "The VPN is stopped")
-        assert self.is_vpn_gone(ana)
-        ana.run_postfix_change(output)
-        wait_until("her Postfix has port 25 again", lambda: "0.0.0.0:25 " in ana.sh("ss -lnt"))
+def drain_postfix(member):
+    """Stops its own Postfix with an empty queue, whose loss would be none of correomesh's."""
+    member.sh("postconf -e master_service_disable=inet && systemctl restart postfix@-")
+    wait_until("its queue is empty", lambda: not member.sh("postqueue -f; postqueue -j"))
 
 
-@pytest.mark.sandbox(seconds=600)
-@pytest.mark.ordered
-class TestTinc(Walkthrough):
-    options, unit, directory, first_root = "", f"tinc@{NET}", "/etc/tinc", 0
+def test_a_bare_machine_replaces_a_dead_one(friends):
+    """What a relay has queued dies with its disk, so the machine dies when its queues are empty."""
+    old, saved = friends["ana"], f"{sandbox.SCRATCH}/saved"
+    friends.type(step("**Back up."))
+    old.sh("ip link delete wan")
+    wait_until("its relay has no mail", lambda: "marta" not in old.relay_queue())
+    drain_postfix(old)
+    sandbox.run("tar", "-C", old.path("/"), "-cf", saved, "root/ana.tar", "var/home")
+    old.shut_down()
+    friends.wait_until_queued("ana")
+
+    new = friends.boot("ana")
+    sandbox.run("tar", "-C", new.path("/"), "-xf", saved)
+    new.log_in()
+    assert not new.sh("which meshd tincd nft nsd", check=False)
+    *commands, doctor = step("**Replace a dead machine.")
+    friends.type(commands)
+    friends.type_until(doctor, "Nothing is wrong")
+    friends.wait_until_green()
 
 
-@pytest.mark.sandbox(seconds=600)
-@pytest.mark.ordered
-class TestWireGuard(Walkthrough):
-    options, unit, directory, first_root = " --vpn wireguard", f"wg-quick@{NET}", "/etc/wireguard", 1
+def test_it_works_after_a_reboot(friends):
+    ana = friends["ana"]
+    ana.reboot()
+    friends.wait_until_connected()
+    ana.type_until("meshctl doctor", "Nothing is wrong")
+    assert friends.dig(POOL, "SOA", ana.public)
+    friends.wait_until_green()
+
+
+# --- The end ---
+
+
+def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
+    friends.stop_sending()
+    friends.wait_for_all_mail()
+    for number, mailboxes in friends.mail.delivered().items():
+        assert set(mailboxes) == {re.sub(r".*@(\w+).*", r"\1/marta", friends.mail.sent[number])}
+    for member in friends.members.values():
+        for message in mailbox_messages(member):
+            assert f"[{EXTERNAL}]" in re.search(r"^Received: .*", message.text, re.M)[0]
+
+
+def test_these_were_all_commands_of_both_readmes(friends):
+    english, spanish = (sandbox.read(SOURCE / name) for name in ("README.md", "README.es.md"))
+    assert friends.typed == set(commands_in(english))
+    assert commands_in(spanish.replace("LÍNEA", "LINE")) == commands_in(english)
+
+
+def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):
+    rosa = friends["rosa"]
+    wait_until("no canary is queued", lambda: not rosa.relay_queue())
+    rosa.type("apt purge meshd", "undo.sh stops it")
+    assert rosa.has_vpn()
+    output = rosa.type("sh /etc/meshd/undo.sh", "The relay is removed", "The VPN is stopped")
+    assert not rosa.has_vpn()
+    rosa.run_postfix_change(output)
+    wait_until("her Postfix has port 25 again", lambda: "0.0.0.0:25 " in rosa.sh("ss -lnt"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mail server in a real podman container, on a bridge with a published port, as the mail suites run."""
+"""A mail server in a real container, on a bridge with a published port, as the mail suites run."""
 
 from tests.support import smtp
 from tests.support.sandbox import wait_until
@@ -20,25 +20,30 @@ cp -a --parents /etc/passwd /etc/group /etc/services /etc/nsswitch.conf /etc/pos
     /etc/aliases* /etc/mailname /var/spool/postfix /var/lib/postfix /var/log/mail.log .
 chmod 755 etc var var/*
 for name in bin sbin lib lib64; do ln -s usr/$name $name; done
-tar -c . | podman import --quiet - mail-server"""
+tar -c . | "$0" import - mail-server"""
 
 
-def take_over_postfix(machine):
-    """Makes an image of the machine's Postfix as it is configured. The machine itself then has no MTA."""
+def configure_podman(machine):
+    """Lets podman run in the sandbox."""
     machine.write("/etc/containers/containers.conf", _CONTAINERS_CONF)
     machine.write("/etc/containers/storage.conf", _STORAGE_CONF)
     machine.sh("umount /sys/fs/cgroup/unified", check=False)  # crun refuses hybrid cgroups
+
+
+def take_over_postfix(machine, engine="podman"):
+    """Makes an image of the machine's Postfix as it is configured. The machine itself then has no MTA."""
+    configure_podman(machine)
     machine.sh("systemctl stop postfix; postconf -F '*/*/chroot=n'")
-    machine.run("sh", "-ec", _IMPORT)
+    machine.run("sh", "-ec", _IMPORT, engine)
     machine.sh("rm /etc/postfix/main.cf")
 
 
-def start(machine, port):
+def start(machine, port, engine="podman"):
     """Starts the container anew, with its port 25 published at `port`. Its mailboxes are the machine's."""
-    machine.sh(f"podman rm --force --ignore --time 0 {NAME}")
+    machine.sh(f"{engine} stop --time 0 {NAME}; {engine} rm {NAME}", check=False)
     volumes = "-v /usr:/usr:ro -v /var/home:/var/home"
     master = "/usr/lib/postfix/sbin/master -i"
-    machine.sh(f"podman run --detach --name {NAME} -p {port}:25 {volumes} mail-server {master}")
+    machine.sh(f"{engine} run --detach --name {NAME} -p {port}:25 {volumes} mail-server {master}")
 
     def greets():
         try:

@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A member's fresh Debian system with its mail server, and its operator at a terminal."""
+
+import os
+import re
+import select
+import shutil
+import subprocess
+
+from tests.package.system import System
+from tests.support import container, sandbox
+from tests.support.dnssec import ROOT_KEY
+from tests.support.sandbox import wait_until
+from tests.support.world import PUBLIC_NETWORK, RESOLVER, attach
+
+SECONDS = 360
+_PROMPT = r"(?:host|correomesh)# $"
+_TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
+
+
+def records_in(output):
+    return re.findall(r"^ +(\S+\. (?:A|MX|NS|DS) .*)$", output, re.M)
+
+
+class Member(System):
+    """Has Debian's Postfix, with the mailbox marta@NAME.example. Call log_in() next."""
+
+    sendmail = "sendmail"  # of its mail server
+
+    def __init__(self, world, name, number, root):
+        super().__init__(name, f"mail.{name}.example", root)
+        world.members[name] = self
+        self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
+        self.commands, self.transcript, self.key_line = set(), "", None
+        self.answers = {  # by the beginning of the question; any other with a default gets Enter
+            "Name of this server": name,
+            "Your community's pool zone": "",
+            "May this friend carry": "y",
+            "Make these changes?": "y",
+        }
+        self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        self.sh(f"dpkg-divert --local --no-rename {ROOT_KEY}")
+        self.write(ROOT_KEY, world.signer.ds("."))
+
+    def connect(self):
+        """Gives it its public address. The bridge may still have the port of its last boot."""
+        sandbox.run("ip", "link", "delete", f"wan-{self.name}", check=False)
+        attach(self, "wan", self.public)
+
+    def log_in(self):
+        """Sets up the mail server as it was before correomesh, and opens a shell."""
+        self.wait_until_booted()
+        self.sh("useradd -m -d /var/home/marta marta")
+        self.configure_postfix(self.domain)
+        self.sh("postconf -e home_mailbox=Maildir/ 'mydestination = $mydomain, localhost'")
+        self.connect()
+        self.start_server()
+        self.open_terminal()
+
+    def start_server(self):
+        self.sh("systemctl restart postfix postfix@-")
+
+    def move_server(self, output):
+        """Makes the change that `meshctl setup relay` has printed."""
+        self.run_postfix_change(output)
+
+    def beside_meshd(self, line, check=True):
+        """Runs a command line where meshd runs, but not at the operator's terminal."""
+        return self.sh(line, check)
+
+    def open_terminal(self):
+        self._terminal, follower = os.openpty()
+        shell = "cd; stty cols 1000 rows 1000; exec setsid --ctty bash --norc --noprofile --noediting -i"
+        argv = [*self._prefix(), "PS1=host# ", "sh", "-c", shell]
+        self._shell = subprocess.Popen(argv, stdin=follower, stdout=follower, stderr=follower)
+        os.close(follower)
+        self._read_until_prompt()
+
+    def reboot(self):
+        """Logs out first: the shutdown would stop the shell, and nsenter with it."""
+        os.write(self._terminal, b"exit\n")
+        self._shell.wait(SECONDS)
+        super().reboot()
+        self.connect()
+        self.wait_until_booted()
+        self.open_terminal()
+
+    def _answer_to(self, output):
+        """Returns the answer if the output ends with a question, or else None."""
+        if output.endswith("Then press Enter. "):
+            self.move_server(output)  # in another terminal
+            return ""
+        question = re.search(r"^(.*[:?\]])\s\Z", output, re.M)
+        for start, answer in self.answers.items():
+            if question and question[1].startswith(start):
+                return answer
+        return "" if re.search(r"(\[Y/n\]|[?:] \[.*\]|\]:) \Z", output) else None
+
+    def _read_until_prompt(self):
+        start = answered = len(self.transcript)
+        while not re.search(_PROMPT, self.transcript[start:]):
+            if not select.select([self._terminal], [], [], SECONDS)[0]:
+                raise TimeoutError(f"{self.name} hangs after: {self.transcript[start:]}")
+            text = os.read(self._terminal, 65536).decode("utf-8", "replace")
+            self.transcript = re.sub(_TERMINAL_CODES, "", self.transcript + text)
+            sandbox.write(f"{self.directory}/transcript", self.transcript)
+            if (answer := self._answer_to(self.transcript[answered:])) is not None:
+                answered = len(self.transcript)
+                os.write(self._terminal, f"{answer}\n".encode())
+        return self.transcript[start:]
+
+    def type(self, line, *expected):
+        """Types a command, and checks that its output has each expected text. Returns the output.
+
+        `meshctl init` gets one more option, since the addresses for documentation are not public.
+        """
+        self.commands.add(line)
+        is_init = line.startswith("meshctl init")
+        option = f" --test-networks {PUBLIC_NETWORK}" if is_init else ""
+        os.write(self._terminal, f"{line}{option}\n".encode())
+        output = self._read_until_prompt()
+        for text in expected:
+            assert text in " ".join(output.split()), f"{self.name}: no {text!r} after: {output}"
+        if is_init:
+            self.key_line = re.search(r"^correomesh1 .*$", output, re.M)[0]
+        return output
+
+    def type_until(self, line, *expected):
+        return wait_until(
+            f"`{line}` prints {expected}", lambda: self.type(line, *expected), SECONDS, interval=4
+        )
+
+    def relay_queue(self):
+        return self.beside_meshd("postqueue -j -c /etc/meshd-relay/*")
+
+    def has_vpn(self):
+        return "mesh" in self.sh("ip link; nft list tables")
+
+    def diagnostics(self):
+        state = self.beside_meshd("meshctl status; journalctl -n 40 -u 'meshd*'", check=False)
+        return f"\n=== {self.name}\n{self.transcript[-4000:]}\n{state}"
+
+
+class ImageMember(Member):
+    """Also has `engine`, which is podman or docker, and the archive of the image in /root."""
+
+    server = "Postfix"  # its name among those that setup offers
+
+    def __init__(self, world, name, number, root, image, engine):
+        super().__init__(world, name, number, root)
+        self.engine = engine
+        self.answers |= {"Which is it?": self.server, "Which files have its TLS key": "none"}
+        shutil.copy(image, self.path("/root"))
+
+    def log_in(self):
+        self.wait_until_booted()
+        self.sh("mount --bind /proc/sys/net /proc/sys/net && mount -o remount,bind,rw /proc/sys/net")
+        anchor = f"{ROOT_KEY}:{ROOT_KEY}"  # the container has to trust the World's root zone too
+        if self.engine == "podman":
+            self.install_packages("podman crun containernetworking-plugins iptables")
+            container.configure_podman(self)
+            self.write("/etc/containers/mounts.conf", f"{anchor}\n")
+        else:
+            self.write("/etc/docker/daemon.json", '{"storage-driver": "vfs"}')
+            self.write("/root/compose.override.yaml", f"services: {{correomesh: {{volumes: ['{anchor}']}}}}")
+            self.install_packages("docker.io docker-compose nftables")
+        super().log_in()
+
+    def install_packages(self, packages):
+        self.sh(f"apt-get -qq -y --no-install-recommends install {packages}")
+
+    def beside_meshd(self, line, check=True):
+        return self.run(self.engine, "exec", "correomesh", "sh", "-c", line, check=check)
+
+
+class ContainerMember(ImageMember):
+    """Its Postfix is in another container."""
+
+    server = "container"
+
+    def start_server(self):
+        self.sendmail = f"{self.engine} exec -i {container.NAME} sendmail"
+        self.sh("systemctl stop postfix@- && touch /var/log/mail.log")
+        container.take_over_postfix(self, self.engine)
+        container.start(self, 25, self.engine)
+
+    def move_server(self, output):
+        container.start(
+            self, int(re.search(r"with -p (\d+):25 in place of -p 25:25", output)[1]), self.engine
+        )
+
+
+class EximMember(ImageMember):
+    """Has Debian's Exim in place of Postfix."""
+
+    server = "Exim"
+
+    def start_server(self):
+        self.install_packages("exim4-daemon-light")
+        path = "/etc/exim4/update-exim4.conf.conf"
+        self.write(
+            path,
+            f"{self.read(path)}dc_eximconfig_configtype='internet'\ndc_other_hostnames='{self.domain}'\n"
+            "dc_local_interfaces=''\ndc_localdelivery='maildir_home'\n",
+        )
+        self.sh("systemctl restart exim4")
+
+    def move_server(self, output):
+        main, router = re.findall(r"^  (\w+ = .*)$", output, re.M)
+        path = re.search(r"/etc/exim4/[\w.]+", output)[0]
+        self.write(path, f"{main}\n" + self.read(path).replace("\ndnslookup:\n", f"\ndnslookup:\n{router}\n"))
+        self.sh("systemctl restart exim4")

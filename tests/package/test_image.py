@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The image under Docker, with its compose file, in front of the host's Exim or Postfix, or of a container.
+
+eva has the image, and is the only relay of paz, who has the package and is behind NAT. test_readme.py has the
+options, and the image under podman.
+"""
+
+import re
+import tarfile
+
+import pytest
+
+from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in
+from tests.support import dnssec, sandbox
+from tests.support.build import SOURCE
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import POOL, World, mailbox_messages
+
+pytestmark = pytest.mark.package
+
+HEALTH_CHECK = "/usr/lib/meshd-image/health"
+NETWORK_STATE = """ip -brief address | grep -v ^veth; ip rule; ip -6 rule; nft list tables inet
+ip route show table all | grep -v 'dev veth\\|fe80:'
+ss -Hlntu 'sport != :25 and sport != :2526'"""
+
+
+@pytest.fixture(scope="module")
+def image(pytestconfig):
+    if not pytestconfig.getoption("--debian") or not pytestconfig.getoption("--image"):
+        pytest.skip("needs --debian and --image; dev/platforms passes them")
+    return pytestconfig.getoption("--image")
+
+
+def test_the_image_has_no_key(image):
+    key = re.compile(rb"^-----BEGIN [A-Z ]*PRIVATE KEY-----$", re.M)
+    with tarfile.open(image) as archive, tarfile.open(fileobj=archive.extractfile("layer.tar")) as layer:
+        files = {entry.name: layer.extractfile(entry).read() for entry in layer if entry.isfile()}
+    texts = [name for name in files if not files[name].startswith(b"\x7fELF")]  # GnuTLS has test vectors
+    assert texts and not [name for name in texts if key.search(files[name])]
+
+
+def wait_until_healthy(member):
+    wait_until("the container is healthy", lambda: member.beside_meshd(HEALTH_CHECK) == "")
+
+
+class InFront:
+    """A subclass gives the kind of eva's host, the VPN, and the VPN's program."""
+
+    @pytest.fixture(scope="class")
+    def world(self, pytestconfig, image):
+        world, root = World(), pytestconfig.getoption("--debian")[-1]
+        dnssec.sign_world(world)
+        sandbox.on_failure(lambda: "".join(member.diagnostics() for member in world.members.values()))
+        try:
+            for member in (
+                self.host(world, "eva", 11, root, image, "docker"),
+                Member(world, "paz", 12, root),
+            ):
+                member.log_in()
+                world.set_zone(member.domain, f"@ MX 10 mail\nmail A {member.public}")
+            world.router = Router(world.members["paz"])
+            yield world
+        finally:
+            for member in world.members.values():
+                member.shut_down()
+
+    @pytest.fixture
+    def eva(self, world):
+        return world.members["eva"]
+
+    @pytest.fixture
+    def paz(self, world):
+        return world.members["paz"]
+
+    def test_the_compose_file_starts_it(self, world, eva):
+        world.before = eva.sh(NETWORK_STATE)
+        for line in re.findall(r"^    (docker .*)$", sandbox.read(SOURCE / "doc/image.md"), re.M):
+            eva.type(line.replace("docker compose", "docker-compose"))  # as Debian 12 names it
+        wait_until_healthy(eva)
+        assert "vpn_address" in re.sub(".\b", "", eva.beside_meshd("man meshd.conf"))
+
+    def test_two_friends_connect(self, eva, paz):
+        eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
+        paz.type("apt install ./meshd_*.deb")
+        paz.answers["Its public IP address"] = "auto"
+        paz.type(f"meshctl init {eva.key_line}", "Install them?", "meshd is running")
+        eva.answers["Paste"] = paz.key_line
+        eva.type("meshctl friend add", "is your friend now")
+        for member in (eva, paz):
+            member.type(f"meshctl domain add {member.domain}")
+
+    def test_the_printed_change_puts_the_relay_in_front(self, world, eva, paz):
+        eva.type("meshctl setup relay", "Done.")
+        output = paz.type_until("meshctl status", ". MX 50 ", f" A {eva.public}")
+        world.set_zone(paz.domain, "\n".join(records_in(output)))
+        paz.type_until("meshctl status", "MAIL ARRIVES")
+        world.mail.deliver("marta@eva.example", "marta@paz.example")
+
+    def test_her_server_writes_to_a_friend_whose_only_mx_is_her_own_address(self, eva, paz):
+        eva.sh(f"echo 'Subject: from eva' | {eva.sendmail} -f marta@eva.example marta@paz.example")
+        wait_until("it arrives", lambda: any("from eva" in each.text for each in mailbox_messages(paz)))
+
+    def test_it_publishes_beside_a_resolver_of_the_host(self, world, eva):
+        eva.sh("systemd-run --unit=resolver systemd-socket-activate --datagram -l 127.0.0.53:53 true")
+        eva.type(f"meshctl config set pool {POOL}")
+        eva.type("meshctl setup dns", f"answers for {POOL}")
+        assert world.dig(POOL, "SOA", eva.public)
+        eva.sh("systemctl stop resolver")
+
+    def test_what_is_killed_starts_again(self, world, eva):
+        eva.beside_meshd(f"pkill -KILL -x 'meshd|meshd-ingress|master|nsd.*|{self.program}'")
+        world.mail.deliver("marta@eva.example", "marta@paz.example")
+        wait_until_healthy(eva)
+        wait_until("NSD answers", lambda: world.dig(POOL, "SOA", eva.public))
+
+    def test_a_lost_routing_rule_comes_back(self, eva):
+        eva.sh("while ip rule del lookup 109; do :; done")
+        wait_until("the rule is back", lambda: "lookup 109" in eva.sh("ip rule"))
+
+    def test_a_stopped_relay_is_unhealthy_and_the_remedy_works(self, eva):
+        wait_until("Docker calls it healthy", lambda: "(healthy)" in eva.sh("docker ps"))
+        eva.beside_meshd("sv stop /run/service/meshd-relay@*")
+        assert "meshd-relay" in eva.beside_meshd(f"! {HEALTH_CHECK}")
+        restart, log = "meshctl service restart relay", "meshctl service log relay"
+        eva.type_until("meshctl status", restart, log)
+        eva.type(log, "terminating on signal 15")
+        eva.type(restart)
+        wait_until_healthy(eva)
+
+    def test_a_stop_leaves_nothing_on_the_host(self, world, eva, paz):
+        paz.sh("systemctl stop postfix")
+        world.router.run("ip", "link", "set", "wan", "down")
+        world.queued = world.mail.send("marta@paz.example")
+        world.mail.wait_until_relayed()
+        eva.type("exit")
+        eva.type("docker-compose down")
+        assert eva.sh(NETWORK_STATE) == world.before
+
+    def test_the_queue_outlives_the_container_and_a_kill(self, world, eva, paz):
+        eva.type("docker-compose up -d")
+        wait_until("NSD answers", lambda: world.dig(POOL, "SOA", eva.public))
+        eva.sh("docker kill correomesh && docker start correomesh")
+        world.router.change_address("203.0.113.112")
+        world.router.run("ip", "link", "set", "wan", "up")
+        paz.sh("systemctl start postfix")
+        world.mail.wait(world.queued, SECONDS)
+        wait_until_healthy(eva)
+
+    def test_a_backup_is_restored_into_an_empty_volume(self, world, eva):
+        eva.beside_meshd("meshctl backup eva.tar")
+        eva.type("docker cp correomesh:/root/eva.tar . && docker-compose down")
+        eva.sh("docker volume rm correomesh")
+        eva.type("docker-compose up -d && docker cp eva.tar correomesh:/root")
+        eva.type("docker exec -it correomesh bash")
+        eva.type("meshctl restore eva.tar", "is restored")
+        eva.type("meshctl setup relay", "Done.")
+        world.mail.deliver("marta@eva.example", "marta@paz.example")
+
+    def test_a_purge_stops_and_deletes_the_vpn_of_a_home(self, paz):
+        assert paz.has_vpn()
+        paz.type("apt purge meshd")
+        assert not paz.has_vpn()
+        assert not paz.sh(f"find /etc/{self.vpn} -name 'mesh*'; pgrep -l 'mesh|tinc|wireg'", check=False)
+
+
+@pytest.mark.sandbox(seconds=400)
+@pytest.mark.ordered
+class TestExim(InFront):
+    host, vpn, program = EximMember, "wireguard", "wireguard-go"
+
+
+@pytest.mark.sandbox(seconds=400)
+@pytest.mark.ordered
+class TestPostfix(InFront):
+    host, vpn, program = ImageMember, "tinc", "tincd"
+
+
+@pytest.mark.sandbox(seconds=400)
+@pytest.mark.ordered
+class TestContainer(InFront):
+    host, vpn, program = ContainerMember, "tinc", "tincd"
+
+    def test_docker_proxy_is_noticed_when_it_hides_the_senders(self, eva):
+        assert "docker-proxy" not in eva.type("meshctl check")
+        eva.sh("iptables -t nat -F")
+        eva.type_until("meshctl check", "docker-proxy")
