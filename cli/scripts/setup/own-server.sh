@@ -245,8 +245,9 @@ postfix_meets_itself() {
 		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
 }
 
-connections_to_relay() {
-	ss -Htan '( sport = :2527 or dport = :2527 )' | awk '$1 != "LISTEN" { print $4; print $5 }'
+# probes_at_relay SINCE: prints how many the relay has logged at its port for the operator's server.
+probes_at_relay() {
+	journalctl --quiet --since "@$1" -u "$relay_unit" | grep -c '/own-server/.* to=<mesh-probe@' || :
 }
 
 # can_probe_postfix: succeeds if both servers run, and DNS leads the relay's host name to an address of ours.
@@ -258,10 +259,11 @@ can_probe_postfix() {
 
 # probe_postfix: has it verify an address at that name, which sends no mail. Fails unless it asks the relay.
 probe_postfix() {
-	before=$(connections_to_relay)
+	since=$(date +%s)
+	before=$(probes_at_relay "$since")
 	sendmail -bv -f '<>' "mesh-probe@$(relay_host_name)" >/dev/null 2>&1 || return 1
 	tries=$WAIT_TRIES
-	until connections_to_relay | grep -qvFx -e "$before"; do
+	until [ "$(probes_at_relay "$since")" -gt "$before" ]; do
 		[ $((tries -= 1)) -gt 0 ] || return 1
 		sleep 0.2
 	done
