@@ -124,7 +124,7 @@ class InFront:
         assert "meshd-relay" in eva.beside_meshd(f"! {HEALTH_CHECK}")
         restart, log = "meshctl service restart relay", "meshctl service log relay"
         eva.type_until("meshctl status", restart, log)
-        eva.type(log, "terminating on signal 15")
+        eva.type(log, "daemon started")
         eva.type(restart)
         wait_until_healthy(eva)
 
