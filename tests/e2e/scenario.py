@@ -149,6 +149,10 @@ def eva_sends_through_rosa(community):
     community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay --yes")
     eva = community["eva"]
     wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl outbound-pins"), SECONDS)
+    name = community.mx("eva")
+    for publisher in ("ana", "rosa"):
+        server = community[publisher].public
+        wait_until(f"{publisher} publishes the exit", lambda: community.dig(name, "MX", server), SECONDS)
     community.type("eva", "meshctl setup out --yes")
     text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
     eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)
