@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks meshd for the queued messages, here and at our relays (doc/control-protocol.md, "queued messages").
+ * Asks meshd for the queued messages, here and at our relays (doc/dev/control-protocol.md, "queued
+ * messages").
  */
 #pragma once
 

@@ -39,7 +39,7 @@ char *script_output(const struct cli *cli, const struct config *config, const ch
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, const char *input);
 
-/* Runs the relay's driver with this verb (doc/new-mail-server.md), and `input` as its standard input. */
+/* Runs the relay's driver with this verb (doc/dev/new-mail-server.md), and `input` as its standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
 /*

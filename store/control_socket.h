@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The client's end of meshd's control socket (doc/control-protocol.md). All calls block.
+ * The client's end of meshd's control socket (doc/dev/control-protocol.md). All calls block.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The commands of the control socket, as a table. doc/control-protocol.md describes each.
+ * The commands of the control socket, as a table. doc/dev/control-protocol.md describes each.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The parts of `status` that say what the relays do for us in an outage (doc/control-protocol.md). Each
+ * The parts of `status` that say what the relays do for us in an outage (doc/dev/control-protocol.md). Each
  * function returns a new reference.
  */
 #pragma once

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_DOMAIN_AUDIT: asks every name server of one of our own domains for its MX records, checks their
- * signatures, and tests each MX host outside the pools (doc/diagnosis.md). Of a host that is our own name,
- * it only reads the addresses.
+ * signatures, and tests each MX host outside the pools (doc/dev/diagnosis.md). Of a host that is our own
+ * name, it only reads the addresses.
  *
  * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
  * have a cache, or an inside view of the domain. The parent's DS set is not validated, because the result

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Runs an MTA driver: a script in agent/drivers/ that turns our requests into calls of an MTA's own tools
- * (doc/new-mail-server.md). The relay has one driver; the home's is chosen by the setting `mta`. Blocking.
+ * (doc/dev/new-mail-server.md). The relay has one driver; the home's is chosen by the setting `mta`.
+ * Blocking.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The screens of meshctl: each function turns one of meshd's answers (doc/control-protocol.md) into text.
+ * The screens of meshctl: each function turns one of meshd's answers (doc/dev/control-protocol.md) into text.
  *
  * Renderers only format their input, so tests/cli/test_screens.py can check them against saved answers.
  * They do not escape control characters; the caller passes their output through print_escaped().

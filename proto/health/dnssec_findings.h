@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The findings about the pools' signatures and DS records, and about DANE for own domains (doc/diagnosis.md).
+ * The findings about the pools' signatures and DS records, and about DANE for own domains
+ * (doc/dev/diagnosis.md).
  *
  * Signatures matter only while a pool has a DS, and we blame a name server only while the DS set validates:
  * otherwise our own clock or resolver may be at fault.

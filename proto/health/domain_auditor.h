@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Domain auditor: starts jobs that test each own domain's name servers and its MX hosts outside the pool
- * (doc/diagnosis.md), and keeps the results. domain_findings.h draws the conclusions.
+ * (doc/dev/diagnosis.md), and keeps the results. domain_findings.h draws the conclusions.
  *
  * The MX monitor asks only as many name servers as a relay needs to route mail. A sender may ask any of them,
  * and may deliver to any MX host.

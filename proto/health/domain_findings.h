@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the audit of an own domain shows (doc/diagnosis.md). A sender asks any one name server, and tries any
- * one MX host. So a single server or host that makes mail fail is a failure, however many others work.
+ * What the audit of an own domain shows (doc/dev/diagnosis.md). A sender asks any one name server, and tries
+ * any one MX host. So a single server or host that makes mail fail is a failure, however many others work.
  *
  * The audit is made from this machine, which may not see the DNS as senders do (split horizon). Where there
  * is evidence of that, the domain is untested, not broken.

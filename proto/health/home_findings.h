@@ -2,8 +2,8 @@
  *
  * The diagnosis of STAGE_MTA: can this machine take a message for an own domain, and put it into a mailbox?
  *
- * The evidence is that of doc/diagnosis.md: the ingress' probe for postmaster, the server's replies to real
- * messages, the server's own queue, where the driver can list it, and the queue of our own relay.
+ * The evidence is that of doc/dev/diagnosis.md: the ingress' probe for postmaster, the server's replies to
+ * real messages, the server's own queue, where the driver can list it, and the queue of our own relay.
  *
  * Pure.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Streaks: counts of the deferrals and refusals with which the home's server has answered real messages since
- * it last accepted one (doc/diagnosis.md).
+ * it last accepted one (doc/dev/diagnosis.md).
  *
  * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
  * content filter is dead, or refuses everything. But it proves nothing: on a quiet domain, greylisting or a

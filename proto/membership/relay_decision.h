@@ -30,7 +30,7 @@ enum standing {
 /* The name of each status in JSON and the log, such as "no_session". */
 extern const char *const standing_names[STANDINGS];
 
-/* What we know of one relay. doc/limits.md says how long a fault lasts before it counts. */
+/* What we know of one relay. doc/dev/limits.md says how long a fault lasts before it counts. */
 struct relay_evidence {
 	bool is_serving;  /* its card lists us under `serves`, or it is our own relay */
 	bool is_draining; /* by its beacon */

@@ -236,7 +236,7 @@ def test_refused_messages_leave_the_queue_without_a_bounce(community):
     assert not community.mail.bounces()
     answer_pepe_with(community, "dunno")
     community["ana"].sh("meshctl check")
-    # After refusals, only a message that it accepts proves luz's MTA again (doc/diagnosis.md).
+    # After refusals, only a message that it accepts proves luz's MTA again (doc/dev/diagnosis.md).
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
 

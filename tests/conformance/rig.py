@@ -285,7 +285,7 @@ class Meshd:
     # --- what its operator sees ---
 
     def query(self, command, *arguments):
-        """Returns the result of a command of doc/control-protocol.md."""
+        """Returns the result of a command of doc/dev/control-protocol.md."""
         with socket.socket(socket.AF_UNIX) as control:
             control.connect(f"{self._run}/control.sock")
             control.sendall(json.dumps({"command": command, "arguments": arguments}).encode() + b"\n")
@@ -314,7 +314,7 @@ class Meshd:
         """Returns a Peer before its handshake.
 
         Only a member's first connection comes from its own address, since meshd limits the rate of each
-        address (doc/limits.md). It does not care about them otherwise (SPEC 5.1).
+        address (doc/dev/limits.md). It does not care about them otherwise (SPEC 5.1).
         """
         source = str(next(self._spare_addresses)) if member in self._callers else member.address
         self._callers.add(member)

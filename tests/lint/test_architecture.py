@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of doc/architecture.md, checked on the #include lines and with nm."""
+"""The rules of doc/dev/architecture.md, checked on the #include lines and with nm."""
 
 import graphlib
 import re

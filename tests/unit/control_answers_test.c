@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * What the answers of the control socket say of a working mesh (cluster.h), and of one with faults
- * (doc/control-protocol.md).
+ * (doc/dev/control-protocol.md).
  */
 #include "tests/unit/unit.h"
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# What the drivers share. doc/new-mail-server.md specifies the verbs and their JSON.
+# What the drivers share. doc/dev/new-mail-server.md specifies the verbs and their JSON.
 #
 #	driver VERB VAR_DIR ETC_DIR <request >result
 set -euf -o pipefail
