@@ -14,7 +14,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import PUBLIC_NETWORK, RESOLVER, attach
 
 SECONDS = 360
-_PROMPT = r"(?:host|correomesh)# $"
+_PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
 _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
 
 
@@ -70,7 +70,7 @@ class Member(System):
 
     def open_terminal(self):
         self._terminal, follower = os.openpty()
-        shell = "cd; stty cols 1000 rows 1000; exec setsid --ctty bash --norc --noprofile --noediting -i"
+        shell = "cd; echo; stty cols 999 rows 999; exec setsid --ctty bash --norc --noprofile --noediting -i"
         argv = [*self._prefix(), "PS1=host# ", "sh", "-c", shell]
         self._shell = subprocess.Popen(argv, stdin=follower, stdout=follower, stderr=follower)
         os.close(follower)
