@@ -8,17 +8,23 @@
     eva   home with Exim and a DNSBL; has no public address
     leo   hostile relay of luz and eva. Lies in its card and beacon, passes canaries and drops all else
     teo   hostile friend of the publishers, who invents members
+    sol   home with Postfix and without a pool: its MX has the addresses of its relays, set by hand
+    ivo   relay of sol in the container image, if the run is given one
 
 They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva.
+
+The small community of dev/check has neither sol nor the outsider, and its disks lose nothing in a power cut.
 """
 
 import contextlib
+import dataclasses
 import glob
 import json
 import os
 import shutil
 import signal
 import socket
+import threading
 
 import dns.exception
 import dns.flags
@@ -27,24 +33,27 @@ import dns.query
 import dns.rdatatype
 
 from tests.e2e import homes, publishers, scenario
+from tests.soak import disks, image, outsider
 from tests.support import dnssec, sandbox
 from tests.support.community import INGRESS, RELAY, Community
 from tests.support.sandbox import wait_until
-from tests.support.world import NET
+from tests.support.world import NET, PUBLIC_NETWORK
 
 MESHD, VPN_MONITOR, TINC = f"meshd@{NET}", f"meshd-vpn@{NET}", f"tinc@{NET}"
 OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)  # those that every member has
 STATE, INGRESS_STATE = f"/var/lib/meshd/{NET}", f"/var/lib/meshd-ingress/{NET}"
 RELAY_QUEUE = f"/var/spool/meshd-relay/{NET}"
 RELAY_TEMPLATE = "/usr/local/share/meshd/instance/main.cf"
-DISK, DISK_SIZE = "/var/disk", "4g"  # holds the queues, the mailboxes and our state
+DEFER_JUNK = "/etc/exim4/defer-junk"  # while this file exists, eva defers outsider.DEFERRED_SENDER
 BACKUP, STATE_BACKUP = "/var/backup.tar", "/var/backup-state"
 
 PUBLISHERS = {"ana": "nsd", "rosa": "knot"}
-RELAYS = ("ana", "rosa", "paz")  # the honest ones. Each serves all homes
-HOMES = {"rosa": "rosa.example", "luz": "luz.example", "eva": "eva.example"}
-HONEST = ("ana", "rosa", "paz", "luz", "eva")
+RELAYS = ("ana", "rosa", "paz")  # the honest ones. Each serves all POOL_HOMES
+HOMES = {"rosa": "rosa.example", "luz": "luz.example", "eva": "eva.example", "sol": "sol.example"}
+POOL_HOMES, STATIC_HOME = ("rosa", "luz", "eva"), "sol"
+HONEST = ("ana", "rosa", "paz", "luz", "eva", STATIC_HOME)
 LIAR, INVENTOR = "leo", "teo"
+IMAGE_RELAY, _IMAGE_RELAY_NUMBER = "ivo", 13  # not in MEMBERS: its services are its own supervisor's affair
 FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
 SHOP = "shop.example"
 SENDER_HOST = "mail.outside.example"
@@ -62,18 +71,33 @@ MEMBERS = {
     "eva": (70, "--public-address '' --mta exim", ("exim4",)),
     LIAR: (31, "--public-address 203.0.113.31", ()),
     INVENTOR: (32, "--public-address ''", ()),
+    STATIC_HOME: (80, "--public-address ''", ("postfix",)),
 }
 FRIENDSHIPS = {
     "ana": ("rosa", "paz", "luz", "eva", LIAR, INVENTOR),
     "rosa": ("paz", "luz", "eva", INVENTOR),
     "paz": ("luz", "eva"),
     LIAR: FILTERED_HOMES,
+    STATIC_HOME: ("ana", "rosa", IMAGE_RELAY),
 }
 
 # Our programs read the offset of their machine's clock from /etc/clock. The others have the host's time.
 _OWN_CLOCK = f"{publishers.FAKETIME} FAKETIME_CACHE_DURATION=1 NO_FAKE_STAT=1"
 _INVENTED_COUNT = 6
 _ANSWER_SECONDS = 2
+
+
+@dataclasses.dataclass(frozen=True)
+class Layout:
+    """What a community consists of."""
+
+    is_small: bool = False
+    image: str = None  # the path of an archive from dev/image
+
+    @property
+    def members(self):
+        names = [name for name in MEMBERS if name != STATIC_HOME or not self.is_small]
+        return [*names, IMAGE_RELAY] if self.image else names
 
 
 def honest_friends(name):
@@ -88,7 +112,7 @@ def our_units_of(name):
 
 def units_of(name):
     """Returns all services of a member, in the order in which they start."""
-    return (TINC, *MEMBERS[name][2], *our_units_of(name))
+    return () if name == IMAGE_RELAY else (TINC, *MEMBERS[name][2], *our_units_of(name))
 
 
 def _running_processes():
@@ -118,12 +142,23 @@ def _remove_stale_clock_files():
 class SoakCommunity(Community):
     """Is empty until FOUNDING_STEPS have run."""
 
-    def __init__(self, build):
+    def __init__(self, build, layout):
         super().__init__(build, vpn="none")
-        self.pool_names, self.key_lines = {}, {}
+        self.layout = layout
+        self.outsider = None if layout.is_small else outsider.Outsider()
+        self.mx_hosts, self.key_lines, self.disks = {}, {}, {}
+        self.disks_lock = threading.Lock()  # no disk loses power while another thread holds it
         self.addresses = {}  # name: all public addresses that its machine has had
         self.shop_owner = FILTERED_HOMES[0]
         self.stopped = set()  # (name, unit) of the services that were ended on purpose
+
+    def present(self, names):
+        """Returns those of these members that the community has."""
+        return [name for name in names if name in self.layout.members]
+
+    def relays_of(self, home):
+        """Returns the honest ones."""
+        return self.present(FRIENDSHIPS[home]) if home == STATIC_HOME else RELAYS
 
     def domains_of(self, name):
         if name not in HOMES:
@@ -131,7 +166,7 @@ class SoakCommunity(Community):
         return [HOMES[name], SHOP] if name == self.shop_owner else [HOMES[name]]
 
     def mx_record(self, name):
-        return f"@ MX 10 {self.pool_names[name]}."
+        return f"@ MX 10 {self.mx_hosts[name]}."
 
     def set_clock(self, name, offset):
         """`offset` is as for libfaketime, such as "-3d"."""
@@ -222,8 +257,8 @@ class SoakCommunity(Community):
         """Returns {home: the addresses of its name} from one name server; empty if that does not answer."""
         addresses = {}
         with self.external.network(), contextlib.suppress(OSError, dns.exception.DNSException):
-            for name in HOMES:
-                query = dns.message.make_query(self.pool_names[name], "A")
+            for name in POOL_HOMES:
+                query = dns.message.make_query(self.mx_hosts[name], "A")
                 reply = dns.query.udp(query, self[publisher].public, timeout=_ANSWER_SECONDS / 4)
                 if reply.flags & dns.flags.AA:
                     rrsets = [rrset for rrset in reply.answer if rrset.rdtype == dns.rdatatype.A]
@@ -233,13 +268,13 @@ class SoakCommunity(Community):
     def ailments(self):
         """Returns what is not yet as it should be without a fault, as sentences."""
         ailments, honest = [], {self[name].public for name in RELAYS}
-        for name in HOMES:
+        for name in self.present(HOMES):
             status = self.ask(name, "status") or {"state": "silent", "cause": None}
             if status["state"] != "mail_arrives":
                 ailments.append(f"{name}'s status is {status['state']}: {status['cause']}")
         for publisher in PUBLISHERS:
             served = self.served_addresses(publisher)
-            for name in HOMES:
+            for name in POOL_HOMES:
                 if served.get(name, set()) - {self[LIAR].public} != honest:
                     ailments.append(f"{publisher} serves {served.get(name)} for {name}, not {honest}")
         return ailments
@@ -248,36 +283,46 @@ class SoakCommunity(Community):
 # --- the founding ---
 
 
-def _mount_disk(machine):
-    machine.sh(
-        f"set -e; mkdir {DISK}; mount -t tmpfs -o size={DISK_SIZE},mode=755 disk {DISK}; "
-        "for path in /var/spool /var/home /var/lib/meshd /var/lib/meshd-ingress /var/lib/meshd-relay; do "
-        f"mkdir -p $path; cp -a $path {DISK}; mount --bind {DISK}/${{path##*/}} $path; done"
-    )
+def _init_without_pool(c, name, options):
+    init = f"meshctl --net {NET} init --yes --name {name} --test-networks {PUBLIC_NETWORK}"
+    c.type(name, f"{init} {options}")
 
 
 def create_members(c):
-    for name, (number, options, services) in MEMBERS.items():
+    for name in c.present(MEMBERS):
+        number, options, services = MEMBERS[name]
         machine = c.add_machine(name, number, "none")
         c.addresses[name] = {machine.public}
         c.set_clock(name, "+0")
-        _mount_disk(machine)
+        c.disks[name] = (disks.MemoryDisk if c.layout.is_small else disks.Ext4Disk)(machine)
         if "postfix" in services:
             machine.run("postconf", "-e", *FAST_RETRIES)
         else:
             machine.sh("rm /etc/postfix/main.cf")
-        c.init(name, "--vpn tinc --relay no --publish no", options)
+        options += " --vpn tinc --relay no --publish no"
+        if name == STATIC_HOME:
+            machine.install(c.build)
+            _init_without_pool(c, name, options)
+            c.mx_hosts[name] = f"{c.status(name)['mx_label']}.{HOMES[name]}"
+        else:
+            c.init(name, options)
+            c.mx_hosts[name] = c.mx(name)
         c.extend_relay(name, *FAST_RETRIES)
-        c.pool_names[name] = c.mx(name)
 
 
 def start_mail_servers(c):
-    c.add_mailboxes("rosa", HOMES["rosa"], system_users=True)
-    for name in ("rosa", "luz"):
+    for name in c.present(("rosa", "luz", STATIC_HOME)):
         c[name].run("postconf", "-e", "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}")
-    c["rosa"].sh("systemctl restart postfix")
+    for name in c.present(("rosa", STATIC_HOME)):
+        c.add_mailboxes(name, HOMES[name], system_users=True)
     homes.postfix_with_classic_filters(c["luz"], f"{HOMES['luz']} {SHOP}")
     homes.exim(c["eva"], f"{HOMES['eva']} {SHOP}")
+    deferral = (
+        f"defer\n  senders = {outsider.DEFERRED_SENDER}\n  condition = ${{if exists{{{DEFER_JUNK}}}}}\n"
+    )
+    if c.outsider:
+        c["eva"].write("/etc/exim4/rcpt.acl", c["eva"].read("/etc/exim4/rcpt.acl") + deferral)
+        c["eva"].sh(f"touch {DEFER_JUNK}; systemctl restart exim4")
     for name in FILTERED_HOMES:
         c[name].sh("useradd -m -d /var/home/pepe pepe")
     c.type("rosa", f"meshctl domain add {HOMES['rosa']}")
@@ -286,7 +331,7 @@ def start_mail_servers(c):
 
 
 def register_domains(c):
-    for name in HOMES:
+    for name in c.present(HOMES):
         c.zones.update(dict.fromkeys(c.domains_of(name), f"{c.mx_record(name)}\n"))
     c.zones[homes.BLOCKLIST] = f"{'.'.join(reversed(homes.LISTED_ADDRESS.split('.')))} A 127.0.0.2\n"
     dnssec.sign_world(c)
@@ -296,13 +341,27 @@ def register_domains(c):
     c.delegate(*PUBLISHERS)
 
 
+def add_image_relay(c):
+    for name in c.present([IMAGE_RELAY]):
+        machine = c.add_machine(name, _IMAGE_RELAY_NUMBER, "none")
+        c.addresses[name], c.disks[name] = {machine.public}, disks.Ext4Disk(machine)
+        image.install(machine, c.layout.image, FAST_RETRIES)
+        _init_without_pool(c, name, f"--vpn tinc --public-address {machine.public}")
+        c.type(name, "meshctl setup relay")
+
+
+def set_static_addresses(c):
+    for name in c.present([STATIC_HOME]):
+        c.add_records(HOMES[name], *(f"{c.mx_hosts[name]}. A {c[each].public}" for each in c.relays_of(name)))
+
+
 def make_friends(c):
-    for name in HONEST:
+    for name in c.present(HONEST):
         c.stop_ours(name)
         c.start(name)  # with its own clock
-    c.key_lines = {name: c.key_line(name) for name in MEMBERS}
-    for name, others in FRIENDSHIPS.items():
-        for other in others:
+    c.key_lines = {name: c.key_line(name) for name in c.members}
+    for name in c.present(FRIENDSHIPS):
+        for other in c.present(FRIENDSHIPS[name]):
             c.type(name, f"meshctl friend add --allow '{c.key_lines[other]}'")
             c.type(other, f"meshctl friend add --allow '{c.key_lines[name]}'")
     dnssec.turn_on(c, *PUBLISHERS)
@@ -315,14 +374,14 @@ def claim_domains(c):
         served = c.served_addresses("ana")
         return all(c[LIAR].public in served.get(name, ()) for name in FILTERED_HOMES)
 
-    for name in HOMES:
+    for name in c.present(HOMES):
         c.type(name, f"meshctl domain add {' '.join(c.domains_of(name))} && meshctl setup home --yes")
     wait_until("all homes are green, and all relays in DNS", is_well, FOUNDING_SECONDS, interval=2)
     c.registrar.sh("systemctl restart unbound")
 
 
 def make_backups(c):
-    for name in HONEST:
+    for name in c.present(HONEST):
         meshd = c.pid(name, MESHD)
         c[name].sh(f"meshctl backup {BACKUP}")
         # A job may rename a table meanwhile, which no snapshot prevents either.
@@ -347,6 +406,8 @@ FOUNDING_STEPS = (
     create_members,
     start_mail_servers,
     register_domains,
+    add_image_relay,
+    set_static_addresses,
     make_friends,
     claim_domains,
     make_backups,

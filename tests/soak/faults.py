@@ -14,11 +14,12 @@ import signal
 import time
 from collections.abc import Callable
 
-from tests.soak import community
+from tests.soak import community, image
 from tests.soak.community import (
     FILTERED_HOMES,
     HOMES,
     HONEST,
+    IMAGE_RELAY,
     INGRESS_STATE,
     INVENTOR,
     MEMBERS,
@@ -37,6 +38,7 @@ _REST_SECONDS = 3  # between two faults of one member
 _OVERRUN_SECONDS = 15  # by which a fault may outlast the plan
 _AMBUSH_SECONDS = 8  # for which kill_milters() waits for a session
 OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
+STRANGER = "stranger"
 # Within 18 days of each other, since a jump of 30 rightly ends the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 
@@ -137,8 +139,21 @@ def _power_on(c, name):
 
 def power_cut(c, strike):
     _power_off(c, strike.member)
+    with c.disks_lock:
+        c.disks[strike.member].lose_power()
     yield ""
     _power_on(c, strike.member)
+
+
+def image_power_cut(c, strike):
+    image.kill(c[strike.member])
+    yield from power_cut(c, strike)
+    image.start(c[strike.member])
+
+
+def image_kill_daemon(c, strike):
+    """The image's supervisor has to repair it."""
+    yield image.kill_daemon(c[strike.member], strike.random.choice)
 
 
 def dead_ingress(c, strike):
@@ -192,7 +207,7 @@ def _drop(c, strike, match):
 
 def partition(c, strike):
     """Separates two friends. All others still reach both."""
-    other = strike.random.choice(community.honest_friends(strike.member))
+    other = strike.random.choice(c.present(community.honest_friends(strike.member)))
     yield from _drop(c, strike, f"ip saddr {c[other].public}")
 
 
@@ -214,21 +229,30 @@ def new_address(c, strike):
     address = f"203.0.113.{first + (int(machine.public.rpartition('.')[2]) + 1) % 10}"
     c.addresses[strike.member].add(address)
     machine.sh("ip -4 address flush dev wan")
+    if c.outsider:
+        c.outsider.give_up(address)
     yield address
     add_address(machine, "wan", address)
     machine.public = address
+
+
+def stranger(c, strike):
+    """A relay loses its address to a server that refuses all mail. Only at the repair does it get another."""
+    vacated = c[strike.member].public
+    for _ in new_address(c, strike):
+        c.outsider.take(vacated)
+        for machine in (c.external, c.exim_sender, *c.members.values()):
+            machine.sh(f"ip neighbour flush to {vacated}")
+        yield f"at {vacated}"
 
 
 # --- disks and clocks ---
 
 
 def full_disk(c, strike):
-    machine, disk = c[strike.member], community.DISK
-    usage = os.statvfs(machine.path(disk))
-    size = (usage.f_blocks - usage.f_bfree) * usage.f_frsize + 8 * 2**20
-    machine.sh(f"mount -o remount,size={size} {disk} && ! cat /dev/zero >{disk}/ballast")
+    c.disks[strike.member].fill()
     yield ""
-    machine.sh(f"rm {disk}/ballast && mount -o remount,size={community.DISK_SIZE} {disk}")
+    c.disks[strike.member].make_room()
 
 
 def clock_jump(c, strike):
@@ -293,7 +317,7 @@ def dropped_claim(c, strike):
 
 
 def blocked_friend(c, strike):
-    friend = strike.random.choice(community.honest_friends(strike.member))
+    friend = strike.random.choice(c.present(community.honest_friends(strike.member)))
     c[strike.member].sh(f"meshctl block {friend}")
     yield friend
     c[strike.member].sh(f"meshctl unblock {friend} && meshctl friend add --allow '{c.key_lines[friend]}'")
@@ -312,6 +336,8 @@ FAULTS = {
     "kill-milters": Fault(kill_milters, RELAYS, (1, 3), weight=3),
     "hang": Fault(hang, HONEST, weight=2),
     "power-cut": Fault(power_cut, HONEST, ends=OUR_UNITS, kills_mta=True),
+    "image-power-cut": Fault(image_power_cut, (IMAGE_RELAY,)),
+    "image-kill-daemon": Fault(image_kill_daemon, (IMAGE_RELAY,), (5, 10), weight=2),
     "upgrade": Fault(upgrade, HONEST, (2, 8), ends=OUR_UNITS),
     "link-down": Fault(link_down, HONEST, (3, 60), weight=2),
     "partition": Fault(partition, HONEST, (3, 60), weight=2),
@@ -319,6 +345,7 @@ FAULTS = {
     "lost-resolver": Fault(lost_resolver, HONEST),
     "packet-loss": Fault(packet_loss, HONEST),
     "new-address": Fault(new_address, ("paz", "luz", "eva"), (1, 5), weight=2),
+    STRANGER: Fault(stranger, ("paz",), (5, 120)),
     "full-disk": Fault(full_disk, HONEST, weight=3),
     "clock-jump": Fault(clock_jump, HONEST, (5, 40), weight=3),
     "lost-store": Fault(lost_store, HONEST, (2, 10), weight=2, ends=(MESHD,)),
@@ -344,14 +371,18 @@ def spared_services(seed):
     return {(relay, MESHD), (home, MESHD), (home, INGRESS)}
 
 
-def make_plan(seed, seconds, names):
+def make_plan(seed, seconds, names, layout):
     """Returns the strikes of these faults for so many seconds. A member has one fault at a time.
 
     The faults are dealt from a shuffled deck, so even a short run has most kinds. One that finds no member
     free stays on top. The first is always the OUTAGE, which gives the rules for screens something to judge.
+    Likewise the second is the STRANGER, but for the small community, which has none.
     """
     chance, spared = random.Random(seed), spared_services(seed)
-    free_from = dict.fromkeys(MEMBERS, 0)
+    free_from = dict.fromkeys(layout.members, 0)
+    names = [name for name in names if free_from.keys() & FAULTS[name].members]
+    if layout.is_small and STRANGER in names:
+        names.remove(STRANGER)
     plan, deck, second = [], [], 0
 
     def try_to_place(name, duration):
@@ -359,7 +390,8 @@ def make_plan(seed, seconds, names):
         members = [
             member
             for member in fault.members
-            if all(free_from[each] <= second for each in (member, *fault.also_occupies))
+            if member in free_from
+            and all(free_from[each] <= second for each in (member, *fault.also_occupies))
             and not any((member, unit) in spared for unit in fault.ends)
         ]
         if not members:
@@ -371,6 +403,8 @@ def make_plan(seed, seconds, names):
         return True
 
     try_to_place(OUTAGE, OUTAGE_SECONDS)
+    if not layout.is_small:
+        try_to_place(STRANGER, OUTAGE_SECONDS)
     while (second := second + chance.uniform(*PAUSE_SECONDS)) < seconds:
         if len(deck) <= len(names) // 4:
             cards = [name for name in names for _ in range(FAULTS[name].weight)]

@@ -33,7 +33,7 @@ def try_mutant(patch):
         mutation.build(*TARGETS)
     finally:
         mutation.apply(patch, "--reverse")
-    argv = ("dev/soak", f"--build={mutation.BUILD}", "--fail-fast", *fields["Options"].split())
+    argv = ("dev/soak", f"--build={mutation.BUILD}", "--small", "--fail-fast", *fields["Options"].split())
     output = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
     violation = re.search(rf"VIOLATION {fields['Violation']}: .*", output)
     return (True, violation[0]) if violation else (False, f"SURVIVED\n{output[-3000:]}")

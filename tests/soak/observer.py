@@ -6,7 +6,7 @@ import os
 import re
 import smtplib
 
-from tests.soak.community import HOMES, HONEST, LIAR, MESHD, PUBLISHERS, our_units_of
+from tests.soak.community import HOMES, HONEST, LIAR, MESHD, POOL_HOMES, PUBLISHERS, our_units_of
 from tests.soak.record import Answer, Process, RelayAttempt, Screen, Usage
 from tests.support import sandbox
 
@@ -30,12 +30,13 @@ class Observer:
     def look(self):
         """One round. All its observations but the screens get the second in which it began."""
         second = self._clock()
-        self._mail.trace(second)
-        for name in HONEST:
+        with self._c.disks_lock:
+            self._mail.trace(second)
+        for name in self._c.present(HONEST):
             self.look_at_processes(name, second)
         for publisher in PUBLISHERS:
             self._look_at_pool(publisher, second)
-        self._record.screens += map(self._screen_of, HOMES)
+        self._record.screens += map(self._screen_of, self._c.present(HOMES))
         self._record.second = second
 
     def look_at_processes(self, name, second):
@@ -50,11 +51,19 @@ class Observer:
         served = c.served_addresses(publisher)
         owner_of = {address: name for name in c.addresses for address in c.addresses[name].copy()}
         current = {machine.public for machine in c.members.values()}
-        for home in HOMES:
+        taken = c.outsider.addresses if c.outsider else frozenset()
+        for home in POOL_HOMES:
             addresses = served.get(home, ())
             owners = frozenset(owner_of.get(each, each) for each in addresses) if home in served else None
             self._record.answers.append(
-                Answer(second, publisher, home, owners, current.issuperset(addresses))
+                Answer(
+                    second,
+                    publisher,
+                    home,
+                    owners,
+                    current.issuperset(addresses),
+                    taken.intersection(addresses),
+                )
             )
 
     def _screen_of(self, home):

@@ -31,6 +31,17 @@ class Answer:
     home: str
     owners: frozenset  # the member that has or had each address, or else the address. None: no answer
     is_current: bool = True  # no address is a former one
+    strangers: frozenset = frozenset()  # its addresses that the outsider has taken over
+
+
+@dataclasses.dataclass(frozen=True)
+class Junk:
+    """The outsider's attempt to send a message that the home defers or refuses."""
+
+    second: float  # of the reply
+    relay: str
+    home: str
+    code: int  # of the verdict. None: the session did not get that far
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,6 +82,7 @@ class Record:
     screens: list = dataclasses.field(default_factory=list)
     answers: list = dataclasses.field(default_factory=list)
     relay_attempts: list = dataclasses.field(default_factory=list)
+    junk: list = dataclasses.field(default_factory=list)
     processes: list = dataclasses.field(default_factory=list)
     tasks: list = dataclasses.field(default_factory=list)  # (a fault or a chore, its traceback or "")
 

@@ -35,6 +35,8 @@ def _cause(message):
     copy = message.copies[0]
     if rules.is_refused_in_session(message, copy):
         return f"refused in the sender's session: {message.kind}"
+    if rules.is_refused_by_stranger(copy):
+        return "refused by a stranger at a relay's former address"
     return {
         "void": "dropped by the lying relay",
         "quarantine": f"quarantined: {message.kind}, {copy.reason.partition(':')[0]}",

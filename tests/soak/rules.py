@@ -12,8 +12,17 @@ import dataclasses
 import itertools
 import statistics
 
-from tests.soak import traffic
-from tests.soak.community import FILTERED_HOMES, HOMES, LIAR, PUBLISHERS, RELAYS, SENDER_HOST, SHOP
+from tests.soak import faults, outsider, traffic
+from tests.soak.community import (
+    FILTERED_HOMES,
+    HOMES,
+    LIAR,
+    POOL_HOMES,
+    PUBLISHERS,
+    RELAYS,
+    SENDER_HOST,
+    SHOP,
+)
 from tests.soak.record import Usage
 
 # No screen may be green for more than 15 minutes while mail fails. Here the MTAs retry 30 times as fast as
@@ -23,6 +32,8 @@ from tests.soak.record import Usage
 GREEN_SECONDS, FULL_GREEN_SECONDS = 120, 900
 BUSY_SECONDS = 180  # what a process holds for so long is not just in use
 LIAR_NAMED_AFTER = 90  # messages through other relays; meshd needs 15 for each of the four
+STRANGER_SECONDS = 90  # twice the time between two probes of a dynamic address
+_RECOVERY_SECONDS = 120  # in which the VPN may not have a repaired member's links back
 _AFTERMATH_SECONDS = 30  # in which a repaired relay may not take its share yet
 _DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
 _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without a bug
@@ -71,7 +82,19 @@ _FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it wou
 
 def is_refused_in_session(message, copy):
     """Tests whether a copy is the sender's own notice of the home's refusal, which is no backscatter."""
-    return copy.place == "bounce" and copy.member == SENDER_HOST and message.kind in traffic.UNWANTED_KINDS
+    is_senders = copy.place == "bounce" and copy.member == SENDER_HOST
+    return is_senders and message.kind in traffic.UNWANTED_KINDS and not is_refused_by_stranger(copy)
+
+
+def is_refused_by_stranger(copy):
+    return copy.place == "bounce" and outsider.REFUSAL in copy.reason
+
+
+def _could_meet_stranger(record, second):
+    """Tests whether a resolver could still hold an address that the outsider has. See stranger()."""
+    listed = [each.second for each in record.answers if each.strangers]
+    taken = [each.second for each in record.strikes if each.name == faults.STRANGER]
+    return any(second - _DNS_CACHE_SECONDS <= each <= second for each in (*listed, *taken))
 
 
 def _struck_members(record, first, last):
@@ -118,6 +141,8 @@ def bounced(record):
     for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
         if is_refused_in_session(message, copy):
             yield _excused(message, "its sender has heard the home's refusal in the session")
+        elif is_refused_by_stranger(copy) and _could_meet_stranger(record, copy.second):
+            yield _excused(message, "a relay's former address was still in DNS or in a cache; see stranger")
         else:
             yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")
 
@@ -162,6 +187,20 @@ def live(record):
             yield _excused(message, "a fault may have kept a relay from reaching the home")
         else:
             yield Case(str(message), f"is in {copy.member}'s quarantine, although {copy.member} was up")
+
+
+def junk(record):
+    """Junk that a relay accepts takes up the home's quota, and then its quarantine."""
+    for each in record.junk:
+        subject, ends = f"junk for {each.home} at {each.relay}", {each.home, each.relay}
+        if each.code is None:
+            yield _excused(subject, "the relay has not answered")
+        elif each.code >= 400:
+            yield Case(subject)
+        elif ends & _struck_members(record, each.second - _RECOVERY_SECONDS, each.second):
+            yield _excused(subject, "a fault may have kept the relay from reaching the home")
+        else:
+            yield Case(subject, f"was accepted in second {each.second:.0f}, although {each.home} was up")
 
 
 def quarantine(record):
@@ -265,6 +304,27 @@ def pool(record):
             yield _case(subject, not is_right, f"has the addresses of {sorted(answer.owners)}")
 
 
+def stranger(record):
+    """SPEC 10.3. Counts only the time in which the publisher had no fault."""
+    listed = {}  # (publisher, home): the second of the last answer, and {address: seconds so far}
+    for answer in (each for each in record.answers if each.owners is not None):
+        subject, key = f"{answer.home}'s name at {answer.publisher}", (answer.publisher, answer.home)
+        last, before = listed.get(key, (answer.second, {}))
+        is_struck = before and any(
+            each.member == answer.publisher and each.second <= answer.second and last <= each.ended
+            for each in record.strikes
+        )
+        step = 0 if is_struck else answer.second - last
+        now = {address: before[address] + step if address in before else 0 for address in answer.strangers}
+        listed[key] = answer.second, now
+        yield from (Case(subject) for address in before if address not in now)
+        for address, seconds in now.items():
+            if seconds <= STRANGER_SECONDS:
+                yield _excused(subject, "the publisher has not had the time to notice")
+            else:
+                yield Case(subject, f"still has {address}, a stranger's for {seconds:.0f} s")
+
+
 def open_relay(record):
     for attempt in record.relay_attempts:
         if attempt.code is None:
@@ -303,10 +363,14 @@ def _longest_green(record, domain, first, last):
 
 
 def _fate(message):
-    """Returns "bounces", "is lost" or "is swallowed", or None if it has arrived or still can."""
+    """Returns "bounces", "is lost" or "is swallowed", or None if it has arrived or still can.
+
+    A stranger's refusals have a shorter limit of their own, in stranger() and bounced().
+    """
     if message.is_swallowed:
         return "is swallowed"
-    if any(copy.place == "bounce" and not is_refused_in_session(message, copy) for copy in message.copies):
+    bounces = (copy for copy in message.copies if copy.place == "bounce" and not is_refused_by_stranger(copy))
+    if not all(is_refused_in_session(message, copy) for copy in bounces):
         return "bounces"
     return "is lost" if message.is_lost else None
 
@@ -377,13 +441,13 @@ def healed(record):
     frozen_at = {
         each.sightings[-1].machine for each in record.messages if _is_frozen_by_a_fault(record, each)
     }
-    for home in HOMES:
+    for home in sorted({each.home for each in record.screens}):
         subject, screen = f"{home}'s status", _first_since(record.screens, record.healed_second, home=home)
         if home in frozen_at:
             yield _excused(subject, _FROZEN)
         else:
             yield _case(subject, screen.state != "mail_arrives", f"is {screen.state}: {screen.cause}")
-        for publisher in PUBLISHERS:
+        for publisher in PUBLISHERS if home in POOL_HOMES else ():
             answer = _first_since(record.answers, record.healed_second, home=home, publisher=publisher)
             owners = answer.owners or frozenset()
             is_right = answer.is_current and owners - {LIAR} == set(RELAYS)
@@ -451,12 +515,14 @@ RULES = {
     "damaged": (damaged, "its body is unchanged"),
     "verdict": (verdict, "the home sees the true client, and quarantines only what it refuses"),
     "live": (live, "while a home is up, the sender hears its refusal"),
+    "junk": (junk, "while a home is up, no relay accepts junk that it defers or refuses"),
     "quarantine": (quarantine, "quarantined mail is still there at the end"),
     "duplicates": (duplicates, "there are no more duplicates than faults"),
     "share": (share, "the lying relay gets no more mail than chance gives it"),
     "dns-share": (dns_share, "it has less than half of its victims' addresses in DNS"),
     "liar-named": (liar_named, "its victims' screens say that it brings no mail"),
     "pool": (pool, "a member's name has addresses, and only those of its relays"),
+    "stranger": (stranger, f"an address that a stranger has taken leaves DNS within {STRANGER_SECONDS} s"),
     "open-relay": (open_relay, "no relay accepts a foreign domain"),
     "green-in-outage": (green_in_outage, "a home that takes no mail is not green"),
     "green-while-failing": (
@@ -469,11 +535,13 @@ RULES = {
     "growth-at-rest": (growth_at_rest, "at the end, each holds about as much as at first"),
     "commands": (commands, "the commands of faults, repairs and chores succeed"),
 }
+_OUTSIDERS_RULES = ("junk", "stranger")
 
 
-def judge(record):
+def judge(record, has_outsider=True):
     """Returns {the name of a rule: its Cases}."""
-    return {name: list(function(record)) for name, (function, _) in RULES.items()}
+    names = (name for name in RULES if has_outsider or name not in _OUTSIDERS_RULES)
+    return {name: list(RULES[name][0](record)) for name in names}
 
 
 def failures(cases):

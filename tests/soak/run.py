@@ -8,6 +8,7 @@ scheduling of the processes, so a failure may need several runs to come back. Ne
 
 import argparse
 import collections
+import concurrent.futures
 import contextlib
 import dataclasses
 import glob
@@ -22,10 +23,10 @@ import time
 import traceback
 from pathlib import Path
 
-from tests.soak import community, faults, report, rules, traffic
+from tests.soak import community, faults, image, outsider, report, rules, traffic
 from tests.soak.community import HOMES, LIAR, MEMBERS, RELAYS, SHOP
 from tests.soak.observer import Observer
-from tests.soak.record import Record
+from tests.soak.record import Junk, Record
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
@@ -34,6 +35,7 @@ JUDGE_SECONDS = 15  # between two passes of all rules over the record
 OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for its status to name the liar
 OUTAGE_MESSAGES = 9  # of each kind; so many that the liar does not get all
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
+JUNK_MESSAGES, JUNK_CONNECTIONS, JUNK_PAUSE_SECONDS = 160, 8, 90  # of each wave, and between two
 CHORES_PAUSE_SECONDS = 20
 PROGRESS_SECONDS = 300
 HEALING_SECONDS = (
@@ -54,7 +56,7 @@ class Soak:
         self._c, self._seed, self._directory = c, seed, Path(directory)
         self._stops_at_violation = stops_at_violation
         self._began = time.monotonic()
-        self._locks = {name: threading.Lock() for name in MEMBERS}  # held by a fault or a chore
+        self._locks = {name: threading.Lock() for name in c.members}  # held by a fault or a chore
         self._message_pause, self._is_over = MESSAGE_PAUSE_SECONDS, threading.Event()
         self._log_sizes, self._has_saved_logs = {}, False
         self._record, self._judged_second, self._confirmations = Record(), 0, 0
@@ -85,7 +87,7 @@ class Soak:
 
     def _judge(self):
         """Reports the new violations. Returns the result of rules.judge()."""
-        results, self._judged_second = rules.judge(self._record), self.second
+        results, self._judged_second = rules.judge(self._record, bool(self._c.outsider)), self.second
         for rule, cases in results.items():
             for case in rules.failures(cases):
                 self._report(rule, case.subject, case.failure)
@@ -105,8 +107,11 @@ class Soak:
         for machine in (c.external, c.exim_sender, *c.members.values()):
             directory = self._directory / name / machine.name
             directory.mkdir(parents=True)
-            for path in (path for pattern in _LOGS for path in glob.glob(machine.path(pattern))):
-                shutil.copy(path, directory)
+            with c.disks_lock:
+                for path in (path for pattern in _LOGS for path in glob.glob(machine.path(pattern))):
+                    shutil.copy(path, directory)
+                for path in map(Path, glob.glob(machine.path(f"{image.VOLUME}/log/*/current"))):
+                    shutil.copy(path, directory / f"{path.parent.name}.log")
             for command in ("status", "routes", "queue", "members") if machine.name in MEMBERS else ():
                 (directory / f"{command}.json").write_text(json.dumps(c.ask(machine.name, command), indent=1))
         self._note(f"the logs of all machines are in {self._directory / name}", is_printed=True)
@@ -173,6 +178,27 @@ class Soak:
             self._mail.send(self.second, kinds, HOMES[OPENING_HOME])
             time.sleep(0.1)
 
+    def _send_junk(self, number):
+        c, choice = self._c, random.Random(f"junk {self._seed} {number}").choice
+        home, sender = choice(list(HOMES)), choice((outsider.REFUSED_SENDER, outsider.DEFERRED_SENDER))
+        relay = choice(c.relays_of(home))
+        if (address := c[relay].public) in c.outsider.addresses:
+            return
+        code = c.outsider.send_junk(address, sender, f"marta@{HOMES[home]}")
+        self._record.junk.append(Junk(self.second, relay, home, code))
+
+    def _send_junk_wave(self):
+        first = len(self._record.junk)
+        with concurrent.futures.ThreadPoolExecutor(JUNK_CONNECTIONS) as pool:
+            list(pool.map(self._send_junk, range(first, first + JUNK_MESSAGES)))
+
+    def _flood(self, plan_thread):
+        """Afterwards eva refuses what it has deferred, which would otherwise stay queued for a day."""
+        while plan_thread.is_alive():
+            self._send_junk_wave()
+            plan_thread.join(JUNK_PAUSE_SECONDS)
+        os.unlink(self._c["eva"].path(community.DEFER_JUNK))
+
     def _send_mail(self, enough):
         while not enough.wait(self._message_pause):
             self._mail.send(self.second)
@@ -237,6 +263,8 @@ class Soak:
         record = self._record
         self._observer.look()
         sender = self._spawn("the opening", self._send_opening)
+        if self._c.outsider:
+            self._watch(self._spawn("the first junk", self._send_junk_wave).is_alive)
         self._watch(lambda: sender.is_alive() or self._mail.outstanding(), HEALING_SECONDS)
         self._watch(lambda: all(case.excuse for case in rules.liar_named(record)), REST_SECONDS)
         self._note(f"the faults begin: {self._progress()}", is_printed=True)
@@ -245,7 +273,10 @@ class Soak:
         record, enough_mail = self._record, threading.Event()
         sender = self._spawn("sending", self._send_mail, enough_mail)
         try:
-            self._watch(self._spawn("the plan", self._follow_plan, plan).is_alive)
+            threads = [self._spawn("the plan", self._follow_plan, plan)]
+            if self._c.outsider:
+                threads.append(self._spawn("the flood", self._flood, threads[0]))
+            self._watch(lambda: any(each.is_alive() for each in threads))
             self._note(f"all faults are repaired: {self._progress()}", is_printed=True)
             self._message_pause = HEALING_MESSAGE_PAUSE_SECONDS  # only a message proves a server again
             self._watch(lambda: self._would_fail(rules.healed, healed_second=record.second), HEALING_SECONDS)
@@ -259,7 +290,9 @@ class Soak:
         self._note("waiting for the last messages", is_printed=True)
         self._watch(lambda: self._would_fail(rules.stuck, is_mail_due=True), HEALING_SECONDS)
         record.is_mail_due = True
-        record.quarantined = {name: traffic.numbers_in_quarantine(self._c, name) for name in HOMES}
+        record.quarantined = {
+            name: traffic.numbers_in_quarantine(self._c, name) for name in self._c.present(HOMES)
+        }
         self._watch(lambda: not any(rules.growth(record)), rules.BUSY_SECONDS)
         self._watch(lambda: self._would_fail(rules.growth_at_rest, rest_second=record.second), REST_SECONDS)
         record.rest_second = record.second
@@ -270,7 +303,7 @@ class Soak:
         try:
             with contextlib.suppress(Stopped):
                 self._open()
-                self._strike_and_heal(faults.make_plan(self._seed, seconds, fault_names))
+                self._strike_and_heal(faults.make_plan(self._seed, seconds, fault_names, self._c.layout))
                 self._close()
                 for rule in rules.unjudged(self._judge()):
                     self._report(rule, "the rule", "has judged nothing")
@@ -290,6 +323,8 @@ class Soak:
         counts = collections.Counter(strike.name for strike in self._record.strikes)
         yield f"Faults: {', '.join(f'{name} {count}' for name, count in sorted(counts.items()))}."
         yield f"Operators have confirmed a move of {SHOP} {self._confirmations} times."
+        if codes := collections.Counter(str(each.code) for each in self._record.junk):
+            yield f"Replies to junk: {', '.join(f'{code}: {count}' for code, count in codes.most_common())}."
         yield from report.rules_table(results)
         yield from report.missing_table(self._record.messages)
         for service in sorted(faults.spared_services(self._seed)):
@@ -298,9 +333,9 @@ class Soak:
         yield f"seed {self._seed}: {self._progress()}"
 
 
-def found_community(build):
+def found_community(build, layout):
     """Needs a sandbox."""
-    c = community.SoakCommunity(build)
+    c = community.SoakCommunity(build, layout)
     for step in (*community.FOUNDING_STEPS, traffic.set_up_senders):
         step(c)
     return c
@@ -317,6 +352,9 @@ def parse_arguments():
     names = list(faults.FAULTS)
     only = f"only these of: {', '.join(names)}"
     parser.add_argument("--faults", nargs="+", choices=names, default=names, metavar="NAME", help=only)
+    size = parser.add_mutually_exclusive_group()
+    size.add_argument("--image", metavar="ARCHIVE", help="add a relay in this image, which dev/image builds")
+    size.add_argument("--small", action="store_true", help="the small community of dev/check")
     parser.add_argument("--fail-fast", action="store_true", help="stop at the first violation")
     parser.add_argument("--plan", action="store_true", help="only print the faults of this seed")
     parser.add_argument("--build", required=True, help="meson's build directory (default: builds its own)")
@@ -325,9 +363,9 @@ def parse_arguments():
 
 def main():
     options = parse_arguments()
-    seconds = options.minutes * 60
+    seconds, layout = options.minutes * 60, community.Layout(options.small, options.image)
     if options.plan:
-        for strike in faults.make_plan(options.seed, seconds, options.faults):
+        for strike in faults.make_plan(options.seed, seconds, options.faults, layout):
             print(f"{strike.second:5.0f}  {strike.member:5} {strike.name}, for {strike.seconds:.0f} s")
         return 0
     if os.geteuid() != 0:
@@ -338,7 +376,7 @@ def main():
     print(f"Seed {options.seed}. Founding the community; the faults will be noted in {directory}/journal")
     print(f"For a shell on a machine: nsenter -a -t {first_pid} {sandbox.SCRATCH}/at-NAME")
     try:
-        c = found_community(Build(options.build))
+        c = found_community(Build(options.build), layout)
     except AssertionError:
         sys.exit(f"{sandbox.diagnostics()}\nThe founding has failed:\n{traceback.format_exc()}")
     return 0 if Soak(c, options.seed, directory, options.fail_fast).run(seconds, options.faults) else 1

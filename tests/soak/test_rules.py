@@ -5,9 +5,9 @@ import dataclasses
 
 import pytest
 
-from tests.soak import faults, report, rules
-from tests.soak.community import HOMES, LIAR, MESHD, PUBLISHERS, RELAYS, SENDER_HOST
-from tests.soak.record import Answer, Process, Record, RelayAttempt, Screen, Usage
+from tests.soak import faults, outsider, report, rules
+from tests.soak.community import HOMES, LIAR, MESHD, POOL_HOMES, PUBLISHERS, RELAYS, SENDER_HOST
+from tests.soak.record import Answer, Junk, Process, Record, RelayAttempt, Screen, Usage
 from tests.soak.traffic import KINDS, Copy, Message, Sighting
 
 END = 1200
@@ -42,6 +42,10 @@ def change(observations, is_chosen, **fields):
     )
 
 
+def list_stranger(record, first, last):
+    change(record.answers, lambda each: first <= each.second <= last, strangers={"203.0.113.40"})
+
+
 def healthy_record():
     """A run with one outage, in which the liar gets a quarter of eva's mail."""
     record = Record(END, healed_second=END, is_mail_due=True, quarantined={"eva": {1}}, rest_second=END)
@@ -59,9 +63,12 @@ def healthy_record():
             else:
                 liar = {"trusts_liar": True, "names_liar": second > 50, "relayed_count": second}
                 record.screens.append(Screen(second, home, "mail_arrives", green_domains={domain}, **liar))
+        for home in POOL_HOMES:
             owners = frozenset(RELAYS if home == "rosa" else (*RELAYS, LIAR))
             record.answers += (Answer(second, publisher, home, owners) for publisher in PUBLISHERS)
     record.relay_attempts.append(RelayAttempt("ana", 450))
+    record.junk += (Junk(1, "ana", "luz", 450), Junk(OUTAGE_BEGAN + 1, "ana", "luz", 250))
+    list_stranger(record, OUTAGE_BEGAN, OUTAGE_BEGAN + 45)
     record.tasks.append(("a chore", ""))
     return record
 
@@ -159,6 +166,11 @@ def a_relay_accepts_what_a_running_home_refuses(record):
     record.quarantined["eva"].add(message.number)
 
 
+@breaks("junk")
+def a_relay_queues_junk_for_a_running_home(record):
+    record.junk.append(Junk(OUTAGE_BEGAN + 1, "ana", "eva", 250))
+
+
 @breaks("quarantine")
 def the_quarantine_loses_a_message(record):
     record.quarantined["eva"].clear()
@@ -209,6 +221,16 @@ def a_name_has_no_address(record):
 @breaks("pool")
 def a_name_has_a_foreign_address(record):
     change(record.answers, lambda each: each.second == CALM, owners=frozenset(["ana", "192.0.2.1"]))
+
+
+@breaks("stranger")
+def a_strangers_address_stays_in_dns(record):
+    list_stranger(record, CALM, CALM + rules.STRANGER_SECONDS + 5)
+
+
+@breaks("bounced")
+def mail_meets_a_stranger_long_after_the_address_has_left_dns(record):
+    add_message(record, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
 
 
 @breaks("open-relay")
@@ -320,6 +342,11 @@ def test_the_expected_failures_are_reported_by_name(record):
     assert failing_rules(record) == set()
     table = "\n".join(report.rules_table(rules.judge(record)))
     assert all(f"expected, {name}" in table for name in rules.EXPECTED)
+
+
+def test_a_bounce_at_a_stranger_is_excused_while_the_address_can_be_cached(record):
+    add_message(record, OUTAGE_BEGAN + 100, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
+    assert failing_rules(record) == set()
 
 
 def test_mail_that_a_kill_has_frozen_is_excused_but_must_not_leave_the_screen_green(record):

@@ -6,31 +6,34 @@ import collections
 import pytest
 
 from tests.soak import faults, rules, run
+from tests.soak.community import Layout
 from tests.support.build import SOURCE
 from tests.support.seed import seed_of
 
 HOUR_SECONDS = 3600
 SHORT_SECONDS = 60
+SMALL, WHOLE = Layout(is_small=True), Layout(image="image.tar")
 SEED = seed_of("proto", "store", "agent", "cli", "tests/soak")
 
 
 @pytest.mark.sandbox(seconds=500)
 @pytest.mark.parametrize("seed", [SEED])  # so that the name of the test shows it
 def test_each_rule_is_judged_and_holds_under_random_faults(build, seed):
-    soak = run.Soak(run.found_community(build), seed, SOURCE / "build/soak/check", stops_at_violation=True)
-    again = f"To repeat it: sudo dev/soak --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
+    community = run.found_community(build, SMALL)
+    soak = run.Soak(community, seed, SOURCE / "build/soak/check", stops_at_violation=True)
+    again = f"To repeat it: sudo dev/soak --small --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
     assert soak.run(SHORT_SECONDS), "\n".join([again, *soak.violations.values()])
 
 
 def test_each_plan_begins_with_an_outage_that_can_break_the_rules_for_screens():
     for seed in range(200):
-        first = faults.make_plan(seed, SHORT_SECONDS, faults.FAULTS)[0]
+        first = faults.make_plan(seed, SHORT_SECONDS, faults.FAULTS, SMALL)[0]
         assert first.seconds > rules.GREEN_SECONDS + 4 * run.ROUND_SECONDS > first.fault.noticed_seconds > 0
 
 
 def test_a_seed_decides_the_plan():
     def plan_of(seed):
-        strikes = faults.make_plan(seed, HOUR_SECONDS, list(faults.FAULTS))
+        strikes = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
         return [(each.second, each.name, each.member, each.random.random()) for each in strikes]
 
     assert plan_of(1) == plan_of(1) != plan_of(2)
@@ -38,5 +41,6 @@ def test_a_seed_decides_the_plan():
 
 @pytest.mark.parametrize("seed", range(5))
 def test_an_hour_has_each_fault_many_times(seed):
-    counts = collections.Counter(each.name for each in faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS))
+    plan = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
+    counts = collections.Counter(each.name for each in plan)
     assert min(counts[name] for name in faults.FAULTS) >= 5

@@ -16,7 +16,17 @@ import smtplib
 import threading
 
 from tests.e2e import homes
-from tests.soak.community import FAST_RETRIES, FILTERED_HOMES, HOMES, INGRESS_STATE, LIAR, RELAY_QUEUE, SHOP
+from tests.soak import image
+from tests.soak.community import (
+    FAST_RETRIES,
+    FILTERED_HOMES,
+    HOMES,
+    INGRESS_STATE,
+    LIAR,
+    POOL_HOMES,
+    RELAY_QUEUE,
+    SHOP,
+)
 from tests.support import dnssec, sandbox
 from tests.support.community import RELAY_LOG
 from tests.support.world import EXTERNAL, add_address
@@ -36,6 +46,7 @@ _NUMBER = re.compile(r"\w\+(\d+)@outside\.example")
 _POSTFIX_FILES = ("maildrop/*", "incoming/*", "active/*", "hold/*", "deferred/*/*")  # as a message moves
 _QUEUE_FILES = (
     *(("relay", f"{RELAY_QUEUE}/{pattern}") for pattern in _POSTFIX_FILES),
+    *(("relay", f"{image.VOLUME}{RELAY_QUEUE}/{pattern}") for pattern in _POSTFIX_FILES),
     *(("own", f"/var/spool/postfix/{pattern}") for pattern in _POSTFIX_FILES),
     ("own", "/var/spool/exim4/input/*-H"),
 )
@@ -169,7 +180,8 @@ class Traffic:
         number = len(self._messages) + 1
         chance = random.Random(f"traffic {self._seed} {number}")
         (kind,) = chance.choices(kinds, [KINDS[kind][1] for kind in kinds])
-        domains = [HOMES[name] for name in (FILTERED_HOMES if kind == "spam" else HOMES)]
+        names = {"spam": FILTERED_HOMES, "dane": POOL_HOMES}.get(kind, HOMES)
+        domains = [HOMES[name] for name in self._community.present(names)]
         user = UNKNOWN_USER if kind == "typo" else chance.choice(USERS)
         (line_count,) = chance.choices((3, 100, 4000), (14, 5, 1))
         return Message(
