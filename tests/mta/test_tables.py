@@ -125,6 +125,13 @@ class TestTables:
             accepted.append(" ".join(sorted(domains)).replace(".test", ""))
         assert [domains for domains, _ in itertools.groupby(accepted)] == ["", "a b", "b", "b c", "b", "a b"]
 
+    def test_syncs_the_routes_before_they_replace_the_stored_ones(self, mta):
+        write(f"{SCRATCH}/synced", "", mode=0o666)
+        write("/usr/local/bin/sync", f'#!/bin/sh\nstat -c %i "$@" >>{SCRATCH}/synced\n', mode=0o755)
+        mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
+        os.remove("/usr/local/bin/sync")
+        assert str(os.stat(f"{VAR}/tables/routes").st_ino) in read(f"{SCRATCH}/synced").split()
+
     def test_leaves_a_table_alone_that_does_not_change(self, mta):
         def times():
             return {path.stem: path.stat().st_mtime_ns for path in Path(f"{VAR}/tables").glob("*.lmdb")}
