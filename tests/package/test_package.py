@@ -40,7 +40,7 @@ def debian(pytestconfig):
         sandbox.on_failure(lambda: system.sh("meshctl status; journalctl -n 60 -u 'meshd*'", check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
         system.configure_postfix("ana.example")
-        system.sh("systemctl start postfix")
+        system.sh("postconf -e 'mydestination = ana.example, localhost'; systemctl restart postfix")
         system.original_settings = postfix_settings(system)
         shutil.copy(deb, system.path("/home/meshd.deb"))
         yield system
@@ -96,6 +96,7 @@ def test_the_relay_gets_port_25_once_the_operator_has_moved_postfix(debian):
     output = debian.sh("meshctl setup relay --yes", check=False)
     assert postfix_settings(debian) == debian.original_settings
     debian.run_postfix_change(output)
+    wait_until("its old processes have left the port", lambda: "0.0.0.0:25 " not in debian.sh("ss -lnt"))
     settings = postfix_settings(debian)
     debian.sh("meshctl setup relay --yes")
     debian.sh("meshctl setup relay --dry-run")
