@@ -236,17 +236,8 @@ void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
 {
 	core->ctx.now = now;
 	tasks_trigger(&core->ctx, ON_SERVER_HINT);
-	if (has_begun) {
-		task_refresh(&core->ctx, JOB_QUEUE, NO_SUBJECT);
-		home_monitor_recheck(&core->home_monitor, &core->ctx, core->ctx.key);
-	}
-	for (unsigned i = 0; i < core->peers.count && has_begun; i++) {
-		struct peer *peer = core->peers.list[i];
-		const struct member *friend = peer->is_up ? members_find(&core->members, peer->key) : NULL;
-
-		if (friend != NULL && member_serves(friend, core->members.self))
-			peer_send(peer, &core->ctx, &(struct message){.type = MESSAGE_REFRESH});
-	}
+	if (has_begun)
+		core_request_retry(core);
 	core_run_all(core);
 }
 

@@ -88,3 +88,6 @@ struct zone_view core_zone_view(const struct core *core);
 
 /* Returns pointers to the modules that the health checks read. */
 struct health_inputs core_health_inputs(const struct core *core);
+
+/* Asks our relays, our own among them, to retry the mail that they have queued for us (SPEC 6.4). */
+void core_request_retry(struct core *core);

@@ -25,10 +25,29 @@ static bool prepare_ingress(struct core *core, struct bytes subject, struct job_
 	return core->ctx.settings->domain_count > 0;
 }
 
+void core_request_retry(struct core *core)
+{
+	task_refresh(&core->ctx, JOB_QUEUE, NO_SUBJECT);
+	home_monitor_recheck(&core->home_monitor, &core->ctx, core->ctx.key);
+	for (unsigned i = 0; i < core->peers.count; i++) {
+		struct peer *peer = core->peers.list[i];
+		const struct member *friend = peer->is_up ? members_find(&core->members, peer->key) : NULL;
+
+		if (friend != NULL && member_serves(friend, core->members.self))
+			peer_send(peer, &core->ctx, &(struct message){.type = MESSAGE_REFRESH});
+	}
+}
+
 static bool finish_ingress(struct core *core, const struct observation *seen, const struct job_result *result)
 {
+	bool was_rejecting = ingress_monitor_server_rejects(&core->ingress);
+	bool is_well = ingress_monitor_on_result(&core->ingress, &core->ctx, result);
+
 	(void)seen;
-	return ingress_monitor_on_result(&core->ingress, &core->ctx, result);
+	/* The relays' probes name no recipient, so they cannot see this recovery. */
+	if (was_rejecting && !ingress_monitor_server_rejects(&core->ingress))
+		core_request_retry(core);
+	return is_well;
 }
 
 static bool prepare_roster(struct core *core, struct bytes subject, struct job_request *request)

@@ -95,6 +95,14 @@ bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
 	       server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN;
 }
 
+bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor)
+{
+	const struct ingress_status *status = &monitor->status;
+
+	return status->server == SERVER_STATE_DEFERS || status->server == SERVER_STATE_NO_POSTMASTER ||
+	       status->lacking.domain.text[0] != '\0';
+}
+
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE])
 {
 	uint64_t messages = 0;

@@ -47,6 +47,9 @@ bool ingress_monitor_on_result(
 /* Returns true if the ingress greets relays with 220, so that a canary can arrive. */
 bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor);
 
+/* Returns true if, by the latest report, our server defers or refuses postmaster at one of our domains. */
+bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor);
+
 /* Returns how many messages `relay` has brought in the last RELAY_COUNT_DAYS. */
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE]);
 

@@ -431,6 +431,18 @@ static void run_relay_roster(const struct job_call *call)
 	mta->roster_count = roster->count;
 }
 
+/* Returns the first claimed domain for which the node's server has no mailboxes; its name is "" if none. */
+static struct lacking_domain survey_domains(const struct world *world, const struct node *node)
+{
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		const struct domain *domain = &world->domains[i];
+
+		if (domain->is_claimed[node->index] && !domain->has_mailbox[node->index])
+			return (struct lacking_domain){.domain = domain_name_of(text_bytes(domain->name))};
+	}
+	return (struct lacking_domain){.reason = NO_REASON};
+}
+
 static void run_ingress_status(const struct job_call *call)
 {
 	bool is_server_down = node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
@@ -442,6 +454,7 @@ static void run_ingress_status(const struct job_call *call)
 	                .probed_ms = node_wall_ms(call->node, call->world->now_ms),
 	                .is_listening = true,
 	                .server = is_server_down ? SERVER_STATE_DOWN : SERVER_STATE_OK,
+	                .lacking = survey_domains(call->world, call->node),
 	                .canaries = array_copy(mta->canaries, COUNT_OF(mta->canaries), sizeof *mta->canaries),
 	                .canary_count = COUNT_OF(mta->canaries),
 	                .accepts_ipv6 = true},

@@ -139,6 +139,30 @@ static void only_a_server_that_has_begun_makes_the_relays_probe_it(void **state)
 	assert_int_equal(jobs[EVA][JOB_HOME_PROBE], 1);
 }
 
+/* SPEC 6.4 */
+static void the_relays_retry_once_the_server_accepts_postmaster_again(void **state)
+{
+	struct ingress_status *report = &cluster.nodes[LUZ].ingress.report;
+	struct ingress_status healthy = *report, faults[] = {healthy, healthy, healthy};
+
+	(void)state;
+	faults[0].server = SERVER_STATE_DEFERS;
+	faults[1].server = SERVER_STATE_NO_POSTMASTER;
+	faults[2].lacking.domain = (struct domain_name){"luz.test"};
+	cluster_wait(120); /* the flushes of the start are over */
+	cluster.nodes[EVA].queued.count = 3;
+	cluster.tamper = count_job;
+	for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+		jobs[EVA][JOB_FLUSH] = 0;
+		*report = faults[i];
+		cluster_wait(300);
+		assert_int_equal(jobs[EVA][JOB_FLUSH], 0);
+		*report = healthy;
+		cluster_wait(300);
+		assert_int_equal(jobs[EVA][JOB_FLUSH], 1);
+	}
+}
+
 static struct timestamp a_moment_later(void)
 {
 	assert_int_equal(core_view_node(cluster.nodes[EVA].core).now.mono_ms, cluster.now.mono_ms);
@@ -198,4 +222,5 @@ UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
         CLUSTER_TEST(a_relay_shows_the_route_and_the_claim),
         CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home),
         CLUSTER_TEST(only_a_server_that_has_begun_makes_the_relays_probe_it),
+        CLUSTER_TEST(the_relays_retry_once_the_server_accepts_postmaster_again),
         CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(a_silent_members_beacon_is_no_longer_shown))
