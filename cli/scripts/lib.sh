@@ -180,12 +180,22 @@ plan_change() {
 journal() (
 	[ -d "$journal_dir" ] || mkdir -p "$journal_dir"
 	IFS=$tab
-	printf '%s\n' "$*" >>"$journal_dir/$part"
+	printf '%s\n' "$*" >>"$journal_dir/$part" && sync "$journal_dir/$part"
 )
 
 # has_line FILE LINE: succeeds if FILE exists and has exactly this line.
 has_line() {
 	grep -qsFx -e "$2" "$1"
+}
+
+# replace_file NEW FILE: renames NEW, so that a power cut can neither empty FILE nor bring the old one back.
+replace_file() {
+	sync "$1" && mv -T "$1" "$2" && sync "$(dirname "$2")"
+}
+
+# sync_tree DIRECTORY: writes it to the disk, with all that it holds.
+sync_tree() {
+	find "$1" -exec sync {} +
 }
 
 # write_file FILE TEXT: creates or replaces FILE at once, with exactly TEXT. A server that reads it meanwhile,
@@ -201,7 +211,7 @@ try_write_file() (
 	trap 'rm -f "$new"' EXIT
 	chmod 644 "$new" || exit
 	[ ! -e "$1" ] || cp --attributes-only --preserve=mode,ownership "$1" "$new" || exit
-	printf '%s' "$2" >"$new" && sync "$new" && mv "$new" "$1"
+	printf '%s' "$2" >"$new" && replace_file "$new" "$1"
 )
 
 # write_lines FILE TEXT: is write_file with a final line feed.
@@ -363,7 +373,7 @@ ensure_tls_key() {
 	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
 	journal file "$1"
 	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
-	mv "$1.new" "$1"
+	replace_file "$1.new" "$1"
 }
 
 # self_signed OPTION...: runs `openssl req` for a certificate that outlives any server. DANE checks only the
@@ -381,7 +391,7 @@ create_mx_key() (
 	self_signed -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout - >"$1.new" 2>/dev/null ||
 		die "openssl cannot create a key."
 	chgrp meshd "$1.new"
-	mv "$1.new" "$1"
+	replace_file "$1.new" "$1"
 )
 
 # ensure_mx_key: creates the key that this server shows at port 25 for names in the pool (SPEC 8.7). It
@@ -415,7 +425,7 @@ replace_certificates() (
 	cp -p "$1" "$1.new"
 	{ openssl pkey -in "$1" && cat; } >"$1.new" || exit
 	touch -r "$1" "$1.new"
-	mv "$1.new" "$1"
+	replace_file "$1.new" "$1"
 )
 
 # self_sign FILE: gives the key in FILE a self-signed certificate again.

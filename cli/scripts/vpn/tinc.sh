@@ -59,7 +59,8 @@ create() {
 	write_firewall "$new"
 	printf 'Subnet = %s/128\n' "$vpn_address" >"$new/hosts/$own"
 	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
-	mv -T "$new" "$tinc"
+	sync_tree "$new"
+	replace_file "$new" "$tinc"
 	info "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP."
 }
 
@@ -84,12 +85,18 @@ address_lines() {
 	done
 }
 
+# update_connect_to NAME: lets tinc.conf name this host only if its file has an address.
+update_connect_to() {
+	sed "/^ConnectTo = $1\$/d" "$tinc/tinc.conf" >"$tinc/.new"
+	! grep -qs ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/.new"
+	replace_file "$tinc/.new" "$tinc/tinc.conf"
+}
+
 # write_host NAME TEXT: replaces a host file. tinc then drops that link, and dials if it has an address.
 write_host() {
 	printf '%s\n' "$2" >"$peers/.new"
-	mv "$peers/.new" "$peers/$1"
-	sed -i "/^ConnectTo = $1\$/d" "$tinc/tinc.conf"
-	! grep -q ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/tinc.conf"
+	replace_file "$peers/.new" "$peers/$1"
+	update_connect_to "$1"
 	reload_tinc
 }
 
@@ -106,7 +113,7 @@ add_peer() {
 
 remove_peer() {
 	rm "$peers/$(host_name "$1")"
-	sed -i "/^ConnectTo = $(host_name "$1")\$/d" "$tinc/tinc.conf"
+	update_connect_to "$(host_name "$1")"
 	reload_tinc
 }
 

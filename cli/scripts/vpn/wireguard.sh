@@ -28,8 +28,9 @@ install_programs() {
 
 write_conf() (
 	umask 077
+	sync_tree "$vpn_directory"
 	find "$peers" -type f -exec cat {} + | cat "$vpn_directory/interface" - >"$conf.new"
-	mv "$conf.new" "$conf"
+	replace_file "$conf.new" "$conf"
 )
 
 # Port 655 is tinc's, so that one firewall rule serves both, and the operator's own WireGuard keeps 51820.
@@ -55,7 +56,7 @@ create() (
 	wg pubkey >"$etc/wireguard.pub.new" <<-END
 		$secret
 	END
-	mv "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
+	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
 	info "WireGuard makes a VPN. Its port 655 has to be open, for UDP."
 )
 
