@@ -72,7 +72,8 @@ const struct message_template warning_templates[] = {
         {
                 .code = "relay_mta_down",
                 .headline = N_("YOUR RELAY DOESN'T ANSWER"),
-                .text = N_("Your relay doesn't answer at port 25. Meanwhile mail goes through other relays."),
+                .text = N_("Your relay doesn't answer at port 25. Senders try another relay, or try again "
+                           "later."),
                 .quote = N_("The error was:"),
                 .remedy = own_relay_remedy,
         },
@@ -80,8 +81,8 @@ const struct message_template warning_templates[] = {
                 .code = "relay_mta_down",
                 .detail = "defers",
                 .headline = N_("YOUR RELAY DEFERS ALL MAIL"),
-                .text = N_("Your relay answers, but accepts no mail at present. Meanwhile mail goes through "
-                           "other relays."),
+                .text = N_("Your relay answers, but accepts no mail at present. Senders try another relay, "
+                           "or try again later."),
                 .quote = N_("Its reply was:"),
         },
         {
