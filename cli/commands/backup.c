@@ -59,6 +59,13 @@ static bool run_quietly(const char *const *argv)
 	return has_succeeded;
 }
 
+/* Runs tar, and syncs the file system of `written`, so that a power cut leaves no empty files. */
+static bool run_tar(const char *const *argv, const char *written)
+{
+	return run_program(argv, NULL) &&
+	       run_program((const char *[]){"sync", "--file-system", "--", written, NULL}, NULL);
+}
+
 /* --- backup --- */
 
 static void print_instructions(const char *archive, bool has_vpn)
@@ -107,7 +114,7 @@ enum exit_status command_backup(struct cli *cli)
 	}
 	if (create_archive(archive) != EXIT_OK)
 		return EXIT_USAGE;
-	if (!run_program(tar, NULL)) {
+	if (!run_tar(tar, archive)) {
 		unlink(archive);
 		return fail("", _("%s could not be written"), archive);
 	}
@@ -171,7 +178,7 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 			print(_("/%s exists already, and stays as it is.\n"), name.text);
 			continue;
 		}
-		if (!run_program(tar, NULL))
+		if (!run_tar(tar, path_join(cli->paths.prefix, name.text).text))
 			return fail("", _("%s could not be written"), name.text);
 		is_restored[i] = true;
 	}
