@@ -327,14 +327,17 @@ class TestRelay:
         home.wait_for_message()
 
     def test_holds_and_releases_mail_for_the_operator(self, relay, home):
-        home.close()
+        home.replies = {"RCPT": "451 4.3.0 Try later"}
         home.route_through_queue()
         send(home.user)
         relay.wait_for_deferral(home.domain)
         relay.driver("hold", home.domain, as_root=True)
         assert relay.queue(home.domain).cause == "held"
+        home.replies = {}
+        relay.driver("flush", home.domain)
+        assert relay.queue(home.domain).cause == "held"
         relay.driver("release", home.domain, as_root=True)
-        assert relay.queue(home.domain).cause == "connection"
+        home.wait_for_message()
 
     def test_counts_every_spelling_that_it_has_accepted(self, relay, home):
         home.close()

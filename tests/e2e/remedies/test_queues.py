@@ -69,6 +69,7 @@ def test_the_operator_of_a_relay_has_put_messages_on_hold(community, operator):
         community.type("ana", f"meshctl queue hold {LUZ}")
         wait_until("ana's relay holds the message", lambda: '"hold"' in community.queue("ana"), SECONDS)
     operator.repair("luz")
+    wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"))
 
 
 @pytest.mark.remedy("doctor:disk_full")
