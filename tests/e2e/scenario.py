@@ -269,7 +269,14 @@ def rosa_blocks_eva(community):
     numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
     community.befriend("eva", "ana")
     community.type("rosa", "meshctl queue release eva")
-    community.mail.wait(numbers)
+
+    def have_arrived():
+        """rosa's name server now gives no relay for eva. Senders retry until their resolver asks ana's."""
+        community.registrar.sh("systemctl restart unbound")  # as if the TTL had passed
+        community.mail.wait(numbers, seconds=7)
+        return True
+
+    wait_until("the messages arrive through ana", have_arrived, SECONDS)
     wait_until(
         "ana replaces rosa in DNS", lambda: set(community.published_relays("eva")) - {"paz"} == {"ana"}
     )
