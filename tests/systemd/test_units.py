@@ -182,6 +182,8 @@ def test_the_relay_logs_nothing_to_the_mail_facility(ana):
     entries = [json.loads(line) for line in ana.sh(f"journalctl -o json {MAIL_FACILITY}").splitlines()]
     assert any(RECIPIENT in entry["MESSAGE"] for entry in entries)
     origins = {(each.get("SYSLOG_IDENTIFIER", ""), each.get("_SYSTEMD_UNIT", "")) for each in entries}
+    # meshd also lists the queue of the operator's Postfix. The relay's tool is meshd-relay/postqueue.
+    origins.discard(("postfix/postqueue", f"{MESHD}.service"))
     assert not [origin for origin in origins if any(name.startswith("meshd") for name in origin)]
 
 
