@@ -314,10 +314,10 @@ def paz_restores_her_backup(community):
     community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 
     def doctor_finds_nothing():
-        """It rightly reports that rosa's servers are gone."""
+        """It rightly reports that rosa's servers are gone. Findings with other remedies end unaided."""
         if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
             remedy = findings[0].remedy.splitlines()[0]
-            if remedy.startswith(("chmod", "chown", "systemctl", "meshctl setup")):  # the rest ends by itself
+            if remedy.startswith(("chmod", "chown", "meshctl service", "meshctl setup")):
                 community.type("paz", remedy)
             raise AssertionError(findings)
         return True

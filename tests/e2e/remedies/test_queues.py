@@ -8,7 +8,7 @@ from tests.e2e.scenario import LUZ
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
-pytestmark = pytest.mark.sandbox(seconds=830)
+pytestmark = pytest.mark.sandbox(seconds=300)
 
 END_OF_DATA = "smtpd_end_of_data_restrictions"
 QUOTA = 3  # messages
