@@ -244,8 +244,12 @@ static enum excuse excuse_green(
 		return EXCUSE_NONE;
 	if (domain->old_home != NULL && world->now_ms < domain->moved_ms + MOVE_MS)
 		return EXCUSE_DOMAIN_MOVED;
-	return node == domain->home || are_connected(world, node, domain->home) ? EXCUSE_NONE
-	                                                                        : EXCUSE_QUEUE_UNSEEN;
+	if (node == domain->home)
+		return EXCUSE_NONE;
+	/* A link takes as long to return after a block as after a fault. */
+	if (max_ms(node->unblocked_ms, domain->home->unblocked_ms) > world->now_ms - RECOVERY_MS)
+		return EXCUSE_QUEUE_UNSEEN;
+	return are_connected(world, node, domain->home) ? EXCUSE_NONE : EXCUSE_QUEUE_UNSEEN;
 }
 
 static void check_spell(struct world *world, const struct domain *domain, enum trouble trouble,
