@@ -195,8 +195,7 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 	        (input = peers_next(&core->peers, &core->ctx, peer, &message)) != PEER_INPUT_NONE) {
 		if (input == PEER_INPUT_UP) {
 			gossip_on_peer_up(&core->gossip, &core->ctx, &core->members, peer);
-			home_monitor_recheck(&core->home_monitor, &core->ctx, peer->key);
-			canary_monitor_refresh(&core->canaries, &core->ctx, peer->key);
+			core_refresh_member(core, peer->key); /* we may have missed its REFRESH */
 		}
 		has_changed |= input == PEER_INPUT_UP || dispatch_message(core, peer, &message);
 	}

@@ -63,6 +63,16 @@ struct zone_view core_zone_view(const struct core *core)
 	        .dnssec = &core->dnssec};
 }
 
+void core_refresh_member(struct core *core, const uint8_t key[KEY_SIZE])
+{
+	const struct member *member = members_find(&core->members, key);
+
+	if (member != NULL)
+		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
+	home_monitor_recheck(&core->home_monitor, &core->ctx, key);
+	canary_monitor_refresh(&core->canaries, &core->ctx, key);
+}
+
 /*
  * Carries out the peers' REFRESH requests to recheck their MX and home (SPEC 6.4). Each costs DNS queries and
  * a probe, so a request within REFRESH_INTERVAL_MS of the peer's previous one is delayed.
@@ -71,15 +81,12 @@ static void run_refresh_requests(struct core *core)
 {
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		struct peer *peer = core->peers.list[i];
-		struct member *member = peer->wants_refresh ? members_find(&core->members, peer->key) : NULL;
 
-		if (member == NULL || peer->refresh_allowed_ms > core->ctx.now.mono_ms)
+		if (!peer->wants_refresh || peer->refresh_allowed_ms > core->ctx.now.mono_ms)
 			continue;
 		peer->wants_refresh = false;
 		peer->refresh_allowed_ms = core->ctx.now.mono_ms + REFRESH_INTERVAL_MS;
-		canary_monitor_refresh(&core->canaries, &core->ctx, member->key);
-		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
-		home_monitor_recheck(&core->home_monitor, &core->ctx, member->key);
+		core_refresh_member(core, peer->key);
 		core->is_dirty = true;
 	}
 }

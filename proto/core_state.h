@@ -80,6 +80,9 @@ void core_run_due(struct core *core);
 /* Marks the core dirty and runs all modules. Call it after each input that changed a module's state. */
 void core_run_all(struct core *core);
 
+/* Does what a REFRESH from `key` asks for: looks up its MX, probes its home, sends a canary (SPEC 6.4). */
+void core_refresh_member(struct core *core, const uint8_t key[KEY_SIZE]);
+
 /* Returns pointers to the modules that routes follow. */
 struct route_inputs core_route_inputs(struct core *core);
 

@@ -142,6 +142,17 @@ static void a_refresh_during_a_lookup_causes_another(void **state)
 	assert_int_equal(lookups_within(0), 1);
 }
 
+static void an_mx_that_changed_without_a_session_is_seen_with_the_next_one(void **state)
+{
+	(void)state;
+	rig_set_mx(NULL);
+	rig_pass_hours(5);
+	rig_set_mx(&luz);
+	rig_connect(&luz);
+	rig_pass(SECOND_MS);
+	assert_true(rig_is_routed_to("luz.test", &luz));
+}
+
 static void a_friends_silent_domains_do_not_starve_another_friend(void **state)
 {
 	(void)state;
@@ -168,5 +179,6 @@ UNIT_MAIN(RIG_TEST(the_lowest_preference_and_then_the_lowest_key_owns_a_domain),
         RIG_TEST(a_failed_lookup_keeps_the_verdict_and_is_logged_once),
         RIG_TEST(polls_every_two_minutes_for_an_hour_and_then_hourly),
         RIG_TEST(a_forged_answer_lasts_two_minutes), RIG_TEST(a_refresh_during_a_lookup_causes_another),
+        RIG_TEST(an_mx_that_changed_without_a_session_is_seen_with_the_next_one),
         RIG_TEST(a_friends_silent_domains_do_not_starve_another_friend),
         RIG_TEST(a_friend_cannot_bury_a_domain_by_claiming_it_too))
