@@ -40,7 +40,7 @@ void agent_log(struct agent *agent, const struct event *event)
 
 struct timestamp agent_now(void)
 {
-	return (struct timestamp){.mono_ms = 5000};
+	return (struct timestamp){.mono_ms = (int64_t)(uv_hrtime() / 1000000)};
 }
 
 void agent_write_log(struct agent *agent, const struct event_record *record)
@@ -265,7 +265,7 @@ static void the_core_is_woken_at_its_deadline(void **state)
 	deadline_ms = agent_now().mono_ms + 100;
 	assert_string_equal(after_ms(0), "");
 	assert_string_equal(after_ms(99), "");
-	assert_string_equal(after_ms(100), "tick");
+	assert_string_equal(after_ms(1), "tick");
 	assert_string_equal(after_ms(100), "");
 }
 

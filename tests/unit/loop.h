@@ -11,7 +11,9 @@
 /* The test calls uv_loop_init() and close_loop(). */
 extern uv_loop_t loop;
 
-/* Advances the monotonic clock in one step. Then lets the loop handle its timers, and what loopback brings.
+/*
+ * Advances the monotonic clock in one step. Then lets the loop handle its timers, and what loopback brings.
+ * Which of the two comes first depends on the version of libuv.
  */
 void pass_ms(unsigned duration_ms);
 

@@ -202,9 +202,15 @@ static void a_dial_that_fails_says_why_but_only_from_the_loop(void **state)
 	assert_int_equal(rig.closed, 1);
 	pass_ms(0);
 	assert_true(rig.closed == 2 && rig.id == 2 && rig.cause == DISCONNECT_NO_LOCAL_ADDRESS);
+	/* A listener whose backlog is full drops the SYN. */
+	assert_int_equal(listen(rig.listener_fd, 0), 0);
+	int waiting = call(&rig.listener);
+
 	transport_dial(rig.transport, 3, &second, &rig.listener);
 	pass_ms(TRANSPORT_DIAL_TIMEOUT_MS);
 	assert_true(rig.closed == 3 && rig.cause == DISCONNECT_TIMEOUT && rig.opened == 0);
+	close(waiting);
+	assert_int_equal(listen(rig.listener_fd, 8), 0);
 	transport_dial(rig.transport, 4, &second, &rig.listener);
 	transport_close(rig.transport, 4);
 	pass_ms(0);
