@@ -157,8 +157,10 @@ def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, a
             TWO: f"{addresses}\n@ MX 2 b\n@ MX 3 c\n@ MX 4 a",
         },
     )
-    with mail_server(ONE, "250 Yes", heard), mail_server(TWO, "450 Later", []), mail_server(
-        THREE, "550 5.1.1 No", []
+    with (
+        mail_server(ONE, "250 Yes", heard),
+        mail_server(TWO, "450 Later", []),
+        mail_server(THREE, "550 5.1.1 No", []),
     ):
         assert hosts() == [
             (1, "accepts", "250 Yes"),
@@ -185,8 +187,10 @@ def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
 
     first, second, third = [], [], []
     host(net, {ONE: f"@ MX 30 c\n@ MX 10 a\n@ MX 20 b\na A {ONE}\nb A {NOBODY}\nb AAAA {OWN6}\nc A {TWO}"})
-    with mail_server(ONE, "450 Later", first), mail_server(OWN6, "250 Ok", second), mail_server(
-        TWO, "250 Ok", third
+    with (
+        mail_server(ONE, "450 Later", first),
+        mail_server(OWN6, "250 Ok", second),
+        mail_server(TWO, "250 Ok", third),
     ):
         assert notify(DOMAIN) == {}
         assert ("DATA" in first, f"RCPT TO:<eva@{DOMAIN}>" in first, "DATA" in second, third) == (

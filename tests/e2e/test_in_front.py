@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Anybody can relay: `meshctl setup relay` and `undo`, in a community of three who are each other's relays.
 
-    member  on its machine                     its mailboxes
-    paz     nothing else; she also publishes   at a provider
-    ana     Debian's Postfix                   there, behind the relay
-    rosa    a server in a container            there, behind the relay
+member  on its machine                     its mailboxes
+paz     nothing else; she also publishes   at a provider
+ana     Debian's Postfix                   there, behind the relay
+rosa    a server in a container            there, behind the relay
 """
 
 import re
