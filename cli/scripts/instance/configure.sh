@@ -63,6 +63,8 @@ main_cf() {
 
 # --- From meshd.conf ---
 
+# Not \$config_directory: Postfix 3.10 can find that empty at a reload, and exit.
+meta_directory = $relay_config
 queue_directory = $relay_queue
 data_directory = $relay_data
 myhostname = $(relay_host_name)
