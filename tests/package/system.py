@@ -2,16 +2,20 @@
 """A Machine that is a whole Debian under a real systemd: an overlay in memory over a root directory."""
 
 import contextlib
+import glob
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import time
+import uuid
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
+from tests.support.world import RESOLVER
 
 CGROUPS = f"{sandbox.SCRATCH}/cgroup"
 ENVIRONMENT = (
@@ -21,6 +25,26 @@ ENVIRONMENT = (
     "TERM=xterm",
     "DEBIAN_FRONTEND=noninteractive",
 )
+_HOSTS_OWN = (
+    "etc/systemd/system/*",
+    "etc/rc?.d/*",
+    "etc/fstab",
+    "etc/resolv.conf",
+    "etc/tinc/*",
+    "etc/meshd*",
+    "var/lib/meshd*",
+    "var/log/journal/*",
+    "var/spool/meshd*",
+)
+
+
+def forget_the_host(root):
+    """Leaves the host's packages, but none of its services enabled."""
+    for path in (path for pattern in _HOSTS_OWN for path in glob.glob(f"{root}/{pattern}")):
+        (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
+    sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
+    sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+    os.makedirs(f"{root}/var/home", exist_ok=True)
 
 
 class System(Machine):

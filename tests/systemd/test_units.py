@@ -4,19 +4,15 @@
 ana's relay stands in front of her own Postfix, so each message passes meshd-relay@ and meshd-ingress@.
 """
 
-import glob
 import json
-import os
-import shutil
-import uuid
 
 import pytest
 
-from tests.package.system import System
+from tests.package.system import System, forget_the_host
 from tests.support import sandbox
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, RESOLVER, attach
+from tests.support.world import NET, attach
 
 pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
@@ -25,26 +21,6 @@ MESHD = f"meshd@{NET}"
 SERVICES = (MESHD, INGRESS, RELAY, f"meshd-vpn@{NET}", f"meshd-web@{NET}")
 OTHER_UNITS = (f"meshd-relay-config@{NET}.timer", f"meshd-certificate@{NET}.timer", f"tinc@{NET}")
 MAIL_FACILITY = "SYSLOG_FACILITY=2"
-_HOSTS_OWN = (
-    "etc/systemd/system/*",
-    "etc/rc?.d/*",
-    "etc/fstab",
-    "etc/resolv.conf",
-    "etc/tinc/*",
-    "etc/meshd*",
-    "var/lib/meshd*",
-    "var/log/journal/*",
-    "var/spool/meshd*",
-)
-
-
-def forget_the_host(root):
-    """Leaves the host's packages, but none of its services enabled."""
-    for path in (path for pattern in _HOSTS_OWN for path in glob.glob(f"{root}/{pattern}")):
-        (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
-    sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
-    sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")
-    os.makedirs(f"{root}/var/home", exist_ok=True)
 
 
 def connect(ana):
@@ -173,6 +149,16 @@ def test_queued_mail_arrives_after_a_reboot(community, ana):
     wait_until_all_run(ana)
     community.mail.wait(numbers)
     deliver(community)
+
+
+def test_a_stopped_relays_queue_can_be_held_and_copied(community, ana):
+    numbers = queue_a_message(community)
+    ana.sh(f"systemctl stop {RELAY} && meshctl queue hold {DOMAIN}")
+    ana.sh(f"cd /var/spool/meshd-relay/{NET} && cp -a hold copy && rm -r hold && mv copy hold")
+    ana.sh(f"systemctl start {RELAY} postfix && journalctl --sync")
+    assert "Renamed to match inode number" in ana.sh("journalctl -t meshd-relay")
+    ana.sh(f"meshctl queue release {DOMAIN}")
+    community.mail.wait(numbers)
 
 
 def test_the_relay_logs_nothing_to_the_mail_facility(ana):
