@@ -21,10 +21,14 @@ static void print_entry(const char *name, const char *value, const char *descrip
 {
 	struct label label;
 
-	snprintf(label.text, sizeof label.text, "%s %s", name, value != NULL ? translate(value) : "");
+	snprintf(label.text, sizeof label.text, "%s%s%s", name, value != NULL ? " " : "",
+	        value != NULL ? translate(value) : "");
 	int padding = NAME_COLUMNS - text_width(label.text, strlen(label.text));
 
-	printf("  %s%*s", label.text, padding > 0 ? padding : 0, "");
+	if (padding > 0)
+		printf("  %s%*s", label.text, padding, "");
+	else /* the label fills its column, so the description begins on the next line */
+		printf("  %s\n  %*s", label.text, NAME_COLUMNS, "");
 	print_wrapped(stdout, 2 + NAME_COLUMNS, translate(description));
 }
 

@@ -17,6 +17,14 @@ def test_each_command_has_help_with_examples(blank):
         assert f"Examples:\n  meshctl {name.removesuffix(' list')}" in output
 
 
+@pytest.mark.parametrize("lang", ["C", "es"])
+def test_no_option_runs_into_its_description(blank, lang):
+    for name in blank.commands():
+        output = blank.ok(*name.split(), "--help", lang=lang)
+        for option in re.findall(r"\[(--[a-z][^]]*)\]", output.splitlines()[0]):
+            assert re.search(rf"\n  {re.escape(option)}\s", output)
+
+
 def test_each_command_refuses_an_unknown_option_in_one_sentence_with_its_form(server):
     for name in set(server.commands()) - {"init"}:
         status = 3 if name in ("status", "check", "doctor") else EXIT_USAGE
