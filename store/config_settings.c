@@ -11,6 +11,7 @@ enum {
 	QUOTA_MESSAGES_MAX = 10000000,
 	QUOTA_MIB_MAX = 1024 * 1024,
 	TEST_NETWORKS_MAX = 4,
+	HOME_VALUES_MAX = 2 + 2 * PINS_MAX + 2, /* HOST PORT, each "pin HEX", proxy and container */
 };
 
 static bool parse_bool(struct parser *p, bool *out)
@@ -313,7 +314,7 @@ static const struct setting {
         {"alert_to", set_alert_to, 1, ONCE},
         {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},
         {"mta", set_mta, 1, ONCE},
-        {"home", set_home, 7, ONCE},
+        {"home", set_home, HOME_VALUES_MAX, ONCE},
         {"certificate", set_certificate, 2, ONCE},
         {"quarantine", set_quarantine, 2, ONCE},
         {"ingress_port", set_ingress_port, 1, ONCE},

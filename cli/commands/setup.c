@@ -12,7 +12,7 @@
 enum {
 	SCRIPT_BAD_INPUT = 2,  /* exit status of a setup script whose arguments are wrong; see lib.sh */
 	SCRIPT_HAS_PLAN = 10,  /* exit status of a dry run that found something to change */
-	SCRIPT_WORDS_MAX = 16, /* enough for sh, its options, 7 arguments of `setup`, and NULL */
+	SCRIPT_WORDS_MAX = 16, /* enough for sh, its options, 10 arguments of `setup`, and NULL */
 };
 
 const char *const setup_parts[] = {

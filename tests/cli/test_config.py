@@ -69,3 +69,11 @@ def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
     server.ok("config", "set", "home", "localhost", "2526")
     server.ok("domain", "add", "luz.example")
     assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")
+
+
+def test_a_home_takes_three_pins(server):
+    home = ["home", "172.22.1.253", "25", *["pin", "ab" * 32] * 3]
+    server.ok("config", "set", *home, "proxy", "container")
+    server.refuses("config", "set", *home, "pin", "ab" * 32)
+    server.stub_script("setup/home.sh", 'echo "$*"\n')
+    assert server.ok("setup", "--dry-run", *home, "proxy", "container").endswith(" proxy container\n")
