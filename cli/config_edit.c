@@ -87,6 +87,11 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 
 	line_split(text, text + strcspn(text, "#\n"), &line);
 	line_split(value, value + strlen(value), &words);
+	if (words.count > 0 && field_is(words.fields[words.count - 1], "#")) {
+		words.count--;
+		if (field + words.count != line.count)
+			return false;
+	}
 	if (field + words.count > line.count || field + words.count > LINE_FIELDS_MAX)
 		return false;
 	for (unsigned i = 0; i < words.count; i++) {

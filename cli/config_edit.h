@@ -32,8 +32,8 @@ void edit_fini(struct edit *edit);
 /*
  * Replaces all matching lines of `file` by the one line `replacement`, or appends it if none matches. A line
  * matches if its fields, starting at index `field` (from 0), begin with the words of `value`; the word "*"
- * matches any field. The trailing comment of the first match is kept. A NULL `replacement` deletes the
- * matching lines. Returns true if a line matched.
+ * matches any field, and a last word "#" the end of the fields. The trailing comment of the first match is
+ * kept. A NULL `replacement` deletes the matching lines. Returns true if a line matched.
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);

@@ -107,11 +107,16 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 	const char *setting = edit->cli->argv[0];
 	char remedy[LINE_SIZE];
 
-	/* Each friend can have its own "queue_quota MESSAGES MIB FRIEND" line. Replace only that one. */
-	if (strcmp(setting, "queue_quota") == 0 && edit->cli->argc == 4) {
+	/* "queue_quota MESSAGES MIB [FRIEND]" replaces only the line of that friend, or the one of none. */
+	if (strcmp(setting, "queue_quota") == 0) {
 		char start[LINE_SIZE];
+		struct line words;
 
-		snprintf(start, sizeof start, "queue_quota * * %s", edit->cli->argv[3]);
+		line_split(line, line + strlen(line), &words);
+		struct bytes name = words.count > 3 ? words.fields[3] : text_bytes("");
+
+		snprintf(start, sizeof start, "queue_quota * * %.*s #", (int)name.length,
+		        (const char *)name.data);
 		edit_line(edit, FILE_CONF, 0, start, line);
 		return true;
 	}
@@ -129,8 +134,11 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 
 static bool add_line(struct edit *edit, const char *line, const json_t *old)
 {
+	char same[LINE_SIZE + sizeof " #"];
+
 	(void)old;
-	edit_line(edit, FILE_CONF, 0, line, line);
+	snprintf(same, sizeof same, "%s #", line);
+	edit_line(edit, FILE_CONF, 0, same, line);
 	return true;
 }
 

@@ -21,6 +21,15 @@ def test_the_quota_of_one_friend_leaves_the_others_alone(server, key_line_of):
     assert server.ok("config", "get", "queue_quota") == "500 50\n200 20 ana\n"
 
 
+@pytest.mark.parametrize("verb", ["set", "add"])
+def test_the_general_quota_leaves_that_of_a_friend_alone(server, key_line_of, verb):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("config", "set", "queue_quota", "100", "10", "ana")
+    server.ok("config", verb, "queue_quota", "100", "10")
+    server.ok("config", "set", "queue_quota", "500", "50")
+    assert server.ok("config", "get", "queue_quota") == "100 10 ana\n500 50\n"
+
+
 def test_set_does_not_replace_several_lines(server):
     server.ok("config", "set", "pool", "mx.a.example")
     server.ok("config", "add", "pool", "mx.b.example")
