@@ -169,9 +169,27 @@ static void build_option_table(struct option_table *table)
 	}
 }
 
-static enum exit_status parse_options(const struct cli *cli, struct answers *answers)
+/*
+ * Works like getopt_long(), but returns '?' for an abbreviation: a script must not break when a setting is
+ * added. Points `*word` to the argument that it has read.
+ */
+static int next_option(const struct cli *cli, const struct option_table *table, const char **word)
 {
 	char **argv = cli->argv - 1; /* from the command's name, as getopt_long() expects */
+	int row = -1;
+
+	*word = argv[optind > 0 ? optind : 1];
+	int option = getopt_long((int)cli->argc + 1, argv, "-:y", table->options, &row);
+	const char *name = row >= 0 ? table->options[row].name : NULL;
+
+	if (name != NULL && strcspn(*word, "=") != strlen("--") + strlen(name))
+		return '?';
+	return option;
+}
+
+static enum exit_status parse_options(const struct cli *cli, struct answers *answers)
+{
+	const char *word;
 	struct option_table table;
 	char pasted[PASTE_BYTES_MAX] = "";
 	size_t size;
@@ -182,8 +200,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 	MEMORY(extra != NULL);
 	build_option_table(&table);
 	optind = 0;
-	while (status == EXIT_OK &&
-	        (option = getopt_long((int)cli->argc + 1, argv, "-:y", table.options, NULL)) != -1) {
+	while (status == EXIT_OK && (option = next_option(cli, &table, &word)) != -1) {
 		if (option == NO_OPTION)
 			snprintf(pasted + strlen(pasted), sizeof pasted - strlen(pasted), "%s ", optarg);
 		else if (option == OPTION_YES)
@@ -201,12 +218,14 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
 			        extra);
 		else if (option == ':')
-			status = fail_as(ERROR_USAGE, "", _("%s needs a value"), argv[optind - 1]);
+			status = fail_as(ERROR_USAGE, "", _("%s needs a value"), word);
 		else
 			status = fail_as(ERROR_USAGE, _("see the settings in: man meshd.conf"),
-			        _("init has no option \"%s\""), argv[optind - 1]);
+			        _("init has no option \"%s\""), word);
 	}
 	MEMORY(fclose(extra) == 0);
+	for (unsigned i = (unsigned)optind - 1; i < cli->argc; i++) /* the words after "--" */
+		snprintf(pasted + strlen(pasted), sizeof pasted - strlen(pasted), "%s ", cli->argv[i]);
 	if (status == EXIT_OK && pasted[0] != '\0' && !take_invitation(answers, pasted))
 		status = EXIT_FAILED;
 	answers->is_interactive = isatty(STDIN_FILENO) && !answers->is_approved && !cli->is_json;
