@@ -174,7 +174,8 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
 		return fail_as(ERROR_INVALID_VALUE, "",
-		        _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _"), call->net);
+		        _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _, with no - at the start"),
+		        call->net);
 	if (call->net != NULL || !needs_net) {
 		paths_init(&cli->paths, call->prefix, call->net != NULL ? call->net : "");
 		if (needs_net && access(cli->paths.etc, F_OK) != 0 && errno == ENOENT &&

@@ -8,7 +8,7 @@ bool net_name_is_valid(const char *net)
 {
 	size_t length = strspn(net, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 
-	return length > 0 && length <= NET_NAME_MAX && net[length] == '\0';
+	return length > 0 && length <= NET_NAME_MAX && net[length] == '\0' && net[0] != '-';
 }
 
 void paths_init(struct paths *paths, const char *prefix, const char *net)

@@ -32,7 +32,7 @@ struct path {
 	char text[2 * PATH_SIZE];
 };
 
-/* Returns true if `net` is 1 to NET_NAME_MAX characters of a-z, 0-9, "_" and "-". */
+/* Returns true if `net` is 1 to NET_NAME_MAX characters of a-z, 0-9, "_" and, except at its start, "-". */
 bool net_name_is_valid(const char *net);
 
 /* Fills in all paths. `prefix` and `net` are copied, and may point into `paths`. */

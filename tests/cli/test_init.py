@@ -91,6 +91,7 @@ def test_init_never_replaces_a_key(server):
         (["--na", "luz"], 'no option "--na"'),
         (["-xy"], 'no option "-xy"'),
         (["--name=luz", "--", "luz"], "key line: there is none"),
+        (["--net", "--allow"], "is not a net name"),
         (["--name"], "needs a value"),
         (["--name", "luz\npublish yes"], "one short line"),
         (["luz"], "key line: there is none"),
