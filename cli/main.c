@@ -195,13 +195,19 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 	return EXIT_OK;
 }
 
-/* Applies the setting `language`. Errors in the files are left for the command to report. */
-static void select_language(const struct cli *cli)
+/* Applies the setting `language` of the net that select_net() will choose. Leaves all errors for later. */
+static void select_language(const struct invocation *call)
 {
+	struct net_list nets = autodetect_nets(call->prefix, "meshd");
+	const char *net = call->net != NULL ? call->net : nets.count == 1 ? nets.names : "";
+	struct paths paths;
 	struct config config;
 	struct config_error error;
 
-	config_load(cli->paths.etc, &config, &error);
+	if (!net_name_is_valid(net))
+		return;
+	paths_init(&paths, call->prefix, net);
+	config_load(paths.etc, &config, &error);
 	if (config.language[0] != '\0')
 		i18n_init(config.language);
 	config_fini(&config);
@@ -231,6 +237,7 @@ static enum exit_status dispatch(struct invocation *call)
 		return EXIT_USAGE;
 	if (call->wants_version)
 		return print_version();
+	select_language(call);
 	if (call->wants_help && (call->command != NULL || call->noun != NULL))
 		return print_help(call);
 	if (call->command == NULL)
@@ -244,7 +251,6 @@ static enum exit_status dispatch(struct invocation *call)
 
 	if (!take_arguments(call->command, &cli) || select_net(&cli, call) != EXIT_OK)
 		return EXIT_FAILED;
-	select_language(&cli);
 	return call->command->run(&cli);
 }
 

@@ -32,6 +32,12 @@ def test_the_setting_overrides_lang(server, setting, lang, prefix):
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
+@pytest.mark.parametrize("command", ["--help", "why --help", "why"])
+def test_the_setting_holds_for_help_and_usage_errors(server, command):
+    server.append("meshd.conf", "language es\n")
+    assert "uso: meshctl" in server.run(*command.split())[1]
+
+
 def test_a_setup_script_keeps_the_language_of_meshctl(server):
     server.stub_script("setup/dns.sh", 'info "Nothing is missing."\n')
     script = server.ok("setup", "dns", "--print", lang=SPANISH)
