@@ -110,7 +110,8 @@ const struct command command_table[] = {
 		.name = "quarantine release", .run = command_quarantine_release, .group = GROUP_MAIL,
 		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("submit a quarantined message to your mail server again"),
-		.details = N_("If the server refuses it again, it stays, and nobody gets a bounce."),
+		.details = N_("If the server refuses it again, it is sent as an attachment. If that is "
+			"refused too, it stays. Nobody gets a bounce."),
 		.examples = {"quarantine release ID"},
 	},
 	{
@@ -180,7 +181,8 @@ const struct command command_table[] = {
 		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("change a setting"),
 		.details = N_("An invalid value changes nothing. The settings are in: man meshd.conf"),
-		.examples = {"config set alert_to luz@another.example", "config set language es"},
+		.examples = {"config set alert_to luz@another.example", "config set language es",
+			"config set -- alert_command /usr/bin/logger -t meshd"},
 	},
 	{
 		.name = "config add", .run = command_config_add, .group = GROUP_SET_UP,
@@ -329,8 +331,8 @@ const struct command command_table[] = {
 		.name = "drain", .run = command_drain, .group = GROUP_STOP,
 		.synopsis = "[off]", .max_arguments = 1,
 		.summary = N_("stop relaying for a while"),
-		.details = N_("After five minutes senders use the other relays. Queued mail is still "
-			"delivered."),
+		.details = N_("With a pool, senders use the other relays after five minutes. Queued mail "
+			"is still delivered."),
 		.examples = {"drain", "drain off"},
 	},
 	{

@@ -108,7 +108,7 @@ static void print_publishers(FILE *out, const json_t *members)
 {
 	const char *separator = ": ";
 
-	fputs(_("Only a domain's registrar account and the publishers of the community's zone\ncould "
+	fputs(_("A domain's registrar account and the publishers of the community's zone\ncould "
 	        "redirect all its mail"),
 	        out);
 	for (size_t i = 0; i < json_array_size(members); i++) {

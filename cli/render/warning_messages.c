@@ -98,8 +98,9 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "draining",
-                .text = N_("This relay is draining: it accepts no new mail for friends."),
-                .remedy = N_("meshctl drain off    if it is to accept mail again\nIf it is leaving, this "
+                .text = N_("This relay is draining: it asks your friends to leave it out of DNS. It accepts "
+                           "the mail that still comes."),
+                .remedy = N_("meshctl drain off    if senders are to use it again\nIf it is leaving, this "
                              "says what is left to do: meshctl leave"),
         },
         {
