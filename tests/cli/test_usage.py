@@ -85,3 +85,12 @@ def test_every_setting_in_the_manual_exists(blank, manual):
     assert "vpn_address" in settings
     for setting in settings:
         assert "needs a value" in blank.refuses("init", "--" + setting.replace("_", "-"))
+
+
+@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", "doc/es/meshd.conf.5"])
+def test_the_example_in_the_manual_is_valid(server, key_line_of, manual):
+    conf, domains = re.findall(r"\.Bd -literal\n(.*?)\.Ed", (SOURCE / manual).read_text("utf-8"), re.DOTALL)
+    server.ok("friend", "add", key_line_of("ana"))
+    (server.etc / "meshd.conf").write_text(conf + "test_networks 203.0.113.0/24\n", "utf-8")
+    server.append("domains", domains)
+    server.ok("key")
