@@ -104,7 +104,8 @@ static const struct description {
         [CONFIG_BAD_CERTIFICATE] = {"bad_certificate",
                 N_("certificate needs the absolute paths of a TLS key and of its chain, or none"),
                 N_("write, for example: certificate /etc/ssl/mail/key.pem /etc/ssl/mail/fullchain.pem")},
-        [CONFIG_BAD_QUARANTINE] = {"bad_quarantine", N_("expected: quarantine DAYS MIB"),
+        [CONFIG_BAD_QUARANTINE] = {"bad_quarantine",
+                N_("expected: quarantine DAYS MIB, with 1 to 3650 days and 1 to 1048576 MiB"),
                 N_("see the settings in: man meshd.conf")},
         [CONFIG_BAD_COMMAND] = {"bad_command",
                 N_("expected: alert_command /PATH/PROGRAM [ARGUMENT...]. No shell reads it"),
@@ -163,6 +164,9 @@ static const struct description {
                    "own mail server another port, such as 2526, and type: "
                    "meshctl config set home localhost 2526"),
                 NULL},
+        [CONFIG_PORT_CONFLICT] = {"port_conflict",
+                N_("port and ingress_port must differ, and neither can be 25"),
+                N_("see the settings in: man meshd.conf")},
 };
 
 const char *config_error_name(enum config_error_code code)

@@ -77,6 +77,7 @@ enum config_error_code {
 	CONFIG_POOL_IS_CLAIMED,     /* domain */
 	CONFIG_ALERT_TO_OWN_DOMAIN, /* domain */
 	CONFIG_HOME_IS_RELAY,       /* -; port */
+	CONFIG_PORT_CONFLICT,
 
 	CONFIG_ERROR_COUNT
 };

@@ -273,6 +273,16 @@ static bool check_home_is_not_relay(struct parser *p)
 	return true;
 }
 
+/* Rejects ports that would collide at the VPN address, where a relay or the home's server has port 25. */
+static bool check_ports(struct parser *p)
+{
+	uint16_t mesh_port = p->settings->vpn.port, ingress_port = p->config->ingress_port;
+
+	if (mesh_port == ingress_port || mesh_port == RELAY_PORT || ingress_port == RELAY_PORT)
+		return reject(p, CONFIG_PORT_CONFLICT, "");
+	return true;
+}
+
 /* Checks the rules that involve more than one line. */
 static bool check_consistency(struct parser *p)
 {
@@ -300,7 +310,7 @@ static bool check_consistency(struct parser *p)
 	}
 	if (alert_at != NULL && config_claims(settings, alert_at + 1))
 		return reject(p, CONFIG_ALERT_TO_OWN_DOMAIN, alert_at + 1);
-	return check_home_is_not_relay(p);
+	return check_ports(p) && check_home_is_not_relay(p);
 }
 
 static bool parse_all(struct parser *p, const char *const texts[CONFIG_FILE_COUNT])

@@ -42,6 +42,10 @@ def test_set_does_not_replace_several_lines(server):
     "arguments, message",
     [
         (["set", "port", "70000"], "70000"),
+        (["set", "port", "2525"], "must differ"),
+        (["set", "port", "25"], "neither can be 25"),
+        (["set", "ingress_port", "25"], "neither can be 25"),
+        (["set", "quarantine", "0", "0"], "1 to 3650"),
         (["set", "pol", "mx.a.example"], "do you mean pool?"),
         (["set", "language", "es\nrelay yes"], "one short line"),
         (["set", "language", ""], "language"),

@@ -9,8 +9,7 @@ firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 
 # firewall_rules: prints the file that `nft -f` loads. Loading it again replaces the table.
 firewall_rules() {
-	ports="25, $port"
-	case $ingress_port in 25) ;; *) ports="$ports, $ingress_port" ;; esac
+	ports="25, $port, $ingress_port"
 	cat <<END
 # Written by meshctl. Open more ports to your friends in firewall-local.nft.
 table inet $firewall_table
