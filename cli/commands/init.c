@@ -107,7 +107,10 @@ static enum exit_status take_option(
 	if (value[0] != '\0' && !is_valid_setting(setting, value, &error))
 		return fail_setting(cli, &error);
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
-		if (strcmp(questions[id].setting, setting) == 0) {
+		bool is_repeatable = id == ASK_POOL || id == ASK_PUBLIC_ADDRESS;
+		bool is_further_line = is_repeatable && answers->values[id][0] != '\0' && value[0] != '\0';
+
+		if (strcmp(questions[id].setting, setting) == 0 && !is_further_line) {
 			snprintf(answers->values[id], VALUE_SIZE, "%s", value);
 			answers->is_given[id] = true;
 			return EXIT_OK;

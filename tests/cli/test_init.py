@@ -26,6 +26,15 @@ def test_init_creates_all_files_and_protects_the_key(blank):
     assert [blank.read(name) for name in ("friends", "domains", "blocked")] == ["", "", ""]
 
 
+@pytest.mark.parametrize(
+    "setting, values",
+    [("pool", ["mx.a.example", "mx.b.example"]), ("public_address", ["203.0.113.21", "2620:fe::9"])],
+)
+def test_init_keeps_each_value_of_a_repeatable_setting(blank, setting, values):
+    blank.init(*(f"--{setting.replace('_', '-')}={value}" for value in values))
+    assert blank.ok("config", "get", setting).split() == values
+
+
 def test_an_invitation_gives_the_pool_and_the_first_friend(blank, key_line_of):
     *fields, _ = key_line_of("ana").split()
     output = blank.init("--allow", *fields, "mx.libre.example")
