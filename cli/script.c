@@ -273,6 +273,6 @@ enum exit_status script_run_driver(const struct cli *cli, const char *verb, cons
 		return fail_file(driver.text);
 	if (run_program(argv, input))
 		return EXIT_OK;
-	return fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor", _("the relay failed at \"%s\""),
-	        verb);
+	/* The driver has printed the reason, and the remedy if it knows one. */
+	return fail(geteuid() != 0 ? _("type it as root") : "", _("the relay failed at \"%s\""), verb);
 }

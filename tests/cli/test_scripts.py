@@ -105,3 +105,10 @@ def test_a_quote_in_a_setting_stays_inside_its_variable(server):
     server.stub_script("setup/dns.sh", 'echo "$share"\n')
     server.share = server.share.rename(server.prefix / "a'b")
     assert run_script(server.ok("setup", "dns", "--print")) == f"{server.share}\n"
+
+
+def test_a_failed_driver_gives_the_only_remedy(server):
+    server.stub_script("relay/driver", "#!/bin/sh\necho 'Run: meshctl setup relay' >&2; exit 1\n")
+    output = server.fails("queue", "hold", "rosa.example")
+    assert "meshctl setup relay" in output
+    assert "meshctl doctor" not in output
