@@ -29,7 +29,11 @@ enum exit_status command_drain(struct cli *cli)
 
 	if (is_off && strcmp(cli->argv[0], "off") != 0)
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[0]);
-	if (edit_open(&edit, cli)) {
+	bool is_open = edit_open(&edit, cli);
+
+	if (is_open && !is_off && !edit.config.settings.relay) {
+		status = fail("", "%s", _("this server has no relay"));
+	} else if (is_open) {
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
 	}

@@ -44,7 +44,7 @@ def test_each_result_has_its_shape(blank, key_line_of, build):
         "config get",
         "config unset pool",
         "setup home --print",
-        "drain",
+        "drain off",
         "leave",
         "domain remove luz.example",
         f"backup {archive}",

@@ -6,7 +6,14 @@ import json
 import pytest
 
 
+def test_only_a_relay_can_drain(server):
+    assert "has no relay" in server.fails("drain")
+    assert "drain" not in server.read("meshd.conf")
+    server.ok("drain", "off")
+
+
 def test_drain_is_switched_on_and_off(server):
+    server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\n")
     server.ok("drain")
     assert "\ndrain yes\n" in server.read("meshd.conf")
     server.ok("drain", "off")
