@@ -80,7 +80,7 @@ class Observer:
             cause=status["cause"]["code"] if status["cause"] else "",
             green_domains=frozenset(green),
             pid=self._c.pid(home, MESHD),
-            relayed_count=sum(path["messages"] for path in status["relay_paths"]),
+            brought={path["name"]: path["messages"] for path in status["relay_paths"]},
             trusts_liar=bool(liar and liar["state"] == "proven" and liar["in_dns"]),
             names_liar=bool(liar and liar["brings_no_mail"]),
         )

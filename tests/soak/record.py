@@ -17,7 +17,7 @@ class Screen:
     cause: str = ""  # the code of the finding in the headline
     green_domains: frozenset = frozenset()
     pid: int = None  # meshd's
-    relayed_count: int = 0  # the messages that all relays have brought
+    brought: dict = dataclasses.field(default_factory=dict)  # relay: the messages that it has brought
     trusts_liar: bool = False  # it shows the liar as proven, and in DNS
     names_liar: bool = False  # as one that brings no mail
 

@@ -270,20 +270,26 @@ def dns_share(record):
         yield _bound("the liar's percentage of the addresses:", percent, 49, 100)
 
 
+def _brought_between(earlier, later):
+    """Leaves out a relay that only one of the screens lists: it returns with the count of 30 days."""
+    relays = earlier.brought.keys() & later.brought.keys()
+    return sum(max(later.brought[relay] - earlier.brought[relay], 0) for relay in relays)
+
+
 def liar_named(record):
     """SPEC 11.6. The count begins anew when meshd does."""
-    first = {}  # home: the first of the screens in a row that trust the liar without naming it
+    rows = {}  # home: the last of the screens in a row that trust the liar, and the messages in that row
     for screen in (each for each in record.screens if each.home in FILTERED_HOMES):
-        subject, earlier = f"{screen.home}'s list of relays", first.pop(screen.home, screen)
+        subject = f"{screen.home}'s list of relays"
+        earlier, count = rows.pop(screen.home, (screen, 0))
         if screen.names_liar:
             yield Case(subject)
         elif not screen.trusts_liar:
             yield _excused(subject, "the status does not show the liar as a working relay")
         else:
-            if earlier.pid != screen.pid or screen.relayed_count < earlier.relayed_count:
-                earlier = screen
-            first[screen.home] = earlier
-            if (count := screen.relayed_count - earlier.relayed_count) < LIAR_NAMED_AFTER:
+            count = count + _brought_between(earlier, screen) if earlier.pid == screen.pid else 0
+            rows[screen.home] = screen, count
+            if count < LIAR_NAMED_AFTER:
                 yield _excused(subject, "the home has seen too few messages")
             else:
                 yield Case(subject, f"does not name {LIAR}, who has brought none of {count} messages")

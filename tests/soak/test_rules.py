@@ -61,7 +61,7 @@ def healthy_record():
             if home == "luz" and OUTAGE_BEGAN + 20 < second < OUTAGE_ENDED:
                 record.screens.append(Screen(second, home, "failing"))
             else:
-                liar = {"trusts_liar": True, "names_liar": second > 50, "relayed_count": second}
+                liar = {"trusts_liar": True, "names_liar": second > 50, "brought": {"ana": second}}
                 record.screens.append(Screen(second, home, "mail_arrives", green_domains={domain}, **liar))
         for home in POOL_HOMES:
             owners = frozenset(RELAYS if home == "rosa" else (*RELAYS, LIAR))
@@ -85,6 +85,12 @@ def record():
 def test_a_healthy_run_judges_each_rule_and_breaks_none(record):
     assert failing_rules(record) == set()
     assert rules.unjudged(rules.judge(record)) == []
+
+
+def test_the_old_messages_of_a_relay_that_returns_do_not_count_against_the_liar(record):
+    change(record.screens, lambda each: True, names_liar=False, brought={"ana": 5})
+    change(record.screens, lambda each: each.second >= CALM, brought={"ana": 5, "paz": 100})
+    assert failing_rules(record) == set()
 
 
 # --- planted faults ---
