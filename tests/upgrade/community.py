@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Three members who have installed a package, each under a real systemd on an overlay of this host.
+
+ana has mailboxes with a relay in front, luz only mailboxes, rosa only a relay. ana and rosa publish a signed
+pool. The VPN is the tinc of `meshctl init`. The external sender checks DANE.
+"""
+
+import contextlib
+import json
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.package.system import System, forget_the_host
+from tests.support import dnssec, sandbox
+from tests.support.community import SECONDS, Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL_PARENT, attach
+
+NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
+DOMAINS = {"ana": "ana.example", "luz": "luz.example"}
+RELAYS = ("ana", "rosa")
+ZONES = (POOL_PARENT, *DOMAINS.values())  # those in which members set records by hand
+STATE_DB = f"/var/lib/meshd/{NET}/state.db"
+
+
+class Member(System):
+    def __init__(self, name):
+        super().__init__(name, f"mail.{name}.example", "/", prepare=forget_the_host)
+        self.public = f"203.0.113.{NUMBERS[name]}"
+
+    def install(self, package):
+        """Installs the package at this path, or upgrades to it."""
+        shutil.copy(package, self.path("/root/meshd.deb"))
+        self.sh("dpkg --no-triggers --install /root/meshd.deb")
+
+
+def for_each(names, function):
+    """Calls the function for all names at once."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(function, names))
+
+
+class PackagedCommunity(Community):
+    def __init__(self, package):
+        super().__init__(package, vpn="none")
+        dnssec.sign_world(self)
+        dnssec.make_postfix_check_dane(self.external)
+
+    def boot(self, *names):
+        """Adds machines without correomesh."""
+        for name in names:
+            self.members[name] = Member(name)
+        for_each(names, self._prepare)
+
+    def _prepare(self, name):
+        machine = self[name]
+        machine.wait_until_booted()
+        attach(machine, "wan", machine.public)
+        machine.write(dnssec.ROOT_KEY, self.signer.ds("."))
+        machine.sh("rm -f /usr/sbin/policy-rc.d /etc/postfix/main.cf")
+        if name in DOMAINS:
+            machine.configure_postfix(DOMAINS[name])
+            self.add_mailboxes(name, DOMAINS[name], system_users=True)
+            machine.sh("systemctl restart postfix")
+
+    def setup_roles(self, name):
+        if name in RELAYS:
+            self.setup_relay(name)
+            self.setup_publisher(name, "nsd")
+
+    def plain_status(self, name):
+        """Returns the JSON of `status` as a script gets it, without the texts for people."""
+        return json.loads(self[name].sh("meshctl --json status"))
+
+    def wait_until_well(self):
+        """Waits until all are connected, and both publishers list both relays for each home."""
+        for name in NUMBERS:
+            wait_until(
+                f"{name} is connected", lambda: self.status(name)["friends_connected"] == 2, SECONDS, 1
+            )
+        for name in DOMAINS:
+            for publisher in RELAYS:
+                self.wait_for_relays(name, RELAYS, self[publisher].public)
+            self.wait_for_output(name, "meshctl check", "MAIL ARRIVES")
+
+    def diagnostics(self):
+        line = "meshctl status; meshctl queue; systemctl --failed; journalctl -n 40 -u 'meshd*'"
+        parts = [f"=== {name}\n{machine.sh(line, check=False)}" for name, machine in self.members.items()]
+        return "\n".join([*parts, self.external.sh("mailq; tail -n 15 /var/log/mail.log", check=False)])
+
+    def destroy(self, name):
+        self.members.pop(name).shut_down()
+        sandbox.run("ip", "link", "delete", f"wan-{name}", check=False)
+
+
+@contextlib.contextmanager
+def booted(package):
+    """Yields a PackagedCommunity with all machines. `package` is what its init() installs."""
+    c = PackagedCommunity(package)
+    try:
+        c.boot(*NUMBERS)
+        yield c
+    finally:
+        for name in list(c.members):
+            c.destroy(name)

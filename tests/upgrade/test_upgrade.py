@@ -1,0 +1,257 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The community of the oldest kept release upgrades to this tree's package, one member at a time.
+
+It starts from that release's package, backups and state. Nobody edits a setting or a DNS record afterwards,
+and a sender who insists on DANE writes all the time. The new package is --deb, or else is built here.
+"""
+
+import json
+import os
+import re
+import shutil
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import jsonschema
+import pytest
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, POOL
+from tests.upgrade import community
+from tests.upgrade.community import DOMAINS, NUMBERS, RELAYS, STATE_DB
+from tests.upgrade.release import RELEASES, package_of, schema_of
+
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+
+RELEASE = RELEASES[0]
+RECIPIENTS = [f"marta@{domain}" for domain in DOMAINS.values()]
+REFUSED = "pepe@luz.example"  # luz's server refuses its messages after DATA
+SEND_INTERVAL_SECONDS = 2
+# The fields of `status` that depend neither on the time nor on the traffic.
+STEADY_FIELDS = (
+    "name net vpn vpn_address public_address ingress_port pool mx state relays serves publishers "
+    "offers_relay is_publishing member_count friend_count friends_connected route_count"
+).split()
+EXIT_STATUSES = {
+    "members": 0,
+    "check luz.example": 0,
+    "setup web --dry-run": 1,
+    "domain add a..b": 2,
+    "status --no-such-option": 3,
+}
+
+
+def build_package():
+    """Builds without optimisation, which is faster. Returns the package's path."""
+    tree = Path(sandbox.SCRATCH, "package/tree")
+    shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns("build", "build-*", ".git", "tests"))
+    argv = ("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", "-Zgzip")
+    options = {"DEB_BUILD_OPTIONS": "noopt noautodbgsym", "DEB_CFLAGS_APPEND": "-g0"}
+    sandbox.run(*argv, cwd=tree, env={**os.environ, **options}, timeout=None)
+    return next(tree.parent.glob("meshd_*.deb"))
+
+
+@pytest.fixture(scope="module")
+def new_package(pytestconfig):
+    return pytestconfig.getoption("--deb") or build_package()
+
+
+@pytest.fixture(scope="module")
+def c(new_package):
+    with community.booted(package_of(RELEASE)) as c:
+        yield c
+
+
+class Traffic:
+    """Sends to both homes until stop()."""
+
+    def __init__(self, mail):
+        self._mail, self._is_over, self._lock = mail, threading.Event(), threading.Lock()
+        self._sender = ThreadPoolExecutor(1).submit(self._run)
+
+    def _run(self):
+        while not self._is_over.wait(SEND_INTERVAL_SECONDS):
+            self.send(*RECIPIENTS)
+
+    def send(self, *recipients):
+        with self._lock:
+            return self._mail.send(*recipients)
+
+    def wait(self):
+        """Waits for one more message to each home, and for all earlier ones. Fails if any has bounced."""
+        numbers = range(1, max(self.send(*RECIPIENTS)) + 1)
+        self._mail.wait([number for number in numbers if self._mail.sent[number] != REFUSED])
+
+    def stop(self):
+        self._is_over.set()
+        self._sender.result()
+
+
+@pytest.fixture(scope="module")
+def traffic(c):
+    traffic = Traffic(c.mail)
+    yield traffic
+    traffic.stop()
+
+
+def restore(c, name, package):
+    """Makes a fresh machine the kept member."""
+    machine = c[name]
+    machine.install(package)
+    for file in ("backup.tar", "state.db"):
+        shutil.copy(RELEASE / name / file, machine.path("/root"))
+    machine.sh(f"install -d -o meshd -g meshd {os.path.dirname(STATE_DB)}")
+    machine.sh(f"install -o meshd -g meshd -m 600 /root/state.db {STATE_DB}")
+    machine.sh("meshctl restore /root/backup.tar")
+    c.setup_roles(name)
+
+
+def upgrade(c, name, package):
+    """Checks that the operator's files stay as they are, and that all services run anew."""
+    machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
+    list_files = f"cd /etc; find meshd/{NET} postfix tinc -type f | sort | xargs sha256sum"
+    list_starts = f"systemctl show --value -p InvocationID {units}"
+    files, starts = machine.sh(list_files), machine.sh(list_starts).split()
+    machine.install(package)
+    assert set(machine.sh(f"systemctl is-active {units}").split()) == {"active"}
+    assert not set(starts) & set(machine.sh(list_starts).split())
+    assert machine.sh(list_files) == files
+
+
+def queue_at(c, traffic, relay):
+    """Sends to luz, who is away, until this relay has queued a message."""
+
+    def is_queued():
+        traffic.send("marta@luz.example")
+        return "marta@luz.example" in c.queue(relay)
+
+    wait_until(f"{relay} has queued a message", is_queued, SECONDS, interval=1)
+
+
+def exit_statuses(machine):
+    return {line: int(machine.sh(f"meshctl {line} >/dev/null 2>&1; echo $?")) for line in EXIT_STATUSES}
+
+
+def metric_types(machine):
+    return set(re.findall(r"^# TYPE .*", machine.sh("meshctl metrics"), re.M))
+
+
+def pool_records(c):
+    """Returns what each publisher answers for the names that senders and operators use."""
+    questions = [(POOL, "NS"), (POOL, "DNSKEY"), (f"_relays._smtp._tcp.{POOL}", "SRV")]
+    questions += [(f"{name}.{POOL}", "A") for name in RELAYS]
+    for host in map(c.mx, DOMAINS):
+        questions += [(host, "A"), (f"_25._tcp.{host}", "TLSA")]
+    return {(name, *each): c.dig(*each, c[name].public) for name in RELAYS for each in questions}
+
+
+@pytest.fixture(scope="module")
+def before():
+    """What the tests have noted before the upgrade."""
+    return {}
+
+
+def test_the_release_runs_from_its_kept_state(c, before):
+    for zone in community.ZONES:
+        c.set_zone(zone, sandbox.read(RELEASE / f"{zone}.zone"))
+    community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
+    c.external.sh("postconf -e smtp_tls_security_level=dane-only && systemctl reload postfix")
+    c.wait_until_well()
+    assert exit_statuses(c["luz"]) == EXIT_STATUSES
+    before["metrics"], before["records"] = metric_types(c["ana"]), pool_records(c)
+    assert before["metrics"] and all(before["records"].values()), before["records"]
+
+
+def test_it_quarantines_a_message(c, traffic, before):
+    luz = c["luz"]
+    traffic.wait()
+    luz.write("/etc/postfix/refused", f"/^To: {REFUSED}/ REJECT\n")
+    luz.sh("postconf -e header_checks=regexp:/etc/postfix/refused && systemctl restart postfix")
+    luz.sh(f"systemctl stop {INGRESS}")
+    before["refused"] = traffic.send(REFUSED)
+    wait_until("it is queued", lambda: any(REFUSED in c.queue(name) for name in RELAYS), SECONDS, 1)
+    luz.sh(f"systemctl start {INGRESS}")
+    wait_until("it is quarantined", lambda: c.quarantine("luz"), SECONDS, 1)
+
+
+def test_a_relay_keeps_its_queue_and_what_it_knows(c, traffic, new_package):
+    """rosa is cut off meanwhile, so all that she knows afterwards is from the files of the release."""
+    c["luz"].sh(f"systemctl stop {INGRESS}")
+    queue_at(c, traffic, "rosa")
+    c["rosa"].sh("ip link set wan down")
+    upgrade(c, "rosa", new_package)
+    assert c.member("rosa", "luz")["domains"] == ["luz.example"]
+    assert {route["domain"] for route in c.query("rosa", "route list")} == set(DOMAINS.values())
+    c["rosa"].sh("ip link set wan up")
+
+
+def test_the_new_relay_works_with_the_old_homes(c, traffic):
+    c["luz"].sh(f"systemctl start {INGRESS}")
+    c.wait_until_well()
+    traffic.wait()
+
+
+def test_a_new_home_works_with_an_old_relay(c, traffic, new_package):
+    upgrade(c, "luz", new_package)
+    c["luz"].sh(f"systemctl stop {INGRESS}")
+    queue_at(c, traffic, "ana")
+    c["luz"].sh(f"systemctl start {INGRESS}")
+    c.wait_until_well()
+    traffic.wait()
+
+
+def test_it_releases_what_the_old_version_has_quarantined(c, before):
+    (envelope,) = c.quarantine("luz")
+    c["luz"].sh("postconf -X header_checks && systemctl restart postfix")
+    c.wait_until_mail_arrives("luz")
+    c.type("luz", f"meshctl quarantine release {envelope['id']}")
+    c.mail.wait(before["refused"])
+
+
+def test_the_last_member_upgrades_with_its_relay_in_front(c, traffic, new_package):
+    upgrade(c, "ana", new_package)
+    c.wait_until_well()
+    traffic.wait()
+    for name in RELAYS:
+        c[name].sh("meshctl setup relay --dry-run && meshctl setup dns --dry-run")
+
+
+def test_every_message_is_in_its_mailbox(c, traffic):
+    traffic.stop()
+    traffic.wait()
+    mailboxes = {number: {re.sub(r"(\w+)@(\w+).*", r"\2/\1", to)} for number, to in c.mail.sent.items()}
+    assert {number: set(copies) for number, copies in c.mail.delivered().items()} == mailboxes
+
+
+def test_the_pool_has_the_same_records(c, before):
+    assert pool_records(c) == before["records"]
+
+
+@pytest.mark.parametrize("name", NUMBERS)
+def test_status_says_what_it_said_in_the_release(c, name):
+    kept = json.loads(sandbox.read(RELEASE / name / "status.json"))
+
+    def is_the_same():
+        status = c.plain_status(name)
+        jsonschema.validate({"status": status}, schema_of(RELEASE))
+        for field in STEADY_FIELDS:
+            assert status.get(field) == kept.get(field), field
+        return True
+
+    wait_until("the status is the same", is_the_same, SECONDS, 1)
+
+
+def test_exit_statuses_and_types_of_metrics_are_the_same(c, before):
+    assert exit_statuses(c["luz"]) == EXIT_STATUSES
+    assert metric_types(c["ana"]) >= before["metrics"]
+
+
+def test_the_new_version_restores_a_backup_of_the_release(c, new_package):
+    c.destroy("luz")
+    c.boot("luz")
+    restore(c, "luz", new_package)
+    c.mail.deliver("marta@luz.example")
