@@ -58,7 +58,8 @@ class Member(System):
         self.open_terminal()
 
     def start_server(self):
-        self.sh("systemctl restart postfix postfix@-")
+        """Debian 12 runs it as postfix@-, which Debian 13 refuses to start."""
+        self.sh("systemctl restart postfix; systemctl start postfix@-; postfix status")
 
     def move_server(self, output):
         """Makes the change that `meshctl setup relay` has printed."""
@@ -163,7 +164,7 @@ class ImageMember(Member):
         else:
             self.write("/etc/docker/daemon.json", '{"storage-driver": "vfs"}')
             self.write("/root/compose.override.yaml", f"services: {{correomesh: {{volumes: ['{anchor}']}}}}")
-            self.install_packages("docker.io docker-compose nftables")
+            self.install_packages("'^docker(.io|-cli|-compose)$' nftables")
         super().log_in()
 
     def install_packages(self, packages):
@@ -180,7 +181,7 @@ class ContainerMember(ImageMember):
 
     def start_server(self):
         self.sendmail = f"{self.engine} exec -i {container.NAME} sendmail"
-        self.sh("systemctl stop postfix@- && touch /var/log/mail.log")
+        self.sh("systemctl stop postfix postfix@- && touch /var/log/mail.log")
         container.take_over_postfix(self, self.engine)
         container.start(self, 25, self.engine)
 

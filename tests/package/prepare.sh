@@ -16,7 +16,7 @@ ln -sf /dev/null /etc/systemd/system/systemd-networkd-wait-online.service
 apt-get -qq -y --download-only install /root/meshd_*.deb nsd postfix-lmdb >/dev/null
 apt-get -qq -y --download-only --no-install-recommends install \
 	nftables tinc wireguard-tools wireguard-go >/dev/null
-# For the hosts of the image.
+# For the hosts of the image. Only Debian 13 has a package docker-cli.
 apt-get -qq -y --download-only --no-install-recommends install \
 	podman crun containernetworking-plugins iptables \
-	docker.io docker-compose exim4-daemon-light >/dev/null
+	'^docker(.io|-cli|-compose)$' exim4-daemon-light >/dev/null

@@ -284,7 +284,8 @@ def test_an_outage_is_bridged_and_shown(friends):
 
 def drain_postfix(member):
     """Stops its own Postfix with an empty queue, whose loss would be none of correomesh's."""
-    member.sh("postconf -e master_service_disable=inet && systemctl restart postfix@-")
+    member.sh("postconf -e master_service_disable=inet")
+    member.start_server()
     wait_until("its queue is empty", lambda: not member.sh("postqueue -f; postqueue -j"))
 
 
