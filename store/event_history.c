@@ -19,21 +19,25 @@ static json_int_t number_of(const json_t *event)
 	return json_integer_value(json_object_get(event, "number"));
 }
 
-/* Returns 0 if there is no event. */
-static json_int_t newest_number(const struct event_history *history)
+/* Returns the event at `index`; 0 is the oldest. */
+static const char *line_at(const struct event_history *history, size_t index)
 {
-	size_t count = json_array_size(history->events);
-
-	return count > 0 ? number_of(json_array_get(history->events, count - 1)) : 0;
+	return json_string_value(json_array_get(history->lines, index));
 }
 
-static void remember(struct event_history *history, json_t *event)
+/* Returns the event's line, which the history owns. */
+static const char *remember(struct event_history *history, const json_t *event)
 {
-	if (history->events == NULL)
-		history->events = json_array();
-	MEMORY(json_array_append(history->events, event) == 0);
-	if (json_array_size(history->events) > EVENT_HISTORY_MAX)
-		json_array_remove(history->events, 0);
+	char *line = json_dumps(event, JSON_COMPACT);
+
+	if (history->lines == NULL)
+		history->lines = json_array();
+	if (json_array_size(history->lines) == EVENT_HISTORY_MAX)
+		json_array_remove(history->lines, 0);
+	MEMORY(json_array_append_new(history->lines, json_string(line)) == 0);
+	free(line);
+	history->newest = number_of(event);
+	return line_at(history, json_array_size(history->lines) - 1);
 }
 
 void event_history_open(struct event_history *history, const char *directory)
@@ -47,7 +51,7 @@ void event_history_open(struct event_history *history, const char *directory)
 		bool is_whole = line[length] == '\n';
 		json_t *event = json_loadb(line, length, 0, NULL);
 
-		if (is_whole && number_of(event) > newest_number(history) && number_of(event) < NUMBER_MAX)
+		if (is_whole && number_of(event) > history->newest && number_of(event) < NUMBER_MAX)
 			remember(history, event);
 		else
 			history->is_file_damaged = true;
@@ -59,22 +63,19 @@ void event_history_open(struct event_history *history, const char *directory)
 
 void event_history_close(struct event_history *history)
 {
-	json_decref(history->events);
-	*history = (struct event_history){.events = NULL};
+	json_decref(history->lines);
+	*history = (struct event_history){.lines = NULL};
 }
 
-static bool append_line(int directory, const json_t *event)
+static bool append_line(int directory, const char *line)
 {
 	int fd = openat(directory, EVENT_HISTORY_FILE,
 	        O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, FILE_MODE);
-	char *line;
 	bool is_written;
 
 	if (fd < 0)
 		return false;
-	line = json_dumps(event, JSON_COMPACT);
-	is_written = line != NULL && dprintf(fd, "%s\n", line) > 0;
-	free(line);
+	is_written = dprintf(fd, "%s\n", line) > 0;
 	close(fd);
 	return is_written;
 }
@@ -88,15 +89,13 @@ static bool rewrite(struct event_history *history, int directory)
 	bool is_written;
 
 	MEMORY(out != NULL);
-	for (size_t i = 0; i < json_array_size(history->events); i++) {
-		json_dumpf(json_array_get(history->events, i), out, JSON_COMPACT);
-		fputc('\n', out);
-	}
+	for (size_t i = 0; i < json_array_size(history->lines); i++)
+		fprintf(out, "%s\n", line_at(history, i));
 	MEMORY(fclose(out) == 0);
 	is_written = file_replace(directory, EVENT_HISTORY_FILE, text, FILE_ACCESS(FILE_MODE));
 	free(text);
 	if (is_written)
-		history->file_lines = (unsigned)json_array_size(history->events);
+		history->file_lines = (unsigned)json_array_size(history->lines);
 	return is_written;
 }
 
@@ -104,10 +103,11 @@ void event_history_add(struct event_history *history, json_t *event)
 {
 	int directory = open(history->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	MEMORY(json_object_set_new(event, "number", json_integer(newest_number(history) + 1)) == 0);
-	remember(history, event);
+	MEMORY(json_object_set_new(event, "number", json_integer(history->newest + 1)) == 0);
+	const char *line = remember(history, event);
+
 	/* Append first, even to a damaged file: while that fails, so would the costlier rewrite. */
-	if (directory < 0 || !append_line(directory, event))
+	if (directory < 0 || !append_line(directory, line))
 		history->is_file_damaged = true;
 	else if (++history->file_lines > 2 * EVENT_HISTORY_MAX || history->is_file_damaged)
 		history->is_file_damaged = !rewrite(history, directory);
@@ -118,14 +118,17 @@ void event_history_add(struct event_history *history, json_t *event)
 
 json_t *event_history_after(const struct event_history *history, uint64_t number)
 {
-	json_int_t after = number <= (uint64_t)newest_number(history) ? (json_int_t)number : 0;
+	json_int_t after = number <= (uint64_t)history->newest ? (json_int_t)number : 0;
 	json_t *list = json_array();
 
-	for (size_t i = 0; i < json_array_size(history->events); i++) {
-		json_t *event = json_array_get(history->events, i);
+	for (size_t i = json_array_size(history->lines); i > 0; i--) {
+		json_t *event = json_loads(line_at(history, i - 1), JSON_ALLOW_NUL, NULL);
 
-		if (number_of(event) > after)
-			MEMORY(json_array_append(list, event) == 0);
+		if (number_of(event) <= after) {
+			json_decref(event);
+			break;
+		}
+		MEMORY(json_array_insert_new(list, 0, event) == 0);
 	}
 	return list;
 }

@@ -19,7 +19,8 @@ enum { EVENT_HISTORY_MAX = 2048 }; /* events in memory; the file has up to twice
 
 /* All zeroes is an empty history without a file. */
 struct event_history {
-	json_t *events; /* oldest first; NULL: none */
+	json_t *lines; /* the events as text, which is far smaller than objects; oldest first; NULL: none */
+	json_int_t newest; /* the last one's number; 0: none */
 	char directory[PATH_SIZE];
 	unsigned file_lines;
 	bool is_file_damaged; /* it lacks an event, or has a line that is none */
