@@ -165,7 +165,7 @@ static const struct description {
                    "meshctl config set home localhost 2526"),
                 NULL},
         [CONFIG_PORT_CONFLICT] = {"port_conflict",
-                N_("port and ingress_port must differ, and neither can be 25"),
+                N_("port and ingress_port must differ, and neither can be 25, 2527 or 2587"),
                 N_("see the settings in: man meshd.conf")},
 };
 

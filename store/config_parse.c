@@ -273,12 +273,19 @@ static bool check_home_is_not_relay(struct parser *p)
 	return true;
 }
 
-/* Rejects ports that would collide at the VPN address, where a relay or the home's server has port 25. */
+/* Returns true if a relay would need `port`. A member can become one at any time. */
+static bool is_reserved_port(uint16_t port)
+{
+	enum { RELAY_OUTBOUND_PORT = 2587 };
+
+	return settings_is_relay_port(port) || port == RELAY_OUTBOUND_PORT;
+}
+
 static bool check_ports(struct parser *p)
 {
 	uint16_t mesh_port = p->settings->vpn.port, ingress_port = p->config->ingress_port;
 
-	if (mesh_port == ingress_port || mesh_port == RELAY_PORT || ingress_port == RELAY_PORT)
+	if (mesh_port == ingress_port || is_reserved_port(mesh_port) || is_reserved_port(ingress_port))
 		return reject(p, CONFIG_PORT_CONFLICT, "");
 	return true;
 }

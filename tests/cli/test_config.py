@@ -45,6 +45,8 @@ def test_set_does_not_replace_several_lines(server):
         (["set", "port", "2525"], "must differ"),
         (["set", "port", "25"], "neither can be 25"),
         (["set", "ingress_port", "25"], "neither can be 25"),
+        (["set", "port", "2587"], "2527 or 2587"),
+        (["set", "ingress_port", "2527"], "2527 or 2587"),
         (["set", "quarantine", "0", "0"], "1 to 3650"),
         (["set", "pol", "mx.a.example"], "do you mean pool?"),
         (["set", "language", "es\nrelay yes"], "one short line"),
