@@ -96,7 +96,6 @@ def test_the_relay_gets_port_25_once_the_operator_has_moved_postfix(debian):
     output = debian.sh("meshctl setup relay --yes", check=False)
     assert postfix_settings(debian) == debian.original_settings
     debian.run_postfix_change(output)
-    wait_until("its old processes have left the port", lambda: "0.0.0.0:25 " not in debian.sh("ss -lnt"))
     settings = postfix_settings(debian)
     debian.sh("meshctl setup relay --yes")
     debian.sh("meshctl setup relay --dry-run")

@@ -95,9 +95,17 @@ port_25_is_taken() {
 		smtp_check "$vpn_address" 25 >/dev/null
 }
 
+# wait_for_reload: a Postfix that was moved keeps port 25 for some seconds after `postfix reload` has ended.
+wait_for_reload() {
+	[ -n "$(postfix_services $HOME_PORT)" ] && [ -z "$(postfix_services 25)" ] || return 0
+	tries=$WAIT_TRIES
+	while [ -n "$(foreign_programs_at_port_25)" ] && [ $((tries -= 1)) -gt 0 ]; do sleep 0.2; done
+}
+
 # find_own_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
 find_own_server() {
 	server_port='' server=''
+	wait_for_reload
 	if port_25_is_taken; then
 		server_port=25
 	elif ! home_is_relay; then

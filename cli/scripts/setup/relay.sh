@@ -126,13 +126,6 @@ print_losses() {
 	info "At port 25 it loses AUTH and tests before the greeting."
 }
 
-# wait_for_reload: a Postfix that was moved keeps port 25 for some seconds after `postfix reload` has ended.
-wait_for_reload() {
-	[ "$server" = Postfix ] && has_own_postfix && [ -z "$(postfix_services 25)" ] || return 0
-	tries=$WAIT_TRIES
-	while [ -n "$(foreign_programs_at_port_25)" ] && [ $((tries -= 1)) -gt 0 ]; do sleep 0.2; done
-}
-
 # wait_for_move: returns once the server has left port 25. Without a terminal, it exits instead.
 wait_for_move() {
 	while [ "$server_port" = 25 ]; do
@@ -142,7 +135,6 @@ wait_for_move() {
 		print_change 25 $HOME_PORT
 		can_ask || die "Then type again: meshctl setup relay"
 		ask '' "Do that in another terminal. Then press Enter."
-		wait_for_reload
 		find_own_server
 	done
 }
