@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Looks at the community, and writes what it sees into the Record. It judges nothing, and changes nothing."""
 
+import collections
 import contextlib
 import os
 import re
@@ -21,17 +22,26 @@ def _usage_of(pid):
     return None
 
 
+def _child_count(pid):
+    with contextlib.suppress(OSError):
+        return len(sandbox.read(f"/proc/{pid}/task/{pid}/children").split())
+    return 0
+
+
 class Observer:
     """`clock` returns the second of the run."""
 
     def __init__(self, community, mail, record, clock):
         self._c, self._mail, self._record, self._clock = community, mail, record, clock
+        self._member_counts = collections.Counter()  # by pid; see Process.members
 
     def look(self):
         """One round. All its observations but the screens get the second in which it began."""
         second = self._clock()
         with self._c.disks_lock:
             self._mail.trace(second)
+        for publisher in PUBLISHERS:
+            self._count_members(publisher)
         for name in self._c.present(HONEST):
             self.look_at_processes(name, second)
         for publisher in PUBLISHERS:
@@ -44,7 +54,14 @@ class Observer:
             was_struck = service in self._c.stopped
             pid = self._c.pid(*service)
             was_struck |= service in self._c.stopped  # a fault may have begun meanwhile
-            self._record.processes.append(Process(second, service, pid, pid and _usage_of(pid), was_struck))
+            load = {"workers": _child_count(pid), "members": self._member_counts[pid]}
+            process = Process(second, service, pid, pid and _usage_of(pid), was_struck, **load)
+            self._record.processes.append(process)
+
+    def _count_members(self, publisher):
+        pid, status = self._c.pid(publisher, MESHD), self._c.ask(publisher, "status")
+        if pid and status:
+            self._member_counts[pid] = max(self._member_counts[pid], status["member_count"])
 
     def _look_at_pool(self, publisher, second):
         c = self._c

@@ -70,6 +70,8 @@ class Process:
     pid: int  # None: it has ended
     usage: Usage = None
     was_struck: bool = False  # a fault may have ended it
+    workers: int = 0  # its child processes
+    members: int = 0  # at a publisher's meshd, the most that it has held so far
 
 
 @dataclasses.dataclass

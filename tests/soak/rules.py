@@ -39,6 +39,9 @@ _DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
 _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without a bug
 # Beyond the usage at the start. The heap keeps some of what a burst of connections has needed.
 _SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
+# A publisher keeps invented members for their grace period, and is never done with probing them.
+_MEMBER_KIB = 32  # doc/performance.md: a publisher of 1,000 members has about 32 MiB
+_WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/process.c, proto/task.h
 
 # Where today's design breaks a rule. These cases are counted by name, and do not fail a run.
 EXPECTED = {
@@ -476,35 +479,45 @@ def crash(record):
             yield _case(_name_of(process), not process.pid, "has ended by itself")
 
 
-def _first_usages(record):
-    return {each.service: each.usage for each in reversed(record.processes) if each.usage}
+def _first_looks(record):
+    return {each.service: each for each in reversed(record.processes) if each.usage}
 
 
-def _growth(process, usage, first, slack):
+def _net_usage(process, first):
+    """Returns the usage without that of the members that were added since the `first` look."""
+    added = max(process.members - first.members, 0)
+    probes = min(process.workers, added, _LANE_WORKERS)
+    usage = process.usage
+    return Usage(usage.descriptors - probes * _WORKER_DESCRIPTORS, usage.memory_kib - added * _MEMBER_KIB)
+
+
+def _growth(looks, first, slack):
+    """Judges the least usage in these looks at one process."""
+    usages = [_net_usage(each, first) for each in looks]
+    least = Usage(min(each.descriptors for each in usages), min(each.memory_kib for each in usages))
     has_grown = (
-        usage.descriptors > first.descriptors + slack.descriptors
-        or usage.memory_kib > first.memory_kib + slack.memory_kib
+        least.descriptors > first.usage.descriptors + slack.descriptors
+        or least.memory_kib > first.usage.memory_kib + slack.memory_kib
     )
-    return _case(_name_of(process), has_grown, f"has {usage}; it began with {first}")
+    return _case(_name_of(first), has_grown, f"has {least}, new members aside; it began with {first.usage}")
 
 
 def growth(record):
-    """Judges the least usage in each BUSY_SECONDS of a process."""
-    first, periods = _first_usages(record), collections.defaultdict(list)
+    """Judges each BUSY_SECONDS of a process."""
+    first, periods = _first_looks(record), collections.defaultdict(list)
     for process in (each for each in record.processes if each.usage):
         period = periods[process.service, process.pid]
         period.append(process)
         if process.second - period[0].second >= BUSY_SECONDS:
-            least = Usage(*map(min, zip(*(dataclasses.astuple(each.usage) for each in period))))
-            yield _growth(process, least, first[process.service], _SLACK_UNDER_FAULTS)
+            yield _growth(period, first[process.service], _SLACK_UNDER_FAULTS)
             period.clear()
 
 
 def growth_at_rest(record):
-    first = _first_usages(record)
+    first = _first_looks(record)
     for process in record.processes:
         if process.second == record.rest_second and process.usage:
-            yield _growth(process, process.usage, first[process.service], _SLACK_AT_REST)
+            yield _growth([process], first[process.service], _SLACK_AT_REST)
 
 
 def commands(record):
@@ -538,7 +551,7 @@ RULES = {
     "healed": (healed, "after the last fault, all homes turn green and all relays return to DNS"),
     "crash": (crash, "none of our services ends by itself"),
     "growth": (growth, "none keeps many more descriptors or much more memory than at first"),
-    "growth-at-rest": (growth_at_rest, "at the end, each holds about as much as at first"),
+    "growth-at-rest": (growth_at_rest, "at the end, each holds about as much as at first, new members aside"),
     "commands": (commands, "the commands of faults, repairs and chores succeed"),
 }
 _OUTSIDERS_RULES = ("junk", "stranger")

@@ -328,8 +328,10 @@ class Soak:
         yield from report.rules_table(results)
         yield from report.missing_table(self._record.messages)
         for service in sorted(faults.spared_services(self._seed)):
-            usages = [each.usage for each in self._record.processes if each.service == service]
-            yield f"{service[1]} at {service[0]}, never restarted: from {usages[0]} to {usages[-1]}"
+            looks = [each for each in self._record.processes if each.service == service]
+            first, last = looks[0], looks[-1]
+            load = f", with {last.members} members and {last.workers} workers" if last.members else ""
+            yield f"{service[1]} at {service[0]}, never restarted: from {first.usage} to {last.usage}{load}"
         yield f"seed {self._seed}: {self._progress()}"
 
 

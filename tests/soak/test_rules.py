@@ -312,6 +312,21 @@ def a_few_descriptors_leak(record):
     change(record.processes, lambda each: each.second > CALM, usage=Usage(27, 4000))
 
 
+@breaks("growth-at-rest")
+def memory_grows_faster_than_the_members(record):
+    change(record.processes, lambda each: each.second > CALM, usage=Usage(20, 10500), members=100)
+
+
+@breaks("growth-at-rest")
+def workers_pile_up(record):
+    change(record.processes, lambda each: each.second > CALM, usage=Usage(80, 4000), members=100, workers=20)
+
+
+@breaks("growth-at-rest")
+def descriptors_leak_while_members_are_added(record):
+    change(record.processes, lambda each: each.second > CALM, usage=Usage(27, 4000), members=100)
+
+
 @breaks("commands")
 def a_repair_fails(record):
     record.tasks.append(("upgrade at ana", "Traceback"))
@@ -328,6 +343,11 @@ def test_each_rule_has_a_planted_fault():
 
 
 # --- excuses, and the report ---
+
+
+def test_new_members_may_cost_memory_and_probes(record):
+    change(record.processes, lambda each: each.second > CALM, usage=Usage(68, 8000), members=100, workers=16)
+    assert not failing_rules(record)
 
 
 def test_an_empty_run_judges_nothing():
