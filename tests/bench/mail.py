@@ -109,15 +109,20 @@ def slow_clients(lab):
     half, tarpitted = SLOW_CLIENTS // 2, "slow@outside.example"
     at_relay = {"to": lab["ana"].public, "machine": lab.external}
     commands = f"EHLO {lab.external.host}", f"MAIL FROM:<{EXTERNAL_SENDER}>", "RCPT TO:<pepe@luz.example>"
+    addresses = [f"203.0.113.{200 + index}" for index in range(SLOW_CLIENTS)]
 
+    lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in addresses))
     lab.set_sender_rule("luz", tarpitted, "sleep 30")
     usual = usual_wait(lab, "ana", "delivered")
     with ThreadPoolExecutor(half) as threads, contextlib.ExitStack() as stack:
-        for _ in range(half):
-            session = stack.enter_context(smtp.Session(**at_relay))
+        for address in addresses[:half]:
+            session = stack.enter_context(smtp.Session(source=address, **at_relay))
             replies = [session.command(command) for command in (*commands, "DATA")]
             assert replies[-1].startswith("354"), replies
-        waiting = [threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, **at_relay) for _ in range(half)]
+        waiting = [
+            threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, source=address, **at_relay)
+            for address in addresses[half:]
+        ]
         sandbox.wait_until("all are at luz's server", lambda: lab.count_sessions("luz") >= SLOW_CLIENTS)
         slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
         assert not any(client.done() for client in waiting), "the tarpit has opened too early"
