@@ -125,10 +125,12 @@ class _Session(socketserver.BaseRequestHandler):
             if not line:
                 return
             lines.append(line)
-        if self._reply("end of DATA", "250 queued"):
+        scripted = self.server.replies.get("end of DATA")
+        if scripted is None:  # record it first: a test looks as soon as its client has the reply
             text, client = b"".join(lines).decode(errors="replace"), self.client_address[0]
             message = Message(self.sender, self.recipients, text, self.is_encrypted, client, self.helo)
             self.server.messages.append(message)
+        self._send("250 queued" if scripted is None else scripted)
 
 
 class Server(socketserver.ThreadingTCPServer):
