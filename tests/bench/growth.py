@@ -42,9 +42,10 @@ class Publisher:
     def __init__(self, build):
         self.build, self.community = build, Community(build, vpn="bridge")
         self.ana = self.community.join("ana", 11, "--public-address 203.0.113.11")
-        self.community.join("luz", 21, "--relay no --publish no")
+        self.community.join("luz", 21, "--public-address 203.0.113.21 --publish no")
         self.community.befriend("ana", "luz")
-        self.community.setup_relay("ana")
+        for name in ("ana", "luz"):  # a card never leaves out its only relay
+            self.community.setup_relay(name)
         self.community.setup_publisher("ana", "nsd")
         # Probes of the invented relays fail at once.
         self.ana.sh("for host in $(seq 100 150); do ip route add unreachable 203.0.113.$host; done")
