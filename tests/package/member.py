@@ -95,7 +95,7 @@ class Member(System):
         for start, answer in self.answers.items():
             if question and question[1].startswith(start):
                 return answer
-        return "" if re.search(r"(\[Y/n\]|[?:] \[.*\]|\]:) \Z", output) else None
+        return "" if re.search(r"(\[Y/n\]|[?:] \[.*\]| \[[^]\n]*\]:) \Z", output) else None
 
     def _read_until_prompt(self):
         start = answered = len(self.transcript)
