@@ -16,7 +16,8 @@ enum {
 static const char reply_retry[] = "451 4.4.2 The recipient's server has not answered";
 static const char reply_not_listed[] =
         "450 4.1.1 The recipient's server is away, and has not listed this address";
-static const char reply_over_quota[] = "452 4.2.2 The queue quota for this domain is used up at this relay";
+static const char reply_over_quota[] = /* also while the queue cannot be listed (SPEC 8.12) */
+        "452 4.2.2 The queue quota for this domain is used up at this relay, or cannot be checked";
 static const char reply_other_home[] = "452 4.5.3 Send to this recipient in another transaction";
 static const char reply_no_route[] = "451 4.1.2 This relay has no route for the domain as it is spelt";
 static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
