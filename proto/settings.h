@@ -13,6 +13,7 @@ enum { ALERT_COMMAND_SIZE = 500 };
 enum {
 	RELAY_PORT = 25,
 	RELAY_LOOPBACK_PORT = 2527, /* where the relay takes mail from the operator's own Postfix */
+	RELAY_OUTBOUND_PORT = 2587, /* where it takes friends' outbound mail */
 };
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */

@@ -276,8 +276,6 @@ static bool check_home_is_not_relay(struct parser *p)
 /* Returns true if a relay would need `port`. A member can become one at any time. */
 static bool is_reserved_port(uint16_t port)
 {
-	enum { RELAY_OUTBOUND_PORT = 2587 };
-
 	return settings_is_relay_port(port) || port == RELAY_OUTBOUND_PORT;
 }
 
