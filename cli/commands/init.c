@@ -322,9 +322,16 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 
 /* --- Files --- */
 
-/* Returns the text of meshd.conf, which the caller frees. */
-static char *render_conf(const struct answers *answers)
+static enum vpn_kind wanted_vpn(const struct answers *answers)
 {
+	return vpn_kind_of(answers->values[ASK_VPN_ADDRESS]);
+}
+
+/* Returns the text of meshd.conf, which the caller frees. In a managed VPN, `key` decides the address. */
+static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SIZE])
+{
+	struct address managed = vpn_address_of(key);
+	struct address_text managed_text = address_text(&managed);
 	char *text = NULL;
 	size_t size;
 	FILE *out = open_memstream(&text, &size);
@@ -336,6 +343,8 @@ static char *render_conf(const struct answers *answers)
 		const struct question *question = &questions[id];
 		const char *value = answers->values[id];
 
+		if (id == ASK_VPN_ADDRESS && wanted_vpn(answers) != VPN_OWN)
+			value = managed_text.text;
 		if (value[0] != '\0' && question->comment != NULL)
 			fprintf(out, "%-15s %-17s # %s\n", question->setting, value, _(question->comment));
 		else if (value[0] != '\0')
@@ -346,6 +355,21 @@ static char *render_conf(const struct answers *answers)
 	fputs(answers->extra_lines, out);
 	MEMORY(fclose(out) == 0);
 	return text;
+}
+
+/* Checks the answers together, before there is a key. Each by itself is valid. */
+static enum exit_status check_conf(const struct cli *cli, const struct answers *answers)
+{
+	const uint8_t any_key[KEY_SIZE] = {0};
+	char *conf = render_conf(answers, any_key);
+	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = conf};
+	struct config config;
+	struct config_error error;
+	enum result result = config_parse(texts, &config, &error);
+
+	config_fini(&config);
+	free(conf);
+	return result == RESULT_OK ? EXIT_OK : fail_setting(cli, &error);
 }
 
 /* Writes each configuration file that does not exist yet. meshd.conf comes last: it marks init as done. */
@@ -359,13 +383,7 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	                _("# One domain per line, with its mailboxes here. Added by: meshctl domain add\n"),
 	        [FILE_BLOCKED] = _("# One blocked key per line. Added by: meshctl block\n"),
 	};
-	struct config config;
-	struct config_error error;
-	enum result result = config_parse(texts, &config, &error);
 
-	config_fini(&config);
-	if (result != RESULT_OK)
-		return fail_setting(cli, &error);
 	for (unsigned file = CONFIG_FILE_COUNT; file-- > 0;) {
 		const char *name = config_file_names[file];
 		struct stat status;
@@ -389,11 +407,6 @@ static void make_directories(const char *directory)
 	}
 }
 
-static enum vpn_kind wanted_vpn(const struct answers *answers)
-{
-	return vpn_kind_of(answers->values[ASK_VPN_ADDRESS]);
-}
-
 /* Returns the group to give a new file, or (gid_t)-1 in a test that has no such group or is not root. */
 static gid_t group_id(const char *name)
 {
@@ -402,7 +415,8 @@ static gid_t group_id(const char *name)
 	return group != NULL && geteuid() == 0 ? group->gr_gid : (gid_t)-1;
 }
 
-static enum exit_status write_keys_and_config(const struct cli *cli, int directory, struct answers answers)
+static enum exit_status write_keys_and_config(
+        const struct cli *cli, int directory, const struct answers *answers)
 {
 	uint8_t key[KEY_SIZE];
 
@@ -411,12 +425,7 @@ static enum exit_status write_keys_and_config(const struct cli *cli, int directo
 		return fail_file(cli->paths.etc);
 	if (!load_public_key(cli, key))
 		return EXIT_FAILED;
-	if (wanted_vpn(&answers) != VPN_OWN) {
-		struct address address = vpn_address_of(key);
-
-		snprintf(answers.values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s", address_text(&address).text);
-	}
-	char *conf = render_conf(&answers);
+	char *conf = render_conf(answers, key);
 	enum exit_status status = write_config(cli, directory, conf);
 
 	free(conf);
@@ -427,7 +436,10 @@ static enum exit_status write_keys_and_config(const struct cli *cli, int directo
 static enum exit_status create_files(const struct cli *cli, const struct answers *answers)
 {
 	enum vpn_kind kind = wanted_vpn(answers);
+	enum exit_status status = check_conf(cli, answers);
 
+	if (status != EXIT_OK)
+		return status;
 	if (kind != VPN_OWN && kind != vpn_config_kind(&cli->paths) && vpn_config_exists(&cli->paths, kind))
 		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
 		        _("%s already has a net %s"), vpn_kind_names[kind], cli->paths.net);
@@ -436,8 +448,7 @@ static enum exit_status create_files(const struct cli *cli, const struct answers
 
 	if (directory < 0)
 		return EXIT_FAILED;
-	enum exit_status status = write_keys_and_config(cli, directory, *answers);
-
+	status = write_keys_and_config(cli, directory, answers);
 	close(directory);
 	return status;
 }

@@ -104,6 +104,8 @@ def test_init_never_replaces_a_key(server):
         (["--name"], "needs a value"),
         (["--name", "luz\npublish yes"], "one short line"),
         (["luz"], "key line: there is none"),
+        (["--name=luz", "--vpn-address=10.66.0.21", "--port=25"], "neither can be 25"),
+        (["--name=luz", "--vpn=tinc", "--public-address=10.0.0.1"], "not reachable from the Internet"),
     ],
 )
 def test_init_writes_nothing_after_an_invalid_option(blank, options, message):
