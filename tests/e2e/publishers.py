@@ -77,11 +77,14 @@ def assert_all_validate(c):
 
 
 def ask(c, publisher, kind):
-    """Returns the RRset at the apex and its signatures, from one name server."""
+    """Returns the RRset at the apex and its signatures, from one name server.
+
+    It asks by UDP first, as a resolver does. NSD resets open TCP connections when it loads a new copy.
+    """
     query = dns.message.make_query(POOL, kind, want_dnssec=True)
     with c.external.network():
-        answer = dns.query.tcp(query, c[publisher].public, timeout=30).answer
-    return sorted(answer, key=lambda rrset: rrset.rdtype == dns.rdatatype.RRSIG)
+        response, _ = dns.query.udp_with_fallback(query, c[publisher].public, timeout=30)
+    return sorted(response.answer, key=lambda rrset: rrset.rdtype == dns.rdatatype.RRSIG)
 
 
 def assert_any_mix_validates(c, *publishers):
