@@ -156,6 +156,8 @@ def set_up_senders(c):
     )
     external.sh("systemctl restart postfix")
     c.exim_sender = dnssec.add_exim_sender(EXIM_ADDRESS)
+    # If a relay's address vanishes during a session, Exim can wait until the kernel's keepalive: two hours.
+    c.exim_sender.sh("echo 240 >/proc/sys/net/ipv4/tcp_keepalive_time")
 
 
 def _number_in(pattern, text):
