@@ -69,7 +69,6 @@ class Strike:
     began: float = math.inf
     repair_began: float = math.inf
     ended: float = math.inf
-    has_deleted_tables: bool = False  # the MTA's lookup tables
 
     @property
     def fault(self):
@@ -269,8 +268,7 @@ def lost_store(c, strike):
     )
     c.kill(strike.member, MESHD)
     c[strike.member].sh(f"cd {STATE} && {command}")
-    strike.has_deleted_tables = command == "rm -rf ./*"
-    if strike.has_deleted_tables:
+    if command == "rm -rf ./*":
         c.stopped.add((strike.member, RELAY))  # meshd's unit restarts it, for the new tables
     yield command
     c.start(strike.member)

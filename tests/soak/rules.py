@@ -46,7 +46,6 @@ _WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/process.c, proto/task.h
 # Where today's design breaks a rule. These cases are counted by name, and do not fail a run.
 EXPECTED = {
     "green-while-swallowed": "a hostile relay passes canaries and drops all else; the domain stays proven",
-    "second-relay": "after a relay has lost its tables, its mail follows the MX and loses its client",
 }
 
 
@@ -173,12 +172,8 @@ def verdict(record):
             and is_quarantined == bool(copy.reason)
             and copy.client == traffic.KINDS[message.kind][0]
         )
-        has_followed_the_mx = any(
-            strike.has_deleted_tables and strike.member == copy.client and message.second <= strike.ended
-            for strike in ([] if is_right else record.strikes)
-        )
         failure = f"is in a {copy.place} at {copy.member}, from {copy.client}. {copy.reason}"
-        yield _case(message, not is_right, failure, "second-relay" if has_followed_the_mx else "")
+        yield _case(message, not is_right, failure)
 
 
 def live(record):

@@ -228,6 +228,7 @@ class Soak:
             for name in (*RELAYS, LIAR):
                 if self._locks[name].acquire(blocking=False):
                     try:
+                        c[name].sh("meshctl relay-config")  # in place of its timer
                         self._confirm_move(name)
                     finally:
                         self._locks[name].release()

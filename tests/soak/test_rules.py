@@ -363,8 +363,6 @@ def test_a_run_without_an_outage_leaves_the_screens_unjudged(record):
 def test_the_expected_failures_are_reported_by_name(record):
     for second in range(CALM, CALM + 200, 50):
         add_message(record, second, place="void")
-    add_strike(record, "lost-store", "ana", CALM, CALM + 5, has_deleted_tables=True)
-    add_message(record, client="ana")
     assert failing_rules(record) == set()
     table = "\n".join(report.rules_table(rules.judge(record)))
     assert all(f"expected, {name}" in table for name in rules.EXPECTED)

@@ -12,6 +12,7 @@ set -eu
 export LC_ALL=C
 templates=$share/instance
 tables=$var/tables
+routes_copy=$relay_queue/routes
 action=none # for the running relay: none, reload or restart
 
 # --- Directories ---
@@ -27,17 +28,26 @@ create_queue() {
 	install -d -o postfix -g postfix -m 700 "$relay_data"
 }
 
-# create_tables: has the driver write the lookup tables from what meshd has stored, which may be nothing. Only
-# the milter may read its own, which lists friends' recipients. meshd owns them and could plant links there,
-# so whatever reads or writes them runs as user meshd.
+# create_tables: has the driver write the lookup tables from what meshd has stored, or else from the copy of
+# its routes. Only the milter may read its own, which lists friends' recipients. meshd owns them and could
+# plant links there, so whatever reads or writes them runs as user meshd.
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
-	as_meshd "$share/relay/driver" write-tables "$var" "$etc" </dev/null
+	{ cat "$routes_copy" 2>/dev/null || :; } | as_meshd "$share/relay/driver" write-tables "$var" "$etc"
 	# shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
 	unprivileged --reuid "$(stat -c %u "$var")" --regid meshd-milter --clear-groups \
 		flock "$tables/lock" sh -euc 'chgrp -R meshd-milter "$1/."; chmod 2750 "$1/."' - \
 		"$tables/milter"
 }
+
+# copy_routes: keeps the routes with the queue, whose mail would follow the MX if they were lost (SPEC 12.1).
+# The limit keeps a hostile meshd from filling the queue's disk.
+copy_routes() (
+	[ ! -e "$routes_copy" ] || ! as_meshd cmp -s - "$tables/routes" <"$routes_copy" || return 0
+	umask 077
+	as_meshd head -c 64M "$tables/routes" >"$routes_copy.new" &&
+		sync "$routes_copy.new" && mv "$routes_copy.new" "$routes_copy"
+)
 
 # --- The configuration ---
 
@@ -155,11 +165,12 @@ if [ ! -d "$relay_config" ] || [ ! -d "$relay_queue/public" ] || [ ! -d "$relay_
 	action=restart
 fi
 write_configuration
-if [ ! -e "$tables/transport.lmdb" ] || [ ! -e "$tables/milter/routes" ] ||
+if [ ! -e "$tables/routes" ] || [ ! -e "$tables/transport.lmdb" ] || [ ! -e "$tables/milter/routes" ] ||
 	[ "$(stat -c %G:%a "$tables/milter")" != meshd-milter:2750 ]; then
 	create_tables
 	action=restart
 fi
+copy_routes || : # the old copy stays, and the relay must get its configuration even if the disk is full
 
 exec 9<&-
 if [ $action != none ] && relay_is_running; then

@@ -4,6 +4,7 @@
 Waits of minutes or days are skipped by setting the clock of a relay's meshd forward. Those tests come last.
 """
 
+import collections
 import email
 import email.policy
 import re
@@ -100,6 +101,29 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
     assert states == ["delivered", "left_quarantine"]
     assert f"meshctl trace {MARTA}" in community.type("luz", f"meshctl why {MARTA}")
+
+
+def test_queued_mail_keeps_its_route_when_the_state_directory_is_lost(community):
+    """SPEC 12.1. meshd stays down, so it cannot learn the route again."""
+    rosa = community["rosa"]
+
+    def bringers():
+        return [each["relay"] for each in trace(community) if each["state"] == "delivered"]
+
+    before = bringers()
+    rosa.sh("meshctl relay-config")  # as its timer does
+    with luz_is_away(community):
+        queue_at(community, "rosa")
+        rosa.sh(f"systemctl stop meshd@{NET} {RELAY}; rm -r /var/lib/meshd/{NET}")
+    rosa.sh(f"systemctl start {RELAY}")
+
+    def has_arrived():
+        rosa.sh(f"postqueue -c /etc/meshd-relay/{NET} -f")
+        return bringers() != before
+
+    wait_until("the message is delivered", has_arrived, SECONDS, interval=1)
+    assert collections.Counter(bringers()) - collections.Counter(before) == {"rosa": 1}
+    rosa.sh(f"systemctl start meshd@{NET}")
 
 
 def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(community):
