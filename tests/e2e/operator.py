@@ -35,8 +35,8 @@ DOCTOR_PAUSE_SECONDS = 8
 # True of a small test community even when all is well.
 TOLERATED = {"single_name_server", "single_path_to_publishers", "no_role/no_domains", "pending/port25"}
 
-# These outlast the repair of another fault until the next canary. Unless expected, they must end unaided.
-_AFTEREFFECTS = {"relay_fails"}
+# These outlast the repair of another fault until the next test. Unless expected, they must end unaided.
+_AFTEREFFECTS = {"relay_fails", "publisher_reaches_nobody"}
 
 # Whose machines a remedy means where it gives no name.
 _ADDRESSEES = {

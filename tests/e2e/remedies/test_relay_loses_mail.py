@@ -73,5 +73,7 @@ def test_both_relays_say_550_and_so_both_stay(community, operator):
     community["luz"].sh("meshctl check", check=False)
     for relay in ("ana", "rosa"):
         wait_for_state(community, relay, "broken")
+    community["ana"].sh("meshctl check", check=False)  # her probe of rosa can come at any time
+    community.wait_for_finding("ana", "publisher_reaches_nobody")
     operator.by_hand("relay_fails", remove_rosa)
     operator.repair("luz")
