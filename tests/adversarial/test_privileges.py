@@ -27,8 +27,10 @@ pytestmark = [pytest.mark.sandbox(seconds=60), pytest.mark.ordered]
 ADDRESS = "10.66.0.11"
 ETC, VAR, RUN = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/run/meshd/{NET}"
 QUARANTINE = f"/var/lib/meshd-ingress/{NET}/quarantine"
+QUEUE = f"/var/spool/meshd-relay/{NET}"
 TARGET = "/etc/target"  # root's directory, with the file `secret`, at which the attacks aim
 PIN = "ab" * 32
+ROUTE = f"luz.test active 10.66.0.21 2525 {PIN}"
 
 
 def stop_meshd(machine):
@@ -123,6 +125,46 @@ def test_after_a_typing_error_root_uses_its_own_copy(rosa):
     rosa.sh(f"echo nonsense >>{ETC}/meshd.conf; rm {main_cf}")
     rosa.sh(f"meshctl relay-config; sed -i /^nonsense/d {ETC}/meshd.conf")
     assert rosa.read(main_cf) == before
+
+
+@pytest.fixture
+def copied_route(rosa):
+    """The stopped relay has one route, and root's copy of it. Later tests would restore what a test left."""
+    rosa.sh(f"systemctl stop {RELAY}")
+    as_meshd(rosa, f"echo {ROUTE} >{VAR}/tables/routes")
+    rosa.sh("meshctl relay-config")
+    assert rosa.read(f"{QUEUE}/routes") == f"{ROUTE}\n"
+    yield
+    rosa.sh(f"rm {QUEUE}/routes*; : >{VAR}/tables/routes")
+
+
+@pytest.fixture
+def full_queue_disk(rosa, copied_route):
+    rosa.sh(f"cp -a {QUEUE} /tmp/queue; mount -t tmpfs -o size=1m small {QUEUE}")
+    rosa.sh(f"cp -a /tmp/queue/. {QUEUE}; rm -r /tmp/queue")
+    assert "No space left" in rosa.sh(f"cat /dev/zero >{QUEUE}/filler", check=False)
+    yield
+    rosa.sh(f"umount {QUEUE}")
+
+
+def test_only_root_reads_the_copy_of_the_routes(rosa, copied_route):
+    assert rosa.sh(f"stat -c %U:%a {QUEUE}/routes") == "root:600\n"
+
+
+def test_huge_routes_do_not_fill_the_queues_disk(rosa, copied_route):
+    as_meshd(rosa, f"truncate -s 65M {VAR}/tables/routes")
+    rosa.sh("meshctl relay-config")
+    assert max(map(int, rosa.sh(f"stat -c %s {QUEUE}/routes*").split())) <= 64 * 2**20
+
+
+def test_a_full_queue_disk_leaves_the_old_copy_and_a_configured_relay(rosa, full_queue_disk):
+    """The new routes are more than a pipe holds, so the helper that reads them fails too."""
+    main_cf = f"/etc/meshd-relay/{NET}/main.cf"
+    before = rosa.read(main_cf)
+    as_meshd(rosa, f"seq -f 'd%g.{ROUTE}' 10000 >{VAR}/tables/routes")
+    rosa.sh(f"rm {main_cf}; meshctl relay-config")
+    assert rosa.read(main_cf) == before
+    assert rosa.read(f"{QUEUE}/routes") == f"{ROUTE}\n"
 
 
 def test_undo_reads_no_journal_that_meshd_can_write(rosa, target_stays_unchanged):
