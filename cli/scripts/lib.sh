@@ -83,7 +83,8 @@ explain() {
 # unprivileged OPTION... PROGRAM [ARGUMENT...]: runs PROGRAM with these options of setpriv(1), and returns its
 # status. Another process of that user could take PROGRAM over, and keep its descriptors. So PROGRAM gets none
 # of our terminal, not even for output, since such a descriptor can be read too. It writes to pipes, and
-# loses control characters in its errors. The new session keeps it from opening /dev/tty.
+# loses control characters in its errors. The new session keeps it from opening /dev/tty. The status is 1 if
+# its output cannot be written, which PROGRAM itself may not notice.
 unprivileged() (
 	set +e
 	[ ! -t 0 ] || exec </dev/null
@@ -98,7 +99,7 @@ unprivileged() (
 				} 2>&1 >&5 | tr -d '\000-\010\013-\037\177' >&2
 			} 5>&1 | cat >&3
 		} 4>&1
-	)
+	) || exit 1
 	exit "${helper_status:-1}"
 )
 

@@ -157,11 +157,12 @@ def test_huge_routes_do_not_fill_the_queues_disk(rosa, copied_route):
     assert max(map(int, rosa.sh(f"stat -c %s {QUEUE}/routes*").split())) <= 64 * 2**20
 
 
-def test_a_full_queue_disk_leaves_the_old_copy_and_a_configured_relay(rosa, full_queue_disk):
-    """The new routes are more than a pipe holds, so the helper that reads them fails too."""
+@pytest.mark.parametrize("count", [2, 10000])
+def test_a_full_queue_disk_leaves_the_old_copy_and_a_configured_relay(rosa, full_queue_disk, count):
+    """Few routes fit into a pipe, so the helper that reads them succeeds."""
     main_cf = f"/etc/meshd-relay/{NET}/main.cf"
     before = rosa.read(main_cf)
-    as_meshd(rosa, f"seq -f 'd%g.{ROUTE}' 10000 >{VAR}/tables/routes")
+    as_meshd(rosa, f"seq -f 'd%g.{ROUTE}' {count} >{VAR}/tables/routes")
     rosa.sh(f"rm {main_cf}; meshctl relay-config")
     assert rosa.read(main_cf) == before
     assert rosa.read(f"{QUEUE}/routes") == f"{ROUTE}\n"
