@@ -13,6 +13,7 @@ from tests.mta.servers import KEY, PROBE_HOST, RELAY_ETC, UNKNOWN_PIN, VAR
 from tests.support.sandbox import SCRATCH, read, run, write
 
 HOP, OTHER_HOP, OTHER_PIN = "10.66.0.21 25", "10.66.0.22 2525", "cd" * 32
+NO_ROUTES = {"probe_hosts": [], "key": KEY, "routes": []}
 
 
 def table(name):
@@ -28,6 +29,10 @@ def routed_domains():
     return [key for key in table("transport") if ":" not in key]
 
 
+def store_no_routes():
+    run("install", "-m", "600", "-o", str(os.stat(VAR).st_uid), "/dev/null", f"{VAR}/tables/routes")
+
+
 @pytest.mark.sandbox(seconds=10)
 class TestTables:
     mta_class = servers.Relay
@@ -35,6 +40,8 @@ class TestTables:
     @pytest.fixture(autouse=True)
     def no_tables(self, mta):
         run("rm", "-rf", f"{VAR}/tables")
+        run("install", "-d", "-o", str(os.stat(VAR).st_uid), f"{VAR}/tables")
+        store_no_routes()
 
     def test_keeps_and_lists_the_routes_that_a_request_leaves_out(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
@@ -147,6 +154,18 @@ class TestTables:
         os.rename(f"{RELAY_ETC}.lost", RELAY_ETC)
         assert f"no configuration in {RELAY_ETC}" in problem and "setup relay" in problem
 
+    @pytest.mark.parametrize("lost", ["tables", "tables/routes"])
+    def test_writes_nothing_until_lost_routes_are_restored(self, mta, lost):
+        """SPEC 12.1. With a table that lacks its route, queued mail would follow the MX."""
+        mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
+        run("meshctl", "--net", "libre", "relay-config")
+        run("rm", "-r", f"{VAR}/{lost}")
+        for verb, request in (("set-recipients", {"lists": []}), ("set-routes", NO_ROUTES)):
+            assert "setup relay" in mta.driver(verb, fails=True, **request)
+        run("meshctl", "--net", "libre", "relay-config")
+        assert mta.set_routes() == [f"luz.test {HOP}"]
+        assert routed_domains() == ["luz.test"]
+
     def test_replaces_a_damaged_table(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         write(f"{VAR}/tables/transport.lmdb", "x" * 10000)
@@ -155,10 +174,10 @@ class TestTables:
 
     def test_a_full_disk_costs_no_table(self, mta):
         """proxymap(8) would go on failing after the table is back. Tries the write with ever more space."""
-        os.mkdir(f"{VAR}/tables")
         owner = os.stat(VAR).st_uid
         run("mount", "-t", "tmpfs", "-o", f"size=1m,uid={owner},mode=755", "small", f"{VAR}/tables")
         try:
+            store_no_routes()
             mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
             tables = set(Path(f"{VAR}/tables").glob("*.lmdb"))
             for free_pages in range(0, 64, 2):
