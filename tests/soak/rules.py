@@ -36,6 +36,7 @@ STRANGER_SECONDS = 90  # twice the time between two probes of a dynamic address
 _RECOVERY_SECONDS = 120  # in which the VPN may not have a repaired member's links back
 _AFTERMATH_SECONDS = 30  # in which a repaired relay may not take its share yet
 _DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
+_ATTEMPT_SECONDS = 90  # from a sender's lookup until we see its bounce: a timeout at another MX, and a round
 _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without a bug
 # Beyond the usage at the start. The heap keeps some of what a burst of connections has needed.
 _SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
@@ -92,11 +93,12 @@ def is_refused_by_stranger(copy):
     return copy.place == "bounce" and outsider.REFUSAL in copy.reason
 
 
-def _could_meet_stranger(record, second):
-    """Tests whether a resolver could still hold an address that the outsider has. See stranger()."""
+def _could_meet_stranger(record, message, bounce):
+    """Tests whether the sender's lookup could still give an address that the outsider has. See stranger()."""
+    earliest_lookup = max(message.second, bounce.second - _ATTEMPT_SECONDS)
     listed = [each.second for each in record.answers if each.strangers]
     taken = [each.second for each in record.strikes if each.name == faults.STRANGER]
-    return any(second - _DNS_CACHE_SECONDS <= each <= second for each in (*listed, *taken))
+    return any(earliest_lookup - _DNS_CACHE_SECONDS <= each <= bounce.second for each in (*listed, *taken))
 
 
 def _struck_members(record, first, last):
@@ -143,7 +145,7 @@ def bounced(record):
     for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
         if is_refused_in_session(message, copy):
             yield _excused(message, "its sender has heard the home's refusal in the session")
-        elif is_refused_by_stranger(copy) and _could_meet_stranger(record, copy.second):
+        elif is_refused_by_stranger(copy) and _could_meet_stranger(record, message, copy):
             yield _excused(message, "a relay's former address was still in DNS or in a cache; see stranger")
         else:
             yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")

@@ -13,6 +13,7 @@ from tests.soak.traffic import KINDS, Copy, Message, Sighting
 END = 1200
 SECONDS = range(0, END + 1, 5)
 OUTAGE_BEGAN, OUTAGE_ENDED = 100, 250  # at luz
+STRANGER_LEFT = OUTAGE_BEGAN + 45  # the last second in which DNS has a stranger's address
 CALM = 300  # a second long after that
 
 
@@ -46,6 +47,11 @@ def list_stranger(record, first, last):
     change(record.answers, lambda each: first <= each.second <= last, strangers={"203.0.113.40"})
 
 
+def bounce_at_stranger(record, sent, seen):
+    bounce = Copy(seen, "bounce", SENDER_HOST, reason=outsider.REFUSAL)
+    add_message(record, sent, place=None).copies.append(bounce)
+
+
 def healthy_record():
     """A run with one outage, in which the liar gets a quarter of eva's mail."""
     record = Record(END, healed_second=END, is_mail_due=True, quarantined={"eva": {1}}, rest_second=END)
@@ -68,7 +74,7 @@ def healthy_record():
             record.answers += (Answer(second, publisher, home, owners) for publisher in PUBLISHERS)
     record.relay_attempts.append(RelayAttempt("ana", 450))
     record.junk += (Junk(1, "ana", "luz", 450), Junk(OUTAGE_BEGAN + 1, "ana", "luz", 250))
-    list_stranger(record, OUTAGE_BEGAN, OUTAGE_BEGAN + 45)
+    list_stranger(record, OUTAGE_BEGAN, STRANGER_LEFT)
     record.tasks.append(("a chore", ""))
     return record
 
@@ -239,6 +245,16 @@ def mail_meets_a_stranger_long_after_the_address_has_left_dns(record):
     add_message(record, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
 
 
+@breaks("bounced")
+def a_retry_meets_a_stranger_long_after_the_address_has_left_dns(record):
+    bounce_at_stranger(record, sent=STRANGER_LEFT, seen=STRANGER_LEFT + 165)
+
+
+@breaks("bounced")
+def a_new_message_meets_a_stranger_just_after_the_caches_have_expired(record):
+    bounce_at_stranger(record, sent=STRANGER_LEFT + 75, seen=STRANGER_LEFT + 76)
+
+
 @breaks("open-relay")
 def a_relay_is_open(record):
     record.relay_attempts.append(RelayAttempt("rosa", 250))
@@ -370,6 +386,11 @@ def test_the_expected_failures_are_reported_by_name(record):
 
 def test_a_bounce_at_a_stranger_is_excused_while_the_address_can_be_cached(record):
     add_message(record, OUTAGE_BEGAN + 100, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
+    assert failing_rules(record) == set()
+
+
+def test_a_bounce_at_a_stranger_is_excused_if_the_sender_has_first_waited_for_another_mx(record):
+    bounce_at_stranger(record, sent=STRANGER_LEFT + 20, seen=STRANGER_LEFT + 97)
     assert failing_rules(record) == set()
 
 
