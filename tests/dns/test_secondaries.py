@@ -302,6 +302,7 @@ def test_no_name_disappears_when_meshd_loses_its_disk(c):
     rosa.sh(f"kill -9 $(cat /run/{MESHD}.pid); rm -rf /etc/meshd /var/lib/meshd/*")
     assert c.dig(name, "A", rosa.public)
     rosa.sh(f"tar -C / -xpf /var/home/copy && systemctl restart {MESHD}")
+    rosa.sh("meshctl setup relay --yes")
 
     def is_back():
         answer = c.external.run("dig", f"@{rosa.public}", name, "A", check=False)
@@ -321,7 +322,9 @@ def test_a_publisher_is_restored_from_its_backup(c):
     install_powerdns(luz)
     luz.sh("systemctl start pdns")
     luz.sh(f"tar -C / -xpf /var/home/copy && systemctl enable --now {MESHD}")
-    assert "meshctl setup dns" in luz.sh("meshctl doctor", check=False)
+    advice = luz.sh("meshctl doctor", check=False)
+    assert "meshctl setup relay" in advice and "meshctl setup dns" in advice
+    luz.sh("meshctl setup relay --yes")
     setup_dns(luz)
     wait_until("luz's zone is as before", is_restored, c, luz)
 
