@@ -22,6 +22,7 @@ RELAY = "meshd-relay@libre"
 WEB = "meshd-web@libre"
 EXPOSURE_MAX = 2.0  # on the scale of `systemd-analyze security`, from 0 to 10
 WATCHDOG_SECONDS = 5
+DIAGNOSTICS = "meshctl status; ss -lntp; journalctl -n 100 -u 'meshd*' -u 'postfix*'"
 
 
 def postfix_settings(debian):
@@ -37,7 +38,7 @@ def debian(pytestconfig):
     system = System("ana", "ana", root, "basic.target")
     try:
         system.wait_until_booted()
-        sandbox.on_failure(lambda: system.sh("meshctl status; journalctl -n 60 -u 'meshd*'", check=False))
+        sandbox.on_failure(lambda: system.sh(DIAGNOSTICS, check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
         system.configure_postfix("ana.example")
         system.sh("postconf -e 'mydestination = ana.example, localhost'; systemctl restart postfix")
@@ -95,9 +96,10 @@ def test_the_relay_gets_port_25_once_the_operator_has_moved_postfix(debian):
     debian.sh("meshctl domain add ana.example")
     output = debian.sh("meshctl setup relay --yes", check=False)
     assert postfix_settings(debian) == debian.original_settings
-    debian.run_postfix_change(output)
-    settings = postfix_settings(debian)
-    debian.sh("meshctl setup relay --yes")
+    with smtp.Session("127.0.0.1", machine=debian):  # its smtpd(8) would keep the port over a reload
+        debian.run_postfix_change(output)
+        settings = postfix_settings(debian)
+        debian.sh("meshctl setup relay --yes")
     debian.sh("meshctl setup relay --dry-run")
     assert debian.sh(f"systemctl is-active {RELAY}") == "active\n"
     assert postfix_settings(debian) == settings

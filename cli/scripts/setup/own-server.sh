@@ -95,17 +95,9 @@ port_25_is_taken() {
 		smtp_check "$vpn_address" 25 >/dev/null
 }
 
-# wait_for_reload: a Postfix that was moved keeps port 25 for some seconds after `postfix reload` has ended.
-wait_for_reload() {
-	[ -n "$(postfix_services $HOME_PORT)" ] && [ -z "$(postfix_services 25)" ] || return 0
-	tries=$WAIT_TRIES
-	while [ -n "$(foreign_programs_at_port_25)" ] && [ $((tries -= 1)) -gt 0 ]; do sleep 0.2; done
-}
-
 # find_own_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
 find_own_server() {
 	server_port='' server=''
-	wait_for_reload
 	if port_25_is_taken; then
 		server_port=25
 	elif ! home_is_relay; then
@@ -136,6 +128,7 @@ postfix_moves() {
 }
 
 # print_postfix_change: its second line keeps port 25 for programs on this machine, such as webmail.
+# A reload would not do: each smtpd(8) that has a client keeps the old port until that client has left.
 print_postfix_change() {
 	ask_to_type
 	postfix_moves 25 $HOME_PORT
@@ -143,7 +136,7 @@ print_postfix_change() {
 	in_image || chroot=$(postconf -hF cleanup/unix/chroot 2>/dev/null)
 	echo "  postconf -M 'localhost:25/inet=localhost:25 inet n - $chroot - - smtpd'"
 	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'"
-	echo "  systemctl reload-or-restart postfix"
+	echo "  systemctl restart postfix"
 }
 
 print_postfix_way_back() {
@@ -151,7 +144,7 @@ print_postfix_way_back() {
 	echo "  postconf -MX localhost:25/inet"
 	postfix_moves "$server_port" smtp
 	echo "  postconf -X best_mx_transport"
-	echo "  systemctl reload-or-restart postfix"
+	echo "  systemctl restart postfix"
 }
 
 # print_exim_change: Exim freezes a message if it finds its own address behind the best MX. With `self` it
