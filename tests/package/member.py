@@ -15,6 +15,7 @@ from tests.support.world import PUBLIC_NETWORK, RESOLVER, attach
 
 SECONDS = 360
 _PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
+_OFFERS_DEFAULT = r"(\[Y/n\]|(?<!Progress)[?:] \[[^]\n]*\]| \[[^]\n]*\]:) \Z"  # but not apt's progress bar
 _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
 
 
@@ -95,7 +96,7 @@ class Member(System):
         for start, answer in self.answers.items():
             if question and question[1].startswith(start):
                 return answer
-        return "" if re.search(r"(\[Y/n\]|[?:] \[.*\]| \[[^]\n]*\]:) \Z", output) else None
+        return "" if re.search(_OFFERS_DEFAULT, output) else None
 
     def _read_until_prompt(self):
         start = answered = len(self.transcript)
