@@ -114,7 +114,8 @@ const struct message_template warning_templates[] = {
                 .code = "state_not_writable",
                 .text = N_("The relay's lookup tables can't be written."),
                 .quote = N_("The error was:"),
-                .remedy = "chown -hR meshd /var/lib/meshd/*",
+                .remedy = N_("chown -hR meshd /var/lib/meshd/*\nIf that doesn't help, and this server has a "
+                             "relay, type: meshctl setup relay"),
         },
         {
                 .code = "state_not_writable",

@@ -5,7 +5,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
 from tests.e2e.scenario import LUZ
-from tests.support.community import RELAY, RELAY_CONFIG
+from tests.support.community import RELAY, RELAY_CONFIG, agreed
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, pings
 
@@ -60,6 +60,15 @@ def test_the_relay_has_stopped_and_lost_its_configuration(community, operator):
 @pytest.mark.remedy("state_not_writable")
 def test_root_has_restored_the_lookup_tables(community, operator):
     community["ana"].sh(f"chown -R root /var/lib/meshd/{NET}/tables; systemctl restart meshd@{NET}")
+    operator.repair("ana")
+
+
+@pytest.mark.remedy("state_not_writable")
+def test_a_restore_has_brought_no_lookup_tables(community, operator):
+    """Nor setup's journal, without which nothing writes them again."""
+    lost = f"/var/lib/meshd/{NET}/tables /etc/meshd/undo/relay"
+    community["ana"].sh(f"rm -r {lost} && systemctl restart meshd@{NET}")
+    operator.by_hand("state_not_writable", lambda finding: community.type("ana", agreed(finding.command)))
     operator.repair("ana")
 
 
