@@ -4,6 +4,7 @@
 import email
 import glob
 import json
+import os
 import re
 import socket
 
@@ -526,3 +527,23 @@ class TestRelay:
         assert not re.findall(
             r" (?:fatal|panic|error): .*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
+
+
+@pytest.mark.sandbox(seconds=10)
+class TestDamagedTable:
+    mta_class = servers.Relay
+
+    def test_follows_the_route_again_once_a_damaged_table_is_replaced(self, relay, home):
+        """The trivial-rewrite(8) that has met the damage outlives the proxymap(8) that has reported it."""
+        route = f"newcomer.test active {home.address} {home.port}"
+        relay.set_routes(f"{route} {UNKNOWN_PIN}")
+        send("eva@newcomer.test", "leo@newcomer.test")  # the queue manager remembers only the last one
+        relay.wait_for_deferral("newcomer.test")
+        os.truncate(f"{servers.VAR}/tables/transport.lmdb", 0)
+        relay.retry_now()
+        wait_until("no route is found", lambda: "resolver failure" in relay.postfix("postqueue", "-j"))
+        relay.wait_for_deferral("newcomer.test")
+        relay.set_routes(f"{route} {home.pin}")
+        run("pkill", "-x", "proxymap")
+        relay.postfix("postqueue", "-f")
+        home.wait_for_message()

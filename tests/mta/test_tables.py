@@ -172,6 +172,15 @@ class TestTables:
         mta.set_routes()
         assert routed_domains() == ["luz.test"]
 
+    @pytest.mark.parametrize("name", ["relay_domains", "transport", "probe"])
+    def test_an_empty_table_is_written_again_before_the_relay_starts(self, mta, name):
+        mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
+        run("meshctl", "--net", "libre", "relay-config")
+        entries = table(name)
+        os.truncate(f"{VAR}/tables/{name}.lmdb", 0)
+        run("meshctl", "--net", "libre", "relay-config")
+        assert entries and table(name) == entries
+
     def test_a_full_disk_costs_no_table(self, mta):
         """proxymap(8) would go on failing after the table is back. Tries the write with ever more space."""
         owner = os.stat(VAR).st_uid

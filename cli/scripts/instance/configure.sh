@@ -28,6 +28,15 @@ create_queue() {
 	install -d -o postfix -g postfix -m 700 "$relay_data"
 }
 
+# has_tables: fails if one is lost, or is empty, as a power cut leaves a file that was just restored.
+has_tables() {
+	for table in relay_domains transport probe; do
+		[ -s "$tables/$table.lmdb" ] || return 1
+	done
+	[ -e "$tables/routes" ] && [ -e "$tables/milter/routes" ] &&
+		[ "$(stat -c %G:%a "$tables/milter")" = meshd-milter:2750 ]
+}
+
 # create_tables: has the driver write the lookup tables from what meshd has stored, or else from the copy of
 # its routes. Only the milter may read its own, which lists friends' recipients. meshd owns them and could
 # plant links there, so whatever reads or writes them runs as user meshd.
@@ -165,8 +174,7 @@ if [ ! -d "$relay_config" ] || [ ! -d "$relay_queue/public" ] || [ ! -d "$relay_
 	action=restart
 fi
 write_configuration
-if [ ! -e "$tables/routes" ] || [ ! -e "$tables/transport.lmdb" ] || [ ! -e "$tables/milter/routes" ] ||
-	[ "$(stat -c %G:%a "$tables/milter")" != meshd-milter:2750 ]; then
+if ! has_tables; then
 	create_tables
 	action=restart
 fi
