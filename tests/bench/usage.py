@@ -29,10 +29,14 @@ def _pids():
 def _processes():
     """Returns all processes by id. Reads again if one ends meanwhile, since its time moves to its parent."""
     while True:
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            processes = {pid: _read_process(pid) for pid in _pids()}
-            if processes.keys() <= _pids():
-                return processes
+        pids = _pids()
+        try:
+            processes = {pid: _read_process(pid) for pid in pids}
+        except OSError:  # ENOENT or ESRCH from /proc, EINVAL from the clock
+            if pids <= _pids():
+                raise
+        if pids <= _pids():
+            return processes
 
 
 def cpu_seconds(*pids):
