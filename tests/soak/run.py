@@ -112,6 +112,7 @@ class Soak:
                     shutil.copy(path, directory)
                 for path in map(Path, glob.glob(machine.path(f"{image.VOLUME}/log/*/current"))):
                     shutil.copy(path, directory / f"{path.parent.name}.log")
+            (directory / "sockets.txt").write_text(machine.sh("ss -tunop", check=False))
             for command in ("status", "routes", "queue", "members") if machine.name in MEMBERS else ():
                 (directory / f"{command}.json").write_text(json.dumps(c.ask(machine.name, command), indent=1))
         self._note(f"the logs of all machines are in {self._directory / name}", is_printed=True)
