@@ -359,6 +359,8 @@ void connection_accept(struct ingress *ingress, int fd, const struct address *so
 	connection->source = *source;
 	relay_session_init(&connection->session);
 	connection->stream = stream_open(&ingress->loop, fd, on_stream, connection);
+	/* A relay may wait long for its client, but one that has vanished keeps no slot and no spool. */
+	stream_set_peer_timeout(connection->stream, COMMAND_TIMEOUT_MS);
 	stream_start_tls(connection->stream, SSL_new(ingress->relay_tls));
 	SSL_set_accept_state(stream_tls(connection->stream));
 	stream_set_timeout(connection->stream, HANDSHAKE_TIMEOUT_MS);

@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <getopt.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -356,6 +357,7 @@ static void on_tick(uv_timer_t *timer)
 		ingress->wants_survey |= service->probed_ms == 0;
 		service->probed_ms = now_ms;
 		server_monitor_run(ingress);
+		malloc_trim(0); /* glibc would keep for good what a burst of connections has needed */
 	}
 	records_maintain(ingress);
 	log_suppressed_events(ingress);

@@ -11,7 +11,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-enum { KEEPALIVE_IDLE_S = 60 }; /* a relay may wait long for its client, but a dead one keeps no slot */
+enum { KEEPALIVE_S = 15 }; /* of silence before the first keepalive probe, and between two */
 
 struct stream {
 	uv_poll_t poll;
@@ -58,8 +58,6 @@ struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *o
 
 	*stream = (struct stream){.open_handles = 2, .fd = fd, .callback = callback, .owner = owner};
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){KEEPALIVE_IDLE_S}, sizeof(int));
 	INVARIANT(uv_poll_init_socket(loop, &stream->poll, fd) == 0);
 	uv_timer_init(loop, &stream->timer);
 	stream->poll.data = stream->timer.data = stream;
@@ -92,6 +90,14 @@ void stream_set_timeout(struct stream *stream, uint64_t timeout_ms)
 		uv_timer_stop(&stream->timer);
 	else
 		uv_timer_start(&stream->timer, on_timeout, timeout_ms, 0);
+}
+
+void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms)
+{
+	setsockopt(stream->fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
+	setsockopt(stream->fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){KEEPALIVE_S}, sizeof(int));
+	setsockopt(stream->fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){KEEPALIVE_S}, sizeof(int));
+	setsockopt(stream->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 }
 
 static int wait_for(struct stream *stream, int events)

@@ -30,6 +30,12 @@ void stream_close(struct stream *stream);
 /* Sets the deadline to `timeout_ms` from now. 0 clears it. */
 void stream_set_timeout(struct stream *stream, uint64_t timeout_ms);
 
+/*
+ * Makes the stream fail once the peer's machine has acknowledged nothing for `timeout_ms`, neither data nor a
+ * keepalive probe (TCP_USER_TIMEOUT in tcp(7)). A peer that is only silent keeps it open.
+ */
+void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms);
+
 /* Runs the callback when the socket is writable: after a connect, or to let other streams have their turn. */
 void stream_wait_writable(struct stream *stream);
 
