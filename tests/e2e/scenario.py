@@ -273,6 +273,7 @@ def rosa_blocks_eva(community):
     def have_arrived():
         """rosa's name server now gives no relay for eva. Senders retry until their resolver asks ana's."""
         community.registrar.sh("systemctl restart unbound")  # as if the TTL had passed
+        community.external.sh("postfix reload")  # each of its smtp processes caches TLSA records too
         community.mail.wait(numbers, seconds=7)
         return True
 
