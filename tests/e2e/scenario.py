@@ -269,18 +269,17 @@ def rosa_blocks_eva(community):
     numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
     community.befriend("eva", "ana")
     community.type("rosa", "meshctl queue release eva")
-
-    def have_arrived():
-        """rosa's name server now gives no relay for eva. Senders retry until their resolver asks ana's."""
-        community.registrar.sh("systemctl restart unbound")  # as if the TTL had passed
-        community.external.sh("postfix reload")  # each of its smtp processes caches TLSA records too
-        community.mail.wait(numbers, seconds=7)
-        return True
-
-    wait_until("the messages arrive through ana", have_arrived, SECONDS)
     wait_until(
-        "ana replaces rosa in DNS", lambda: set(community.published_relays("eva")) - {"paz"} == {"ana"}
+        "ana replaces rosa in DNS",
+        lambda: set(community.published_relays("eva")) - {"paz"} == {"ana"},
+        SECONDS,
     )
+
+    # rosa's name server now gives no relay for eva. Senders retry until their resolver happens to ask ana's,
+    # for both the addresses and the TLSA records. We skip to that moment.
+    with community.resolver_avoids(community["rosa"].public):
+        community.external.sh("postfix reload")  # each of its smtp processes caches TLSA records too
+        community.mail.wait(numbers)
 
 
 def paz_leaves_dns_and_returns(community):

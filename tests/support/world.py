@@ -9,6 +9,7 @@ Addresses and names are those reserved for documentation. The setting test_netwo
 them as public.
 """
 
+import contextlib
 import glob
 import os
 import re
@@ -188,6 +189,19 @@ class World:
         records = "".join(f'    local-data-ptr: "{address} {name}"\n' for address, name in names.items())
         self.registrar.write("/etc/unbound/unbound.conf", f"{_UNBOUND_CONF}server:\n{records}")
         self.registrar.sh("systemctl restart unbound")
+
+    @contextlib.contextmanager
+    def resolver_avoids(self, server):
+        """Empties the resolver's cache. Within the block it does not ask the name server at this address."""
+        conf = "/etc/unbound/unbound.conf"
+        usual = self.registrar.read(conf)
+        self.registrar.write(conf, f"{usual}server:\n    do-not-query-address: {server}\n")
+        self.registrar.sh("systemctl restart unbound")
+        try:
+            yield
+        finally:
+            self.registrar.write(conf, usual)
+            self.registrar.sh("systemctl restart unbound")
 
     def dig(self, name, kind, server=RESOLVER):
         """Returns the sorted values that a name server answers; none if it does not answer."""
