@@ -65,12 +65,9 @@ static enum excuse either(enum excuse first, enum excuse second)
 /* Excuses a publisher that has not been able to write zones for long, or is relearning what it has lost. */
 static enum excuse excuse_frozen(const struct world *world, const struct node *publisher)
 {
-	const int64_t *until_ms = publisher->fault_until_ms;
-	int64_t frozen_ms = max_ms(
-	        until_ms[FAULT_POWER_OFF], max_ms(until_ms[FAULT_AGENT_DOWN], until_ms[FAULT_DISK_FULL]));
+	bool is_frozen = frozen_until_ms(publisher) >= world->now_ms - RECOVERY_MS;
 
-	return publisher->has_lost_disk || frozen_ms >= world->now_ms - RECOVERY_MS ? EXCUSE_ZONE_FROZEN
-	                                                                            : EXCUSE_NONE;
+	return publisher->has_lost_disk || is_frozen ? EXCUSE_ZONE_FROZEN : EXCUSE_NONE;
 }
 
 /* Also excuses one that cannot probe, that has lost its own address, or that blocks somebody. */

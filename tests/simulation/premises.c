@@ -9,6 +9,14 @@ bool is_healthy(const struct world *world, const struct node *node)
 	return node_is_healthy_since(node, world->now_ms - RECOVERY_MS);
 }
 
+int64_t frozen_until_ms(const struct node *node)
+{
+	const int64_t *until_ms = node->fault_until_ms;
+
+	return max_ms(
+	        until_ms[FAULT_POWER_OFF], max_ms(until_ms[FAULT_AGENT_DOWN], until_ms[FAULT_DISK_FULL]));
+}
+
 bool is_home_healthy_since(const struct node *node, int64_t since_ms)
 {
 	for (unsigned fault = 0; fault < FAULT_COUNT; fault++) {

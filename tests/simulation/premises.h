@@ -16,6 +16,9 @@ enum {
 /* Returns true if the node has had no fault for RECOVERY_MS. */
 bool is_healthy(const struct world *world, const struct node *node);
 
+/* Returns until when a fault keeps or last kept the node from writing its tables and its zone; 0: never. */
+int64_t frozen_until_ms(const struct node *node);
+
 /* Returns true if the node has had no fault since `since_ms`, except in its relay's rules. */
 bool is_home_healthy_since(const struct node *node, int64_t since_ms);
 
