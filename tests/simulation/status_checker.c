@@ -228,6 +228,15 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
 	return world->adversary != NULL && !hears_all;
 }
 
+/* Returns true if `relay` may still hold the former home's mail, counted from when it could see the move. */
+static bool is_following_move(
+        const struct world *world, const struct domain *domain, const struct node *relay)
+{
+	int64_t since_ms = max_ms(domain->moved_ms, max_ms(frozen_until_ms(relay), domain->outage_until_ms));
+
+	return domain->old_home != NULL && world->now_ms < since_ms + MOVE_MS;
+}
+
 /*
  * "Mail arrives" speaks of the way that a new message takes. It does not say that all earlier ones have
  * arrived: a home cannot know what waits at a relay that it cannot reach, or at the former home's relays.
@@ -242,7 +251,7 @@ static enum excuse excuse_green(
 		return EXCUSE_NO_GOSSIP;
 	if (trouble != TROUBLE_QUEUED)
 		return EXCUSE_NONE;
-	if (domain->old_home != NULL && world->now_ms < domain->moved_ms + MOVE_MS)
+	if (is_following_move(world, domain, node))
 		return EXCUSE_DOMAIN_MOVED;
 	if (node == domain->home)
 		return EXCUSE_NONE;
