@@ -291,12 +291,17 @@ bool domain_is_set_up(const struct world *world, const struct domain *domain)
 	       domain_names_node(world, domain, home);
 }
 
+/* The home's own route counts only while the home has power: perhaps no friend has ever heard of it. */
 static bool is_routable(const struct world *world, const struct domain *domain)
 {
 	bool has_route = false;
 
-	for (unsigned i = 0; i < world->node_count; i++)
-		has_route |= world->nodes[i].mta.accepts_since_ms[domain->index] > 0;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *node = &world->nodes[i];
+
+		if (node != domain->home || !node_has_fault(world, node, FAULT_POWER_OFF))
+			has_route |= node->mta.accepts_since_ms[domain->index] > 0;
+	}
 	return has_route && domain_is_set_up(world, domain);
 }
 
