@@ -17,8 +17,8 @@
 enum {
 	JOBS_DEFAULT = 2,
 	PLAN_SIZE_MAX = 65536,
-	PLAN_WORDS_MAX = 16,     /* in one line */
-	SABOTAGE_SEEDS_MAX = 60, /* the first mostly does; some saboteurs need a certain kind of community */
+	PLAN_WORDS_MAX = 16,      /* in one line */
+	SABOTAGE_SEEDS_MAX = 300, /* the first mostly does; green-is-earned breaks in about one seed of 17 */
 };
 
 static const char usage[] =

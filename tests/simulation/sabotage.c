@@ -288,8 +288,7 @@ static const struct saboteur {
         [RULE_BROKEN_LEAVES] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
 
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
-        [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "stop-name-server,lose-address-unseen",
-                FOUNDERS_ONLY},
+        [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
 
         [RULE_ONLY_RELAYS_GET_MAIL] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_MAIL_ARRIVES] = {freeze_zone, "change-address", FOUNDERS_ONLY},
