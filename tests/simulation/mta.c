@@ -193,10 +193,12 @@ static enum outcome explain_old_home(
 
 	if (mail->written_ms < domain->moved_ms + 2 * domain->ttl_ms)
 		return OUTCOME_DELIVERED;
-	if (relay != NULL && frozen_until_ms(relay) > world->now_ms - RECOVERY_MS)
-		return OUTCOME_OLD_HOME_FROZEN;
-	if (relay != NULL && domain->outage_until_ms > world->now_ms - MX_POLL_MS)
-		return OUTCOME_OLD_HOME_NO_LOOKUP;
+	if (relay != NULL && time_to_follow_move_ms(world, domain, relay) < MX_POLL_MS + RECOVERY_MS) {
+		if (frozen_until_ms(relay) > world->now_ms - RECOVERY_MS)
+			return OUTCOME_OLD_HOME_FROZEN;
+		if (domain->outage_until_ms > world->now_ms - MX_POLL_MS)
+			return OUTCOME_OLD_HOME_NO_LOOKUP;
+	}
 	if (!domain->is_claimed[domain->home->index])
 		return OUTCOME_OLD_HOME_UNCLAIMED;
 	return mail_has_stale_dns(world, mail) ? OUTCOME_OLD_HOME_STALE_MX : OUTCOME_OLD_HOME_OTHER;

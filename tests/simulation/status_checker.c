@@ -232,9 +232,7 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
 static bool is_following_move(
         const struct world *world, const struct domain *domain, const struct node *relay)
 {
-	int64_t since_ms = max_ms(domain->moved_ms, max_ms(frozen_until_ms(relay), domain->outage_until_ms));
-
-	return domain->old_home != NULL && world->now_ms < since_ms + MOVE_MS;
+	return domain->old_home != NULL && time_to_follow_move_ms(world, domain, relay) < MOVE_MS;
 }
 
 /*
@@ -298,6 +296,7 @@ static void check_domain(struct world *world, const struct domain *domain, struc
 
 static void on_check(struct world *world, void *subject, uint64_t unused)
 {
+	record_undisturbed_spells(world);
 	for (unsigned i = 0; i < world->domain_count; i++)
 		check_domain(world, &world->domains[i], subject);
 	schedule_in(world, MINUTE, on_check, subject, unused);

@@ -176,11 +176,12 @@ struct domain {
 	struct node *old_home; /* where the owner wanted it until `moved_ms`; NULL: nowhere else */
 	struct node *new_home; /* has the mailboxes ahead of a move; NULL: none */
 	int64_t moved_ms;
-	struct move *move;                 /* private to operators.c; NULL: none has begun */
-	bool has_moved;                    /* a move has begun */
-	bool is_claimed[WORLD_NODES_MAX];  /* it is in that operator's `domains` file */
-	bool has_mailbox[WORLD_NODES_MAX]; /* it is a local domain of that MTA */
-	bool was_named[WORLD_NODES_MAX];   /* its MX has named that member at some time */
+	int64_t undisturbed_ms[WORLD_NODES_MAX]; /* of earlier spells; see time_to_follow_move_ms() */
+	struct move *move;                       /* private to operators.c; NULL: none has begun */
+	bool has_moved;                          /* a move has begun */
+	bool is_claimed[WORLD_NODES_MAX];        /* it is in that operator's `domains` file */
+	bool has_mailbox[WORLD_NODES_MAX];       /* it is a local domain of that MTA */
+	bool was_named[WORLD_NODES_MAX];         /* its MX has named that member at some time */
 
 	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
