@@ -67,11 +67,11 @@ static void note(struct prospect *prospect, enum trouble trouble, struct culprit
 	prospect->culprits[culprit.node->index][trouble] = culprit;
 }
 
-/* Tests whether the card that the publisher holds of `node` names the address. */
-static bool card_names_address(const struct node *node, const struct culprit *at)
+/* Tests whether `node`'s card names the address: the publisher's copy, or without its meshd the home's. */
+static bool card_names_address(const struct domain *domain, const struct node *node, const struct culprit *at)
 {
-	const struct core *core = at->publisher != NULL ? at->publisher->core : NULL;
-	const struct card *card = core != NULL ? core_view_member(core, node->key).card : NULL;
+	const struct core *core = at->publisher->core != NULL ? at->publisher->core : domain->home->core;
+	const struct card *card = core_view_member(core, node->key).card;
 
 	return card != NULL && address_compare(&card->public4, &at->address) == 0;
 }
@@ -80,7 +80,8 @@ static bool card_names_address(const struct node *node, const struct culprit *at
  * Canaries go to a relay's VPN address. So at an address of a Byzantine machine that its accomplice's card
  * names, or at a further one, they are the accomplice's to pass.
  */
-static enum trouble byzantine_trouble(const struct world *world, const struct culprit *at)
+static enum trouble byzantine_trouble(
+        const struct world *world, const struct domain *domain, const struct culprit *at)
 {
 	bool is_further_address = address_compare(&at->address, &at->node->public) != 0;
 
@@ -88,7 +89,7 @@ static enum trouble byzantine_trouble(const struct world *world, const struct cu
 		const struct node *node = &world->nodes[i];
 
 		if (node->is_byzantine &&
-		        (node == at->node || is_further_address || card_names_address(node, at)) &&
+		        (node == at->node || is_further_address || card_names_address(domain, node, at)) &&
 		        byzantine_canary_reply(world, node) == CANARY_NONE)
 			return TROUBLE_DISGUISED_RELAY;
 	}
@@ -113,7 +114,7 @@ static bool try_address(
 			prospect->deferring = at;
 			return false;
 		}
-		note(prospect, byzantine_trouble(world, &at), at);
+		note(prospect, byzantine_trouble(world, domain, &at), at);
 	} else if (!mta_is_reachable(world, node)) {
 		return false;
 	} else if (mta_loses_mail(world, node, domain)) {
@@ -191,7 +192,7 @@ static struct prospect find_prospect(struct world *world, const struct domain *d
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && domain->outage_until_ms <= world->now_ms; i++)
 		has_entrance |= try_domain(world, domain, i, &prospect);
 	if (!has_entrance && prospect.deferring.node != NULL)
-		note(&prospect, byzantine_trouble(world, &prospect.deferring), prospect.deferring);
+		note(&prospect, byzantine_trouble(world, domain, &prospect.deferring), prospect.deferring);
 	else if (!has_entrance)
 		note(&prospect, TROUBLE_NO_ENTRANCE, (struct culprit){.node = domain->home});
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
