@@ -20,8 +20,9 @@ bool is_healthy(const struct world *world, const struct node *node);
 int64_t frozen_until_ms(const struct node *node);
 
 /*
- * Returns the longest spell since the domain's move in which the relay could both look up the MX and change
- * its routes. Spells that have ended count as far as record_undisturbed_spells() saw them, once a minute.
+ * Returns the longest spell since the domain's move in which the MX named the home, and the relay could look
+ * it up and change its routes. Spells that have ended count as far as record_undisturbed_spells() saw them,
+ * once a minute.
  */
 int64_t time_to_follow_move_ms(
         const struct world *world, const struct domain *domain, const struct node *relay);

@@ -186,6 +186,7 @@ struct domain {
 	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
 	int64_t mx_changed_ms;
+	int64_t mistyped_ms; /* when the MX, after a move, was last seen not to name the home */
 	int64_t ttl_ms;
 	int64_t outage_until_ms; /* its name servers do not answer */
 	int64_t forged_until_ms; /* members' lookups return `forged_mx` */
