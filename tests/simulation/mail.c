@@ -291,6 +291,16 @@ bool domain_is_set_up(const struct world *world, const struct domain *domain)
 	       domain_names_node(world, domain, home);
 }
 
+/* Until a home has had a path to a publisher, no name server can know its relays. */
+static void note_whether_heard(const struct world *world, const struct node *home)
+{
+	bool heard[WORLD_NODES_MAX] = {false};
+
+	find_heard(world, home, heard);
+	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
+		world->mail->was_heard[home->index] |= heard[i];
+}
+
 /* The home's own route counts only while the home has power: perhaps no friend has ever heard of it. */
 static bool is_routable(const struct world *world, const struct domain *domain)
 {
@@ -302,7 +312,7 @@ static bool is_routable(const struct world *world, const struct domain *domain)
 		if (node != domain->home || !node_has_fault(world, node, FAULT_POWER_OFF))
 			has_route |= node->mta.accepts_since_ms[domain->index] > 0;
 	}
-	return has_route && domain_is_set_up(world, domain);
+	return has_route && world->mail->was_heard[domain->home->index] && domain_is_set_up(world, domain);
 }
 
 static void append(struct mail ***list, unsigned *count, struct mail *mail)
@@ -324,6 +334,7 @@ static void on_write_message(struct world *world, void *subject, uint64_t unused
 	mail->user = random_index(world, random_chance(world, 15) ? WORLD_USERS : UNKNOWN_USER);
 	mail->resolver = random_index(world, RESOLVER_COUNT);
 	mail->written_ms = world->now_ms;
+	note_whether_heard(world, mail->domain->home);
 	mail->was_routable = is_routable(world, mail->domain);
 	append(&log->all, &log->count, mail);
 	append(&log->pending, &log->pending_count, mail);

@@ -64,7 +64,7 @@ struct mail {
 	struct domain *domain;
 	unsigned user;     /* below WORLD_USERS */
 	unsigned resolver; /* of its sender */
-	bool was_routable; /* when it was written the owner's setup was complete, and a relay had a route */
+	bool was_routable; /* when it was written the setup was complete, and relays could be found */
 	int64_t written_ms, ended_ms;
 	enum outcome outcome;
 
@@ -90,6 +90,7 @@ struct mail_log {
 	unsigned count;
 	struct mail **pending; /* those without an outcome, in no order */
 	unsigned pending_count;
+	bool was_heard[WORLD_NODES_MAX]; /* by index: that home has had a path to a publisher */
 };
 
 /* Creates the mail log and starts the senders. */
