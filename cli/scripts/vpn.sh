@@ -72,6 +72,14 @@ destroy_former() (
 	destroy
 )
 
+# with_lock COMMAND...: runs a command that changes the peers. `follow` can come at any time, and would else
+# mix its files with those of an operator's command, or bring back a peer that was just removed.
+with_lock() (
+	exec 9<"$peers"
+	flock 9
+	"$@"
+)
+
 start_vpn() {
 	[ -d /run/systemd/system ] || die "Without systemd, start the VPN yourself: %s" "$start_command"
 	systemctl enable "$vpn_unit" 2>/dev/null
@@ -90,18 +98,18 @@ create)
 install) install_all yes ;;
 check-peer) check_peer "$@" ;;
 add-peer)
-	add_peer "$@"
+	with_lock add_peer "$@"
 	start_vpn
 	;;
 remove-peer)
 	[ -e "$peers/$(host_name "$1")" ] || exit 0
-	remove_peer "$1"
+	with_lock remove_peer "$1"
 	has_peers || info "Now no friend connects this server with the VPN. Exchange keys with another \
 		friend who has a public address. Type: meshctl friend add"
 	;;
 follow)
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
 	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules
-	follow
+	with_lock follow
 	;;
 esac

@@ -184,6 +184,29 @@ def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, t
     assert first_round() == places
 
 
+def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana):
+    """The block comes while the monitor is writing that peer's new address to a slow disk."""
+    key, host_file = ana.split()[2], tinc / "hosts" / derived_address(ana).replace(":", "_")
+    blank.ok("friend", "add", f"{ana} 203.0.113.7 {TINC_KEY}")
+    host_file.write_text(f"Subnet = {derived_address(ana)}/128\n")
+    stubs = "systemctl() { :; }; nft() { :; }; ip() { echo up; }; trap 'echo ended' EXIT"
+    slow_disk = "sync() { case $1 in */hosts/.new) sleep 1 ;; esac; }"
+    blank.stub_script("vpn.sh", f"{stubs}; {slow_disk}; share={build.share}; . $share/vpn.sh\n")
+    argv = (blank.meshctl, "--prefix", blank.prefix, "vpn-monitor")
+    environment = {**os.environ, "MESHD_SHARE": blank.share}
+    with ControlSocket(blank.prefix / "run/meshd" / NET) as daemon:
+        daemon.answer([{"key": key, "public4": "203.0.113.8"}])
+        with subprocess.Popen(argv, env=environment, stdout=subprocess.PIPE, text=True) as monitor:
+            try:
+                assert monitor.stdout.readline().startswith("looking for")
+                blank.ok("block", key)
+                assert monitor.stdout.readline() == "ended\n"
+            finally:
+                monitor.kill()
+    assert not host_file.exists()
+    assert "ConnectTo" not in (tinc / "tinc.conf").read_text()
+
+
 def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
     blank.append("domains", "a.example\nb.example\n")
     sandbox.write(f"{blank.prefix}/etc/meshd/undo/relay", "")
