@@ -1,4 +1,6 @@
 unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_root() / 'tests/vectors'}
+# Optimising the tests themselves would take far longer than running them. _FORTIFY_SOURCE needs it.
+unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 people = static_library('people', 'cluster.c', 'fixtures.c', 'network.c', 'vectors.c',
   include_directories: root_inc, dependencies: store_dep)
 foreach name : [
@@ -83,7 +85,7 @@ foreach name : [
   'zone_builder',
   'zone_publisher',
 ]
-  test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc, link_with: people,
+  test(name, executable(name + '_test', name + '_test.c', c_args: unoptimised, link_with: people,
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
@@ -100,7 +102,7 @@ foreach name : [
   'zone_rr',
   'zone_signer',
 ]
-  test(name, executable(name + '_test', name + '_test.c', include_directories: root_inc,
+  test(name, executable(name + '_test', name + '_test.c', c_args: unoptimised,
     link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
@@ -125,7 +127,7 @@ foreach name : [
   'socket_table',
   'upstream',
 ]
-  test(name, executable(name + '_test', name + '_test.c', c_args: '-Wno-unused-parameter',
+  test(name, executable(name + '_test', name + '_test.c', c_args: [unoptimised, '-Wno-unused-parameter'],
     link_with: [surroundings, ingress_lib, agent_lib], dependencies: [agent_deps, cmocka]),
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
@@ -150,7 +152,7 @@ foreach name : [
   'route_policy',
   'routes',
 ]
-  program = executable(name + '_test', name + '_test.c', link_with: [relay_rig, people],
-    dependencies: [store_dep, cmocka])
+  program = executable(name + '_test', name + '_test.c', c_args: unoptimised,
+    link_with: [relay_rig, people], dependencies: [store_dep, cmocka])
   test(name, program, suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
