@@ -27,9 +27,10 @@ from tests.support.world import POOL_PARENT
 
 DETECTION_SECONDS = 300 + SECONDS  # a successful reachability probe counts for five minutes
 
-# `meshctl check` and the doctor start many processes, so they are repeated sparingly. Status is cheap.
+# `meshctl check`, the doctor and root's status start many processes, so they are repeated sparingly.
 CHECK_PAUSES_SECONDS = (12, 12, 20, 30)  # after each check; the last one repeats. A remedy starts them anew
 SETTLING_SECONDS = 5  # from a remedy to the next check
+REMEDY_PAUSE_SECONDS = 5  # between two looks for a further remedy
 DOCTOR_PAUSE_SECONDS = 8
 
 # True of a small test community even when all is well.
@@ -86,10 +87,6 @@ def _findings(objects, known, prefix=""):
     return findings
 
 
-def status_findings(community, name, known=()):
-    return _findings(community.findings(name), known)
-
-
 def doctor_findings(community, name, known=()):
     output = community[name].sh("meshctl --json --explain doctor", check=False)
     return _findings([each for each in json.loads(output) if not is_tolerated(each)], known, "doctor:")
@@ -139,8 +136,9 @@ class Operator:
         self._follow(name, wait_until(what, first_finding, interval=DOCTOR_PAUSE_SECONDS))
         wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=DOCTOR_PAUSE_SECONDS)
 
-    def _problems(self, name, tolerated):
-        findings = status_findings(self._community, name, self._known)
+    def _problems(self, name, tolerated, as_root=False):
+        """Only root sees the remedies that are to be followed."""
+        findings = _findings(self._community.findings(name, as_root), self._known)
         return [each for each in findings if each.code not in tolerated]
 
     def _check_if_due(self, name):
@@ -162,20 +160,22 @@ class Operator:
     def _repair_by_status(self, name):
         tolerated = TOLERATED - set(self._expected)
 
-        def expected_finding():
-            self._check_if_due(name)
-            problems = self._problems(name, tolerated)
+        def find_expected(as_root):
+            problems = self._problems(name, tolerated, as_root)
             expected = [finding for finding in problems if finding.code == self._expected[0]]
             assert expected, problems
             return expected[0]
+
+        def expected_finding():
+            self._check_if_due(name)
+            return find_expected(as_root=False) and find_expected(as_root=True)
 
         def is_repaired():
             problems = self._problems(name, tolerated)
             if problems and self._check_if_due(name):
                 problems = self._problems(name, tolerated)
-            first = next(filter(self._calls_for_action, problems), None)
-            if first and self._is_new(first) and time.monotonic() >= self._next_remedy:
-                self._follow(name, first)
+            if problems and time.monotonic() >= self._next_remedy:
+                self._follow_next_remedy(name, tolerated)
             assert not problems, problems
             assert not self._problems("luz", TOLERATED)
             return True
@@ -185,6 +185,12 @@ class Operator:
         wait_until(f"{name}'s status shows no problem", is_repaired, SECONDS, interval=2)
 
     # --- following a remedy ---
+
+    def _follow_next_remedy(self, name, tolerated):
+        self._next_remedy = time.monotonic() + REMEDY_PAUSE_SECONDS
+        first = next(filter(self._calls_for_action, self._problems(name, tolerated, as_root=True)), None)
+        if first and self._is_new(first):
+            self._follow(name, first)
 
     def _follow(self, name, finding):
         print(f"{name} reads {finding.code}: {finding.text}\n  {finding.remedy}")
@@ -259,7 +265,7 @@ class Operator:
 
     def _friends_problems(self, name):
         """Returns the findings of a friend's status that the test expects; if there are none, all of them."""
-        problems = [each for each in self._problems(name, TOLERATED) if self._calls_for_action(each)]
+        problems = list(filter(self._calls_for_action, self._problems(name, TOLERATED, as_root=True)))
         return [each for each in problems if each.code in self._expected] or problems
 
     def _follow_first(self, name, findings):

@@ -322,7 +322,7 @@ def paz_restores_her_backup(community):
             raise AssertionError(findings)
         return True
 
-    wait_until("the doctor finds nothing", doctor_finds_nothing, SECONDS)
+    wait_until("the doctor finds nothing", doctor_finds_nothing, SECONDS, interval=5)
     community["ana"].sh(f"systemctl stop {RELAY}")
     community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
     community["ana"].sh(f"systemctl start {RELAY}")

@@ -65,7 +65,7 @@ def check_until(community, name, condition):
         assert result, findings
         return result
 
-    return wait_until(f"{name}'s findings are as expected", holds, SECONDS, interval=2)
+    return wait_until(f"{name}'s findings are as expected", holds, SECONDS, interval=5)
 
 
 def check_for(community, name, code):

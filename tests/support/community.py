@@ -23,6 +23,7 @@ UNITS = f"meshd@{NET} {INGRESS}"  # what every member runs
 
 _MAIN_CF = "/etc/postfix/main.cf"
 _BACKUP = "/var/home/copy"
+_AS_MONITORING_USER = "setpriv --reuid=nobody --regid=meshd --clear-groups"
 _DIAGNOSTICS = (
     "meshctl status",
     "meshctl members",
@@ -188,8 +189,14 @@ class Community(World):
         """Returns the parsed output of `meshctl --json COMMAND`."""
         return json.loads(self[name].sh(f"meshctl --json --explain {command}"))
 
-    def status(self, name):
-        return self.query(name, "status")
+    def status(self, name, as_root=False):
+        """Returns the JSON of `status`, as a user in the group meshd sees it.
+
+        For root, meshctl also examines the machine, and may then know a better remedy. That starts dozens of
+        processes, so don't poll with it.
+        """
+        user = "" if as_root else _AS_MONITORING_USER
+        return json.loads(self[name].sh(f"{user} meshctl --json --explain status"))
 
     def member(self, name, other):
         """Returns the entry for `other` in a member's `meshctl members`. Fails if there is none."""
@@ -245,23 +252,24 @@ class Community(World):
     def wait_for_status(self, name, text, seconds=SECONDS):
         return self.wait_for_output(name, "meshctl status", text, seconds)
 
-    def findings(self, name):
-        """Returns the diagnoses of a member's domains, then its warnings, as in the JSON of `status`."""
-        status = self.status(name)
+    def findings(self, name, as_root=False):
+        """Returns the diagnoses of a member's domains, then its warnings, as in the JSON of status()."""
+        status = self.status(name, as_root)
         return [domain["diagnosis"] for domain in status["domains"] if domain["diagnosis"]] + status[
             "warnings"
         ]
 
     def wait_for_finding(self, name, code, seconds=SECONDS):
-        """Returns the member's first finding with this code, once there is one."""
+        """Returns the member's first finding with this code as root sees it, once there is one."""
 
-        def find():
-            findings = self.findings(name)
+        def find(as_root):
+            findings = self.findings(name, as_root)
             matching = [finding for finding in findings if code in finding_names(finding)]
             assert matching, findings
             return matching[0]
 
-        return wait_until(f"{name}'s status shows {code}", find, seconds, interval=1)
+        what = f"{name}'s status shows {code}"
+        return wait_until(what, lambda: find(as_root=False) and find(as_root=True), seconds, interval=1)
 
     def wait_until_mail_arrives(self, name):
         """Waits until a member's status says that mail arrives for all its domains."""

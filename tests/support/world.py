@@ -242,7 +242,7 @@ class World:
             f"Address = {machine.public}\nSubnet = {machine.vpn}/32\nTCPOnly = yes\n",
         )
         machine.write(f"{directory}/tinc-up", _TINC_UP.format(address=machine.vpn), 0o755)
-        machine.run("tincd", "-n", NET, "-K2048")
+        machine.run("tincd", "-n", NET, "-K1024")  # a longer key would take a second to make
         for one, other in ((machine, first), (first, machine)) if first else ():
             other.write(f"{directory}/hosts/{one.name}", one.read(f"{directory}/hosts/{one.name}"))
         machine.sh(f"systemctl start tinc@{NET}")

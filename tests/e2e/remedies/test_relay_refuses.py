@@ -33,10 +33,10 @@ def test_a_relay_whose_queue_is_stuck_leaves_dns(community):
         return relay_path(community, "rosa")["is_left_out"]
 
     edit_relay(community, "smtpd_data_restrictions = check_client_access static:HOLD")
-    wait_until("a queued canary does not arrive", is_left_out, 150)
+    wait_until("a queued canary does not arrive", is_left_out, 150, interval=5)
     community.wait_for_relays("luz", ["ana"])
     community["rosa"].sh(f"systemctl restart {RELAY}")
-    wait_until("rosa is back", lambda: not is_left_out())
+    wait_until("rosa is back", lambda: not is_left_out(), interval=5)
 
 
 def test_a_relay_that_says_it_is_draining_leaves_dns(community):
