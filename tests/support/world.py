@@ -31,6 +31,10 @@ _NSD_CONF = f"""server:
     ip-address: {REGISTRAR}
     ip-address: 127.0.0.1
     rrl-ratelimit: 0
+    # With the default sizes, each start takes a tenth of a second longer.
+    rrl-size: 1000
+    xfrd-tcp-max: 4
+    xfrd-tcp-pipeline: 4
     zonesdir: /etc/nsd
 remote-control:
     control-enable: yes
