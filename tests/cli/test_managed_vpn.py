@@ -2,6 +2,7 @@
 """meshctl with the VPN that `init` creates. vpn.sh is a stub that prints its arguments."""
 
 import base64
+import contextlib
 import hashlib
 import ipaddress
 import itertools
@@ -28,6 +29,10 @@ def derived_address(key_line):
     key = base64.b32decode(key_line.split()[2].upper() + "======")[:32]
     digest = hashlib.blake2b(b"correomesh vpn address" + key, digest_size=32).digest()
     return str(ipaddress.IPv6Address(bytes.fromhex("fd426d6573680001") + digest[:8]))
+
+
+def host_file_of(tinc, key_line):
+    return tinc / "hosts" / derived_address(key_line).replace(":", "_")
 
 
 @pytest.fixture
@@ -77,7 +82,7 @@ def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
     blank.stub_script("vpn.sh", f"{stubs}; share={build.share}; . $share/vpn.sh\n")
     lines = [key_line_of("ana"), key_line_of("rosa")]
     for line in lines:
-        (tinc / "hosts" / derived_address(line).replace(":", "_")).touch()
+        host_file_of(tinc, line).touch()
     first, last = (blank.run("block", line.split()[2])[1] for line in lines)
     assert "meshctl friend add" not in first
     assert "meshctl friend add" in last
@@ -184,27 +189,41 @@ def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, t
     assert first_round() == places
 
 
-def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana):
-    """The block comes while the monitor is writing that peer's new address to a slow disk."""
-    key, host_file = ana.split()[2], tinc / "hosts" / derived_address(ana).replace(":", "_")
-    blank.ok("friend", "add", f"{ana} 203.0.113.7 {TINC_KEY}")
-    host_file.write_text(f"Subnet = {derived_address(ana)}/128\n")
+@contextlib.contextmanager
+def monitor_writing(build, server, tinc, friend):
+    """The block runs while the monitor writes a friend's new address, 203.0.113.8, to a slow disk."""
+    server.ok("friend", "add", f"{friend} 203.0.113.7 {TINC_KEY}")
+    host_file_of(tinc, friend).write_text(f"Subnet = {derived_address(friend)}/128\n")
     stubs = "systemctl() { :; }; nft() { :; }; ip() { echo up; }; trap 'echo ended' EXIT"
-    slow_disk = "sync() { case $1 in */hosts/.new) sleep 1 ;; esac; }"
-    blank.stub_script("vpn.sh", f"{stubs}; {slow_disk}; share={build.share}; . $share/vpn.sh\n")
-    argv = (blank.meshctl, "--prefix", blank.prefix, "vpn-monitor")
-    environment = {**os.environ, "MESHD_SHARE": blank.share}
-    with ControlSocket(blank.prefix / "run/meshd" / NET) as daemon:
-        daemon.answer([{"key": key, "public4": "203.0.113.8"}])
+    slow_disk = "sync() { case $verb:$1 in follow:*/hosts/.new) sleep 1 ;; esac; }"
+    server.stub_script("vpn.sh", f"{stubs}; {slow_disk}; share={build.share}; . $share/vpn.sh\n")
+    argv = (server.meshctl, "--prefix", server.prefix, "vpn-monitor")
+    environment = {**os.environ, "MESHD_SHARE": server.share}
+    with ControlSocket(server.prefix / "run/meshd" / NET) as daemon:
+        daemon.answer([{"key": friend.split()[2], "public4": "203.0.113.8"}])
         with subprocess.Popen(argv, env=environment, stdout=subprocess.PIPE, text=True) as monitor:
             try:
                 assert monitor.stdout.readline().startswith("looking for")
-                blank.ok("block", key)
+                yield
                 assert monitor.stdout.readline() == "ended\n"
             finally:
                 monitor.kill()
-    assert not host_file.exists()
+
+
+def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana):
+    with monitor_writing(build, blank, tinc, ana):
+        blank.ok("block", ana.split()[2])
+    assert not host_file_of(tinc, ana).exists()
     assert "ConnectTo" not in (tinc / "tinc.conf").read_text()
+
+
+def test_the_monitor_and_a_new_friend_do_not_mix_their_files(build, blank, tinc, ana, key_line_of):
+    line = key_line_of("rosa")
+    rosa = line.replace("10.66.0.11", derived_address(line))
+    with monitor_writing(build, blank, tinc, ana):
+        blank.run("friend", "add", f"{rosa} 203.0.113.9 {TINC_KEY}")  # fails at last if there is no systemd
+    assert "203.0.113.8" in host_file_of(tinc, ana).read_text()
+    assert "203.0.113.9" in host_file_of(tinc, rosa).read_text()
 
 
 def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
