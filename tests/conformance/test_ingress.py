@@ -17,7 +17,7 @@ import pytest
 from tests.conformance.pymesh import canary, names, smtp, tls
 from tests.conformance.pymesh.next_hop import NextHop
 from tests.conformance.rig import ANA, EVA, LUZ, PAZ, ROSA, Meshd
-from tests.ingress.rig import Server
+from tests.ingress.rig import LOOPBACK, Server
 from tests.support import sandbox
 from tests.support.build import SOURCE
 
@@ -102,6 +102,11 @@ def codes(reply):
 def deliver(client, source="REMOTE"):
     assert client.command(f"XFORWARD ADDR={CLIENT} HELO=mx.outside.example SOURCE={source}").is_positive
     return client.submit(SENDER, MARTA, CONTENT)
+
+
+def relayed(server):
+    """Returns the deliveries without meshd's own: a quarantine notice can come at any time."""
+    return [dialogue for dialogue in server.deliveries if dialogue.client != LOOPBACK]
 
 
 # --- TLS ---
@@ -192,7 +197,7 @@ def test_pipelined_transactions_get_their_replies_in_order(home, server):
         assert [client.reply().code for _ in range(4)] == [250, 250, 250, 354]
         client.send(CONTENT + b".\r\n")
         assert client.reply().code == 250
-    assert len(server.deliveries) == 2
+    assert len(relayed(server)) == 2
 
 
 def test_each_live_recipient_gets_the_servers_verdict(home, server):
@@ -242,7 +247,7 @@ def test_the_original_client_holds_for_one_transaction(home, server):
     with home.session() as client:
         assert client.command(f"XFORWARD ADDR={CLIENT} LATER=1", "XFORWARD HELO=mx+2Dout.example").is_positive
         assert [client.submit(SENDER, MARTA, CONTENT).code for _ in range(2)] == [250, 250]
-    assert [(each.client, each.commands[0]) for each in server.deliveries] == [
+    assert [(each.client, each.commands[0]) for each in relayed(server)] == [
         (CLIENT, "EHLO mx-out.example"),
         (PUBLIC[LUZ], "EHLO mail.luz.example"),
     ]
@@ -254,7 +259,7 @@ def test_only_crlf_dot_crlf_ends_a_message(home, server):
         assert client.command(f"MAIL FROM:<{SENDER}>", f"RCPT TO:<{MARTA}>", "DATA").code == 354
         client.send(b"Subject: x\r\n\r\na\n.\nb\rc\r\n..d\r\n.\r\n")
         assert client.reply().code == 250
-    ((message,),) = [dialogue.messages for dialogue in server.deliveries]
+    ((message,),) = [dialogue.messages for dialogue in relayed(server)]
     assert message.endswith(b"\r\n\r\na\r\n..\r\nb c\r\n..d\r\n")
 
 
