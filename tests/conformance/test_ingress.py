@@ -17,7 +17,7 @@ import pytest
 from tests.conformance.pymesh import canary, names, smtp, tls
 from tests.conformance.pymesh.next_hop import NextHop
 from tests.conformance.rig import ANA, EVA, LUZ, PAZ, ROSA, Meshd
-from tests.ingress.rig import LOOPBACK, Server
+from tests.ingress.rig import Server
 from tests.support import sandbox
 from tests.support.build import SOURCE
 
@@ -106,7 +106,7 @@ def deliver(client, source="REMOTE"):
 
 def relayed(server):
     """Returns the deliveries without meshd's own: a quarantine notice can come at any time."""
-    return [dialogue for dialogue in server.deliveries if dialogue.client != LOOPBACK]
+    return [each for each in server.deliveries if b"\nFrom: meshd <meshd@" not in each.messages[0]]
 
 
 # --- TLS ---
