@@ -27,14 +27,11 @@ REGISTRAR6, RESOLVER6 = "2001:db8::2", "2001:db8::3"
 EXTERNAL_SENDER = "nico@outside.example"
 USERS = ("marta", "pepe", "postmaster")
 
-_NSD_CONF = f"""server:
+_NSD_CONF = f"""include: /etc/nsd/nsd.conf.d/sizes.conf
+server:
     ip-address: {REGISTRAR}
     ip-address: 127.0.0.1
     rrl-ratelimit: 0
-    # With the default sizes, each start takes a tenth of a second longer.
-    rrl-size: 1000
-    xfrd-tcp-max: 4
-    xfrd-tcp-pipeline: 4
     zonesdir: /etc/nsd
 remote-control:
     control-enable: yes

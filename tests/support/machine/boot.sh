@@ -43,6 +43,19 @@ meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin
 meshd-milter:x:64323:64323::/:/usr/sbin/nologin
 END
 
+# No public CA signs anything here, and OpenSSL 3.0 takes long to load them all. An empty file is an error.
+trusted=/etc/ssl/certs/ca-certificates.crt
+[ ! -e $trusted ] || sed -i '/END CERTIFICATE/q' $trusted
+
+# With the default sizes, each start and reload of NSD takes a tenth of a second longer.
+mkdir -p /etc/nsd/nsd.conf.d
+cat >/etc/nsd/nsd.conf.d/sizes.conf <<END
+server:
+	rrl-size: 1000
+	xfrd-tcp-max: 4
+	xfrd-tcp-pipeline: 4
+END
+
 # Postfix as the package configures it for an "Internet Site"
 find /var/spool/postfix /var/mail -type f -delete
 rm -rf /etc/postfix/main.cf /etc/postfix/sasl /var/lib/postfix/*
