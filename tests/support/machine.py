@@ -21,7 +21,7 @@ from tests.support.terminal import Terminal
 
 SCRIPTS = SOURCE / "tests/support/machine"
 ENVIRONMENT = (
-    "LC_ALL=C.UTF-8",
+    "LC_CTYPE=C.UTF-8",  # with LC_ALL, most programs would load twelve files when they start
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME=/var/home",
     "TERM=xterm",
@@ -70,7 +70,8 @@ class Machine:
 
     def run(self, *argv, input=None, check=True):
         """Runs a program as root. Returns its stdout and stderr. With `check`, fails if the program does."""
-        done = sandbox.run(*self._prefix(), *argv, input=input, check=False, cwd="/")
+        environment = {"PATH": os.environ["PATH"]}  # for the prefix, which needs no locale
+        done = sandbox.run(*self._prefix(), *argv, input=input, check=False, cwd="/", env=environment)
         if check and done.returncode != 0:
             raise AssertionError(f"{self.name}: {' '.join(argv)}: status {done.returncode}: {done.stdout}")
         return done.stdout

@@ -44,6 +44,8 @@ _UNBOUND_CONF = f"""server:
     use-syslog: no
     module-config: "iterator"
     root-hints: /etc/unbound/root.hints
+    # To shuffle all ports takes a tenth of a second at each start.
+    outgoing-port-avoid: 1024-60000
     infra-host-ttl: 5
     cache-max-negative-ttl: 5
 remote-control:

@@ -62,11 +62,12 @@ rm -rf /etc/postfix/main.cf /etc/postfix/sasl /var/lib/postfix/*
 cp /usr/share/postfix/master.cf.dist /etc/postfix/master.cf
 mkdir -p /etc/postfix/dynamicmaps.cf.d
 # The queue directories, as Postfix's installer creates them.
-grep '^[$]queue_directory/' /etc/postfix/postfix-files | while IFS=: read -r name _ owner group mode _; do
-	[ "$owner" = root ] || owner=postfix
-	[ "$group" = - ] && group=root || group=postdrop
-	install -d -o "$owner" -g "$group" -m "$mode" "/var/spool/postfix/${name#*/}"
-done
+cd /var/spool/postfix
+install -d -o postfix -g root -m 700 active bounce corrupt defer deferred flush hold incoming private saved \
+	trace
+install -d -o postfix -g postdrop -m 730 maildrop
+install -d -o postfix -g postdrop -m 710 public
+install -d -o root -g root -m 755 pid
 printf 'postmaster: root\nroot: marta\n' >/etc/aliases
 cp /usr/share/postfix/main.cf.debian /etc/postfix/main.cf
 postconf -e \
