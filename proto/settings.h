@@ -12,8 +12,9 @@ enum { ALERT_COMMAND_SIZE = 500 };
 
 enum {
 	RELAY_PORT = 25,
-	RELAY_LOOPBACK_PORT = 2527, /* where the relay takes mail from the operator's own Postfix */
-	RELAY_OUTBOUND_PORT = 2587, /* where it takes friends' outbound mail */
+	RELAY_LOOPBACK_PORT = 27,       /* where the relay takes mail from the operator's own Postfix */
+	RELAY_OLD_LOOPBACK_PORT = 2527, /* the same in version 1.0; any local user can bind it */
+	RELAY_OUTBOUND_PORT = 2587,     /* where it takes friends' outbound mail */
 };
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */
@@ -156,7 +157,7 @@ static inline bool settings_has_relay_mta(const struct settings *settings)
 /* Returns true for a port at which the relay takes mail. */
 static inline bool settings_is_relay_port(uint16_t port)
 {
-	return port == RELAY_PORT || port == RELAY_LOOPBACK_PORT;
+	return port == RELAY_PORT || port == RELAY_LOOPBACK_PORT || port == RELAY_OLD_LOOPBACK_PORT;
 }
 
 /* Returns true if we claim the domain. */

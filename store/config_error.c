@@ -161,8 +161,8 @@ static const struct description {
                 N_("use a mailbox at another server")},
         [CONFIG_HOME_IS_RELAY] = {"home_is_relay",
                 N_("port %s%s of this machine is the relay's, so mail for your domains would loop. Give your "
-                   "own mail server another port, such as 2526, and type: "
-                   "meshctl config set home localhost 2526"),
+                   "own mail server another port, such as 26, and type: "
+                   "meshctl config set home localhost 26"),
                 NULL},
         [CONFIG_PORT_CONFLICT] = {"port_conflict",
                 N_("port and ingress_port must differ, and neither can be 25, 2527 or 2587"),

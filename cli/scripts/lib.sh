@@ -355,7 +355,7 @@ is_own_address() {
 
 # home_is_relay: succeeds if the ingress would deliver to the relay, which passes the mail back to it.
 home_is_relay() {
-	case $home_port in 0 | 25 | 2527) ;; *) return 1 ;; esac
+	case $home_port in 0 | 25 | 27 | 2527) ;; *) return 1 ;; esac
 	[ -z "$home_host" ] || is_own_address "$home_host"
 }
 

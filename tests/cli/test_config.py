@@ -80,10 +80,10 @@ def test_a_role_points_to_its_setup(server):
 def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
     server.ok("config", "set", "public_address", "203.0.113.21")
     server.ok("config", "set", "relay", "yes")
-    assert "meshctl config set home localhost 2526" in server.refuses("domain", "add", "luz.example")
-    server.ok("config", "set", "home", "localhost", "2526")
+    assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")
+    server.ok("config", "set", "home", "localhost", "26")
     server.ok("domain", "add", "luz.example")
-    assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")
+    assert "port 27" in server.refuses("config", "set", "home", "localhost", "27")
 
 
 def test_a_home_takes_three_pins(server):

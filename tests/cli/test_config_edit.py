@@ -71,7 +71,7 @@ def test_owner_and_mode_stay(server):
     "command", ["domain add luz.example", "key", "drain", "backup x", "--prefix= --net=x init"]
 )
 def test_another_user_is_asked_to_be_root(server, command):
-    server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 2526\n")
+    server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 26\n")
     server.prefix.chmod(0o755)
     before = server.snapshot()
     assert "type it as root" in server.fails(*command.split(), uid=NOBODY)

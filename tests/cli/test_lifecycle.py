@@ -50,7 +50,7 @@ def test_a_relay_stays_while_a_friends_static_mx_may_have_its_address(server, da
     records = [{"preference": 1, "host": host}] if host else []
     answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)
     server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not host)}\n")
-    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\nhome localhost 2526\n")
+    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\nhome localhost 26\n")
     server.append("meshd.conf", f"pool {pool}\n" if pool else "")
     server.append("domains", "luz.example\n")
     daemon.answer([{"domain": name} for name in ("ana.example", "luz.example", "no domain")])

@@ -163,7 +163,7 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
         terminal.type("\n")
         terminal.read_until("Done.")
     changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
-    assert sorted(line.split()[0] for line in changed) == ["2526", "best_mx_transport", "localhost:25"]
+    assert sorted(line.split()[0] for line in changed) == ["26", "best_mx_transport", "localhost:25"]
     community.mail.deliver("marta@ana.example")  # by her old MX
 
 
@@ -172,10 +172,10 @@ def test_the_relay_stands_in_front_of_a_container(community):
     rosa.sh("meshctl domain add rosa.example")
     assert "meshctl config set certificate" in refused(rosa, SETUP)
     rosa.sh("meshctl config set certificate none")
-    assert "-p 2526:25 in place of -p 25:25" in refused(rosa, SETUP)
+    assert "-p 26:25 in place of -p 25:25" in refused(rosa, SETUP)
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
     refused(rosa, SETUP)
-    container.start(rosa, 2526)
+    container.start(rosa, 26)
     assert "Done." in rosa.sh(SETUP)
     community.mail.deliver("marta@rosa.example")
 
@@ -227,7 +227,7 @@ def test_a_smarthost_still_gets_the_operators_mail_for_friends(community):
 def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
     ana = community["ana"]
     assert ana.sh(SETUP) == "Nothing is missing.\n"
-    assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:2527", ana.read("/var/log/mail.log"))
+    assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:27", ana.read("/var/log/mail.log"))
     ana.sh("postconf -P smtp/unix/best_mx_transport=; systemctl restart postfix")
     assert "has not brought a probe" in refused(ana, SETUP)
     ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")

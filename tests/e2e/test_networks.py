@@ -91,10 +91,10 @@ class TestAddresses:
 
     def test_a_server_behind_nat_recognises_its_old_mx(self, community):
         """The router does not loop a connection to its own address back inside. rosa gets a mail server."""
-        community["rosa"].sh("postconf -F smtp/inet/service=2526")
+        community["rosa"].sh("postconf -F smtp/inet/service=26")
         community.host_domains("rosa", "rosa.example")
         community.set_mx("rosa.example", "10 mail", f"50 {community.mx('rosa')}.")
-        community.type("rosa", "meshctl setup home localhost 2526 --yes; meshctl domain add rosa.example")
+        community.type("rosa", "meshctl setup home localhost 26 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
     def test_the_home_without_ipv4_cannot_test_the_only_publisher(self, community):

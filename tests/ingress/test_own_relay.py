@@ -13,10 +13,10 @@ from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=20)
 
-RELAY = "relay yes\npublic_address 198.51.100.1\nhome localhost 2526"
+RELAY = "relay yes\npublic_address 198.51.100.1\nhome localhost 26"
 DUMMY = "192.0.0.8"
 CLONE_NEWNET = 0x40000000
-# What Docker sets up for `-p 2526:25`, without its proxy.
+# What Docker sets up for `-p 26:25`, without its proxy.
 CONTAINER = """
 ip link add docker0 type veth peer name eth0 netns {thread}
 ip address add 172.17.0.1/16 dev docker0
@@ -24,7 +24,7 @@ ip link set docker0 up
 nsenter --net=/proc/{thread}/ns/net sh -ec '
     ip address add 172.17.0.2/16 dev eth0; ip link set eth0 up; ip route add default via 172.17.0.1'
 nft 'table ip nat {{ chain output {{ type nat hook output priority -100;
-    ip daddr != 127.0.0.0/8 fib daddr type local tcp dport 2526 dnat to 172.17.0.2:25; }}; }}'
+    ip daddr != 127.0.0.0/8 fib daddr type local tcp dport 26 dnat to 172.17.0.2:25; }}; }}'
 """
 
 
@@ -40,7 +40,7 @@ def start_as_relay(home):
 
 @pytest.fixture
 def moved(home):
-    server = rig.Server(2526)
+    server = rig.Server(26)
     start_as_relay(home)
     yield server
     server.stop()
@@ -48,7 +48,7 @@ def moved(home):
 
 @pytest.fixture
 def container(home):
-    """A server in a network namespace of its own, whose port 25 is published as 2526."""
+    """A server in a network namespace of its own, whose port 25 is published as 26."""
 
     def start():
         assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
@@ -103,10 +103,10 @@ def test_the_quarantine_names_the_own_relay(home, moved):
 
 
 def test_a_host_name_does_not_lead_back_to_the_relay(home):
-    relay = rig.Server(2527)
+    relay = rig.Server(27)
     (rig.ETC.parents[1] / "hosts").write_text("127.0.0.1 mail.luz.test\n")
     home.stop()
-    home.configure(RELAY.replace("localhost 2526", "mail.luz.test 2527"))
+    home.configure(RELAY.replace("localhost 26", "mail.luz.test 27"))
     home.start()
     home.wait_for(server="down", server_reason={"failure": "own-relay", "subject": ""})
     relay.stop()

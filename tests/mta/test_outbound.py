@@ -98,7 +98,7 @@ class TestOutboundRelay:
     @pytest.fixture(scope="class", autouse=True)
     def domains(self, relay):
         write(f"{servers.ETC}/domains", "rosa.test\n")
-        relay.configure("home localhost 2526")
+        relay.configure("home localhost 26")
         relay.reload()
         relay.set_routes(f"luz.rosa.test active {FRIEND} 2525 {UNKNOWN_PIN}")
         relay.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")

@@ -22,7 +22,7 @@ pytestmark = pytest.mark.package
 HEALTH_CHECK = "/usr/lib/meshd-image/health"
 NETWORK_STATE = """ip -brief address | grep -v ^veth; ip rule; ip -6 rule; nft list tables inet
 ip route show table all | grep -v 'dev veth\\|fe80:'
-ss -Hlntu 'sport != :25 and sport != :2526'"""
+ss -Hlntu 'sport != :25 and sport != :26'"""
 
 
 @pytest.fixture(scope="module")

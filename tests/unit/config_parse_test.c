@@ -130,7 +130,7 @@ static void refuses_a_home_that_is_the_own_relay(void **state)
 {
 #define RELAY MINIMAL "relay yes\npublic_address 9.9.9.9\n"
 	static const char *const loops[] = {RELAY, RELAY "home localhost 25\n", RELAY "home localhost 2527\n",
-	        RELAY "home ::1 25\n", RELAY "home 9.9.9.9 25\n"};
+	        RELAY "home localhost 27\n", RELAY "home ::1 25\n", RELAY "home 9.9.9.9 25\n"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(loops); i++) {

@@ -17,7 +17,7 @@ foreign_listener() {
 		grep -v "^$2 " | head -n 1
 }
 
-# free_port: prints another port for the ingress. It skips 2526 and 2527, which setup needs for a relay.
+# free_port: prints another port for the ingress.
 free_port() (
 	candidate=$((ingress_port + 10))
 	while [ -n "$(listeners_at $candidate)" ]; do candidate=$((candidate + 10)); done

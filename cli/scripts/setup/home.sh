@@ -47,7 +47,7 @@ check_setting() (
 	cp "$etc/domains" .
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 && return 0
 	translate "Port %s of this machine is the relay's. Name the port of your own mail server, \
-		such as: meshctl setup home localhost 2526" "$(echo "$1" | cut -d ' ' -f 3)"
+		such as: meshctl setup home localhost 26" "$(echo "$1" | cut -d ' ' -f 3)"
 	return 1
 )
 

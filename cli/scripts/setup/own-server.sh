@@ -7,9 +7,9 @@
 #
 # To add a server: a pattern in server_named, a name in one of the lists, and a case in print_change.
 
-HOME_PORT=2526
+HOME_PORT=26 # below 1024, so that no local user can bind it while the server is down
 WAIT_TRIES=150 # of 0.2 s
-OWN_SERVER_TRANSPORT='smtp:[127.0.0.1]:2527' # see instance/master.cf
+OWN_SERVER_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
 
 # In the image, the operator chooses $named_server from these.
 CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'

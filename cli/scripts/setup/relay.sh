@@ -183,7 +183,7 @@ require_free_outbound_port() {
 
 wait_for_greeting() {
 	tries=$WAIT_TRIES
-	until relay_is_running && smtp_check 127.0.0.1 2527 >/dev/null; do
+	until relay_is_running && smtp_check 127.0.0.1 27 >/dev/null; do
 		[ $((tries -= 1)) -gt 0 ] ||
 			die "The relay has not started, and port 25 is closed. To see why, type: \
 				meshctl service log relay"

@@ -194,7 +194,7 @@ def has_finding(community, code):
 
 def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
     assert "is the relay's" in teo.sh("meshctl setup home localhost 25 --yes", check=False)
-    assert "port 2526 of this machine (Postfix)" in teo.sh("meshctl setup home localhost 2526 --yes")
+    assert "port 26 of this machine (Postfix)" in teo.sh("meshctl setup home localhost 26 --yes")
 
 
 @pytest.mark.remedy("domain_unclaimed")
@@ -207,7 +207,7 @@ def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
 
 @pytest.mark.remedy("relay_mta_down")
 def test_the_server_behind_the_relay_takes_port_25_again(community, teo):
-    teo.sh("postconf -F 2526/inet/service=smtp; systemctl restart postfix; meshctl check", check=False)
+    teo.sh("postconf -F 26/inet/service=smtp; systemctl restart postfix; meshctl check", check=False)
     finding = community.wait_for_finding("teo", "relay_mta_down")
     assert (finding["failure"], finding["remedy"]) == ("port-shared", "meshctl setup relay")
     community.setup_relay("teo")
