@@ -145,7 +145,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		write_hex(out, bytes_of(member, field->size));
 		break;
 	case FIELD_KEY:
-		write_text(out, field->is_optional && sodium_is_zero(member, KEY_SIZE)
+		write_text(out, (field->is_optional || field->is_appended) && sodium_is_zero(member, KEY_SIZE)
 		                        ? NULL
 		                        : key_text(member).text);
 		break;
@@ -356,6 +356,8 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 	const struct bytes text = string_of(value);
 	void *member = record + field->offset;
 
+	if (is_absent(value) && field->is_appended)
+		return true;
 	if (is_absent(value) && !field->is_free_text)
 		return field->is_optional || field->type == FIELD_OPTIONAL_ADDRESS;
 	switch (field->type) {

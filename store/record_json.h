@@ -7,7 +7,8 @@
  * {"failure": NAME, "subject": HOST}. Text is printable ASCII, unless its field is free text.
  *
  * Reading is where another process' output is validated, and it is strict: a member that is unknown, missing
- * or out of bounds is an error, never "empty" or "fine". Reasons are sanitized. No I/O.
+ * or out of bounds is an error, never "empty" or "fine". Only an optional or appended field may be missing.
+ * Reasons are sanitized. No I/O.
  */
 #pragma once
 

@@ -9,7 +9,7 @@ enum { SMTP_CODE_MAX = 599 };
 #define TABLE(record, ...)                                                                                   \
 	.fields = (const struct field[]){__VA_ARGS__},                                                       \
 	.count = sizeof((const struct field[]){__VA_ARGS__}) / sizeof(struct field), .size = sizeof(record)
-#define VALUE(type, member, max) FIELD(FIELD_##type, struct message, member, max)
+#define VALUE(type, member, /* max, */...) FIELD(FIELD_##type, struct message, member, __VA_ARGS__)
 #define FIELDS(...) {TABLE(struct message, __VA_ARGS__), .framing = FRAMING_NONE}
 #define NO_FIELDS {.framing = FRAMING_NONE}
 #define LIST_OF(record, ...)                                                                                 \
@@ -34,10 +34,10 @@ static const struct layout {
 	const struct schema *list_entry; /* NULL: no list */
 } layouts[MESSAGE_TYPES] = {MESSAGES(AS_LAYOUT)};
 
-/* Returns the length of the message's array in this version. */
-static unsigned known_values(const struct layout *layout)
+/* Returns the number of values that the message's array has in every version. */
+static unsigned required_values(const struct layout *layout)
 {
-	return 1 + layout->fields.count + (layout->list_entry != NULL);
+	return 1 + schema_count_required(&layout->fields) + (layout->list_entry != NULL);
 }
 
 enum result message_read(struct bytes input, struct message *out)
@@ -54,13 +54,13 @@ enum result message_read(struct bytes input, struct message *out)
 		return RESULT_UNKNOWN_FORMAT;
 	const struct layout *layout = &layouts[type];
 
-	if (count < known_values(layout))
+	if (count < required_values(layout))
 		return RESULT_MALFORMED;
 	out->type = (enum message_type)type;
 	schema_read(&reader, &layout->fields, out);
 	if (layout->list_entry != NULL)
 		out->list = list_read(&reader, layout->list_entry, LIST_ENTRIES_MAX);
-	reader_skip_extensions(&reader, count - known_values(layout));
+	schema_read_appended(&reader, &layout->fields, count - required_values(layout), out);
 	return reader_end(&reader);
 }
 
@@ -68,11 +68,12 @@ void message_write(struct buffer *out, const struct message *message)
 {
 	const struct layout *layout = &layouts[message->type];
 
-	pack_array(out, known_values(layout));
+	pack_array(out, required_values(layout) + schema_count_appended(&layout->fields, message));
 	pack_uint(out, message->type);
 	schema_write(out, &layout->fields, message);
 	if (layout->list_entry != NULL)
 		list_write(out, layout->list_entry, message->entries, message->count);
+	schema_write_appended(out, &layout->fields, message);
 }
 
 bool message_next_entry(enum message_type type, struct cursor *cursor, void *out)

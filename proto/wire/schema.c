@@ -2,6 +2,7 @@
 #include "proto/wire/schema.h"
 
 #include <limits.h>
+#include <sodium.h>
 
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
@@ -53,6 +54,15 @@ void *field_get_entry(const struct field *field, const void *record, unsigned in
 	if (field->type == FIELD_LIST)
 		memcpy(&first, (const uint8_t *)record + field->offset, sizeof first);
 	return unconst(first + index * field->element->size);
+}
+
+unsigned schema_count_required(const struct schema *schema)
+{
+	unsigned count = schema->count;
+
+	while (count > 0 && schema->fields[count - 1].is_appended)
+		count--;
+	return count;
 }
 
 /* --- Reading --- */
@@ -151,17 +161,17 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 	}
 }
 
-/* Reads the header of the array or map. Returns the number of values after the known fields. */
+/* Reads the header of the array or map. Returns the number of values after the required fields. */
 static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 {
-	unsigned known = schema->count;
+	unsigned least = schema_count_required(schema);
 
 	if (schema->framing == FRAMING_NONE)
 		return 0;
 	bool is_map = schema->framing == FRAMING_MAP;
-	uint64_t count = is_map ? reader_map(reader, known, UINT_MAX) : reader_array(reader, known, UINT_MAX);
+	uint64_t count = is_map ? reader_map(reader, least, UINT_MAX) : reader_array(reader, least, UINT_MAX);
 
-	return reader->error == RESULT_OK ? count - known : 0;
+	return reader->error == RESULT_OK ? count - least : 0;
 }
 
 /* Reads the key of value `index`, if the schema has keys. Those of a later version also count up (SPEC 4.2).
@@ -172,23 +182,44 @@ static void read_key(struct reader *reader, const struct schema *schema, uint64_
 		reader_fail(reader, RESULT_MALFORMED);
 }
 
+static void clear_field(const struct field *field, uint8_t *record)
+{
+	memset(record + field->offset, 0, field->size);
+	if (field->type == FIELD_ARRAY)
+		store_uint(record + field->count_offset, sizeof(unsigned), 0);
+}
+
+void schema_read_appended(struct reader *reader, const struct schema *schema, uint64_t count, void *out)
+{
+	const unsigned first = schema_count_required(schema);
+
+	for (unsigned i = first; i < schema->count; i++)
+		clear_field(&schema->fields[i], out);
+	for (uint64_t i = first; i < first + count && reader->error == RESULT_OK; i++) {
+		read_key(reader, schema, i);
+		if (i < schema->count)
+			read_field(reader, &schema->fields[i], out);
+		else
+			reader_skip_extensions(reader, 1);
+	}
+}
+
 bool schema_read(struct reader *reader, const struct schema *schema, void *out)
 {
-	uint64_t extensions = read_framing(reader, schema);
+	const unsigned required = schema_count_required(schema);
+	uint64_t appended = read_framing(reader, schema);
 	bool is_known = true;
 
-	for (unsigned i = 0; i < schema->count; i++) {
+	for (unsigned i = 0; i < required; i++) {
 		const struct field *field = &schema->fields[i];
 
+		INVARIANT(!field->is_appended); /* every field after an appended one is appended too */
 		read_key(reader, schema, i);
 		read_field(reader, field, out);
 		if (field->type == FIELD_ENUM && load_uint((uint8_t *)out + field->offset, field->size) == 0)
 			is_known = false;
 	}
-	for (uint64_t i = 0; i < extensions && reader->error == RESULT_OK; i++) {
-		read_key(reader, schema, schema->count + i);
-		reader_skip_extensions(reader, 1);
-	}
+	schema_read_appended(reader, schema, appended, out);
 	if (reader->error == RESULT_OK && !reader->is_validated && schema->is_valid != NULL &&
 	        !schema->is_valid(out))
 		reader_fail(reader, RESULT_MALFORMED);
@@ -271,17 +302,81 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	}
 }
 
-void schema_write(struct buffer *out, const struct schema *schema, const void *record)
+/* Returns whether an appended field has the value that its absence stands for. */
+static bool is_zero(const struct field *field, const uint8_t *record)
 {
-	if (schema->framing == FRAMING_MAP)
-		pack_map(out, schema->count);
-	else if (schema->framing == FRAMING_ARRAY)
-		pack_array(out, schema->count);
-	for (unsigned i = 0; i < schema->count; i++) {
+	const void *member = record + field->offset;
+
+	switch (field->type) {
+	case FIELD_UINT:
+	case FIELD_FLAG:
+	case FIELD_COPY:
+	case FIELD_KEY:
+		return sodium_is_zero(member, field->size);
+	case FIELD_STRING:
+		return *(const char *)member == '\0';
+	case FIELD_REASON:
+		return ((const struct reason *)member)->text[0] == '\0';
+	case FIELD_OPTIONAL_ADDRESS:
+		return ((const struct address *)member)->length == 0;
+	case FIELD_BIN:
+	case FIELD_STR:
+		return ((const struct bytes *)member)->length == 0;
+	case FIELD_ARRAY:
+		return field_get_count(field, record) == 0;
+	case FIELD_ENUM:
+	case FIELD_ADDRESS:
+	case FIELD_RECORD:
+	case FIELD_FIXED:
+	case FIELD_DOMAIN:
+	case FIELD_TEXT:
+	case FIELD_LINES:
+	case FIELD_NAMES:
+	case FIELD_BUFFER:
+	case FIELD_LIST:
+		INVARIANT(false); /* MessagePack has no valid zero of this type */
+	}
+	return false;
+}
+
+unsigned schema_count_appended(const struct schema *schema, const void *record)
+{
+	const unsigned required = schema_count_required(schema);
+	unsigned end = schema->count;
+
+	while (end > required && is_zero(&schema->fields[end - 1], record))
+		end--;
+	return end - required;
+}
+
+/* Writes `count` fields, from the one with the index `first`. */
+static void write_fields(
+        struct buffer *out, const struct schema *schema, const void *record, unsigned first, unsigned count)
+{
+	for (unsigned i = first; i < first + count; i++) {
 		if (schema->framing == FRAMING_MAP)
 			pack_uint(out, i);
 		write_field(out, &schema->fields[i], record);
 	}
+}
+
+void schema_write_appended(struct buffer *out, const struct schema *schema, const void *record)
+{
+	write_fields(
+	        out, schema, record, schema_count_required(schema), schema_count_appended(schema, record));
+}
+
+void schema_write(struct buffer *out, const struct schema *schema, const void *record)
+{
+	unsigned count = schema_count_required(schema);
+
+	if (schema->framing != FRAMING_NONE)
+		count += schema_count_appended(schema, record);
+	if (schema->framing == FRAMING_MAP)
+		pack_map(out, count);
+	else if (schema->framing == FRAMING_ARRAY)
+		pack_array(out, count);
+	write_fields(out, schema, record, 0, count);
 }
 
 void list_write(struct buffer *out, const struct schema *schema, const void *records, unsigned count)

@@ -10,6 +10,11 @@
  *
  * MessagePack has the fields in the order of the table, and reading skips those that a later version has
  * appended (SPEC 13.1). JSON has them by name.
+ *
+ * A field that is added to a released record goes at the end of its table, and has `is_appended`. Older
+ * peers, files and scripts lack it, and then it is read as zero: 0, false, or empty. So zero has to mean what
+ * the older version did. MessagePack leaves out the appended fields at the end that are zero, so a record
+ *that uses nothing new has the same bytes as before.
  */
 #pragma once
 
@@ -51,6 +56,8 @@ struct field {
 	uint64_t max;
 	const struct schema *element; /* FIELD_RECORD, FIELD_ARRAY, FIELD_LIST */
 	size_t count_offset;          /* FIELD_ARRAY, FIELD_LIST */
+	/* Older versions lack it. In MessagePack its type must have a zero; see is_zero() in schema.c. */
+	bool is_appended;
 
 	/* The rest concerns only JSON. */
 	const char *const *keywords; /* the name of each value of an enum; NULL: that value is invalid */
@@ -95,7 +102,7 @@ struct field {
 enum framing {
 	FRAMING_ARRAY,
 	FRAMING_MAP,  /* with the keys 0, 1, 2, ... in order (SPEC 4.2) */
-	FRAMING_NONE, /* the fields are part of an outer array, and cannot be extended by themselves */
+	FRAMING_NONE, /* the fields are part of an outer array. Only a message can append to them */
 };
 
 struct schema {
@@ -125,6 +132,21 @@ bool schema_read(struct reader *reader, const struct schema *schema, void *out);
 
 /* Appends one record. Its values are not checked against the schema. */
 void schema_write(struct buffer *out, const struct schema *schema, const void *record);
+
+/*
+ * For a message, whose schema has FRAMING_NONE. Its appended fields come after its list, so schema_read() and
+ * schema_write() leave them to these functions.
+ */
+
+/* Returns the number of fields that every version has. */
+unsigned schema_count_required(const struct schema *schema);
+
+/* Returns the number of values that schema_write_appended() writes. */
+unsigned schema_count_appended(const struct schema *schema, const void *record);
+void schema_write_appended(struct buffer *out, const struct schema *schema, const void *record);
+
+/* Reads `count` values: appended fields, and then those of a later version. Zeroes the absent fields. */
+void schema_read_appended(struct reader *reader, const struct schema *schema, uint64_t count, void *out);
 
 /* Validates an array of up to `max` records. Returns a view of it for cursor_of(), empty on error. */
 struct bytes list_read(struct reader *reader, const struct schema *schema, unsigned max);

@@ -115,6 +115,26 @@ static void each_valid_value_comes_back_and_counts_in_a_comparison(void **state)
 	record_fini(&schema, &first);
 }
 
+static void an_appended_field_may_be_missing(void **state)
+{
+	static const struct field next_fields[] = {
+	        FIELD(FIELD_UINT, struct sample, number, 9),
+	        FIELD(FIELD_FLAG, struct sample, flag, 0, .is_appended = true),
+	        FIELD(FIELD_STRING, struct sample, prose, 0, .is_free_text = true, .is_appended = true),
+	};
+	static const struct schema next = {SCHEMA(struct sample, next_fields)};
+	json_t *objects = parse("[{'number': 1}, {'flag': true}, {'number': 1, 'flag': 1}]");
+
+	(void)state;
+	for (size_t i = 0; i < json_array_size(objects); i++) {
+		struct sample sample = {.number = 0};
+
+		assert_int_equal(record_from_json(&next, json_array_get(objects, i), &sample, NULL), i == 0);
+		assert_false(sample.flag);
+	}
+	json_decref(objects);
+}
+
 static void each_invalid_value_is_quoted_and_leaves_the_record_empty(void **state)
 {
 	(void)state;
@@ -137,5 +157,5 @@ static void each_invalid_value_is_quoted_and_leaves_the_record_empty(void **stat
 	}
 }
 
-UNIT_MAIN(T(each_valid_value_comes_back_and_counts_in_a_comparison),
+UNIT_MAIN(T(each_valid_value_comes_back_and_counts_in_a_comparison), T(an_appended_field_may_be_missing),
         T(each_invalid_value_is_quoted_and_leaves_the_record_empty))
