@@ -12,7 +12,7 @@ import os
 
 import pytest
 
-pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.operator")
+pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.operator", "tests.hosts")
 
 from tests.support import runner  # noqa: E402
 from tests.support.build import SOURCE, Build  # noqa: E402
@@ -27,6 +27,10 @@ def pytest_addoption(parser):
     )
     group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
     group.addoption("--lint", action="append", metavar="FILE", help="the linters read only these files")
+    group.addoption("--host", action="append", metavar="TRAIT,...", help="a machine for tests/hosts")
+    group.addoption(
+        "--dockerd", action="store_true", help="tests/hosts runs Docker's daemon, not its imitation"
+    )
     group.addoption("--deb", help="the package that tests/package installs")
     group.addoption("--image", help="the archive of dev/image that tests/package loads")
     group.addoption(

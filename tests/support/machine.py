@@ -40,6 +40,8 @@ def _join_network(namespace):
 class Machine:
     """`name` is short, for reports; `host` is the fully qualified host name."""
 
+    _network_pid = None  # see share_network()
+
     def __init__(self, name, host):
         self.name, self.host = name, host
         self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=sandbox.SCRATCH)
@@ -56,7 +58,15 @@ class Machine:
 
     def _prefix(self):
         """Returns the arguments that make the command after them run on this machine."""
-        return ["nsenter", "--target", str(self.pid), "--net", "--mount", "--uts", "env", "-i", *ENVIRONMENT]
+        namespaces = (f"--net={self._network_path()}", "--mount", "--uts")
+        return ["nsenter", "--target", str(self.pid), *namespaces, "env", "-i", *ENVIRONMENT]
+
+    def _network_path(self):
+        return f"/proc/{self._network_pid or self.pid}/ns/net"
+
+    def share_network(self, pid):
+        """Gives programs that start from now on the network of that process, such as a container's."""
+        self._network_pid = pid
 
     def path(self, path):
         """Returns the path at which the test sees one of the machine's files."""
@@ -82,6 +92,11 @@ class Machine:
             line += "; [ $? -lt 3 ]"
         return self.run("sh", "-c", line, check=check)
 
+    def start(self, *argv):
+        """Starts a program as root, without input or output. Returns its Popen."""
+        nothing = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        return subprocess.Popen([*self._prefix(), *argv], cwd="/", **nothing)
+
     def terminal(self, *argv):
         """Starts a program as root, on a Terminal."""
         return Terminal([*self._prefix(), *argv])
@@ -89,7 +104,7 @@ class Machine:
     @contextlib.contextmanager
     def network(self):
         """Moves the calling thread into the machine's network. Sockets made meanwhile stay there."""
-        with open("/proc/thread-self/ns/net", "rb") as own, open(f"/proc/{self.pid}/ns/net", "rb") as other:
+        with open("/proc/thread-self/ns/net", "rb") as own, open(self._network_path(), "rb") as other:
             _join_network(other)
             try:
                 yield

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks that the `remedy` markers of the end-to-end tests name exactly the remedies that meshctl has."""
+"""Checks that the `remedy` markers and the host traits name exactly the remedies that meshctl has."""
 
 import importlib
 import json
 
 import pytest
 
+from tests.hosts.traits import TRAITS
 from tests.support import sandbox
 from tests.support.build import SOURCE
 
@@ -21,7 +22,7 @@ def find_tests(holder):
 
 @pytest.fixture(scope="module")
 def tested():
-    codes = set()
+    codes = {each.finding.partition("/")[0] for each in TRAITS.values() if each.finding}
     for path in (SOURCE / "tests/e2e").rglob("test_*.py"):
         module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
         for test in find_tests(module):

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The host under test, in a World with one friend. This is what traits work on.
+
+luz  has the traits, and a mail server for luz.example
+ana  has a tidy machine. She relays in front of her Postfix, and has invited luz
+"""
+
+import itertools
+import socket
+
+from tests.hosts import docker, servers
+from tests.support import smtp
+from tests.support.community import Community
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, NET, PUBLIC_NETWORK, PUBLIC_NETWORK6, REGISTRAR, add_address
+
+DOMAIN, FRIENDS_DOMAIN = "luz.example", "ana.example"
+EXTERNAL6, PUBLIC6 = "2001:db8::4", "2001:db8::12"
+CONNECT_SECONDS = 2
+INIT = f"meshctl --net {NET} init --yes --test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'"
+
+
+class Host:
+    """luz's machine. It is tidy until traits are applied, and has no mail server."""
+
+    def __init__(self, build, has_dockerd):
+        self.world = world = Community(build, vpn="none")
+        self._docker_class = docker.RealDocker if has_dockerd else docker.ImitatedDocker
+        self.friend = world.add_machine("ana", 11, "none")
+        self.machine = world.add_machine("luz", 12, "none")
+        self.machine.sh(f"ip route add default via {REGISTRAR}")  # which forwards nothing
+        self.server = self.router = None
+        self.addresses = [self.machine.public]  # at which the Internet can try the machine
+        self.is_reachable = True  # at port 25, from the Internet
+        self.shell_profile = ""  # commands that run before each that the operator types
+        self.by_hand = {}  # pattern for advice that cannot be typed: the function that follows it
+        self.records = [
+            (DOMAIN, "MX", f"10 mail.{DOMAIN}."),
+            (f"mail.{DOMAIN}", "A", self.machine.public),
+            (DOMAIN, "TXT", f'"v=spf1 ip4:{self.machine.public} -all"'),
+        ]
+        self.dns_provider = lambda records: records  # returns the records that it serves for those entered
+        self._strangers, self._listed = itertools.count(128), itertools.count(192)
+        world.zones[
+            "outside.example"
+        ] += f'@ TXT "v=spf1 ip4:{EXTERNAL} ip4:203.0.113.128/26 ip6:{EXTERNAL6} -all"\n'
+
+    # --- for traits ---
+
+    def sh(self, line, check=True):
+        return self.machine.sh(line, check)
+
+    def run_postfix(self):
+        self.server = servers.Postfix(self.machine, DOMAIN)
+
+    def run_program(self, program, address, change):
+        self.server = servers.OtherProgram(self.machine, DOMAIN, program, address, change)
+
+    def run_container(self, image, *mappings, **daemon_settings):
+        engine = self._docker_class(self.machine, image, **daemon_settings)
+        self.server = servers.Container(self.machine, DOMAIN, engine, list(mappings))
+
+    def add_ipv6(self):
+        """Gives the machine a public IPv6 address, which DNS doesn't name."""
+        if PUBLIC6 not in self.addresses:
+            add_address(self.machine, "wan", PUBLIC6)
+            add_address(self.world.external, "wan", EXTERNAL6)
+            self.addresses.append(PUBLIC6)
+
+    def publish_zone(self):
+        lines = (f"{owner}. {kind} {value}\n" for owner, kind, value in self.dns_provider(self.records))
+        self.world.set_zone(DOMAIN, "".join(lines))
+
+    def new_stranger(self, is_listed=False):
+        """Returns an address of the external machine that no server has seen, and so none has banned."""
+        address = f"203.0.113.{next(self._listed if is_listed else self._strangers)}"
+        add_address(self.world.external, "wan", address)
+        return address
+
+    def is_open(self, address, port, machine=None):
+        """Returns whether the external machine, or `machine`, gets a connection there."""
+        try:
+            with (machine or self.world.external).network():
+                socket.create_connection((address, port), CONNECT_SECONDS).close()
+        except OSError:
+            return False
+        return True
+
+    def offer(self, relay, recipient, source=None, subject="x", sender="nico@outside.example", body="x"):
+        """Offers a message from outside at port 25 of the address `relay`. Returns the deciding reply."""
+        try:
+            with smtp.Session(relay, source, machine=self.world.external) as session:
+                if not session.greeting.startswith("2"):
+                    return session.greeting or "421 no greeting"
+                if "STARTTLS" in session.command("EHLO mail.outside.example"):
+                    session.start_tls()
+                    session.command("EHLO mail.outside.example")
+                return session.submit(recipient, body, sender, subject) or "421 no reply"
+        except OSError as error:
+            return f"421 {error}"
+
+    def wait_until_red(self, name="luz"):
+        def is_red():
+            self.world[name].sh("meshctl check", check=False)
+            return self.world.status(name)["state"] == "failing"
+
+        wait_until(f"{name}'s status is red", is_red, 240, interval=8)
+
+    # --- for the oracle ---
+
+    def start(self):
+        """Starts both mail servers, and takes ana through the README's steps up to her invitation."""
+        world, ana = self.world, self.friend
+        self.server.start()
+        self.publish_zone()
+        self.machine.install(world.build)
+        ana.install(world.build)
+        ana.sh("mount -t proc -o hidepid=2 proc /proc")  # all machines share one list of processes
+        world.host_domains("ana", FRIENDS_DOMAIN)
+        ana.sh(f"{INIT} --name ana --vpn tinc --public-address {ana.public}")
+        ana.sh(f"meshctl domain add {FRIENDS_DOMAIN}")
+        world.setup_relay("ana")
+        self.set_friends_relays(ana)
+
+    def set_friends_relays(self, *machines):
+        """Makes these the only MX of ana's domain."""
+        label = self.world.status("ana")["mx_label"]
+        records = "".join(f"{label} A {machine.public}\n" for machine in machines)
+        self.world.set_zone(FRIENDS_DOMAIN, f"@ MX 50 {label}\nmail A {self.friend.public}\n{records}")

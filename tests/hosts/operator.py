@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""luz, who types the README's first steps, and then literally what meshctl prints. She reads:
+
+      COMMAND                  on a line that is indented by two spaces, or as the first line of a remedy
+    ... type: COMMAND          the same
+    NAME. A|MX VALUE           a record to enter at her DNS provider
+    If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
+
+A change to a server that is no command is made by servers.py, and any other such advice by Host.by_hand.
+"""
+
+import re
+import time
+
+from tests.hosts import servers
+from tests.hosts.host import DOMAIN, INIT
+from tests.support.community import SECONDS, agreed, finding_names
+from tests.support.sandbox import wait_until
+
+SETUP_ROUNDS_MAX = 6
+CHECK_PAUSE_SECONDS = 6
+PATIENCE_SECONDS = 25  # a finding that ends by itself within this time is not acted on
+
+# The README announces these: the records of step 4, and that there is no pool yet.
+_EXPECTED = {"mx_absent", "mx_elsewhere", "mx_addresses_wrong/missing"}
+_TOLERATED = {"single_name_server"}
+
+_PROGRAMS = "meshctl|postconf|postfix|systemctl|ufw|iptables|nft|firewall-cmd|sysctl|apt|sendmail|ip"
+_COMMAND = re.compile(rf"(?:^ *|[Tt]ype(?: again| here)?: )((?:{_PROGRAMS}) .*?)(?:    .*)?$")
+_PLACEHOLDERS = {"KEY_FILE": servers.KEY, "CHAIN_FILE": servers.CHAIN, "DOMAIN": DOMAIN}
+_MOVES_SERVER = re.compile(r"postconf|postfix|systemctl restart postfix|meshctl config set certificate /")
+
+
+class Refused(Exception):
+    """A command has failed, and has printed nothing that the operator can do."""
+
+
+class Operator:
+    def __init__(self, host):
+        self._host, self._world = host, host.world
+        self.read = ""  # all that meshctl has told her
+        self.codes = set()  # of the findings that she has acted on
+        self.remedies = []  # what she has done beyond the README's steps
+
+    def type(self, line):
+        """Returns whether the command has succeeded, and its output."""
+        script = f"{self._host.shell_profile}\n{agreed(line)}\necho $?"
+        output, _, status = self._host.machine.run("sh", "-c", script).rstrip("\n").rpartition("\n")
+        print(f"luz# {line}\n{output}")
+        self.read += f"{output}\n"
+        return status == "0", output
+
+    # --- the README's steps ---
+
+    def take_first_steps(self):
+        """Steps 2 to 4. Raises Refused."""
+        host, world = self._host, self._world
+        address = host.machine.public if host.is_reachable else "''"
+        self._type_until_done(
+            f"{INIT} --name luz --public-address {address} --allow '{world.key_line('ana')}'"
+        )
+        host.friend.sh(f"meshctl friend add --allow '{world.key_line('luz')}'")
+        self._type_until_done(f"meshctl domain add {DOMAIN}")
+        if host.is_reachable:
+            self._type_until_done("meshctl setup relay")
+            host.set_friends_relays(host.friend, host.machine)
+        self.reach_green()
+
+    def _type_until_done(self, line):
+        outputs = []
+        for _ in range(SETUP_ROUNDS_MAX):
+            was_open = self._is_port_25_open()
+            has_succeeded, output = self.type(line)
+            if has_succeeded:
+                return
+            if self._host.is_reachable and not was_open and not self._is_port_25_open():
+                assert (
+                    "25" in output.partition("\n")[0]
+                ), f"port 25 is closed, and it is not said first: {output}"
+            if output in outputs or not self._follow(output, but=line):
+                raise Refused(output)
+            outputs.append(output)
+        raise AssertionError(f"`{line}` has failed {SETUP_ROUNDS_MAX} times")
+
+    def _is_port_25_open(self):
+        return self._host.is_open(self._host.machine.public, 25)
+
+    # --- status ---
+
+    def _problems(self):
+        def of(as_root):
+            findings = self._world.findings("luz", as_root)
+            return [each for each in findings if _TOLERATED.isdisjoint(finding_names(each))]
+
+        return of(as_root=False) and of(as_root=True)  # only root sees all remedies, and that is expensive
+
+    def reach_green(self):
+        """Follows the remedies of `status` until it has none, and says that mail arrives."""
+        first_seen, followed = {}, set()
+
+        def is_green():
+            self._host.sh("meshctl check", check=False)
+            problems = self._problems()
+            for finding in (each for each in problems if each.get("remedy")):
+                is_expected = not _EXPECTED.isdisjoint(finding_names(finding))
+                key = finding["code"], finding["remedy"]
+                has_lasted = (
+                    time.monotonic() > first_seen.setdefault(key, time.monotonic()) + PATIENCE_SECONDS
+                )
+                if key not in followed and (is_expected or has_lasted):
+                    followed.add(key)
+                    self._act_on(finding, is_expected)
+                    break
+            assert not problems, problems
+            return self._world.status("luz")["state"] == "mail_arrives"
+
+        wait_until("luz's status is green", is_green, 2 * SECONDS, CHECK_PAUSE_SECONDS)
+
+    def _act_on(self, finding, is_expected):
+        print(f"luz reads {finding['code']}: {finding['text']}\n{finding['remedy']}")
+        self.read += f"{finding['text']}\n{finding['remedy']}\n"
+        self.codes.update(finding_names(finding), [finding.get("explained_by")])
+        if not is_expected:
+            self.remedies.append(finding["code"])
+        self._follow(finding["remedy"], cause=finding["text"])
+
+    # --- following advice ---
+
+    def _follow(self, text, cause="", but=None):
+        """Does what the text says, except for typing `but`. Returns whether there was anything to do."""
+        has_acted = self._follow_by_hand(" ".join(f"{cause} {text}".split()))
+        for part in re.split(r"^(?=If )", text, flags=re.M):
+            if has_acted and part.startswith("If "):
+                break
+            has_acted |= self._enter_records(part)
+            has_acted |= self._host.server.move(" ".join(part.split()))
+            for command in self._commands_in(part):
+                if command != but:
+                    self._type_command(command)
+                    has_acted = True
+        return has_acted
+
+    def _follow_by_hand(self, text):
+        actions = [action for pattern, action in self._host.by_hand.items() if re.search(pattern, text)]
+        for action in actions:
+            self.remedies.append(text)
+            action()
+        return bool(actions)
+
+    @staticmethod
+    def _commands_in(text):
+        for line in text.splitlines():
+            if "Ask ana" in line or "ask ana" in line or not (command := _COMMAND.search(line)):
+                continue
+            command = re.sub("|".join(_PLACEHOLDERS), lambda word: _PLACEHOLDERS[word[0]], command[1])
+            if not re.search(r"\b(NAME|ADDRESS|HOST|PORT|LINE)\b", command):
+                yield command
+
+    def _type_command(self, command):
+        if not _MOVES_SERVER.match(command) and command != "meshctl check":
+            self.remedies.append(command)
+        if command.startswith("meshctl setup"):
+            self._type_until_done(command)
+            return
+        has_succeeded, output = self.type(command)
+        is_report = re.search(r"meshctl (check|status|doctor)$", command)
+        if not has_succeeded and not is_report:
+            raise RuntimeError(f"the printed command `{command}` has failed: {output}")
+
+    def _enter_records(self, text):
+        """The printed addresses of a name replace those that it has."""
+        host = self._host
+        printed = re.findall(r"^ *(\S+)\. (A|AAAA|MX|TXT) (.*)$", text, re.M)
+        replaced = {(owner, kind) for owner, kind, _ in printed if kind != "MX"}
+        host.records = [each for each in host.records if each[:2] not in replaced and each not in printed]
+        host.records += printed
+        if printed:
+            host.publish_zone()
+        return bool(printed)

@@ -1,0 +1,352 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The ways in which real hosts differ from a tidy one. To add one, write a function here.
+
+A trait changes the Host before its operator has heard of correomesh. What follows a `yield` happens later,
+once `status` is green; the oracle then judges the host again. Traits are applied in the order of this file.
+"""
+
+import dataclasses
+import hashlib
+import typing
+
+from tests.e2e.homes import add_policyd_spf
+from tests.hosts import servers
+from tests.hosts.host import DOMAIN, FRIENDS_DOMAIN
+from tests.support.machine import Machine
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import RESOLVER, attach
+
+MARTA = f"marta@{DOMAIN}"
+TRAITS = {}  # by name
+
+
+@dataclasses.dataclass(frozen=True)
+class Trait:
+    name: str
+    apply: typing.Callable
+    takes: frozenset  # parts of the host, such as "server". No two traits of one host take the same
+    needs: frozenset  # what another trait of the host has to take
+    cause: str  # a pattern. With it the host may need remedies, and the product has to say this
+    finding: str  # `status` has to show this code
+    cannot_work: bool  # setup may refuse
+
+
+def trait(takes="", needs="", cause="", finding="", cannot_work=False):
+    """Adds a function to the table. Without `cause`, the host has to work without any remedy."""
+
+    def add(function):
+        name, parts = function.__name__, (frozenset(takes.split()), frozenset(needs.split()))
+        TRAITS[name] = Trait(name, function, *parts, cause, finding, cannot_work)
+        return function
+
+    return add
+
+
+def fit_together(traits):
+    taken = [part for each in traits for part in each.takes]
+    needed = {"server"}.union(*(each.needs for each in traits))
+    return len(taken) == len(set(taken)) and needed <= set(taken)
+
+
+def traits_named(names):
+    """Returns them in the order of the table. Unless one is a server, the host has Debian's Postfix."""
+    if not any("server" in TRAITS[name].takes for name in names):
+        names = [*names, "debian_postfix"]
+    return [each for each in TRAITS.values() if each.name in names]
+
+
+# --- The network ---
+
+
+@trait(takes="ipv6")
+def ipv6_switched_off(host):
+    host.sh("sysctl -qw net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1")
+    host.sh("echo '::1 localhost ip6-localhost ip6-loopback' >>/etc/hosts")
+
+
+@trait(takes="ipv6 address")
+def ipv6(host):
+    host.add_ipv6()
+
+
+@trait(takes="address")
+def nat_without_hairpin(host):
+    """A home router, or a cloud's elastic address: the machine cannot reach its own public address."""
+    host.router = Router(host.machine)
+    host.router.forward(25, 655)
+
+
+# --- The mail server ---
+
+
+@trait(takes="server postfix")
+def debian_postfix(host):
+    host.run_postfix()
+
+
+@trait(takes="server postfix", cause="port 25")
+def yunohost(host):
+    """A forced `regen-conf` puts its own files back, and so its Postfix at port 25."""
+    host.run_postfix()
+    yield
+    host.sh(
+        "postconf -MX 127.0.0.1:25/inet localhost:25/inet; postconf -X best_mx_transport proxy_interfaces"
+    )
+    host.sh("postconf -F 26/inet/service=smtp; systemctl restart postfix")
+    host.wait_until_red()
+
+    def nothing_bounces():
+        replies = [host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}") for _ in range(12)]
+        return not any(reply.startswith("5") for reply in replies)
+
+    wait_until("ana's mail no longer bounces", nothing_bounces, interval=3)
+
+
+@trait(takes="server postfix")
+def mail_in_a_box(host):
+    """It greylists, also postmaster."""
+    host.run_postfix()
+    host.machine.add_packages("postgrey")
+    host.sh("useradd -r -U postgrey; systemctl start postgrey")
+    host.server.restrict("reject_unlisted_recipient", "check_policy_service inet:127.0.0.1:10023")
+
+
+@trait(takes="server address")
+def mox(host):
+    """It listens at its public address, and not at loopback."""
+    host.run_program("mox", host.machine.public, r"Port: (\d+)")
+
+
+@trait(takes="server", cause="Stalwart")
+def stalwart(host):
+    """At any port but 25 it asks for a login, until its rule for that is changed."""
+    host.run_program("stalwart", "0.0.0.0", r"bind the listener \S+ to (\S+):(\d+)")
+    login = (
+        "-o {smtpd_sender_restrictions=check_sender_access static:{503 5.5.1 You must authenticate first.}}"
+    )
+    host.server.port_options = lambda port: "" if port == 25 else f"-o smtpd_delay_reject=no {login}"
+
+    def exempt_the_port():
+        host.server.port_options = lambda port: ""
+        host.server.start()
+
+    host.by_hand[r"session\.auth\.require"] = exempt_the_port
+
+
+@trait(takes="server container")
+def mailcow(host):
+    """It trusts its gateway, and slows down a client that makes errors."""
+    host.run_container("mailcow/postfix", "25:25" if len(host.addresses) == 1 else "0.0.0.0:25:25")
+    host.server.trust_gateway()
+    host.server.configure(
+        "smtpd_error_sleep_time=10s", "smtpd_soft_error_limit=3", "smtpd_hard_error_limit=5"
+    )
+
+
+@trait(takes="server container")
+def docker_mailserver(host):
+    """It checks SPF, which its gateway fails. Six failures ban a client for a week, also the gateway."""
+    host.run_container("mailserver/docker-mailserver", "25:25")
+    box = host.server.machine
+    host.server.restrict(add_policyd_spf(box))
+    box.add_packages("fail2ban")
+    jail = "[postfix]\nenabled=true\nbackend=polling\nbanaction=nftables-allports\nignoreself=false\n"
+    box.write(
+        "/etc/fail2ban/jail.local", f"[sshd]\nenabled=false\n{jail}bantime=1w\nfindtime=1w\nmaxretry=6\n"
+    )
+    host.server.add_unit("fail2ban")
+
+
+@trait(takes="server container ipv6 address")
+def mailu(host):
+    """It is published at the public IPv4 address only, and trusts its subnet. The host has IPv6 too."""
+    host.add_ipv6()
+    host.run_container("mailu/nginx", f"{host.machine.public}:25:25")
+    host.server.trust_gateway()
+
+
+@trait(takes="server container address port_25", cause="proxy", finding="client_hidden_by_proxy")
+def published_at_loopback(host):
+    """Behind a tunnel or a web proxy of the operator's. Only Docker's proxy reaches the server."""
+    host.run_container("mail-server", "127.0.0.1:25:25")
+    host.server.trust_gateway()
+    host.is_reachable = False
+
+
+# --- Its configuration ---
+
+_NGINX = """load_module /usr/lib/nginx/modules/ngx_mail_module.so;
+events {}
+http { access_log off; server { listen 127.0.0.1:8000; location / {
+    add_header Auth-Status OK; add_header Auth-Server 127.0.0.1; add_header Auth-Port 10025; return 200;
+} } }
+mail { server_name mail.luz.example; auth_http 127.0.0.1:8000; proxy_pass_error_message on;
+    server { listen 25; protocol smtp; smtp_auth none; } }
+"""
+
+
+@trait(takes="listener", needs="container", cause="mail server")
+def front_outlives_postfix(host):
+    """Mailu's nginx greets, and passes each client on by XCLIENT. Later the Postfix behind it dies."""
+    box = host.server.machine
+    box.add_packages("nginx", "libnginx-mod-mail")
+    box.write("/etc/nginx/nginx.conf", _NGINX)
+    box.sh("mkdir -p /var/lib/nginx /var/log/nginx; postconf -F smtp/inet/service=127.0.0.1:10025")
+    host.server.configure("smtpd_authorized_xclient_hosts=127.0.0.1")
+    host.server.add_unit("nginx")
+    yield
+    box.sh("systemctl stop postfix")
+    assert not host.offer(host.friend.public, MARTA, host.new_stranger()).startswith("5")
+    host.wait_until_red()
+    host.by_hand["mail server"] = lambda: box.sh("systemctl start postfix")
+
+
+@trait(needs="container")
+def container_bans_a_client(host):
+    """The ban holds through a relay too. The client must not get in by Docker's proxy, as the gateway."""
+    yield
+    banned = host.new_stranger()
+    host.server.machine.sh(f"iptables -I INPUT -s {banned} -j REJECT")
+    reply = host.offer(host.friend.public, MARTA, banned)
+    assert reply.startswith("4"), reply
+
+
+@trait()
+def wildcard_spf(host):
+    """No name below the domain may be a HELO name, but for that of the server."""
+    host.records += [(f"*.{DOMAIN}", "TXT", '"v=spf1 -all"'), (f"mail.{DOMAIN}", "TXT", '"v=spf1 a -all"')]
+    host.server.restrict(add_policyd_spf(host.server.machine))
+
+
+@trait(needs="postfix", cause=r"third\.example")
+def backup_mx_for_somebody(host):
+    """The relay would defer that domain's mail. The operator has to hear so, and gives that duty up."""
+    host.server.configure("relay_domains=third.example")
+    host.world.set_zone("third.example", f"@ MX 10 mail.outside.example.\n@ MX 20 mail.{DOMAIN}.")
+    host.by_hand[r"third\.example"] = lambda: host.sh("postconf -X relay_domains; systemctl reload postfix")
+
+
+@trait(takes="certificate port_25", cause="certificate")
+def certificate_goes_missing(host):
+    yield
+    host.sh(f"mv {servers.CHAIN} {servers.CHAIN}.gone; meshctl relay-config")  # as its timer does
+    host.by_hand["certificate"] = lambda: host.sh(
+        f"cp {servers.CHAIN}.gone {servers.CHAIN}; meshctl relay-config"
+    )
+    assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
+
+
+@trait(takes="certificate port_25", cause="certificate")
+def certificate_does_not_match(host):
+    """A renewal has written the new certificate, but not its key."""
+    yield
+    servers.make_certificate(host.machine, key="/root/new.key")
+    host.sh("meshctl relay-config")
+    host.by_hand["certificate"] = lambda: host.sh(f"cp /root/new.key {servers.KEY}; meshctl relay-config")
+    assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
+
+
+# --- The firewall ---
+
+
+@trait(takes="firewall", cause="ufw")
+def ufw(host):
+    """Docker's ports bypass ufw, so beside a container nobody has ever opened port 25 in it."""
+    host.machine.add_packages("ufw")
+    host.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
+    if not isinstance(host.server, servers.Container):
+        host.sh("ufw allow 25/tcp")
+    host.sh("ufw allow 22/tcp; ufw --force enable")
+
+
+@trait(takes="firewall")
+def oracle_cloud(host):
+    """Its images reject TCP to link-local addresses, where the metadata service is."""
+    host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
+
+
+@trait(takes="firewall", needs="postfix", cause="firewall")
+def only_127_on_lo(host):
+    """A rule against spoofing, from many a guide."""
+    host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
+
+
+# --- The resolver ---
+
+
+@trait(takes="resolver")
+def resolved(host):
+    """As Debian ships it, with LLMNR. The friend drops those questions, as most firewalls do."""
+    host.machine.add_packages("systemd-resolved")
+    host.machine.write("/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
+    host.sh("getent passwd systemd-resolve || useradd -r -U systemd-resolve")
+    host.sh("[ -s /etc/machine-id ] || systemd-machine-id-setup; systemctl start systemd-resolved")
+    host.sh("ln -sf /run/systemd/resolve/stub-resolv.conf /etc/resolv.conf")
+    for machine in (host.friend, host.world.external):
+        machine.sh("iptables -A INPUT -p tcp --dport 5355 -j DROP")
+
+
+@trait(takes="resolver")
+def resolver_answers_for_the_host(host):
+    """A newer resolved answers for the host's own names from /etc/hosts, and has no MX for them."""
+    zone = f'local-zone: "{DOMAIN}." transparent\n local-data: "{DOMAIN}. A 127.0.1.1"'
+    server = f'server:\n interface: 127.0.0.53\n chroot: ""\n module-config: "iterator"\n {zone}\n'
+    host.machine.write(
+        "/etc/unbound/unbound.conf", f'{server}forward-zone:\n name: "."\n forward-addr: {RESOLVER}\n'
+    )
+    host.sh("systemctl start unbound; echo nameserver 127.0.0.53 >/etc/resolv.conf")
+
+
+@trait(cause="resolver", finding="resolver_down")
+def resolver_dies(host):
+    yield
+    host.sh(f"iptables -I OUTPUT -d {RESOLVER} -j REJECT; systemctl try-restart systemd-resolved unbound")
+    host.by_hand["resolver"] = lambda: host.sh(f"iptables -D OUTPUT -d {RESOLVER} -j REJECT", check=False)
+    host.world.wait_for_output("luz", "meshctl --json check", "resolver_down")
+
+
+# --- The DNS zone ---
+
+WEB_HOST = "203.0.113.80"
+
+
+def _add_web_host(host):
+    """Puts the domain's web site at a provider whose own mail server has that address too."""
+    web = Machine("web", "web.outside.example")
+    attach(web, "wan", WEB_HOST)
+    web.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination; systemctl start postfix")
+    host.records.append((DOMAIN, "A", WEB_HOST))
+
+
+@trait(takes="zone")
+def new_domain(host):
+    """It has no MX yet."""
+    _add_web_host(host)
+    host.records = [each for each in host.records if each[1] != "MX"]
+
+
+@trait(takes="zone", cause="[Pp]rox")
+def cloudflare(host):
+    """An A record is proxied unless one says otherwise. An MX that names it is served as _dc-mx.HASH."""
+    unproxied = set()
+
+    def hidden(name):
+        return f"_dc-mx.{hashlib.sha256(name.encode()).hexdigest()[:12]}.{DOMAIN}"
+
+    def served(records):
+        proxied = {owner for owner, kind, _ in records if kind == "A"} - unproxied
+        for owner, kind, value in records:
+            if kind == "A" and owner in proxied:
+                yield from [(owner, "A", WEB_HOST), (hidden(owner), "A", value)]
+            elif kind == "MX" and (target := value.split()[1].rstrip(".")) in proxied:
+                yield owner, "MX", f"{value.split()[0]} {hidden(target)}."
+            else:
+                yield owner, kind, value
+
+    def switch_the_proxy_off():
+        unproxied.update(owner for owner, _, _ in host.records if owner != f"mail.{DOMAIN}")
+        host.publish_zone()
+
+    host.dns_provider = served
+    host.by_hand["DNS only"] = switch_the_proxy_off
