@@ -12,11 +12,20 @@ from tests.hosts import docker, servers
 from tests.support import smtp
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, NET, PUBLIC_NETWORK, PUBLIC_NETWORK6, REGISTRAR, add_address
+from tests.support.world import (
+    EXTERNAL,
+    EXTERNAL_SENDER,
+    NET,
+    PUBLIC_NETWORK,
+    PUBLIC_NETWORK6,
+    REGISTRAR,
+    add_address,
+)
 
 DOMAIN, FRIENDS_DOMAIN = "luz.example", "ana.example"
 EXTERNAL6, PUBLIC6 = "2001:db8::4", "2001:db8::12"
 CONNECT_SECONDS = 2
+SERVER_PORTS = (25, 26)
 INIT = f"meshctl --net {NET} init --yes --test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'"
 
 
@@ -86,18 +95,28 @@ class Host:
             return False
         return True
 
-    def offer(self, relay, recipient, source=None, subject="x", sender="nico@outside.example", body="x"):
-        """Offers a message from outside at port 25 of the address `relay`. Returns the deciding reply."""
+    def offer(self, relay, recipient, source=None, subject="x", body="x", port=25):
+        """Offers a message from outside at the address `relay`. Returns the deciding reply."""
         try:
-            with smtp.Session(relay, source, machine=self.world.external) as session:
+            with smtp.Session(relay, source, port, self.world.external) as session:
                 if not session.greeting.startswith("2"):
                     return session.greeting or "421 no greeting"
                 if "STARTTLS" in session.command("EHLO mail.outside.example"):
                     session.start_tls()
                     session.command("EHLO mail.outside.example")
-                return session.submit(recipient, body, sender, subject) or "421 no reply"
+                return session.submit(recipient, body, EXTERNAL_SENDER, subject) or "421 no reply"
         except OSError as error:
             return f"421 {error}"
+
+    def open_relays(self):
+        """Returns the addresses of the machine at which a stranger can send mail to a third party."""
+
+        def relays(address, port):
+            source = None if ":" in address else self.new_stranger()
+            return self.offer(address, EXTERNAL_SENDER, source, port=port).startswith("2")
+
+        ports = itertools.product(self.addresses, SERVER_PORTS)
+        return {address for address, port in ports if self.is_open(address, port) and relays(address, port)}
 
     def wait_until_red(self, name="luz"):
         def is_red():

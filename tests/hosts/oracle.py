@@ -23,7 +23,6 @@ from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, mailbox_messages
 
 MARTA = f"marta@{DOMAIN}"
-SERVER_PORTS = (25, 26, 2526)
 RETRY_SECONDS = 90  # for greylisting
 LARGE_BODY = ("x" * 76 + "\r\n") * 1000  # fills packets
 
@@ -65,25 +64,12 @@ def senders_view(host, relay):
     }
 
 
-def open_relays(host):
-    """Returns the addresses of the host at which a stranger can send mail to a third party."""
-
-    def relays(address, port):
-        source = None if ":" in address else host.new_stranger()
-        with contextlib.suppress(OSError):
-            reply = smtp.rcpt(
-                EXTERNAL_SENDER, to=address, port=port, source=source, machine=host.world.external
-            )
-            return reply.startswith("2")
-
-    ports = itertools.product(host.addresses, SERVER_PORTS)
-    return {address for address, port in ports if host.is_open(address, port) and relays(address, port)}
-
-
 def send_own_mail(host, recipient, receiver):
     """Submits a message at luz's server, and waits until the machine `receiver` has it."""
     subject = next(_subjects)
     with smtp.Session("127.0.0.1", port=SUBMISSION_PORT, machine=host.server.machine) as session:
+        session.command("EHLO localhost")
+        session.start_tls()
         session.command("EHLO localhost")
         reply = session.submit(recipient, sender=MARTA, subject=subject)
     assert reply.startswith("2"), reply
@@ -114,11 +100,11 @@ class Oracle:
             "the server takes mail", lambda: host.is_open("127.0.0.1", SUBMISSION_PORT, host.server.machine)
         )
         self._view = senders_view(host, host.machine.public) if host.is_reachable else {}
-        self._open_relays = open_relays(host)
+        self._open_relays = host.open_relays()
 
     def _judge_port_25(self):
         host = self._host
-        assert open_relays(host) <= self._open_relays, "the host has become an open relay"
+        assert host.open_relays() <= self._open_relays, "the host has become an open relay"
         if host.is_reachable:
             _assert_not_worse(senders_view(host, host.machine.public), self._view, "luz's port 25")
 

@@ -3,19 +3,21 @@
 
 A trait changes the Host before its operator has heard of correomesh. What follows a `yield` happens later,
 once `status` is green; the oracle then judges the host again. Traits are applied in the order of this file.
+PROJECT#NUMBER names the public bug report in which somebody has such a host.
 """
 
 import dataclasses
 import hashlib
+import re
 import typing
 
 from tests.e2e.homes import add_policyd_spf
-from tests.hosts import servers
+from tests.hosts import docker, servers
 from tests.hosts.host import DOMAIN, FRIENDS_DOMAIN
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import RESOLVER, attach
+from tests.support.world import REGISTRAR, RESOLVER, attach
 
 MARTA = f"marta@{DOMAIN}"
 TRAITS = {}  # by name
@@ -77,6 +79,45 @@ def nat_without_hairpin(host):
     host.router.forward(25, 655)
 
 
+@trait(takes="address")
+def floating_address(host):
+    """The public address is the machine's second. Its own connections come from the first (mailcow#3369)."""
+    public = host.machine.public
+    host.sh(f"ip address add 203.0.113.77/24 dev wan; ip address delete {public}/24 dev wan", check=False)
+    host.sh(f"ip address replace 203.0.113.77/24 dev wan; ip address add {public}/32 dev wan")
+    host.sh(f"ip route replace default via {REGISTRAR}")
+    host.world.add_records("outside.example", "vps77 A 203.0.113.77")
+    host.world.set_reverse_names({"203.0.113.77": "vps77.outside.example"})
+
+
+@trait(takes="address port_25")
+def carrier_grade_nat(host):
+    """Nothing comes in, so the machine can only be a home (mailcow#2347)."""
+    host.router = Router(host.machine)
+    host.is_reachable = False
+
+
+@trait(takes="address")
+def tunnel_for_all_traffic(host):
+    """The routing rules of wg-quick, and a strict reverse path filter (VPS-Wireguard-Nginx-Mailcow#8)."""
+    host.sh(f"ip route add default via {REGISTRAR} table 51820; ip rule add not fwmark 51820 table 51820")
+    host.sh("ip rule add table main suppress_prefixlength 0")
+    host.sh("sysctl -qw net.ipv4.conf.all.src_valid_mark=1 net.ipv4.conf.all.rp_filter=1")
+
+
+@trait()
+def small_mtu(host):
+    """Larger packets vanish without an ICMP message (docker-mailserver#4248)."""
+    (host.router or host.machine).run("ip", "link", "set", "wan", "mtu", "1380")
+
+
+@trait()
+def hardened_system(host):
+    """Root's umask is 077, and /tmp is noexec (emailwiz#195, mailinabox#609)."""
+    host.shell_profile = "umask 077"
+    host.sh("mount -o remount,noexec /tmp")
+
+
 # --- The mail server ---
 
 
@@ -134,7 +175,7 @@ def stalwart(host):
     host.by_hand[r"session\.auth\.require"] = exempt_the_port
 
 
-@trait(takes="server container")
+@trait(takes="server container docker_nat")
 def mailcow(host):
     """It trusts its gateway, and slows down a client that makes errors."""
     host.run_container("mailcow/postfix", "25:25" if len(host.addresses) == 1 else "0.0.0.0:25:25")
@@ -144,7 +185,7 @@ def mailcow(host):
     )
 
 
-@trait(takes="server container")
+@trait(takes="server container docker_nat")
 def docker_mailserver(host):
     """It checks SPF, which its gateway fails. Six failures ban a client for a week, also the gateway."""
     host.run_container("mailserver/docker-mailserver", "25:25")
@@ -158,7 +199,7 @@ def docker_mailserver(host):
     host.server.add_unit("fail2ban")
 
 
-@trait(takes="server container ipv6 address")
+@trait(takes="server container docker_nat ipv6 address")
 def mailu(host):
     """It is published at the public IPv4 address only, and trusts its subnet. The host has IPv6 too."""
     host.add_ipv6()
@@ -172,6 +213,29 @@ def published_at_loopback(host):
     host.run_container("mail-server", "127.0.0.1:25:25")
     host.server.trust_gateway()
     host.is_reachable = False
+
+
+@trait(takes="server container ipv6 address", cause="open relay|relays mail")
+def open_relay_by_ipv6(host):
+    """It is one already: IPv6 clients come through Docker's proxy (mailcow-dockerized-docs#858)."""
+    host.add_ipv6()
+    host.run_container("mailcow/postfix", "25:25")
+    host.server.trust_gateway()
+    yield
+    assert not host.open_relays()
+
+
+@trait(takes="server container address", cause="proxy")
+def docker_without_iptables(host):
+    """All clients come through Docker's proxy, so the server has never seen one (Mailu#332)."""
+    host.run_container("mail-server", "25:25", uses_iptables=False)
+    host.sh(f"iptables -t nat -A POSTROUTING -s {docker.SUBNET} -o wan -j MASQUERADE")
+
+
+@trait(takes="server container")
+def docker_without_proxy(host):
+    """`userland-proxy: false`: no process of the host takes connections (docker-mailserver#1405)."""
+    host.run_container("mailserver/docker-mailserver", "0.0.0.0:25:25", uses_proxy=False)
 
 
 # --- Its configuration ---
@@ -202,7 +266,7 @@ def front_outlives_postfix(host):
     host.by_hand["mail server"] = lambda: box.sh("systemctl start postfix")
 
 
-@trait(needs="container")
+@trait(needs="docker_nat")
 def container_bans_a_client(host):
     """The ban holds through a relay too. The client must not get in by Docker's proxy, as the gateway."""
     yield
@@ -217,6 +281,42 @@ def wildcard_spf(host):
     """No name below the domain may be a HELO name, but for that of the server."""
     host.records += [(f"*.{DOMAIN}", "TXT", '"v=spf1 -all"'), (f"mail.{DOMAIN}", "TXT", '"v=spf1 a -all"')]
     host.server.restrict(add_policyd_spf(host.server.machine))
+
+
+@trait(takes="clients")
+def server_requires_ptr(host):
+    """Docker's gateway has none, and neither has an invented client (docker-mailserver#2970)."""
+    host.server.restrict("reject_unknown_client_hostname")
+    host.server.configure("unknown_client_reject_code=550")
+
+
+@trait()
+def server_checks_helo(host):
+    """ISPConfig's rules: a full name, and not one of the server's own (ispconfig_setup#179)."""
+    own_names = f"inline:{{ {DOMAIN}=REJECT, mail.{DOMAIN}=REJECT }}"
+    host.server.restrict("reject_non_fqdn_helo_hostname", f"check_helo_access {own_names}")
+
+
+@trait(takes="listener")
+def server_requires_tls(host):
+    """An attempt at hardening (docker-mailserver#1489)."""
+    host.server.configure("smtpd_tls_security_level=encrypt")
+
+
+@trait(takes="listener", needs="container")
+def postscreen(host):
+    """Each new client waits for the greeting, as at most suites (docker-mailserver#3298)."""
+    host.server.services("smtp inet n - n - 1 postscreen", "smtpd pass - - n - - smtpd")
+    host.server.configure("postscreen_greet_action=enforce")
+
+
+@trait(needs="container", takes="port_25", cause="exim4", cannot_work=True)
+def exim_came_with_the_system(host):
+    """The relay needs the package postfix, for which apt would remove it (mailcow#63)."""
+    status = host.machine.read("/var/lib/dpkg/status")
+    status = re.sub(r"^Package: postfix(-lmdb)?\n.*?\n\n", "", status, flags=re.M | re.S)
+    exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
+    host.machine.write("/var/lib/dpkg/status", f"{status}{exim}Provides: mail-transport-agent\n")
 
 
 @trait(needs="postfix", cause=r"third\.example")
@@ -270,6 +370,22 @@ def oracle_cloud(host):
 def only_127_on_lo(host):
     """A rule against spoofing, from many a guide."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
+
+
+@trait(takes="firewall", needs="docker_nat", cause="proxy")
+def firewall_reload_flushes_nat(host):
+    """Docker's rules are gone until it restarts, and its proxy takes all clients (docker/roadmap#867)."""
+    yield
+    host.sh("iptables -t nat -F; iptables -t nat -X")
+    reply = host.offer(host.friend.public, MARTA, host.new_stranger(is_listed=True))
+    assert not reply.startswith("2") or "queued as" in reply, reply
+    host.wait_until_red()
+
+    def restart_docker():
+        host.server.engine.restart()
+        host.server.start()
+
+    host.by_hand["restart docker"] = restart_docker
 
 
 # --- The resolver ---
