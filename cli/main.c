@@ -9,6 +9,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/autodetect.h"
@@ -278,6 +279,8 @@ int main(int argc, char **argv)
 {
 	struct invocation call = {.prefix = "", .words = allocate((size_t)argc + 1, sizeof(char *))};
 
+	/* meshd, the ingress and the VPN read what we write. Each secret gets a stricter mode of its own. */
+	umask(022);
 	i18n_init(NULL);
 	if (argc < 1 || sodium_init() < 0)
 		return EXIT_FAILED;

@@ -26,6 +26,17 @@ def test_init_creates_all_files_and_protects_the_key(blank):
     assert [blank.read(name) for name in ("friends", "domains", "blocked")] == ["", "", ""]
 
 
+@pytest.mark.parametrize("umask", [0o000, 0o077])
+def test_the_modes_of_the_files_do_not_depend_on_roots_umask(blank, umask):
+    usual = os.umask(umask)
+    try:
+        blank.init()
+    finally:
+        os.umask(usual)
+    modes = [stat.S_IMODE((blank.etc / name).stat().st_mode) for name in (".", "meshd.conf", "key")]
+    assert modes == [0o755, 0o644, 0o640]
+
+
 @pytest.mark.parametrize(
     "setting, values",
     [("pool", ["mx.a.example", "mx.b.example"]), ("public_address", ["203.0.113.21", "2620:fe::9"])],
