@@ -181,6 +181,13 @@ static bool prepare_host(struct core *core, struct bytes subject, struct job_req
 	return public_address_prepare(&core->ctx, request);
 }
 
+static bool prepare_helo(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	memcpy(request->own_key, core->ctx.key, KEY_SIZE);
+	return core->ctx.settings->helo_name.text[0] == '\0';
+}
+
 static bool prepare_home(struct core *core, struct bytes subject, struct job_request *request)
 {
 	return home_monitor_prepare(&core->home_monitor, subject, request);
@@ -305,6 +312,7 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_MX_HERE] = {prepare_unclaimed, finish_unclaimed},
         [JOB_DELEGATION] = {prepare_delegation, finish_delegation},
         [JOB_HOST_LOOKUP] = {prepare_host, NULL},
+        [JOB_HELO_LOOKUP] = {prepare_helo, NULL},
         [JOB_HOME_PROBE] = {prepare_home, finish_home},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
         [JOB_ABSENCE_NOTICE] = {prepare_absence_notice, finish_absence_notice},

@@ -26,6 +26,9 @@ static const struct field audit_request_fields[] = {
 };
 static const struct schema audit_request_schema = {SCHEMA(struct job_request, audit_request_fields)};
 
+static const struct field helo_request_fields[] = {FIELD(FIELD_KEY, struct job_request, own_key, 0)};
+static const struct schema helo_request_schema = {SCHEMA(struct job_request, helo_request_fields)};
+
 /* --- JOB_MX_LOOKUP, JOB_MX_HERE --- */
 
 static const char *const mx_statuses[] = {
@@ -489,6 +492,12 @@ const struct job_type job_types[JOBS] = {
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(1),
                         .keeps_value = true}},
+        [JOB_HELO_LOOKUP] = {"helo-lookup", WHOLE(helo_request_schema), NOTHING,
+                .task = {.lane = LANE_NAME_SERVERS,
+                        .triggers = ON_RELOAD | ON_CHECK,
+                        .interval_ms = HOURS(1),
+                        .retry_ms = MINUTES(1),
+                        .retry_max_ms = HOURS(1)}},
         [JOB_MX_HERE] = {"mx-here", WHOLE(domains_schema), RESULT(mx, mx_result_schema),
                 .task = {.lane = LANE_NAME_SERVERS, .pause_ms = SECONDS(10)}},
         [JOB_SIGN_ZONE] = {"sign-zone", WHOLE(sign_request_schema), RESULT(signed_zone, wire_zone_schema),

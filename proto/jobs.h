@@ -83,7 +83,9 @@
 	/* `absence` -> nothing: mail a friend whose home is away (SPEC 8.14) */                             \
 	X(ABSENCE_NOTICE, absence_notice)                                                                    \
 	/* `zone`, `own_label` -> `domain_audit`: test its name servers and MX hosts */                      \
-	X(DOMAIN_AUDIT, domain_audit)
+	X(DOMAIN_AUDIT, domain_audit)                                                                        \
+	/* `own_key` -> nothing: find and store the HELO name (SPEC 8.16). Fails if there is none */         \
+	X(HELO_LOOKUP, helo_lookup)
 
 #define JOB_ENUM(NAME, name) JOB_##NAME,
 #define DRIVER_JOB_ENUM(NAME) JOB_##NAME,
@@ -398,6 +400,7 @@ struct job_request {
 	char listed_address[QUEUED_ADDRESS_SIZE]; /* a sender or recipient, "@DOMAIN", or "" for all */
 	char zone[DOMAIN_LENGTH_MAX + 1];
 	char own_label[KEY_POOL_LENGTH + 1]; /* our KEY16 */
+	uint8_t own_key[KEY_SIZE];
 };
 
 /* Initialise with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */

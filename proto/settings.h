@@ -92,6 +92,7 @@ struct settings {
 	/* Unless ADDRESS_FIXED, public4 and public6 are found at run time. */
 	enum address_source public_source;
 	struct domain_name public_host; /* if ADDRESS_BY_NAME */
+	struct domain_name helo_name;   /* "": JOB_HELO_LOOKUP finds one */
 	struct vpn_key vpn_key;         /* of the managed VPN; goes into the card */
 	struct home ingress;            /* ingress port, and pin of tls.pem (none if unreadable) */
 	uint8_t dnskey[DNSKEY_SIZE];    /* public DNSSEC key of our pool zones, if we publish */

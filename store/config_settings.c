@@ -84,6 +84,11 @@ static bool set_public_address(struct parser *p)
 	return true;
 }
 
+static bool set_helo_name(struct parser *p)
+{
+	return parse_domain(p, p->fields[1], &p->settings->helo_name);
+}
+
 static bool set_pool(struct parser *p)
 {
 	struct settings *settings = p->settings;
@@ -316,6 +321,7 @@ static const struct setting {
         {"mta", set_mta, 1, ONCE},
         {"home", set_home, HOME_VALUES_MAX, ONCE},
         {"certificate", set_certificate, 2, ONCE},
+        {"helo_name", set_helo_name, 1, ONCE},
         {"quarantine", set_quarantine, 2, ONCE},
         {"ingress_port", set_ingress_port, 1, ONCE},
         {"port", set_port, 1, ONCE},

@@ -35,6 +35,7 @@ struct audit {
 	struct dns_client client;
 	const char *domain;
 	const char *own_label; /* our KEY16 */
+	const char *helo_name;
 	struct dns_zone zone;
 	ldns_pkt *ds_response; /* the parent's; NULL: there is none */
 	struct domain_audit *found;
@@ -292,7 +293,7 @@ static void audit_host(void *context, unsigned index)
 	        strcmp(key16_text(key).text, audit->own_label) == 0)
 		resolve_static_host(audit->client, host);
 	else
-		mx_host_probe(audit->client, audit->domain, audit->own_label, host);
+		mx_host_probe(audit->client, audit->helo_name, audit->domain, audit->own_label, host);
 }
 
 /* --- The job --- */
@@ -314,7 +315,10 @@ void job_domain_audit(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	struct domain_audit *found = &result->domain_audit;
-	struct audit audit = {.domain = request->zone, .own_label = request->own_label, .found = found};
+	struct audit audit = {.domain = request->zone,
+	        .own_label = request->own_label,
+	        .helo_name = worker->helo_name.text,
+	        .found = found};
 	bool has_answer = false;
 
 	if (!dns_client_start(&audit.client, worker->config, ZONE_TIMEOUT_MS, result))

@@ -16,6 +16,7 @@ enum { WORKER_TIMEOUT_MS = 60000 };
 struct worker {
 	const struct paths *paths;
 	const struct config *config;
+	struct domain_name helo_name; /* see helo_name_get() */
 };
 
 /* Carries out `request` and fills `result`, whose type is already set. On failure calls job_result_fail(). */

@@ -24,6 +24,7 @@ struct call {
 	struct address *lacking;
 	unsigned record_count, lacking_count;
 	struct reason refusal;
+	char helo_name[DOMAIN_LENGTH_MAX + 1];
 };
 
 struct script_tool {
@@ -178,7 +179,7 @@ static int smtp_check(const struct worker *worker, struct call *call)
 	struct endpoint server = {.address = call->address, .port = call->port};
 	struct smtp_session session;
 	bool has_answered = smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
-	                    smtp_hello(&session, smtp_own_name(&worker->config->settings).text) == SMTP_OK &&
+	                    smtp_hello(&session, worker->helo_name.text) == SMTP_OK &&
 	                    ask_for_postmasters(&session, call);
 
 	if (!has_answered)
@@ -188,9 +189,20 @@ static int smtp_check(const struct worker *worker, struct call *call)
 	return has_answered ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* --- helo-name --- */
+
+static const struct field helo_result[] = {FIELD(FIELD_STRING, struct call, helo_name, 0)};
+
+static int tell_helo_name(const struct worker *worker, struct call *call)
+{
+	memcpy(call->helo_name, worker->helo_name.text, sizeof call->helo_name);
+	return EXIT_SUCCESS;
+}
+
 /* --- The table --- */
 
 static const struct script_tool tools[] = {
+        {"helo-name", tell_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
         {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
         {"tlsa-check", tlsa_check, {SCHEMA(struct call, tlsa_request)}, {SCHEMA(struct call, tlsa_result)}},
         {"smtp-check", smtp_check, {SCHEMA(struct call, smtp_request)}, {SCHEMA(struct call, smtp_result)}},

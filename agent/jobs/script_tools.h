@@ -3,6 +3,7 @@
  * Jobs that only scripts call, so that no script needs a DNS or SMTP client of its own. Each reads and writes
  * JSON. The core never starts them, so their schemas are not in proto/jobs.c.
  *
+ * helo-name     {} -> {helo_name}: see helo_name_get().
  * txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
  * tlsa-check    {domain, pin} -> {lacking}: the IPv4 addresses of the name servers that do not serve the
  *               TLSA record "3 1 1 PIN" for port 25 of that host.

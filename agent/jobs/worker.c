@@ -10,6 +10,7 @@
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
 #include "store/current_address.h"
+#include "store/helo_name.h"
 #include "store/job_codec.h"
 #include "store/record_json.h"
 
@@ -128,8 +129,11 @@ int worker_main(const struct paths *paths, const char *name)
 	if (config_load_in_force(paths, CONFIG_FOR_WORKER, &config, &error) == CONFIG_FROM_NOWHERE) {
 		status = fail(config_error_text(paths, &error).text);
 	} else {
+		struct worker worker = {.paths = paths, .config = &config};
+
 		current_address_load(paths, &config.settings);
-		status = run_job(&(struct worker){.paths = paths, .config = &config}, name);
+		worker.helo_name = helo_name_get(paths, &config.settings);
+		status = run_job(&worker, name);
 	}
 	config_fini(&config);
 	return status;

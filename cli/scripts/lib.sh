@@ -359,7 +359,14 @@ home_is_relay() {
 	[ -z "$home_host" ] || is_own_address "$home_host"
 }
 
-# relay_host_name: prints the name with which the relay greets.
+# helo_name: prints this machine's HELO name (SPEC 8.16), which may be an address literal. meshd has stored
+# it, so only plain characters pass.
+helo_name() {
+	echo '{}' | meshd_job helo-name 2>/dev/null | jq -r .helo_name 2>/dev/null |
+		LC_ALL=C grep -m 1 -xE '[a-z0-9.-]+|\[(IPv6:)?[0-9a-f.:]+\]' || echo "[${public4:-127.0.0.1}]"
+}
+
+# relay_host_name: prints the relay's host name in the first pool (SPEC 3.4), at which probes find it.
 relay_host_name() {
 	set -- "${pools:-invalid}"
 	echo "${host:-mx}.${1%% *}"

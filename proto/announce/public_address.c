@@ -152,4 +152,5 @@ void public_address_run(struct public_address *state, struct context *ctx, const
 	settings->public4 = state->current4;
 	settings->public6 = state->current6;
 	ctx->settings_generation++;
+	task_refresh(ctx, JOB_HELO_LOOKUP, NO_SUBJECT); /* the name may be that of the old address */
 }

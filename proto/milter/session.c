@@ -151,7 +151,7 @@ static bool copy_text(struct bytes text, char *out, size_t size)
 static void on_macros(struct milter_session *session, struct bytes data)
 {
 	enum milter_command next = data.length > 0 ? data.data[0] : MILTER_QUIT;
-	struct bytes own_name = milter_find_macro(data, "j");
+	struct bytes own_name = milter_find_macro(data, "{daemon_name}");
 	char recipient[MAILBOX_SIZE];
 
 	if (next == MILTER_CONNECT && helo_is_safe(own_name))
@@ -411,7 +411,7 @@ static struct milter_reply on_end(struct milter_session *session, struct bytes c
 
 void milter_session_init(struct milter_session *session, const struct milter_io *io)
 {
-	*session = (struct milter_session){.io = io, .own_name = {"relay.invalid"}};
+	*session = (struct milter_session){.io = io, .own_name = {"unknown"}};
 }
 
 struct milter_reply milter_session_feed(struct milter_session *session, struct bytes packet)

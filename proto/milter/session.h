@@ -63,7 +63,7 @@ struct milter_transaction {
 
 struct milter_session {
 	const struct milter_io *io;
-	struct domain_name own_name; /* the relay's */
+	struct domain_name own_name; /* the relay's HELO name */
 	struct origin origin;        /* the client */
 	struct milter_transaction transaction;
 };

@@ -324,7 +324,7 @@ static struct worker start_worker(const struct servers *servers)
 	memset(&network, 0, sizeof network);
 	network.servers = *servers;
 	network.responses.max = SIZE_MAX;
-	return (struct worker){.paths = &paths, .config = &config};
+	return (struct worker){.paths = &paths, .config = &config, .helo_name = {"ana.test"}};
 }
 
 void network_run_job(const struct servers *servers, job_fn *job, enum job type, const char *request)

@@ -26,7 +26,7 @@ class Postfix:
 
     def __init__(self, build):
         self.process = subprocess.Popen([build.milter, "test"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.send("D", "Cj\0mail.ana.test\0")
+        self.send("D", "C{daemon_name}\0mail.ana.test\0")
         self.send("C", f"unknown\x004..{CLIENT}\0")
         self.send("H", "mx.out.test\0")
         self.send("M", "<x@out.test>\0")

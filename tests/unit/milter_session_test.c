@@ -102,7 +102,7 @@ static void start(const char *replies)
 
 	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};
 	milter_session_init(&session, &io);
-	FEED("DCj\0ana.test");
+	FEED("DC{daemon_name}\0ana.test");
 	FEED("Cmx.out.test\0"
 	     "4\0\31"
 	     "192.0.2.1");
@@ -437,7 +437,7 @@ static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
-	FEED("DCj\0a b");
+	FEED("DC{daemon_name}\0a b");
 	FEED("Cunknown");
 	FEED("Ha b");
 	FEED("M<>\0SIZE=1 X\0SMTPUTF8\0SIZE=123456789012345678901");

@@ -38,7 +38,6 @@ enum {
 
 struct delivery {
 	struct alert_message message;
-	struct domain_name own_name;
 	char id[2 * MESSAGE_ID_BYTES + 1];
 	uint16_t port; /* of the servers that are tried */
 	int64_t deadline_ms;
@@ -174,14 +173,13 @@ static bool is_unknown_domain(const struct config *config, const char *domain)
 }
 
 /* Prepares a message whose subject is the headline of `text`. It borrows `to` and `text`. */
-static void compose(struct delivery *delivery, const struct config *config, const char *to, const char *text)
+static void compose(struct delivery *delivery, const struct worker *worker, const char *to, const char *text)
 {
 	uint8_t random[MESSAGE_ID_BYTES];
 
 	randombytes_buf(random, sizeof random);
-	delivery->own_name = smtp_own_name(&config->settings);
 	delivery->message = (struct alert_message){
-	        .host = delivery->own_name.text,
+	        .host = worker->helo_name.text,
 	        .to = to,
 	        .id = sodium_bin2hex(delivery->id, sizeof delivery->id, random, sizeof random),
 	        .date = time(NULL),
@@ -272,7 +270,7 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 		job_result_fail(
 		        result, JOB_ERROR_FAILED, reason_about(at_sign + 1, failure_reason(FAILURE_NO_MX)));
 	} else if (!is_sent && at_sign != NULL) {
-		compose(&delivery, worker->config, settings->alert_to, text);
+		compose(&delivery, worker, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
 		deliver(&delivery, worker->config, at_sign + 1, result);
 	} else if (!is_sent) {
@@ -294,7 +292,7 @@ void job_absence_notice(
 	        (const char *[]){
 	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
 	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
-	compose(&delivery, worker->config, notice->address, text);
+	compose(&delivery, worker, notice->address, text);
 	deliver(&delivery, worker->config, strrchr(notice->address, '@') + 1, result);
 	free(text);
 }
@@ -329,7 +327,7 @@ void job_quarantine_notice(
 	snprintf(to, sizeof to, "postmaster@%s", request->domains.names[0]);
 	text = get_text(worker->paths, (const char *[]){"quarantine-notice", NULL},
 	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
-	compose(&delivery, worker->config, to, text);
+	compose(&delivery, worker, to, text);
 	if (!deliver_to_home_server(&delivery, worker->config))
 		deliver(&delivery, worker->config, request->domains.names[0], result);
 	free(text);

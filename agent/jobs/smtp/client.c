@@ -135,15 +135,6 @@ static enum smtp_status send_and_read_reply(struct smtp_session *session, struct
 	return read_reply(session);
 }
 
-struct domain_name smtp_own_name(const struct settings *settings)
-{
-	struct domain_name name = {""};
-
-	if (gethostname(name.text, sizeof name.text - 1) != 0 || strchr(name.text, '.') == NULL)
-		snprintf(name.text, sizeof name.text, "%s.invalid", settings->name);
-	return name;
-}
-
 bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
         int64_t timeout_ms)
 {

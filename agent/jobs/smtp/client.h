@@ -42,9 +42,6 @@ struct smtp_session {
 	size_t input_length;
 };
 
-/* Returns our name for EHLO: the host name if it is a domain, else a name under .invalid. */
-struct domain_name smtp_own_name(const struct settings *settings);
-
 /*
  * Connects from the address `from` (NULL: any) and reads the greeting. The session fails `timeout_ms` from
  * now at the latest. The caller calls smtp_close() whatever the result.

@@ -14,6 +14,7 @@ enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };
 /* The test of one host. Each address has a thread and a result of its own. */
 struct host_probe {
 	const struct settings *settings;
+	const char *helo_name;
 	const char *domain;
 	struct dns_server host;
 	struct audited_host results[2 * DNS_SERVER_ADDRESSES_MAX];
@@ -34,16 +35,15 @@ static bool is_our_server(const struct settings *settings, const struct address 
 static enum smtp_status try_postmaster(
         struct smtp_session *session, const struct host_probe *probe, const struct address *address)
 {
-	struct domain_name own_name = smtp_own_name(probe->settings);
 	enum smtp_status status =
 	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, SESSION_TIMEOUT_MS);
 
 	if (status == SMTP_OK)
-		status = smtp_hello(session, own_name.text);
+		status = smtp_hello(session, probe->helo_name);
 	/* Use TLS if offered, since a server may require it. If STARTTLS is refused, go on in plain text. */
 	if (status == SMTP_OK && session->offers_starttls &&
 	        smtp_starttls(session, probe->host.name) == SMTP_OK)
-		status = smtp_hello(session, own_name.text);
+		status = smtp_hello(session, probe->helo_name);
 	if (status == SMTP_OK)
 		status = smtp_command(session, "MAIL FROM:<>");
 	if (status == SMTP_OK)
@@ -106,10 +106,10 @@ static bool is_member_alias(struct dns_client *client, const char *name, const c
 	return is_alias;
 }
 
-void mx_host_probe(
-        struct dns_client client, const char *domain, const char *own_label, struct audited_host *host)
+void mx_host_probe(struct dns_client client, const char *helo_name, const char *domain, const char *own_label,
+        struct audited_host *host)
 {
-	struct host_probe probe = {.settings = client.settings, .domain = domain};
+	struct host_probe probe = {.settings = client.settings, .helo_name = helo_name, .domain = domain};
 
 	if (strcmp(host->name, ".") == 0) {
 		set_result(host, MX_HOST_REFUSES, failure_reason(FAILURE_NULL_MX));

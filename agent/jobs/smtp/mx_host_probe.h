@@ -12,5 +12,5 @@
  * one with the highest enum mx_host_status counts. Does not change the caller's `client`. `own_label` is our
  * KEY16.
  */
-void mx_host_probe(
-        struct dns_client client, const char *domain, const char *own_label, struct audited_host *host);
+void mx_host_probe(struct dns_client client, const char *helo_name, const char *domain, const char *own_label,
+        struct audited_host *host);

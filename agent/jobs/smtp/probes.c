@@ -74,12 +74,11 @@ void job_relay_probe(
 {
 	const struct relay_probe_request *probe = &request->relay_probe;
 	struct relay_probe_result *found = &result->relay_probe;
-	struct domain_name own_name = smtp_own_name(&worker->config->settings);
 	struct smtp_session session;
-	enum smtp_status status = greet(&session, own_name.text, &probe->address);
+	enum smtp_status status = greet(&session, worker->helo_name.text, &probe->address);
 
 	if (status == SMTP_OK) {
-		identify_relay(&session, own_name.text, probe, found);
+		identify_relay(&session, worker->helo_name.text, probe, found);
 	} else {
 		found->status = status == SMTP_FAILED      ? RELAY_PROBE_UNREACHABLE
 		                : is_final(&session.reply) ? RELAY_PROBE_WRONG_HOST
@@ -125,15 +124,14 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 	bool is_own_relay = address_is_loopback(&canary->address);
 	const struct address *from = is_own_relay ? NULL : &settings->vpn.address;
 	struct endpoint relay = {canary->address, is_own_relay ? RELAY_LOOPBACK_PORT : SMTP_PORT};
-	struct domain_name own_name = smtp_own_name(settings);
 	struct smtp_session session;
 	enum smtp_status status = smtp_open(&session, from, &relay, CANARY_TIMEOUT_MS);
 	bool lacks_key;
 
 	if (status == SMTP_OK)
-		status = smtp_hello(&session, own_name.text);
+		status = smtp_hello(&session, worker->helo_name.text);
 	lacks_key = status == SMTP_OK &&
-	            !smtp_starttls_pinned(&session, own_name.text, canary->host, &canary->pins);
+	            !smtp_starttls_pinned(&session, worker->helo_name.text, canary->host, &canary->pins);
 	if (status == SMTP_OK && !lacks_key)
 		send_canary(&session, canary);
 	result->canary.outcome = lacks_key ? CANARY_WRONG_TLS_KEY : outcome_of_reply(&session.reply);
@@ -194,7 +192,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 		found->status = HOME_WRONG_KEY;
 		found->reason = failure_reason(FAILURE_WRONG_TLS_KEY);
 	} else {
-		ask_health(&session, smtp_own_name(&worker->config->settings).text, found);
+		ask_health(&session, worker->helo_name.text, found);
 	}
 	smtp_close(&session);
 }
@@ -202,26 +200,25 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 /* --- Our relay's MTA --- */
 
 /* Does EHLO and STARTTLS without SNI. On success, adds the pin of the server's TLS key to `key`. */
-static void fetch_default_key(
-        struct smtp_session *session, const struct settings *settings, struct mx_pins *key)
+static void fetch_default_key(struct smtp_session *session, const char *own_name, struct mx_pins *key)
 {
-	if (smtp_hello(session, smtp_own_name(settings).text) == SMTP_OK && session->offers_starttls &&
+	if (smtp_hello(session, own_name) == SMTP_OK && session->offers_starttls &&
 	        smtp_starttls(session, NULL) == SMTP_OK)
 		mx_pins_add(key, session->pin);
 }
 
-static void probe_own_mta(const struct settings *settings, struct mta_probe_result *found)
+static void probe_own_mta(const struct worker *worker, struct mta_probe_result *found)
 {
 	struct smtp_session session;
-	const struct address *vpn = &settings->vpn.address;
+	const struct address *vpn = &worker->config->settings.vpn.address;
 	enum smtp_status status =
 	        smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 
 	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
 	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
 	if (status == SMTP_OK) {
-		fetch_default_key(&session, settings, &found->default_key);
-		if (smtp_hello(&session, smtp_own_name(settings).text) == SMTP_OK)
+		fetch_default_key(&session, worker->helo_name.text, &found->default_key);
+		if (smtp_hello(&session, worker->helo_name.text) == SMTP_OK)
 			smtp_command(&session, "MAIL FROM:<>");
 	}
 	smtp_close(&session);
@@ -240,12 +237,11 @@ static void probe_own_mta(const struct settings *settings, struct mta_probe_resu
  */
 void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct settings *settings = &worker->config->settings;
 	struct mta_probe_result *found = &result->mta_probe;
 
 	(void)request;
 	if (socket_table_is_shared(SMTP_PORT))
 		found->reason = failure_reason(FAILURE_PORT_SHARED);
 	else
-		probe_own_mta(settings, found);
+		probe_own_mta(worker, found);
 }

@@ -31,7 +31,7 @@ handshake() (
 	address=$1 server_name=$2
 	shift 2
 	case $address in *:*) address=[$address] ;; esac
-	as_meshd timeout 15 openssl s_client -starttls smtp -name "$(hostname -f)" -connect "$address:25" \
+	as_meshd timeout 15 openssl s_client -starttls smtp -name "$(helo_name)" -connect "$address:25" \
 		-servername "$server_name" "$@" >/dev/null 2>&1
 )
 

@@ -72,6 +72,16 @@ mx_key_maps() {
 	printf 'regexp:{{/^(%s)[.]/ %s/mx.pem}}' "$(printf '%s' "$labels" | tr ' ' '|')" "$etc"
 }
 
+# unique_name: prints a name of the relay that no other mail server has. Without a pool, that is the name of
+# its address in the reverse zone.
+unique_name() {
+	if [ -n "$pools" ]; then
+		relay_host_name
+	else
+		echo "${public4:-127.0.0.1}" | awk -F . '{ print $4 "." $3 "." $2 "." $1 ".in-addr.arpa" }'
+	fi
+}
+
 main_cf() {
 	first_domain=${domains%% *}
 	certificate_key=${certificate%% *} certificate_chain=${certificate##* }
@@ -86,7 +96,9 @@ main_cf() {
 meta_directory = $relay_config
 queue_directory = $relay_queue
 data_directory = $relay_data
-myhostname = $(relay_host_name)
+myhostname = $(unique_name)
+meshd_helo_name = $helo
+meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
 meshd_source_address = $(source_address)
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
@@ -113,7 +125,7 @@ from_checks() {
 	gap='([[:space:]]|[(].*[)])*'
 	echo '/^From:[^@]*$/ REJECT 5.7.1 The From header has no domain'
 	[ "$outbound_limit" != 0 ] || return 0
-	for domain in $domains $(host_names); do
+	for domain in $domains $(host_names) $helo_domain; do
 		pattern=$(printf '%s\n' "$domain" | sed "s/[.]/${gap}[.]$gap/g")
 		echo "/^(From|Sender):.*@(.*[^a-z0-9-])?${pattern}[.]?([^a-z0-9.-]|\$)/"
 		echo "${tab}REJECT 5.7.1 The author's address belongs to the operator of this relay"
@@ -151,6 +163,8 @@ copy_tls_key() {
 
 write_configuration() {
 	copy_tls_key
+	helo=$(helo_name)
+	helo_domain=${helo##\[*} # empty for an address literal
 	main=$(main_cf) master=$(master_cf) checks=$(from_checks)
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
 	put received-checks "$(cat "$templates/received-checks")"

@@ -16,9 +16,11 @@ write_options() {
 	plan_change "%s: options for lego. With them you accept the terms of Let's Encrypt, at \
 		https://letsencrypt.org/repository/, and port 80 must be open." "$acme_options" || return 0
 	journal file "$acme_options"
+	contact_domain=${domains%% *}
+	[ -n "$contact_domain" ] || contact_domain=$(relay_host_name)
 	cat >"$acme_options" <<END
 # Options of lego(1), for: meshctl setup certificate
---accept-tos --email postmaster@$(hostname -f)
+--accept-tos --email postmaster@$contact_domain
 # lego listens at port 80. If a web server is there, add: --http.webroot /var/www/html
 --http
 END

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_HELO_LOOKUP: finds a name for this machine that exists in public DNS, and stores it (SPEC 8.16).
+ *
+ * A name counts only if its own name servers have an address for it. The resolver's word is not enough:
+ * systemd-resolved makes up records for the machine's name and addresses, and a cloud's resolver knows names
+ * that nobody else does.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "store/helo_name.h"
+
+/* Each lookup has this time, so that one lame zone cannot hide the other names. There are nine at most. */
+enum { LOOKUP_TIMEOUT_MS = 5000 };
+
+/* What DNS has for a name, from worst to best. */
+enum fit {
+	FIT_NONE,
+	FIT_EXISTS,     /* a public address: receivers ask for no more */
+	FIT_LEADS_HERE, /* an address of this machine */
+};
+
+struct search {
+	struct dns_client client;
+	struct domain_name stored; /* by the last search */
+	struct domain_name best;
+	enum fit best_fit;
+	bool is_stored_in_doubt; /* DNS has not said whether `stored` is still good */
+};
+
+static struct dns_client client_for_lookup(const struct search *search)
+{
+	struct dns_client client = search->client;
+
+	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
+	return client;
+}
+
+/* --- Candidates --- */
+
+/* Returns what `hostname -f` prints, in lower case; "" if that is not known. */
+static struct domain_name machine_name(void)
+{
+	struct domain_name name = {""};
+	struct addrinfo *found;
+
+	if (gethostname(name.text, sizeof name.text - 1) != 0)
+		return (struct domain_name){""};
+	if (strchr(name.text, '.') == NULL &&
+	        getaddrinfo(name.text, NULL, &(struct addrinfo){.ai_flags = AI_CANONNAME}, &found) == 0) {
+		snprintf(name.text, sizeof name.text, "%s", found->ai_canonname);
+		freeaddrinfo(found);
+	}
+	for (char *next = name.text; *next != '\0'; next++)
+		*next = (char)tolower((unsigned char)*next);
+	return name;
+}
+
+/* Returns "LABEL.PARENT"; "" if that is too long. */
+static struct domain_name name_below(const char *label, const struct domain_name *parent)
+{
+	struct domain_name name;
+
+	if (snprintf(name.text, sizeof name.text, "%s.%s", label, parent->text) > DOMAIN_LENGTH_MAX)
+		name.text[0] = '\0';
+	return name;
+}
+
+/* Returns the first authoritative response to a PTR query for `name`, or NULL. */
+static ldns_pkt *ask_for_pointer(struct dns_client *client, const char *name)
+{
+	struct dns_zone zone;
+
+	if (!dns_find_zone(client, name, &zone))
+		return NULL;
+	for (unsigned i = 0; i < zone.server_count; i++) {
+		const struct dns_server *server = dns_zone_server(client, &zone, i);
+		ldns_pkt *response = NULL;
+
+		if (server->address_count > 0)
+			response = dns_ask_server(client, server->addresses, DNS_UDP, name, LDNS_RR_TYPE_PTR);
+		if (response != NULL && ldns_pkt_aa(response))
+			return response;
+		ldns_pkt_free(response);
+	}
+	return NULL;
+}
+
+/* Sets `name` from the PTR record of an IPv4 address; "" if it has none. Returns false without an answer. */
+static bool find_reverse_name(
+        struct dns_client client, const struct address *address, struct domain_name *name)
+{
+	const uint8_t *bytes = address->bytes;
+	char owner[DNS_NAME_SIZE];
+	const ldns_rr *record;
+	ldns_pkt *response;
+
+	snprintf(owner, sizeof owner, "%u.%u.%u.%u.in-addr.arpa", bytes[3], bytes[2], bytes[1], bytes[0]);
+	response = ask_for_pointer(&client, owner);
+	if (response == NULL)
+		return false;
+	/* Networks smaller than a /24 are delegated by aliases (RFC 2317). */
+	record = dns_find_record(ldns_pkt_answer(response), owner, LDNS_RR_TYPE_CNAME);
+	if (record != NULL && dns_name_text(ldns_rr_rdf(record, 0), owner)) {
+		ldns_pkt_free(response);
+		response = dns_ask_resolver(&client, owner, LDNS_RR_TYPE_PTR);
+		if (response == NULL)
+			return false;
+	}
+	record = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_PTR);
+	if (record == NULL || !dns_name_text(ldns_rr_rdf(record, 0), name->text))
+		name->text[0] = '\0';
+	ldns_pkt_free(response);
+	return true;
+}
+
+/* --- Choosing --- */
+
+static enum fit fit_of(const struct settings *settings, const struct dns_server *host)
+{
+	enum fit fit = FIT_NONE;
+
+	for (unsigned i = 0; i < host->address_count; i++) {
+		if (!settings_is_public(settings, &host->addresses[i]))
+			continue;
+		if (dns_address_is_own(settings, &host->addresses[i]))
+			return FIT_LEADS_HERE;
+		fit = FIT_EXISTS;
+	}
+	return fit;
+}
+
+/* Returns true if the resolver says that `name` has no address. Silence says nothing. */
+static bool is_denied(struct dns_client client, const char *name)
+{
+	ldns_pkt *response = dns_ask_resolver(&client, name, LDNS_RR_TYPE_A);
+	bool is_empty =
+	        response != NULL && dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_A) == NULL;
+
+	ldns_pkt_free(response);
+	return is_empty;
+}
+
+/* Makes `name` the best so far, if it fits at least as well as `least`, and better than the earlier ones. */
+static void consider(struct search *search, struct domain_name name, enum fit least)
+{
+	struct dns_client client = client_for_lookup(search);
+	struct dns_server host;
+	enum fit fit;
+
+	if (search->best_fit == FIT_LEADS_HERE || domain_check(name.text, strlen(name.text)) != RESULT_OK)
+		return;
+	host = dns_find_host(&client, name.text);
+	if (host.address_count == 0 && strcmp(name.text, search->stored.text) == 0)
+		search->is_stored_in_doubt = !is_denied(client_for_lookup(search), name.text);
+	fit = fit_of(search->client.settings, &host);
+	if (fit >= least && fit > search->best_fit) {
+		search->best = name;
+		search->best_fit = fit;
+	}
+}
+
+static void consider_reverse_name(struct search *search)
+{
+	const struct address *address = &search->client.settings->public4;
+	struct domain_name name;
+
+	if (search->best_fit == FIT_LEADS_HERE || address->length == 0)
+		return;
+	if (!find_reverse_name(client_for_lookup(search), address, &name))
+		name = search->stored;
+	consider(search, name, FIT_LEADS_HERE);
+}
+
+/* Considers the names that the community gives us (SPEC 3.4, 9.10). */
+static void consider_community_names(struct search *search, const uint8_t key[KEY_SIZE])
+{
+	const struct settings *settings = search->client.settings;
+	char label[HOST_LABEL_BYTES];
+
+	if (settings->pool_count > 0) {
+		if (settings->relay &&
+		        host_label(settings->name, strlen(settings->name), key, label) == RESULT_OK)
+			consider(search, name_below(label, settings->pools), FIT_LEADS_HERE);
+		consider(search, name_below(key16_text(key).text, settings->pools), FIT_EXISTS);
+	} else if (settings->domain_count > 0) {
+		consider(search, name_below(key16_text(key).text, settings->domains), FIT_EXISTS);
+	}
+}
+
+void job_helo_lookup(
+        const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct search search = {.stored = helo_name_load(worker->paths)};
+
+	if (!dns_client_start(&search.client, worker->config, 2 * LOOKUP_TIMEOUT_MS, result))
+		return;
+	consider(&search, machine_name(), FIT_EXISTS);
+	consider_reverse_name(&search);
+	consider(&search, worker->config->settings.public_host, FIT_EXISTS);
+	consider_community_names(&search, request->own_key);
+
+	if (search.is_stored_in_doubt)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(FAILURE_TIMEOUT));
+	else if (strcmp(search.best.text, search.stored.text) != 0 &&
+	         !helo_name_save(worker->paths, search.best.text))
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason(strerror(errno)));
+	else if (search.best_fit == FIT_NONE)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(FAILURE_NO_ADDRESS));
+}

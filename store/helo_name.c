@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/helo_name.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "store/file.h"
+#include "store/local_addresses.h"
+
+static const char file_name[] = "helo-name"; /* one line */
+
+struct domain_name helo_name_load(const struct paths *paths)
+{
+	char *text = file_read(path_join(paths->var, file_name).text);
+	size_t length = text != NULL ? strcspn(text, "\n") : 0;
+	struct domain_name name = {""};
+
+	if (text != NULL && domain_check(text, length) == RESULT_OK)
+		name = domain_name_of(bytes_of(text, length));
+	free(text);
+	return name;
+}
+
+bool helo_name_save(const struct paths *paths, const char *name)
+{
+	char line[DOMAIN_LENGTH_MAX + sizeof "\n"];
+	int directory = open(paths->var, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_saved;
+
+	if (directory < 0)
+		return false;
+	snprintf(line, sizeof line, "%s\n", name);
+	is_saved = file_replace(directory, file_name, line, FILE_ACCESS(0644));
+	close(directory);
+	return is_saved;
+}
+
+/* Returns the public address; without one, the address from which this machine reaches the Internet. */
+static struct address own_address(const struct settings *settings)
+{
+	static const struct address far_away = {.length = ADDRESS_V4_BYTES, .bytes = {198, 51, 100, 1}};
+	struct address source;
+
+	if (settings->public4.length > 0)
+		return settings->public4;
+	if (settings->public6.length > 0)
+		return settings->public6;
+	source = local_source_address(&far_away);
+	return source.length > 0 ? source : settings->vpn.address;
+}
+
+struct domain_name helo_name_get(const struct paths *paths, const struct settings *settings)
+{
+	struct domain_name name = settings->helo_name;
+	struct address address;
+
+	if (name.text[0] == '\0')
+		name = helo_name_load(paths);
+	if (name.text[0] != '\0')
+		return name;
+	address = own_address(settings);
+	snprintf(name.text, sizeof name.text, "[%s%s]", address.length == ADDRESS_V6_BYTES ? "IPv6:" : "",
+	        address_text(&address).text);
+	return name;
+}

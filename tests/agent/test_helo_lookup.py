@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which name meshd finds for its machine (SPEC 8.16), at scripted name servers."""
+
+import json
+import shlex
+
+import pytest
+
+from tests.agent.dns_rig import DOMAIN, POOL, configure, failing, failure, name_servers
+from tests.agent.scripted_dns import ONE, OWN, OWN6, REGISTRY, RESOLVER, THREE, TWO, Zone
+from tests.support import sandbox
+
+pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
+
+STORED = f"{sandbox.SCRATCH}/var/lib/meshd/test/helo-name"
+KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
+KEY16, HOST_LABEL = KEY[:16], f"ana-{KEY[:8]}"
+ADDRESS = "203.0.113.77"  # public, behind NAT
+REVERSE = "77.113.0.203.in-addr"
+RELAY = f"public_address {ADDRESS}\nrelay yes"
+MAIL, VPS = f"mail.{DOMAIN}", f"vps.{DOMAIN}"
+
+
+@pytest.fixture(autouse=True)
+def fresh(net):
+    configure(RELAY)
+    sandbox.write(STORED, "")
+
+
+def publish(net, records="", pointer="", pool=""):
+    """ONE serves DOMAIN, TWO the reverse names, and THREE the pool."""
+    net.register(name_servers(DOMAIN, ONE) + name_servers(POOL, THREE))
+    net.zones[ONE] = [Zone(DOMAIN, name_servers(DOMAIN, ONE) + records)]
+    net.zones[TWO] = [Zone("arpa", name_servers("arpa", TWO) + (f"{REVERSE} {pointer}" if pointer else ""))]
+    net.zones[THREE] = [Zone(POOL, name_servers(POOL, THREE) + pool)]
+
+
+@pytest.fixture
+def look_up(build, job):
+    """Returns a function that runs the job on a machine with this host name. It returns the HELO name."""
+
+    def run(host="debian", hosts="", result=None):
+        sandbox.write("/etc/hosts", f"127.0.1.1 {hosts or host}\n")
+        meshd = shlex.join((str(build.meshd), "--prefix", str(sandbox.SCRATCH), "--net", "test"))
+        name = f"import socket; socket.sethostname({host!r})"
+        script = f"/usr/bin/python3 -ISc {shlex.quote(name)} && exec {meshd} --job helo-lookup"
+        request = json.dumps({"own_key": KEY})
+        output = sandbox.run("unshare", "--uts", "sh", "-c", script, input=request, check=False).stdout
+        assert result is None or output.startswith("{") and json.loads(output) == result, output
+        return job("helo-name")["helo_name"]
+
+    return run
+
+
+@pytest.mark.parametrize("host, hosts", [(MAIL, ""), (MAIL.upper(), ""), ("mail", f"{MAIL} mail")])
+def test_the_machines_name_comes_first(net, look_up, host, hosts):
+    publish(net, f"mail A {ADDRESS}\nvps A {ADDRESS}", f"PTR {VPS}.")
+    assert look_up(host, hosts, result={}) == MAIL
+
+
+@pytest.mark.parametrize(
+    "host",
+    ["debian", "localhost.localdomain", "vps1.local", "ip-10-0-0-1.ec2.internal"]
+    + [f"{label}.{DOMAIN}" for label in ("none", "lan", "far", "a_b")],
+)
+def test_otherwise_the_name_of_the_address_is_taken(net, look_up, host):
+    publish(net, f"vps A {ADDRESS}\nlan A 10.0.0.1\nfar A {TWO}\na_b A {ADDRESS}", f"PTR {VPS.upper()}.")
+    assert look_up(host) == VPS
+
+
+def test_a_reverse_name_may_be_an_alias(net, look_up):
+    publish(net, f"vps A {ADDRESS}\n77 PTR vps", f"CNAME 77.{DOMAIN}.")
+    assert look_up() == VPS
+
+
+def test_what_only_the_resolver_knows_does_not_count(net, look_up):
+    publish(net, f"vps A {ADDRESS}", f"PTR {VPS}.")
+    net.cache = [Zone(MAIL, f"@ A {ADDRESS}"), Zone(f"{REVERSE}.arpa", "@ PTR mail.")]
+    assert look_up(MAIL) == VPS
+
+
+def test_a_name_that_leads_here_beats_one_that_only_exists(net, look_up):
+    pool = f"{KEY16} A {TWO}\n"
+    publish(net, f"vps A {TWO}", f"PTR {VPS}.", f"{pool}{HOST_LABEL} A {TWO}")
+    assert look_up() == f"{KEY16}.{POOL}"
+    publish(net, f"mail A {TWO}", "", pool)
+    assert look_up(MAIL) == MAIL
+    publish(net, f"mail A {TWO}", "", f"{pool}{HOST_LABEL} A {ADDRESS}")
+    assert look_up(MAIL) == f"{HOST_LABEL}.{POOL}"
+
+
+def test_dynamic_dns_and_the_static_mx_give_names_too(net, look_up):
+    publish(net, f"dyn A {TWO}\n{KEY16} A {TWO}")
+    configure(f"public_address dyn.{DOMAIN}")
+    assert look_up() == f"dyn.{DOMAIN}"
+    configure(domains=f"{DOMAIN}\n")
+    conf = f"{sandbox.SCRATCH}/etc/meshd/test/meshd.conf"
+    sandbox.write(conf, sandbox.read(conf).replace(f"pool {POOL}\n", ""))
+    assert look_up() == f"{KEY16}.{DOMAIN}"
+
+
+@pytest.mark.parametrize("broken", [RESOLVER, REGISTRY, ONE, TWO])
+def test_a_name_stays_while_dns_fails_and_goes_when_it_is_deleted(net, look_up, broken):
+    publish(net, f"vps A {ADDRESS}", f"PTR {VPS}.")
+    assert look_up() == VPS
+    net.tamper[broken] = failing("A", "NS", "PTR", "SOA")
+    assert look_up() == VPS
+    net.tamper = {}
+    publish(net, "", f"PTR {VPS}.")
+    assert look_up(result=failure("no-address")) == f"[{ADDRESS}]"
+
+
+def test_the_setting_wins_and_the_last_resort_is_an_address(job):
+    sandbox.write(STORED, f"{VPS}\n")
+    configure(f"helo_name {MAIL}")
+    assert job("helo-name") == {"helo_name": MAIL}
+    sandbox.write(STORED, "not a name\n")
+    for line, literal in (f"public_address {OWN6}", f"[IPv6:{OWN6}]"), ("", f"[{OWN}]"):
+        configure(line)
+        assert job("helo-name") == {"helo_name": literal}
