@@ -10,8 +10,8 @@ if [ $# = 4 ]; then
 	echo 0 >"$4/cgroup.procs"
 	exec unshare --cgroup "$0" "$root" "$host" "$target"
 fi
-hostname "$host"
-echo "$host" >"$root/etc/hostname"
+hostname "${host%%.*}"
+echo "${host%%.*}" >"$root/etc/hostname"
 printf '127.0.0.1 localhost\n127.0.1.1 %s %s\n' "$host" "${host%%.*}" >"$root/etc/hosts"
 mount -t proc proc "$root/proc"
 mount --bind "$root/proc/sys" "$root/proc/sys"

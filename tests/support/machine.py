@@ -38,7 +38,7 @@ def _join_network(namespace):
 
 
 class Machine:
-    """`name` is short, for reports; `host` is the fully qualified host name."""
+    """`name` is short, for reports; `host` is the full host name, of which the kernel has the first label."""
 
     _network_pid = None  # see share_network()
 

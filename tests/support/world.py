@@ -2,8 +2,11 @@
 """A small Internet for a community, and the community's VPN.
 
     registrar  NSD, with the root zone, .example and the members' domains; and Unbound, everybody's resolver
-    external   an external sender: a Postfix that knows only DNS, and retries within seconds
+    external   an external sender: a Postfix that knows only DNS, and retries within seconds. As a
+               receiver it is strict: the client's PTR, its HELO name and the sender's domain must exist
     members    machines with a public address, a VPN address and Postfix
+
+The hoster gives each public address whose last part is 10 or more a PTR record, with its forward record.
 
 Addresses and names are those reserved for documentation. The setting test_networks makes meshd treat
 them as public.
@@ -11,6 +14,7 @@ them as public.
 
 import contextlib
 import glob
+import ipaddress
 import os
 import re
 from types import SimpleNamespace
@@ -26,6 +30,12 @@ REGISTRAR, RESOLVER, EXTERNAL = "203.0.113.2", "203.0.113.3", "203.0.113.4"
 REGISTRAR6, RESOLVER6 = "2001:db8::2", "2001:db8::3"
 EXTERNAL_SENDER = "nico@outside.example"
 USERS = ("marta", "pepe", "postmaster")
+HOSTER = "hoster.example"
+_HOSTED_NUMBERS = range(10, 255)
+_STRICT_RECEIVER = (
+    "permit_mynetworks, reject_unknown_client_hostname, reject_non_fqdn_helo_hostname, "
+    "reject_unknown_helo_hostname, reject_unknown_sender_domain"
+)
 
 _NSD_CONF = f"""include: /etc/nsd/nsd.conf.d/sizes.conf
 server:
@@ -36,6 +46,12 @@ server:
 remote-control:
     control-enable: yes
     control-interface: /run/nsd/control.sock
+zone:
+    name: arpa
+    zonefile: arpa.zone
+zone:
+    name: {HOSTER}
+    zonefile: {HOSTER}.zone
 """
 _UNBOUND_CONF = f"""server:
     interface: {RESOLVER}
@@ -48,6 +64,8 @@ _UNBOUND_CONF = f"""server:
     outgoing-port-avoid: 1024-60000
     infra-host-ttl: 5
     cache-max-negative-ttl: 5
+    local-zone: 113.0.203.in-addr.arpa. nodefault
+    local-zone: 8.b.d.0.1.0.0.2.ip6.arpa. nodefault
 remote-control:
     control-enable: no
 """
@@ -82,6 +100,18 @@ def attach(machine, network, *addresses):
     machine.run("ip", "link", "set", "dev", network, "up")
 
 
+def hoster_name(address):
+    """Returns the name in the PTR record of a member's public IPv4 address."""
+    return f"vps{address.rpartition('.')[2]}.{HOSTER}"
+
+
+def _zone_head(origin, serial):
+    return (
+        f"$ORIGIN {origin}.\n$TTL 20\n"
+        f"@ SOA ns.example. hostmaster.example. {serial} 3600 600 2419200 5\n@ NS ns.example.\n"
+    )
+
+
 def pings(machine, address):
     return " 0% packet loss" in machine.run("ping", "-c1", "-W1", address, check=False)
 
@@ -90,8 +120,8 @@ class World:
     def __init__(self):
         self.members = {}  # name: Machine, with the addresses .public and .vpn
         self.zones = {  # name: records other than SOA and NS
-            ".": f"ns.example. A {REGISTRAR}\n",
-            "example": f"ns.example. A {REGISTRAR}\n",
+            ".": f"ns.example. A {REGISTRAR}\narpa. NS ns.example.\n",
+            "example": f"ns.example. A {REGISTRAR}\n{HOSTER}. NS ns.example.\n",
             POOL_PARENT: "",
             "outside.example": f"@ MX 10 mail\nmail A {EXTERNAL}\n",
         }
@@ -105,6 +135,7 @@ class World:
 
     def _start_registrar(self):
         attach(self.registrar, "wan", REGISTRAR, RESOLVER)
+        self._write_hoster_zones()
         self._write_zones()
         hints = f". 3600 NS ns.example.\nns.example. 3600 A {REGISTRAR}\n"
         self.registrar.write("/etc/unbound/root.hints", hints)
@@ -127,11 +158,22 @@ class World:
         self.external.sh(
             "postconf -e 'mydestination = outside.example, localhost' home_mailbox=Maildir/ "
             "queue_run_delay=3s minimal_backoff_time=3s maximal_backoff_time=6s "
-            "smtp_connection_cache_on_demand=no smtp_connect_timeout=5s && "
+            "smtp_connection_cache_on_demand=no smtp_connect_timeout=5s "
+            f"'smtpd_client_restrictions = {_STRICT_RECEIVER}' && "
             "useradd -m -d /var/home/nico nico && systemctl start postfix"
         )
 
     # --- DNS ---
+
+    def _write_hoster_zones(self):
+        """These never change, and are never signed."""
+        forward, reverse = [_zone_head(HOSTER, 1)], [_zone_head("arpa", 1)]
+        for number in _HOSTED_NUMBERS:
+            for kind, address in ("A", f"203.0.113.{number}"), ("AAAA", f"2001:db8::{number}"):
+                forward.append(f"vps{number} {kind} {address}")
+                reverse.append(f"{ipaddress.ip_address(address).reverse_pointer}. PTR vps{number}.{HOSTER}.")
+        self.registrar.write(f"/etc/nsd/{HOSTER}.zone", "\n".join(forward) + "\n")
+        self.registrar.write("/etc/nsd/arpa.zone", "\n".join(reverse) + "\n")
 
     def _write_zones(self):
         """Replaces each file by a rename: a starting NSD must not read one before it is signed."""
@@ -143,9 +185,9 @@ class World:
             file = f"{origin or 'root'}.zone"
             self.registrar.write(
                 f"/etc/nsd/{file}.new",
-                f"$ORIGIN {origin}.\n$TTL 20\n"
-                f"@ SOA ns.example. hostmaster.example. {self._serial} 3600 600 2419200 5\n"
-                "@ NS ns.example.\n" + "".join(f"{child}. NS ns.example.\n" for child in children) + records,
+                _zone_head(origin, self._serial)
+                + "".join(f"{child}. NS ns.example.\n" for child in children)
+                + records,
             )
             if self.signer:
                 self.signer.sign(zone, f"/etc/nsd/{file}.new", children)
@@ -188,7 +230,7 @@ class World:
         self.set_zone(domain, "".join(f"@ MX {record}\n" for record in records) + address)
 
     def set_reverse_names(self, names):
-        """Gives PTR records to the addresses in {address: host name}. The resolver itself holds them."""
+        """Gives other PTR records to the addresses in {address: host name}. Only the resolver has them."""
         records = "".join(f'    local-data-ptr: "{address} {name}"\n' for address, name in names.items())
         self.registrar.write("/etc/unbound/unbound.conf", f"{_UNBOUND_CONF}server:\n{records}")
         self.registrar.sh("systemctl restart unbound")

@@ -26,8 +26,9 @@ mount -t tmpfs -o mode=1777 tmp /tmp
 mkdir -p "$source"
 mount --move /mnt "$source"
 
-hostname "$host"
-echo "$host" >/etc/hostname
+# As Debian's installer leaves it: only /etc/hosts has the full name.
+hostname "${host%%.*}"
+echo "${host%%.*}" >/etc/hostname
 echo "$host" >/etc/mailname
 rm -f /etc/hosts /etc/resolv.conf
 printf '127.0.0.1 localhost\n127.0.1.1 %s %s\n' "$host" "${host%%.*}" >/etc/hosts
