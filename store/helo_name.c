@@ -51,17 +51,21 @@ static struct address own_address(const struct settings *settings)
 	return source.length > 0 ? source : settings->vpn.address;
 }
 
-struct domain_name helo_name_get(const struct paths *paths, const struct settings *settings)
+struct domain_name helo_name_literal(const struct settings *settings)
 {
-	struct domain_name name = settings->helo_name;
-	struct address address;
+	struct address address = own_address(settings);
+	struct domain_name name;
 
-	if (name.text[0] == '\0')
-		name = helo_name_load(paths);
-	if (name.text[0] != '\0')
-		return name;
-	address = own_address(settings);
 	snprintf(name.text, sizeof name.text, "[%s%s]", address.length == ADDRESS_V6_BYTES ? "IPv6:" : "",
 	        address_text(&address).text);
 	return name;
+}
+
+struct domain_name helo_name_get(const struct paths *paths, const struct settings *settings)
+{
+	struct domain_name name = settings->helo_name;
+
+	if (name.text[0] == '\0')
+		name = helo_name_load(paths);
+	return name.text[0] != '\0' ? name : helo_name_literal(settings);
 }

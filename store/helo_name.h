@@ -12,11 +12,11 @@
 #include "proto/settings.h"
 #include "store/paths.h"
 
-/*
- * Returns the setting helo_name, or else the stored name, or else an address literal such as "[192.0.2.1]"
- * (RFC 5321 4.1.4). It is never empty.
- */
+/* Returns the setting helo_name, or else the stored name, or else helo_name_literal(). It is never empty. */
 struct domain_name helo_name_get(const struct paths *paths, const struct settings *settings);
+
+/* Returns this machine's address as a literal, such as "[192.0.2.1]" (RFC 5321 4.1.4). */
+struct domain_name helo_name_literal(const struct settings *settings);
 
 /* Returns the stored name, which passes domain_check(); "" if there is none. */
 struct domain_name helo_name_load(const struct paths *paths);

@@ -61,12 +61,13 @@ def job(build):
 
 
 @contextlib.contextmanager
-def serving(handle, address=OTHER):
-    """Calls `handle` in a thread, with the first connection to port 25."""
+def serving(handle, address=OTHER, connections=1):
+    """Calls `handle` in a thread, with the first connections to port 25."""
 
     def accept():
-        with contextlib.suppress(OSError), listener.accept()[0] as connection:
-            handle(connection)
+        for _ in range(connections):
+            with contextlib.suppress(OSError), listener.accept()[0] as connection:
+                handle(connection)
 
     with socket.create_server((address, 25)) as listener:
         threading.Thread(target=accept, daemon=True).start()
@@ -232,6 +233,17 @@ def test_the_alert_is_a_well_formed_message(job):
 def test_an_alert_that_nobody_accepts_is_an_error(job):
     with serving(scripted({"RCPT": "550 5.7.1 No"}), "127.0.0.1"):
         assert job("alert", subjects=["ana.test"], kind="firing") == "127.0.0.1: 550 5.7.1 No\n"
+
+
+def test_a_server_that_refuses_our_name_is_greeted_with_our_address(job):
+    stored, received = f"{sandbox.SCRATCH}/var/lib/meshd/test/helo-name", []
+    sandbox.write(stored, "mail.ana.test\n")
+    with serving(scripted({"EHLO mail.ana.test": "550 5.7.1 You are not me"}, received), "127.0.0.1", 2):
+        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+    with serving(scripted({"EHLO [": "550 5.7.1 No literal", "RCPT": "450 4.2.0 Later"}), "127.0.0.1"):
+        assert job("alert", subjects=["ana.test"], kind="firing") == "127.0.0.1: 450 4.2.0 Later\n"
+    sandbox.write(stored, "")
+    assert len(received) == 1 and b"From: meshd <meshd@mail.ana.test>" in received[0]
 
 
 def test_the_absence_notice_has_the_null_sender(job):

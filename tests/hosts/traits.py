@@ -14,10 +14,11 @@ import typing
 from tests.e2e.homes import add_policyd_spf
 from tests.hosts import docker, servers
 from tests.hosts.host import DOMAIN, FRIENDS_DOMAIN
+from tests.support import smtp
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import REGISTRAR, RESOLVER, attach
+from tests.support.world import EXTERNAL_SENDER, REGISTRAR, RESOLVER, attach
 
 MARTA = f"marta@{DOMAIN}"
 TRAITS = {}  # by name
@@ -116,6 +117,24 @@ def hardened_system(host):
     """Root's umask is 077, and /tmp is noexec (emailwiz#195, mailinabox#609)."""
     host.shell_profile = "umask 077"
     host.sh("mount -o remount,noexec /tmp")
+
+
+@trait()
+def host_name_not_in_dns(host):
+    """What cloud-init leaves on many a VPS. The relay has to find a name that exists."""
+    host.sh("hostname Debian_12; echo 127.0.1.1 Debian_12.localdomain Debian_12 >>/etc/hosts")
+    yield
+    host.sh(f"meshctl config set alert_to {EXTERNAL_SENDER}")
+
+    def alerts():
+        return [text for text in host.world.mail.inbox() if "\nSubject: [TEST]" in text]
+
+    assert "invalid" not in wait_until("the strict server outside has a test alert", alerts)[0]
+    host.sh("meshctl config unset alert_to; meshctl relay-config")
+    host.world.external.sh("grep -rlZ '^Return-Path: <>' /var/home/nico/Maildir/new | xargs -0 rm")
+    if host.is_reachable:
+        (banner,) = smtp.converse(to=host.machine.public, machine=host.world.external)
+        assert host.world.dig(banner.split()[1], "A") == [host.machine.public], banner
 
 
 # --- The mail server ---

@@ -136,8 +136,30 @@ static void follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address
 	assert_follows_name(2);
 }
 
+static unsigned helo_lookups;
+
+static void count_helo_lookups(enum node_index node, struct job_result *result)
+{
+	helo_lookups += node == EVA && result->type == JOB_HELO_LOOKUP;
+}
+
+static void looks_for_a_helo_name_at_a_new_address_unless_one_is_set(void **state)
+{
+	(void)state;
+	cluster.tamper = count_helo_lookups;
+	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
+	cluster_wait(20);
+	assert_int_equal(helo_lookups, 1);
+
+	cluster.nodes[EVA].settings.helo_name = (struct domain_name){"mail.eva.test"};
+	cluster_configure(EVA);
+	cluster_wait(20);
+	assert_int_equal(helo_lookups, 1);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 UNIT_MAIN(TEST(takes_two_friends), TEST(takes_a_publisher_alone), TEST(changes_nothing_on_a_tie),
         TEST(ignores_a_private_address), TEST(keeps_the_last_address_and_warns_while_none_is_known),
+        TEST(looks_for_a_helo_name_at_a_new_address_unless_one_is_set),
         TEST(believes_its_own_interface_over_any_friend),
         TEST(follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address))

@@ -22,6 +22,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
 #include "proto/util/clock.h"
+#include "store/helo_name.h"
 #include "store/lines.h"
 #include "store/process.h"
 
@@ -38,6 +39,7 @@ enum {
 
 struct delivery {
 	struct alert_message message;
+	struct domain_name literal; /* of our address */
 	char id[2 * MESSAGE_ID_BYTES + 1];
 	uint16_t port; /* of the servers that are tried */
 	int64_t deadline_ms;
@@ -71,14 +73,15 @@ static struct bytes headline_of(const char *text)
 }
 
 /* Runs the transaction, with opportunistic TLS (RFC 7435). */
-static enum smtp_status submit(struct smtp_session *session, const struct alert_message *message)
+static enum smtp_status submit(
+        struct smtp_session *session, const char *helo_name, const struct alert_message *message)
 {
-	enum smtp_status status = smtp_hello(session, message->host);
+	enum smtp_status status = smtp_hello(session, helo_name);
 
 	if (status == SMTP_OK && session->offers_starttls) {
 		status = smtp_starttls(session, NULL);
 		if (status != SMTP_FAILED)
-			status = smtp_hello(session, message->host);
+			status = smtp_hello(session, helo_name);
 	}
 	if (status == SMTP_OK)
 		status = smtp_command(
@@ -94,20 +97,34 @@ static enum smtp_status submit(struct smtp_session *session, const struct alert_
 	return status;
 }
 
-static bool deliver_to_address(struct delivery *delivery, const struct address *address)
+static enum smtp_status run_session(
+        struct delivery *delivery, const struct address *address, const char *helo_name)
 {
 	int64_t timeout_ms = min_ms(SESSION_TIMEOUT_MS, delivery->deadline_ms - blocking_now_ms());
 	struct smtp_session session;
-	bool is_delivered;
+	enum smtp_status status;
 
 	if (timeout_ms <= 0)
-		return false;
-	is_delivered = smtp_open(&session, NULL, &(struct endpoint){*address, delivery->port}, timeout_ms) ==
-	                       SMTP_OK &&
-	               submit(&session, &delivery->message) == SMTP_OK;
+		return SMTP_FAILED;
+	status = smtp_open(&session, NULL, &(struct endpoint){*address, delivery->port}, timeout_ms);
+	if (status == SMTP_OK)
+		status = submit(&session, helo_name, &delivery->message);
 	smtp_close(&session);
 	delivery->reason = reason_about(address_text(address).text, smtp_reply_reason(&session.reply));
-	return is_delivered;
+	return status;
+}
+
+/*
+ * Our HELO name is often that of the operator's server, and many servers refuse a client that greets with
+ * their own name. So a refusal is followed by one attempt with our address.
+ */
+static bool deliver_to_address(struct delivery *delivery, const struct address *address)
+{
+	enum smtp_status status = run_session(delivery, address, delivery->message.host);
+
+	if (status == SMTP_PERMFAIL && strcmp(delivery->message.host, delivery->literal.text) != 0)
+		status = run_session(delivery, address, delivery->literal.text);
+	return status == SMTP_OK;
 }
 
 static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, const char *host)
@@ -178,6 +195,7 @@ static void compose(struct delivery *delivery, const struct worker *worker, cons
 	uint8_t random[MESSAGE_ID_BYTES];
 
 	randombytes_buf(random, sizeof random);
+	delivery->literal = helo_name_literal(&worker->config->settings);
 	delivery->message = (struct alert_message){
 	        .host = worker->helo_name.text,
 	        .to = to,
