@@ -165,7 +165,8 @@ static bool finish_unclaimed(
 static bool prepare_delegation(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
-	return delegation_prepare(&core->ctx, request);
+	delegation_prepare(&core->ctx, request);
+	return true;
 }
 
 static bool finish_delegation(

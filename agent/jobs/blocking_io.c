@@ -54,21 +54,39 @@ static int connect_socket(
 	return error;
 }
 
-int blocking_connect(int type, const struct address *from, const struct endpoint *to, int64_t deadline_ms)
+static int open_socket(
+        int type, const struct address *from, const struct sockaddr_storage *to, int64_t deadline_ms)
 {
-	struct sockaddr_storage target;
-	int socket_fd, error;
+	int socket_fd = socket(to->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
 
-	sockaddr_of(&to->address, to->port, &target);
-	socket_fd = socket(target.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (socket_fd < 0)
 		return -1;
-	error = connect_socket(socket_fd, from, &target, deadline_ms);
+	error = connect_socket(socket_fd, from, to, deadline_ms);
 	if (error == 0)
 		return socket_fd;
 	close(socket_fd);
 	errno = error;
 	return -1;
+}
+
+int blocking_connect(int type, const struct address *from, const struct endpoint *to, int64_t deadline_ms)
+{
+	struct sockaddr_storage target;
+
+	sockaddr_of(&to->address, to->port, &target);
+	return open_socket(type, from, &target, deadline_ms);
+}
+
+int blocking_connect_on_link(int type, unsigned interface, const struct endpoint *to, int64_t deadline_ms)
+{
+	union {
+		struct sockaddr_storage any;
+		struct sockaddr_in6 v6;
+	} target;
+
+	sockaddr_of(&to->address, to->port, &target.any);
+	target.v6.sin6_scope_id = interface;
+	return open_socket(type, NULL, &target.any, deadline_ms);
 }
 
 bool blocking_send(int socket_fd, struct bytes data, int64_t deadline_ms)

@@ -22,6 +22,9 @@ int64_t blocking_now_ms(void);
  */
 int blocking_connect(int type, const struct address *from, const struct endpoint *to, int64_t deadline_ms);
 
+/* Works like blocking_connect(), for a link-local IPv6 address at the interface with this index. */
+int blocking_connect_on_link(int type, unsigned interface, const struct endpoint *to, int64_t deadline_ms);
+
 /* Waits for `events` of poll(2), or for an error on the socket. Returns false at the deadline. */
 bool blocking_wait(int socket_fd, short events, int64_t deadline_ms);
 

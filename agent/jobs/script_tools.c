@@ -74,7 +74,7 @@ static int txt_lookup(const struct worker *worker, struct call *call)
 	ldns_pkt *response;
 
 	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
-	response = dns_ask_resolver(&client, call->domain, LDNS_RR_TYPE_TXT);
+	response = dns_ask_public(&client, call->domain, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
 		return fail(reason_as_text(client.error).text);
 	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {

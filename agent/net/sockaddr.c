@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "proto/util/reason.h"
+#include "store/local_addresses.h"
 
 const struct address loopback_address = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
 
@@ -64,6 +65,11 @@ bool sockaddr_is_local(const struct address *address)
 	can_bind = bind(socket_fd, (struct sockaddr *)&local, sizeof local) == 0;
 	close(socket_fd);
 	return can_bind;
+}
+
+struct address sockaddr_behind_nat(const struct address *public)
+{
+	return public->length == 0 || sockaddr_is_local(public) ? *public : local_source_address(public);
 }
 
 struct reason sockaddr_error(int error)

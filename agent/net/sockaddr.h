@@ -37,5 +37,11 @@ struct endpoint_text endpoint_text(const struct address *address, uint16_t port)
  */
 bool sockaddr_is_local(const struct address *address);
 
+/*
+ * Returns the address of this machine at which packets for its `public` address arrive: that address, or
+ * behind NAT the source address of the route there. Length 0 if `public` has, or if there is no route.
+ */
+struct address sockaddr_behind_nat(const struct address *public);
+
 /* Returns the reason for the errno of a failed connection: a failure for the common ones, else its text. */
 struct reason sockaddr_error(int error);

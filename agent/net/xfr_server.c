@@ -260,7 +260,8 @@ static void on_connection(uv_stream_t *listener, int status)
 /* Sends NOTIFY to loopback and to our public address, since the secondary may listen at either. */
 static void notify_secondary(const struct served_zone *zone)
 {
-	const struct address *targets[] = {&loopback_address, &zone->server->settings->public4};
+	struct address outer = sockaddr_behind_nat(&zone->server->settings->public4);
+	const struct address *targets[] = {&loopback_address, &outer};
 	struct buffer message = {.max = SIZE_MAX};
 
 	xfr_notify(&message, &zone->current);

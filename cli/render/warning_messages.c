@@ -40,9 +40,24 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "resolver_down",
-                .text = N_("This machine's DNS resolver doesn't answer. So your outgoing mail is deferred."),
+                .failure = "no-configured-resolver",
+                .text = N_("No resolver in meshd.conf works. So meshd can't look up any domain."),
+                .remedy = "meshctl config unset resolvers",
+        },
+        {
+                .code = "resolver_down",
+                .text = N_("This machine's DNS resolver doesn't answer, or gives only errors. So your "
+                           "outgoing mail is deferred, and meshd can't look up any domain."),
                 .remedy = N_("write a resolver that answers, such as your provider's, into /etc/resolv.conf: "
-                             "nameserver ADDRESS"),
+                             "nameserver ADDRESS\nIf that file names 127.0.0.53, write DNS=ADDRESS into "
+                             "/etc/systemd/resolved.conf instead, and restart systemd-resolved.\nThen "
+                             "restart your mail server, which may have a copy of the old file."),
+        },
+        {
+                .code = "pending",
+                .detail = "resolver",
+                .text = N_("meshd could not test this machine's DNS resolver. It keeps trying."),
+                .quote = N_("The last attempt ended with:"),
         },
         {
                 .code = "alert_not_sent",

@@ -141,6 +141,25 @@ lacks_zone() {
 	[ "$(printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial)" = 0 ]
 }
 
+# require_resolver: exits if this machine's resolver doesn't work. Says so if that could not be tested. Each
+# DNS job tests the resolver first, and this one has nothing else to do.
+require_resolver() {
+	resolver_failure=$(echo '{"pools": []}' | meshd_job delegation 2>&1) && return
+	case $(printf %s "$resolver_failure" | jq -r .failure 2>/dev/null) in
+	no-system-resolver)
+		die "This machine's DNS resolver doesn't work. Write one that answers, such as your \
+			provider's, into /etc/resolv.conf: nameserver ADDRESS. If that file names \
+			127.0.0.53, write DNS=ADDRESS into /etc/systemd/resolved.conf instead, and restart \
+			systemd-resolved. Then type this again."
+		;;
+	no-configured-resolver)
+		die "No resolver in meshd.conf works. To use those of this machine, type: \
+			meshctl config unset resolvers"
+		;;
+	*) announce "The DNS resolver was not tested: %s" "$resolver_failure" ;;
+	esac
+}
+
 # --- Changes and their journal ---
 #
 # Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and
@@ -370,6 +389,25 @@ helo_name() {
 relay_host_name() {
 	set -- "${pools:-invalid}"
 	echo "${host:-mx}.${1%% *}"
+}
+
+# --- The name server ---
+
+# behind_nat ADDRESS: prints this public address if the machine has it, or else the one that NAT maps it to.
+behind_nat() {
+	if [ -n "$(ip -o address show to "$1")" ]; then
+		echo "$1"
+	else
+		ip -json route get "$1" 2>/dev/null | jq -r '.[0].prefsrc // empty'
+	fi
+}
+
+# name_server_addresses: prints the addresses that a publisher's name server needs, one a line. It does
+# without loopback if a resolver is there.
+name_server_addresses() {
+	ss -Hlnup 'src 127.0.0.1:53' | grep -qvE '"(nsd|knotd|named|pdns_server)' || echo 127.0.0.1
+	behind_nat "$public4"
+	[ -z "$public6" ] || [ ! -d /proc/sys/net/ipv6 ] || echo "$public6"
 }
 
 # --- Keys and certificates ---

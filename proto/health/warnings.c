@@ -118,6 +118,20 @@ static void check_alerts(struct survey *survey)
 		survey_add(survey, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
 }
 
+/* The job tests the resolver first. If it fails for another reason, nothing is known of the resolver. */
+static void check_resolver(struct survey *survey)
+{
+	const struct observation *seen = task_get(survey->ctx, JOB_DELEGATION, NO_SUBJECT);
+
+	if (!survey_has_lasted(survey, seen->failing_ms, RESOLVER_GRACE_MS))
+		return;
+	if (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
+	        seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER)
+		survey_add(survey, FINDING_RESOLVER_DOWN, NULL, seen->reason);
+	else
+		survey_put(survey, finding_pending("resolver", seen->reason))->found_in = STAGE_NONE;
+}
+
 static void check_daemon(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
@@ -126,9 +140,7 @@ static void check_daemon(struct survey *survey)
 		add_plain(survey, FINDING_CONFIG_INVALID);
 	if (reason_is_set(&inputs->host->listen_error))
 		survey_add(survey, FINDING_LISTEN_FAILED, NULL, &inputs->host->listen_error);
-	if (survey_has_lasted(
-	            survey, task_get(survey->ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms, RESOLVER_GRACE_MS))
-		add_plain(survey, FINDING_RESOLVER_DOWN);
+	check_resolver(survey);
 	if (survey->settings->observe)
 		add_plain(survey, FINDING_OBSERVE_MODE);
 	if (survey->settings->relay && survey->settings->drain)

@@ -121,7 +121,7 @@ void delegation_follow_card(struct delegation *delegation, const struct context 
 	task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, ctx->now.mono_ms + CHANGE_DELAY_MS);
 }
 
-bool delegation_prepare(const struct context *ctx, struct job_request *request)
+void delegation_prepare(const struct context *ctx, struct job_request *request)
 {
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		struct delegation_query *query = &request->delegation.pools[request->delegation.count++];
@@ -132,7 +132,6 @@ bool delegation_prepare(const struct context *ctx, struct job_request *request)
 		            pool) > DOMAIN_LENGTH_MAX)
 			query->own_name[0] = '\0';
 	}
-	return ctx->settings->pool_count > 0;
 }
 
 /* --- Results --- */
@@ -222,6 +221,8 @@ bool delegation_on_result(struct delegation *delegation, struct context *ctx, co
 	struct delegation updated = {.card_seq = delegation->card_seq, .card_ms = delegation->card_ms};
 	int64_t now_ms = max_ms(ctx->now.mono_ms, 1);
 
+	if (ctx->settings->pool_count == 0)
+		return result->error == JOB_OK;
 	for (unsigned i = 0; i < result->delegation.count; i++)
 		add_pool(&updated, delegation, &result->delegation.pools[i]);
 	if (updated.count == 0 && !updated.is_undelegated) {

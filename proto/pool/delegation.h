@@ -65,8 +65,9 @@ void delegation_follow_settings(struct delegation *delegation, const struct sett
 /* Shortens the intervals if `card_seq`, the seq of our card, has changed. */
 void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
 
-/* Fills in a lookup. Returns false if there is no pool. */
-bool delegation_prepare(const struct context *ctx, struct job_request *request);
+/* Fills in a lookup. Without a pool the job only tests this machine's resolver, as each DNS job does first.
+ */
+void delegation_prepare(const struct context *ctx, struct job_request *request);
 
 /* Stores its result. Returns false unless all parent zones have answered. Invalidates the lists. */
 bool delegation_on_result(

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the tests of the DNS jobs share: a configuration, and ways to delegate and to break a zone."""
 
+import contextlib
+import socket
+import threading
+
 import dns.flags
 import dns.rcode
 import dns.rdatatype
@@ -63,3 +67,28 @@ def failing(*types):
             response.set_rcode(dns.rcode.SERVFAIL)
 
     return tamper
+
+
+@contextlib.contextmanager
+def mail_server(address, verdict, heard):
+    """Answers RCPT with `verdict`, offers STARTTLS and then refuses it. Adds each command to `heard`."""
+    replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
+
+    def serve():
+        while True:
+            try:
+                connection = listener.accept()[0]
+            except OSError:
+                return
+            with contextlib.suppress(OSError), connection, connection.makefile() as lines:
+                connection.sendall(b"220 mail\r\n")
+                for line in lines:
+                    heard.append(line.strip())
+                    if heard[-2:-1] == ["DATA"]:
+                        heard.extend(iter(lambda: lines.readline().strip(), "."))
+                    connection.sendall(f"{replies.get(line[:4], '250 Ok')}\r\n".encode())
+
+    with scripted_dns.listen(address, 25) as listener:
+        threading.Thread(target=serve, daemon=True).start()
+        yield
+        listener.shutdown(socket.SHUT_RDWR)  # ends accept(), which would keep the port

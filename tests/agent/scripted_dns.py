@@ -24,18 +24,19 @@ from dns.rdatatype import AXFR, CNAME, DS, NS, SOA, A, AAAA, to_text
 from tests.support import sandbox
 
 NETWORK, OWN, OWN6 = "198.51.100.0/24", "203.0.113.1", "2001:db8::1"
-RESOLVER, REGISTRY, ONE, TWO, THREE = (f"198.51.100.{number}" for number in range(1, 6))
+RESOLVER, REGISTRY, ONE, TWO, THREE, ROOT = (f"198.51.100.{number}" for number in range(1, 7))
 NOBODY, PUBLIC = "203.0.113.2", "203.0.113.3"  # of this machine, since only those refuse at once
 UNROUTED = "203.0.113.9"
+HINTS = f"; the root\n. 3600 NS A.ROOT.TEST.\nA.ROOT.TEST. 3600 A {ROOT}\n"
 DAY_S, TTL_S = 86400, 300
 
 
-def listen(address, port, kind=socket.SOCK_STREAM):
+def listen(address, port, kind=socket.SOCK_STREAM, interface=0):
     """Returns a server's socket, also at an address in NETWORK."""
     server = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, kind)
     server.setsockopt(socket.SOL_IP, socket.IP_TRANSPARENT, 1)
     server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    server.bind((address, port))
+    server.bind((address, port, 0, interface) if interface else (address, port))
     if kind == socket.SOCK_STREAM:
         server.listen()
     return server
@@ -138,11 +139,16 @@ class Internet:
         sandbox.tmpfs("/usr/share/dns")
         self._root_key, self._registry_key = Key(), Key()
         sandbox.write("/usr/share/dns/root.key", f". DS {self._root_key.ds('.')}\n")
-        sandbox.write("/usr/share/dns/root.hints", f". NS ns.example.\nns.example. A {REGISTRY}\n")
+        sandbox.write("/usr/share/dns/root.hints", HINTS)
         self.reset()
-        for address in (RESOLVER, REGISTRY, ONE, TWO, THREE, OWN6, "127.0.0.1"):
-            for serve, kind in ((self._serve_udp, socket.SOCK_DGRAM), (self._serve_tcp, socket.SOCK_STREAM)):
-                threading.Thread(target=serve, args=[address, listen(address, 53, kind)], daemon=True).start()
+        for address in (RESOLVER, ROOT, REGISTRY, ONE, TWO, THREE, OWN6, "127.0.0.1"):
+            self.serve(address)
+
+    def serve(self, address, interface=0):
+        """Starts a server. A link-local address needs the index of its interface."""
+        for serve, kind in ((self._serve_udp, socket.SOCK_DGRAM), (self._serve_tcp, socket.SOCK_STREAM)):
+            server = listen(address, 53, kind, interface)
+            threading.Thread(target=serve, args=[address, server], daemon=True).start()
 
     def reset(self):
         self.zones, self.cache, self.tamper, self.queries = {}, [], {}, []
@@ -155,8 +161,10 @@ class Internet:
             f"@ NS ns.example.\nns.example. A {REGISTRY}",
         )
         ds = f"example. DS {key.ds('example')}" if key else ""
-        self._root = Zone(".", f"{servers}\nexample. NS ns.example.\n{ds}", key=self._root_key)
+        root_servers = f"@ NS a.root.test.\na.root.test. A {ROOT}\nns.example. A {REGISTRY}"
+        self._root = Zone(".", f"{root_servers}\nexample. NS ns.example.\n{ds}", key=self._root_key)
         self.zones[REGISTRY] = [Zone("example", f"{servers}\n{records}", key=key)]
+        self.zones[ROOT] = [self._root]
         return self.zones[REGISTRY][0]
 
     def _respond(self, address, query, is_tcp):

@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The jobs that go from a domain's name servers to its MX hosts: the audit, and notices."""
 
-import contextlib
-import socket
-import threading
 
 import pytest
 
@@ -16,6 +13,7 @@ from tests.agent.dns_rig import (
     failing,
     failure,
     host,
+    mail_server,
     records_of,
     without_authority,
 )
@@ -116,31 +114,6 @@ def test_the_audit_knows_our_own_hosts_and_an_alias_of_a_member(net, audit):
     assert found["servers"][0]["ttl_s"] == scripted_dns.TTL_S
     assert [each["status"] for each in found["hosts"]] == ["ours", "ours", "unreachable", "unreachable"]
     assert [each["is_member_alias"] for each in found["hosts"]] == [False, False, True, False]
-
-
-@contextlib.contextmanager
-def mail_server(address, verdict, heard):
-    """Answers RCPT with `verdict`, offers STARTTLS and then refuses it. Adds each command to `heard`."""
-    replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
-
-    def serve():
-        while True:
-            try:
-                connection = listener.accept()[0]
-            except OSError:
-                return
-            with contextlib.suppress(OSError), connection, connection.makefile() as lines:
-                connection.sendall(b"220 mail\r\n")
-                for line in lines:
-                    heard.append(line.strip())
-                    if heard[-2:-1] == ["DATA"]:
-                        heard.extend(iter(lambda: lines.readline().strip(), "."))
-                    connection.sendall(f"{replies.get(line[:4], '250 Ok')}\r\n".encode())
-
-    with scripted_dns.listen(address, 25) as listener:
-        threading.Thread(target=serve, daemon=True).start()
-        yield
-        listener.shutdown(socket.SHUT_RDWR)  # ends accept(), which would keep the port
 
 
 def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, audit):

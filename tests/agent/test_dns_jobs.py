@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """MX and host lookups at scripted name servers that disagree, lie and fail. tests/dns has real ones."""
 
+import socket
+
 import dns.flags
 import dns.message
 import dns.rcode
@@ -17,11 +19,26 @@ from tests.agent.dns_rig import (
     failing,
     failure,
     host,
+    mail_server,
     name_servers,
     records_of,
     without_authority,
 )
-from tests.agent.scripted_dns import NOBODY, ONE, OWN6, PUBLIC, REGISTRY, RESOLVER, THREE, TWO, UNROUTED, Zone
+from tests.agent.scripted_dns import (
+    HINTS,
+    NOBODY,
+    ONE,
+    OWN,
+    OWN6,
+    PUBLIC,
+    REGISTRY,
+    RESOLVER,
+    ROOT,
+    THREE,
+    TWO,
+    UNROUTED,
+    Zone,
+)
 from tests.support import sandbox
 
 pytestmark = [pytest.mark.namespaces(seconds=7), pytest.mark.usefixtures("net")]
@@ -219,6 +236,16 @@ def test_our_own_name_server_is_asked_at_loopback(net, job, addresses, more, dom
     assert (records_of(answer), answer["is_served_only_here"]) == (MX_RECORDS, is_only_here)
 
 
+def test_behind_nat_our_own_name_server_is_asked_at_our_inner_address(net, job, look_up):
+    """Loopback may be a resolver's."""
+    outer = "198.51.100.99"
+    configure(f"public_address {outer}")
+    host(net, {outer: MX})
+    net.zones[OWN], net.zones["127.0.0.1"] = net.zones[outer], [Zone(DOMAIN, "@ MX 1 inside")]
+    net.serve(OWN)
+    assert look_up() == MX_RECORDS
+
+
 def test_without_a_route_to_a_server_only_a_home_asks_the_resolver(net, look_up):
     """SPEC 8.4"""
     host(net, {UNROUTED: MX})
@@ -231,7 +258,117 @@ def test_without_a_route_to_a_server_only_a_home_asks_the_resolver(net, look_up)
     assert look_up() == [(6, f"six.{DOMAIN}")]
 
 
+# --- The root ---
+
+
+def _as_resolved(response, is_tcp):
+    if len(response.question[0].name) == 2:
+        response.answer = response.authority = []
+        response.set_rcode(dns.rcode.SERVFAIL)
+
+
+@pytest.fixture
+def set_hints():
+    yield lambda text: sandbox.write("/usr/share/dns/root.hints", text)
+    sandbox.write("/usr/share/dns/root.hints", HINTS)
+
+
+def test_the_root_is_asked_for_a_top_level_domain_and_the_resolver_is_not(net, look_up):
+    """SPEC 8.4"""
+    host(net, {ONE: MX})
+    net.tamper[RESOLVER] = _as_resolved
+    assert look_up() == MX_RECORDS
+    assert look_up("luz.nowhere") == ("no-answer", failure("no-name-servers", "nowhere"))
+    assert {question for server, _, question in net.queries if server == RESOLVER} == {". SOA"}
+    assert (ROOT, "tcp", "example. NS") in net.queries
+
+
+def test_a_second_root_server_makes_up_for_a_dead_one(net, look_up, set_hints):
+    host(net, {ONE: MX})
+    net.tamper[RESOLVER] = _as_resolved
+    set_hints(f"{HINTS}. 1 NS b.root.test.\nb.root.test. 1 A {NOBODY}\n")
+    assert [look_up() for _ in range(6)] == [MX_RECORDS] * 6  # the first is chosen by lot
+
+
+def test_the_resolver_stands_in_if_two_root_servers_fail(net, look_up, set_hints):
+    host(net, {ONE: MX})
+    net.tamper[ROOT] = failing("NS")
+    set_hints("".join(f". 1 NS {n}.test.\n{n}.test. 1 A {ROOT}\n{n}.test. 1 AAAA {OWN6}\n" for n in "abc"))
+    assert look_up() == MX_RECORDS
+    assert [server for server, _, question in net.queries if question == "example. NS"] == [
+        ROOT,
+        ROOT,
+        RESOLVER,
+    ]
+
+
+@pytest.mark.parametrize("hints", ["", "no zone file\n"])
+def test_the_resolver_stands_in_without_root_hints(net, look_up, set_hints, hints):
+    host(net, {ONE: MX})
+    set_hints(hints)
+    assert look_up() == MX_RECORDS
+
+
+def test_a_home_without_ipv4_asks_the_root_over_ipv6(net, look_up, set_hints):
+    host(net, {ONE: MX})
+    net.zones[OWN6], net.tamper[RESOLVER] = net.zones[ROOT], _as_resolved
+    set_hints(f". 1 NS a.test.\na.test. 1 A {UNROUTED}\na.test. 1 AAAA {OWN6}\n")
+    assert look_up() == MX_RECORDS
+
+
 # --- Resolvers ---
+
+
+def test_a_resolver_that_gives_only_errors_is_dead(net, job):
+    """So does a stub whose upstream is dead. Without a pool, this job tests nothing else."""
+    assert job("delegation", pools=[]) == {"pools": []}
+    net.tamper[RESOLVER] = failing("SOA")
+    assert job("delegation", pools=[]) == {"pools": []}
+    net.tamper[RESOLVER] = failing("SOA", "A")
+    assert job("delegation", pools=[]) == failure("no-configured-resolver")
+
+
+def test_resolv_conf_may_have_any_option_and_a_link_local_resolver(net, job):
+    configure(resolvers=None)
+    sandbox.run("sh", "-ec", "ip link add lan up type veth; ip link set veth0 up")
+    sandbox.run("ip", "address", "add", "fe80::53/64", "dev", "lan", "nodad")
+    net.serve("fe80::53", socket.if_nametoindex("lan"))
+    sandbox.write("/etc/resolv.conf", "nameserver fe80::53%lan\noptions edns0 trust-ad\nsearch .\nnew word\n")
+    job("txt-lookup", domain=DOMAIN)
+    assert net.queries[-1] == ("fe80::53", "udp", f"{DOMAIN}. TXT")
+
+
+def _with_authority(response, is_tcp):
+    response.flags |= dns.flags.AA
+
+
+def test_what_the_resolver_has_from_the_hosts_file_is_asked_of_the_names_servers(net, job):
+    configure(f"public_address {UNROUTED}")
+    host(
+        net, {ONE: f'{MX}\n@ TXT "v=spf1 -all"\nmail A {UNROUTED}\nwww CNAME to\nto CNAME @\nloop CNAME loop'}
+    )
+    net.cache = [Zone(DOMAIN, "@ A 127.0.1.1\nmail A 127.0.1.1\nlan TXT inside\nloop TXT inside")]
+    assert job("txt-lookup", domain=DOMAIN) == {"records": []}, "a cached answer is believed"
+    net.tamper[RESOLVER] = _with_authority
+    answers = job("mx-here", domains=[DOMAIN, f"www.{DOMAIN}"])["answers"]
+    assert list(map(records_of, answers)) == [MX_RECORDS, MX_RECORDS]
+    assert job("txt-lookup", domain=DOMAIN) == {"records": ["v=spf1 -all"]}
+    for name in ("lan", "loop"):
+        assert job("txt-lookup", domain=f"{name}.{DOMAIN}") == {"records": ["inside"]}
+
+
+@pytest.mark.parametrize(
+    "resolver, reply, is_local",
+    [(RESOLVER, "250 Ok", True), (NOBODY, "250 Ok", False), (NOBODY, "450 No", True)],
+)
+def test_without_a_resolver_an_alert_goes_to_the_mx_first(net, job, resolver, reply, is_local):
+    """The local MTA would accept it, and could not deliver it."""
+    configure(f"alert_to ana@{DOMAIN}", resolvers=resolver)
+    host(net, {ONE: f"{MX}\nmail A {TWO}"})
+    local, remote = [], []
+    with mail_server("127.0.0.1", "250 Ok", local), mail_server(TWO, reply, remote):
+        assert job("alert", subjects=["resolver_down"], kind="firing") == {}
+    assert ("DATA" in local, "DATA" in remote) == (is_local, not is_local)
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """NSD, Knot, BIND and PowerDNS as secondaries of meshd, set up by `meshctl setup dns`.
 
-ana, rosa, paz and luz each publish the pool with another of the four.
+ana, rosa, paz and luz each publish the pool with another of the four. Each machine has a stub resolver at
+port 53, and IPv6 is switched off.
 """
 
 import re
@@ -130,9 +131,16 @@ def install_powerdns(machine):
     )
 
 
+def add_stub_and_switch_ipv6_off(machine):
+    conf = 'server:\n interface: 127.0.0.53\n chroot: ""\nremote-control:\n control-enable: no\n'
+    machine.write("/etc/unbound/unbound.conf", conf)
+    machine.sh("systemctl start unbound && sysctl -qw net.ipv6.conf.all.disable_ipv6=1")
+
+
 def test_each_secondary_transfers_the_zone(c):
     for number, (name, unit) in enumerate(UNITS.items(), 11):
         machine = c.add_relay(name, number)
+        add_stub_and_switch_ipv6_off(machine)
         if unit == "pdns":
             install_powerdns(machine)
         if name != "ana":

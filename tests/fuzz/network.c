@@ -141,6 +141,12 @@ int blocking_connect(int type, const struct address *from, const struct endpoint
 	return NO_SOCKET;
 }
 
+int blocking_connect_on_link(int type, unsigned interface, const struct endpoint *to, int64_t deadline_ms)
+{
+	(void)interface;
+	return blocking_connect(type, NULL, to, deadline_ms);
+}
+
 bool blocking_wait(int socket_fd, short events, int64_t deadline_ms)
 {
 	(void)socket_fd, (void)events, (void)deadline_ms;
@@ -262,6 +268,18 @@ bool __wrap_tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
 {
 	(void)context, (void)paths;
 	return true;
+}
+
+/* --- Root hints --- */
+
+__typeof__(ldns_zone_new_frm_fp) __wrap_ldns_zone_new_frm_fp;
+
+/* There are none, so that no input depends on this machine's file. The resolver then stands in. */
+ldns_status __wrap_ldns_zone_new_frm_fp(
+        ldns_zone **zone, FILE *file, const ldns_rdf *origin, uint32_t ttl, ldns_rr_class class)
+{
+	(void)zone, (void)file, (void)origin, (void)ttl, (void)class;
+	return LDNS_STATUS_FILE_ERR;
 }
 
 /* --- DNSSEC --- */

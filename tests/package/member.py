@@ -11,7 +11,7 @@ from tests.package.system import System
 from tests.support import container, sandbox
 from tests.support.dnssec import ROOT_KEY
 from tests.support.sandbox import wait_until
-from tests.support.world import PUBLIC_NETWORK, RESOLVER, attach
+from tests.support.world import LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
 
 SECONDS = 360
 _PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
@@ -40,8 +40,9 @@ class Member(System):
             "Make these changes?": "y",
         }
         self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
-        self.sh(f"dpkg-divert --local --no-rename {ROOT_KEY}")
-        self.write(ROOT_KEY, world.signer.ds("."))
+        for path, text in {ROOT_KEY: world.signer.ds("."), ROOT_HINTS: LAB_HINTS}.items():
+            self.sh(f"dpkg-divert --local --no-rename {path}")
+            self.write(path, text)
 
     def connect(self):
         """Gives it its public address. The bridge may still have the port of its last boot."""
@@ -157,7 +158,8 @@ class ImageMember(Member):
     def log_in(self):
         self.wait_until_booted()
         self.sh("mount --bind /proc/sys/net /proc/sys/net && mount -o remount,bind,rw /proc/sys/net")
-        anchor = f"{ROOT_KEY}:{ROOT_KEY}"  # the container has to trust the World's root zone too
+        root = os.path.dirname(ROOT_KEY)
+        anchor = f"{root}:{root}"  # the container has to find and trust the World's root zone too
         if self.engine == "podman":
             self.install_packages("podman crun containernetworking-plugins iptables")
             container.configure_podman(self)

@@ -15,7 +15,7 @@ from tests.support import sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
-from tests.support.world import RESOLVER
+from tests.support.world import LAB_HINTS, RESOLVER, ROOT_HINTS
 
 CGROUPS = f"{sandbox.SCRATCH}/cgroup"
 ENVIRONMENT = (
@@ -44,6 +44,7 @@ def forget_the_host(root):
         (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
     sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
     sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+    sandbox.write(f"{root}{ROOT_HINTS}", LAB_HINTS)
     os.makedirs(f"{root}/var/home", exist_ok=True)
 
 

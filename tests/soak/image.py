@@ -6,7 +6,7 @@ import shutil
 from tests.support import container
 from tests.support.dnssec import ROOT_KEY
 from tests.support.sandbox import wait_until
-from tests.support.world import NET
+from tests.support.world import NET, ROOT_HINTS
 
 VOLUME = "/var/spool/correomesh"  # on the machine's disk
 _NAME = "correomesh"
@@ -19,7 +19,7 @@ def install(machine, archive, relay_parameters):
     container.configure_podman(machine)
     shutil.copy(archive, machine.path("/tmp/image"))
     machine.sh("podman load --input /tmp/image && rm /tmp/image")
-    volumes = f"-v {VOLUME}:/data -v {ROOT_KEY}:{ROOT_KEY}:ro"
+    volumes = f"-v {VOLUME}:/data -v {ROOT_KEY}:{ROOT_KEY}:ro -v {ROOT_HINTS}:{ROOT_HINTS}:ro"
     machine.sh(f"mkdir {VOLUME} && podman run -d --name {_NAME} {_OPTIONS} {volumes} localhost/correomesh")
     wait_until("the container is ready", lambda: "meshctl init" in machine.run("podman", "logs", _NAME))
     append = ("tee", "-a", "/usr/share/meshd/instance/main.cf")

@@ -115,7 +115,7 @@ class Community(World):
 
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
-        self.type(name, f"systemctl start {unit}")
+        self[name].sh(f"systemctl start {unit}", check=False)  # as its package does; port 53 may be shared
         return self.type(name, "meshctl setup dns --yes")
 
     def add_relay(self, name, number, *friends):

@@ -29,6 +29,8 @@ PUBLIC_NETWORK, PUBLIC_NETWORK6 = "203.0.113.0/24", "2001:db8::/64"
 REGISTRAR, RESOLVER, EXTERNAL = "203.0.113.2", "203.0.113.3", "203.0.113.4"
 REGISTRAR6, RESOLVER6 = "2001:db8::2", "2001:db8::3"
 EXTERNAL_SENDER = "nico@outside.example"
+ROOT_HINTS = "/usr/share/dns/root.hints"
+LAB_HINTS = f". 3600 NS ns.example.\nns.example. 3600 A {REGISTRAR}\n"
 USERS = ("marta", "pepe", "postmaster")
 HOSTER = "hoster.example"
 _HOSTED_NUMBERS = range(10, 255)
@@ -137,8 +139,7 @@ class World:
         attach(self.registrar, "wan", REGISTRAR, RESOLVER)
         self._write_hoster_zones()
         self._write_zones()
-        hints = f". 3600 NS ns.example.\nns.example. 3600 A {REGISTRAR}\n"
-        self.registrar.write("/etc/unbound/root.hints", hints)
+        self.registrar.write("/etc/unbound/root.hints", LAB_HINTS)
         self.registrar.write("/etc/unbound/unbound.conf", _UNBOUND_CONF)
         self.registrar.sh("systemctl start nsd unbound")
 
@@ -267,6 +268,8 @@ class World:
         machine.public, machine.vpn = f"203.0.113.{number}", f"10.66.0.{number}"
         attach(machine, "wan", machine.public)
         machine.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        machine.write("/etc/root.hints", LAB_HINTS)
+        machine.run("mount", "--bind", "/etc/root.hints", ROOT_HINTS)
         if self.signer:
             self.signer.install_anchor(machine)
         if vpn == "bridge":

@@ -32,7 +32,8 @@ static bool prepare(struct core *core, struct bytes subject, struct job_request 
 {
 	(void)core;
 	(void)subject;
-	return delegation_prepare(&ctx, request);
+	delegation_prepare(&ctx, request);
+	return true;
 }
 
 static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
@@ -115,6 +116,19 @@ static void a_failed_lookup_changes_nothing(void **state)
 	            task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms == 0);
 }
 
+static void without_a_pool_the_job_goes_on_to_test_the_resolver(void **state)
+{
+	struct settings settings = settings_of(&ana);
+
+	(void)state;
+	settings.pool_count = 0;
+	node_fini(&ctx, &members);
+	node_init(&ctx, &members, &ana, &settings);
+	assert_int_equal(lookup(JOB_OK), 60000);
+	assert_false(delegation.is_undelegated);
+	assert_int_equal(lookup(JOB_ERROR_FAILED), 5000);
+}
+
 /* SPEC 10.1 */
 static void the_parents_address_and_name_identify_a_publisher(void **state)
 {
@@ -168,5 +182,6 @@ static void one_server_of_two_pools_has_one_address(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(the_parents_address_and_name_identify_a_publisher),
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(without_a_pool_the_job_goes_on_to_test_the_resolver),
+        CASE(the_parents_address_and_name_identify_a_publisher),
         CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))

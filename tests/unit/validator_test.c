@@ -15,7 +15,7 @@
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns/validator.h"
 
-enum resolver_kind { PASSES_SIGNATURES, STRIPS_SIGNATURES, REFUSES };
+enum resolver_kind { PASSES_SIGNATURES, STRIPS_SIGNATURES, REFUSES, REFUSES_DS };
 
 static enum resolver_kind resolver_kind;
 static int resolver_fd;
@@ -46,21 +46,23 @@ static void add_answer(ldns_pkt *response, const char *text)
 	ldns_pkt_push_rr(response, LDNS_SECTION_ANSWER, record);
 }
 
-/* Answers a query for the root's SOA record. Signatures go only to a client that sets DO (RFC 3225). */
+/* Answers any query with the root's SOA record. Signatures go only to a client that sets DO (RFC 3225). */
 bool __wrap_blocking_send(int socket_fd, struct bytes data, int64_t deadline_ms)
 {
 	ldns_pkt *packet;
 	uint8_t *wire;
 	size_t length;
+	bool is_for_ds;
 
 	(void)socket_fd, (void)deadline_ms;
 	assert_int_equal(ldns_wire2pkt(&packet, data.data, data.length), LDNS_STATUS_OK);
 	ldns_pkt_set_qr(packet, true);
-	if (resolver_kind == REFUSES)
+	is_for_ds = dns_find_record(ldns_pkt_question(packet), NULL, LDNS_RR_TYPE_DS) != NULL;
+	if (resolver_kind == REFUSES || (resolver_kind == REFUSES_DS && is_for_ds))
 		ldns_pkt_set_rcode(packet, LDNS_RCODE_REFUSED);
 	else
 		add_answer(packet, ". 60 IN SOA ns.test. hostmaster.test. 1 60 60 60 60");
-	if (resolver_kind == PASSES_SIGNATURES && ldns_pkt_edns_do(packet))
+	if (resolver_kind != STRIPS_SIGNATURES && ldns_pkt_edns_do(packet))
 		add_answer(packet, ". 60 IN RRSIG SOA 8 0 60 20300101000000 20200101000000 1 . AAAA");
 	assert_int_equal(ldns_pkt2wire(&wire, packet, &length), LDNS_STATUS_OK);
 	assert_int_equal(write(resolver_fd, wire, length), length);
@@ -125,5 +127,14 @@ static void a_resolver_that_refuses_the_root_is_bypassed(void **state)
 	assert_true(avoids_loopback);
 }
 
-UNIT_MAIN(T(a_resolver_that_passes_signatures_supplies_the_records),
+/* As systemd-resolved does. */
+static void a_resolver_that_refuses_top_level_domains_is_bypassed(void **state)
+{
+	(void)state;
+	start_validator(REFUSES_DS);
+	assert_int_equal(forwarders, 0);
+}
+
+UNIT_MAIN(T(a_resolver_that_refuses_top_level_domains_is_bypassed),
+        T(a_resolver_that_passes_signatures_supplies_the_records),
         T(a_resolver_that_strips_signatures_is_bypassed), T(a_resolver_that_refuses_the_root_is_bypassed))

@@ -278,6 +278,30 @@ static void fail_job(enum node_index node, struct job_result *result)
 		job_result_fail(result, JOB_ERROR_FAILED, text_reason("why"));
 }
 
+static enum failure resolver_failure;
+
+static void fail_resolver(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_DELEGATION && resolver_failure != FAILURE_NONE)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(resolver_failure));
+}
+
+static void a_dead_resolver_is_a_warning_also_without_a_pool(void **state)
+{
+	(void)state;
+	cluster.tamper = fail_resolver;
+	resolver_failure = FAILURE_NO_SYSTEM_RESOLVER;
+	cluster.nodes[EVA].settings.pool_count = 0;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_warnings(EVA, "resolver_down no-system-resolver");
+	resolver_failure = FAILURE_NO_CONFIGURED_RESOLVER;
+	assert_warnings(EVA, "resolver_down no-configured-resolver");
+	resolver_failure = FAILURE_NONE;
+	assert_warnings(EVA, "");
+}
+
 static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -286,7 +310,7 @@ static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
 	cluster.tamper = fail_job;
 	failing_job = JOB_DELEGATION;
 	assert_warnings(EVA, "");
-	assert_warnings(EVA, "resolver_down");
+	assert_warnings(EVA, "pending/resolver why");
 	failing_job = JOB_RELAY_ROSTER;
 	assert_warnings(LUZ, "state_not_writable/roster why");
 	failing_job = JOB_ALERT;
@@ -421,6 +445,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
         CLUSTER_TEST(a_publisher_that_is_silent_is_named),
         CLUSTER_TEST(a_job_that_fails_is_a_warning_with_its_reason),
+        CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
         CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
         CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
         CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <poll.h>
+#include <resolv.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -51,6 +52,8 @@ bool dns_name_is_within(const char *name, const char *zone)
 {
 	size_t length = strlen(name), zone_length = strlen(zone);
 
+	if (strcmp(zone, ".") == 0)
+		return true;
 	if (length < zone_length || strcmp(name + length - zone_length, zone) != 0)
 		return false;
 	return length == zone_length || name[length - zone_length - 1] == '.';
@@ -147,11 +150,24 @@ static bool send_query(const struct exchange *exchange)
 	return is_sent;
 }
 
+/* Returns the index of the interface if `server` is a link-local resolver, or else 0. */
+static unsigned interface_of(const struct dns_client *client, const struct address *server)
+{
+	for (unsigned i = 0; i < client->resolver_count; i++) {
+		if (address_compare(&client->resolvers[i].address, server) == 0)
+			return client->resolvers[i].interface;
+	}
+	return 0;
+}
+
 /* Connects and sends the query. If that succeeds, the caller closes exchange->socket_fd. */
 static bool exchange_open(struct exchange *exchange, const struct address *server)
 {
 	struct dns_client *client = exchange->client;
+	const struct endpoint endpoint = {*server, DNS_PORT};
 	bool is_tcp = exchange->transport == DNS_TCP;
+	int type = is_tcp ? SOCK_STREAM : SOCK_DGRAM;
+	unsigned interface = interface_of(client, server);
 	int64_t now_ms = blocking_now_ms();
 
 	if (exchange->query == NULL) {
@@ -166,8 +182,11 @@ static bool exchange_open(struct exchange *exchange, const struct address *serve
 	client->queries_left--;
 	exchange->deadline_ms =
 	        min_ms(client->deadline_ms, now_ms + (is_tcp ? TCP_TIMEOUT_MS : UDP_TIMEOUT_MS));
-	exchange->socket_fd = blocking_connect(is_tcp ? SOCK_STREAM : SOCK_DGRAM, NULL,
-	        &(struct endpoint){*server, DNS_PORT}, exchange->deadline_ms);
+	if (interface != 0)
+		exchange->socket_fd =
+		        blocking_connect_on_link(type, interface, &endpoint, exchange->deadline_ms);
+	else
+		exchange->socket_fd = blocking_connect(type, NULL, &endpoint, exchange->deadline_ms);
 	if (exchange->socket_fd >= 0 && send_query(exchange))
 		return true;
 	client->error = sockaddr_error(errno);
@@ -292,19 +311,23 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 
 /* --- Resolvers --- */
 
+/* Uses the C library's parser, so that we ask the same resolvers as the machine's other programs. */
 static void read_resolv_conf(struct dns_client *client)
 {
-	ldns_resolver *parsed = NULL;
+	struct __res_state parsed = {.nscount = 0};
 
-	if (ldns_resolver_new_frm_file(&parsed, NULL) != LDNS_STATUS_OK)
+	if (res_ninit(&parsed) != 0)
 		return;
-	for (size_t i = 0; i < ldns_resolver_nameserver_count(parsed); i++) {
-		if (client->resolver_count < DNS_RESOLVERS_MAX &&
-		        address_of_rdf(ldns_resolver_nameservers(parsed)[i],
-		                &client->resolvers[client->resolver_count]))
-			client->resolver_count++;
+	for (int i = 0; i < parsed.nscount && i < DNS_RESOLVERS_MAX; i++) {
+		const struct sockaddr_in6 *v6 = parsed._u._ext.nsaddrs[i];
+		struct dns_resolver resolver = {.address = local_address_of(&parsed.nsaddr_list[i])};
+
+		if (resolver.address.length == 0 && v6 != NULL)
+			resolver = (struct dns_resolver){local_address_of(v6), v6->sin6_scope_id};
+		if (resolver.address.length != 0)
+			client->resolvers[client->resolver_count++] = resolver;
 	}
-	ldns_resolver_deep_free(parsed);
+	res_nclose(&parsed);
 }
 
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms)
@@ -316,32 +339,54 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 	        .error = failure_reason(FAILURE_TIMEOUT),
 	};
 	for (unsigned i = 0; i < config->resolver_count && i < DNS_RESOLVERS_MAX; i++)
-		client->resolvers[client->resolver_count++] = config->resolvers[i];
+		client->resolvers[client->resolver_count++].address = config->resolvers[i];
 	if (client->resolver_count == 0)
 		read_resolv_conf(client);
 	if (client->resolver_count == 0) /* the default of resolv.conf(5) */
-		client->resolvers[client->resolver_count++] = loopback_address;
+		client->resolvers[client->resolver_count++].address = loopback_address;
 }
 
-/* Drops the resolvers before the first one that responds. Returns false if none responds. */
-static bool find_responding_resolver(struct dns_client *client)
+/* Returns the response with any rcode, or NULL. */
+static ldns_pkt *ask_once(
+        struct dns_client *client, const struct address *resolver, const char *name, ldns_rr_type type)
 {
-	/* Any rcode will do: some forwarders refuse to answer for the root. */
-	ldns_pkt *query = create_query(client, ".", LDNS_RR_TYPE_SOA, true), *response = NULL;
-	unsigned index = 0;
+	ldns_pkt *query = create_query(client, name, type, true);
+	ldns_pkt *response = exchange_once(client, resolver, DNS_UDP, query);
 
-	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
-		index = i % client->resolver_count;
-		response = exchange_once(client, &client->resolvers[index], DNS_UDP, query);
-	}
 	ldns_pkt_free(query);
+	return response;
+}
+
+static bool resolver_works(struct dns_client *client, const struct address *resolver)
+{
+	ldns_pkt *response = ask_once(client, resolver, ".", LDNS_RR_TYPE_SOA);
+
+	if (response == NULL)
+		return false;
+	response = drop_if_error(client, response);
+	if (response == NULL) /* some forwarders refuse only the root, or unusual types */
+		response = drop_if_error(
+		        client, ask_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
 	if (response == NULL)
 		return false;
 	ldns_pkt_free(response);
-	client->resolver_count -= index;
-	memmove(client->resolvers, client->resolvers + index,
-	        client->resolver_count * sizeof *client->resolvers);
 	return true;
+}
+
+bool dns_test_resolvers(struct dns_client *client)
+{
+	for (unsigned i = 0; i < RESOLVER_ROUNDS * client->resolver_count; i++) {
+		unsigned index = i % client->resolver_count;
+
+		if (!resolver_works(client, &client->resolvers[index].address))
+			continue;
+		client->resolver_count -= index;
+		memmove(client->resolvers, client->resolvers + index,
+		        client->resolver_count * sizeof *client->resolvers);
+		return true;
+	}
+	client->resolver_count = 0;
+	return false;
 }
 
 bool dns_client_start(
@@ -351,7 +396,7 @@ bool dns_client_start(
 	                                                  : failure_reason(FAILURE_NO_SYSTEM_RESOLVER);
 
 	dns_client_init(client, config, timeout_ms);
-	if (find_responding_resolver(client))
+	if (dns_test_resolvers(client))
 		return true;
 	job_result_fail(result, JOB_ERROR_FAILED, reason);
 	return false;
@@ -362,7 +407,7 @@ ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_
 	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
 
 	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
-		const struct address *resolver = &client->resolvers[i % client->resolver_count];
+		const struct address *resolver = &client->resolvers[i % client->resolver_count].address;
 
 		response = drop_if_error(client, query_server(client, resolver, DNS_UDP, query));
 	}
@@ -386,13 +431,26 @@ static bool may_ask(struct dns_client *client, const struct address *server)
 	return false;
 }
 
+enum { SERVER_TRIES_MAX = 3 };
+
 /*
- * Returns true if `server` is our own public IPv4 address. Callers then retry a failed query at 127.0.0.1,
- * because many routers lack hairpin NAT.
+ * Lists the addresses at which to try `server`, and returns their number. Many routers lack hairpin NAT. So
+ * our own public IPv4 address is followed by the one that it is mapped to, and by loopback.
  */
-static bool is_our_public4(const struct dns_client *client, const struct address *server)
+static unsigned list_addresses(
+        const struct dns_client *client, const struct address *server, struct address out[SERVER_TRIES_MAX])
 {
-	return address_compare(server, &client->settings->public4) == 0;
+	struct address inner;
+	unsigned count = 0;
+
+	out[count++] = *server;
+	if (address_compare(server, &client->settings->public4) != 0)
+		return count;
+	inner = sockaddr_behind_nat(server);
+	if (inner.length != 0 && address_compare(&inner, server) != 0)
+		out[count++] = inner;
+	out[count++] = loopback_address;
+	return count;
 }
 
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server)
@@ -415,16 +473,17 @@ static ldns_pkt *ask_resolver_instead(struct dns_client *client, const char *nam
 ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *query, *response;
+	struct address addresses[SERVER_TRIES_MAX];
+	unsigned count = list_addresses(client, server, addresses);
+	ldns_pkt *query, *response = NULL;
 
 	if (!may_ask(client, server))
 		return NULL;
 	if (dns_lacks_ipv4(client, server))
 		return ask_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
-	response = query_server(client, server, transport, query);
-	if (response == NULL && is_our_public4(client, server))
-		response = query_server(client, &loopback_address, transport, query);
+	for (unsigned i = 0; i < count && response == NULL; i++)
+		response = query_server(client, &addresses[i], transport, query);
 	ldns_pkt_free(query);
 	return drop_if_error(client, response);
 }
@@ -468,11 +527,12 @@ bool dns_transfer(struct dns_client *client, const struct address *server, const
 {
 	ldns_pkt *query = create_query(client, zone, LDNS_RR_TYPE_AXFR, false);
 	struct exchange exchange = {.client = client, .query = query, .transport = DNS_TCP};
-	bool is_open = may_ask(client, server) && exchange_open(&exchange, server);
-	bool is_complete = false;
+	struct address addresses[SERVER_TRIES_MAX];
+	unsigned count = may_ask(client, server) ? list_addresses(client, server, addresses) : 0;
+	bool is_open = false, is_complete = false;
 
-	if (!is_open && is_our_public4(client, server))
-		is_open = exchange_open(&exchange, &loopback_address);
+	for (unsigned i = 0; i < count && !is_open; i++)
+		is_open = exchange_open(&exchange, &addresses[i]);
 	if (is_open) {
 		/* A transfer may take longer than one query. Give it half of the remaining time, and leave
 		 * the rest for the caller's other queries. */

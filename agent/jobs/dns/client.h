@@ -31,9 +31,14 @@ enum dns_transport {
 	DNS_TCP, /* an off-path attacker cannot forge the response */
 };
 
+struct dns_resolver {
+	struct address address;
+	unsigned interface; /* its index, for a link-local address; else 0 */
+};
+
 struct dns_client {
 	const struct settings *settings; /* borrowed */
-	struct address resolvers[DNS_RESOLVERS_MAX];
+	struct dns_resolver resolvers[DNS_RESOLVERS_MAX];
 	unsigned resolver_count;
 	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
@@ -46,8 +51,14 @@ struct dns_client {
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
 
 /*
- * Does dns_client_init(), and drops the resolvers before the first that responds. If none responds, fails
- * `result` and returns false: that is this machine's fault, and says nothing about any domain.
+ * Tests the resolvers, and drops those before the first that works. If none works, drops them all and returns
+ * false. A resolver that gives only errors does not work: so does a local stub whose upstream is dead.
+ */
+bool dns_test_resolvers(struct dns_client *client);
+
+/*
+ * Does dns_client_init() and dns_test_resolvers(). If no resolver works, fails `result` and returns false:
+ * that is this machine's fault, and says nothing about any domain.
  */
 bool dns_client_start(struct dns_client *client, const struct config *config, int64_t timeout_ms,
         struct job_result *result);

@@ -9,12 +9,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/util/assert.h"
 #include "proto/util/reason.h"
 #include "proto/util/sorted.h"
 
 /* NOLINTBEGIN(misc-no-recursion) */
 
-enum { DEPTH_MAX = 4 }; /* the domain, its DNS provider, and that provider's providers */
+enum {
+	DEPTH_MAX = 4,  /* the domain, its DNS provider, and that provider's providers */
+	ROOT_TRIES = 2, /* if these time out, the lookup has time left for the resolver */
+	ALIASES_MAX = 4,
+};
 
 static const ldns_rr_type address_types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
 enum { ADDRESS_TYPES = sizeof address_types / sizeof *address_types };
@@ -231,15 +236,55 @@ enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, uns
 	return ask_cut(client, zone_server(client, parent, index, 0), parent->name, name, child);
 }
 
+/* Sets `root` from the root hints. It has no servers if they cannot be read. */
+static void read_root_hints(struct dns_zone *root)
+{
+	FILE *file = fopen(DNS_ROOT_HINTS_PATH, "re");
+	ldns_zone *hints = NULL;
+
+	zone_init(root, ".");
+	if (file == NULL)
+		return;
+	if (ldns_zone_new_frm_fp(&hints, file, NULL, 0, LDNS_RR_CLASS_IN) == LDNS_STATUS_OK) {
+		dns_zone_read(root, ldns_zone_rrs(hints), ldns_zone_rrs(hints), root->name);
+		ldns_zone_deep_free(hints);
+	}
+	fclose(file);
+}
+
+static enum dns_cut ask_root(struct dns_client *client, const char *label, struct dns_zone *zone)
+{
+	enum dns_cut cut = DNS_CUT_UNKNOWN;
+	struct dns_zone root;
+	unsigned first;
+
+	read_root_hints(&root);
+	first = randombytes_uniform(root.server_count);
+	for (unsigned i = 0; i < root.server_count && i < ROOT_TRIES && cut == DNS_CUT_UNKNOWN; i++) {
+		struct dns_server *server = &root.servers[(first + i) % root.server_count];
+
+		prefer_reachable(client, server);
+		if (server->address_count > 1)
+			server->address_count = 1; /* another server is a better second try */
+		cut = ask_cut(client, server, root.name, label, zone);
+	}
+	return cut;
+}
+
 static bool find_top_level_zone(struct dns_client *client, const char *label, struct dns_zone *zone)
 {
-	ldns_pkt *response = dns_ask_resolver(client, label, LDNS_RR_TYPE_NS);
+	enum dns_cut cut = ask_root(client, label, zone);
 
-	zone_init(zone, label);
-	if (response == NULL)
-		return false;
-	dns_zone_read(zone, ldns_pkt_answer(response), NULL, label);
-	ldns_pkt_free(response);
+	if (cut != DNS_CUT_FOUND)
+		zone_init(zone, label);
+	if (cut == DNS_CUT_UNKNOWN) {
+		ldns_pkt *response = dns_ask_resolver(client, label, LDNS_RR_TYPE_NS);
+
+		if (response == NULL)
+			return false;
+		dns_zone_read(zone, ldns_pkt_answer(response), NULL, label);
+		ldns_pkt_free(response);
+	}
 	if (zone->server_count == 0)
 		client->error = failure_reason(FAILURE_NO_NAME_SERVERS);
 	return zone->server_count > 0;
@@ -286,6 +331,74 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone)
 {
 	return find_zone(client, name, 0, zone);
+}
+
+/* --- Records as the Internet sees them --- */
+
+/* Returns the first authoritative response of the servers of the zone that contains `name`, or NULL. */
+static ldns_pkt *ask_own_servers(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	struct dns_zone zone;
+
+	if (!dns_find_zone(client, name, &zone))
+		return NULL;
+	for (unsigned i = 0; i < zone.server_count; i++) {
+		const struct dns_server *server = dns_zone_server(client, &zone, i);
+
+		for (unsigned k = 0; k < server->address_count; k++) {
+			ldns_pkt *response =
+			        dns_ask_server(client, &server->addresses[k], DNS_TCP, name, type);
+
+			if (response != NULL && ldns_pkt_aa(response))
+				return response;
+			ldns_pkt_free(response);
+		}
+	}
+	return NULL;
+}
+
+/* Works like ask_own_servers(), and follows CNAME records into other zones, as a resolver does. */
+static ldns_pkt *ask_through_aliases(
+        struct dns_client *client, const char *name, ldns_rr_type type, unsigned aliases_left)
+{
+	ldns_pkt *response = ask_own_servers(client, name, type), *final = NULL;
+	char target[DNS_NAME_SIZE];
+	const ldns_rr *alias;
+
+	if (response == NULL)
+		return NULL;
+	alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
+	if (alias == NULL)
+		return response;
+	if (aliases_left > 0 && dns_name_text(ldns_rr_rdf(alias, 0), target) &&
+	        domain_check(target, strlen(target)) == RESULT_OK)
+		final = ask_through_aliases(client, target, type, aliases_left - 1);
+	if (final != NULL) {
+		ldns_rr *copy = ldns_rr_clone(alias);
+
+		MEMORY(copy != NULL && ldns_pkt_push_rr(final, LDNS_SECTION_ANSWER, copy));
+	}
+	ldns_pkt_free(response);
+	return final;
+}
+
+ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *local, *public;
+
+	if (client->resolver_count == 0)
+		return ask_through_aliases(client, name, type, ALIASES_MAX);
+	local = dns_ask_resolver(client, name, type);
+	/* A resolver claims authority only for its own data. */
+	if (local == NULL || !ldns_pkt_aa(local))
+		return local;
+	public = ask_through_aliases(client, name, type, ALIASES_MAX);
+	if (public == NULL || ldns_pkt_get_rcode(public) != LDNS_RCODE_NOERROR) {
+		ldns_pkt_free(public);
+		return local;
+	}
+	ldns_pkt_free(local);
+	return public;
 }
 
 /* NOLINTEND(misc-no-recursion) */

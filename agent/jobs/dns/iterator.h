@@ -5,19 +5,22 @@
  * Whoever answers for a domain decides whose mail it is (SPEC 8.4). A resolver
  * keeps an NS set and its addresses for as long as their TTL says, so whoever
  * controls a delegation for a minute would control that resolver's view of the
- * domain for a day. Therefore the resolver is asked only for the servers of the
- * top-level domain. From there each label is asked of its parent, over TCP. The
- * addresses of name servers come from the parent's glue, or are found in the same
- * way. Nothing is remembered between lookups.
+ * domain for a day. Therefore each label is asked of its parent, over TCP,
+ * beginning at the root. The addresses of name servers come from the parent's glue,
+ * or are found in the same way. Nothing is remembered between lookups.
  *
- * Starting at the root instead would add nothing but load on the root servers:
- * whoever can forge a top-level domain's delegation is out of our reach.
+ * The resolver stands in for the root only if that does not answer. It is no first
+ * choice: systemd-resolved takes a top-level domain for a neighbour's host name,
+ * and asks the LAN for it by LLMNR.
  *
  * Blocking. On failure client->error says why.
  */
 #pragma once
 
 #include "agent/jobs/dns/client.h"
+
+/* The root's name servers, from Debian's dns-root-data. */
+#define DNS_ROOT_HINTS_PATH "/usr/share/dns/root.hints"
 
 enum {
 	DNS_ZONE_SERVERS_MAX = 13,    /* as many as the largest zones have; further ones are ignored */
@@ -52,6 +55,14 @@ bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone 
 
 /* Finds the addresses of `name`, which passes domain_check(), by following referrals. There may be none. */
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
+
+/*
+ * Looks up what the Internet sees of `name`; returns like dns_ask_resolver(). That is the resolver's answer,
+ * unless the resolver has made it up: it knows this machine's own names from /etc/hosts, with a loopback
+ * address and without other records. Then, and if dns_test_resolvers() has failed, the name's own servers are
+ * asked. A name that only the resolver knows keeps its answer.
+ */
+ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type);
 
 /* Asks the server with this index in `parent` whether `name` is a zone. Sets `child` if DNS_CUT_FOUND. */
 enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, unsigned index, const char *name,

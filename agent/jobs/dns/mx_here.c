@@ -23,22 +23,31 @@ struct batch {
 
 static bool is_this_machine(struct dns_client *client, const char *name)
 {
-	struct dns_server host = {.address_count = 0};
+	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
+	bool is_own = false;
 
-	if (domain_check(name, strlen(name)) == RESULT_OK)
-		dns_resolve_cached(client, name, &host);
-	for (unsigned i = 0; i < host.address_count; i++) {
-		if (settings_is_public(client->settings, &host.addresses[i]) &&
-		        dns_address_is_own(client->settings, &host.addresses[i]))
-			return true;
+	if (domain_check(name, strlen(name)) != RESULT_OK)
+		return false;
+	for (unsigned i = 0; i < ARRAY_COUNT(types) && !is_own; i++) {
+		ldns_pkt *response = dns_ask_public(client, name, types[i]);
+		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+
+		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_own; k++) {
+			struct address address;
+
+			is_own = dns_record_address(ldns_rr_list_rr(records, k), &address) &&
+			         settings_is_public(client->settings, &address) &&
+			         dns_address_is_own(client->settings, &address);
+		}
+		ldns_pkt_free(response);
 	}
-	return false;
+	return is_own;
 }
 
 /* Asks for the MX records. A domain without any is its own MX host (RFC 5321 5.1). */
 static bool ask_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
 {
-	ldns_pkt *response = dns_ask_resolver(client, domain, LDNS_RR_TYPE_MX);
+	ldns_pkt *response = dns_ask_public(client, domain, LDNS_RR_TYPE_MX);
 	bool is_known = response != NULL && dns_read_mx(ldns_pkt_answer(response), domain, rrset);
 
 	if (is_known && rrset->count == 0 && ldns_pkt_get_rcode(response) == LDNS_RCODE_NOERROR)

@@ -11,20 +11,40 @@
 #include "proto/util/reason.h"
 
 static const char trust_anchor_path[] = "/usr/share/dns/root.key";
-static const char root_hints_path[] = "/usr/share/dns/root.hints";
 
-/* Returns true if this machine's resolvers include RRSIG records in an answer. Many routers drop them. */
-static bool resolvers_pass_signatures(struct dns_client client)
+/* Returns true if the resolvers' answer, or their denial, comes with a signature. */
+static bool is_answered_with_signature(struct dns_client client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *response;
 	bool has_signature;
 
 	client.wants_dnssec = true;
-	response = dns_ask_resolver(&client, ".", LDNS_RR_TYPE_SOA);
-	has_signature = response != NULL &&
-	                dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL;
+	response = dns_ask_resolver(&client, name, type);
+	if (response == NULL)
+		return false;
+	has_signature = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL ||
+	                dns_find_record(ldns_pkt_authority(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL;
 	ldns_pkt_free(response);
 	return has_signature;
+}
+
+/*
+ * Returns true if this machine's resolvers supply the first links of a chain of trust. Many routers drop
+ * signatures, and systemd-resolved refuses all records of a top-level domain.
+ */
+static bool resolvers_pass_signatures(const struct dns_client *client)
+{
+	return is_answered_with_signature(*client, ".", LDNS_RR_TYPE_SOA) &&
+	       is_answered_with_signature(*client, "net", LDNS_RR_TYPE_DS);
+}
+
+static void add_forwarder(struct dns_validator *validator, const struct dns_resolver *resolver)
+{
+	char text[ADDRESS_TEXT_BYTES + sizeof "%4294967295"];
+
+	snprintf(text, sizeof text, resolver->interface != 0 ? "%s%%%u" : "%s",
+	        address_text(&resolver->address).text, resolver->interface);
+	ub_ctx_set_fwd(validator->unbound, text);
 }
 
 /* Makes libunbound send queries for names in `zone` to the public addresses of that zone's servers. */
@@ -56,10 +76,10 @@ void dns_validator_init(struct dns_validator *validator, struct dns_client *clie
 	ub_ctx_async(validator->unbound, true);
 	ub_ctx_add_ta_file(validator->unbound, trust_anchor_path);
 	ub_ctx_set_option(validator->unbound, "trust-anchor-signaling:", "no");
-	ub_ctx_set_option(validator->unbound, "root-hints:", root_hints_path);
-	if (resolvers_pass_signatures(*client)) {
+	ub_ctx_set_option(validator->unbound, "root-hints:", DNS_ROOT_HINTS_PATH);
+	if (resolvers_pass_signatures(client)) {
 		for (unsigned i = 0; i < client->resolver_count; i++)
-			ub_ctx_set_fwd(validator->unbound, address_text(&client->resolvers[i]).text);
+			add_forwarder(validator, &client->resolvers[i]);
 	} else {
 		/* libunbound will follow referrals itself. A hostile one must not lead it to our loopback. */
 		ub_ctx_set_option(validator->unbound, "do-not-query-localhost:", "yes");

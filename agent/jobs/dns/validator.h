@@ -3,7 +3,7 @@
  * Validated lookups (RFC 4035), with libunbound, from the root's trust anchor in Debian's dns-root-data.
  *
  * A resolver's AD bit is not believed, since nothing protects it on its way here. The machine's resolvers
- * only supply records. If they drop signatures, as many routers do, the validator asks the root's servers.
+ * only supply records. If they withhold some, as many routers do, the validator asks the root's servers.
  *
  * Lookups block, at most until the deadline of the validator's dns_client. A validator belongs to one thread.
  */

@@ -5,8 +5,8 @@
  * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
  *
  * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
- * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. The
- * envelope sender is empty: an alert must never bounce.
+ * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. So we
+ * do if the resolver is dead. The envelope sender is empty: an alert must never bounce.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/dns/client.h"
+#include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/alert_message.h"
 #include "agent/jobs/smtp/client.h"
@@ -31,6 +31,7 @@ enum {
 	STATUS_TIMEOUT_MS = 10000,
 	LOOKUP_TIMEOUT_MS = 5000,
 	SESSION_TIMEOUT_MS = 20000,
+	LAST_SESSION_MS = 15000,
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 32, /* an alert words only so many of its subjects */
 	MESSAGE_ID_BYTES = 12,
@@ -133,7 +134,9 @@ static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, c
 	bool is_delivered = false;
 
 	for (unsigned i = 0; i < sizeof types / sizeof *types && !is_delivered; i++) {
-		ldns_pkt *response = dns_ask_resolver(dns, host, types[i]);
+		/* The resolver may know a better way than the Internet: to a server in our LAN. */
+		ldns_pkt *response = dns->resolver_count > 0 ? dns_ask_resolver(dns, host, types[i])
+		                                             : dns_ask_public(dns, host, types[i]);
 		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
 
 		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_delivered; k++) {
@@ -148,20 +151,17 @@ static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, c
 }
 
 /* Tries the domain's MX hosts in order, or the domain itself if it has none (RFC 5321 5.1). */
-static bool deliver_by_mx(struct delivery *delivery, const struct config *config, const char *domain)
+static bool deliver_by_mx(struct delivery *delivery, struct dns_client *dns, const char *domain)
 {
 	bool is_delivered = false;
-	struct dns_client dns;
+	ldns_pkt *response = dns_ask_public(dns, domain, LDNS_RR_TYPE_MX);
 	ldns_rr_list *records;
-	ldns_pkt *response;
 
-	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
-	response = dns_ask_resolver(&dns, domain, LDNS_RR_TYPE_MX);
 	if (response == NULL)
 		return false;
 	records = ldns_pkt_answer(response);
 	if (dns_find_record(records, NULL, LDNS_RR_TYPE_MX) == NULL)
-		is_delivered = deliver_to_host(delivery, &dns, domain);
+		is_delivered = deliver_to_host(delivery, dns, domain);
 	ldns_rr_list_sort(records); /* the canonical order of MX records is by preference */
 	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && !is_delivered; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(records, i);
@@ -169,7 +169,7 @@ static bool deliver_by_mx(struct delivery *delivery, const struct config *config
 
 		is_delivered = dns_record_is(record, NULL, LDNS_RR_TYPE_MX) &&
 		               dns_name_text(ldns_rr_rdf(record, 1), host) &&
-		               deliver_to_host(delivery, &dns, host);
+		               deliver_to_host(delivery, dns, host);
 	}
 	ldns_pkt_free(response);
 	return is_delivered;
@@ -206,12 +206,33 @@ static void compose(struct delivery *delivery, const struct worker *worker, cons
 	};
 }
 
+/* Tries the MX first, since the local MTA would only queue the message. Leaves time for that as well. */
+static bool deliver_without_resolver(struct delivery *delivery, struct dns_client *dns, const char *domain)
+{
+	bool is_delivered;
+
+	delivery->deadline_ms -= LAST_SESSION_MS;
+	dns->deadline_ms = delivery->deadline_ms;
+	is_delivered = deliver_by_mx(delivery, dns, domain);
+	delivery->deadline_ms += LAST_SESSION_MS;
+	return is_delivered || deliver_to_address(delivery, &loopback_address);
+}
+
 /* Delivers through the local MTA, or else by the MX of `domain`. */
 static void deliver(
         struct delivery *delivery, const struct config *config, const char *domain, struct job_result *result)
 {
+	struct dns_client dns;
+	bool is_delivered;
+
 	delivery->port = SMTP_PORT;
-	if (!deliver_to_address(delivery, &loopback_address) && !deliver_by_mx(delivery, config, domain))
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	if (dns_test_resolvers(&dns))
+		is_delivered = deliver_to_address(delivery, &loopback_address) ||
+		               deliver_by_mx(delivery, &dns, domain);
+	else
+		is_delivered = deliver_without_resolver(delivery, &dns, domain);
+	if (!is_delivered)
 		job_result_fail(result, JOB_ERROR_FAILED, delivery->reason);
 }
 

@@ -29,6 +29,54 @@ find_name_server() {
 	done
 }
 
+# other_listeners: prints "ADDRESS PROGRAM" for each socket at port 53 that is not the name server's.
+other_listeners() {
+	ss -Hlntup 'sport = :53' | awk '!/"(nsd|knotd|named|pdns_server)/ {
+		program = split($0, part, "\"") > 1 ? part[2] : "?"
+		sub(/(%.*)?:53$/, "", $5)
+		gsub(/[][]/, "", $5)
+		print $5, program
+	}'
+}
+
+# require_port_53: exits if another program gets the queries from the Internet.
+require_port_53() {
+	holder=$(other_listeners | awk -v outer="$(behind_nat "$public4")" -v outer6="$public6" \
+		'$1 == "*" || $1 == "0.0.0.0" || $1 == outer || $1 == outer6 { print $2; exit }')
+	case $holder in
+	'') ;;
+	dnsmasq)
+		die "dnsmasq has port 53 at this server's public address, which %s needs. Unless other \
+			machines use it there, type this line, and then run setup again:
+  %s" "$name_server" "$(dnsmasq_change)"
+		;;
+	*)
+		die "%s has port 53 at this server's public address, which %s needs. Make it listen only \
+			at other addresses, such as 127.0.0.1. Then type this again." "$holder" "$name_server"
+		;;
+	esac
+}
+
+# dnsmasq_change: prints the command that makes dnsmasq leave the interface of the public address alone.
+dnsmasq_change() {
+	interface=$(ip -o address show to "$(behind_nat "$public4")" | awk '{ print $2; exit }')
+	printf '%s' "printf '%s\\n' bind-dynamic except-interface=$interface" \
+		' >/etc/dnsmasq.d/meshd.conf && systemctl restart dnsmasq'
+}
+
+shared_port_note='# Not all addresses: another program may have port 53 at some.'
+
+# choose_addresses FILE: for a name server that would bind all addresses. That fails beside a resolver such
+# as systemd-resolved, so this then sets $addresses to those that it needs. FILE is its part of ours: once
+# that names addresses it goes on doing so, also while the resolver is stopped.
+choose_addresses() {
+	! in_image || return 0 # debian/image/unit gives the addresses
+	require_port_53
+	if [ -n "$(other_listeners)" ] || has_line "$1" "$shared_port_note"; then
+		addresses=$(name_server_addresses)
+	fi
+}
+
 # ensure_config_file FILE CHECKER... <TEXT: gives FILE this text. If CHECKER then fails, restores FILE.
 ensure_config_file() {
 	file=$1
@@ -61,16 +109,35 @@ for_each_pool() {
 	done
 }
 
+nsd_file=/etc/nsd/nsd.conf.d/meshd.conf
+
+# nsd_has_setting PATTERN: succeeds if the operator's files have a setting that matches.
+nsd_has_setting() {
+	grep -qsE --exclude=meshd.conf "^[[:blank:]]*($1):" /etc/nsd/nsd.conf /etc/nsd/nsd.conf.d/*.conf
+}
+
+# nsd_control: keeps the port for nsd-control off ::1 if the machine lacks that address. NSD would not start.
+nsd_control() {
+	! nsd_has_setting control-interface || return 0
+	[ -z "$(ip -o address show to ::1 2>/dev/null)" ] || has_line $nsd_file remote-control: || return 0
+	printf '\nremote-control:\n\tcontrol-interface: 127.0.0.1'
+}
+
 configure_nsd() {
+	listen=
+	nsd_has_setting 'ip-address|interface' || choose_addresses $nsd_file
+	# shellcheck disable=SC2086 # one line for each. At boot, the addresses may come after NSD
+	[ -z "$addresses" ] || listen="$newline$shared_port_note
+	ip-freebind: yes$(printf '\n\tip-address: %s' $addresses)"
 	zones=$(for_each_pool "zone:
 	name: POOL
 	zonefile: /var/lib/nsd/POOL.zone
 	request-xfr: AXFR 127.0.0.1@42 NOKEY
 	allow-notify: 127.0.0.1 NOKEY
 	allow-notify: $public4 NOKEY")
-	ensure_config_file /etc/nsd/nsd.conf.d/meshd.conf nsd-checkconf /etc/nsd/nsd.conf <<END
+	ensure_config_file $nsd_file nsd-checkconf /etc/nsd/nsd.conf <<END
 server:
-	zonefiles-write: 5
+	zonefiles-write: 5$listen$(nsd_control)
 $zones
 END
 	grep -qs '^include:.*/etc/nsd/nsd.conf.d/' /etc/nsd/nsd.conf ||
@@ -79,8 +146,14 @@ END
 
 configure_knot() {
 	listen=
-	grep -qs '^[[:blank:]]*listen:' /etc/knot/knot.conf || listen='server:
+	if ! grep -qs '^[[:blank:]]*listen:' /etc/knot/knot.conf; then
+		choose_addresses /etc/knot/meshd.conf
+		listen='server:
     listen: [0.0.0.0@53, "::@53"]'
+		# shellcheck disable=SC2086 # one line for each
+		[ -z "$addresses" ] || listen="$shared_port_note
+server:$(printf '\n    listen: "%s@53"' $addresses)"
+	fi
 	zones=$(for_each_pool '  - domain: POOL
     master: meshd
     acl: meshd')
@@ -99,7 +172,9 @@ END
 	ensure_include /etc/knot/knot.conf 'include: "/etc/knot/meshd.conf"'
 }
 
+# BIND binds each address by itself, and does without those that are taken.
 configure_bind() {
+	grep -qs '^[[:blank:]]*listen-on[[:blank:]]' /etc/bind/named.conf* || require_port_53
 	zones=$(for_each_pool "zone \"POOL\" {
 	type secondary;
 	primaries port 42 { 127.0.0.1; };
@@ -174,12 +249,18 @@ create_powerdns_dnssec_db() {
 }
 
 configure_powerdns() {
+	[ -n "$(powerdns_setting 'local-\(address\|port\)')" ] ||
+		choose_addresses /etc/powerdns/pdns.d/meshd.conf
 	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
 	'') die "PowerDNS has no backend. Type: apt install pdns-backend-bind. Then type this again." ;;
 	bind) configure_powerdns_files ;;
 	*) configure_powerdns_database ;;
 	esac
 	settings=$(echo secondary=yes && powerdns_dnssec_settings)
+	[ -z "$addresses" ] || settings="$settings
+$shared_port_note
+non-local-bind=yes
+local-address=$(printf %s "$addresses" | paste -sd ,)"
 	case $settings in *bind-dnssec-db=*) create_powerdns_dnssec_db ;; esac
 	ensure_config_file /etc/powerdns/pdns.d/meshd.conf true <<END
 $settings
@@ -321,6 +402,7 @@ name_server=$(find_name_server)
 [ -n "$name_server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
 
 needs_restart=no
+addresses= # at which the name server is to listen, one a line; empty: as it is configured
 case $name_server in
 nsd) configure_nsd ;;
 knot) configure_knot ;;
@@ -333,7 +415,11 @@ if [ "$publish:$needs_restart" = yes:no ] && lacks_zone "${pools%% *}" &&
 	needs_restart=yes
 fi
 enable_role publish "$publish"
-[ $needs_restart = no ] || restart "$name_server"
+if [ $needs_restart = yes ]; then
+	# It may have failed to bind since its installation, so often that systemd refuses another start.
+	systemctl reset-failed "$name_server" 2>/dev/null || :
+	restart "$name_server"
+fi
 if [ "$name_server:$needs_restart" = pdns:yes ]; then # its old copy may lack the signatures
 	for pool in $pools; do pdns_control retrieve "$pool" >/dev/null 2>&1 || :; done
 fi

@@ -9,6 +9,9 @@ if [ ! -e /run/usr ]; then
 	mount --bind /usr/local /run/local
 	mount -t overlay overlay -o lowerdir=/usr,upperdir=/run/usr,workdir=/run/.usr /usr
 	mount --move /run/local /usr/local
+	for name in root.hints root.key; do # the overlay hides those of the lab
+		[ ! -e /etc/$name ] || mount --bind /etc/$name /usr/share/dns/$name
+	done
 fi
 for package; do
 	cd "$(dirname "$0")/../../../build/beside/$package"
