@@ -47,6 +47,13 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
 	       !vpn_config_exists(paths, VPN_TINC);
 }
 
+enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind)
+{
+	static const struct config none;
+
+	return script_run(cli, &none, "vpn.sh", (const char *const[]){"check", vpn_kind_names[kind], NULL});
+}
+
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install)
 {

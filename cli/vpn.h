@@ -19,6 +19,9 @@ struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
  */
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
+/* Tests whether this machine can run a VPN of this kind, before there is a configuration. */
+enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind);
+
 /* Creates the managed VPN and starts it. Asks before it installs a package, unless `may_install`. */
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);

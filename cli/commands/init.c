@@ -531,6 +531,8 @@ static enum exit_status create_member(const struct cli *cli)
 
 	if (status == EXIT_OK)
 		status = complete_answers(cli, &answers);
+	if (status == EXIT_OK && wanted_vpn(&answers) != VPN_OWN && !is_test(cli))
+		status = vpn_check_machine(cli, wanted_vpn(&answers));
 	if (status == EXIT_OK)
 		status = create_files(cli, &answers);
 	if (status == EXIT_OK) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * `meshctl vpn-monitor`, which the unit meshd-vpn@NET runs as root: brings a link of the managed VPN back
- * after a friend's public address has changed.
+ * after a friend's public address has changed, and its own address after IPv6 was switched off.
  *
  * For each friend that is not connected, it gives the VPN the places where that friend may be: the addresses
  * in its card, which other friends pass on; the hosts of its key line; and its host name in the pool. meshd

@@ -3,6 +3,7 @@
 #
 # The managed VPN (see cli/vpn.h). PEER is a friend's VPN address, and each HOST a name or an address at which
 # the Internet may find that friend; empty ones are ignored.
+#	vpn.sh check tinc|wireguard		fails if this machine cannot run it; changes nothing
 #	vpn.sh create tinc|wireguard yes|ask	whether missing packages may be installed
 #	vpn.sh install tinc|wireguard		installs its packages, for a restored backup
 #	vpn.sh check-peer PEER KEY		fails if add-peer would harm another link
@@ -10,17 +11,20 @@
 #	vpn.sh remove-peer PEER
 #	vpn.sh follow				reads a line "PEER HOST..." for each unconnected friend
 #
-# vpn/KIND.sh has a function for each of these, and also `destroy`. It keeps one file for each peer in $peers.
-# For each live link, it records the address from which the packets come in $run/seen (store/vpn_config.h).
+# vpn/KIND.sh has a function for each of these, and also `destroy`, `needs_tun` and `update_hooks`. It keeps
+# one file for each peer in $peers. For each live link, it records the address from which the packets come in
+# $run/seen (store/vpn_config.h).
 set -eu
 verb=$1
 shift
 former=$vpn
-case $verb in create | install) vpn=$1 ;; esac
+case $verb in check | create | install) vpn=$1 ;; esac
 # shellcheck source=/dev/null
 . "$share/lib.sh"
 # shellcheck source=/dev/null
 . "$share/vpn/firewall.sh"
+# shellcheck source=/dev/null
+. "$share/vpn/ipv6.sh"
 
 run=/run/meshd-vpn/$net
 
@@ -53,8 +57,22 @@ install_packages() {
 		die "Install these packages first: %s" "$packages"
 }
 
+# require_tun: exits unless the device for tunnels opens. Containers often lack it, or may not use it.
+require_tun() {
+	! (: </dev/net/tun) 2>/dev/null || return 0
+	die "The VPN needs the device /dev/net/tun, which doesn't work here. On a VPS, switch TUN/TAP on in \
+		your provider's panel. Give a container the device from its host. Elsewhere, type: \
+		modprobe tun"
+}
+
+check_machine() {
+	require_ipv6
+	! needs_tun || require_tun
+}
+
 # install_all yes|ask
 install_all() {
+	check_machine
 	packages='' may_install=$1
 	require_program nft nftables
 	install_programs
@@ -83,12 +101,15 @@ with_lock() (
 start_vpn() {
 	[ -d /run/systemd/system ] || die "Without systemd, start the VPN yourself: %s" "$start_command"
 	systemctl enable "$vpn_unit" 2>/dev/null
+	update_hooks
 	systemctl start "$vpn_unit"
+	keep_loopback
 }
 
 # shellcheck source=/dev/null
 . "$share/vpn/$vpn.sh"
 case $verb in
+check) check_machine ;;
 create)
 	install_all "$2"
 	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_former
@@ -108,6 +129,8 @@ remove-peer)
 		friend who has a public address. Type: meshctl friend add"
 	;;
 follow)
+	update_hooks
+	keep_address
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
 	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules
 	with_lock follow

@@ -7,6 +7,10 @@
 peers=$tinc/hosts
 start_command="tincd -n $net"
 
+needs_tun() {
+	:
+}
+
 install_programs() {
 	require_program tincd tinc
 	install_packages
@@ -19,7 +23,7 @@ write_hooks() {
 		set -e # no address without the firewall
 		nft -f "$tinc/firewall.nft"
 		ip link set dev "\$INTERFACE" up
-		ip address add $vpn_address/64 dev "\$INTERFACE" nodad
+		$(address_command "$vpn_interface")
 	END
 	cat >"$1/tinc-down" <<-END
 		#!/bin/sh
@@ -37,6 +41,11 @@ write_hooks() {
 		rm -f "$run/seen/\$NODE"
 	END
 	chmod 755 "$1/tinc-up" "$1/tinc-down" "$1/host-up" "$1/host-down"
+}
+
+# tinc goes on running if the hooks of version 1.0 fail, so keep_address makes up for them.
+update_hooks() {
+	:
 }
 
 create() {

@@ -19,6 +19,10 @@ kernel_has_wireguard() {
 	unshare --net ip link add probe type wireguard 2>/dev/null || [ -e /sys/module/wireguard ]
 }
 
+needs_tun() {
+	! kernel_has_wireguard
+}
+
 install_programs() {
 	[ "$vpn_interface" = "$net" ] || die "With WireGuard, the name of the net has 15 characters at most."
 	require_program wg-quick wireguard-tools
@@ -44,10 +48,10 @@ create() (
 		[Interface]
 		PrivateKey = $secret
 		ListenPort = 655
-		Address = $vpn_address/64
 		MTU = 1280
 		Table = off
 		PreUp = nft -f $vpn_directory/firewall.nft
+		PostUp = $(address_command %i)
 		PostDown = nft delete table inet $firewall_table || :
 	END
 	write_firewall "$vpn_directory"
@@ -59,6 +63,15 @@ create() (
 	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
 	info "WireGuard makes a VPN. Its port 655 has to be open, for UDP."
 )
+
+# update_hooks: with the line Address of version 1.0, wg-quick fails where IPv6 is switched off. There, this
+# replaces the line, and starts the VPN if it has failed.
+update_hooks() {
+	ipv6_is_off default && has_line "$conf" "Address = $vpn_address/64" || return 0
+	replace_line "$vpn_directory/interface" "Address = $vpn_address/64" "PostUp = $(address_command %i)"
+	with_lock write_conf
+	! systemctl is-failed --quiet "$vpn_unit" 2>/dev/null || systemctl start "$vpn_unit"
+}
 
 destroy() {
 	rm -r "$etc/wireguard.pub" "$conf" "$vpn_directory"

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154 # sourced by vpn.sh, and shares its variables
+#
+# The addresses of the managed VPN are IPv6, which many operators switch off with the sysctl disable_ipv6.
+# It is then switched on for two interfaces only: the tunnel, and lo, through which a relay reaches its own
+# ingress. lo does not get ::1, or the operator's programs would begin to use that for "localhost".
+
+ipv6_conf=/proc/sys/net/ipv6/conf
+
+# ipv6_is_off INTERFACE|all|default
+ipv6_is_off() {
+	has_line "$ipv6_conf/$1/disable_ipv6" 1
+}
+
+# require_ipv6: exits if the VPN could not get its address.
+require_ipv6() {
+	[ -d $ipv6_conf ] || die "This kernel was started without IPv6, which the VPN uses inside its \
+		tunnel. In /etc/default/grub, replace ipv6.disable=1 by ipv6.disable_ipv6=1: that still \
+		keeps IPv6 off your network. Then type: update-grub; reboot. Or use a VPN of your own, with \
+		IPv4 addresses: meshctl init --vpn-address ADDRESS"
+	ipv6_is_off default || ipv6_is_off lo || return 0
+	[ ! -w $ipv6_conf/lo/disable_ipv6 ] || return 0
+	file=/etc/sysctl.d/zz-meshd.conf
+	die "IPv6 is switched off, and this container cannot switch it on for the VPN's tunnel. On its host, \
+		type:
+  %s" "printf 'net.ipv6.conf.%s.disable_ipv6=0\\n' default lo >$file; sysctl -p $file"
+}
+
+# address_command INTERFACE: prints the command that gives the tunnel its address, for the VPN's own hooks.
+address_command() {
+	printf '%s' "echo 0 2>/dev/null >$ipv6_conf/$1/disable_ipv6 || :; " \
+		"ip address replace $vpn_address/64 dev $1 nodad"
+}
+
+# keep_loopback: lets IPv6 pass lo. If the operator switches IPv6 on again, the kernel sees no change at lo,
+# so ::1 is put back here.
+keep_loopback() {
+	if ipv6_is_off lo; then
+		echo 0 >$ipv6_conf/lo/disable_ipv6 || return 0
+		ip address del ::1/128 dev lo
+		! ipv6_is_off all || install -D -m 644 /dev/null "$run/loopback-removed"
+	elif [ -e "$run/loopback-removed" ] && ! ipv6_is_off all; then
+		ip address replace ::1/128 dev lo
+		rm "$run/loopback-removed"
+	fi
+}
+
+# keep_address: gives a running tunnel its address. `sysctl --system` takes it away each time that it
+# switches IPv6 off, and the hooks of version 1.0 don't switch it on.
+keep_address() {
+	[ -n "$(ip -o link show dev "$vpn_interface" up 2>/dev/null)" ] || return 0
+	keep_loopback
+	[ -z "$(ip -o address show to "$vpn_address")" ] || return 0
+	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" || return # no address without it
+	sh -c "$(address_command "$vpn_interface")"
+}
