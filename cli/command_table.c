@@ -144,7 +144,7 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "setup", .run = command_setup, .group = GROUP_SET_UP,
-		.synopsis = N_("PART [HOST PORT...]"), .min_arguments = 1, .max_arguments = 11,
+		.synopsis = N_("PART [HOST PORT...]"), .min_arguments = 1, .max_arguments = 12,
 		.summary = N_("configure this machine as a home, relay or publisher"),
 		.details = N_("It shows what it would change, and asks. The parts:\n"
 			"  home    say to which mail server your relayed mail goes\n"

@@ -41,6 +41,7 @@ struct home_server {
 	 * client's address.
 	 */
 	bool is_container;
+	bool is_hidden; /* a port proxy may pass messages on, although it hides their clients */
 };
 
 /* What the setting `public_address` gives. */
@@ -169,6 +170,9 @@ bool settings_claims(const struct settings *settings, const char *domain);
  * loopback address.
  */
 bool settings_home_is_local(const struct settings *settings);
+
+/* Returns true if both settings `home` lead to the same server in the same way. Pins don't count. */
+bool settings_home_equal(const struct home_server *a, const struct home_server *b);
 
 /* Returns the key of the member to which the domain has a static route, or NULL. */
 const uint8_t *settings_static_route(const struct settings *settings, const char *domain);

@@ -11,7 +11,7 @@ enum {
 	QUOTA_MESSAGES_MAX = 10000000,
 	QUOTA_MIB_MAX = 1024 * 1024,
 	TEST_NETWORKS_MAX = 4,
-	HOME_VALUES_MAX = 2 + 2 * PINS_MAX + 2, /* HOST PORT, each "pin HEX", proxy and container */
+	HOME_VALUES_MAX = 2 + 2 * PINS_MAX + 3, /* HOST PORT, each "pin HEX", proxy, container and hidden */
 };
 
 static bool parse_bool(struct parser *p, bool *out)
@@ -196,7 +196,7 @@ static bool set_mta(struct parser *p)
 	return reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "postfix, exim, other");
 }
 
-/* home HOST PORT [pin HEX]... [proxy] [container] */
+/* home HOST PORT [pin HEX]... [proxy] [container] [hidden] */
 static bool set_home(struct parser *p)
 {
 	enum { FIRST_OPTION = 3 };
@@ -217,6 +217,8 @@ static bool set_home(struct parser *p)
 			home->uses_proxy = true;
 		else if (is(p->fields[i], "container") && (is_address || !is_named))
 			home->is_container = true;
+		else if (is(p->fields[i], "hidden"))
+			home->is_hidden = true;
 		else if (!is(p->fields[i], "pin") || i + 1 == p->field_count || home->pin_count == PINS_MAX)
 			return reject(p, CONFIG_BAD_HOME, "");
 		else if (!parse_pin(p, p->fields[++i], home->pins[home->pin_count++]))

@@ -6,6 +6,7 @@
 
 #include "agent/control/json_fields.h"
 #include "agent/log.h"
+#include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/ingress_status.h"
@@ -275,6 +276,17 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 	return object;
 }
 
+/* Adds the setting `home`, as far as a remedy has to repeat it. */
+static void add_home(json_t *object, const struct home_server *home)
+{
+	unsigned port = home->port != 0 ? home->port : SMTP_PORT;
+
+	set(object, "home",
+	        json_sprintf("%s %u%s", home->host[0] != '\0' ? home->host : "localhost", port,
+	                home->is_container ? " container" : ""));
+	set_integer(object, "home_port", port);
+}
+
 /* Returns an object with the facts about this server that `status` and `why` share. */
 static json_t *server_object(const struct instance *instance, const struct node_view *node)
 {
@@ -295,6 +307,7 @@ static json_t *server_object(const struct instance *instance, const struct node_
 	set_address(object, "public_address", &settings->public4);
 	set_address(object, "public_address6", &settings->public6);
 	set_integer(object, "ingress_port", node->ingress_port);
+	add_home(object, &settings->home_server);
 	if (settings->home_server.host[0] == '\0')
 		set_text(object, "mta", mta_names[instance->mta]);
 	return object;

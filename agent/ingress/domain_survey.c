@@ -8,8 +8,6 @@
 #include "agent/ingress/upstream.h"
 #include "proto/util/alloc.h"
 
-enum { HOST_COUNT = 254 }; /* in a /24 */
-
 struct domain_survey {
 	struct ingress *ingress;
 	domain_survey_done_fn *done;
@@ -68,13 +66,12 @@ static void on_result(void *context, const struct exchange_result *result)
 void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done)
 {
 	struct domain_survey *survey = allocate(1, sizeof *survey);
-	uint8_t host = (uint8_t)(1 + randombytes_uniform(HOST_COUNT));
 
 	*survey = (struct domain_survey){
 	        .ingress = ingress,
 	        .done = done,
 	        .upstream = upstream_open(ingress),
-	        .client = {ADDRESS_V4_BYTES, {192, 0, 2, host}},
+	        .client = way_stranger(WAY_IPV4, randombytes_random()),
 	};
 	ask_next(survey);
 }

@@ -2,10 +2,8 @@
  *
  * Asks the home's server for postmaster at each claimed domain, to find one that it lacks.
  *
- * Postfix and Exim accept any domain from this machine, so we also ask as a foreign client, which tests the
- * transparent connection too. A server may greylist or refuse that client for many reasons. So only a reply
- * about the recipient counts. The address is drawn from 192.0.2.0/24 (RFC 5737): no sender has it, and
- * fail2ban sees too little of each to ban it.
+ * Postfix and Exim accept any domain from this machine, so we also ask as a foreign client. A server may
+ * greylist or refuse that client for many reasons. So only a reply about the recipient counts.
  */
 #pragma once
 

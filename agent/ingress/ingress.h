@@ -8,6 +8,9 @@
  *   transaction.c     one transaction of that session: the spool file, and the way to each verdict
  *   upstream.c        one connection to the home's server
  *   server_monitor.c  probes that server, for the relays and for `meshctl status`
+ *   way_finder.c      finds the address at which that server sees the original client
+ *   relay_test.c      asks that server whether it relays for strangers
+ *   server_test.c     runs those tests once, for `meshctl setup` and `meshctl doctor`
  *   domain_survey.c   asks that server whether it has each claimed domain
  *   nat_check.c       notices a firewall that rewrites the client's address
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
@@ -27,6 +30,7 @@
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
 #include "proto/ingress/verdict.h"
+#include "proto/ingress/way.h"
 #include "proto/jobs/ingress_status.h"
 #include "store/paths.h"
 
@@ -44,6 +48,11 @@ struct ingress {
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
 	struct connection *connections;            /* linked, newest first */
 
+	struct way ways[WAY_FAMILIES];          /* to a server on this machine */
+	uint32_t plain_listeners[WAY_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
+	struct domain_name helo_name;           /* of this machine; a literal or "" if it has none */
+	bool greets_by_name; /* the server has refused an address literal as our HELO, and taken our name */
+
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;
 	uint64_t quarantine_stamp; /* quarantine_stamp() when the index was last up to date */
@@ -52,8 +61,8 @@ struct ingress {
 	bool is_status_dirty;
 	bool is_monitor_busy;
 	int64_t round_started_ms;  /* wall clock: when server_monitor.c began its latest probes */
-	bool is_proxied;           /* a container's port proxy took the last test connection */
-	bool is_rewritten;         /* the firewall changed the source of the last transparent connection */
+	bool doubts_way;           /* at the last probe the server has greeted us, but no foreign client */
+	bool is_blocked;           /* and a second search has confirmed it */
 	bool wants_survey;         /* the next round of probes is to include domain_survey.c */
 	int64_t surveyed_ms;       /* monotonic: when the last survey ended */
 	int64_t survey_backoff_ms; /* until the next one, while a domain is lacking; else 0 */

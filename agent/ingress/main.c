@@ -18,6 +18,7 @@
 #include "agent/ingress/records.h"
 #include "agent/ingress/release.h"
 #include "agent/ingress/server_monitor.h"
+#include "agent/ingress/server_test.h"
 #include "agent/ingress/upstream.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
@@ -61,6 +62,12 @@ struct service {
 
 /* --- Configuration --- */
 
+static void forget_ways(struct ingress *ingress)
+{
+	memset(ingress->ways, 0, sizeof ingress->ways);
+	ingress->doubts_way = ingress->is_blocked = false;
+}
+
 /* Loads the configuration. After an error the last valid one is used; meshd reports the details. */
 static void load_config(struct service *service, enum config_reader reader)
 {
@@ -75,6 +82,9 @@ static void load_config(struct service *service, enum config_reader reader)
 		ingress_log(ingress, &(struct event){.code = EVENT_INGRESS_CONFIG_INVALID});
 	if (source == CONFIG_FROM_FILES || (source == CONFIG_FROM_COPY && ingress->settings == NULL)) {
 		config.settings.has_relay_queue = config_has_relay_queue(&ingress->paths);
+		if (ingress->settings != NULL &&
+		        !settings_home_equal(&ingress->settings->home_server, &config.settings.home_server))
+			forget_ways(ingress);
 		settings_destroy(ingress->settings);
 		ingress->settings = settings_copy(&config.settings);
 		ingress->port = config.ingress_port;
@@ -387,6 +397,7 @@ static bool prepare(struct service *service)
 		ingress->status.canaries = last.canaries;
 		ingress->status.canary_count = last.canary_count;
 		ingress->status.accepts_ipv6 = last.accepts_ipv6;
+		ingress->status.proxy_refusals = last.proxy_refusals;
 	}
 	load_relays(service);
 	return true;
@@ -423,10 +434,26 @@ static int run(struct service *service)
 
 static int usage(FILE *out)
 {
-	fputs("usage: meshd-ingress --net NET [--server-port | --release ID]\n"
+	fputs("usage: meshd-ingress --net NET [--server-port | --release ID | --test-server PORT "
+	      "[DOMAIN...]]\n"
 	      "Receives the mail that relays bring, and passes it to this home's mail server.\n",
 	        out);
 	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;
+}
+
+/* Runs --test-server, and returns the exit status. */
+static int test_server(struct ingress *ingress, const char *port_text, char *const *domains, unsigned count)
+{
+	char *end;
+	unsigned long port = strtoul(port_text, &end, 10);
+
+	if (*end != '\0' || port == 0 || port > UINT16_MAX)
+		return usage(stderr);
+	for (unsigned i = 0; i < count; i++) {
+		if (domain_check(domains[i], strlen(domains[i])) != RESULT_OK)
+			return usage(stderr);
+	}
+	return server_test_run(ingress, (uint16_t)port, domains, count) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int main(int argc, char **argv)
@@ -434,14 +461,16 @@ int main(int argc, char **argv)
 	static const struct option options[] = {
 	        {"net", required_argument, NULL, 'n'},
 	        {"prefix", required_argument, NULL, 'p'},
-	        {"server-port", no_argument, NULL, 's'},   /* for ingress-rules.sh */
-	        {"release", required_argument, NULL, 'r'}, /* for meshctl */
+	        {"server-port", no_argument, NULL, 's'},       /* for ingress-rules.sh */
+	        {"release", required_argument, NULL, 'r'},     /* for meshctl */
+	        {"test-server", required_argument, NULL, 't'}, /* for lib.sh */
+	        {"helo", required_argument, NULL, 'e'}, /* with that, since root reads no file of meshd */
 	        {"version", no_argument, NULL, 'v'},
 	        {"help", no_argument, NULL, 'h'},
 	        {NULL, 0, NULL, 0},
 	};
 	static struct service service;
-	const char *net = NULL, *prefix = "", *release_id = NULL;
+	const char *net = NULL, *prefix = "", *release_id = NULL, *test_port = NULL;
 	bool wants_port = false;
 	int option;
 
@@ -454,12 +483,17 @@ int main(int argc, char **argv)
 			wants_port = true;
 		else if (option == 'r')
 			release_id = optarg;
+		else if (option == 't')
+			test_port = optarg;
+		else if (option == 'e')
+			snprintf(service.ingress.helo_name.text, sizeof service.ingress.helo_name.text, "%s",
+			        optarg);
 		else if (option == 'v')
 			return puts("meshd-ingress " CORREOMESH_VERSION) < 0;
 		else
 			return usage(option == 'h' ? stdout : stderr);
 	}
-	if (net == NULL || optind != argc || !net_name_is_valid(net))
+	if (net == NULL || (optind != argc && test_port == NULL) || !net_name_is_valid(net))
 		return usage(stderr);
 	if (!confine_forbid_raw_sockets()) {
 		perror("meshd-ingress: seccomp");
@@ -469,11 +503,13 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	signal(SIGPIPE, SIG_IGN);
 	paths_init(&service.ingress.paths, prefix, net);
-	load_config(&service, wants_port ? CONFIG_FOR_ROOT : CONFIG_FOR_INGRESS);
+	load_config(&service, wants_port || test_port != NULL ? CONFIG_FOR_ROOT : CONFIG_FOR_INGRESS);
 	if (service.ingress.settings == NULL)
 		return EXIT_FAILURE;
 	if (wants_port)
 		return printf("%u\n", upstream_port(service.ingress.settings)) < 0;
+	if (test_port != NULL)
+		return test_server(&service.ingress, test_port, argv + optind, (unsigned)(argc - optind));
 	if (!init_tls(&service.ingress)) {
 		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", service.ingress.paths.etc);
 		return EXIT_FAILURE;

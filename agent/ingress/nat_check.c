@@ -6,12 +6,13 @@
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
+#include "proto/ingress/way.h"
 
-bool nat_check_rewrites_datagram(const struct address *client)
+/* Returns true if a datagram from `client` to this machine arrives with another source address. */
+static bool rewrites_datagram(const struct address *client)
 {
-	bool is_ipv4 = client->length == ADDRESS_V4_BYTES;
 	int sender = transparent_open(SOCK_DGRAM, client, 0);
-	int receiver = transparent_open(SOCK_DGRAM, is_ipv4 ? &transparent_target4 : &transparent_target6, 0);
+	int receiver = transparent_open(SOCK_DGRAM, &way_targets[way_family_of(client)], 0);
 	struct sockaddr_storage target, source;
 	socklen_t target_length = sizeof target, source_length = sizeof source;
 	struct endpoint seen;
@@ -30,20 +31,12 @@ bool nat_check_rewrites_datagram(const struct address *client)
 	return has_arrived && address_compare(&seen.address, client) != 0;
 }
 
-bool nat_check_rewrites_connection(int fd)
+bool nat_check_rewrites(const struct endpoint *client, const struct endpoint *server)
 {
-	struct sockaddr_storage own, peer;
-	socklen_t own_length = sizeof own, peer_length = sizeof peer;
-	struct endpoint client, server;
+	uid_t user;
 
-	if (getsockname(fd, (struct sockaddr *)&own, &own_length) != 0 ||
-	        getpeername(fd, (struct sockaddr *)&peer, &peer_length) != 0 ||
-	        sockaddr_address(&own, &client.address, &client.port) != RESULT_OK ||
-	        sockaddr_address(&peer, &server.address, &server.port) != RESULT_OK)
-		return false; /* it has been reset, and will carry nothing */
-	if (socket_table_has_connection(&client, &server))
+	if (socket_table_find_connection(client, server, &user))
 		return false;
 	/* NAT may change our source port, but keeps it privileged. */
-	return socket_table_has_privileged_local_client(server.port) ||
-	       nat_check_rewrites_datagram(&client.address);
+	return socket_table_has_privileged_local_client(server->port) || rewrites_datagram(&client->address);
 }

@@ -12,8 +12,5 @@
 
 #include "proto/types/address.h"
 
-/* Returns true if a datagram from `client` to this machine arrives with another source address. */
-bool nat_check_rewrites_datagram(const struct address *client);
-
-/* Returns true if the server is found to see another source address than the connected socket `fd` has. */
-bool nat_check_rewrites_connection(int fd);
+/* Returns true if the server is found to see another source than the connection from `client` has. */
+bool nat_check_rewrites(const struct endpoint *client, const struct endpoint *server);

@@ -3,67 +3,49 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <poll.h>
-#include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/ingress/transparent.h"
-#include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 
-enum { CONNECT_TIMEOUT_MS = 100, COMMAND_LINE_SIZE = 4096 };
-
-/*
- * Returns true if this is the command line of a docker-proxy for `port`. `words` are separated by NUL, as in
- * /proc/PID/cmdline.
- */
-static bool is_proxy_command(const char *words, size_t length, uint16_t port)
+/* Returns true if `path`, a /proc/PID/comm, is that of the port proxy of podman or Docker, run by `user`. */
+static bool is_rootless_proxy(const char *path, uid_t user)
 {
-	char option[sizeof "-host-port 65535"];
-	int option_length = snprintf(option, sizeof option, "-host-port%c%u", '\0', port);
+	char name[32] = "";
+	struct stat file;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_users;
 
-	return strstr(words, "docker-proxy") != NULL &&
-	       memmem(words, length, option, (size_t)option_length + 1) != NULL;
+	if (fd < 0)
+		return false;
+	is_users = fstat(fd, &file) == 0 && file.st_uid == user && read(fd, name, sizeof name - 1) > 0;
+	close(fd);
+	return is_users && (strcmp(name, "rootlessport\n") == 0 || strcmp(name, "rootlesskit\n") == 0);
 }
 
-static bool proxy_is_running(uint16_t port)
+static bool runs_rootless_proxy(uid_t user)
 {
 	glob_t processes = {.gl_pathc = 0};
 	bool is_running = false;
 
-	glob("/proc/[0-9]*/cmdline", GLOB_NOSORT, NULL, &processes);
-	for (size_t i = 0; i < processes.gl_pathc && !is_running; i++) {
-		char words[COMMAND_LINE_SIZE] = "";
-		int fd = open(processes.gl_pathv[i], O_RDONLY | O_CLOEXEC);
-		ssize_t length;
-
-		if (fd < 0)
-			continue;
-		length = read(fd, words, sizeof words - 1);
-		close(fd);
-		is_running = length > 0 && is_proxy_command(words, (size_t)length, port);
-	}
+	glob("/proc/[0-9]*/comm", GLOB_NOSORT, NULL, &processes);
+	for (size_t i = 0; i < processes.gl_pathc && !is_running; i++)
+		is_running = is_rootless_proxy(processes.gl_pathv[i], user);
 	globfree(&processes);
 	return is_running;
 }
 
-bool proxy_check_intercepts(const struct address *server, uint16_t port, bool is_container)
+enum passage proxy_check_passage(const struct proxy_check *check, uint32_t plain_listener)
 {
-	struct pollfd connection = {.events = POLLOUT};
-	struct sockaddr_storage own;
-	socklen_t length = sizeof own;
-	struct endpoint client;
-	bool intercepts;
+	uid_t user;
 
-	if (!is_container && !proxy_is_running(port))
-		return false;
-	connection.fd = transparent_connect(NULL, server, port);
-	if (connection.fd < 0)
-		return false;
-	intercepts = poll(&connection, 1, CONNECT_TIMEOUT_MS) == 1 &&
-	             getsockname(connection.fd, (struct sockaddr *)&own, &length) == 0 &&
-	             sockaddr_address(&own, &client.address, &client.port) == RESULT_OK &&
-	             socket_table_has_connection(&client, &(struct endpoint){*server, port});
-	close(connection.fd);
-	return intercepts;
+	if (!socket_table_find_connection(&check->client, &check->server, &user))
+		return PASSAGE_FORWARDED;
+	if (check->is_container)
+		return PASSAGE_PROXY;
+	if (plain_listener != 0 && plain_listener == socket_table_listener(&check->server))
+		return PASSAGE_HOST;
+	if (socket_table_has_greeted_client(user, check->greeting_bytes, check->server.port))
+		return PASSAGE_PROXY;
+	return runs_rootless_proxy(user) ? PASSAGE_PROXY : PASSAGE_HOST;
 }

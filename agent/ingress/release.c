@@ -9,6 +9,8 @@
 #include <sodium.h>
 
 #include "agent/ingress/upstream.h"
+#include "agent/ingress/way_finder.h"
+#include "store/helo_name.h"
 #include "store/quarantine.h"
 
 enum { BASE64_LINE_BYTES = 57, BASE64_LINE_SIZE = 76 + 1 }; /* RFC 2045 6.8 */
@@ -172,6 +174,9 @@ bool release_message(struct ingress *ingress, const char *id)
 	message = fd >= 0 ? fdopen(fd, "r") : NULL;
 	if (message == NULL)
 		return fail(strerror(errno));
+	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
+	if (upstream_is_local(ingress->settings))
+		way_finder_run(ingress, WAY_IPV4);
 	is_delivered = deliver(ingress, id, &envelope, message);
 	fclose(message);
 	return is_delivered && (quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno)));

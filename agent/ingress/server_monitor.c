@@ -4,19 +4,15 @@
 #include <time.h>
 
 #include "agent/ingress/domain_survey.h"
-#include "agent/ingress/nat_check.h"
-#include "agent/ingress/proxy_check.h"
+#include "agent/ingress/relay_test.h"
 #include "agent/ingress/transparent.h"
-#include "agent/net/sockaddr.h"
+#include "agent/ingress/way_finder.h"
 #include "proto/util/clock.h"
+#include "store/helo_name.h"
 #include "store/ingress_status.h"
 
 /* A survey may leave a refusal in the server's log, so it is rare. After a fault it is repeated sooner. */
 enum { SURVEY_RETRY_MS = 5000, SURVEY_INTERVAL_MS = 15 * 60000 };
-
-/* Documentation addresses (RFC 5737, RFC 3849) that stand for any client when we test the routing rule. */
-static const struct address sample_client4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
-static const struct address sample_client6 = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}};
 
 static enum server_state state_of(const struct exchange_result *result)
 {
@@ -47,16 +43,13 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 static enum client_visibility visibility_of(const struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
+	struct address any_client = way_stranger(WAY_IPV4, 0);
 
-	if (settings->home_server.uses_proxy)
-		return CLIENT_VISIBLE;
 	if (!upstream_is_local(settings))
-		return CLIENT_REMOTE;
-	if (!transparent_is_ready(&sample_client4, upstream_port(settings)))
+		return settings->home_server.uses_proxy ? CLIENT_VISIBLE : CLIENT_REMOTE;
+	if (!settings->home_server.uses_proxy && !transparent_is_ready(&any_client, upstream_port(settings)))
 		return CLIENT_NO_RULE;
-	if (ingress->is_rewritten)
-		return CLIENT_REWRITTEN;
-	return ingress->is_proxied ? CLIENT_PROXIED : CLIENT_VISIBLE;
+	return way_visibility(&ingress->ways[WAY_IPV4], settings->home_server.is_hidden, ingress->is_blocked);
 }
 
 bool server_monitor_check_transparency(struct ingress *ingress)
@@ -76,7 +69,7 @@ bool server_monitor_has_fault(const struct ingress *ingress)
 {
 	const struct ingress_status *status = &ingress->status;
 
-	return status->server != SERVER_STATE_OK || status->visibility == CLIENT_REWRITTEN ||
+	return status->server != SERVER_STATE_OK || visibility_stops_mail(status->visibility) ||
 	       status->lacking.domain.text[0] != '\0';
 }
 
@@ -87,21 +80,7 @@ void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_
 	upstream_start(ingress, &request, done, context);
 }
 
-/*
- * Returns true if a container's port proxy takes the connections to the server. Tests the address in the
- * setting `home` if there is one, and else `target`.
- */
-static bool is_proxied(const struct settings *settings, const struct address *target)
-{
-	const struct home_server *server = &settings->home_server;
-	struct address address = *target;
-
-	if (server->host[0] != '\0' &&
-	        address_parse(server->host, strlen(server->host), &address) != RESULT_OK)
-		return false;
-	return sockaddr_is_local(&address) &&
-	       proxy_check_intercepts(&address, upstream_port(settings), server->is_container);
-}
+/* --- A round: the way by IPv4, postmaster, the way by IPv6, the open relay, and the domains --- */
 
 static void finish_round(struct ingress *ingress)
 {
@@ -127,16 +106,13 @@ static bool is_survey_due(const struct ingress *ingress)
 	int64_t interval_ms =
 	        ingress->survey_backoff_ms != 0 ? ingress->survey_backoff_ms : SURVEY_INTERVAL_MS;
 
-	return ingress->wants_survey || ingress_now_ms(ingress) >= ingress->surveyed_ms + interval_ms ||
-	       ingress->status.visibility == CLIENT_REWRITTEN ||
-	       (ingress->status.visibility == CLIENT_VISIBLE && nat_check_rewrites_datagram(&sample_client4));
+	return ingress->wants_survey || ingress_now_ms(ingress) >= ingress->surveyed_ms + interval_ms;
 }
 
-static void survey_if_due(struct ingress *ingress, bool accepts_ipv6)
+static void survey_if_due(struct ingress *ingress)
 {
-	ingress->status.accepts_ipv6 = accepts_ipv6;
 	if (ingress->status.server != SERVER_STATE_OK || ingress->settings->domain_count == 0 ||
-	        !is_survey_due(ingress)) {
+	        !server_monitor_check_transparency(ingress) || !is_survey_due(ingress)) {
 		finish_round(ingress);
 		return;
 	}
@@ -144,31 +120,71 @@ static void survey_if_due(struct ingress *ingress, bool accepts_ipv6)
 	domain_survey_start(ingress, on_surveyed);
 }
 
-static void on_ipv6_probe(void *context, const struct exchange_result *result)
+static void on_relay_result(void *context, const struct relay_test_result *result)
 {
-	survey_if_due(context, result->code != 0);
+	struct ingress *ingress = context;
+
+	if (result->relaying_count > 0)
+		ingress->status.open_relay = result->relaying[0];
+	else if (result->unanswered_count == 0)
+		ingress->status.open_relay = (struct address){.length = 0};
+	survey_if_due(ingress);
 }
+
+/* Only a port proxy is tested for an open relay, so that other servers have no refusals in their logs. */
+static void on_ipv6_way(struct ingress *ingress)
+{
+	struct relay_test_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
+
+	ingress->status.accepts_ipv6 =
+	        way_is_open(&ingress->ways[WAY_IPV6], ingress->settings->home_server.is_hidden);
+	for (enum way_family family = 0; family < WAY_FAMILIES; family++)
+		plan.families[family] = ingress->ways[family].state == WAY_PROXY;
+	relay_test_start(ingress, &plan, on_relay_result, ingress);
+}
+
+static void search_ipv6(struct ingress *ingress)
+{
+	const struct settings *settings = ingress->settings;
+
+	if (ingress->status.server == SERVER_STATE_DOWN) {
+		finish_round(ingress);
+	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
+		ingress->status.accepts_ipv6 = true;
+		ingress->status.open_relay = (struct address){.length = 0};
+		survey_if_due(ingress);
+	} else {
+		way_finder_start(ingress, WAY_IPV6, on_ipv6_way);
+	}
+}
+
+static void probe_postmaster(struct ingress *ingress);
 
 static void on_probe(void *context, const struct exchange_result *result)
 {
 	struct ingress *ingress = context;
-	const struct settings *settings = ingress->settings;
-	struct upstream_request request;
+	const struct way *way = &ingress->ways[WAY_IPV4];
+	bool was_in_doubt = ingress->doubts_way;
 
-	server_monitor_record(ingress, result);
-	ingress->is_proxied = is_proxied(settings, &transparent_target4);
-	if (ingress->status.server == SERVER_STATE_DOWN || settings->domain_count == 0) {
-		survey_if_due(ingress, ingress->status.accepts_ipv6);
-	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
-		survey_if_due(ingress, true);
-	} else if (!transparent_is_ready(&sample_client6, upstream_port(settings)) ||
-	           is_proxied(settings, &transparent_target6)) {
-		survey_if_due(ingress, false);
-	} else {
-		request = upstream_probe_of(settings->domains[0].text);
-		request.is_ipv6_only = true;
-		upstream_start(ingress, &request, on_ipv6_probe, ingress);
+	ingress->doubts_way = result->passage != PASSAGE_NONE && way_is_unanswered(way);
+	if (ingress->doubts_way && !was_in_doubt) {
+		/* The server may have started between the search and this probe. */
+		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+		return;
 	}
+	ingress->is_blocked = ingress->doubts_way;
+	ingress->status.blocked_reason = ingress->is_blocked ? way->reason : NO_REASON;
+	server_monitor_check_transparency(ingress);
+	server_monitor_record(ingress, result);
+	search_ipv6(ingress);
+}
+
+static void probe_postmaster(struct ingress *ingress)
+{
+	if (ingress->settings->domain_count > 0)
+		server_monitor_probe(ingress, ingress->settings->domains[0].text, on_probe, ingress);
+	else
+		finish_round(ingress);
 }
 
 void server_monitor_run(struct ingress *ingress)
@@ -180,5 +196,9 @@ void server_monitor_run(struct ingress *ingress)
 	clock_gettime(CLOCK_REALTIME, &now);
 	ingress->round_started_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 	ingress->is_monitor_busy = true;
-	server_monitor_probe(ingress, ingress->settings->domains[0].text, on_probe, ingress);
+	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
+	if (upstream_is_local(ingress->settings))
+		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+	else
+		probe_postmaster(ingress);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Probes the home's server, and records the results in `ingress->status`: is it up, does it accept
- * postmaster at each domain, can it see the original client, and does it listen on IPv6. No result keeps a
- * message from being tried.
+ * postmaster at each domain, can it see the original client, also by IPv6, and does a port proxy make it an
+ * open relay. No result keeps a message from being tried.
  */
 #pragma once
 
@@ -21,8 +21,7 @@ void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result);
 
 /*
- * Checks whether the server can see original client addresses, and records the result. Returns false if the
- * routing rule for that (transparent.h) is needed but missing, or the firewall rewrites them: then no message
- * can be passed on.
+ * Checks whether the server can see original client addresses, and records the result. Returns false if no
+ * message can be passed on; see visibility_stops_mail().
  */
 bool server_monitor_check_transparency(struct ingress *ingress);

@@ -154,6 +154,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	        .envelope = &transaction->session->envelope,
 	        .result = result,
 	        .saw_true_client = transaction->client.is_true && !result->saw_fallback &&
+	                           result->passage != PASSAGE_PROXY &&
 	                           ingress->status.visibility == CLIENT_VISIBLE,
 	        .postmaster = postmaster,
 	};

@@ -13,10 +13,6 @@
 
 enum { PORT_COUNT = TRANSPARENT_PORT_LAST - TRANSPARENT_PORT_FIRST + 1 };
 
-const struct address transparent_target4 = {ADDRESS_V4_BYTES, {169, 254, 25, 25}};
-const struct address transparent_target6 = {
-        ADDRESS_V6_BYTES, {0xfd, 0x42, 'm', 'e', 's', 'h', 0xff, 0xff, [15] = 0x25}};
-
 static int family_of(const struct address *address)
 {
 	return address->length == ADDRESS_V4_BYTES ? AF_INET : AF_INET6;
@@ -106,28 +102,43 @@ bool transparent_is_ready(const struct address *client, uint16_t server_port)
 	return replies_stay_local(client, server_port);
 }
 
-int transparent_connect(const struct address *source, const struct address *server, uint16_t port)
+/* Starts to connect `fd`, which may be -1. Returns it, or closes it and returns -1 with errno. */
+static int start_connect(int fd, const struct address *server, uint16_t port)
 {
-	unsigned first = randombytes_uniform(PORT_COUNT);
 	struct sockaddr_storage target;
 
 	sockaddr_of(server, port, &target);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&target, sizeof target) == 0 || errno == EINPROGRESS)
+		return fd;
+	return close_keeping_errno(fd);
+}
+
+int transparent_connect(const struct address *source, const struct address *server, uint16_t port)
+{
+	unsigned first = randombytes_uniform(PORT_COUNT);
+
 	for (unsigned i = 0; i < PORT_COUNT; i++) {
 		uint16_t source_port = (uint16_t)(TRANSPARENT_PORT_FIRST + (first + i) % PORT_COUNT);
-		int fd = source != NULL
-		                 ? transparent_open(SOCK_STREAM, source, source_port)
-		                 : socket(family_of(server), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+		int fd = start_connect(transparent_open(SOCK_STREAM, source, source_port), server, port);
 
-		if (fd >= 0 &&
-		        (connect(fd, (struct sockaddr *)&target, sizeof target) == 0 || errno == EINPROGRESS))
+		if (fd >= 0 || (errno != EADDRINUSE && errno != EADDRNOTAVAIL))
 			return fd;
-		if (fd >= 0)
-			close_keeping_errno(fd);
-		if (source == NULL || (errno != EADDRINUSE && errno != EADDRNOTAVAIL))
-			return -1;
 	}
 	errno = EADDRINUSE;
 	return -1;
+}
+
+int plain_connect(const struct address *source, const struct address *server, uint16_t port)
+{
+	int fd = socket(family_of(server), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	struct sockaddr_storage own;
+
+	if (fd >= 0 && source->length > 0) {
+		sockaddr_of(source, 0, &own);
+		if (bind(fd, (struct sockaddr *)&own, sizeof own) != 0)
+			return close_keeping_errno(fd);
+	}
+	return start_connect(fd, server, port);
 }
 
 /* Returns the bytes of an AF_INET or AF_INET6 address. */

@@ -14,12 +14,6 @@
 enum { TRANSPARENT_PORT_FIRST = 954, TRANSPARENT_PORT_LAST = 988 };
 
 /*
- * The addresses at which we connect to a local server; ingress-rules.sh puts them on `lo`. Unlike 127.0.0.1
- * and ::1, they are subject to the DNAT rules that forward a port to a container.
- */
-extern const struct address transparent_target4, transparent_target6;
-
-/*
  * Returns true if a connection from `client` to `server_port` would work: we have the capabilities, and the
  * kernel would route the replies to this machine. Without the rule they would go to the real client.
  */
@@ -29,10 +23,13 @@ bool transparent_is_ready(const struct address *client, uint16_t server_port);
 int transparent_open(int type, const struct address *source, uint16_t port);
 
 /*
- * Starts a non-blocking connect. `source` NULL: from an address of this machine. Returns the socket, or -1
- * with errno; EADDRINUSE if all source ports of that client are in use.
+ * Starts a non-blocking connect from the foreign address `source`. Returns the socket, or -1 with errno;
+ * EADDRINUSE if all source ports of that client are in use.
  */
 int transparent_connect(const struct address *source, const struct address *server, uint16_t port);
+
+/* Does the same from an address of this machine, and any port. `source` of length 0: the kernel chooses. */
+int plain_connect(const struct address *source, const struct address *server, uint16_t port);
 
 /* Returns the addresses and prefix lengths of all interfaces. The caller frees `prefixes`. */
 struct local_networks local_networks_read(void);

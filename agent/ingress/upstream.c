@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include "agent/ingress/nat_check.h"
+#include "agent/ingress/proxy_check.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transparent.h"
 #include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
 #include "agent/net/tls.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -17,8 +19,9 @@
 #include "store/local_addresses.h"
 
 enum {
-	CANDIDATES_MAX = 8,
+	ADDRESSES_MAX = 8,
 	CONNECT_TIMEOUT_MS = 10000,
+	TEST_CONNECT_TIMEOUT_MS = 2000, /* within this machine, for one of many addresses: two SYN */
 	/* For a whole exchange. proto/milter/session.h adds them up; some servers delay a refusal by 25 s. */
 	RECIPIENT_TIMEOUT_MS = 50000,
 	MESSAGE_TIMEOUT_MS = 300000,
@@ -56,11 +59,16 @@ struct upstream {
 
 	uv_timer_t start_timer;
 	uv_getaddrinfo_t lookup;
-	struct address candidates[CANDIDATES_MAX];
-	unsigned candidate_count, tried;
+	struct address addresses[ADDRESSES_MAX]; /* of the server; only a host name has several */
+	unsigned address_count, tried;
+	struct address source; /* to bind, unless we connect from `client`; length 0: any */
+
+	bool greets_by_name;                  /* a probe: in place of an address literal */
+	struct exchange_result first_refusal; /* of that probe with the other HELO; code 0: none */
 
 	struct stream *stream;
-	int fd; /* of `stream` */
+	int fd;                  /* of `stream` */
+	struct proxy_check ends; /* of `stream` */
 	enum phase phase;
 	struct exchange exchange;
 	off_t message_offset;
@@ -68,8 +76,6 @@ struct upstream {
 	struct bytes pending; /* to be written before anything else happens */
 	uint8_t buffer[2 * PIECE_SIZE];
 };
-
-static const struct address loopback6 = {ADDRESS_V6_BYTES, {[15] = 1}};
 
 bool upstream_is_local(const struct settings *settings)
 {
@@ -90,11 +96,20 @@ uint16_t upstream_port(const struct settings *settings)
 struct upstream_request upstream_probe_of(const char *domain)
 {
 	struct upstream_request request = {.plan.wants_tls = false};
-	struct exchange_plan *plan = &request.plan;
+	struct envelope *envelope = &request.plan.envelope;
 
-	snprintf(plan->envelope.recipient, sizeof plan->envelope.recipient, "postmaster@%s", domain);
-	snprintf(plan->helo, sizeof plan->helo, "ingress.%.240s", domain);
+	snprintf(envelope->recipient, sizeof envelope->recipient, "postmaster@%s", domain);
 	return request;
+}
+
+static bool is_probe(const struct upstream *upstream)
+{
+	return upstream->request.plan.helo[0] == '\0';
+}
+
+static bool connects_transparently(const struct upstream *upstream)
+{
+	return upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
 }
 
 /* --- Finishing --- */
@@ -152,6 +167,104 @@ static void start_exchange_timeout(struct upstream *upstream)
 	        upstream->request.plan.has_message ? MESSAGE_TIMEOUT_MS : RECIPIENT_TIMEOUT_MS);
 }
 
+/* --- Checking the way --- */
+
+/* Tells the way what a real client has met, unless the setting `home` has changed meanwhile. */
+static void learn_way(struct upstream *upstream)
+{
+	struct ingress *ingress = upstream->ingress;
+	struct way_route route = {upstream->client, upstream->ends.server.address};
+
+	if (!is_probe(upstream) && settings_home_equal(&upstream->server, &ingress->settings->home_server))
+		way_learn(&ingress->ways[way_family_of(&route.source)], &route, &upstream->exchange.result);
+}
+
+/*
+ * Finds out who has passed the greeting on, before we send anything. `is_open`: the greeting was positive, so
+ * a proxy still has its own connection. Returns false if this one is of no use.
+ */
+static bool check_passage(struct upstream *upstream, bool is_open)
+{
+	const struct proxy_check *ends = &upstream->ends;
+	struct exchange_result *result = &upstream->exchange.result;
+	uint32_t *plain_listener = &upstream->ingress->plain_listeners[way_family_of(&ends->server.address)];
+	bool is_test = upstream->request.server.length > 0;
+	uid_t user;
+
+	if (!connects_transparently(upstream)) {
+		result->passage = socket_table_find_connection(&ends->client, &ends->server, &user)
+		                          ? PASSAGE_HOST
+		                          : PASSAGE_FORWARDED;
+		return true;
+	}
+	result->passage = proxy_check_passage(ends, is_test ? 0 : *plain_listener);
+	if (result->passage == PASSAGE_PROXY)
+		*plain_listener = 0;
+	else if (result->passage == PASSAGE_HOST && is_open)
+		*plain_listener = socket_table_listener(&ends->server);
+	learn_way(upstream);
+	return result->passage != PASSAGE_PROXY || is_test || upstream->server.is_hidden;
+}
+
+static enum progress leave_proxy(struct upstream *upstream)
+{
+	upstream->exchange.result =
+	        (struct exchange_result){.failure = FAILURE_PORT_PROXY, .passage = PASSAGE_PROXY};
+	quit(upstream);
+	report(upstream);
+	return PROGRESS_BLOCKED;
+}
+
+/* --- The HELO name of a probe --- */
+
+static bool has_helo_name(const struct ingress *ingress)
+{
+	return domain_check(ingress->helo_name.text, strlen(ingress->helo_name.text)) == RESULT_OK;
+}
+
+/*
+ * An address literal is true of any client, has no SPF record, and is not the server's own name. Some servers
+ * refuse literals, though. Then this machine greets with its name.
+ */
+static void choose_helo(struct upstream *upstream)
+{
+	const struct ingress *ingress = upstream->ingress;
+	const struct address *own =
+	        upstream->client.length > 0 ? &upstream->client : &upstream->ends.client.address;
+	char *helo = upstream->exchange.plan.helo;
+
+	if (upstream->greets_by_name && has_helo_name(ingress))
+		snprintf(helo, HELO_SIZE, "%s", ingress->helo_name.text);
+	else
+		snprintf(helo, HELO_SIZE, "[%s%s]", own->length == ADDRESS_V6_BYTES ? "IPv6:" : "",
+		        address_text(own).text);
+}
+
+/*
+ * Returns true if this machine's probe is to be repeated with the other HELO. If that fails too, the result
+ * is the first refusal.
+ */
+static bool switches_helo(struct upstream *upstream)
+{
+	struct ingress *ingress = upstream->ingress;
+	struct exchange_result *result = &upstream->exchange.result;
+
+	if (!is_probe(upstream) || upstream->client.length > 0)
+		return false;
+	if (upstream->first_refusal.code != 0) {
+		if (result->code / 100 == 2)
+			ingress->greets_by_name = upstream->greets_by_name;
+		else
+			*result = upstream->first_refusal;
+		return false;
+	}
+	if (!verdict_may_concern_helo(result) || !has_helo_name(ingress))
+		return false;
+	upstream->first_refusal = *result;
+	upstream->greets_by_name = !upstream->greets_by_name;
+	return true;
+}
+
 /* --- The dialogue --- */
 
 static void connect_anew(struct upstream *upstream);
@@ -202,6 +315,12 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
 		break;
 	case ACTION_DONE:
+		if (switches_helo(upstream)) {
+			upstream->pending = text_bytes("QUIT\r\n");
+			(void)stream_write(upstream->stream, &upstream->pending);
+			connect_anew(upstream);
+			return PROGRESS_ENDED;
+		}
 		if (upstream->is_closed || !exchange_can_continue(&upstream->exchange)) {
 			quit(upstream);
 		} else {
@@ -258,6 +377,9 @@ static enum progress step_message(struct upstream *upstream)
 static enum progress step_read(struct upstream *upstream)
 {
 	int length = stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer);
+	const struct exchange_result *result = &upstream->exchange.result;
+	bool awaits_greeting = result->step == STEP_GREETING;
+	enum exchange_action action;
 
 	if (length == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
@@ -265,7 +387,15 @@ static enum progress step_read(struct upstream *upstream)
 		return end(upstream, failure_reason(FAILURE_CLOSED));
 	if (upstream->phase == PHASE_QUITTING)
 		return PROGRESS_MADE;
-	return act(upstream, exchange_feed(&upstream->exchange, bytes_of(upstream->buffer, (size_t)length)));
+	action = exchange_feed(&upstream->exchange, bytes_of(upstream->buffer, (size_t)length));
+	if (awaits_greeting && upstream->is_local) {
+		bool has_greeting = result->step != STEP_GREETING || result->code != 0;
+
+		upstream->ends.greeting_bytes += (size_t)length;
+		if (has_greeting && !check_passage(upstream, result->code < 400))
+			return leave_proxy(upstream);
+	}
+	return act(upstream, action);
 }
 
 static enum progress step(struct upstream *upstream)
@@ -293,16 +423,13 @@ static enum progress step(struct upstream *upstream)
 /* Writes the header of the PROXY protocol, version 1. Both addresses must be of one family. */
 static struct bytes proxy_header(struct upstream *upstream)
 {
-	const struct address *client = &upstream->client,
-	                     *server = &upstream->candidates[upstream->tried - 1];
-	bool is_ipv4 = client->length == ADDRESS_V4_BYTES;
-	struct address source = client->length > 0 ? *client : local_source_address(server);
+	const struct address *server = &upstream->ends.server.address;
+	struct address source =
+	        upstream->client.length > 0 ? upstream->client : upstream->ends.client.address;
 	char *header = (char *)upstream->buffer;
 
 	if (source.length != server->length)
-		server = is_ipv4 ? &transparent_target4 : &transparent_target6;
-	if (source.length == 0)
-		return text_bytes("PROXY UNKNOWN\r\n");
+		server = &way_targets[way_family_of(&source)];
 	snprintf(header, sizeof upstream->buffer, "PROXY TCP%d %s %s %d %u\r\n",
 	        source.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&source).text,
 	        address_text(server).text, PROXY_SOURCE_PORT, upstream->server.port);
@@ -313,15 +440,15 @@ static void on_stream(void *owner, bool has_timed_out);
 
 /* Returns the next address of the server, or NULL. After the last one, starts again with the fallback client.
  */
-static const struct address *next_candidate(struct upstream *upstream)
+static const struct address *next_address(struct upstream *upstream)
 {
-	if (upstream->tried == upstream->candidate_count && upstream->fallback.length > 0) {
+	if (upstream->tried == upstream->address_count && upstream->fallback.length > 0) {
 		upstream->client = upstream->fallback;
 		upstream->exchange.result.saw_fallback = true;
 		upstream->fallback = (struct address){.length = 0};
 		upstream->tried = 0;
 	}
-	return upstream->tried < upstream->candidate_count ? &upstream->candidates[upstream->tried++] : NULL;
+	return upstream->tried < upstream->address_count ? &upstream->addresses[upstream->tried++] : NULL;
 }
 
 /*
@@ -336,11 +463,6 @@ static bool is_own_relay(const struct upstream *upstream, const struct address *
 	       (sockaddr_is_local(server) || address_compare(server, &settings->public4) == 0);
 }
 
-static bool connects_transparently(const struct upstream *upstream)
-{
-	return upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
-}
-
 /* Tries the next address. `error` is the errno of the last attempt. */
 static void connect_next(struct upstream *upstream, int error)
 {
@@ -352,7 +474,7 @@ static void connect_next(struct upstream *upstream, int error)
 		end(upstream, failure_reason(FAILURE_NO_ROUTING_RULE));
 		return;
 	}
-	while ((server = next_candidate(upstream)) != NULL) {
+	while ((server = next_address(upstream)) != NULL) {
 		int fd;
 
 		if (is_own_relay(upstream, server)) {
@@ -361,15 +483,14 @@ static void connect_next(struct upstream *upstream, int error)
 		}
 		if (is_transparent && server->length != upstream->client.length)
 			continue;
-		/* A client must not get to loopback, where a proxy may hide it, by using up its ports. */
-		if (error == EADDRINUSE && address_is_loopback(server))
-			continue;
-		fd = transparent_connect(
-		        is_transparent ? &upstream->client : NULL, server, upstream->server.port);
+		fd = is_transparent ? transparent_connect(&upstream->client, server, upstream->server.port)
+		                    : plain_connect(&upstream->source, server, upstream->server.port);
 		if (fd >= 0) {
 			upstream->fd = fd;
 			upstream->stream = stream_open(&upstream->ingress->loop, fd, on_stream, upstream);
-			stream_set_timeout(upstream->stream, CONNECT_TIMEOUT_MS);
+			stream_set_timeout(upstream->stream, upstream->request.server.length > 0
+			                                             ? TEST_CONNECT_TIMEOUT_MS
+			                                             : CONNECT_TIMEOUT_MS);
 			stream_wait_writable(upstream->stream);
 			return;
 		}
@@ -385,12 +506,27 @@ static void connect_next(struct upstream *upstream, int error)
 static void abandon_rewritten(struct upstream *upstream)
 {
 	if (upstream->fallback.length > 0) {
-		upstream->tried = upstream->candidate_count;
+		upstream->tried = upstream->address_count;
 		connect_next(upstream, ENETUNREACH);
 		return;
 	}
-	upstream->ingress->is_rewritten = true;
+	upstream->exchange.result.failure = FAILURE_SOURCE_REWRITTEN;
+	learn_way(upstream);
 	end(upstream, failure_reason(FAILURE_SOURCE_REWRITTEN));
+}
+
+/* Reads the addresses of the connected socket. Returns false if it has been reset. */
+static bool read_ends(struct upstream *upstream)
+{
+	struct proxy_check *ends = &upstream->ends;
+	struct sockaddr_storage own, peer;
+	socklen_t own_length = sizeof own, peer_length = sizeof peer;
+
+	*ends = (struct proxy_check){.is_container = upstream->server.is_container};
+	return getsockname(upstream->fd, (struct sockaddr *)&own, &own_length) == 0 &&
+	       getpeername(upstream->fd, (struct sockaddr *)&peer, &peer_length) == 0 &&
+	       sockaddr_address(&own, &ends->client.address, &ends->client.port) == RESULT_OK &&
+	       sockaddr_address(&peer, &ends->server.address, &ends->server.port) == RESULT_OK;
 }
 
 /* Returns false if the connection is of no use; then the next address is being tried, if there is one. */
@@ -398,17 +534,19 @@ static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 {
 	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
 
+	if (error == 0 && !read_ends(upstream))
+		error = ECONNRESET;
 	if (error != 0) {
 		connect_next(upstream, error);
 		return false;
 	}
-	if (connects_transparently(upstream)) {
-		if (nat_check_rewrites_connection(upstream->fd)) {
-			abandon_rewritten(upstream);
-			return false;
-		}
-		upstream->ingress->is_rewritten = false;
+	if (connects_transparently(upstream) &&
+	        nat_check_rewrites(&upstream->ends.client, &upstream->ends.server)) {
+		abandon_rewritten(upstream);
+		return false;
 	}
+	if (is_probe(upstream))
+		choose_helo(upstream);
 	upstream->phase = PHASE_DIALOGUE;
 	if (upstream->server.uses_proxy)
 		upstream->pending = proxy_header(upstream);
@@ -441,32 +579,35 @@ static void on_stream(void *owner, bool has_timed_out)
 
 /* --- Finding the server --- */
 
-static void add_candidate(struct upstream *upstream, const struct address *address)
+static void add_address(struct upstream *upstream, const struct address *address)
 {
-	if (upstream->candidate_count < CANDIDATES_MAX &&
-	        (!upstream->request.is_ipv6_only || address->length == ADDRESS_V6_BYTES))
-		upstream->candidates[upstream->candidate_count++] = *address;
+	if (upstream->address_count < ADDRESSES_MAX)
+		upstream->addresses[upstream->address_count++] = *address;
 }
 
-/*
- * Lists the addresses of this machine at which to try the server. Probes try loopback first, because servers
- * trust it and do not greylist it. Messages try it last, because Docker passes loopback connections through a
- * proxy that hides the client's address.
- */
-static void add_local_candidates(struct upstream *upstream)
+/* Chooses the one address of a server on this machine. `named` is that of the setting `home`, or empty. */
+static struct way_route choose_route(const struct upstream *upstream, const struct address *named)
 {
-	const struct settings *settings = upstream->ingress->settings;
-	const struct address *const for_probes[] = {&loopback_address, &loopback6, &transparent_target4,
-	        &transparent_target6, &settings->public4, &settings->public6};
-	const struct address *const for_messages[] = {&transparent_target4, &transparent_target6,
-	        &settings->public4, &settings->public6, &loopback_address, &loopback6};
+	const struct home_server *server = &upstream->server;
+	enum way_family family = server->uses_proxy ? WAY_IPV4 : way_family_of(&upstream->client);
+	const struct way *way = &upstream->ingress->ways[family];
+	struct way_route route = {.server = upstream->request.server};
 
-	for (size_t i = 0; i < ARRAY_COUNT(for_probes); i++) {
-		const struct address *address = upstream->client.length > 0 ? for_messages[i] : for_probes[i];
+	if (route.server.length > 0)
+		return route;
+	if (upstream->client.length > 0) {
+		route.server = way_for_message(way, family, server->is_hidden);
+	} else {
+		struct way_listeners listeners = {
+		        socket_table_has_listener(&(struct endpoint){loopback_address, server->port}),
+		        socket_table_has_listener(&(struct endpoint){way_targets[WAY_IPV4], server->port}),
+		};
 
-		if (address->length > 0 && sockaddr_is_local(address))
-			add_candidate(upstream, address);
+		route = way_for_this_machine(way, listeners);
 	}
+	if (named->length > 0)
+		route.server = *named;
+	return route;
 }
 
 static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *results)
@@ -477,7 +618,7 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
 		struct address address = local_address_of(result->ai_addr);
 
 		if (address.length > 0)
-			add_candidate(upstream, &address);
+			add_address(upstream, &address);
 	}
 	uv_freeaddrinfo(results);
 	if (status != 0)
@@ -491,23 +632,26 @@ static void connect_anew(struct upstream *upstream)
 	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	uv_loop_t *loop = &upstream->ingress->loop;
 	const char *host = upstream->server.host;
-	struct address address;
+	struct address address = {.length = 0};
 
 	disconnect(upstream);
 	exchange_init(&upstream->exchange, &upstream->request.plan);
 	upstream->client = upstream->request.client;
 	upstream->fallback = upstream->request.fallback;
-	upstream->candidate_count = upstream->tried = 0;
-	if (host[0] == '\0') {
-		add_local_candidates(upstream);
-	} else if (address_parse(host, strlen(host), &address) == RESULT_OK) {
-		add_candidate(upstream, &address);
-	} else {
+	upstream->address_count = upstream->tried = 0;
+	if (host[0] != '\0' && address_parse(host, strlen(host), &address) != RESULT_OK) {
 		upstream->lookup.data = upstream;
 		if (uv_getaddrinfo(loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
 			end(upstream, failure_reason(FAILURE_NO_ADDRESS));
 		return;
 	}
+	if (upstream->is_local) {
+		struct way_route route = choose_route(upstream, &address);
+
+		upstream->source = route.source;
+		address = route.server;
+	}
+	add_address(upstream, &address);
 	connect_next(upstream, ENETUNREACH);
 }
 
@@ -564,6 +708,8 @@ void upstream_ask(struct upstream *upstream, const struct upstream_request *requ
 	upstream->request = *request;
 	upstream->request.plan.needs_tls = !upstream->is_local;
 	upstream->is_line_start = true;
+	upstream->greets_by_name = upstream->ingress->greets_by_name && request->client.length == 0;
+	upstream->first_refusal.code = 0;
 	if (upstream->stream != NULL)
 		stream_set_timeout(upstream->stream, 0);
 	uv_timer_start(&upstream->start_timer, on_start, 0, 0);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress' connection to the home's server: finds the server, and runs exchanges with it.
+ * The ingress' connection to the home's server: runs exchanges with it.
  *
- * We connect to a server on this machine or in a container from the original client's address. With any other
+ * We connect to a server on this machine or in a container from the original client's address, by the one way
+ * that was found (proto/ingress/way.h), and check each connection before we send anything. With any other
  * server we use STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for
  * one.
  */
@@ -11,11 +12,11 @@
 #include "agent/ingress/ingress.h"
 
 struct upstream_request {
-	struct exchange_plan plan;
-	struct address client;   /* the client address to present; length 0: this machine's own */
-	struct address fallback; /* presented if no connection from `client` succeeds; length 0: none */
-	bool is_ipv6_only;       /* for a probe without a client: try only the IPv6 addresses */
-	int message_fd;          /* if `plan.has_message`: its file, open until the result */
+	struct exchange_plan plan; /* without a HELO name it is a probe of ours, and one is chosen */
+	struct address client;     /* the client address to present; length 0: this machine's own */
+	struct address fallback;   /* presented if no connection from `client` succeeds; length 0: none */
+	struct address server;     /* for a test: this address in place of the way, also through a proxy */
+	int message_fd;            /* if `plan.has_message`: its file, open until the result */
 };
 
 /* Receives the result, borrowed. A failure to connect has code 0 and STEP_GREETING. */

@@ -3,9 +3,10 @@
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,9 +14,13 @@
 
 enum { DUMP_PART_SIZE = 32768 }; /* the most that the kernel sends at once */
 
-/* Returns the state of the socket that a packet from `client` to `server` reaches; TCP_CLOSE if none. */
-static int find_socket(const struct endpoint *client, const struct endpoint *server)
+/* As in netinet/tcp.h, which lacks the byte counts of struct tcp_info, and conflicts with linux/tcp.h. */
+enum { TCP_ESTABLISHED = 1, TCP_SYN_RECV = 3, TCP_TIME_WAIT = 6, TCP_CLOSE = 7, TCP_LISTEN = 10 };
+
+/* Returns the socket that a packet from `client` to `server` reaches. Its state is TCP_CLOSE if none. */
+static struct inet_diag_msg find_socket(const struct endpoint *client, const struct endpoint *server)
 {
+	static const struct inet_diag_msg none = {.idiag_state = TCP_CLOSE};
 	struct {
 		struct nlmsghdr header;
 		union {
@@ -37,7 +42,7 @@ static int find_socket(const struct endpoint *client, const struct endpoint *ser
 	bool is_found;
 
 	if (fd < 0)
-		return TCP_CLOSE;
+		return none;
 	memcpy(message.request.id.idiag_src, server->address.bytes, server->address.length);
 	memcpy(message.request.id.idiag_dst, client->address.bytes, client->address.length);
 	is_found = send(fd, &message, message.header.nlmsg_len, 0) > 0 &&
@@ -45,28 +50,56 @@ static int find_socket(const struct endpoint *client, const struct endpoint *ser
 	                   (ssize_t)NLMSG_LENGTH(sizeof(struct inet_diag_msg)) &&
 	           message.header.nlmsg_type == SOCK_DIAG_BY_FAMILY;
 	close(fd);
-	return is_found ? message.reply.idiag_state : TCP_CLOSE;
+	return is_found ? message.reply : none;
 }
 
 bool socket_table_has_listener(const struct endpoint *server)
 {
-	static const struct endpoint nobody;
-
-	return find_socket(&nobody, server) == TCP_LISTEN;
+	return socket_table_listener(server) != 0;
 }
 
-bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server)
+uint32_t socket_table_listener(const struct endpoint *server)
 {
-	int state = find_socket(client, server);
+	static const struct endpoint nobody;
+	struct inet_diag_msg found = find_socket(&nobody, server);
 
+	return found.idiag_state == TCP_LISTEN ? found.idiag_inode : 0;
+}
+
+bool socket_table_find_connection(const struct endpoint *client, const struct endpoint *server, uid_t *user)
+{
+	struct inet_diag_msg found = find_socket(client, server);
+	int state = found.idiag_state;
+
+	*user = found.idiag_uid;
 	/* Without such a connection, the kernel returns the listening socket. */
 	return state != TCP_CLOSE && state != TCP_LISTEN && state != TCP_TIME_WAIT;
 }
 
-typedef void visit_fn(void *context, const struct inet_diag_msg *socket);
+typedef void visit_fn(void *context, const struct inet_diag_msg *socket, const struct tcp_info *info);
 
-/* Visits the sockets at `port` in the next part of a dump. Returns false after the last part. */
-static bool read_dump(int fd, uint16_t port, visit_fn *visit, void *context)
+/* Returns the statistics among the `length` bytes of a socket's attributes; zeroes if there are none. */
+static struct tcp_info info_in(const uint8_t *attributes, size_t length)
+{
+	struct tcp_info info = {0};
+	struct rtattr attribute;
+
+	for (size_t at = 0; at + sizeof attribute <= length; at += RTA_ALIGN(attribute.rta_len)) {
+		size_t size;
+
+		memcpy(&attribute, attributes + at, sizeof attribute);
+		if (attribute.rta_len < sizeof attribute || attribute.rta_len > length - at)
+			break;
+		size = attribute.rta_len - sizeof attribute;
+		if (attribute.rta_type == INET_DIAG_INFO)
+			memcpy(&info, attributes + at + sizeof attribute,
+			        size < sizeof info ? size : sizeof info);
+	}
+	return info;
+}
+
+/* Visits the sockets in the next part of a dump. Returns false after the last part. */
+static bool read_dump(int fd, visit_fn *visit, void *context)
 {
 	uint8_t part[DUMP_PART_SIZE];
 	ssize_t length = recv(fd, part, sizeof part, MSG_DONTWAIT);
@@ -77,16 +110,19 @@ static bool read_dump(int fd, uint16_t port, visit_fn *visit, void *context)
 
 	for (ssize_t at = 0; at + (ssize_t)sizeof entry <= length;
 	        at += NLMSG_ALIGN(entry.header.nlmsg_len)) {
+		struct tcp_info info;
+
 		memcpy(&entry, part + at, sizeof entry);
-		if (entry.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || entry.header.nlmsg_len < sizeof entry)
+		if (entry.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || entry.header.nlmsg_len < sizeof entry ||
+		        entry.header.nlmsg_len > length - at)
 			return false;
-		if (entry.socket.id.idiag_sport == htons(port))
-			visit(context, &entry.socket);
+		info = info_in(part + at + sizeof entry, entry.header.nlmsg_len - sizeof entry);
+		visit(context, &entry.socket, &info);
 	}
 	return length >= (ssize_t)sizeof entry;
 }
 
-/* Visits the sockets of one family at the local `port`. `states` has a bit for each TCP state wanted. */
+/* Visits the sockets of one family at the local `port`, or at any if it is 0. `states` has a bit for each. */
 static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_fn *visit, void *context)
 {
 	const struct {
@@ -96,7 +132,11 @@ static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_
 	        .header = {.nlmsg_len = sizeof message,
 	                .nlmsg_type = SOCK_DIAG_BY_FAMILY,
 	                .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-	        .request = {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = states},
+	        .request = {.sdiag_family = family,
+	                .sdiag_protocol = IPPROTO_TCP,
+	                .idiag_ext = 1U << (INET_DIAG_INFO - 1),
+	                .idiag_states = states,
+	                .id.idiag_sport = htons(port)},
 	};
 	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
 	bool has_more;
@@ -105,7 +145,7 @@ static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_
 		return;
 	has_more = send(fd, &message, sizeof message, 0) > 0;
 	while (has_more)
-		has_more = read_dump(fd, port, visit, context);
+		has_more = read_dump(fd, visit, context);
 	close(fd);
 }
 
@@ -121,10 +161,12 @@ static struct address address_in(const struct inet_diag_msg *socket, const void 
 	return address;
 }
 
-static void find_privileged_local_client(void *is_found, const struct inet_diag_msg *socket)
+static void find_privileged_local_client(
+        void *is_found, const struct inet_diag_msg *socket, const struct tcp_info *info)
 {
 	struct address client = address_in(socket, socket->id.idiag_dst);
 
+	(void)info;
 	if (ntohs(socket->id.idiag_dport) < IPPORT_RESERVED && sockaddr_is_local(&client))
 		*(bool *)is_found = true;
 }
@@ -139,17 +181,47 @@ bool socket_table_has_privileged_local_client(uint16_t port)
 	return is_found;
 }
 
+struct greeted_client {
+	uid_t user;
+	uint64_t bytes;
+	uint16_t own_port;
+	bool is_found;
+};
+
+static void find_greeted_client(
+        void *context, const struct inet_diag_msg *socket, const struct tcp_info *info)
+{
+	struct greeted_client *wanted = context;
+	struct address server = address_in(socket, socket->id.idiag_dst);
+
+	if (socket->idiag_uid != wanted->user || info->tcpi_bytes_received != wanted->bytes ||
+	        info->tcpi_data_segs_out > 0)
+		return;
+	if (ntohs(socket->id.idiag_dport) != wanted->own_port || !sockaddr_is_local(&server))
+		wanted->is_found = true;
+}
+
+bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_port)
+{
+	struct greeted_client wanted = {user, bytes, own_port, false};
+
+	visit_sockets(AF_INET, 1U << TCP_ESTABLISHED, 0, find_greeted_client, &wanted);
+	visit_sockets(AF_INET6, 1U << TCP_ESTABLISHED, 0, find_greeted_client, &wanted);
+	return wanted.is_found;
+}
+
 /* The listeners of one family at one port. */
 struct listeners {
 	unsigned wildcard, specific; /* without those at loopback */
 };
 
-static void count_listener(void *context, const struct inet_diag_msg *socket)
+static void count_listener(void *context, const struct inet_diag_msg *socket, const struct tcp_info *info)
 {
 	static const uint8_t any[ADDRESS_V6_BYTES];
 	struct address address = address_in(socket, socket->id.idiag_src);
 	struct listeners *listeners = context;
 
+	(void)info;
 	if (memcmp(address.bytes, any, sizeof any) == 0)
 		listeners->wildcard++;
 	else if (!address_is_loopback(&address))

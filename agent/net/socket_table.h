@@ -5,10 +5,15 @@
  */
 #pragma once
 
+#include <sys/types.h>
+
 #include "proto/types/address.h"
 
 /* Returns true if a socket would accept connections to `server`. */
 bool socket_table_has_listener(const struct endpoint *server);
+
+/* Returns the id of that socket, its inode number; or 0. */
+uint32_t socket_table_listener(const struct endpoint *server);
 
 /*
  * Returns true if `port` has more listeners than one server makes with a wildcard socket for each family.
@@ -16,8 +21,18 @@ bool socket_table_has_listener(const struct endpoint *server);
  */
 bool socket_table_is_shared(uint16_t port);
 
-/* Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. */
-bool socket_table_has_connection(const struct endpoint *client, const struct endpoint *server);
+/*
+ * Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. Once
+ * a process has accepted that, `user` is set to its user.
+ */
+bool socket_table_find_connection(const struct endpoint *client, const struct endpoint *server, uid_t *user);
 
-/* Returns true if it holds one to `port` from an address of its own, and a port below 1024. */
+/*
+ * Returns true if `user` has a connection that has received exactly `bytes`, and has sent nothing. Those to
+ * `own_port` of this machine don't count.
+ */
+bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_port);
+
+/* Returns true if this machine holds a connection to `port` from an address of its own, and a port below
+ * 1024. */
 bool socket_table_has_privileged_local_client(uint16_t port);

@@ -12,7 +12,7 @@
 enum {
 	SCRIPT_BAD_INPUT = 2,  /* exit status of a setup script whose arguments are wrong; see lib.sh */
 	SCRIPT_HAS_PLAN = 10,  /* exit status of a dry run that found something to change */
-	SCRIPT_WORDS_MAX = 16, /* enough for sh, its options, 10 arguments of `setup`, and NULL */
+	SCRIPT_WORDS_MAX = 17, /* enough for sh, its options, 11 arguments of `setup`, and NULL */
 };
 
 const char *const setup_parts[] = {
@@ -64,7 +64,7 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 
 	if (status == SCRIPT_BAD_INPUT && cli->argc > 1)
 		return fail_as(ERROR_INVALID_VALUE, "", "%s",
-		        _("a home is: HOST PORT [pin HEX] [proxy] [container]"));
+		        _("a home is: HOST PORT [pin HEX] [proxy] [container] [hidden]"));
 	if (status == 0 || status == SCRIPT_HAS_PLAN)
 		print_json(json_pack("{s:s, s:b}", "part", cli->argv[0], "is_complete", status == 0));
 	return status == 0 ? EXIT_OK : EXIT_FAILED;

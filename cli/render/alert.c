@@ -35,6 +35,7 @@ static enum origin origin_of(const char *field)
 	        {"domain", ORIGIN_DOMAIN},
 	        {"failure", ORIGIN_OURS},
 	        {"handle", ORIGIN_MEMBER},
+	        {"home", ORIGIN_OURS},
 	        {"host", ORIGIN_DNS},
 	        {"key", ORIGIN_OURS},
 	        {"mta", ORIGIN_OURS},

@@ -183,6 +183,29 @@ const struct message_template diagnosis_templates[] = {
                              "interface: oifname eth0, or -o eth0.\nThen type: meshctl check"),
         },
         {
+                .code = "client_hidden_by_proxy",
+                .headline = N_("A PORT PROXY HIDES THE SENDERS' ADDRESSES"),
+                .text = N_("Only a port proxy, such as docker-proxy, leads to your mail server at port "
+                           "{home_port}. There every sender has the proxy's address. So honest mail fails "
+                           "SPF, or forged mail passes. The ingress passes nothing on. Relays queue your "
+                           "mail meanwhile."),
+                .remedy = N_("if the port is published at 127.0.0.1, write 0.0.0.0 in its place, and start "
+                             "the container anew.\n"
+                             "If it is not, restart Docker, which restores its firewall rules.\n"
+                             "If your server can never see the senders, as in a rootless container, type: "
+                             "meshctl setup home {home} hidden"),
+        },
+        {
+                .code = "client_blocked",
+                .headline = N_("SENDERS CAN'T REACH YOUR MAIL SERVER"),
+                .text = N_("Your mail server greets this machine at port {home_port}, but not a client with "
+                           "a foreign address. The ingress connects from the sender's address, over the "
+                           "interface lo. Relays queue your mail meanwhile."),
+                .quote = N_("The error was:"),
+                .remedy = N_("let your firewall accept all packets on lo, not only those of 127.0.0.0/8.\n"
+                             "To get the command, type: meshctl doctor"),
+        },
+        {
                 .code = "identity_cloned",
                 .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
                 .text = N_("Another machine has the same key as this one. Some of your mail may go there."),

@@ -48,6 +48,14 @@ const struct message_template fact_templates[] = {
                            "that follow a friend's MTA-STS policy need it."),
         },
         {
+                .code = "loopback_filtered",
+                .text = N_(
+                        "The firewall has to accept all packets on lo, not only those of 127.0.0.0/8. Add "
+                        "the "
+                        "same rules to your firewall's file, too. Otherwise they are lost at the next boot."),
+                .remedy = "{steps}",
+        },
+        {
                 .code = "firewall_blocks",
                 .text = N_("The firewall probably blocks these ports: {ports}. Add the same rules to your "
                            "firewall's file, too. Otherwise they are lost at the next boot."),

@@ -15,6 +15,7 @@ static const struct code_text failure_texts[] = {
                 N_("small packets were answered, and a large one was not. Check the MTU of the VPN")},
         {"no-routing-rule", N_("the routing rule of the ingress is missing")},
         {"source-rewritten", N_("the firewall rewrites the address of the client")},
+        {"port-proxy", N_("a port proxy hides the address of the client")},
         {"port-shared", N_("another program listens at port 25, beside the relay")},
         {"own-relay", N_("the setting home names your relay, so mail would loop")},
         {"not-smtp", N_("its reply is not SMTP")},

@@ -137,7 +137,7 @@ static void set_mx_values(json_t *values, const json_t *view, const json_t *find
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"vpn_address", "public_address"};
+	static const char *const from_view[] = {"vpn_address", "public_address", "home"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_text(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *dot = strchr(pool, '.');
@@ -157,6 +157,7 @@ static json_t *placeholder_values(
 	set_text(values, "parent", dot != NULL ? dot + 1 : "");
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
+	json_object_set_new(values, "home_port", json_sprintf("%lld", field_integer(view, "home_port")));
 	json_object_set_new(values, "preference", json_sprintf("%lld", field_integer(finding, "preference")));
 	json_object_set_new(values, "count", json_sprintf("%lld", field_integer(finding, "count")));
 	set_text(values, "expired", time_label(field_integer(finding, "expired"), false).text);

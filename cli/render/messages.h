@@ -16,6 +16,7 @@
  *   {since}        "5 min ago"
  *   {expired}      when a signature expired, as local time; {time} is the present
  *   {mx} {vpn_address} {public_address} {port}         facts about this server
+ *   {home}         the setting `home`, without pins; and {home_port} its port
  *   {start_mta}    the command that starts the home's mail server, if it is known; else words
  *   {path}         the directory of the ingress, unless a fact names another
  *   {config_error} {config_remedy}                     what is wrong in a configuration file

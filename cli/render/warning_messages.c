@@ -186,13 +186,17 @@ const struct message_template warning_templates[] = {
                              "meshctl config set public_address ADDRESS"),
         },
         {
-                .code = "client_hidden_by_proxy",
-                .text = N_("Your mail server doesn't see the senders' addresses: a proxy on this machine, "
-                           "such as docker-proxy, stands in between. SPF and blocklists then test the wrong "
-                           "address. If your server trusts the proxy, forged mail passes."),
-                .remedy = N_("restart Docker, which restores its firewall rules. Or, with the container's "
-                             "address, type: meshctl config set home ADDRESS 25 container\nThen type: "
-                             "meshctl service restart ingress"),
+                .code = "open_relay",
+                .headline = N_("YOUR MAIL SERVER IS AN OPEN RELAY"),
+                .text = N_("At {address}, port {home_port}, your mail server accepts mail from strangers "
+                           "for any domain. In a container that happens when it trusts its gateway: behind "
+                           "a port proxy, such as docker-proxy, every client has that address."),
+                .remedy = N_("publish the port for IPv4 only: write 0.0.0.0:{home_port}:25 in place of "
+                             "{home_port}:25, and start the container anew.\n"
+                             "If you have done so, restart Docker, which restores its firewall rules.\n"
+                             "With a rootless container, write 127.0.0.1:{home_port}:25. Without a "
+                             "container, limit the networks that your server trusts.\n"
+                             "Then type: meshctl check"),
         },
         {
                 .code = "client_hidden_remote",

@@ -1,9 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# ingress-rules.sh NET: lets meshd-ingress connect to the local mail server from the original client's
-# address. Root runs it before the ingress starts. agent/ingress/transparent.h explains the ports and the
-# addresses. It can be repeated, and IPv6 may be missing.
+# ingress-rules.sh NET [PORT]: lets meshd-ingress connect to the local mail server from the original
+# client's address. Root runs it before the ingress starts. PORT replaces that of the setting `home`.
+# agent/ingress/transparent.h explains the ports, and proto/ingress/way.h the addresses. It can be repeated,
+# and IPv6 may be missing.
 #
 # ingress-rules.sh --remove: deletes the rules, which all nets share.
 set -eu
@@ -45,7 +46,7 @@ if [ "$1" = --remove ]; then
 	remove_rules -4 $TARGET4 2>/dev/null
 	remove_rules -6 $TARGET6 2>/dev/null
 else
-	port=$(meshd-ingress --net "$1" --server-port)
+	port=${2:-$(meshd-ingress --net "$1" --server-port)}
 	add_rules -4 $TARGET4 192.0.2.1
 	add_rules -6 $TARGET6 2001:db8::1 2>/dev/null || :
 fi

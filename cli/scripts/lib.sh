@@ -136,6 +136,20 @@ smtp_check() {
 		meshd_job smtp-check 2>&1
 }
 
+# test_server PORT [DOMAIN...]: tests the mail server at that port of this machine with the ingress' own code,
+# for root. Adds the routing rule for PORT. Prints one object, in which each "result" is "passed", "failed" or
+# "not_run", and each "reason" is a reply or something for `explain`:
+#
+#   ipv4, ipv6   the way for foreign clients: result, address, reason, and a cause: "refused", "silent",
+#                "no-rule", "rewritten", "proxy", or "" if the way is direct
+#   domains      a list of: domain; stranger and postmaster, which are the result, code and reason of RCPT
+#                for postmaster from a foreign client and from this machine
+#   open_relay   result, reason, the addresses that relay, and the number of those that are unanswered
+test_server() {
+	sh "$share/ingress-rules.sh" "$net" "$1" >/dev/null 2>&1 || : # the result says so
+	meshd-ingress --net "$net" --helo "$(helo_name 2>/dev/null)" --test-server "$@"
+}
+
 # lacks_zone POOL: succeeds if this machine's name server doesn't answer for the pool.
 lacks_zone() {
 	[ "$(printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial)" = 0 ]

@@ -60,6 +60,10 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 		return finding_with_detail(plain(FINDING_INGRESS_DOWN), "no_rule");
 	if (report->visibility == CLIENT_REWRITTEN)
 		return plain(FINDING_CLIENT_REWRITTEN);
+	if (report->visibility == CLIENT_PROXIED)
+		return plain(FINDING_CLIENT_HIDDEN_BY_PROXY);
+	if (report->visibility == CLIENT_BLOCKED)
+		return finding_make(FINDING_CLIENT_BLOCKED, NULL, &report->blocked_reason);
 	if (report->server == SERVER_STATE_UNKNOWN)
 		return plain(FINDING_PENDING);
 	if (report->server == SERVER_STATE_DOWN)

@@ -75,8 +75,8 @@ static void check_ingress(struct survey *survey)
 	const struct ingress_monitor *ingress = survey->inputs->ingress;
 
 	check_write(survey, JOB_RELAY_ROSTER, "roster");
-	if (ingress->is_running && ingress->status.visibility == CLIENT_PROXIED)
-		add_plain(survey, FINDING_CLIENT_HIDDEN_BY_PROXY);
+	if (ingress->is_running && ingress->status.open_relay.length > 0)
+		survey_add(survey, FINDING_OPEN_RELAY, NULL, NULL)->address = ingress->status.open_relay;
 	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_REMOTE);
 }

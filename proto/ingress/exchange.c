@@ -73,7 +73,8 @@ static enum exchange_action finish(struct exchange *exchange)
 {
 	const struct smtp_reply *reply = &exchange->reply;
 	struct exchange_result *result = &exchange->result;
-	bool is_last_step = result->step == (exchange->plan.has_message ? STEP_MESSAGE : STEP_RCPT);
+	bool is_last_step = exchange->plan.is_greeting_only ||
+	                    result->step == (exchange->plan.has_message ? STEP_MESSAGE : STEP_RCPT);
 	bool is_negative = reply->code >= 400, is_complete = is_last_step && reply->code / 100 == 2;
 
 	if (!is_unverified(exchange) && !is_repeating(exchange) && (is_negative || is_complete)) {
@@ -165,8 +166,9 @@ static enum exchange_action on_reply(struct exchange *exchange)
 
 	switch (exchange->result.step) {
 	case STEP_GREETING:
-		return is_positive ? send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo)
-		                   : finish(exchange);
+		if (!is_positive || exchange->plan.is_greeting_only)
+			break;
+		return send_command(exchange, STEP_EHLO, "EHLO ", exchange->plan.helo);
 	case STEP_EHLO:
 		return on_ehlo_reply(exchange);
 	case STEP_HELO:
@@ -205,7 +207,8 @@ bool exchange_can_continue(const struct exchange *exchange)
 enum exchange_action exchange_continue(struct exchange *exchange, const struct exchange_plan *plan)
 {
 	exchange->plan = *plan;
-	exchange->result = (struct exchange_result){.saw_fallback = exchange->result.saw_fallback};
+	exchange->result = (struct exchange_result){
+	        .saw_fallback = exchange->result.saw_fallback, .passage = exchange->result.passage};
 	return send_next(exchange);
 }
 

@@ -38,14 +38,23 @@ enum exchange_action {
 	ACTION_DONE,         /* `result` is final; send QUIT, or see exchange_can_continue() */
 };
 
+/* How a connection to a server on this machine has reached it. */
+enum passage {
+	PASSAGE_NONE,      /* there was no greeting, or the server is elsewhere */
+	PASSAGE_HOST,      /* the server has accepted it on the host itself */
+	PASSAGE_FORWARDED, /* DNAT or a route has taken it to a container */
+	PASSAGE_PROXY,     /* a port proxy has accepted it, so the server sees the proxy's address */
+};
+
 struct exchange_plan {
 	struct envelope envelope; /* sender and recipient have passed their checks */
 	char helo[HELO_SIZE];
 	const struct mailbox *accepted; /* earlier recipients of this transaction; borrowed */
 	unsigned accepted_count;
-	bool has_message; /* send the message to `accepted`; otherwise ask about `envelope.recipient` */
-	bool wants_tls;   /* use STARTTLS if the server offers it */
-	bool needs_tls;   /* and insist on a verified server */
+	bool has_message;      /* send the message to `accepted`; otherwise ask about `envelope.recipient` */
+	bool is_greeting_only; /* ask nothing: the greeting is the result */
+	bool wants_tls;        /* use STARTTLS if the server offers it */
+	bool needs_tls;        /* and insist on a verified server */
 };
 
 struct exchange_result {
@@ -58,6 +67,7 @@ struct exchange_result {
 	bool is_ours;                    /* we made that reply up, since the server lacks SMTPUTF8 */
 	bool is_silent;                  /* there is none, since the server has taken too long */
 	bool saw_fallback;               /* the connection came from the fallback of struct client */
+	enum passage passage;            /* set by the caller */
 };
 
 struct exchange {

@@ -17,6 +17,8 @@ const char *const client_visibility_names[CLIENT_VISIBILITIES] = {
         [CLIENT_REWRITTEN] = "rewritten",
         [CLIENT_PROXIED] = "proxied",
         [CLIENT_REMOTE] = "remote",
+        [CLIENT_HIDDEN] = "hidden",
+        [CLIENT_BLOCKED] = "blocked",
 };
 
 static const struct field lacking_domain_fields[] = {
@@ -53,6 +55,18 @@ static const struct field streaks_fields[] = {
 };
 static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};
 
+static const struct field proxy_refusal_fields[] = {
+        FIELD(FIELD_UINT, struct proxy_refusal, listener, UINT32_MAX),
+        FLAG_FIELD(struct proxy_refusal, is_ipv6),
+        FIELD(FIELD_UINT, struct proxy_refusal, time_s, INT64_MAX),
+};
+static const struct schema proxy_refusal_schema = {SCHEMA(struct proxy_refusal, proxy_refusal_fields)};
+
+static const struct field proxy_refusals_fields[] = {
+        ARRAY_FIELD(struct proxy_refusals, entries, count, PROXY_REFUSALS_MAX, &proxy_refusal_schema),
+};
+const struct schema proxy_refusals_schema = {SCHEMA(struct proxy_refusals, proxy_refusals_fields)};
+
 static const struct field ingress_status_fields[] = {
         FIELD(FIELD_UINT, struct ingress_status, time_s, INT64_MAX),
         FLAG_FIELD(struct ingress_status, is_listening),
@@ -70,5 +84,9 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_UINT, struct ingress_status, kept_last_s, INT64_MAX),
         LIST_FIELD(struct ingress_status, counts, count_count, UINT_MAX, &relay_count_schema),
         LIST_FIELD(struct ingress_status, canaries, canary_count, UINT_MAX, &canary_arrival_schema),
+        FIELD(FIELD_REASON, struct ingress_status, blocked_reason, 0, .is_appended = true),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct ingress_status, open_relay, 0, .is_appended = true),
+        FIELD(FIELD_RECORD, struct ingress_status, proxy_refusals, 0, .element = &proxy_refusals_schema,
+                .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

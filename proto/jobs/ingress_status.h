@@ -17,6 +17,7 @@ enum {
 	RELAY_COUNT_DAYS = 30,
 	CANARY_ARRIVALS_PER_RELAY = 16, /* capped, so one relay's flood cannot evict the others' canaries */
 	CANARY_ARRIVALS_MAX = 256,
+	PROXY_REFUSALS_MAX = 32,
 };
 
 /* The result of the last probe for postmaster. */
@@ -34,15 +35,18 @@ enum client_visibility {
 	CLIENT_VISIBLE,
 	CLIENT_NO_RULE,   /* the routing rule or a capability is missing: relays get 421 */
 	CLIENT_REWRITTEN, /* the firewall gives each client an address of this machine: relays get 421 */
-	CLIENT_PROXIED,   /* a proxy on this machine, such as docker-proxy, hides it */
+	CLIENT_PROXIED,   /* only a port proxy, such as docker-proxy, reaches the server: relays get 421 */
 	CLIENT_REMOTE,    /* the server is on another machine, without the PROXY protocol */
+	CLIENT_HIDDEN,    /* a port proxy hides it, and the setting `home` allows that */
+	CLIENT_BLOCKED,   /* the server greets this machine, but no foreign client: relays get 421 */
 	CLIENT_VISIBILITIES
 };
 
 /* Returns true if no message can be passed to the server. */
 static inline bool visibility_stops_mail(enum client_visibility visibility)
 {
-	return visibility == CLIENT_NO_RULE || visibility == CLIENT_REWRITTEN;
+	return visibility == CLIENT_NO_RULE || visibility == CLIENT_REWRITTEN ||
+	       visibility == CLIENT_PROXIED || visibility == CLIENT_BLOCKED;
 }
 
 /* The first claimed domain for whose postmaster the server takes no mail from outside. */
@@ -81,6 +85,16 @@ struct streaks {
 	struct streak deferred, refused;
 };
 
+/* The times at which the server has refused to relay through a port proxy (proto/ingress/open_relay.h). */
+struct proxy_refusals {
+	struct proxy_refusal {
+		uint32_t listener; /* the id of the proxy's listening socket; a new container has a new one */
+		bool is_ipv6;
+		int64_t time_s;        /* since 1970 */
+	} entries[PROXY_REFUSALS_MAX]; /* oldest first */
+	unsigned count;
+};
+
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
@@ -99,10 +113,13 @@ struct ingress_status {
 	unsigned count_count;
 	struct canary_arrival *canaries; /* the latest, in no order; grown by array_add() */
 	unsigned canary_count;
+	struct reason blocked_reason; /* for CLIENT_BLOCKED: what the foreign client has met */
+	struct address open_relay; /* at which a port proxy lets strangers relay; length 0: none is known */
+	struct proxy_refusals proxy_refusals;
 };
 
 /* The stable names of the states, also in `meshctl --json status`. */
 extern const char *const server_state_names[SERVER_STATES];
 extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
 
-extern const struct schema ingress_status_schema;
+extern const struct schema ingress_status_schema, proxy_refusals_schema;

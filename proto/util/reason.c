@@ -18,6 +18,7 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_LARGE_PACKETS_LOST] = "large-packets-lost",
         [FAILURE_NO_ROUTING_RULE] = "no-routing-rule",
         [FAILURE_SOURCE_REWRITTEN] = "source-rewritten",
+        [FAILURE_PORT_PROXY] = "port-proxy",
         [FAILURE_PORT_SHARED] = "port-shared",
         [FAILURE_OWN_RELAY] = "own-relay",
         [FAILURE_NOT_SMTP] = "not-smtp",

@@ -226,6 +226,16 @@ def mailu(host):
     host.server.trust_gateway()
 
 
+@trait(takes="server container ipv6 address", cause="open relay|strangers", finding="open_relay")
+def published_without_an_address(host):
+    """As version 1.0 told Mailu's operators. Docker's proxy takes IPv6, and the server trusts that proxy."""
+    mailu(host)
+    yield
+    host.server.mappings = [each.partition(":")[2] for each in host.server.mappings]
+    host.server.start()
+    host.wait_until_red()
+
+
 @trait(takes="server container address port_25", cause="proxy", finding="client_hidden_by_proxy")
 def published_at_loopback(host):
     """Behind a tunnel or a web proxy of the operator's. Only Docker's proxy reaches the server."""
@@ -385,10 +395,19 @@ def oracle_cloud(host):
     host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
 
 
-@trait(takes="firewall", needs="postfix", cause="firewall")
+@trait(takes="firewall", needs="postfix", cause="firewall", finding="client_blocked")
 def only_127_on_lo(host):
     """A rule against spoofing, from many a guide."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
+
+
+@trait(takes="firewall", needs="postfix", cause="firewall", finding="loopback_filtered")
+def only_127_on_lo_in_nftables(host):
+    """The operator adds the same rule later, in a table with a name of her own."""
+    yield
+    chain = "chain incoming { type filter hook input priority 0; iif lo ip saddr != 127.0.0.0/8 drop; }"
+    host.machine.run("nft", f"table inet guard {{ {chain}; }}")
+    host.wait_until_red()
 
 
 @trait(takes="firewall", needs="docker_nat", cause="proxy")

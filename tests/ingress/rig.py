@@ -6,6 +6,7 @@ tests show what the ingress itself lets through. tests/e2e runs it with real ser
 """
 
 import base64
+import ctypes
 import hashlib
 import json
 import os
@@ -15,6 +16,8 @@ import socketserver
 import ssl
 import subprocess
 import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -28,6 +31,17 @@ ETC = Path("/etc/meshd/test")
 VAR = Path("/var/lib/meshd/test")
 STATE = Path("/var/lib/meshd-ingress/test")
 HANG_UP = object()  # in place of a reply of the scripted server
+CLONE_NEWNET = 0x40000000
+# What Docker sets up for `-p 26:25`, without its proxy.
+CONTAINER = """
+ip link add docker0 type veth peer name eth0 netns {thread}
+ip address add 172.17.0.1/16 dev docker0
+ip link set docker0 up
+nsenter --net=/proc/{thread}/ns/net sh -ec '
+    ip address add 172.17.0.2/16 dev eth0; ip link set eth0 up; ip route add default via 172.17.0.1'
+nft 'table ip nat {{ chain output {{ type nat hook output priority -100;
+    ip daddr != 127.0.0.0/8 fib daddr type local tcp dport 26 dnat to 172.17.0.2:25; }}; }}'
+"""
 SETTINGS = f"""name luz
 vpn_address {HOME_VPN}
 test_networks 198.51.100.0/24 203.0.113.0/24 2001:db8::/32
@@ -48,6 +62,17 @@ def canary_token(relay):
     ).digest()
     start, key = os.urandom(8), hashlib.sha256(relay.encode()).digest()
     return (start + hashlib.blake2b(start + key, key=secret, digest_size=32).digest()[:8]).hex()
+
+
+def evidence():
+    return json.loads((STATE / "status.json").read_text())
+
+
+def probe_again(home):
+    """Has a whole round of probes run, as `meshctl check` does."""
+    now_ms = int(time.time() * 1000)
+    home.admit(until=0)
+    sandbox.wait_until("a new round has ended", lambda: evidence()["probed_ms"] >= now_ms, interval=0.02)
 
 
 class Certificate:
@@ -122,12 +147,13 @@ class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
     request_queue_size = 128
 
-    def __init__(self, port=25):
-        super().__init__(("::", port), _Handler)
+    def __init__(self, port=25, address="::"):
+        super().__init__((address, port), _Handler)
         self.replies, self.dialogues = {}, []
         self.replies_to = {}  # client address: replies for that client only
         self.expects_proxy, self.tls = False, None
-        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
+        self.thread = threading.Thread(target=self.serve_forever, args=[0.02], daemon=True)
+        self.thread.start()
 
     def stop(self):
         self.shutdown()
@@ -139,6 +165,25 @@ class Server(socketserver.ThreadingTCPServer):
     @property
     def deliveries(self):
         return [dialogue for dialogue in self.dialogues if dialogue.messages]
+
+
+def server_in_a_container():
+    """Returns a server in a network namespace of its own, at 172.17.0.2 on the bridge docker0."""
+
+    def start():
+        assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
+        return Server(), threading.get_native_id()
+
+    with ThreadPoolExecutor(1) as pool:
+        server, thread = pool.submit(start).result()
+        sandbox.run("sh", "-ec", CONTAINER.format(thread=thread))
+    return server
+
+
+def remove_container(server):
+    server.stop()
+    sandbox.run("nft", "flush", "ruleset")
+    sandbox.run("ip", "link", "del", "docker0", check=False)
 
 
 class Relay:
@@ -231,9 +276,9 @@ class Home:
         (VAR / "new").write_text(json.dumps({"relays": [{**ana, "until_s": until}]}))
         (VAR / "new").rename(VAR / "ingress-relays.json")
 
-    def add_rules(self):
+    def add_rules(self, *port):
         path = f"{os.path.dirname(self.program)}:{os.environ['PATH']}"
-        sandbox.run("sh", build.SOURCE / "cli/scripts/ingress-rules.sh", "test", env={"PATH": path})
+        sandbox.run("sh", build.SOURCE / "cli/scripts/ingress-rules.sh", "test", *port, env={"PATH": path})
 
     def start(self, keeps_status=False):
         if not keeps_status:

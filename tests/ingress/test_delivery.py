@@ -4,7 +4,6 @@
 import json
 import socket
 import ssl
-import subprocess
 import time
 
 import pytest
@@ -144,10 +143,7 @@ def test_nothing_is_final_while_exim_does_not_know_the_domain(home, server):
 
 def test_a_server_that_is_down_defers_until_it_is_back(home, server):
     session = home.connect()
-    # A late success of the probe at the start would hide the outage. The probe by IPv6 follows that one.
-    sandbox.wait_until(
-        "the probe has ended", lambda: "::1" in [seen.client for seen in server.dialogues], interval=0.02
-    )
+    home.wait_for_first_probes()  # a late success would hide the outage
     server.stop()
     assert session.send().startswith("421")
     assert home.connect().send(live=True).startswith("421")
@@ -165,19 +161,6 @@ def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     assert home.connect().command("NOOP").startswith("421")
     home.wait_for(visibility="no-rule")
     assert not server.deliveries
-
-
-@pytest.mark.parametrize("setting", ["# a reload starts a probe", "home 127.0.0.1 25"])
-def test_a_port_proxy_is_noticed(home, setting):
-    command = ["/usr/bin/docker-proxy", "-c", "read line", "-host-port", "25"]
-    with subprocess.Popen(command, executable="/bin/sh", stdin=subprocess.PIPE):
-        home.configure(setting)
-        home.wait_for(visibility="proxied", accepts_ipv6=False)
-
-
-def test_what_accepts_on_the_host_for_a_container_is_a_proxy(home):
-    home.configure("home localhost 25 container")
-    home.wait_for(visibility="proxied", accepts_ipv6=False)
 
 
 def test_after_a_typing_error_and_a_reboot_the_last_valid_files_count(home):

@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Mail that the member's own relay brings, for a server that has moved to another port (SPEC 9.1, 9.4)."""
 
-import ctypes
 import socket
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -15,17 +12,6 @@ pytestmark = pytest.mark.namespaces(seconds=20)
 
 RELAY = "relay yes\npublic_address 198.51.100.1\nhome localhost 26"
 DUMMY = "192.0.0.8"
-CLONE_NEWNET = 0x40000000
-# What Docker sets up for `-p 26:25`, without its proxy.
-CONTAINER = """
-ip link add docker0 type veth peer name eth0 netns {thread}
-ip address add 172.17.0.1/16 dev docker0
-ip link set docker0 up
-nsenter --net=/proc/{thread}/ns/net sh -ec '
-    ip address add 172.17.0.2/16 dev eth0; ip link set eth0 up; ip route add default via 172.17.0.1'
-nft 'table ip nat {{ chain output {{ type nat hook output priority -100;
-    ip daddr != 127.0.0.0/8 fib daddr type local tcp dport 26 dnat to 172.17.0.2:25; }}; }}'
-"""
 
 
 def start_as_relay(home):
@@ -49,19 +35,10 @@ def moved(home):
 @pytest.fixture
 def container(home):
     """A server in a network namespace of its own, whose port 25 is published as 26."""
-
-    def start():
-        assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
-        return rig.Server(), threading.get_native_id()
-
-    with ThreadPoolExecutor(1) as pool:
-        server, thread = pool.submit(start).result()
-        sandbox.run("sh", "-ec", CONTAINER.format(thread=thread))
+    server = rig.server_in_a_container()
     start_as_relay(home)
     yield server
-    server.stop()
-    sandbox.run("nft", "flush", "ruleset")
-    sandbox.run("ip", "link", "del", "docker0", check=False)
+    rig.remove_container(server)
 
 
 def clients_seen(home, server, *clients):

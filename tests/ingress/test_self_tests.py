@@ -1,28 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the ingress finds out about its way to the server: the firewall, routing rules, and the domains."""
 
-import json
-import time
-
 import pytest
 
 from tests.ingress import rig
+from tests.ingress.rig import evidence, probe_again
 from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=30)
 
 FOREIGN_PROBES = [f"192.0.2.{host}" for host in range(256)]
-
-
-def evidence():
-    return json.loads((rig.STATE / "status.json").read_text())
-
-
-def probe_again(home):
-    """Has a whole round of probes run, as `meshctl check` does."""
-    now_ms = int(time.time() * 1000)
-    home.admit(until=0)
-    sandbox.wait_until("a new round has ended", lambda: evidence()["probed_ms"] >= now_ms, interval=0.02)
 
 
 @pytest.fixture
@@ -36,7 +23,7 @@ def nat():
 @pytest.mark.parametrize("rule", ["masquerade", "tcp dport 25 masquerade random"])
 def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule):
     client = f"203.0.113.{len(rule)}"  # conntrack remembers those of other tests
-    nat(f"ip daddr != {rig.HOME_VPN} {rule}")
+    nat(f"tcp dport != 2525 {rule}")
     assert home.connect().send(client=client).startswith("421")
     assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in server.dialogues)
     home.wait_for(visibility="rewritten")

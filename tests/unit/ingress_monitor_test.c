@@ -57,6 +57,10 @@ static void only_a_server_that_accepts_postmaster_is_green(void **state)
 	expect("ingress_down/no_rule");
 	report->visibility = CLIENT_REWRITTEN;
 	expect("client_rewritten");
+	report->visibility = CLIENT_PROXIED;
+	expect("client_hidden_by_proxy");
+	report->visibility = CLIENT_BLOCKED;
+	expect("client_blocked");
 	report->visibility = CLIENT_VISIBLE;
 	strcpy(report->lacking.domain.text, "luz.test");
 	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
@@ -78,9 +82,13 @@ static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state
 static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
 {
 	(void)state;
-	report->visibility = CLIENT_PROXIED;
+	report->visibility = CLIENT_HIDDEN;
 	expect("ok");
-	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_BY_PROXY));
+	assert_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
+	assert_null(cluster_warning(LUZ, FINDING_OPEN_RELAY));
+	report->open_relay = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 5}};
+	expect("ok");
+	assert_int_equal(cluster_warning(LUZ, FINDING_OPEN_RELAY)->address.bytes[3], 5);
 	report->visibility = CLIENT_REMOTE;
 	expect("ok");
 	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));

@@ -24,13 +24,13 @@ static void a_connection_is_told_from_a_listener(void **state)
 	getsockname(fd, (struct sockaddr *)&address, &(socklen_t){sizeof address});
 	assert_int_equal(sockaddr_address(&address, &client.address, &client.port), RESULT_OK);
 	assert_true(socket_table_has_listener(&server));
-	assert_true(socket_table_has_connection(&client, &server));
+	assert_true(socket_table_find_connection(&client, &server, &(uid_t){0}));
 	assert_false(socket_table_has_privileged_local_client(server.port));
 	client.address.bytes[3]++;
-	assert_false(socket_table_has_connection(&client, &server));
+	assert_false(socket_table_find_connection(&client, &server, &(uid_t){0}));
 	server.address.bytes[3]++;
 	assert_false(socket_table_has_listener(&server));
-	assert_false(socket_table_has_connection(&client, &server));
+	assert_false(socket_table_find_connection(&client, &server, &(uid_t){0}));
 	assert_int_equal(dup(listener), next_fd); /* no descriptor was left open */
 }
 

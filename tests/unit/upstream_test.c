@@ -68,7 +68,7 @@ static void accept_recipient(void)
 {
 	ask();
 	accept_connection();
-	assert_string_equal(reply("220 Hi"), "EHLO ingress.luz.test\r\n");
+	assert_string_equal(reply("220 Hi"), "EHLO [127.0.0.1]\r\n");
 	assert_string_equal(reply("250 Hi"), "MAIL FROM:<>\r\n");
 	assert_string_equal(reply("250 Ok"), "RCPT TO:<postmaster@luz.test>\r\n");
 	assert_string_equal(reply("250 Yes"), "");
@@ -173,9 +173,45 @@ static void a_failure_says_how_far_the_connection_got(void **state)
 	shutdown(listener, SHUT_RDWR);
 	ask();
 	assert_calls("connection-refused");
-	request.is_ipv6_only = true;
+}
+
+/* Plays the server for one probe, which is to greet with `helo`. */
+static void answer_probe(const char *helo, const char *rcpt_reply)
+{
+	accept_connection();
+	assert_string_equal(reply("220 Hi"), helo);
+	reply("250 Hi");
+	reply("250 Ok");
+	reply(rcpt_reply);
+	close(server);
+	wait_ms(0);
+}
+
+static void a_probe_whose_literal_is_refused_greets_by_name(void **state)
+{
+	static const char literal[] = "EHLO [127.0.0.1]\r\n", name[] = "EHLO mail.luz.test\r\n";
+
+	(void)state;
 	ask();
-	assert_calls("no-route");
+	answer_probe(literal, "550 No name to try");
+	assert_calls("550 No name to try");
+	ingress.helo_name = (struct domain_name){"mail.luz.test"};
+	ask();
+	answer_probe(literal, "550 5.1.1 Unknown");
+	assert_calls("550 5.1.1 Unknown");
+	ask();
+	answer_probe(literal, "550 First");
+	answer_probe(name, "550 Second");
+	assert_calls("550 First");
+	ask();
+	answer_probe(literal, "450 No literals");
+	answer_probe(name, "250 Yes");
+	assert_calls("250 Yes");
+	ask();
+	answer_probe(name, "550 You are not me");
+	answer_probe(literal, "250 Yes");
+	assert_calls("250 Yes");
+	assert_false(ingress.greets_by_name);
 }
 
 static void assert_proxy_header(const char *start)
@@ -212,5 +248,6 @@ UNIT_MAIN(CASE(a_silent_server_gets_50_seconds),
         CASE(an_idle_connection_is_held_for_90_seconds_and_then_opened_anew),
         CASE(a_message_is_stuffed_and_its_last_line_ended),
         CASE(the_verdict_on_a_message_may_take_five_minutes), CASE(a_failure_says_how_far_the_connection_got),
+        CASE(a_probe_whose_literal_is_refused_greets_by_name),
         CASE(the_proxy_header_has_two_addresses_of_one_family),
         CASE(a_server_is_local_at_an_own_address_or_in_a_container))

@@ -3,7 +3,7 @@
 #
 # Says to which server the ingress passes relayed mail (SPEC 9.4). Arguments become the setting `home`:
 #
-#   meshctl setup home HOST PORT [pin HEX] [proxy] [container]
+#   meshctl setup home HOST PORT [pin HEX] [proxy] [container] [hidden]
 #
 # It changes nothing in any mail server. Whether the server accepts mail and sees the original client is
 # found out by the ingress, and shown by `meshctl status`.

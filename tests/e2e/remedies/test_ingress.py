@@ -118,13 +118,11 @@ def test_docker_has_lost_its_nat_rule(community, luz, operator):
     community.configure("luz", "mta", "other")
     box = community.members["box"] = homes.postfix_in_a_container(luz, LUZ)
     box.public = CONTAINER_ADDRESS
-    proxy = f"exec -a docker-proxy /usr/bin/python3 -c {shlex.quote(DOCKER_PROXY)} -host-port 25"
-    luz.sh(f"setsid bash -c {shlex.quote(proxy)} </dev/null >/dev/null 2>&1 &")
+    luz.sh(f"setsid /usr/bin/python3 -c {shlex.quote(DOCKER_PROXY)} </dev/null >/dev/null 2>&1 &")
+    wait_until("the proxy listens", lambda: luz.sh("ss -Hlnt 'sport = :25'"))
     luz.sh("nft flush chain ip nat docker")
-    operator.by_hand(
-        "client_hidden_by_proxy",
-        lambda finding: luz.sh(finding.command.replace("ADDRESS", CONTAINER_ADDRESS)),
-    )
+    restored = f"add rule ip nat docker iifname != docker0 tcp dport 25 dnat to {CONTAINER_ADDRESS}:25"
+    operator.by_hand("client_hidden_by_proxy", lambda _: luz.run("nft", restored))
     operator.repair("luz")
     assert_client_is_visible(community)
 

@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The one way to a server on this machine, port proxies, and the test for an open relay (SPEC 9.4)."""
+
+import json
+import select
+import shutil
+import socket
+import socketserver
+import subprocess
+import threading
+
+import pytest
+
+from tests.ingress import rig
+from tests.ingress.rig import evidence, probe_again
+from tests.support import sandbox
+
+pytestmark = pytest.mark.namespaces(seconds=30)
+
+PORT = 26
+CONTAINER, GATEWAY, OWN6 = "172.17.0.2", "172.17.0.1", "fd00:5::5"
+RELAYING = "RCPT TO:<relay-test@"
+DENIED = "554 5.7.1 Relay access denied"
+
+
+class Proxy(socketserver.ThreadingTCPServer):
+    """Does what docker-proxy does."""
+
+    address_family = socket.AF_INET6
+    allow_reuse_address = daemon_threads = True
+
+    def __init__(self, address):
+        super().__init__((address, PORT), None)
+        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
+
+    def finish_request(self, request, client_address):
+        with socket.create_connection((CONTAINER, 25)) as server:
+            other_end = {request: server, server: request}
+            while data := (ready := select.select(other_end, [], [])[0][0]).recv(4096):
+                other_end[ready].sendall(data)
+
+    handle_error = rig.Server.handle_error
+    stop = rig.Server.stop
+
+
+def use(home, words=""):
+    home.configure(f"home localhost {PORT} {words}")
+    home.add_rules()
+    probe_again(home)
+
+
+def report(home, *domains):
+    """Returns the result of --test-server."""
+    home.add_rules(str(PORT))
+    return json.loads(sandbox.run(home.program, "--net", "test", "--test-server", str(PORT), *domains).stdout)
+
+
+def relay_tests(server):
+    return [seen for seen in server.dialogues if any(line.startswith(RELAYING) for line in seen.commands)]
+
+
+def nft(command):
+    sandbox.run("nft", command)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def machine(installed):
+    sandbox.run("ip", "address", "add", OWN6, "dev", "lo", "nodad")
+
+
+@pytest.fixture
+def start(home):
+    """A function that starts a Proxy or a Server, which is stopped after the test."""
+    started = []
+    yield lambda kind, *arguments: started.append(kind(*arguments)) or started[-1]
+    for each in started:
+        each.stop()
+    nft("flush ruleset")
+
+
+@pytest.fixture
+def container(home):
+    """A server behind DNAT, which relays for nobody."""
+    server = rig.server_in_a_container()
+    server.replies = {RELAYING: DENIED}
+    yield server
+    rig.remove_container(server)
+
+
+@pytest.mark.parametrize("address", [rig.ROSA_VPN, rig.LOOPBACK])
+def test_a_server_at_one_address_is_found(home, start, address):
+    server = start(rig.Server, PORT, f"::ffff:{address}")
+    server.replies = {RELAYING: DENIED}
+    found = report(home, "luz.test")
+    assert found["ipv4"] == {"result": "passed", "address": address, "cause": "", "reason": ""}
+    assert (found["ipv6"]["result"], found["ipv6"]["cause"]) == ("failed", "refused")
+    assert found["open_relay"]["result"] == "passed"
+    accepted = {"result": "passed", "code": 250, "reason": "250 Ok"}
+    assert found["domains"] == [{"domain": "luz.test", "stranger": accepted, "postmaster": accepted}]
+    use(home)
+    home.wait_for(server="ok", visibility="visible", accepts_ipv6=False)
+    assert home.connect().send().startswith("250")
+    assert [seen.client for seen in server.deliveries] == [rig.CLIENT]
+    probes = [seen for seen in server.dialogues if "MAIL FROM:<>" in seen.commands]
+    assert all(seen.commands[0] == f"EHLO [{seen.client}]" for seen in probes)
+    assert {seen.client for seen in probes if not seen.client.startswith("192.0.2.")} == {rig.LOOPBACK}
+
+
+def test_nothing_passes_without_a_server(home):
+    found = report(home, "luz.test")
+    assert (found["ipv4"]["result"], found["ipv4"]["reason"]) == ("failed", "connection-refused")
+    assert found["domains"][0]["postmaster"]["result"] == found["open_relay"]["result"] == "not_run"
+
+
+def test_a_banned_client_does_not_get_to_the_proxy(home, start, container):
+    start(Proxy, "::")
+    use(home)
+    home.wait_for(server="ok", visibility="visible", accepts_ipv6=False)
+    ban = f"table ip t {{ chain c {{ type filter hook input priority 0; ip saddr {rig.CLIENT} reject; }}; }}"
+    sandbox.run("nsenter", f"--net=/proc/{container.thread.native_id}/ns/net", "nft", ban)
+    assert home.connect().send(live=True).startswith("451")
+    assert home.connect().send(live=True, client="203.0.113.8").startswith("250")
+    assert [seen.client for seen in container.deliveries] == ["203.0.113.8"]
+
+
+def test_nothing_passes_right_after_a_flush_of_nat(home, start, container):
+    start(Proxy, "::")
+    use(home)
+    nft("flush ruleset")
+    assert home.connect().send(live=True, client="203.0.113.9").startswith("421")
+    assert home.connect().command("NOOP").startswith("421")
+    home.wait_for(visibility="proxied")
+    assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in container.dialogues)
+
+
+def test_a_proxy_can_be_allowed_and_then_its_refusals_are_not_final(home, start, container):
+    nft("flush ruleset")
+    start(Proxy, "::ffff:127.0.0.1")
+    assert report(home)["ipv4"] == {
+        "result": "failed",
+        "address": rig.LOOPBACK,
+        "cause": "proxy",
+        "reason": "",
+    }
+    use(home)
+    home.wait_for(server="ok", visibility="proxied")
+    assert home.connect().send(live=True).startswith("421")
+    use(home, "hidden")
+    home.wait_for(visibility="hidden")
+    assert report(home)["ipv4"]["result"] == "passed"
+    container.replies["."] = "554 5.7.1 SPF"
+    assert home.connect().send(live=True).startswith("250")
+    assert [seen.client for seen in container.deliveries] == [GATEWAY] and len(home.quarantine()) == 1
+
+
+def test_what_accepts_on_the_host_for_a_container_is_a_proxy(home):
+    home.configure("home localhost 25 container")
+    home.wait_for(visibility="proxied", accepts_ipv6=False)
+
+
+def test_the_proxy_of_a_rootless_container_is_known_by_its_name(home):
+    program = shutil.copy("/bin/cat", f"{sandbox.SCRATCH}/rootlessport")
+    with subprocess.Popen([program], stdin=subprocess.PIPE):
+        probe_again(home)
+        home.wait_for(visibility="proxied")
+
+
+def test_a_firewall_that_admits_only_loopback_is_noticed(home, start):
+    start(rig.Server, PORT)
+    use(home)
+    rule = f"ip saddr != 127.0.0.0/8 tcp dport {PORT} reject with tcp reset"
+    nft(f"table ip t {{ chain c {{ type filter hook input priority 0; {rule}; }}; }}")
+    probe_again(home)
+    home.wait_for(server="ok", visibility="blocked")
+    assert evidence()["blocked_reason"]["failure"] == "connection-refused"
+    assert home.connect().send(live=True).startswith("421")
+    nft("flush ruleset")
+    assert home.connect().send(live=True).startswith("250")
+    home.wait_for(visibility="visible")
+
+
+def test_an_open_relay_behind_a_proxy_is_found(home, start, container):
+    """The first recipient would hide it."""
+    container.replies_to[GATEWAY] = {RELAYING: "250 Ok"}
+    container.replies = {f"{RELAYING}iana": "450 4.1.2 Domain not found", RELAYING: DENIED}
+    proxy = start(Proxy, "::")
+    found = report(home)["open_relay"]
+    assert (found["result"], found["addresses"], found["reason"]) == ("failed", [OWN6], "250 Ok")
+    use(home)
+    home.wait_for(open_relay=OWN6)
+    proxy.stop()
+    probe_again(home)
+    home.wait_for(open_relay=None)
+
+
+def test_a_proxy_that_refuses_to_relay_is_asked_too_rarely_for_a_ban(home, start, container):
+    start(Proxy, "::")
+    use(home)
+    for _ in range(3):
+        assert report(home)["open_relay"]["result"] == "passed"
+        probe_again(home)
+    home.stop()
+    home.start(keeps_status=True)
+    probe_again(home)
+    assert [seen.client for seen in relay_tests(container)].count(GATEWAY) == 3
+
+
+def test_a_server_with_a_fault_has_not_passed(home, start):
+    start(rig.Server, PORT).replies = {"RCPT": "451 4.3.2 Internal server error"}
+    found = report(home, "luz.test")
+    assert (found["domains"][0]["stranger"]["result"], found["open_relay"]["result"]) == ("failed", "not_run")
