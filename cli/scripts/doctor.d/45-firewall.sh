@@ -2,56 +2,15 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
 # The firewall lets through the ports that this server's roles need.
-#
-# A rule set cannot be evaluated by reading it. But if it drops what no rule accepts, and no rule accepts a
-# port, then that port is probably blocked.
 
-# read_rules: prints the rules of nftables and iptables. Omits our own tables, which only narrow them.
-read_rules() {
-	nft list ruleset 2>/dev/null | sed '/^table inet meshd_/,/^}/d'
-	iptables-legacy-save 2>/dev/null
-}
-
-# is_accepted PROTOCOL PORT [INTERFACE]: succeeds if a rule accepts that port, or all of that interface.
-is_accepted() {
-	printf '%s\n' "$rules" | grep -Eq \
-		-e "$1 dport ([^a-z]*[^0-9])?$2([^0-9].*)?accept" \
-		-e "-p $1 .*--dports? ([0-9,:]*,)?$2[ ,].*ACCEPT" \
-		-e "iifname \"${3:--}\" [^a-z]*(counter [a-z0-9 ]*)?accept" \
-		-e "-i ${3:--} -j ACCEPT"
-}
-
-# allow_command PROTOCOL PORT: prints the command that opens the port, for the firewall in use.
-allow_command() {
-	case $front_end in
-	ufw) echo "ufw allow $2/$1" ;;
-	firewalld) echo "firewall-cmd --permanent --add-port=$2/$1; firewall-cmd --reload" ;;
-	iptables)
-		rule="-I INPUT -p $1 --dport $2 -j ACCEPT"
-		echo "iptables $rule; ip6tables $rule"
-		;;
-	*) echo "nft insert rule $dropping_chain $1 dport $2 accept" ;;
-	esac
-}
-
-find_front_end() {
-	if ufw status 2>/dev/null | grep -q '^Status: active'; then
-		echo ufw
-	elif firewall-cmd --state >/dev/null 2>&1; then
-		echo firewalld
-	elif [ "${dropping_chain#ip* }" = "filter INPUT" ]; then
-		echo iptables
-	else
-		echo nftables
-	fi
-}
+# shellcheck source=cli/scripts/firewall.sh
+. "$share/firewall.sh"
 
 # check_port PROTOCOL PORT [INTERFACE]: adds a port that is blocked to $ports, and its remedy to $steps.
 check_port() {
-	! is_accepted "$@" || return 0
-	front_end=${front_end:-$(find_front_end)}
+	is_blocked "$@" || return 0
 	ports="${ports:+$ports, }$2/$1"
-	steps="${steps:+$steps; }$(allow_command "$1" "$2")"
+	steps="${steps:+$steps; }$opening"
 }
 
 check_ports() {
@@ -75,11 +34,8 @@ check_ports() {
 }
 
 run_check() {
-	rules=$(read_rules)
-	dropping_chain=$(printf '%s\n' "$rules" | awk -f "$share/doctor.d/dropping-chain.awk")
-	[ -n "$dropping_chain" ] || return 0
-
-	front_end='' ports='' steps=''
+	read_firewall || return 0
+	ports='' steps=''
 	check_ports
 	! in_image || steps="$(translate "On the host, type:") $steps"
 	[ -z "$ports" ] || fact firewall_blocks detail "$front_end" ports "$ports" steps "$steps"

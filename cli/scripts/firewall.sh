@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and its caller
+#
+# Reads this machine's firewall, for `meshctl doctor` and `meshctl setup relay`.
+#
+# A rule set cannot be evaluated by reading it. But if a chain drops what no rule accepts, and none of its
+# rules accepts a port, then that port is probably blocked.
+
+# list_rules: prints the rules of nftables and iptables. Fails if neither program lists any. ufw and Docker
+# need only iptables, so nft may be missing.
+list_rules() {
+	if nft list ruleset 2>/dev/null; then
+		iptables-legacy-save 2>/dev/null || :
+	else
+		iptables-save 2>/dev/null
+	fi
+}
+
+# read_firewall: sets $input_rules, or fails. Omits our own tables, which only narrow the others.
+read_firewall() {
+	input_rules=$(list_rules) || return
+	input_rules=$(printf '%s\n' "$input_rules" | sed '/^table inet meshd_/,/^}/d' |
+		awk -f "$share/input-rules.awk")
+}
+
+# dropping_chains: prints each as FAMILY/TABLE/CHAIN. One for IPv6 alone counts only if there is no other:
+# ufw and its like have the same rules for both families, unless the operator wants no IPv6.
+dropping_chains() (
+	chains=$(printf '%s\n' "$input_rules" | cut -f 1 | uniq | tr ' ' /)
+	printf '%s\n' "$chains" | grep -v '^ip6/' || printf '%s\n' "$chains"
+)
+
+# is_accepted CHAIN PROTOCOL PORT [INTERFACE]: succeeds if a rule accepts that port, or all of that interface.
+is_accepted() {
+	printf '%s\n' "$input_rules" | grep -F "$1$tab" | grep -Eq \
+		-e "$2 dport ([^a-z]*[^0-9])?$3([^0-9].*)?accept" \
+		-e "-p $2 .*--dports? ([0-9,:]*,)?$3[ ,].*ACCEPT" \
+		-e "iifname \"${4:--}\" [^a-z]*(counter [a-z0-9 ]*)?accept" \
+		-e "-i ${4:--} -j ACCEPT"
+}
+
+# front_end_of CHAIN: prints the program with which the operator changes it.
+front_end_of() {
+	if [ "${1#ip* }" = "filter INPUT" ] && ufw status 2>/dev/null | grep -q '^Status: active'; then
+		echo ufw
+	elif firewall-cmd --state >/dev/null 2>&1; then
+		echo firewalld
+	elif [ "${1#ip* }" = "filter INPUT" ]; then
+		echo iptables
+	else
+		echo nftables
+	fi
+}
+
+# allow_command CHAIN PROTOCOL PORT: prints the command that opens the port with $front_end.
+allow_command() {
+	case $front_end in
+	ufw) echo "ufw allow $3/$2" ;;
+	firewalld) echo "firewall-cmd --permanent --add-port=$3/$2; firewall-cmd --reload" ;;
+	iptables)
+		rule="-I INPUT -p $2 --dport $3 -j ACCEPT"
+		echo "iptables $rule; ip6tables $rule"
+		;;
+	*) echo "nft insert rule $1 $2 dport $3 accept" ;;
+	esac
+}
+
+# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block that port. Then sets $opening
+# to the commands that open it, and $front_end to ufw, firewalld, iptables or nftables.
+is_blocked() {
+	opening=''
+	for chain in $(dropping_chains); do
+		chain=$(printf '%s\n' "$chain" | tr / ' ')
+		! is_accepted "$chain" "$@" || continue
+		front_end=$(front_end_of "$chain")
+		opening="${opening:+$opening; }$(allow_command "$chain" "$1" "$2")"
+	done
+	[ -n "$opening" ]
+}
+
+# --- The interface lo, over which the ingress connects from foreign addresses ---
+
+# filtering_chains: prints "FAMILY TABLE CHAIN HOOK" for each chain of nftables that may drop IPv4 on lo.
+# Those of fail2ban are left out: its bans should hold for relayed mail too.
+filtering_chains() {
+	nft -j list ruleset 2>/dev/null | jq -r '[.nftables[].rule // empty] as $rules
+		| .nftables[].chain // empty | select(.type == "filter" and (.hook | IN("input", "output")))
+		| select(.family | IN("ip", "inet"))
+		| select(.table | test("^(meshd_|f2b)") | not) | . as $chain
+		| select(.policy == "drop" or any($rules[];
+			[.family, .table, .chain] == [$chain.family, $chain.table, $chain.name]))
+		| "\(.family) \(.table) \(.name) \(.hook)"'
+}
+
+# iptables_command PROGRAM CHAIN
+iptables_command() {
+	case $2 in INPUT) echo "$1 -I INPUT -i lo -j ACCEPT" ;; *) echo "$1 -I OUTPUT -o lo -j ACCEPT" ;; esac
+}
+
+accept_commands() {
+	filtering_chains | while read -r family table chain hook; do
+		case "$family $table $chain/$hook" in
+		'ip filter INPUT/'* | 'ip filter OUTPUT/'*) iptables_command iptables "$chain" ;;
+		*/input) echo "nft insert rule $family $table $chain iif lo accept" ;;
+		*) echo "nft insert rule $family $table $chain oif lo accept" ;;
+		esac
+	done
+	for chain in INPUT OUTPUT; do
+		! iptables-legacy-save 2>/dev/null | grep -Eq "^(:$chain DROP|-A $chain )" ||
+			iptables_command iptables-legacy $chain
+	done
+}
+
+# loopback_opening: prints the commands that let all packets on lo pass, in one line; or nothing.
+loopback_opening() {
+	accept_commands | paste -sd ';' | sed 's/;/; /g'
+}
