@@ -2,6 +2,7 @@
  *
  * `meshctl setup`, `undo` and `relay-config`: the commands that are shell scripts, in cli/scripts/.
  */
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,8 +61,12 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	const char *argv[SCRIPT_WORDS_MAX];
 
 	make_argv(cli, is_dry_run, argv);
+	/* After Ctrl-C the script says in which state it leaves the machine. The prompt must not come first.
+	 */
+	void (*old_handler)(int) = signal(SIGINT, SIG_IGN);
 	int status = run_for_status(argv, script);
 
+	signal(SIGINT, old_handler);
 	if (status == SCRIPT_BAD_INPUT && cli->argc > 1)
 		return fail_as(ERROR_INVALID_VALUE, "", "%s",
 		        _("a home is: HOST PORT [pin HEX] [proxy] [container] [hidden]"));

@@ -56,6 +56,21 @@ const struct message_template fact_templates[] = {
                 .remedy = "{steps}",
         },
         {
+                .code = "certificate_unusable",
+                .text = N_("These files are missing, or are not a TLS key and its certificate: {path}. The "
+                           "relay goes on showing the last certificate that fitted, also after it expires."),
+                .remedy = N_(
+                        "renew the certificate. If other files have it now, type: meshctl config set "
+                        "certificate KEY_FILE CHAIN_FILE\n"
+                        "If your mail server has none any more, type: meshctl config set certificate none"),
+        },
+        {
+                .code = "certificate_unusable",
+                .detail = "self_signed",
+                .text = N_("These files are missing, or are not a TLS key and its certificate: {path}. The "
+                           "relay shows a self-signed one. Senders that check it cannot deliver."),
+        },
+        {
                 .code = "firewall_blocks",
                 .text = N_("The firewall probably blocks these ports: {ports}. Add the same rules to your "
                            "firewall's file, too. Otherwise they are lost at the next boot."),

@@ -103,7 +103,8 @@ const struct message_template warning_templates[] = {
         {
                 .code = "domain_unclaimed",
                 .text = N_("Mail for {domain} is deferred. Its MX leads to this machine, but it is not one "
-                           "of your domains. If its mailboxes are not here, ignore this."),
+                           "of your domains. Claim it if your server has its mailboxes, or is its backup MX. "
+                           "Otherwise ask its owner to delete that MX record."),
                 .remedy = "meshctl domain add {domain}",
         },
         {

@@ -349,10 +349,18 @@ tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend 
 set_relay_paths() {
 	relay_unit=meshd-relay@$1 relay_config=/etc/meshd-relay/$1
 	relay_queue=/var/spool/meshd-relay/$1 relay_data=/var/lib/meshd-relay/$1
+	relay_certificate=$relay_config/certificate.pem # the last good copy of the operator's
 }
 set_relay_paths "${net:-}"
 
 way_back=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
+
+# is_behind_nat: succeeds if the public IPv4 address is known, and this machine does not have it.
+is_behind_nat() {
+	[ -n "$public4" ] && [ -z "$(ip -o address show to "$public4")" ]
+}
+
+HAIRPIN_TABLE=meshd_hairpin # of nftables, in the family ip; see instance/configure.sh
 
 # relay_pid: prints the process id that the relay's master had last.
 relay_pid() {
@@ -460,6 +468,28 @@ ensure_mx_key() {
 	[ ! -e "$etc/mx.pem" ] || return 0
 	plan_change "%s: the TLS key that senders verify by DANE." "$etc/mx.pem" || return 0
 	create_mx_key "$etc/mx.pem"
+}
+
+# certificate_pair "KEY_FILE CHAIN_FILE": prints the key and then the certificates, as far as they can be
+# read. The argument is a value of the setting `certificate`, so it may be one file with both.
+certificate_pair() {
+	[ -f "${1%% *}" ] && [ -f "${1##* }" ] || return 0
+	awk '/^-----BEGIN .*PRIVATE KEY-/, /^-----END /' <"${1%% *}" || :
+	awk '/^-----BEGIN CERTIFICATE-/, /^-----END /' <"${1##* }" || :
+}
+
+# is_valid_pair TEXT: succeeds if that output of certificate_pair has a key, a certificate for that key, and
+# no damaged certificate after it.
+is_valid_pair() (
+	exec 2>/dev/null
+	public_key=$(printf '%s\n' "$1" | openssl pkey -passin pass: -pubout) &&
+		[ "$public_key" = "$(printf '%s\n' "$1" | openssl x509 -noout -pubkey)" ] &&
+		printf '%s\n' "$1" | openssl crl2pkcs7 -nocrl -certfile /dev/stdin >/dev/null
+)
+
+# is_certificate "KEY_FILE CHAIN_FILE": succeeds if the relay can show these files.
+is_certificate() {
+	is_valid_pair "$(certificate_pair "$1")"
 }
 
 acme_options=${etc:-}/acme-options # exists while `meshctl setup certificate` is in force

@@ -91,6 +91,7 @@ stop_relay() {
 remove_relay() {
 	set_relay_paths "$1"
 	systemctl disable --quiet "$relay_unit" 2>/dev/null || :
+	nft delete table ip $HAIRPIN_TABLE 2>/dev/null || :
 	rm -rf "$relay_config" "$relay_queue" "$relay_data"
 	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
 	systemctl try-reload-or-restart "meshd@$1" 2>/dev/null || :

@@ -47,6 +47,12 @@ def printed_commands(output):
     return "\n".join(re.findall(r"^  ((?:postconf|systemctl) .*?)\r?$", output, re.M))
 
 
+def way_back_in(output):
+    """Returns its commands, from the output of a setup that has stopped with port 25 closed."""
+    assert output.startswith("Port 25 is closed"), output
+    return printed_commands(output.partition("To go back instead")[2])
+
+
 def received(machine, subject):
     """Returns the text of the message with this subject, once it is in one of the machine's mailboxes."""
 
@@ -141,9 +147,11 @@ def test_setup_stops_while_the_operators_postfix_has_the_port(community):
 
     forgetful = [line for line in change.splitlines() if "best_mx_transport" not in line]
     ana.run("sh", "-ec", "\n".join(forgetful))
-    assert "best_mx_transport" in refused(ana, SETUP)
+    output = refused(ana, f"{SETUP} 2>&1 >/dev/null")
+    assert "as a loop" in output
     assert "inactive" in ana.sh(f"systemctl is-active {RELAY}", check=False)
-    way_back = printed_commands(ana.sh("meshctl undo relay"))
+    way_back = way_back_in(output)
+    assert printed_commands(ana.sh("meshctl undo relay")) == way_back
     ana.run("sh", "-ec", way_back)
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
@@ -156,12 +164,21 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
         terminal.read_until("Make these changes?")
         terminal.type("y\n")
         terminal.read_until("[ana.example")
+        terminal.type("ana..example\n")
+        terminal.read_until("[ana.example")
         terminal.type("ana.example\n")
         terminal.read_until(f"[{KEY} {CHAIN}]")
+        terminal.type(f"{CHAIN} {KEY}\n")
+        assert "are not a TLS key" in terminal.read_until(f"[{KEY} {CHAIN}]")
         terminal.type("\n")
         ana.run("sh", "-ec", printed_commands(terminal.read_until("press Enter.")))
-        terminal.type("\n")
-        terminal.read_until("Done.")
+        terminal.type("\x03")  # Ctrl-C
+        assert "26/inet" in way_back_in(terminal.read_until("restart postfix").lstrip("^C\r\n"))
+    with ana.terminal("meshctl", "setup", "relay") as terminal:
+        assert terminal.read_until("Make these changes?").startswith("Port 25 is closed")
+        terminal.type("y\n")
+        output = terminal.read_until("Done.")
+    assert "Passed: It answers a stranger as" in output and "Passed: At port 25" in output, output
     changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
     assert sorted(line.split()[0] for line in changed) == ["26", "best_mx_transport", "localhost:25"]
     community.mail.deliver("marta@ana.example")  # by her old MX
@@ -174,7 +191,8 @@ def test_the_relay_stands_in_front_of_a_container(community):
     rosa.sh("meshctl config set certificate none")
     assert "-p 26:25 in place of -p 25:25" in refused(rosa, SETUP)
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
-    refused(rosa, SETUP)
+    output = refused(rosa, SETUP)
+    assert output.startswith("Port 25 is closed") and "-p 25:25 in place of -p 26:25" in output, output
     container.start(rosa, 26)
     assert "Done." in rosa.sh(SETUP)
     community.mail.deliver("marta@rosa.example")
@@ -226,13 +244,14 @@ def test_a_smarthost_still_gets_the_operators_mail_for_friends(community):
 
 def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
     ana = community["ana"]
-    assert ana.sh(SETUP) == "Nothing is missing.\n"
+    assert ana.sh(SETUP).endswith("reaches the relay.\nNothing is missing.\n")
     assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:27", ana.read("/var/log/mail.log"))
     ana.sh("postconf -P smtp/unix/best_mx_transport=; systemctl restart postfix")
     assert "has not brought a probe" in refused(ana, SETUP)
     ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")
 
 
+@pytest.mark.remedy("doctor:certificate_unusable")
 def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     ana, pool_name = community["ana"], community.mx("ana")
     assert shown_certificate(community, "ana", ana.host) == ana.read(CHAIN)
@@ -243,10 +262,16 @@ def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     wait_until("it is shown", lambda: shown_certificate(community, "ana", ana.host) == ana.read(CHAIN))
     assert shown_certificate(community, "ana", pool_name) == pool_certificate
 
-    ana.sh(f"mv {CHAIN} {CHAIN}.gone; meshctl relay-config")
-    wait_until("TLS goes on", lambda: shown_certificate(community, "ana", ana.host) == pool_certificate)
-    assert CHAIN in refused(ana, "meshctl doctor")
-    ana.sh(f"mv {CHAIN}.gone {CHAIN}")
+    chain = ana.read(CHAIN)
+    for damage in (f"mv {CHAIN} {CHAIN}.new", f"cp /etc/meshd/libre/tls.pem {CHAIN}"):
+        ana.sh(f"{damage}; meshctl relay-config; systemctl restart {RELAY}")
+        assert shown_certificate(community, "ana", ana.host) == chain
+        assert CHAIN in ana.sh("meshctl status")
+    ana.sh("meshctl config set certificate none; meshctl relay-config")
+    wait_until("ours is shown", lambda: shown_certificate(community, "ana", ana.host) == pool_certificate)
+    ana.sh(f"meshctl config set certificate {KEY} {CHAIN}.new")
+    assert CHAIN not in ana.sh("meshctl status")
+    ana.sh(f"mv {CHAIN}.new {CHAIN}; meshctl config set certificate {KEY} {CHAIN}")
 
 
 def test_an_edited_or_lost_configuration_is_written_again(community):

@@ -29,9 +29,11 @@ iptables -I FORWARD -o docker0 -j DOCKER
 iptables -I FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
 """
 _CLIENT = """#!/bin/sh
-[ "$1 $2" = 'ps --format' ] || { echo "The imitation of docker does not implement: $*" >&2; exit 64; }
-jq -r --arg format "$3" '. as $fields | $format | gsub("{{ *[.](?<name>[A-Za-z]+) *}}"; $fields[.name])' \\
-    /run/docker-container.json
+case $* in
+'ps -q') jq -r '.[].Id' /run/docker-container.json ;;
+'inspect 0123456789ab') cat /run/docker-container.json ;;
+*) echo "The imitation of docker does not implement: $*" >&2 && exit 64 ;;
+esac
 """
 _DAEMON = """echo 0 >{group}/cgroup.procs
 exec unshare --cgroup sh -c 'mount -t cgroup2 cgroup /sys/fs/cgroup &&
@@ -43,11 +45,16 @@ tar -c . | docker import - "$0"
 """
 
 
+def _split(mapping):
+    """Returns the address, which may be "", and the port of a mapping such as "25:25" or "[::]:26:25"."""
+    address, _, port = mapping.removesuffix(":25").rpartition(":")
+    return address.strip("[]"), port
+
+
 def _bindings(mappings):
-    """Yields the address and the port of each socket for mappings such as "25:25" or "[::]:26:25"."""
-    for mapping in mappings:
-        address, _, port = mapping.removesuffix(":25").rpartition(":")
-        for each in [address.strip("[]")] if address else ["0.0.0.0", "::"]:
+    """Yields the address and the port of each socket for these mappings."""
+    for address, port in map(_split, mappings):
+        for each in [address] if address else ["0.0.0.0", "::"]:
             yield each, port
 
 
@@ -97,12 +104,11 @@ class ImitatedDocker:
         inside = f"ip link set lo up; ip address add {ADDRESS}/16 dev eth0; ip link set eth0 up"
         inside += f"; ip route add default via {GATEWAY}"
         sandbox.run("nsenter", "--target", str(holder.pid), "--net", "sh", "-ec", inside)
-        bindings = list(_bindings(mappings))
-        for address, port in bindings:
+        for address, port in _bindings(mappings):
             self._publish(address, port)
-        ports = ", ".join(f"{address}:{port}->25/tcp" for address, port in bindings)
-        fields = {"ID": "0123456789ab", "Image": self._image, "Names": NAME, "Ports": ports}
-        machine.write("/run/docker-container.json", json.dumps(fields))
+        ports = [{"HostIp": address, "HostPort": port} for address, port in map(_split, mappings)]
+        fields = {"Config": {"Image": self._image}, "HostConfig": {"PortBindings": {"25/tcp": ports}}}
+        machine.write("/run/docker-container.json", json.dumps([{"Id": "0123456789ab", **fields}]))
         return holder.pid
 
     def _publish(self, address, port):

@@ -5,6 +5,7 @@
     ... type: COMMAND          the same
     NAME. A|MX VALUE           a record to enter at her DNS provider
     If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
+    To go back instead ...     nothing from here on: she wants to go on
 
 A change to a server that is no command is made by servers.py, and any other such advice by Host.by_hand.
 """
@@ -92,7 +93,9 @@ class Operator:
             findings = self._world.findings("luz", as_root)
             return [each for each in findings if _TOLERATED.isdisjoint(finding_names(each))]
 
-        return of(as_root=False) and of(as_root=True)  # only root sees all remedies, and that is expensive
+        if of(as_root=False):
+            return of(as_root=True)  # only root sees all remedies, and that is expensive
+        return [each for each in self._world.status("luz", as_root=True)["facts"] if each["needs_action"]]
 
     def reach_green(self):
         """Follows the remedies of `status` until it has none, and says that mail arrives."""
@@ -128,6 +131,7 @@ class Operator:
 
     def _follow(self, text, cause="", but=None):
         """Does what the text says, except for typing `but`. Returns whether there was anything to do."""
+        text = text.partition("To go back instead")[0]
         has_acted = self._follow_by_hand(" ".join(f"{cause} {text}".split()))
         for part in re.split(r"^(?=If )", text, flags=re.M):
             if has_acted and part.startswith("If "):

@@ -191,7 +191,7 @@ def stalwart(host):
         host.server.port_options = lambda port: ""
         host.server.start()
 
-    host.by_hand[r"session\.auth\.require"] = exempt_the_port
+    host.by_hand[r"local_port"] = exempt_the_port
 
 
 @trait(takes="server container docker_nat")

@@ -14,6 +14,7 @@ needed_parts() {
 }
 
 check_parts() {
+	export MESHD_IN_DOCTOR=yes # the parts leave out the tests that doctor has itself
 	for part in $(needed_parts); do
 		output=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" setup "$part" --dry-run 2>&1) &&
 			continue

@@ -84,10 +84,8 @@ unique_name() {
 
 main_cf() {
 	first_domain=${domains%% *}
-	certificate_key=${certificate%% *} certificate_chain=${certificate##* }
-	if [ "$certificate" = none ] || [ ! -s "$certificate_key" ] || [ ! -s "$certificate_chain" ]; then
-		certificate_key=$etc/mx.pem certificate_chain=$etc/mx.pem
-	fi
+	shown_certificate=$relay_certificate
+	[ -e "$shown_certificate" ] || shown_certificate=$etc/mx.pem
 	cat "$templates/main.cf" - <<END
 
 # --- From meshd.conf ---
@@ -100,14 +98,15 @@ myhostname = $(unique_name)
 meshd_helo_name = $helo
 meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
+proxy_interfaces = $public4
 meshd_source_address = $(source_address)
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $(mx_key_maps)
-smtpd_tls_key_file = $certificate_key
-smtpd_tls_cert_file = $certificate_chain
+smtpd_tls_key_file = $shown_certificate
+smtpd_tls_cert_file = $shown_certificate
 # A renewed certificate changes this sum, and so makes Postfix reload:
-# $(cat "$certificate_chain" "$etc/mx.pem" "$etc/tls.pem" | cksum)
+# $(cat "$shown_certificate" "$etc/mx.pem" "$etc/tls.pem" | cksum)
 END
 }
 
@@ -161,10 +160,22 @@ copy_tls_key() {
 	mv "$copy.new" "$copy"
 }
 
+# copy_certificate: gives the relay the operator's key and certificate, if they fit together. Otherwise the
+# last copy stays: with a bad pair, as in the middle of a renewal, Postfix would offer nobody TLS.
+copy_certificate() (
+	[ "${certificate:-none}" != none ] || exec rm -f "$relay_certificate"
+	pair=$(certificate_pair "$certificate")
+	[ "$pair" != "$(cat "$relay_certificate" 2>/dev/null)" ] && is_valid_pair "$pair" || return 0
+	umask 077
+	printf '%s\n' "$pair" >"$relay_certificate.new" &&
+		replace_file "$relay_certificate.new" "$relay_certificate"
+)
+
 write_configuration() {
 	copy_tls_key
 	helo=$(helo_name)
 	helo_domain=${helo##\[*} # empty for an address literal
+	copy_certificate || : # the disk may be full
 	main=$(main_cf) master=$(master_cf) checks=$(from_checks)
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
 	put received-checks "$(cat "$templates/received-checks")"
@@ -172,6 +183,41 @@ write_configuration() {
 	put author-domain "$(author_domain)"
 	put main.cf "$main"
 	put master.cf "$master"
+}
+
+# --- Behind NAT ---
+#
+# The operator's own server finds the public address behind a friend's MX. Many routers do not lead such a
+# connection back inside, and the others hide who made it. So this machine does that itself, whatever the
+# server is. Without the rules that mail only waits, and they are back within a minute.
+
+# hairpin_rules: the first chain is for programs on this machine, and the second for its containers. Port 25
+# of the loopback address may be the operator's server. meshd's probes must see what the router does.
+hairpin_rules() {
+	cat <<END
+table ip $HAIRPIN_TABLE
+delete table ip $HAIRPIN_TABLE
+table ip $HAIRPIN_TABLE {
+	chain output {
+		type nat hook output priority -100
+		ip daddr $public4 tcp dport 25 meta skuid != meshd redirect to :27
+	}
+	chain prerouting {
+		type nat hook prerouting priority -100
+		ip daddr $public4 tcp dport 25 redirect
+	}
+}
+END
+}
+
+update_hairpin() {
+	command -v nft >/dev/null || return 0
+	loaded_rules=$(nft list table ip $HAIRPIN_TABLE 2>/dev/null || :)
+	if is_behind_nat; then
+		case $loaded_rules in *" $public4 "*) ;; *) hairpin_rules | nft -f - ;; esac
+	elif [ -n "$loaded_rules" ]; then
+		nft delete table ip $HAIRPIN_TABLE
+	fi
 }
 
 # --- Main ---
@@ -193,6 +239,7 @@ if ! has_tables; then
 	action=restart
 fi
 copy_routes || : # the old copy stays, and the relay must get its configuration even if the disk is full
+update_hairpin || : # `meshctl setup relay` tests the result
 
 exec 9<&-
 if [ $action != none ] && relay_is_running; then

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and own-server.sh
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
 #
 # Sets up the relay (SPEC 8): an instance of Postfix that is ours alone, at port 25. instance/ has its
 # configuration. If the operator's own server has that port, the operator moves it, and the relay stands in
@@ -7,16 +7,30 @@
 set -eu
 export LC_ALL=C
 part=relay
+# shellcheck source=cli/scripts/firewall.sh
+. "$share/firewall.sh"
 # shellcheck source=cli/scripts/setup/own-server.sh
 . "$share/setup/own-server.sh"
+# shellcheck source=cli/scripts/setup/server-change.sh
+. "$share/setup/server-change.sh"
+# shellcheck source=cli/scripts/setup/server-tests.sh
+. "$share/setup/server-tests.sh"
 
 OUTBOUND_PORT=2587
+PORT_IS_CLOSED=3 # exit status of main: the relay runs, and mail does not arrive all the same
 IMAGE_MANUAL=/usr/share/doc/meshd/doc/image.md
 
-# --- Postfix's programs ---
+# --- Programs ---
 
 installed_packages() {
 	dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed //p'
+}
+
+install_packages() {
+	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
+		install "$@" 2>&1) ||
+		die "apt-get has failed. Type: apt update. Then type this again. It said:
+			%s" "$(printf '%s\n' "$output" | tail -n 5)"
 }
 
 # install_postfix: installs what is missing. If that is Postfix itself, Debian's instance must never start.
@@ -40,10 +54,14 @@ install_postfix() {
 			systemctl mask --quiet $unit 2>/dev/null # it would say that the unit does not exist
 		done
 	fi
-	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
-		install postfix postfix-lmdb 2>&1) ||
-		die "apt-get has failed. Type: apt update. Then type this again. It said:
-			%s" "$(printf '%s\n' "$output" | tail -n 5)"
+	install_packages postfix postfix-lmdb
+}
+
+# install_nftables: behind NAT, instance/configure.sh needs it.
+install_nftables() {
+	is_behind_nat && ! command -v nft >/dev/null || return 0
+	plan_change "apt-get install nftables" || return 0
+	install_packages nftables
 }
 
 # --- In front of the operator's own server ---
@@ -82,13 +100,37 @@ choose_server() {
 	[ "$server_port" = 25 ] || print_change 25 $HOME_PORT
 }
 
+# print_relayed_domains DOMAINS
+print_relayed_domains() {
+	announce "Your mail server also accepts mail for these domains, as their backup MX or their gateway: \
+		%s. The relay will defer that mail, unless you claim them." "$1"
+}
+
+# ask_domains: claims those that the operator names.
+ask_domains() {
+	while :; do
+		ask "$(likely_domains)" "For which domains does your mail server accept mail?"
+		[ -n "$answer" ] || return 0
+		answer=$(echo "$answer" | tr , ' ')
+		# shellcheck disable=SC2086 # one domain a word
+		if problem=$(set -f && meshctl --net "$net" domain add -- $answer 2>&1); then
+			domains=$(meshctl --net "$net" --json domain list | jq -r '.[].domain' | xargs)
+			return 0
+		fi
+		info "%s" "$problem"
+	done
+}
+
 # choose_domains: mail for a domain that is not claimed would be deferred until its sender gives up.
 choose_domains() {
+	[ "$server_port" = 25 ] || [ ! -e "$record" ] || [ -z "$domains" ] || return 0 # asked before the move
+	relayed=$(postfix_domains relay_domains | unclaimed)
+	[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	if can_ask; then
-		ask "$(likely_domains)" "For which domains does your mail server accept mail?"
-		# shellcheck disable=SC2086 # one domain a word
-		[ -z "$answer" ] || (set -f && meshctl --net "$net" domain add -- $answer >/dev/null)
-		domains=$(meshctl --net "$net" --json domain list | jq -r '.[].domain' | xargs)
+		ask_domains
+	elif [ -n "$relayed" ] && [ "$server_port" = 25 ] && ! relay_is_set_up; then
+		die "Take them out of relay_domains, and have their MX records deleted.
+			If you want to go on accepting their mail, type: meshctl domain add %s" "$relayed"
 	fi
 	[ -n "$domains" ] ||
 		die "The relay passes on only the mail of domains that you have claimed. For each domain \
@@ -97,79 +139,145 @@ choose_domains() {
 			"$server"
 }
 
+is_usable_certificate() {
+	[ "$1" = none ] || { [ "$(echo "$1" | wc -w)" -le 2 ] && is_certificate "$1"; }
+}
+
+# certificate_problem VALUE
+certificate_problem() {
+	info "These files are missing, or are not a TLS key and its certificate: %s" "$1"
+}
+
+# ask_certificate DEFAULT: sets $answer to a usable value. A path is relative to the operator's directory.
+ask_certificate() {
+	while :; do
+		ask "$1" "Which files have its TLS key and its certificate? Type both, or none:"
+		answer=$(set -f && for word in $answer; do
+			case $word in none | /*) echo "$word" ;; *) echo "$PWD/$word" ;; esac
+		done | paste -sd ' ')
+		[ -n "$answer" ] || continue
+		! is_usable_certificate "$answer" || return 0
+		certificate_problem "$answer"
+	done
+}
+
 # choose_certificate: without its key, the TLSA records and the MTA-STS policy of the old MX name would fail.
 choose_certificate() {
-	[ -z "$certificate" ] || return 0
+	if [ -n "$certificate" ]; then
+		! is_usable_certificate "$certificate" || return 0
+		[ ! -e "$relay_certificate" ] || return 0 # the relay goes on with that, and `status` says so
+		can_ask || die "%s
+			Type: meshctl config set certificate KEY_FILE CHAIN_FILE" \
+			"$(certificate_problem "$certificate")"
+		certificate_problem "$certificate"
+	fi
 	answer=''
 	if in_image; then
 		info "This container sees only the host's files that you have mounted: see %s" $IMAGE_MANUAL
 	else
 		answer=$(likely_certificate)
 	fi
-	! can_ask || ask "$answer" "Which files have its TLS key and its certificate? Type both, or none:"
+	! can_ask || ask_certificate "$answer"
 	[ -n "$answer" ] ||
 		die "The relay shows senders the certificate of your mail server (%s). Type: \
 			meshctl config set certificate KEY_FILE CHAIN_FILE
 			If it has none, type: meshctl config set certificate none" "$server"
 	certificate=$answer
-	require_certificate
 	ensure_setting certificate "$certificate"
 }
 
-require_certificate() {
-	[ "${certificate:-none}" = none ] || is_certificate "${certificate%% *}" "${certificate##* }" ||
-		die "These files are missing, or are not a TLS key and its certificate: %s. Type: \
-			meshctl config set certificate KEY_FILE CHAIN_FILE" "$certificate"
+print_losses() {
+	announce "At port 25 it loses AUTH and tests before the greeting."
 }
 
-print_losses() {
-	info "At port 25 it loses AUTH and tests before the greeting."
+# new_port: prints the port to which the server moves. One that has taken port 25 back returns to its own.
+new_port() {
+	if relay_is_set_up && ! home_is_relay && [ -z "$home_host" ]; then
+		echo "$home_port"
+	else
+		echo $HOME_PORT
+	fi
+}
+
+# require_free_port PORT: the server itself may be there already.
+require_free_port() {
+	[ -z "$(listeners_at "$1")" ] || in_image || [ "$(server_at "$1")" = "$server" ] ||
+		die "Your mail server needs port %s, but another program has it: %s" "$1" "$(server_at "$1")"
+}
+
+# prepare_move: tests the server at port 25, and keeps what setup needs after the move. Sets $change.
+prepare_move() {
+	to_port=$(new_port)
+	require_free_port "$to_port"
+	relay_is_running || test_before_move
+	keep_record
+	moves=$(moves_between 25 "$to_port")
+	keep_way_back "$(describe_way_back "$to_port" "$(echo "$moves" | cut -d ' ' -f 2)")"
+	change=$(
+		info "Your mail server (%s) has port 25, which the relay needs. Move it to port %s." \
+			"$server" "$to_port"
+		print_losses
+		print_moves 25 "$to_port" "$moves"
+	)
 }
 
 # wait_for_move: returns once the server has left port 25. Without a terminal, it exits instead.
 wait_for_move() {
+	[ "$server_port" = 25 ] || return 0
+	if [ -e "$way_back" ] && ! port_25_is_taken; then
+		change=$(info "Your mail server has left port 25, but is not at port %s. Start it there." \
+			"$(new_port)")
+	else
+		prepare_move
+	fi
+	! firewall_blocks_port_25 || print_opening
 	while [ "$server_port" = 25 ]; do
-		info "Your mail server (%s) has port 25, which the relay needs. Move it to port %s." \
-			"$server" $HOME_PORT
-		[ -n "${MESHD_PLAN:-}" ] || print_losses
-		print_change 25 $HOME_PORT
+		! can_ask || port_25_is_open || print_closed_port
+		if can_ask || port_25_is_open; then info "%s" "$change"; else info "%s" "$change" >&2; fi
 		can_ask || die "Then type again: meshctl setup relay"
 		ask '' "Do that in another terminal. Then press Enter."
 		find_own_server
 	done
 }
 
-# stand_in_front: makes the server the home behind the relay, and keeps the way back for undo and leave.
-stand_in_front() {
-	if [ "$check" = yes ]; then
-		[ "$server_port" = 25 ] || return 0
+# is_in_front: succeeds if the relay runs, and passes mail to the server at its present port.
+is_in_front() {
+	[ "$server_port" = "$home_port" ] && [ "$server_port" != 25 ] && [ "$relay" = yes ] &&
+		relay_is_running
+}
+
+# plan_move: is stand_in_front for --dry-run.
+plan_move() {
+	if [ "$server_port" = 25 ]; then
 		plan_change "The relay stands in front of your mail server (%s), which you move to port %s. \
-			Setup says how, and changes nothing in it." "$server" $HOME_PORT || print_losses
-		return 0
+			Setup says how, and changes nothing in it." "$server" "$(new_port)" || print_losses
+		relayed=$(postfix_domains relay_domains | unclaimed)
+		[ -z "$relayed" ] || print_relayed_domains "$relayed"
+	elif [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
+		print_closed_port
+		info "Go on to open it. To go back instead, \`meshctl undo relay\` says how."
 	fi
+}
+
+# stand_in_front: has the operator move the server, and tests it there.
+stand_in_front() {
 	choose_server
+	[ "$server_port" = 25 ] || [ -e "$way_back" ] || update_way_back # the operator has moved it unasked
 	choose_domains
 	choose_certificate
 	wait_for_move
-	relay_is_running || test_own_server
-	! has_line "$journal_dir/$part" "notice$tab$way_back" || return 0 # a backup has only the file
-	journal notice "$way_back"
-	write_lines "$way_back" "$(
-		info "Your mail server (%s) needs port 25 back, once the relay is gone." "$server"
-		print_change "$server_port" 25
-		# undo reverts the setting only if adopt_home writes it.
-		home_is_relay || info "Then type:
-			%s" "  meshctl setup home ${home_host:-localhost} 25"
-	)"
+	[ -z "$server_port" ] || test_own_server # the setting `home` may name a container's own address
 }
 
 # adopt_home: has the ingress deliver to the server's new port.
 adopt_home() {
 	home_is_relay || return 0
-	case " $CONTAINER_SERVERS " in
-	*" $named_server "*) ensure_setting home "localhost $HOME_PORT container" ;; # see proxy_check.h
-	*) ensure_setting home "localhost $HOME_PORT" ;;
+	options=$(home_options)
+	case $options in *container*) ;; *)
+		! in_image || ! is_container || options="$options container" # see proxy_check.h
+		;;
 	esac
+	ensure_setting home "localhost $HOME_PORT$options"
 	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule names the server's port
 }
 
@@ -185,45 +293,126 @@ wait_for_greeting() {
 	tries=$WAIT_TRIES
 	until relay_is_running && smtp_check 127.0.0.1 27 >/dev/null; do
 		[ $((tries -= 1)) -gt 0 ] ||
-			die "The relay has not started, and port 25 is closed. To see why, type: \
-				meshctl service log relay"
+			die "The relay has not started. To see why, type: meshctl service log relay"
 		sleep 0.2
 	done
 }
 
+relay_is_set_up() {
+	has_line "$journal_dir/$part" "instance$tab$net"
+}
+
 start_relay() {
-	entry="instance$tab$net"
-	if relay_is_running && has_line "$journal_dir/$part" "$entry"; then
+	if relay_is_running && relay_is_set_up; then
 		[ "$check" = yes ] || meshctl --net "$net" relay-config
 		return
 	fi
 	plan_change "The relay: a Postfix of its own at port 25. It accepts and queues mail for \
 		friends." || return 0
-	has_line "$journal_dir/$part" "$entry" || journal "$entry"
+	relay_is_set_up || journal instance "$net"
 	meshctl --net "$net" relay-config
 	systemctl enable --quiet "$relay_unit"
 	systemctl restart "$relay_unit" || :
 	wait_for_greeting
 }
 
+# --- Stopping with port 25 closed ---
+
+has_relay_role() {
+	[ "$(meshctl --net "$net" config get relay 2>/dev/null)" = yes ]
+}
+
+# port_25_is_open: succeeds if a server takes mail there. A relay without its role defers all.
+port_25_is_open() {
+	if relay_is_running; then
+		has_relay_role
+	else
+		[ -n "$(foreign_programs_at_port_25)" ] || [ -n "$(container_at 25)" ] ||
+			smtp_check "$vpn_address" 25 >/dev/null
+	fi
+}
+
+print_closed_port() {
+	info "Port 25 is closed, so no mail arrives here. Senders will try again for some days."
+}
+
+print_way_back() {
+	echo
+	info "To go back instead, type:"
+	! has_relay_role || echo "  meshctl leave"
+	echo "  meshctl undo relay"
+	cat "$way_back"
+}
+
+# report_stop STATUS: prints the errors of main. If the operator's server has left port 25 and the relay does
+# not serve it, says that before them, and the way back after them.
+report_stop() {
+	set +e
+	trap '' INT
+	is_closed=no
+	if [ "$1" != 0 ] && [ "$1" != 10 ] && [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ]; then
+		[ "$1" != $PORT_IS_CLOSED ] && port_25_is_open || is_closed=yes
+	fi
+	[ $is_closed = no ] || print_closed_port
+	cat "$errors"
+	rm -f "$errors"
+	[ $is_closed = no ] || print_way_back
+}
+
 # --- Main ---
 
-[ "$(id -u)" = 0 ] || die "Type it as root."
-require_public_address
-[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
-other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
-	die "This machine already relays for the net %s. It can do so for one net only." "$other_net"
-require_certificate
-require_free_outbound_port
+require_preconditions() {
+	require_public_address
+	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
+	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
+		die "This machine already relays for the net %s. It can do so for one net only." "$other_net"
+	require_free_outbound_port
+}
 
-find_own_server
-install_postfix
-if [ -n "$server_port" ]; then
-	stand_in_front
-	adopt_home
-fi
-[ "$server_port" = 25 ] || test_way_to_friends # still 25 only with --dry-run
-ensure_mx_key
-start_relay
-enable_role relay "$relay"
-finish
+# test_port_25: exits if the relay that has just started does not get mail, or does not pass it on.
+test_port_25() {
+	passed "The relay has port 25."
+	[ -z "$server_port" ] || test_through_relay || exit $PORT_IS_CLOSED
+	test_firewall || exit $PORT_IS_CLOSED
+}
+
+main() {
+	require_preconditions
+	find_own_server
+	is_new=yes
+	if [ -z "$server_port" ]; then
+		[ "$relay" = no ] || ! relay_is_running || is_new=no
+	elif is_in_front; then
+		is_new=no
+		retest_own_server
+	elif [ "$check" = yes ]; then
+		plan_move
+	fi
+	install_postfix
+	install_nftables
+	if [ -n "$server_port" ] && [ $is_new = yes ]; then
+		[ "$check" = yes ] || stand_in_front
+		adopt_home
+	fi
+	[ "$server_port" = 25 ] || require_way_to_friends # still 25 only with --dry-run
+	ensure_mx_key
+	start_relay
+	enable_role relay "$relay"
+	if [ $is_new = yes ] && [ "$check" = no ]; then
+		test_port_25
+	elif [ $is_new = yes ] && firewall_blocks_port_25; then
+		info "This machine's firewall probably blocks port 25 for the relay. Setup says how to open \
+			it."
+	fi
+	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
+		test_way_to_friends
+	fi
+	finish
+}
+
+[ "$(id -u)" = 0 ] || die "Type it as root."
+# In a subshell, so that its errors can wait, however it ends: by die, by a command that fails, or by Ctrl-C.
+errors=$(mktemp)
+trap 'report_stop $? >&2' EXIT
+trap 'echo; exit 1' HUP INT TERM
+(main) 2>"$errors"

@@ -1,0 +1,364 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2016,SC2034,SC2154 # sourced by relay.sh; jq has variables too
+#
+# Tests the operator's server before and after its move, and then the relay in front of it.
+#
+# A test passes, fails or is not run, and setup says which. A failure stops setup only if the relay would
+# bounce mail or could not deliver it, or if the server is an open relay. A server that defers mail is still
+# better than a closed port.
+
+report='{}'                # the latest result of test_server
+record=$etc/port-25.json   # the server as it was at port 25; setup may be typed again after the move
+
+# result FILTER [OPTION...]: prints what this filter of jq(1) makes of $report.
+result() {
+	printf '%s\n' "$report" | jq -r "$@" | tr -d '\000-\010\013-\037\177'
+}
+
+has_result() {
+	[ "$(result "$1")" = true ]
+}
+
+# recorded FILTER: is result for $record. Prints nothing if there is none.
+recorded() {
+	[ ! -e "$record" ] || jq -r "$1" "$record"
+}
+
+# passed FORMAT [ARG...]: says that a test has passed.
+passed() {
+	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Passed: %s" "$(info "$@")"
+}
+
+# failed FORMAT [ARG...]: says that a test has failed, although setup goes on.
+failed() {
+	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Failed: %s" "$(info "$@")"
+}
+
+# untested FORMAT [ARG...]: says that a test was not run.
+untested() {
+	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Not run: %s" "$(info "$@")"
+}
+
+# run_tests PORT: sets $report. That has no result if the tests cannot run.
+run_tests() {
+	# shellcheck disable=SC2086 # one domain a word
+	report=$(test_server "$1" $domains) || report='{}'
+}
+
+# --- What holds before and after the move ---
+
+# answers: succeeds if $report has a way to the server.
+answers() {
+	has_result '.ipv4.result == "passed" or .ipv6.result == "passed"' ||
+		{ is_proxy_allowed && has_result '.ipv4.cause == "proxy"'; }
+}
+
+# way_problem PORT: says why no stranger reaches the server there.
+way_problem() {
+	case $(result .ipv4.cause) in
+	proxy)
+		info "Only a port proxy reaches your mail server at port %s, so it would not see the \
+			senders' addresses. If Docker has lost its firewall rules, restart Docker.
+			If the server never sees them, as in a rootless container, type:
+			%s" "$1" "  meshctl setup home localhost $1 hidden"
+		;;
+	rewritten)
+		info "This machine's firewall changes the senders' addresses on their way to port %s. Give \
+			each MASQUERADE rule an outgoing interface." "$1"
+		;;
+	silent)
+		info "Your mail server does not greet a stranger at port %s. The relay brings it senders \
+			through the interface lo, with their own addresses." "$1"
+		opening=$(loopback_opening)
+		[ -z "$opening" ] || info "If the firewall drops them, type this, and add it to the \
+			firewall's file too:
+			%s" "  $opening"
+		;;
+	*) info "Your mail server does not answer at port %s. Start it." "$1" ;;
+	esac
+}
+
+# require_postmaster: the ingress takes no refusal as final while the server refuses postmaster.
+require_postmaster() {
+	refusal=$(result 'first(.domains[]?
+		| select(.postmaster.code >= 500 and .stranger.result != "passed"))
+		| "postmaster@\(.domain): \(.postmaster.reason)"')
+	[ -n "$refusal" ] || return 0
+	die "Your mail server has to accept postmaster at each of your domains. It says: %s
+		To see these domains, type: meshctl domain list" "$refusal"
+}
+
+# open_relay_problem: says where the server relays for strangers.
+open_relay_problem() {
+	info "Your mail server is an open relay at port %s of these addresses: %s" "$server_port" \
+		"$(result '.open_relay.addresses | join(" ")')"
+}
+
+die_of_open_relay() {
+	open_relay_problem >&2
+	die "It must not trust strangers, nor the gateway of its container. If Docker has lost its firewall \
+		rules, restart Docker. Then type again: meshctl setup relay"
+}
+
+# --- Before the move ---
+
+# test_before_move: exits if the server cannot work behind the relay. Says what will be different there.
+test_before_move() {
+	(require_resolver) 2>&1 || : # only friends' routes need it, and they can come later
+	run_tests 25
+	if has_result '.open_relay.result == "failed"'; then
+		if ! is_container || ! relays_only_by_ipv6; then die_of_open_relay; fi
+		open_relay_problem
+		info "Docker's port proxy makes it one. The change below ends that."
+	fi
+	if is_container && has_result '.ipv4.cause == "proxy"' && ! is_proxy_allowed &&
+		bindings_at 25 | grep -q '^127[.]'; then
+		info "At the loopback address your mail server cannot see the senders' addresses. So the \
+			change below publishes its new port at all IPv4 addresses, where the Internet \
+			reaches it too."
+	elif has_result '.ipv4.cause // "refused" | IN("refused", "no-rule")' && ! answers; then
+		untested "The test of your mail server at port 25. It does not answer there."
+	elif ! answers; then
+		die "%s
+			Then type again: meshctl setup relay" "$(way_problem 25)"
+	fi
+	require_postmaster
+	[ -z "$public6" ] || ! has_result '.ipv6.result == "failed"' ||
+		info "Your mail server cannot see senders that use IPv6. The relay will ask them to try \
+			again, and they then use IPv4."
+}
+
+# keep_record: writes $record. What a server was like before its first move stays there.
+keep_record() {
+	! relay_is_set_up || [ ! -e "$record" ] || return 0
+	transport=''
+	[ "$server" != Postfix ] || in_image || transport=$(postconf -h best_mx_transport 2>/dev/null)
+	has_line "$journal_dir/$part" "file$tab$record" || journal file "$record"
+	write_lines "$record" "$(result --arg bindings "$(bindings_at 25)" --arg transport "$transport" \
+		'{domains, bindings: ($bindings | split("\n")), best_mx_transport: $transport}')"
+}
+
+# --- After the move ---
+
+# require_safe_bindings: exits if the server is an open relay, or if another mapping gives a way to it.
+require_safe_bindings() {
+	moves=''
+	! is_container || moves=$(moves_between "$server_port" "$server_port")
+	if [ -n "$moves" ]; then
+		if has_result '.open_relay.result == "failed"'; then
+			open_relay_problem >&2
+		else
+			info "At the loopback address your mail server cannot see the senders' addresses." >&2
+		fi
+		print_moves "$server_port" "$server_port" "$moves" >&2
+		die "Then type again: meshctl setup relay"
+	fi
+	case $(result .open_relay.result) in
+	passed) passed "Your mail server is no open relay, at any address of this machine." ;;
+	failed) die_of_open_relay ;;
+	*) untested "The test for an open relay. At some address your mail server gave no reply." ;;
+	esac
+}
+
+# worse_reply CLASS: prints the first reply of this class (4 or 5) to a stranger that is worse than the
+# recorded one. Greylisting, or a check of the stranger's name, gives the same reply before and after. A
+# demand to log in (RFC 4954 has 530, Stalwart 503) is worse than any other.
+worse_reply() {
+	result --argjson before "$(recorded '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
+		def rank: if IN(503, 530) then 6 else . / 100 | floor end;
+		first(.domains[]? | .domain as $domain | .stranger | select((.code / 100 | floor) == $class)
+			| ($before | map(select(.domain == $domain).stranger.code | select(. > 0))) as $codes
+			| ($codes[0] // 550) as $old
+			| select((.code | rank) > ($old | rank)) | "postmaster@\($domain): \(.reason)")'
+}
+
+# compare_replies: exits if strangers' mail would bounce, and did not at port 25.
+compare_replies() {
+	refusal=$(worse_reply 5) deferral=$(worse_reply 4)
+	if [ -n "$refusal" ]; then
+		info "At port %s your mail server refuses strangers, so mail would bounce. It says: %s
+			It has to treat that port as it treated port 25, without a login." "$server_port" \
+			"$refusal" >&2
+		[ "$server" != Stalwart ] || print_stalwart_rules 25 "$server_port" >&2
+		die "Then type again: meshctl setup relay"
+	elif [ -n "$deferral" ]; then
+		failed "Your mail server defers strangers, and did not at port 25. It says: %s" "$deferral"
+	elif has_result 'any(.domains[]?; .stranger.result == "not_run")' ||
+		[ "$(recorded 'any(.domains[]?; .stranger.code > 0)')" != true ]; then
+		untested "The comparison with port 25. Setup has no reply from before the move, or none from \
+			now."
+	else
+		passed "It answers a stranger as it did at port 25."
+	fi
+	[ "$server" != Stalwart ] || untested "The test that it still checks SPF and DMARC. Look for \
+		Authentication-Results in the next message that you get."
+}
+
+# test_own_server: exits unless the relay can stand in front of the server at $server_port.
+test_own_server() {
+	run_tests "$server_port"
+	while can_ask && has_result '.ipv4.cause == "refused"' && ! answers; do # it may still be starting
+		port_25_is_open || print_closed_port
+		way_problem "$server_port"
+		ask '' "Press Enter to test it again, or Ctrl-C for the way back."
+		run_tests "$server_port"
+	done
+	update_way_back
+	require_safe_bindings
+	if [ "$report" = '{}' ]; then
+		die "Setup cannot test your mail server. Type: meshctl doctor"
+	elif ! answers; then
+		die "%s
+			Then type again: meshctl setup relay" "$(way_problem "$server_port")"
+	elif is_proxy_allowed; then
+		passed "Your mail server answers at port %s." "$server_port"
+	else
+		passed "Your mail server answers at port %s, and sees the sender's address." "$server_port"
+	fi
+	compare_replies
+	require_postmaster
+}
+
+# retest_own_server: for a relay that stands in front already. `meshctl status` has all other faults.
+retest_own_server() {
+	[ -z "${MESHD_IN_DOCTOR:-}" ] || return 0
+	run_tests "$server_port"
+	[ "$check" = yes ] || update_way_back
+	require_safe_bindings
+}
+
+# --- The server's own mail for friends ---
+
+# postfix_meets_itself: succeeds if that Postfix can find its own address behind a friend's MX record.
+postfix_meets_itself() {
+	has_own_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
+		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
+}
+
+# require_way_to_friends: Postfix calls that a loop, and bounces the message unless best_mx_transport is set.
+require_way_to_friends() {
+	postfix_meets_itself || return 0
+	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$OWN_SERVER_TRANSPORT" ] ||
+		die "Your Postfix would bounce its mail for your friends as a loop. Type:
+			%s" "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
+}
+
+# probe_domain: prints a domain that leads Postfix to the public address, if there is one. An address literal
+# does unless Postfix knows the address as its own.
+probe_domain() {
+	if is_behind_nat && [ -z "$(postconf -hx proxy_interfaces 2>/dev/null)" ]; then
+		echo "[$public4]"
+	elif [ -n "$pools" ] && [ -n "$public4" ] &&
+		getent ahostsv4 "$(relay_host_name)" | grep -qwF "$public4"; then
+		relay_host_name
+	fi
+}
+
+# probes_at_relay SINCE: prints how many the relay has logged at its port for the operator's server.
+probes_at_relay() {
+	journalctl --quiet --since "@$1" -u "$relay_unit" | grep -c '/own-server/.* to=<mesh-probe@' || :
+}
+
+# probe_postfix ADDRESS: has it verify that address, which sends no mail. Fails unless it asks the relay.
+probe_postfix() {
+	since=$(date +%s)
+	before=$(probes_at_relay "$since")
+	sendmail -bv -f '<>' "$1" >/dev/null 2>&1 || return 1
+	tries=$WAIT_TRIES
+	until [ "$(probes_at_relay "$since")" -gt "$before" ]; do
+		[ $((tries -= 1)) -gt 0 ] || return 1
+		sleep 0.2
+	done
+}
+
+# test_way_to_friends: exits if the server's mail for friends does not reach the running relay.
+test_way_to_friends() {
+	! is_behind_nat || nft list table ip "$HAIRPIN_TABLE" >/dev/null 2>&1 ||
+		die "This machine is behind NAT, and nftables does not take the rules that lead its own mail \
+			for your friends to the relay. To see why, type: meshctl relay-config"
+	if ! postfix_meets_itself; then
+		has_own_postfix || untested "The test that your mail server can write to your friends. Send \
+			one a message, once you relay for that friend."
+		return 0
+	fi
+	probed_domain=$(probe_domain)
+	if [ -z "$probed_domain" ] || ! postfix status 2>/dev/null; then
+		untested "The probe of your server's mail for friends. Its settings are right. The probe \
+			needs a running Postfix, and this relay in a pool's DNS."
+	elif probe_postfix "mesh-probe@$probed_domain"; then
+		passed "Your server's mail for your friends reaches the relay."
+	else
+		die "Your Postfix has not brought a probe to the relay, so its mail for your friends may \
+			bounce. Its log says what it did with %s." "mesh-probe@$probed_domain"
+	fi
+}
+
+# --- Port 25 ---
+
+# has_own_route: succeeds once meshd has given the relay the route for the first of $domains.
+has_own_route() {
+	as_meshd cut -d ' ' -f 1,2 "$var/tables/routes" 2>/dev/null | grep -qFx "${domains%% *} active"
+}
+
+# test_through_relay: asks for a postmaster at port 25, as a sender does. Returns 1 if that fails although the
+# server has accepted it directly, in $report.
+test_through_relay() {
+	if ! has_result '.domains[0].stranger.result == "passed"'; then
+		untested "The test of a message's way through the relay. Your mail server does not accept \
+			the stranger of this test, as with greylisting. Send yourself a message from outside."
+		return 0
+	fi
+	tries=$WAIT_TRIES
+	until has_own_route; do
+		if [ $((tries -= 1)) = 0 ]; then
+			untested "The test of a message's way through the relay. meshd has not given it your \
+				domains yet. Type: meshctl status"
+			return 0
+		fi
+		sleep 0.2
+	done
+	for pause in 0 2 5 10; do # the ingress has just been restarted
+		sleep $pause
+		report=$(test_server 25 "${domains%% *}") || report='{}'
+		has_result '.domains[0] | any(.stranger, .postmaster; .result == "passed")' || continue
+		passed "At port 25, the relay accepts mail for your server."
+		return 0
+	done
+	info "The relay does not accept mail for %s. It says: %s
+		To see why, type: meshctl check" "${domains%% *}" \
+		"$(result '.domains[0].stranger.reason // ""')" >&2
+	return 1
+}
+
+# firewall_blocks_port_25: succeeds if it probably does. Sets $opening and $front_end, as is_blocked does.
+firewall_blocks_port_25() {
+	read_firewall && is_blocked tcp 25
+}
+
+# print_opening: says how to open port 25.
+print_opening() {
+	info "This machine's firewall probably blocks port 25 for the relay."
+	! is_container || info "A container's published ports bypass its rules, but the relay does not."
+	case $front_end in
+	iptables | nftables)
+		info "Add this rule to your firewall's file too, or it is lost at the next boot."
+		;;
+	esac
+	ask_to_type
+	echo "  $opening"
+}
+
+# test_firewall: returns 1 if the firewall has probably closed the port that a container had open.
+test_firewall() {
+	if ! read_firewall; then
+		untested "The test of this machine's firewall. Neither nft nor iptables lists any rules."
+	elif ! is_blocked tcp 25; then
+		passed "This machine's firewall seems to let port 25 through."
+	elif is_container; then
+		print_opening >&2
+		return 1
+	else
+		announce "%s" "$(print_opening)"
+	fi
+	untested "The test of port 25 from the Internet. Your friends' servers make it; see: meshctl status"
+}

@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `meshctl setup relay` reads and prints, for saved output of Docker, ss, nft and the server's test.
+
+tests/hosts and tests/e2e/test_in_front.py make these changes at real servers.
+"""
+
+import json
+import shlex
+import subprocess
+
+import pytest
+
+FILES = ("lib.sh", "firewall.sh", "setup/own-server.sh", "setup/server-change.sh", "setup/server-tests.sh")
+OPEN_BY_IPV6 = {"open_relay": {"result": "failed", "addresses": ["2001:db8::1"]}}
+ONLY_A_PROXY = {"ipv4": {"result": "failed", "cause": "proxy"}}
+
+
+@pytest.fixture
+def shell(build, tmp_path):
+    """Runs shell code after setup's functions. Each keyword names a program, and gives its output."""
+
+    def run(code, report=None, **outputs):
+        (tmp_path / "meshd.conf").touch()
+        for program in ("docker", "podman", "ss", "nft", "ufw", "firewall-cmd", "iptables-legacy-save"):
+            output = outputs.get(program.replace("-", "_"))
+            body = "exit 1" if output is None else f"printf '%s\\n' {shlex.quote(output)}"
+            (tmp_path / program).write_text(f"#!/bin/sh\n{body}\n")
+            (tmp_path / program).chmod(0o755)
+        lines = ["set -eu", *(f". {build.share}/{file}" for file in FILES)]
+        lines += [f"report={shlex.quote(json.dumps(report or {}))}", code]
+        environment = {"PATH": f"{tmp_path}:/usr/bin:/bin", "share": str(build.share), "etc": str(tmp_path)}
+        command = ["sh", "-c", "\n".join(lines), "sh", "--dry-run"]
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "cwd": tmp_path}
+        return subprocess.run(command, env={**environment, "mta": "other"}, **options).stdout
+
+    return run
+
+
+def inspected(image, *addresses, port=25):
+    ports = {"25/tcp": [{"HostIp": each, "HostPort": str(port)} for each in addresses]}
+    ports["587/tcp"] = [{"HostIp": "", "HostPort": "587"}]
+    other = {"Config": {"Image": "redis"}, "HostConfig": {"PortBindings": None}}
+    return json.dumps([other, {"Config": {"Image": image}, "HostConfig": {"PortBindings": ports}}])
+
+
+def listening(program, *addresses):
+    return "\n".join(f'LISTEN 0 9 {each}:25 *:* users:(("{program}",pid=7,fd=3))' for each in addresses)
+
+
+MOVE = "server=$(server_at 25); print_change 25 26"
+BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
+
+
+@pytest.mark.parametrize(
+    "image, addresses, report, change, way_back",
+    [
+        ("ghcr.io/mailu/nginx", ["192.0.2.1"], {}, 'front to "192.0.2.1:26:25"', 'to "192.0.2.1:25:25"'),
+        ("mailcow/postfix", [""], {}, "SMTP_PORT=26.", "SMTP_PORT=25."),
+        ("mailcow/postfix", ["192.0.2.1"], {}, "SMTP_PORT=192.0.2.1:26.", "SMTP_PORT=192.0.2.1:25."),
+        ("mailcow/postfix", ["", "2001:db8::1"], {}, 'to "[2001:db8::1]:26:25"', 'to "[2001:db8::1]:25:25"'),
+        ("docker-mailserver", ["0.0.0.0"], {}, '"0.0.0.0:25:25" to "0.0.0.0:26:25"', 'to "0.0.0.0:25:25"'),
+        ("stalwartlabs/stalwart", [""], {}, "-p 26:25 in place of -p 25:25", "-p 25:25 in place of -p 26:25"),
+        ("any", [""], OPEN_BY_IPV6, "-p 0.0.0.0:26:25 in place of -p 25:25", "with -p 0.0.0.0:25:25"),
+        ("any", ["192.0.2.1", "2001:db8::1"], OPEN_BY_IPV6, "without -p [2001:db8::1]:25:25", "192.0.2.1:25"),
+        ("any", ["127.0.0.1"], {}, "with -p 127.0.0.1:26:25", "with -p 127.0.0.1:25:25"),
+    ],
+)
+def test_a_container_keeps_its_addresses_unless_they_are_unsafe(
+    shell, image, addresses, report, change, way_back
+):
+    assert change in shell(MOVE, report, docker=inspected(image, *addresses))
+    assert way_back in shell(BACK, report, docker=inspected(image, *addresses))
+
+
+def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(shell, tmp_path):
+    docker = inspected("any", "127.0.0.1")
+    (tmp_path / "port-25.json").write_text('{"bindings": ["127.0.0.1:25:25"]}')
+    assert "-p 0.0.0.0:26:25 in place of -p 127.0.0.1:25:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
+    assert "-p 127.0.0.1:25:25 in place of -p 0.0.0.0:26:25" in shell(BACK, ONLY_A_PROXY, docker=docker)
+    (tmp_path / "meshd.conf").write_text("home localhost 25 hidden\n")
+    assert "with -p 127.0.0.1:26:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
+
+
+def test_an_open_relay_at_its_new_port_gets_the_mapping_that_mends_it(shell):
+    code = "server=Mailu server_port=2526; require_safe_bindings; echo goes on"
+    output = shell(code, OPEN_BY_IPV6, docker=inspected("mailu/nginx", "", port=2526))
+    assert '"2526:25" of the service front to "0.0.0.0:2526:25"' in output and "goes on" not in output
+
+
+@pytest.mark.parametrize(
+    "program, addresses, change",
+    [
+        ("docker-proxy", ["192.0.2.1"], "-p 192.0.2.1:26:25 in place of -p 192.0.2.1:25:25"),
+        ("docker-proxy", ["0.0.0.0", "[::]"], "-p 26:25 in place of -p 25:25"),
+        ("maddy", ["*"], 'to "smtp tcp://0.0.0.0:26"'),
+        ("maddy", ["192.0.2.1"], 'to "smtp tcp://192.0.2.1:26"'),
+        ("stalwart", ["*"], "[::]:26 in place of [::]:25"),
+        ("stalwart", ["192.0.2.1"], "write 26 in place of 25 in each rule that has local_port"),
+        ("mox", ["192.0.2.1"], '"Port: 26"'),
+        ("exim4", ["0.0.0.0"], "daemon_smtp_ports = 26"),
+        ("smtpd", ["192.0.2.1"], "from 192.0.2.1:25 to 192.0.2.1:26"),
+    ],
+)
+def test_the_addresses_of_any_other_server_come_from_its_sockets(shell, program, addresses, change):
+    assert change in shell(MOVE, ss=listening(program, *addresses))
+
+
+def replies(code):
+    stranger = {"result": "passed" if code == 250 else "failed" if code else "not_run", "code": code}
+    return {"domains": [{"domain": "a.example", "stranger": {**stranger, "reason": str(code)}}]}
+
+
+@pytest.mark.parametrize(
+    "before, after, start",
+    [
+        (250, 250, "Passed"),
+        (450, 450, "Passed"),
+        (450, 250, "Passed"),
+        (550, 554, "Passed"),
+        (250, 451, "Failed"),
+        (250, 0, "Not run"),
+        (0, 550, "Not run"),
+        (None, 250, "Not run"),
+        (250, 550, "At port 26"),
+        (450, 550, "At port 26"),
+        (550, 503, "At port 26"),
+        (None, 530, "At port 26"),
+    ],
+)
+def test_only_a_new_refusal_stops_setup(shell, tmp_path, before, after, start):
+    if before is not None:
+        (tmp_path / "port-25.json").write_text(json.dumps(replies(before)))
+    output = shell("server=mox server_port=26; compare_replies; echo goes on", replies(after))
+    assert output.startswith(start) and ("goes on" in output) == (start != "At port 26"), output
+
+
+def table(name, **chains):
+    """Returns a table as `nft list ruleset` prints it."""
+    lines = [f"table {name} {{"]
+    for chain, rules in chains.items():
+        lines += [f"\tchain {chain} {{", *(f"\t\t{rule}" for rule in rules), "\t}"]
+    return "\n".join([*lines, "}\n"])
+
+
+DROPS = "type filter hook input priority filter; policy drop;"
+ACCEPTS_25 = "tcp dport 25 counter packets 0 bytes 0 accept"
+BESIDE_DOCKER = table("ip filter", INPUT=[DROPS, "counter jump user"], user=[], DOCKER=[ACCEPTS_25])
+IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --dport 25 -j ACCEPT\nCOMMIT"
+
+
+@pytest.mark.parametrize(
+    "outputs, opening",
+    [
+        ({"nft": ""}, None),
+        ({"nft": BESIDE_DOCKER, "ufw": "Status: active"}, "ufw allow 25/tcp"),
+        ({"nft": table("ip filter", INPUT=[DROPS, "jump a"], a=["goto b"], b=["jump a", ACCEPTS_25])}, None),
+        ({"nft": table("inet a", input=[DROPS, "iifname vmap { lo : jump b, }"], b=[ACCEPTS_25])}, None),
+        ({"nft": table("inet a", input=[DROPS, "tcp dport 2525 accept"])}, "nft insert rule inet a input"),
+        ({"nft": table("ip a", c=[DROPS, ACCEPTS_25]) + table("ip b", c=[DROPS])}, "nft insert rule ip b c"),
+        ({"nft": table("ip a", c=[DROPS, ACCEPTS_25]) + table("ip6 a", c=[DROPS])}, None),
+        ({"nft": table("inet meshd_libre", input=[DROPS])}, None),
+        ({"nft": "", "iptables_legacy_save": IPTABLES % "DOCKER"}, "iptables -I INPUT -p tcp --dport 25"),
+        ({"nft": "", "iptables_legacy_save": IPTABLES % "user"}, None),
+    ],
+)
+def test_only_a_rule_that_incoming_packets_pass_opens_a_port(shell, outputs, opening):
+    output = shell('if firewall_blocks_port_25; then echo "$opening"; else echo open; fi', **outputs)
+    assert output.startswith(opening or "open"), output
+
+
+def test_a_certificate_is_usable_only_with_its_key_and_undamaged(shell):
+    code = """
+    for name in a b; do
+        openssl req -x509 -newkey ed25519 -noenc -subj /CN=x -keyout $name.key -out $name.crt 2>/dev/null
+    done
+    cat a.crt a.key b.crt >both
+    { cat a.crt; head -n 3 b.crt; } >cut.crt
+    for files in 'a.key a.crt' both 'a.key b.crt' 'a.key missing' 'a.crt a.key' 'a.key cut.crt' a.key; do
+        if is_certificate "$files"; then echo "$files"; fi
+    done"""
+    assert shell(code) == "a.key a.crt\nboth\n"
