@@ -266,7 +266,7 @@ const struct command command_table[] = {
 		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("stop relaying for each other"),
 		.details = N_("It stays a member if it has other friends. For a stolen server, use: "
-			"meshctl block"),
+			"meshctl block FRIEND"),
 		.examples = {"friend remove rosa"},
 	},
 	{

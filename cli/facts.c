@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cli/i18n.h"
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "proto/health/finding.h"
@@ -15,6 +16,11 @@ static void classify(json_t *fact)
 
 	json_object_set_new(fact, "needs_action", json_boolean(severity >= SEVERITY_ACTION));
 	json_object_set_new(fact, "age_s", json_integer(0));
+}
+
+bool fact_is_not_run(const json_t *fact)
+{
+	return field_equals(fact, "code", finding_type(FINDING_CHECK_NOT_RUN)->name);
 }
 
 json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_depth depth, bool may_fail_aloud)
@@ -31,6 +37,9 @@ json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_dep
 		facts = script_query(cli, &config, "doctor.sh", depth_names[depth], input, may_fail_aloud);
 	else if (may_fail_aloud)
 		fail_config(cli, &error);
+	if (facts == NULL && !may_fail_aloud)
+		facts = json_pack("[{s:s, s:s}]", "code", "check_not_run", "test",
+		        _("The checks of this machine did not run. To see why, type: meshctl doctor"));
 	for (size_t i = 0; i < json_array_size(facts); i++)
 		classify(json_array_get(facts, i));
 	config_fini(&config);

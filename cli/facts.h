@@ -16,9 +16,13 @@ enum facts_depth {
 	FACTS_OFFER_MTA_STS, /* all, and the steps to a policy for domains that have none */
 };
 
+/* Tests whether `fact` reports a check that has neither passed nor failed. */
+bool fact_is_not_run(const json_t *fact);
+
 /*
  * Runs the checks. `status` is meshd's answer to `status`, or NULL if meshd gives none. Returns a new array
- * of findings, or NULL if the checks could not run. If `may_fail_aloud`, it has then printed why.
+ * of findings. If the checks could not run at all, its only finding says so; but if `may_fail_aloud`, it
+ * prints why, and returns NULL.
  */
 json_t *facts_gather(
         const struct cli *cli, const json_t *status, enum facts_depth depth, bool may_fail_aloud);

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/net_option.h"
+
 #define TEXT_DOMAIN "meshd"
 
 /*
@@ -70,5 +72,5 @@ const char *i18n_directory(void)
 
 const char *translate(const char *message)
 {
-	return message[0] != '\0' ? gettext(message) : message;
+	return message[0] != '\0' ? net_option_add(gettext(message), message) : message;
 }

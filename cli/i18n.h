@@ -11,7 +11,7 @@
 #include <libintl.h>
 
 /* Translates a string literal. */
-#define _(message) gettext(message)
+#define _(message) translate(message)
 
 /* Marks a string literal in a static table for extraction. Pass it to translate() when it is shown. */
 #define N_(message) message
@@ -29,5 +29,8 @@ const char *i18n_language(void);
 /* Returns the directory of the catalogues: $MESHD_SHARE/locale if that is set, else the installed one. */
 const char *i18n_directory(void);
 
-/* Like gettext(), but returns "" for "", where gettext() would return the catalogue's header. */
+/*
+ * Like gettext(), but returns "" for "", where gettext() would return the catalogue's header. The commands in
+ * the result have --net if they need it (net_option.h).
+ */
 const char *translate(const char *message) __attribute__((format_arg(1)));

@@ -14,6 +14,7 @@
 
 #include "cli/autodetect.h"
 #include "cli/command.h"
+#include "cli/net_option.h"
 #include "proto/util/alloc.h"
 #include "store/spelling.h"
 
@@ -168,10 +169,20 @@ static enum exit_status fail_unknown_command(const struct invocation *call)
 	return fail_as(ERROR_USAGE, remedy, _("unknown command \"%s\""), typed);
 }
 
+static bool is_command(const char *word, size_t length)
+{
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (strcspn(command->name, " ") == length && strncmp(command->name, word, length) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
 static enum exit_status select_net(struct cli *cli, const struct invocation *call)
 {
 	bool needs_net = !call->command->needs_no_net;
+	struct net_list nets = autodetect_nets(call->prefix, "meshd");
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
 		return fail_as(ERROR_INVALID_VALUE, "",
@@ -182,10 +193,10 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 		if (needs_net && access(cli->paths.etc, F_OK) != 0 && errno == ENOENT &&
 		        access(cli->paths.run, F_OK) != 0)
 			return fail_as(ERROR_NOT_FOUND, "", _("this server is in no net %s"), call->net);
+		if (call->net != NULL && nets.count > 0 && strcmp(nets.names, call->net) != 0)
+			net_option_set(call->net, is_command);
 		return EXIT_OK;
 	}
-	struct net_list nets = autodetect_nets(call->prefix, "meshd");
-
 	if (nets.count == 0)
 		return fail_as(ERROR_NO_NET, _("as root: meshctl init"), "%s",
 		        _("this server is not in a mesh yet"));

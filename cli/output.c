@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/i18n.h"
+#include "cli/net_option.h"
 #include "proto/util/assert.h"
 
 static const struct {
@@ -175,6 +176,8 @@ __attribute__((format(printf, 3, 0))) static enum exit_status report(
 	char *text;
 
 	MEMORY(vasprintf(&text, format, arguments) >= 0);
+	if (strncmp(remedy, "meshctl ", strlen("meshctl ")) == 0) /* a bare command is not translated */
+		remedy = net_option_add(remedy, "");
 	if (output.error == ERROR_NONE) {
 		output.error = code;
 		output.text = json_string(text);

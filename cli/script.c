@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/net_option.h"
 #include "cli/public_address.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
@@ -121,6 +122,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define(out, "MESHD_LOCALEDIR", i18n_directory());
 	define(out, "share", share_directory());
 	define(out, "net", paths->net);
+	define(out, "meshctl", net_option_command());
 	define(out, "etc", paths->etc);
 	define(out, "var", paths->var);
 	define(out, "tinc", path_join(tinc_nets.text, paths->net).text);

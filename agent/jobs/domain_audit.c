@@ -213,6 +213,8 @@ static void audit_server(void *context, unsigned index)
 		found->records = array_copy(rrset.records, rrset.count, sizeof *rrset.records);
 		found->record_count = rrset.count;
 		found->ttl_s = mx_ttl_s(mx);
+		found->is_alias =
+		        dns_find_record(ldns_pkt_answer(mx), audit->domain, LDNS_RR_TYPE_CNAME) != NULL;
 		if (keys != NULL)
 			check_signatures(audit, ldns_pkt_answer(keys), ldns_pkt_answer(mx), found);
 	}
@@ -319,7 +321,7 @@ void job_domain_audit(
 	        .own_label = request->own_label,
 	        .helo_name = worker->helo_name.text,
 	        .found = found};
-	bool has_answer = false;
+	bool has_answer = false, has_mx = false;
 
 	if (!dns_client_start(&audit.client, worker->config, ZONE_TIMEOUT_MS, result))
 		return;
@@ -335,9 +337,11 @@ void job_domain_audit(
 	}
 	for (unsigned i = 0; i < found->server_count; i++) {
 		has_answer |= found->servers[i].has_answered;
+		has_mx |= found->servers[i].record_count > 0;
 		for (unsigned k = 0; k < found->servers[i].record_count; k++)
 			add_host(&audit, &found->servers[i].records[k]);
 	}
 	parallel_for(found->host_count, audit_host, &audit);
+	found->is_own_implicit_mx = has_answer && !has_mx && mx_host_is_ours(audit.client, audit.domain);
 	found->resolver_answers = !has_answer && resolver_has_mx(audit.client, audit.domain);
 }

@@ -141,6 +141,8 @@ static int tlsa_check(const struct worker *worker, struct call *call)
 	for (unsigned i = 0; i < zone.server_count; i++) {
 		const struct dns_server *server = dns_zone_server(&client, &zone, i);
 
+		if (server->address_count == 0) /* it cannot be asked, and may lack the pin */
+			return fail(reason_as_text(reason_about(server->name, client.error)).text);
 		for (unsigned k = 0; k < server->address_count; k++) {
 			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* every relay has IPv4 */
 				check_pin_at(&client, &server->addresses[k], call);

@@ -102,6 +102,29 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
  */
 typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
 
+/*
+ * A server can have a line for each family, and remedies say "config set public_address". An address replaces
+ * that of its family. A name, or "auto", stands for both.
+ */
+static void set_public_address(struct edit *edit, const char *line, const json_t *old)
+{
+	const char *value = edit->cli->argv[1];
+	struct address wanted, present;
+	bool is_address = address_parse(value, strlen(value), &wanted) == RESULT_OK;
+	char start[LINE_SIZE];
+
+	for (size_t i = 0; i < json_array_size(old); i++) {
+		const char *old_value = line_field(old, i, "value");
+
+		if (is_address && address_parse(old_value, strlen(old_value), &present) == RESULT_OK &&
+		        present.length != wanted.length)
+			continue;
+		snprintf(start, sizeof start, "public_address %s", old_value);
+		edit_line(edit, FILE_CONF, 0, start, NULL);
+	}
+	edit_line(edit, FILE_CONF, 0, line, line);
+}
+
 static bool set_line(struct edit *edit, const char *line, const json_t *old)
 {
 	const char *setting = edit->cli->argv[0];
@@ -118,6 +141,10 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 		snprintf(start, sizeof start, "queue_quota * * %.*s #", (int)name.length,
 		        (const char *)name.data);
 		edit_line(edit, FILE_CONF, 0, start, line);
+		return true;
+	}
+	if (json_array_size(old) > 1 && strcmp(setting, "public_address") == 0) {
+		set_public_address(edit, line, old);
 		return true;
 	}
 	if (json_array_size(old) > 1) {

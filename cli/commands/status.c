@@ -203,17 +203,17 @@ static bool has_item(const json_t *list, const json_t *wanted)
 }
 
 /*
- * Prints `label` and the description of each test that is in `tests` but not in `others`. This progress
- * report goes to stderr, since stdout is for the result only.
+ * Prints the description of each test that is in `tests` but no longer in `others`. This progress report goes
+ * to stderr, since stdout is for the result only.
  */
-static void print_tests(const struct cli *cli, const char *label, const json_t *tests, const json_t *others)
+static void print_ended_tests(const struct cli *cli, const json_t *tests, const json_t *others)
 {
 	for (size_t i = 0; i < json_array_size(tests) && !cli->is_json; i++) {
 		const json_t *test = json_array_get(tests, i);
 
 		if (!json_is_string(test) || has_item(others, test))
 			continue;
-		fprintf(stderr, "  %s ", label);
+		fprintf(stderr, "  %s ", _("tested:"));
 		print_escaped(stderr, code_text_get(test_texts, json_string_value(test)));
 		fputc('\n', stderr);
 	}
@@ -234,12 +234,18 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 		nanosleep(&(struct timespec){.tv_nsec = CHECK_POLL_MS * 1000000L}, NULL);
 		status = query_fetch(cli, "status", 0, NULL, view);
 		if (status == EXIT_OK)
-			print_tests(cli, _("tested:"), pending_tests(before), pending_tests(*view));
+			print_ended_tests(cli, pending_tests(before), pending_tests(*view));
 		json_decref(before);
 		if (status != EXIT_OK)
 			return status;
 	}
-	print_tests(cli, _("no result in time:"), pending_tests(*view), NULL);
+	/* This is part of the result: the screen that follows has the earlier results of these tests. */
+	for (size_t i = 0; i < json_array_size(pending_tests(*view)); i++) {
+		const char *test = json_string_value(json_array_get(pending_tests(*view), i));
+
+		print("  %s %s\n", _("no result in time:"),
+		        code_text_get(test_texts, test != NULL ? test : ""));
+	}
 	return EXIT_OK;
 }
 
@@ -288,6 +294,10 @@ enum exit_status command_doctor(struct cli *cli)
 		view = json_pack("{s:s, s:I}", "net", cli->paths.net, "time", (json_int_t)time(NULL));
 	json_object_set_new(view, "facts", facts);
 	status = status_exit_status(view);
+	for (size_t i = 0; i < json_array_size(facts) && status == EXIT_OK; i++) {
+		if (fact_is_not_run(json_array_get(facts, i)))
+			status = EXIT_WARNING;
+	}
 	if (cli->is_explained)
 		annotate_status(view);
 	if (cli->is_json) {

@@ -85,6 +85,8 @@ static json_t *safe_text(const json_t *status, const json_t *object, const char 
 	case ORIGIN_DOMAIN:
 		return json_string(find_own_domain(status, text) != NULL ? text : "?");
 	case ORIGIN_DNS:
+		if (strcmp(text, ".") == 0) /* a null MX */
+			return json_string(text);
 		return json_string(domain_check(text, strlen(text)) == RESULT_OK ? text : "?");
 	case ORIGIN_FOREIGN:
 		break;

@@ -11,6 +11,19 @@ static const char dane_caveat[] =
         N_("Caution: this machine can't validate the DNSSEC records of {domain}. If DANE protects its mail "
            "today, the new MX ends that. Then wait until you have a pool with a DS record.");
 
+static const char proxied_remedy[] =
+        N_("in the DNS of {domain}, look up the host of the MX {preference}. Switch its A and AAAA records "
+           "from \"Proxied\" to \"DNS only\".\nIf a website needs the proxy at that name, give the MX a name "
+           "of its own.\nThen type: meshctl check");
+
+static const char no_address_remedy[] =
+        N_("is {host} your server? Then give it an A record with its public address.\nIf it is mistyped, "
+           "correct it. A name without a final dot gets {domain} added.\nIf it is neither, {domain} does not "
+           "need this record: MX {preference} {host}\nThen type: meshctl check");
+
+static const char no_address_text[] = N_("{domain} also has the MX {preference} {host}. This machine finds "
+                                         "no public address for that host, so senders probably skip it.");
+
 const struct message_template diagnosis_templates[] = {
 
         /* Diagnoses of STAGE_MTA */
@@ -209,16 +222,17 @@ const struct message_template diagnosis_templates[] = {
                 .code = "identity_cloned",
                 .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
                 .text = N_("Another machine has the same key as this one. Some of your mail may go there."),
-                .remedy = N_("on the other machine type: meshctl service stop meshd ingress; meshctl service "
-                             "stop vpn"),
+                .remedy = N_("on the other machine type: meshctl service stop meshd ingress\n{if "
+                             "known_vpn}And on the other machine type: meshctl service stop vpn\n{if "
+                             "foreign_vpn}And stop its VPN."),
         },
         {
                 .code = "vpn_down",
                 .headline = N_("YOUR VPN IS DOWN"),
                 .text = N_("This machine doesn't have its VPN address, {vpn_address}. Relays queue your mail "
                            "meanwhile."),
-                .remedy = N_("meshctl service restart vpn\nIf your VPN has another name, start that. "
-                             "If it has another address, type: meshctl config set vpn_address ADDRESS"),
+                .remedy = N_("{if known_vpn}meshctl service restart vpn\n{if foreign_vpn}start your VPN.\nIf "
+                             "it has another address, type: meshctl config set vpn_address ADDRESS"),
         },
 
         /* Diagnoses of STAGE_RELAYS */
@@ -240,9 +254,10 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("NO RELAY IS CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. If it is up, it queues your mail "
                            "meanwhile."),
-                .remedy = N_("ask your friends to type: meshctl doctor\nIf nothing is wrong there, type "
-                             "here: meshctl service restart vpn\nIf the VPN has never connected, "
-                             "compare the lines of meshctl key: each of you needs the other's."),
+                .remedy = N_("ask your friends to type: meshctl doctor\n{if known_vpn}If nothing is wrong "
+                             "there, type here: meshctl service restart vpn\n{if foreign_vpn}If nothing is "
+                             "wrong there, restart your VPN.\nIf the VPN has never connected, compare the "
+                             "lines of meshctl key: each of you needs the other's."),
         },
         {
                 .code = "relay_not_allowed",
@@ -389,22 +404,50 @@ const struct message_template diagnosis_templates[] = {
         /* Diagnoses of STAGE_MX */
         {
                 .code = "mx_absent",
+                .failure = "alias",
+                .headline = N_("{domain} IS AN ALIAS"),
+                .text = N_("{domain} is a CNAME, or matches a wildcard that is one. An alias can have no MX "
+                           "record of its own."),
+                .remedy = N_("in the DNS of {domain}, replace the CNAME by the A, AAAA and MX records of its "
+                             "target.\nThen type: meshctl check"),
+        },
+        {
+                .code = "mx_absent",
                 .headline = N_("{domain} HAS NO MX YET"),
                 .text = N_("Without an MX, mail goes to the address of {domain} itself. That ends with the "
-                           "first MX. So add these records together."),
-                .remedy =
-                        N_("add in the DNS of {domain}:\n{records}{domain}. MX 10 {domain}.\n{domain}. MX 50 "
-                           "{mx}.\nThen type: meshctl check"),
+                           "first MX."),
+                .remedy = N_("add in the DNS of {domain}:\n{records}{own_mx}{domain}. MX 50 {mx}.\nThen "
+                             "type: meshctl check"),
                 .caveat = dane_caveat,
         },
         {
                 .code = "mx_elsewhere",
                 .headline = N_("THE MX OF {domain} DOESN'T NAME YOUR RELAYS YET"),
-                .text = N_("The MX is {preference} {host}, and mail arrives as before. Leave that record, "
-                           "and add another MX."),
-                .remedy = N_("add in the DNS of {domain}:\n{records}{domain}. MX 50 {mx}.\nThen type: "
+                .text = N_("The MX is {preference} {host}. Leave that record, and add another MX."),
+                .remedy = N_("add in the DNS of {domain}:\n{records}{domain}. MX {backup} {mx}.\nThen type: "
                              "meshctl check"),
+                .removal = N_(
+                        "delete this record in the DNS of {domain}: MX {preference} {host}\nAnd add in the "
+                        "DNS of {domain}:\n{records}{domain}. MX {backup} {mx}.\nThen type: meshctl check"),
                 .caveat = dane_caveat,
+        },
+        {
+                .code = "mx_elsewhere",
+                .detail = "refuses",
+                .headline = N_("AN MX OF {domain} REFUSES YOUR MAIL"),
+                .text = N_("The MX is {preference} {host}, and takes no mail for postmaster@{domain}. A new "
+                           "or parked domain often has such a record. While it stays, senders bounce your "
+                           "mail, and try no other MX."),
+                .quote = N_("The test ended with:"),
+        },
+        {
+                .code = "mx_wrong_name",
+                .failure = "proxied",
+                .headline = N_("AN MX HOST OF {domain} IS PROXIED"),
+                .text = N_(
+                        "Senders get the MX {preference} {host}. Cloudflare makes up such a name if the host "
+                        "of an MX is proxied. Relays accept your mail only if the MX itself has your name."),
+                .remedy = proxied_remedy,
         },
         {
                 .code = "mx_wrong_name",
@@ -544,16 +587,40 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mx_host_untested",
+                .failure = "proxied",
+                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .text = N_("{domain} also has the MX {preference} {host}. Cloudflare makes up such a name if "
+                           "the host of an MX is proxied. This machine gets no SMTP session there, and can't "
+                           "tell whether it is your server."),
+                .remedy = proxied_remedy,
+        },
+        {
+                .code = "mx_host_untested",
+                .failure = "no-address",
+                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .text = no_address_text,
+                .remedy = no_address_remedy,
+        },
+        {
+                .code = "mx_host_untested",
+                .failure = "private-address",
+                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .text = no_address_text,
+                .remedy = no_address_remedy,
+        },
+        {
+                .code = "mx_host_untested",
                 .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
                 .text = N_(
                         "{domain} also has the MX {preference} {host}. This machine gets no SMTP session "
                         "there, or is itself turned away. So meshd doesn't know what it answers to senders. "
                         "Some providers block outgoing port 25, and some routers their own address."),
                 .quote = N_("The test ended with:"),
-                .remedy = N_(
-                        "does {host} lead to this server, through a router? Then keep it, and type: meshctl "
-                        "config set public_address {host}\nIf it is another server, ask who runs it whether "
-                        "it passes your mail on. Only one that you have given up needs no MX record."),
+                .remedy = N_("{if no_address}does {host} lead to this server, through a router? Then keep "
+                             "it, and type: meshctl config set public_address {host}\nif it is another "
+                             "server, ask who runs it whether it passes your mail on. Only one that you have "
+                             "given up needs no MX record.\nSenders remember a record for its TTL: {ttl}. "
+                             "Keep your mailboxes there for that long after it is gone."),
                 .removal = N_("if it is mistyped, delete this record in the DNS of {domain}: MX {preference} "
                               "{host}\nThen type: meshctl check"),
         },

@@ -103,7 +103,7 @@ const struct message_template fact_templates[] = {
                 .code = "spf_mx",
                 .text = N_("The SPF record of {domain} says \"mx\". Without the old MX that means your "
                            "relays, and others refuse the mail that you send."),
-                .remedy = N_("add to it: ip4:{public_address}"),
+                .remedy = N_("add to it, directly after v=spf1: {mechanisms}"),
         },
         {
                 .code = "mta_sts_step",
@@ -145,6 +145,11 @@ const struct message_template fact_templates[] = {
                 .code = "ntp_off",
                 .text = N_("The clock is not synchronised (no NTP). It says: {time}"),
                 .remedy = "{steps}",
+        },
+        {
+                .code = "check_not_run",
+                .text = "{test}",
+                .quote = N_("The error was:"),
         },
 
         {.code = NULL},

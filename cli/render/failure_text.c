@@ -41,6 +41,8 @@ static const struct code_text failure_texts[] = {
         {"no-mx", N_("it has no MX record")},
         {"no-root-key", N_("the key of the root zone is missing; the package dns-root-data has it")},
         {"null-mx", N_("this is a null MX, which says that the domain accepts no mail")},
+        {"alias", N_("it is an alias (CNAME)")},
+        {"proxied", N_("the DNS provider has put this name in place of a proxied one")},
         {NULL, NULL},
 };
 

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/net_option.h"
+#include "cli/render/age.h"
 #include "cli/render/config_error.h"
 #include "cli/render/dnssec.h"
 #include "cli/render/failure_text.h"
@@ -133,6 +135,48 @@ static void set_mx_values(json_t *values, const json_t *view, const json_t *find
 		json_object_set_new(values, "records", address_records_new(view, field_text(values, "mx")));
 }
 
+enum { BACKUP_PREFERENCE = 50, PREFERENCE_STEP = 10 };
+
+/* Returns the TTL of the MX records of an own domain, from the answer to `status` or to `why`. */
+static long long mx_ttl_s(const json_t *view, const char *domain)
+{
+	const json_t *domains = json_object_get(view, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		if (field_equals(json_array_get(domains, i), "domain", domain))
+			return field_integer(json_array_get(domains, i), "mx_ttl_s");
+	}
+	return field_integer(field_object(view, "own"), "mx_ttl_s");
+}
+
+/* Sets {own_mx}, {backup} and {ttl}. */
+static void set_old_mx_values(json_t *values, const json_t *view, const json_t *finding)
+{
+	const char *domain = field_text(finding, "domain");
+	long long preference = field_integer(finding, "preference"), backup = BACKUP_PREFERENCE;
+
+	if (field_equals(finding, "host", domain))
+		json_object_set_new(
+		        values, "own_mx", json_sprintf("%s. MX %lld %s.\n", domain, preference, domain));
+	if (preference >= backup)
+		backup =
+		        preference < UINT16_MAX - PREFERENCE_STEP ? preference + PREFERENCE_STEP : UINT16_MAX;
+	json_object_set_new(values, "backup", json_sprintf("%lld", backup));
+	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
+}
+
+static void set_conditions(json_t *values, const json_t *view)
+{
+	bool has_foreign_vpn = field_flag(view, "has_foreign_vpn");
+	bool has_managed_vpn = json_object_get(view, "vpn") != NULL;
+
+	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
+	json_object_set_new(values, "if foreign_vpn", json_boolean(has_foreign_vpn));
+	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
+	json_object_set_new(values, "if auto_address",
+	        json_boolean(has_managed_vpn && !field_flag(view, "is_publishing")));
+}
+
 /* Returns a new object that maps each placeholder of messages.h to its text. */
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
@@ -150,6 +194,8 @@ static json_t *placeholder_values(
 		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
 	set_mx_values(values, view, finding);
+	set_old_mx_values(values, view, finding);
+	set_conditions(values, view);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
@@ -181,6 +227,7 @@ char *fill_template(const char *template, const json_t *values)
 	const char *rest = template != NULL ? _(template) : "";
 	char *text = NULL;
 	size_t length = 0;
+	bool has_left_out = false;
 	FILE *out = open_memstream(&text, &length);
 
 	MEMORY(out != NULL);
@@ -195,8 +242,15 @@ char *fill_template(const char *template, const json_t *values)
 		snprintf(name, sizeof name, "%.*s", (int)(end - rest - 1), rest + 1);
 		fputs(field_text(values, name), out);
 		rest = end + 1;
+		if (json_is_false(json_object_get(values, name))) {
+			has_left_out = true;
+			rest += strcspn(rest, "\n");
+			rest += *rest == '\n';
+		}
 	}
 	fclose(out);
+	if (length > 0 && text[length - 1] == '\n' && has_left_out) /* the last line was left out */
+		text[length - 1] = '\0';
 	return text;
 }
 
@@ -244,6 +298,15 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	text.text = fill_text(template, finding, values);
 	text.quote = fill_template(has_reason ? template->quote : NULL, values);
 	text.remedy = fill_template(remedy_of(template, finding), values);
+	if (field_flag(field_object(finding, "member"), "is_self") &&
+	        strncmp(text.remedy, "meshctl ", strlen("meshctl ")) == 0) {
+		/* After an empty {ask}, the command is for this machine. */
+		char *for_us = strdup(net_option_add(text.remedy, ""));
+
+		MEMORY(for_us != NULL);
+		free(text.remedy);
+		text.remedy = for_us;
+	}
 	json_decref(values);
 	return text;
 }

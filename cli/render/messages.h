@@ -12,6 +12,9 @@
  *   {domain} {host} {address} {preference} {count}     the finding's fields of the same meaning
  *   {pool}         the pool zone, and {parent} the zone that delegates it
  *   {records}      the A records of a static MX, each with a line feed; nothing if the MX is in a pool
+ *   {own_mx}       the MX record for the domain's own address, with a line feed, if that is our server's
+ *   {backup}       a preference that puts our name after the MX {preference} {host}
+ *   {ttl}          for how long senders may keep the domain's MX records
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
  *   {expired}      when a signature expired, as local time; {time} is the present
@@ -20,6 +23,13 @@
  *   {start_mta}    the command that starts the home's mail server, if it is known; else words
  *   {path}         the directory of the ingress, unless a fact names another
  *   {config_error} {config_remedy}                     what is wrong in a configuration file
+ *
+ * A line that begins with {if CONDITION} is left out unless that holds here, so that no remedy has a command
+ * which this server would refuse:
+ *
+ *   known_vpn      `meshctl service` can start the VPN; foreign_vpn is the opposite
+ *   no_address     meshd knows no public address of this server
+ *   auto_address   `public_address auto` would work: the VPN is managed, and this server is no publisher
  *
  * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`.
  */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/facts.h"
 #include "cli/i18n.h"
 #include "cli/output.h"
 #include "cli/render/age.h"
@@ -359,17 +360,29 @@ static void print_other_facts(FILE *out, const json_t *view)
 	json_decref(findings);
 }
 
+/* Appends either the checks that did not run, or the other facts. */
+static void append_facts(json_t *list, const json_t *view, bool is_not_run)
+{
+	const json_t *facts = json_object_get(view, "facts");
+
+	for (size_t i = 0; i < json_array_size(facts); i++) {
+		if (fact_is_not_run(json_array_get(facts, i)) == is_not_run)
+			json_array_append(list, json_array_get(facts, i));
+	}
+}
+
 json_t *doctor_findings_new(const json_t *view)
 {
 	json_t *list = json_array(), *findings = findings_of_meshd(view);
 
-	json_array_extend(list, json_object_get(view, "facts"));
+	append_facts(list, view, false);
 	for (size_t i = 0; i < json_array_size(findings); i++) {
 		json_t *finding = json_array_get(findings, i);
 
 		if (field_flag(finding, "needs_action") && finding_cause(view, finding) == NULL)
 			json_array_append(list, finding);
 	}
+	append_facts(list, view, true); /* last: a finding above is often the cause */
 	json_decref(findings);
 	return list;
 }

@@ -101,6 +101,12 @@ const struct message_template warning_templates[] = {
                 .quote = N_("Its reply was:"),
         },
         {
+                .code = "pending",
+                .detail = "relay_mta",
+                .text = N_("The test of your relay did not run. So meshd doesn't know whether it answers."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
                 .code = "domain_unclaimed",
                 .text = N_("Mail for {domain} is deferred. Its MX leads to this machine, but it is not one "
                            "of your domains. Claim it if your server has its mailboxes, or is its backup MX. "
@@ -153,10 +159,10 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
                              "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
                              "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
-                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n4. Tell meshd "
-                             "the new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/*/meshd.conf\nIf it changes often, type: meshctl config set "
-                             "public_address auto"),
+                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n4. Tell meshd the "
+                             "new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
+                             "/etc/meshd/*/meshd.conf\n{if auto_address}If it changes often, type: meshctl "
+                             "config set public_address auto"),
         },
         {
                 .code = "public_address_unknown",

@@ -8,8 +8,12 @@
 # Each file in doctor.d/ is one check. They run in the order of their names, causes before effects. A check
 # is sourced in a subshell, and defines:
 #
-#   run_check  the function, which reports with `fact`, and prints nothing else
+#   run_check  the function, which reports with `fact` or `not_run`, and prints nothing else
 #   is_slow    yes if it takes seconds, or asks other machines; "quick" leaves it out
+#   needs      the programs without which it cannot run
+#
+# A check has three results. It is silent if it has passed, or does not apply to this machine. It calls `fact`
+# if it has failed, and `not_run` if it has no answer. One that ends with a status other than 0 has not run.
 set -u
 share=$(dirname "$0")
 depth=$1
@@ -32,6 +36,18 @@ fact() {
 		| from_entries' --args -- code "$@"
 }
 
+# not_run FORMAT [ARG...]: reports a test without a result. The message says what was not tested, and why.
+not_run() {
+	not_run_because '' "$@"
+}
+
+# not_run_because TEXT FORMAT [ARG...]: is not_run, and quotes the text of another program.
+not_run_because() (
+	quotation=$1
+	shift
+	fact check_not_run test "$(info "$@")" reason "$quotation"
+)
+
 # tinc_setting NAME FILE: prints each value of a setting in a file below /etc/tinc/NET, one a line.
 tinc_setting() {
 	sed -n "s/^[[:blank:]]*$1[[:blank:]=]*\([^[:blank:]]*\).*/\1/Ip" "$tinc/$2" 2>/dev/null
@@ -39,14 +55,26 @@ tinc_setting() {
 
 # --- The runner ---
 
+# run_file FILE NAME
+run_file() (
+	is_slow=no needs=''
+	# shellcheck disable=SC1090 # each file in turn
+	. "$1"
+	[ "$is_slow:$depth" != yes:quick ] || return 0
+	for program in $needs; do
+		command -v "$program" >/dev/null && continue
+		not_run "The check \"%s\" did not run, because the program %s is missing." "$2" "$program"
+		return
+	done
+	run_check </dev/null
+)
+
 facts=$(
 	for file in "$share"/doctor.d/*.sh; do
-		(
-			is_slow=no
-			# shellcheck disable=SC1090 # each file in turn
-			. "$file"
-			[ "$is_slow:$depth" = yes:quick ] || run_check </dev/null
-		)
+		check_name=${file##*/[0-9][0-9]-}
+		check_name=${check_name%.sh}
+		run_file "$file" "$check_name" ||
+			not_run "The check \"%s\" ended without a result, with status %s." "$check_name" $?
 	done | paste -sd ,
 )
 printf '[%s]\n' "$facts"

@@ -5,6 +5,7 @@
 # vpn.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
 #
 #   net                  name of the instance
+#   meshctl              what the operator types for it: "meshctl", with --net if there are several
 #   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and the directory of these scripts
 #   tinc, wireguard      /etc/tinc/NET and /etc/wireguard, whether or not they exist
 #   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
@@ -49,7 +50,7 @@ translate() (
 	IFS=$tab format=''
 	for piece in $1; do format=$format$piece; done
 	shift
-	language=${MESHD_LANGUAGE:-${LANG:-C}}
+	english=$format language=${MESHD_LANGUAGE:-${LANG:-C}}
 	case $language in
 	en* | C | C.* | POSIX) ;;
 	*)
@@ -57,6 +58,11 @@ translate() (
 		translated=$(env LC_ALL=/C.UTF-8 LANGUAGE="$language" TEXTDOMAINDIR="${MESHD_LOCALEDIR:-}" \
 			gettext --domain=meshd -- "$format" 2>/dev/null) && format=$translated
 		;;
+	esac
+	# Commands for this machine get --net; cli/net_option.h has the rule.
+	case ${meshctl:-meshctl}:$english in
+	meshctl:* | *[Aa]sk\ * | *There,* | *:*--net*) ;;
+	*) format=$(printf '%s' "$format" | sed "s/\([:;&] \)meshctl /\1$meshctl /g") ;;
 	esac
 	# shellcheck disable=SC2059 # the format is a literal of ours, or its translation
 	printf -- "$format\n" "$@"
@@ -150,9 +156,9 @@ test_server() {
 	meshd-ingress --net "$net" --helo "$(helo_name 2>/dev/null)" --test-server "$@"
 }
 
-# lacks_zone POOL: succeeds if this machine's name server doesn't answer for the pool.
+# lacks_zone POOL: succeeds unless this machine's name server is seen to answer for the pool.
 lacks_zone() {
-	[ "$(printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial)" = 0 ]
+	! printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial | grep -q '^[1-9]'
 }
 
 # require_resolver: exits if this machine's resolver doesn't work. Says so if that could not be tested. Each
@@ -325,7 +331,8 @@ finish() {
 		info "Nothing is missing."
 	elif [ $check = no ]; then
 		info "Done. Now meshd tests the result. That takes some seconds."
-		meshctl --net "$net" check </dev/null 2>/dev/null || :
+		meshctl --net "$net" check </dev/null 2>/dev/null || [ $? != 3 ] || # 3: unknown
+			info "The result was not tested, because meshd doesn't answer. Type: meshctl doctor"
 	else
 		exit 10
 	fi

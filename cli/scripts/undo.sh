@@ -152,7 +152,8 @@ revert_part() {
 		postfix reload 2>/dev/null
 	fi
 	sed -n "s/^restart$tab//p" "$journal_dir/$1" | sort -u | while read -r service; do
-		service "$service" restart </dev/null >/dev/null 2>&1 || :
+		service "$service" restart </dev/null >/dev/null 2>&1 ||
+			info "Restart %s yourself, please." "$service"
 	done
 	rm "$journal_dir/$1"
 	info "%s: the settings are as they were before." "$1"

@@ -217,12 +217,34 @@ struct finding domain_diagnose_servers(
 
 /* --- MX hosts --- */
 
+enum { IMPLICIT_MX_PREFERENCE = 10 };
+
+/*
+ * Tests whether Cloudflare has made up `host`. It does so for an MX whose host is proxied, and gives the new
+ * name the true addresses. The operator never sees that name, so no remedy can use it.
+ */
+static bool is_proxied(const struct audited_host *host)
+{
+	return strncmp(host->name, "_dc-mx.", strlen("_dc-mx.")) == 0;
+}
+
+static struct finding about_proxied(enum finding_code code, const struct audited_host *host)
+{
+	const struct reason reason = failure_reason(FAILURE_PROXIED);
+	struct finding finding = about_host(code, NULL, host->name, &reason);
+
+	finding.preference = host->preference;
+	return finding;
+}
+
 static struct finding diagnose_host(const struct audited_host *host, uint16_t our_preference)
 {
 	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
 		return plain(FINDING_NONE);
 	if (host->status == MX_HOST_REFUSES)
 		return about_host(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
+	if (host->status == MX_HOST_UNREACHABLE && is_proxied(host))
+		return about_proxied(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
 		return about_host(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
 	/*
@@ -239,14 +261,45 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 	const struct domain_audit *audit = audit_of(inputs, domain);
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
-		struct finding finding =
-		        about_host(FINDING_MX_WRONG_NAME, "alias", audit->hosts[i].name, NULL);
+		const struct audited_host *host = &audit->hosts[i];
+		struct finding finding = about_host(FINDING_MX_WRONG_NAME, "alias", host->name, NULL);
 
-		finding.preference = audit->hosts[i].preference;
-		if (audit->hosts[i].is_member_alias)
+		finding.preference = host->preference;
+		if (host->is_member_alias)
 			return finding;
+		/* A relay defers a domain whose MX names no member. Any other answer is another server's. */
+		if (is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
+		        host->status != MX_HOST_REFUSES)
+			return about_proxied(FINDING_MX_WRONG_NAME, host);
 	}
 	return plain(FINDING_NONE);
+}
+
+struct finding domain_fit_invitation(
+        const struct health_inputs *inputs, const char *domain, struct finding invitation)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+	const struct audited_server *server = first_server(audit, true);
+
+	if (server != NULL && server->is_alias) {
+		const struct reason reason = failure_reason(FAILURE_ALIAS);
+
+		return finding_make(FINDING_MX_ABSENT, NULL, &reason);
+	}
+	if (invitation.code == FINDING_MX_ABSENT && audit->is_own_implicit_mx) {
+		invitation.preference = IMPLICIT_MX_PREFERENCE;
+		finding_set_name(invitation.host, domain);
+	}
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		const struct audited_host *host = &audit->hosts[i];
+
+		if (host->status == MX_HOST_REFUSES && strcmp(host->name, invitation.host) == 0) {
+			invitation.detail = "refuses";
+			invitation.reason = host->reason;
+			invitation.is_removable = true;
+		}
+	}
+	return invitation;
 }
 
 struct finding domain_diagnose_hosts(

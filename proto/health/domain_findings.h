@@ -38,5 +38,16 @@ bool domain_has_inside_view(
 bool domain_uses_pool(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);
 
-/* For a domain whose MX names no member: returns FINDING_MX_WRONG_NAME if a host is a member's CNAME. */
+/*
+ * For a domain whose MX names no member: returns FINDING_MX_WRONG_NAME if a host is a member's CNAME, or may
+ * be our name, which the DNS provider has replaced.
+ */
 struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain);
+
+/*
+ * Fits `invitation`, a FINDING_MX_ABSENT or FINDING_MX_ELSEWHERE, to what the audit has seen, so that the
+ * printed records bounce no mail. The domain's own address stays an MX only if it is our server's, an MX that
+ * refuses the domain is to be deleted, and an alias has to go before there can be an MX.
+ */
+struct finding domain_fit_invitation(
+        const struct health_inputs *inputs, const char *domain, struct finding invitation);

@@ -262,9 +262,12 @@ static bool invites_mx(enum finding_code code)
 static struct finding invite_mx(const struct path *path, struct finding invitation)
 {
 	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
-	struct finding finding = obstacle.code != FINDING_NONE ? obstacle : invitation;
+	struct finding finding = obstacle.code != FINDING_NONE
+	                                 ? obstacle
+	                                 : domain_fit_invitation(path->inputs, path->domain, invitation);
 
-	if (invites_mx(finding.code) && mx_guard_may_miss_dane(path->ctx, path->inputs, path->domain))
+	if (invites_mx(finding.code) && finding.detail == NULL &&
+	        mx_guard_may_miss_dane(path->ctx, path->inputs, path->domain))
 		finding.detail = "dane_unknown";
 	return finding;
 }

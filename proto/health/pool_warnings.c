@@ -97,7 +97,7 @@ static const uint8_t *candidate_publisher(const struct survey *survey, const str
 		const struct member *friend = survey_friend_at(survey, i);
 
 		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays &&
-		        !is_run_by(only, friend->key))
+		        !friend->card.has_dynamic_address && !is_run_by(only, friend->key))
 			return friend->key;
 	}
 	return NULL;

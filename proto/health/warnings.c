@@ -55,7 +55,12 @@ static void check_without_domains(struct survey *survey)
 static void check_relay_mta(struct survey *survey)
 {
 	const struct health_inputs *inputs = survey->inputs;
+	const struct observation *probe = task_get(survey->ctx, JOB_MTA_PROBE, NO_SUBJECT);
 
+	/* A probe that could not run leaves the relay's state as it was. */
+	if (probe->failures > 0 && settings_has_relay_mta(survey->settings) &&
+	        (inputs->mta->is_up || !inputs->mta->is_known))
+		survey_put(survey, finding_pending("relay_mta", probe->reason))->found_in = STAGE_NONE;
 	if (inputs->mta->is_known && reason_is_set(&inputs->mta->reason))
 		survey_add(survey, FINDING_RELAY_MTA_DOWN, NULL, &inputs->mta->reason)->detail =
 		        inputs->mta->is_deferring ? "defers" : NULL;

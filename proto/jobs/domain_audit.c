@@ -34,6 +34,7 @@ static const struct field audited_server_fields[] = {
         FIELD(FIELD_UINT, struct audited_server, ttl_s, UINT32_MAX, .is_optional = true),
         KEYWORD_FIELD(struct audited_server, signature, signature_status_keywords),
         FIELD(FIELD_UINT, struct audited_server, expires_s, INT64_MAX),
+        FIELD(FIELD_FLAG, struct audited_server, is_alias, 0, .is_appended = true),
 };
 static const struct schema audited_server_schema = {SCHEMA(struct audited_server, audited_server_fields)};
 
@@ -45,6 +46,7 @@ static const struct field audited_host_fields[] = {
         REASON_FIELD(struct audited_host, reason),
         ARRAY_FIELD(struct audited_host, addresses, address_count, AUDIT_ADDRESSES_MAX, &address_schema,
                 .is_optional = true),
+        FIELD(FIELD_FLAG, struct audited_host, has_other_ipv4, 0, .is_appended = true),
 };
 static const struct schema audited_host_schema = {SCHEMA(struct audited_host, audited_host_fields)};
 
@@ -54,6 +56,7 @@ static const struct field domain_audit_fields[] = {
         FLAG_FIELD(struct domain_audit, resolver_answers),
         LIST_FIELD(struct domain_audit, servers, server_count, UINT_MAX, &audited_server_schema),
         LIST_FIELD(struct domain_audit, hosts, host_count, UINT_MAX, &audited_host_schema),
+        FIELD(FIELD_FLAG, struct domain_audit, is_own_implicit_mx, 0, .is_appended = true),
 };
 const struct schema domain_audit_schema = {SCHEMA(struct domain_audit, domain_audit_fields)};
 

@@ -23,6 +23,7 @@ struct audited_server {
 	bool has_answered;    /* authoritatively; if false, of the fields below only `reason` is set */
 	struct reason reason; /* why it has not answered */
 
+	bool is_alias;             /* the domain is a CNAME; the records are those of its target, if any */
 	struct mx_record *records; /* by preference, then host; owned */
 	unsigned record_count;
 	uint32_t ttl_s;                  /* of those records */
@@ -50,6 +51,7 @@ struct audited_host {
 	uint16_t preference;              /* the lowest that any name server gives for it */
 	enum mx_host_status status;
 	bool is_member_alias; /* a CNAME of a member's name, which proves no ownership (SPEC 8.2) */
+	bool has_other_ipv4;  /* it has a public IPv4 address that is not our server's */
 	struct reason reason; /* its reply, or why there is none */
 	struct address addresses[AUDIT_ADDRESSES_MAX]; /* only if MX_HOST_STATIC */
 	unsigned address_count;
@@ -73,8 +75,9 @@ enum delegation_security {
 
 struct domain_audit {
 	enum delegation_security security;
-	struct reason reason;  /* why there are no servers, or else why `security` is unknown */
-	bool resolver_answers; /* no name server has answered us, but our resolver has an MX record */
+	struct reason reason;    /* why there are no servers, or else why `security` is unknown */
+	bool resolver_answers;   /* no name server has answered us, but our resolver has an MX record */
+	bool is_own_implicit_mx; /* the domain has no MX, and its own addresses are those of our server */
 
 	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */
 	unsigned server_count;

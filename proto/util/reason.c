@@ -43,6 +43,8 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_SERVERS_DISAGREE] = "servers-disagree",
         [FAILURE_NO_MX] = "no-mx",
         [FAILURE_NULL_MX] = "null-mx",
+        [FAILURE_ALIAS] = "alias",
+        [FAILURE_PROXIED] = "proxied",
         [FAILURE_NO_ROOT_KEY] = "no-root-key",
 };
 

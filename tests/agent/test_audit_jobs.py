@@ -151,6 +151,33 @@ def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, a
     ]
 
 
+def test_an_mx_host_may_have_an_underscore(net, audit):
+    records = f"@ MX 1 _dc-mx.1\n_dc-mx.1 A {OWN}\n@ MX 2 _dc-mx.2\n_dc-mx.2 A {OWN}\n_dc-mx.2 A {UNROUTED}"
+    host(net, {ONE: records})
+    hosts = [(each["status"], each["has_other_ipv4"]) for each in audit()["hosts"]]
+    assert hosts == [("ours", False), ("ours", True)]
+
+
+@pytest.mark.parametrize(
+    "records, is_ours",
+    [
+        (f"@ A {OWN}", True),
+        (f"@ A {OWN}\n{MX}", False),
+        (f"@ A {OWN}\n@ A {TWO}", False),
+        ("@ A 127.0.0.1", False),
+        ("", False),
+    ],
+)
+def test_the_audit_sees_whether_a_domain_without_mx_leads_here(net, audit, records, is_ours):
+    host(net, {ONE: records})
+    assert audit()["is_own_implicit_mx"] == is_ours
+
+
+def test_the_audit_sees_that_a_domain_is_an_alias(net, audit):
+    host(net, {ONE: f"{MX}\nshop CNAME shop.hoster.example."})
+    assert [audit(name)["servers"][0]["is_alias"] for name in (DOMAIN, f"shop.{DOMAIN}")] == [False, True]
+
+
 # --- Notices, while our own mail server is down ---
 
 

@@ -130,6 +130,8 @@ def test_scripts_learn_which_servers_lack_a_tlsa_pin(net, job):
     assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, NOBODY]}
     assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
     assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
+    host(net, {ONE: f"a A {ONE}\n{tlsa}"}, parent="luz NS lost.luz")
+    assert "no-address" in job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32)
 
 
 # --- DNSSEC ---

@@ -92,3 +92,11 @@ def test_a_home_takes_three_pins(server):
     server.refuses("config", "set", *home, "pin", "ab" * 32)
     server.stub_script("setup/home.sh", 'echo "$*"\n')
     assert server.ok("setup", "--dry-run", *home, "proxy", "container").endswith(" proxy container\n")
+
+
+def test_a_public_address_replaces_that_of_its_family_and_a_name_both(server):
+    server.append("meshd.conf", "public_address 203.0.113.21\npublic_address 2620:fe::9\n")
+    server.ok("config", "set", "public_address", "203.0.113.22")
+    assert sorted(server.ok("config", "get", "public_address").split()) == ["203.0.113.22", "2620:fe::9"]
+    server.ok("config", "set", "public_address", "luz.dyn.example")
+    assert server.ok("config", "get", "public_address") == "luz.dyn.example\n"

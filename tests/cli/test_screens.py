@@ -225,3 +225,58 @@ def test_a_remedy_sends_to_the_doctor_only_for_what_only_the_doctor_reads(render
     findings = json.loads(render("--json --explain status", answer))["warnings"]
     codes = {each["code"] for each in findings if each["remedy"].startswith("meshctl doctor")}
     assert codes == {"mx_sts_policy", "mx_sts_uncovered"}
+
+
+def remedy_of(render, code, *options, finding=(), language="en", **status):
+    example = next(
+        each
+        for each in load("findings")
+        if each["code"] == code and not {"failure", "is_removable"} & set(each)
+    )
+    answer = {**load("status"), **status, "warnings": [{**example, **dict(finding)}]}
+    return json.loads(render(" ".join([*options, "--json --explain status"]), answer, language))["warnings"][
+        0
+    ]["remedy"]
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize(
+    "code, words, works, is_refused",
+    [
+        ("vpn_down", "restart vpn", {}, {"has_foreign_vpn": True}),
+        ("relay_not_connected", "restart vpn", {}, {"has_foreign_vpn": True}),
+        ("identity_cloned", "stop vpn", {}, {"has_foreign_vpn": True}),
+        ("mx_host_untested", "set public_address", {"public_address": ""}, {}),
+        ("public_address_changed", "auto", {"vpn": "tinc"}, {"vpn": "tinc", "is_publishing": True}),
+    ],
+)
+def test_a_remedy_has_only_commands_that_work_here(render, language, code, words, works, is_refused):
+    assert words in remedy_of(render, code, language=language, **works)
+    remedy = remedy_of(render, code, language=language, **is_refused)
+    assert words not in remedy and all(remedy.split("\n"))
+
+
+def test_the_ttl_of_an_old_mx_is_named(render):
+    domains = [{"domain": "other.example", "mx_ttl_s": 60}, {"domain": "luz.example", "mx_ttl_s": 7 * 86400}]
+    assert "TTL: 7 d" in remedy_of(render, "mx_host_untested", domains=domains)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_with_several_nets_each_command_for_this_machine_names_the_net(server, render, language):
+    def commands(code, **finding):
+        remedy = remedy_of(render, code, "--net libre", finding=finding, language=language)
+        return re.findall(r"meshctl (?:--net libre )?\w+", remedy)
+
+    assert commands("ds_wrong") == ["meshctl dnssec"]
+    server.ok("--net", "other", "init", "--yes", "--name=luz", "--vpn-address=10.67.0.1", "--public-address=")
+    assert commands("ds_wrong") == ["meshctl --net libre dnssec"]
+    assert commands("relay_not_accepting") == ["meshctl --net libre check", "meshctl why"]
+    assert commands("messages_on_hold") == ["meshctl queue"]
+    assert commands("messages_on_hold", member={"is_self": True}) == ["meshctl --net libre queue"]
+    assert "meshctl --net libre friend list" in server.run("--net", "libre", "friend", "deny", "x")[1]
+    script = 'info "Type: meshctl check; meshctl why"; info "Ask ana to type: meshctl check"'
+    server.stub_script("undo.sh", f'id() {{ echo 0; }}; . "$share/lib.sh"; {script}')
+    assert server.ok("--net", "libre", "undo").splitlines() == [
+        "Type: meshctl --net libre check; meshctl --net libre why",
+        "Ask ana to type: meshctl check",
+    ]

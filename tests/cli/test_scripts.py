@@ -112,3 +112,17 @@ def test_a_failed_driver_gives_the_only_remedy(server):
     output = server.fails("queue", "hold", "rosa.example")
     assert "meshctl setup relay" in output
     assert "meshctl doctor" not in output
+
+
+@pytest.mark.parametrize(
+    "answer, verdict", [('{"soa_serial": 7}', ""), ('{"soa_serial": 0}', "lacks\n"), ("", "lacks\n")]
+)
+def test_a_name_server_has_the_zone_only_if_it_is_seen_to_answer(blank, answer, verdict):
+    code = f"meshd_job() {{ cat >/dev/null; echo '{answer}'; }}; ! lacks_zone a.example || echo lacks"
+    assert run_lib(blank, code, "C") == verdict
+
+
+@pytest.mark.parametrize("status", range(4))
+def test_setup_says_if_its_result_was_not_tested(blank, status):
+    output = run_lib(blank, f"meshctl() {{ return {status}; }}; net=libre check=no missing=yes; finish", "C")
+    assert ("not tested" in output) == (status == 3)

@@ -316,7 +316,7 @@ def paz_restores_her_backup(community):
     def doctor_finds_nothing():
         """It rightly reports that rosa's servers are gone. Findings with other remedies end unaided."""
         if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
-            remedy = findings[0].remedy.splitlines()[0]
+            remedy = findings[0].remedy.partition("\n")[0]
             if remedy.startswith(("chmod", "chown", "meshctl service", "meshctl setup")):
                 community.type("paz", remedy)
             raise AssertionError(findings)

@@ -127,6 +127,17 @@ static void a_ds_that_is_missing_unknown_or_unused_is_named(void **state)
 	assert_warnings(LUZ, "single_name_server eva mx.libre.test; ds_wrong/unused mx.libre.test");
 }
 
+static void a_friend_whose_address_changes_is_not_asked_to_publish(void **state)
+{
+	(void)state;
+	cluster.world.has_one_name_server = true;
+	cluster.nodes[EVA].settings.public_source = ADDRESS_BY_NAME;
+	cluster.nodes[EVA].settings.public_host = (struct domain_name){"dyn.test"};
+	cluster_configure(EVA);
+	cluster_run(20);
+	assert_warnings(LUZ, "single_name_server mx.libre.test");
+}
+
 static void a_host_without_tlsa_is_named_once_dane_can_be_expected(void **state)
 {
 	(void)state;
@@ -146,4 +157,5 @@ UNIT_MAIN(CASE(one_bogus_server_is_a_warning_and_all_are_an_outage),
         CASE(no_server_is_blamed_while_the_ds_set_does_not_validate),
         CASE(a_copy_is_old_with_less_than_21_days_left), CASE(publishers_get_three_minutes_to_exchange_keys),
         CASE(a_ds_that_is_missing_unknown_or_unused_is_named),
+        CASE(a_friend_whose_address_changes_is_not_asked_to_publish),
         CASE(a_host_without_tlsa_is_named_once_dane_can_be_expected))

@@ -105,8 +105,60 @@ static void another_mx_host_matters_if_it_fails_or_takes_our_mail(void **state)
 	assert_diagnosis("ok luz.test");
 }
 
+/* Gives the domain this one MX, at the name servers and in the audit; with "", none. */
+static void set_mx(const char *name, enum mx_host_status status)
+{
+	cluster.world.mx[0] = (struct mx_record){.preference = name[0] != '\0' ? 10 : 0};
+	snprintf(cluster.world.mx[0].host, sizeof cluster.world.mx[0].host, "%s", name);
+	host = (struct audited_host){.preference = 10, .status = status, .reason.text = "reply"};
+	snprintf(host.name, sizeof host.name, "%s", name);
+	audit.host_count = name[0] != '\0';
+}
+
+static void the_domains_own_address_stays_an_mx_only_if_it_is_ours(void **state)
+{
+	(void)state;
+	set_mx("", MX_HOST_OURS);
+	assert_diagnosis("mx_absent luz.test");
+	audit.is_own_implicit_mx = true;
+	assert_diagnosis("mx_absent luz.test luz.test 10");
+	servers[0].is_alias = true;
+	assert_diagnosis("mx_absent luz.test alias");
+}
+
+static void an_old_mx_is_to_stay_unless_it_refuses_the_domain(void **state)
+{
+	(void)state;
+	set_mx("old.test", MX_HOST_UNREACHABLE);
+	audit.is_own_implicit_mx = true;
+	assert_diagnosis("mx_elsewhere luz.test old.test 10");
+	host.status = MX_HOST_REFUSES;
+	assert_diagnosis("mx_elsewhere/refuses luz.test old.test 10 removable reply");
+	host.name[0] = 'x';
+	assert_diagnosis("mx_elsewhere luz.test old.test 10");
+}
+
+static void a_proxied_mx_host_is_named_if_it_may_be_our_name(void **state)
+{
+	(void)state;
+	host = (struct audited_host){.name = "_dc-mx.1.test", .preference = 5};
+	audit.host_count = 1;
+	assert_diagnosis("mx_host_untested luz.test _dc-mx.1.test 5 proxied");
+	set_mx("_dc-mx.1.test", MX_HOST_OURS);
+	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
+	host.has_other_ipv4 = true;
+	assert_diagnosis("mx_wrong_name luz.test _dc-mx.1.test 10 proxied");
+	host.status = MX_HOST_ACCEPTS;
+	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
+	host.status = MX_HOST_REFUSES;
+	assert_diagnosis("mx_elsewhere/refuses luz.test _dc-mx.1.test 10 removable reply");
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(the_server_that_lacks_our_name_is_the_one_that_disagrees),
         CASE(signatures_count_only_under_a_ds_and_at_servers_that_answer),
         CASE(silence_is_a_fault_unless_the_resolver_gets_an_answer),
-        CASE(another_mx_host_matters_if_it_fails_or_takes_our_mail))
+        CASE(another_mx_host_matters_if_it_fails_or_takes_our_mail),
+        CASE(the_domains_own_address_stays_an_mx_only_if_it_is_ours),
+        CASE(an_old_mx_is_to_stay_unless_it_refuses_the_domain),
+        CASE(a_proxied_mx_host_is_named_if_it_may_be_our_name))

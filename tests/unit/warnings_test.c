@@ -311,6 +311,8 @@ static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
 	failing_job = JOB_DELEGATION;
 	assert_warnings(EVA, "");
 	assert_warnings(EVA, "pending/resolver why");
+	failing_job = JOB_MTA_PROBE;
+	assert_warnings(EVA, "pending/relay_mta why");
 	failing_job = JOB_RELAY_ROSTER;
 	assert_warnings(LUZ, "state_not_writable/roster why");
 	failing_job = JOB_ALERT;

@@ -13,7 +13,7 @@ RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.y
 # Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
 NOT_METRICS = {"time", "ingress_port", "quarantine_days", "is_self", "is_friend", "preference"}
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
-NOT_METRICS |= {"static_mx", "mx_ttl_s"}  # advice for the screen
+NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_foreign_vpn"}  # advice for the screen
 
 
 def metric_names(text):

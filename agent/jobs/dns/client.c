@@ -48,6 +48,16 @@ bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE])
 	return fits;
 }
 
+bool dns_name_is_host(const char *name)
+{
+	char plain[DNS_NAME_SIZE];
+	size_t length = strnlen(name, sizeof plain);
+
+	for (size_t i = 0; i < length; i++)
+		plain[i] = (char)(name[i] == '_' ? 'x' : name[i]);
+	return domain_check(plain, length) == RESULT_OK;
+}
+
 bool dns_name_is_within(const char *name, const char *zone)
 {
 	size_t length = strlen(name), zone_length = strlen(zone);

@@ -107,6 +107,12 @@ const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, l
  */
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
 
+/*
+ * Tests whether the host of an MX record can be looked up. Unlike domain_check() it allows "_", as senders
+ * do: Cloudflare serves an MX whose host is proxied as _dc-mx.HASH.DOMAIN.
+ */
+bool dns_name_is_host(const char *name);
+
 /* Reads the address of an A or AAAA record. Returns false for any other record. */
 bool dns_record_address(const ldns_rr *record, struct address *out);
 

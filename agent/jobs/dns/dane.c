@@ -23,8 +23,7 @@ static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 		char *name = answer->hosts[answer->host_count].name;
 
 		if (dns_record_is(record, NULL, LDNS_RR_TYPE_MX) &&
-		        dns_name_text(ldns_rr_rdf(record, 1), name) &&
-		        domain_check(name, strlen(name)) == RESULT_OK)
+		        dns_name_text(ldns_rr_rdf(record, 1), name) && dns_name_is_host(name))
 			answer->host_count++;
 	}
 	answer->host_count = sorted_dedupe(answer->hosts, answer->host_count, sizeof *answer->hosts, by_name);

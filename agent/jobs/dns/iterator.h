@@ -28,7 +28,7 @@ enum {
 };
 
 struct dns_server {
-	char name[DNS_NAME_SIZE]; /* passes domain_check() */
+	char name[DNS_NAME_SIZE]; /* passes dns_name_is_host(); that of a name server, domain_check() */
 	struct address addresses[2 * DNS_SERVER_ADDRESSES_MAX];
 	unsigned address_count;
 	bool is_resolved; /* the addresses are known, or have been searched for */
@@ -53,7 +53,8 @@ enum dns_cut {
  * that one. */
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone);
 
-/* Finds the addresses of `name`, which passes domain_check(), by following referrals. There may be none. */
+/* Finds the addresses of `name`, which passes dns_name_is_host(), by following referrals. There may be none.
+ */
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 
 /*

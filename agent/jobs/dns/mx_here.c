@@ -26,7 +26,7 @@ static bool is_this_machine(struct dns_client *client, const char *name)
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
 	bool is_own = false;
 
-	if (domain_check(name, strlen(name)) != RESULT_OK)
+	if (!dns_name_is_host(name))
 		return false;
 	for (unsigned i = 0; i < ARRAY_COUNT(types) && !is_own; i++) {
 		ldns_pkt *response = dns_ask_public(client, name, types[i]);

@@ -26,6 +26,11 @@ static void set_result(struct audited_host *host, enum mx_host_status status, st
 	host->reason = reason;
 }
 
+static bool is_our_name(const struct settings *settings, const char *name)
+{
+	return strcmp(name, settings->home_server.host) == 0 || strcmp(name, settings->public_host.text) == 0;
+}
+
 static bool is_our_server(const struct settings *settings, const struct address *address)
 {
 	return dns_address_is_own(settings, address) ||
@@ -106,6 +111,22 @@ static bool is_member_alias(struct dns_client *client, const char *name, const c
 	return is_alias;
 }
 
+bool mx_host_is_ours(struct dns_client client, const char *name)
+{
+	struct dns_server host;
+
+	if (is_our_name(client.settings, name))
+		return true;
+	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
+	host = dns_find_host(&client, name);
+	for (unsigned i = 0; i < host.address_count; i++) {
+		if (!settings_is_public(client.settings, &host.addresses[i]) ||
+		        !is_our_server(client.settings, &host.addresses[i]))
+			return false;
+	}
+	return host.address_count > 0;
+}
+
 void mx_host_probe(struct dns_client client, const char *helo_name, const char *domain, const char *own_label,
         struct audited_host *host)
 {
@@ -115,13 +136,12 @@ void mx_host_probe(struct dns_client client, const char *helo_name, const char *
 		set_result(host, MX_HOST_REFUSES, failure_reason(FAILURE_NULL_MX));
 		return;
 	}
-	if (strcmp(host->name, client.settings->home_server.host) == 0 ||
-	        strcmp(host->name, client.settings->public_host.text) == 0) {
+	if (is_our_name(client.settings, host->name)) {
 		set_result(host, MX_HOST_OURS, NO_REASON);
 		return;
 	}
 	client.deadline_ms = blocking_now_ms() + LOOKUP_TIMEOUT_MS;
-	if (domain_check(host->name, strlen(host->name)) == RESULT_OK) {
+	if (dns_name_is_host(host->name)) {
 		probe.host = dns_find_host(&client, host->name);
 		host->is_member_alias = is_member_alias(&client, host->name, own_label);
 	}
@@ -129,6 +149,11 @@ void mx_host_probe(struct dns_client client, const char *helo_name, const char *
 
 	set_result(host, MX_HOST_UNREACHABLE, failure_reason(FAILURE_NO_ADDRESS));
 	for (unsigned i = 0; i < probe.host.address_count; i++) {
+		const struct address *address = &probe.host.addresses[i];
+
+		host->has_other_ipv4 |= address->length == ADDRESS_V4_BYTES &&
+		                        settings_is_public(client.settings, address) &&
+		                        !is_our_server(client.settings, address);
 		if (i == 0 || probe.results[i].status > host->status)
 			set_result(host, probe.results[i].status, probe.results[i].reason);
 	}

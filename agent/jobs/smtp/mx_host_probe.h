@@ -14,3 +14,6 @@
  */
 void mx_host_probe(struct dns_client client, const char *helo_name, const char *domain, const char *own_label,
         struct audited_host *host);
+
+/* Tests, within 10 s and without a session, whether `name` is known to lead only to our own server. */
+bool mx_host_is_ours(struct dns_client client, const char *name);

@@ -2,6 +2,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
 # meshd runs, and no other program has its port or that of the ingress.
+needs=ss
 
 check_running() {
 	[ "$status" = null ] || return 0
@@ -31,10 +32,11 @@ check_ports() {
 	[ -n "$domains" ] || return 0
 	listener=$(foreign_listener "$ingress_port" meshd-ingress)
 	[ -z "$listener" ] || fact port_in_use port "$ingress_port" reason "${listener% *}" \
-		steps "meshctl config set ingress_port $(free_port)"
+		steps "$meshctl config set ingress_port $(free_port)"
 }
 
 run_check() {
 	check_running
+	ss -Hlnt >/dev/null || return # or no port would seem to be in use
 	check_ports
 }

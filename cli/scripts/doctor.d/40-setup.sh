@@ -30,6 +30,10 @@ check_certificate() {
 }
 
 run_check() {
-	[ -z "$vpn_device" ] || check_parts # the parts cannot be checked without the VPN
+	if [ -n "$vpn_device" ]; then
+		check_parts
+	elif [ -n "$(needed_parts)" ]; then
+		not_run "What setup has written was not tested, because the VPN is down."
+	fi
 	check_certificate
 }

@@ -20,7 +20,7 @@ check_connect_to() {
 		grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
 	if [ -n "$other" ]; then
 		fact tinc_single_link host "$connect_to" steps \
-			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; meshctl service restart vpn"
+			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; $meshctl service restart vpn"
 		return
 	fi
 	remedy=$(translate "choose a second friend who has a public address. Give that friend your file \

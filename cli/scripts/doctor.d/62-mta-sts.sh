@@ -113,7 +113,8 @@ print_txt_record() {
 # print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
 print_mx_records() {
 	translate "give %s these MX records, and no others:" "$domain"
-	printf '%s\n' "${records:-10 $domain}" | while read -r preference mx_host; do
+	printf '%s\n' "$records" | while read -r preference mx_host; do
+		case $mx_host in '' | .) continue ;; esac # no MX, or a null MX
 		is_in_pool "$mx_host" || echo "$domain. MX $preference $mx_host."
 	done
 	for mx_host; do echo "$domain. MX $HOST_PREFERENCE $mx_host."; done
@@ -129,15 +130,24 @@ report() {
 	fact mta_sts_step detail "$detail" domain "$domain" steps "$steps" "$@"
 }
 
-ask_for_certificates() {
-	translate "ask your friends who relay to type: meshctl setup certificate"
+# report_few_certificates DETAIL [NAME VALUE]...: a relay that gave no TLS session may have a certificate.
+report_few_certificates() {
+	untested=$(relays_with unknown | paste -sd ' ')
+	if [ -n "$untested" ] && [ -z "$(relays_with invalid)" ]; then
+		not_run "MTA-STS for %s was not tested. These relays gave no TLS session: %s" "$domain" \
+			"$untested"
+		return
+	fi
+	detail=$1
+	shift
+	report "$detail" "$(translate "ask your friends who relay to type: meshctl setup certificate")" "$@"
 }
 
 # shellcheck disable=SC2046,SC2086 # one host a word
 offer_policy() {
 	relays=$(relays_with valid)
 	if [ "$(echo "$relays" | grep -c .)" -lt $RELAYS_MIN ]; then
-		report too_few_certificates "$(ask_for_certificates)" least $RELAYS_MIN
+		report_few_certificates too_few_certificates least $RELAYS_MIN
 		return
 	fi
 	own_hosts=$(for mx_host in $(outside_pool $hosts); do
@@ -157,7 +167,7 @@ check_policy() {
 	relays=$(sorted $(wanted_relays))
 	wanted=$(sorted $(outside_pool $patterns) $relays)
 	if [ -z "$relays" ] && { [ "$sts_mode" = enforce ] || [ "$is_named" = yes ]; }; then
-		report no_certificate "$(ask_for_certificates)"
+		report_few_certificates no_certificate
 	elif [ -n "$relays" ] && [ "$wanted" != "$patterns" ]; then
 		remedy=$(
 			print_policy "$sts_mode" $wanted
@@ -180,6 +190,10 @@ check_records() {
 
 # shellcheck disable=SC2046 # one pattern a word
 check_domain_with_policy() {
+	if ! command -v curl >/dev/null; then
+		not_run "The MTA-STS policy of %s was not tested. First type: apt install curl" "$domain"
+		return
+	fi
 	policy=$(fetch_policy) && [ "$(policy_field version)" = stsv1 ] && sts_mode=$(policy_field mode)
 	max_age=$(policy_field max_age | grep -x -m 1 '[0-9]*')
 	patterns=$(sorted $(policy_field mx))
@@ -211,13 +225,24 @@ run_check() {
 		sts_mode='' max_age='' is_named=no
 		policy_url=https://mta-sts.$domain/.well-known/mta-sts.txt
 		answer=$(mx_of "$domain" 2>/dev/null)
-		[ "$(printf %s "$answer" | jq -r .sts)" = present ] && has_policy=yes || has_policy=no
+		case $(printf %s "$answer" | jq -r '.status + " " + .sts') in
+		'ok present') has_policy=yes ;;
+		'ok absent') has_policy=no ;;
+		*)
+			not_run "MTA-STS for %s was not tested, because a DNS lookup failed." "$domain"
+			continue
+			;;
+		esac
 		[ "$has_policy" = yes ] || [ "$depth" = offer-mta-sts ] || continue
 
 		records=$(printf %s "$answer" | jq -r '.records[] | "\(.preference) \(.host)"')
 		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
 		! is_listed "$(member_name)" "$hosts" || is_named=yes
-		may_print_records || continue
+		if ! may_print_records; then
+			not_run "MTA-STS for %s was not tested. First mend what this shows: meshctl status" \
+				"$domain"
+			continue
+		fi
 		[ -n "$relay_states" ] || relay_states=$(test_relays)
 		if [ "$has_policy" = yes ]; then check_domain_with_policy; else offer_policy; fi
 	done

@@ -63,7 +63,9 @@ ensure_certificate() {
 		%s" "$acme_options" "$state/log" "$(tail -n 3 "$state/log" | sed 's/^/> /')"
 }
 
-if [ ! -e "$etc/mx.pem" ] || [ ! -d "$relay_config" ] || [ -z "$pools" ]; then
+[ -n "$pools" ] || die "The certificate is for this relay's name in the pool, and there is no pool yet. With \
+	its name, type: meshctl config set pool NAME"
+if [ ! -e "$etc/mx.pem" ] || [ ! -d "$relay_config" ]; then
 	die "Only a relay needs a certificate. Type: meshctl setup relay"
 fi
 command -v lego >/dev/null || die "Install the package lego first."

@@ -8,9 +8,20 @@ export LC_ALL=C
 part=web
 web_unit=meshd-web@$net
 
+# wait_for_page: the unit counts as started before it has its port.
+wait_for_page() {
+	for _ in $(seq 50); do
+		! ss -Hlntp | grep -qF '("meshctl",' || return 0
+		! in_image || [ -z "$(ss -Hlnt 'sport = :10656')" ] || return 0 # there ss may name no program
+		sleep 0.2
+	done
+	die "The status page did not start. To see why, type: meshctl service log web"
+}
+
 if ! systemctl is-active --quiet "$web_unit" &&
 	plan_change "The status page and the metrics, at http://127.0.0.1:10656/"; then
 	has_line "$journal_dir/$part" "unit$tab$web_unit" || journal unit "$web_unit"
 	systemctl enable --quiet --now "$web_unit"
+	wait_for_page
 fi
 finish

@@ -37,9 +37,13 @@ def test_the_mx_is_a_cname_of_the_right_name(community, operator):
 
 @pytest.mark.remedy("mx_absent")
 def test_the_mx_is_missing(community, operator):
-    """The domain has no address either, so the first record of the remedy is deleted again."""
     community.set_mx(LUZ)
-    operator.by_hand("mx_host_untested", lambda _: community.set_mx(LUZ, f"50 {community.mx('luz')}."))
+    operator.repair("luz")
+
+
+@pytest.mark.remedy("mx_elsewhere/refuses")
+def test_a_parked_domain_has_a_null_mx(community, operator):
+    community.set_mx(LUZ, "0 .")
     operator.repair("luz")
 
 
@@ -143,10 +147,12 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     community.set_zone(LUZ, f"{zone}@ MX 20 ns.example.\n")
     community.external.sh("postconf -X relay_domains; systemctl restart postfix")
     finding = check(community, "luz", WARNING, "mx_host_untested")
-    assert finding["failure"] == "connection-refused"
+    assert finding["failure"] == "connection-refused" and "public_address" not in finding["remedy"]
 
     # The router of a home behind NAT looks the same.
     address = community["luz"].sh("meshctl config get public_address 2>/dev/null").strip()
+    community.configure("luz", "public_address", None)
+    finding = check(community, "luz", WARNING, "mx_host_untested")
     community.type("luz", re.search("type: (.*)", finding["remedy"])[1])
     community["luz"].sh("meshctl check", check=False)
     codes = [each["code"] for each in community.findings("luz")]

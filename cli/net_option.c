@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/net_option.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/buffer.h"
+#include "store/paths.h"
+
+#define PROGRAM "meshctl"
+
+/* Global, as the language is. */
+static struct {
+	char command[sizeof PROGRAM " --net " + NET_NAME_MAX]; /* "": there is only one net */
+	char **texts;                                          /* each different result of net_option_add() */
+	unsigned text_count;
+	is_command_fn *is_command;
+} option;
+
+void net_option_set(const char *net, is_command_fn *is_command)
+{
+	option.is_command = is_command;
+	snprintf(option.command, sizeof option.command, PROGRAM " --net %s", net);
+}
+
+const char *net_option_command(void)
+{
+	return option.command[0] != '\0' ? option.command : PROGRAM;
+}
+
+static bool is_for_another_machine(const char *line)
+{
+	static const char *const phrases[] = {"ask ", "Ask ", "{ask}", "There,", "there:", "prints there",
+	        "other machine", "on a server", "on the publisher", "friend's server", "On each", "That one"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(phrases); i++) {
+		const char *found = strstr(line, phrases[i]);
+
+		if (found != NULL && found < line + strcspn(line, "\n"))
+			return true;
+	}
+	return false;
+}
+
+/* Tests whether `text` begins with "meshctl" and the first word of a command. */
+static bool begins_command(const char *text)
+{
+	if (strncmp(text, PROGRAM " ", strlen(PROGRAM " ")) != 0)
+		return false;
+	const char *word = text + strlen(PROGRAM " ");
+
+	return option.is_command(word, strspn(word, "abcdefghijklmnopqrstuvwxyz-"));
+}
+
+/* Takes `text`, and returns it or an equal one. `status --watch` asks for the same texts again and again. */
+static const char *keep(char *text)
+{
+	for (unsigned i = 0; i < option.text_count; i++) {
+		if (strcmp(option.texts[i], text) == 0) {
+			free(text);
+			return option.texts[i];
+		}
+	}
+	*(char **)array_add(&option.texts, &option.text_count, sizeof text) = text;
+	return text;
+}
+
+const char *net_option_add(const char *text, const char *english)
+{
+	struct buffer out = {.max = SIZE_MAX};
+	size_t length;
+
+	if (option.command[0] == '\0' || strstr(text, PROGRAM " ") == NULL)
+		return text;
+	while (*text != '\0') {
+		if (begins_command(text) && !is_for_another_machine(english)) {
+			buffer_append_texts(&out, option.command);
+			text += strlen(PROGRAM);
+		}
+		if (*text == '\n' && strchr(english, '\n') != NULL)
+			english = strchr(english, '\n') + 1;
+		buffer_append(&out, text++, 1);
+	}
+	return keep((char *)buffer_take_text(&out, &length));
+}

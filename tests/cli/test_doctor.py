@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The real doctor.sh and its checks, with stand-ins for the programs that they ask: a test that has no answer
+has neither passed nor failed."""
+
+import json
+
+import pytest
+
+from tests.support.build import SOURCE
+
+OK, WARNING = 0, 1
+NOT_RUN = "check_not_run"
+
+
+@pytest.fixture
+def doctor(server, daemon):
+    """A function that runs one check, after some shell code. Returns the exit status and the findings."""
+    daemon.answer({"state": "mail_arrives", "domains": []})
+    scripts = SOURCE / "cli/scripts"
+    server.stub_script(
+        "doctor.sh", "id() { echo 0; }\n" + (scripts / "doctor.sh").read_text(encoding="utf-8")
+    )
+
+    def run(code, check=None):
+        text = (scripts / "doctor.d" / f"{check}.sh").read_text(encoding="utf-8") if check else ""
+        server.stub_script("doctor.d/10-sample.sh", f"{text}\n{code}\n")
+        status, output = server.run("--json", "--explain", "doctor", stderr=None)
+        return status, json.loads(output)
+
+    return run
+
+
+def codes(result):
+    return [each["code"] for each in result[1]]
+
+
+def test_a_silent_check_has_passed(server, doctor):
+    assert doctor("needs=sh; run_check() { :; }") == (OK, [])
+    assert "Nothing is wrong" in server.ok("doctor")
+
+
+@pytest.mark.parametrize(
+    "code, text",
+    [
+        ("run_check() { false; }", 'check "sample" ended without a result, with status 1'),
+        ('run_check() { echo "$unset"; }', "without a result"),
+        ("run_check() { exit 9; }", "status 9"),
+        ("needs='sh no-such-tool'; run_check() { fact ntp_off; }", "program no-such-tool is missing"),
+        ('run_check() { not_run_because "no bus" "No %s." clock; }', 'No clock. The error was: "no bus"'),
+    ],
+)
+def test_a_check_without_an_answer_is_reported(server, doctor, code, text):
+    status, (finding,) = doctor(code)
+    assert (status, finding["code"]) == (WARNING, NOT_RUN) and text in finding["text"]
+    assert "Nothing is wrong" not in server.fails("doctor", status=WARNING)
+
+
+def test_what_has_failed_comes_before_what_has_not_run(doctor):
+    assert codes(doctor('run_check() { not_run "None."; fact ntp_off; }')) == ["ntp_off", NOT_RUN]
+
+
+@pytest.mark.parametrize(
+    "check, code",
+    [
+        ("15-disk", "df() { return 1; }"),
+        ("20-permissions", "find() { return 1; }"),
+        ("25-meshd", "ss() { return 1; }"),
+        ("40-setup", "relay=yes vpn_device=''"),
+        ("60-spf", "domains=luz.example; mx_of() { :; }"),
+        ("62-mta-sts", "domains=luz.example; mx_of() { :; }"),
+        ("62-mta-sts", """domains=luz.example; mx_of() { echo '{"status": "ok", "sts": "unknown"}'; }"""),
+    ],
+)
+def test_a_tool_that_fails_is_no_pass(doctor, check, code):
+    assert codes(doctor(code, check)) == [NOT_RUN]
+
+
+def spf_check(record, addresses="public4=203.0.113.21 public6=''", old_mx=False):
+    hosts = '{"host": "mail.luz.example"}, ' * old_mx + '{"host": "kkkkkkkkkkkkkkkk.luz.example"}'
+    lookup = f"""echo '{{"records": ["{record}"]}}'""" if record else "return 1"
+    return f"""domains=luz.example key={"k" * 58} {addresses}
+        mx_of() {{ echo '{{"status": "ok", "records": [{hosts}]}}'; }}
+        meshd_job() {{ cat >/dev/null; {lookup}; }}"""
+
+
+@pytest.mark.parametrize("mechanism", ["mx", "+mx", "MX", "mx/24", "mx:luz.example", "mx ip4:203.0.113.210"])
+def test_an_spf_record_that_relies_on_the_mx_needs_our_address(doctor, mechanism):
+    _, (finding,) = doctor(spf_check(f"v=spf1 {mechanism} -all"), "60-spf")
+    assert finding["remedy"].endswith("after v=spf1: ip4:203.0.113.21")
+
+
+def test_an_spf_record_needs_each_family(doctor):
+    check = spf_check("v=spf1 mx ip4:203.0.113.21 -all", "public4=203.0.113.21 public6=2001:db8::21")
+    assert doctor(check, "60-spf")[1][0]["remedy"].endswith(": ip6:2001:db8::21")
+
+
+@pytest.mark.parametrize(
+    "check, expected",
+    [
+        (spf_check("v=spf1 mx ip4:203.0.113.21/32 -all"), []),
+        (spf_check("v=spf1 a mx:other.example -all"), []),
+        (spf_check("v=spf1 mx -all", "dynamic=yes", old_mx=True), []),
+        (spf_check("v=spf1 mx -all", "dynamic=yes"), [NOT_RUN]),
+        (spf_check(""), [NOT_RUN]),
+    ],
+)
+def test_other_spf_records(doctor, check, expected):
+    assert codes(doctor(check, "60-spf")) == expected

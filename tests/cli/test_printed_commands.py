@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl accepts each command that it prints, in each language, and each that the documents have.
+
+A command is to be typed if it begins a line, or follows a colon, a prompt or another command. One that a
+document only mentions, in backticks, may lack its arguments.
+"""
+
+import ast
+import json
+import re
+import shlex
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+TYPED = re.compile(r"(?:^\s*|[:;#&] )(meshctl [a-z-].*?)(?=$|  |[.,:;] |[.:;]$| &&| [>|#(\[]|`)", re.M)
+MENTIONED = re.compile(r"`(meshctl [^`;|&>]*)")
+PROSE = re.compile(
+    r"meshctl (cannot|has|no|shows|is|sets|key prints|\w+ (lists|shows|says|los|muestra|dice))\b"
+)
+
+# What an operator writes for a placeholder. Any other one becomes a word that is also a domain.
+SAMPLES = {
+    "ADDRESS|DIRECCIÓN": "203.0.113.5",
+    "PORT|PUERTO|N|MESSAGES|MENSAJES|MIB": "2600",
+    "COMMAND": "status",
+    "PART|PARTE": "relay",
+    "SETTING|AJUSTE": "pool",
+    "SERVICE|SERVICIO": "meshd",
+    "KEY_FILE|CHAIN_FILE|(ARCHIVO|FICHERO)_\\w+": "/etc/ssl/a.pem",
+    "{handle}|FRIEND|AMIGO": "ana",
+    "{as}": "",
+}
+# The same for a %s, by the words before it.
+FORMAT_SAMPLES = {"setup": "relay", "set": "pool", "add": "pool", "unset": "pool", "home localhost": "26"}
+
+
+def catalogue_texts():
+    for path in (SOURCE / "po").glob("*.po"):
+        entries = re.findall(r'^msg(?:id|str)\S* ((?:".*"\n)+)', sandbox.read(path), re.M)
+        yield from ("".join(map(ast.literal_eval, entry.splitlines())) for entry in entries)
+
+
+def untranslated_texts():
+    """A remedy that is nothing but a command is in no catalogue."""
+    for path in (SOURCE / "cli").rglob("*.c"):
+        yield from re.findall(r'(?<!_\()"(meshctl [a-z][a-z -]*)"[,;]', sandbox.read(path))
+
+
+def screens():
+    """Only remedies: other lines are wrapped, and errors repeat what was typed."""
+    for path in (SOURCE / "tests/cli/screens").glob("*.e[ns].txt"):
+        yield from re.findall(r"(?:To do|Por hacer): .*\n(?: {7}.*\n)*", sandbox.read(path))
+
+
+def documents():
+    paths = [*SOURCE.glob("*.md"), *(SOURCE / "doc").rglob("*.md"), *(SOURCE / "doc").rglob("*.[158]")]
+    return [sandbox.read(path).replace("\\\n", "").replace("\\-", "-") for path in paths]
+
+
+def words_of(command):
+    for words, sample in FORMAT_SAMPLES.items():
+        command = command.replace(f" {words} %s", f" {words} {sample}")
+    for names, sample in SAMPLES.items():
+        command = re.sub(rf"(?<![\w/-])({names})(?![\w.])" if sample else names, sample, command)
+    command = re.sub(r"%s|\{\w+\}|\b[A-ZÁÉÍÓÚ_]{2,}\b", "luz.example", command)
+    words = shlex.split(command)[1:]
+    if "--net" in words:
+        del words[words.index("--net") : words.index("--net") + 2]
+    return tuple(word for word in words if word not in ("--json", "--explain", "..."))
+
+
+def find(pattern, texts):
+    commands = {command for text in texts for command in pattern.findall(text)}
+    return {words_of(command): command for command in commands if not PROSE.match(command)}
+
+
+def error_of(server, *words):
+    """Returns the code and the text of the error, or two empty strings."""
+    output = server.run("--json", "--explain", *words, stderr=None)[1]
+    error = json.loads(output).get("error", {}) if output.startswith("{") else {}
+    return error.get("code", ""), error.get("text", "")
+
+
+def refusal_of(server, words):
+    """Returns why meshctl refuses these words, or "". Of all commands, only `config` gets to act."""
+    # The name of the net is checked after the command, its options and the number of its arguments.
+    code, text = error_of(server, "--net", "-", *words)
+    if code == "usage":
+        return text
+    if words[:1] == ("config",) and len(words) > 2:
+        before = sandbox.read(server.etc / "meshd.conf")
+        if words[1] == "add":
+            server.run("config", "unset", words[2])
+        code, text = error_of(server, *words)
+        (server.etc / "meshd.conf").write_text(before, encoding="utf-8")
+        return "" if "has no line" in text or "is not a friend" in text else text
+    if words[:1] == ("init",):
+        own = ("--yes", "--vpn", "--allow", "--deny")
+        settings = [word[2:].split("=")[0] for word in words if word.startswith("--") and word not in own]
+        return "".join(error_of(server, "config", "get", each.replace("-", "_"))[1] for each in settings)
+    if words[:1] in (("setup",), ("undo",), ("service",)):
+        known = 2 if words[0] == "service" else 1
+        choices = server.ok("complete", "--", *words[:known], "").split()
+        names = words[known:] if words[0] == "service" else words[known : known + 1]
+        return "".join(f"there is no {name}" for name in names if name not in choices and name[0] != "-")
+    return ""
+
+
+@pytest.fixture
+def refusals(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("config", "set", "public_address", "203.0.113.21")
+
+    def of(commands):
+        assert len(commands) > 20
+        found = {command: refusal_of(server, words) for words, command in commands.items()}
+        return {command: refusal for command, refusal in found.items() if refusal}
+
+    return of
+
+
+def test_each_command_in_a_message_is_accepted(refusals):
+    texts = [re.sub(r"\{(if \w+|ask)\}", "", text) for text in catalogue_texts()]
+    texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
+    assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens()])) == {}
+
+
+def test_each_command_in_a_document_is_accepted(refusals):
+    assert refusals(find(TYPED, documents())) == {}
+
+
+def test_each_command_that_a_document_mentions_exists(refusals):
+    assert set(refusals(find(MENTIONED, documents())).values()) <= {"an argument is missing"}
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "meshctl chek",
+        "meshctl doctor --sts",
+        "meshctl why",
+        "meshctl setup relays",
+        "meshctl service restart ingress realy",
+        "meshctl config set public_adress ADDRESS",
+        "meshctl config set public_address _dc-mx.luz.example",
+        "meshctl init --pol mx.libre.example",
+    ],
+)
+def test_a_wrong_command_is_noticed(server, command):
+    (words,) = find(TYPED, [f"If so, type: {command}. Then wait."])
+    assert refusal_of(server, words)
