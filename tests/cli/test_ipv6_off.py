@@ -103,3 +103,13 @@ def test_wireguards_files_of_the_first_version_change_only_if_they_must(run, is_
 def test_a_machine_that_cannot_run_the_vpn_is_told_what_to_do(run, fault, advice):
     done = run('sh "$share/vpn.sh" check tinc', before=fault)
     assert done.returncode == 1 and advice in done.stdout
+
+
+def test_init_refuses_before_it_writes_anything(run, build):
+    sandbox.minimal_etc()
+    sandbox.write("/etc/group", "meshd:x:0:\nmeshd-ingress:x:0:\n")
+    done = run(
+        f"{build.meshctl} init --yes --name luz --vpn tinc", before="mount -t tmpfs none /proc/sys/net"
+    )
+    assert done.returncode == 1 and "update-grub" in done.stdout
+    assert not os.path.exists("/etc/meshd")

@@ -116,7 +116,9 @@ class Community(World):
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
         self[name].sh(f"systemctl start {unit}", check=False)  # as its package does; port 53 may be shared
-        return self.type(name, "meshctl setup dns --yes")
+        output = self.type(name, "meshctl setup dns --yes")
+        assert f"{unit} answers for" in output, output
+        return output
 
     def add_relay(self, name, number, *friends):
         """Returns a new machine without a mail server, which has joined these friends and relays."""

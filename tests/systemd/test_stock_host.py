@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The units' sandbox on a host with systemd-resolved, and with IPv6 switched off at each boot.
+
+ana's relay stands in front of her own Postfix, so each message needs her WireGuard address, and lo.
+"""
+
+import pytest
+
+from tests.package.system import System, forget_the_host
+from tests.support import sandbox
+from tests.support.build import SOURCE
+from tests.support.community import Community
+from tests.support.sandbox import wait_until
+from tests.support.world import NET, RESOLVER, attach
+
+pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
+
+DOMAIN, RECIPIENT = "ana.example", "marta@ana.example"
+SWITCH_OFF = "sysctl -qw net.ipv6.conf.all.disable_ipv6=1"
+# A System has a read-only /proc/sys, so systemd-sysctl does not run there.
+UNIT = f"""[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Service]
+Type=oneshot
+ExecStart=mount --bind /proc/sys/net /proc/sys/net
+ExecStart=mount -o remount,bind,rw /proc/sys/net
+ExecStart={SWITCH_OFF}
+[Install]
+WantedBy=sysinit.target
+"""
+
+
+def prepare(root):
+    forget_the_host(root)
+    for directory in ("etc", "usr", "lib"):
+        sandbox.run(
+            "cp", "-a", f"{SOURCE}/build/beside/systemd-resolved/{directory}/.", f"{root}/{directory}/"
+        )
+    sandbox.write(f"{root}/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
+    sandbox.write(f"{root}/etc/systemd/system/ipv6-off.service", UNIT)
+    sandbox.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", f"{root}/etc/resolv.conf")
+    sandbox.run("systemd-sysusers", f"--root={root}")
+    sandbox.run("systemctl", f"--root={root}", "enable", "ipv6-off", "systemd-resolved")
+
+
+def connect(ana):
+    ana.wait_until_booted()
+    attach(ana, "wan", ana.public)
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    c = Community(build, vpn="none")
+    ana = c.members["ana"] = System("ana", f"mail.{DOMAIN}", "/", prepare=prepare)
+    try:
+        ana.public = "203.0.113.11"
+        connect(ana)
+        sandbox.on_failure(lambda: ana.sh("systemctl --failed; ip address; journalctl -n 80", check=False))
+        ana.configure_postfix(DOMAIN)
+        ana.sh("systemctl enable postfix")
+        c.host_domains("ana", DOMAIN, system_users=True)
+        yield c
+    finally:
+        ana.shut_down()
+
+
+def deliver(community):
+    ana = community["ana"]
+    community.mail.deliver(RECIPIENT)
+    assert ana.sh("ip -6 -o address show dev wan; ip -o address show to ::1") == ""
+
+
+def reboot(ana):
+    sandbox.run("ip", "link", "delete", "wan-ana")
+    ana.reboot()
+    connect(ana)
+
+
+def test_mail_arrives_without_a_remedy(community):
+    ana = community["ana"]
+    community.init("ana", f"--vpn wireguard --public-address {ana.public}")
+    community.type("ana", f"meshctl domain add {DOMAIN}")
+    community.setup_relay("ana")
+    deliver(community)
+    assert RECIPIENT in ana.read(f"/var/lib/meshd-ingress/{NET}/messages.log")
+
+
+def test_nsd_starts_beside_the_stub(community):
+    output = community.setup_publisher("ana", "nsd")
+    assert "ip-address: 127.0.0.1" in output and "nsd answers for" in output
+    assert "cannot be looked up" not in output
+    community["ana"].sh("systemctl enable nsd")
+
+
+def test_the_web_page_is_served(community):
+    ana = community["ana"]
+    ana.sh(f"systemctl start meshd-web@{NET}")
+    wait_until("the page names the domain", lambda: DOMAIN in ana.sh("curl -s 127.0.0.1:10656"))
+
+
+def test_the_address_comes_back_after_ipv6_was_switched_off_again(community):
+    community["ana"].sh(SWITCH_OFF)
+    deliver(community)
+
+
+def test_the_files_of_the_first_version_do_after_a_reboot(community):
+    ana = community["ana"]
+    files = f"/etc/wireguard/{NET}.conf /etc/wireguard/{NET}.d/interface"
+    ana.sh(rf"sed -i 's/^PostUp = .* replace \([^ ]*\) .*/Address = \1/' {files}; grep -q ^Address {files}")
+    reboot(ana)
+    deliver(community)
+    ana.sh(f"systemctl is-active wg-quick@{NET} && systemctl is-active nsd")
