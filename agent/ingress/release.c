@@ -29,7 +29,7 @@ static bool restore_envelope(
 	envelope->is_8bit = true;
 	envelope->is_utf8 = mailbox_needs_utf8(envelope->recipient);
 	return envelope_set_domain(envelope) && settings_claims(settings, envelope->domain) &&
-	       recipient_is_safe(envelope);
+	       recipient_risk(envelope) == ADDRESS_SAFE;
 }
 
 /* --- The attachment --- */

@@ -137,11 +137,14 @@ static void accept_request(struct transaction *transaction)
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 
-/* Accepts the pending recipient or message for the quarantine, without asking the server. */
-static void withhold(struct transaction *transaction, enum refusal_cause cause)
+/* Carries out a verdict for which the server was not asked. */
+static void decide_alone(struct transaction *transaction, struct verdict verdict)
 {
-	apply_verdict(transaction, (struct verdict){OUTCOME_QUARANTINED, cause}, "");
-	accept_request(transaction);
+	apply_verdict(transaction, verdict, "");
+	if (verdict_own_answer(verdict) == ANSWER_OK)
+		accept_request(transaction);
+	else
+		answer(transaction, verdict_own_answer(verdict));
 }
 
 /* Decides about the recipient or the message whose reply is in `transaction->result`. */
@@ -252,14 +255,13 @@ static void ask_server(struct transaction *transaction)
 void transaction_add_recipient(struct transaction *transaction)
 {
 	const struct exchange_result last = transaction->result;
-	enum refusal_cause cause =
-	        verdict_before_recipient(transaction->ingress->settings, &transaction->session->envelope);
+	struct verdict verdict = verdict_before_recipient(&transaction->session->envelope);
 
 	if (transaction->client.address.length == 0) {
 		apply_verdict(transaction, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE}, "");
 		answer(transaction, ANSWER_NO_CLIENT);
-	} else if (cause != CAUSE_NONE) {
-		withhold(transaction, cause);
+	} else if (verdict.outcome != OUTCOME_DELIVERED) {
+		decide_alone(transaction, verdict);
 	} else if (last.code != 0 && last.step < STEP_RCPT) {
 		on_result(transaction, &last); /* the server has turned the client or the sender away */
 	} else {
@@ -353,15 +355,16 @@ static void swallow_canary(struct transaction *transaction)
 void transaction_deliver(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
-	enum refusal_cause cause = verdict_before_message(spool->size, spool->passes.count);
+	struct verdict verdict =
+	        verdict_before_message(&transaction->session->envelope, spool->size, spool->passes.count);
 
 	rename_relays_header(transaction);
 	if (spool->has_failed)
 		answer(transaction, ANSWER_NO_SPACE);
 	else if (transaction->session->is_canary)
 		swallow_canary(transaction);
-	else if (cause != CAUSE_NONE || transaction->accepted_count == 0)
-		withhold(transaction, cause);
+	else if (verdict.outcome != OUTCOME_DELIVERED || transaction->accepted_count == 0)
+		decide_alone(transaction, verdict);
 	else
 		ask_server(transaction);
 }

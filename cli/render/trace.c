@@ -14,7 +14,7 @@ enum { INDENT = 2 };
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
         {"deferred", N_("Deferred: it came through %s. Whoever has it was told to try again later.")},
-        {"refused", N_("Refused: it came through %s. The sender got the reply of your mail server.")},
+        {"refused", N_("Refused: it came through %s. The sender was told so.")},
         {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
@@ -85,7 +85,8 @@ const char *refusal_cause_text(const char *cause)
 {
 	static const struct code_text texts[] = {
 	        {"unsafe-address", N_("The sender or the recipient is not a plain address.")},
-	        {"too-large", N_("It is larger than 100 MiB. Only its beginning was kept.")},
+	        {"too-large", N_("It is larger than 100 MiB. The quarantine keeps only the beginning of such "
+	                         "a message.")},
 	        {"loop", N_("It came round for the third time: forwarding forms a loop.")},
 	        {NULL, NULL},
 	};

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/envelope.h"
 
-enum { FIRST_NON_ASCII = 0x80, DELETE = 0x7f };
+#include <stdio.h>
+
+enum {
+	FIRST_NON_ASCII = 0x80,
+	LOST = 0x7f, /* DEL: stands in an address for what path_parse() has taken out */
+};
 
 static bool is_alphanumeric(uint8_t c)
 {
@@ -21,39 +26,47 @@ static bool consists_of(struct bytes text, const char *marks, bool allows_utf8)
 	return text.length > 0;
 }
 
-/* Returns the index of the ">" that ends the path, or 0. One inside a quoted string doesn't count. */
+/*
+ * Returns the index of the ">" that ends the path, or 0. One inside a quoted string doesn't count. Brackets
+ * nest, as in <Shop <a@shop.example>>, which Postfix accepts.
+ */
 static size_t find_path_end(struct bytes text)
 {
 	bool is_quoted = false, is_escaped = false;
+	size_t depth = 1, end = 0;
 
-	for (size_t i = 1; i < text.length; i++) {
+	for (size_t i = 1; i < text.length && depth > 0; i++) {
 		uint8_t c = text.data[i];
 
-		if (is_escaped)
+		if (is_escaped) {
 			is_escaped = false;
-		else if (c == '\\')
+		} else if (c == '\\') {
 			is_escaped = true;
-		else if (c == '"')
+		} else if (c == '"') {
 			is_quoted = !is_quoted;
-		else if (c == '>' && !is_quoted)
-			return i;
+		} else if (c == '<' && !is_quoted) {
+			depth++;
+		} else if (c == '>' && !is_quoted) {
+			depth--;
+			end = i;
+		}
 	}
-	return 0;
+	return end;
 }
 
 /*
- * Copies an address. Each control character becomes a backslash, which no safe address has. An address that
- * is too long loses its start, marked in the same way, so that its domain stays.
+ * Copies an address. A tab becomes a space, and any other control character LOST. An address that is too long
+ * loses its start, marked in the same way, so that its domain stays.
  */
 static void copy_mailbox(struct bytes text, char mailbox[MAILBOX_SIZE])
 {
 	size_t cut = text.length < MAILBOX_SIZE ? 0 : text.length - (MAILBOX_SIZE - 1);
 
 	for (size_t i = cut; i < text.length; i++) {
-		uint8_t c = text.data[i];
-		bool is_lost = c < ' ' || c == DELETE || (cut > 0 && i == cut);
+		uint8_t c = text.data[i] == '\t' ? ' ' : text.data[i];
+		bool is_lost = c < ' ' || (cut > 0 && i == cut);
 
-		mailbox[i - cut] = (char)(is_lost ? '\\' : c);
+		mailbox[i - cut] = (char)(is_lost ? LOST : c);
 	}
 	mailbox[text.length - cut] = '\0';
 }
@@ -73,11 +86,53 @@ bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
 	return true;
 }
 
+bool mailbox_fits_path(const char *mailbox)
+{
+	char path[MAILBOX_SIZE + 2], read_back[MAILBOX_SIZE];
+	struct bytes text;
+
+	snprintf(path, sizeof path, "<%s>", mailbox);
+	text = text_bytes(path);
+	return path_parse(&text, read_back) && strcmp(read_back, mailbox) == 0;
+}
+
+static struct bytes trim_spaces(struct bytes text)
+{
+	while (text.length > 0 && text.data[0] == ' ')
+		text = bytes_of(text.data + 1, text.length - 1);
+	while (text.length > 0 && text.data[text.length - 1] == ' ')
+		text.length--;
+	return text;
+}
+
+static bool ends_with(struct bytes text, char last)
+{
+	return text.length > 0 && text.data[text.length - 1] == (uint8_t)last;
+}
+
+void recipient_trim(char recipient[MAILBOX_SIZE])
+{
+	struct bytes text = trim_spaces(text_bytes(recipient));
+	const char *bracket = strrchr(recipient, '<');
+
+	if (bracket != NULL && ends_with(text, '>')) {
+		text = trim_spaces(text_bytes(bracket + 1));
+		text = trim_spaces(bytes_of(text.data, text.length - 1));
+	}
+	if (ends_with(text, '.'))
+		text.length--;
+	memmove(recipient, text.data, text.length);
+	recipient[text.length] = '\0';
+}
+
 bool envelope_set_domain(struct envelope *envelope)
 {
-	struct domain_name domain = mail_address_domain(envelope->recipient);
-	size_t length = strlen(domain.text);
+	struct domain_name domain;
+	size_t length;
 
+	recipient_trim(envelope->recipient);
+	domain = mail_address_domain(envelope->recipient);
+	length = strlen(domain.text);
 	if (domain_check(domain.text, length) != RESULT_OK)
 		return false;
 	memcpy(envelope->recipient + strlen(envelope->recipient) - length, domain.text, length);
@@ -86,39 +141,47 @@ bool envelope_set_domain(struct envelope *envelope)
 }
 
 /*
- * Returns true if `local` is a dot-atom or a quoted string (RFC 5321 4.1.2) without "%", "!", "@" or a
- * backslash.
+ * Returns true if `local` is a dot-atom or a quoted string (RFC 5321 4.1.2) without "%", "!", "@", ":" or
+ * a backslash. Whether it may be other than ASCII is left to the server.
  */
-static bool is_plain_local_part(struct bytes local, bool allows_utf8)
+static bool is_plain_local_part(struct bytes local)
 {
-	if (local.length > 2 && local.data[0] == '"' && local.data[local.length - 1] == '"')
+	if (local.length > 2 && local.data[0] == '"' && ends_with(local, '"'))
 		return consists_of(
-		        bytes_of(local.data + 1, local.length - 2), " .,;:()#$&'*+-/=?^_`{|}~", allows_utf8);
-	return consists_of(local, ".#$&'*+-/=?^_`{|}~", allows_utf8);
+		        bytes_of(local.data + 1, local.length - 2), " .,;()#$&'*+-/=?^_`{|}~", true);
+	return consists_of(local, ".#$&'*+-/=?^_`{|}~", true);
 }
 
-bool recipient_is_safe(const struct envelope *envelope)
+static bool is_cut(const char *mailbox)
 {
+	return mailbox[0] == LOST && strlen(mailbox) == MAILBOX_SIZE - 1;
+}
+
+enum address_risk recipient_risk(const struct envelope *envelope)
+{
+	/* NODE::USER routes at sendmail, and an open comment hides the domain from Postfix. */
+	static const char routing[] = {'%', '!', '@', ':', '(', LOST, '\0'};
 	const char *recipient = envelope->recipient;
 	struct bytes local = bytes_of(recipient, strlen(recipient) - strlen(envelope->domain) - 1);
 
 	/* A delivery program could take these beginnings for an option, a command or a file. */
-	return is_plain_local_part(local, envelope->is_utf8) &&
-	       strchr("-|/", recipient[recipient[0] == '"']) == NULL &&
-	       memchr(local.data, ':', local.length) == NULL; /* NODE::USER routes at sendmail */
+	if (strchr("-|/", recipient[recipient[0] == '"']) != NULL)
+		return ADDRESS_HARMFUL;
+	if (is_plain_local_part(local))
+		return ADDRESS_SAFE;
+	return !is_cut(recipient) && strcspn(recipient, routing) < local.length ? ADDRESS_HARMFUL
+	                                                                        : ADDRESS_ODD;
 }
 
-bool sender_is_safe(const struct envelope *envelope)
+enum address_risk sender_risk(const struct envelope *envelope)
 {
-	const char *sender = envelope->sender, *at = strrchr(sender, '@');
-	struct bytes local = at != NULL ? bytes_of(sender, (size_t)(at - sender)) : text_bytes(sender);
+	const char *sender = envelope->sender;
 
-	if (sender[0] == '\0')
-		return true;
-	if (at != NULL && !consists_of(text_bytes(at + 1), "._-[]:", envelope->is_utf8))
-		return false;
-	return is_plain_local_part(local, envelope->is_utf8) ||
-	       consists_of(local, ".!#$%&'*+-/=?^_`{|}~", envelope->is_utf8);
+	if (is_cut(sender))
+		return ADDRESS_ODD;
+	if (strchr(sender, LOST) != NULL)
+		return ADDRESS_HARMFUL;
+	return mailbox_fits_path(sender) ? ADDRESS_SAFE : ADDRESS_ODD;
 }
 
 bool mailbox_needs_utf8(const char *mailbox)

@@ -4,7 +4,8 @@
  *
  * The ingress connects to the home's server from an address that the relay names, so it must assume that
  * the server trusts that address (SPEC 9.5). Then a "%", "!", quote or comment in a recipient would route
- * the message to an outsider. So every part is matched against an allow list. No I/O, no allocation.
+ * the message to an outsider. So a recipient is matched against an allow list. A sender routes nothing, so
+ * the server judges it as it was written. No I/O, no allocation.
  */
 #pragma once
 
@@ -48,25 +49,36 @@ struct envelope {
 /*
  * Parses "<mailbox>" at the start of `*text` (RFC 5321 4.1.2), drops a source route, and advances `*text`.
  * Returns false if there is no such path. A mailbox that is too long or has a control character is no syntax
- * error, because the relay has already accepted the message. It is returned with a backslash in it, so that
- * it fails the *_is_safe() checks below.
+ * error, because the relay has already accepted the message. It is returned with a DEL in it, and is not
+ * ADDRESS_SAFE.
  */
 bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
 
+/* Returns true if path_parse() reads "<mailbox>" as the same mailbox. */
+bool mailbox_fits_path(const char *mailbox);
+
+/* Removes what servers ignore around a recipient: spaces, a name with brackets, and a dot after the domain.
+ */
+void recipient_trim(char recipient[MAILBOX_SIZE]);
+
 /*
- * Lowers the case of the recipient's domain, and copies it to `envelope->domain`. Returns false if the
- * recipient has no domain that passes domain_check().
+ * Trims the recipient, lowers the case of its domain, and copies that to `envelope->domain`. Returns false if
+ * the recipient has no domain that passes domain_check().
  */
 bool envelope_set_domain(struct envelope *envelope);
 
-/*
- * Returns true if the recipient's local part has only characters that no MTA interprets as routing to another
- * address. Call envelope_set_domain() first.
- */
-bool recipient_is_safe(const struct envelope *envelope);
+/* Whether an address can be passed to the server (SPEC 9.5). In ascending order. */
+enum address_risk {
+	ADDRESS_SAFE,
+	ADDRESS_ODD,     /* it is too long, or we cannot tell how the server would read it */
+	ADDRESS_HARMFUL, /* it could route the message elsewhere, or inject a command */
+};
 
-/* Returns true if the sender is null, or its local part is a dot-atom or a plain quoted string. */
-bool sender_is_safe(const struct envelope *envelope);
+/* Judges the recipient's local part. Call envelope_set_domain() first. */
+enum address_risk recipient_risk(const struct envelope *envelope);
+
+/* Judges the sender. It is safe unless it has a control character, or cannot be written as a path. */
+enum address_risk sender_risk(const struct envelope *envelope);
 
 /* Returns true if the address is not ASCII. */
 bool mailbox_needs_utf8(const char *mailbox);

@@ -10,7 +10,6 @@ enum {
 	SMTP_READY = 220,
 	SMTP_SEND_DATA = 354,
 	SMTP_CLOSING = 421,
-	SMTP_BAD_MAILBOX_NAME = 553, /* for a non-ASCII address without SMTPUTF8 (RFC 6531 3.2) */
 };
 
 static bool is_unverified(const struct exchange *exchange)
@@ -93,21 +92,11 @@ static enum exchange_action send_command(
 	return ACTION_SEND_COMMAND;
 }
 
-/* Ends the exchange at an address that the server must not be sent. */
-static enum exchange_action refuse_utf8(struct exchange *exchange, enum exchange_step step)
-{
-	exchange->result = (struct exchange_result){
-	        .step = step, .code = SMTP_BAD_MAILBOX_NAME, .is_ours = true, .text = "SMTPUTF8"};
-	return ACTION_DONE;
-}
-
 static enum exchange_action send_mail(struct exchange *exchange)
 {
 	const struct envelope *envelope = &exchange->plan.envelope;
 	char size[sizeof " SIZE=18446744073709551615"] = "", argument[MAILBOX_SIZE + 64];
 
-	if (mailbox_needs_utf8(envelope->sender) && !exchange->offers_smtputf8)
-		return refuse_utf8(exchange, STEP_MAIL);
 	if (exchange->offers_size && envelope->size > 0)
 		snprintf(size, sizeof size, " SIZE=%" PRIu64, envelope->size);
 	snprintf(argument, sizeof argument, "<%s>%s%s%s", envelope->sender, size,
@@ -124,9 +113,6 @@ static enum exchange_action send_next(struct exchange *exchange)
 
 	if (!is_repeating(exchange) && plan->has_message)
 		return send_command(exchange, STEP_DATA, "DATA", "");
-	if (!is_repeating(exchange) && mailbox_needs_utf8(plan->envelope.recipient) &&
-	        !exchange->offers_smtputf8)
-		return refuse_utf8(exchange, STEP_RCPT);
 	snprintf(path, sizeof path, "<%s>",
 	        is_repeating(exchange) ? plan->accepted[exchange->recipient_count].text
 	                               : plan->envelope.recipient);

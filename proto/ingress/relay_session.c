@@ -29,6 +29,10 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
         [ANSWER_NO_CLIENT] = "451 4.4.4 The recipient's server cannot be reached from this address\r\n",
         [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
+        [ANSWER_ODD_ADDRESS] = "451 4.1.3 The sender's or the recipient's address cannot be passed on\r\n",
+        [ANSWER_LOOP] = "451 4.4.6 The message has come to this home for the third time\r\n",
+        [ANSWER_TOO_LARGE] = "452 4.3.4 The message is too large for this home\r\n",
+        [ANSWER_HARMFUL_ADDRESS] = "553 5.1.3 An address has routing or control characters\r\n",
         [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
 };
 
@@ -326,6 +330,7 @@ void relay_session_answer(struct relay_session *session, enum answer answer)
 	enum request request = session->request;
 
 	INVARIANT(request != REQUEST_NONE);
+	INVARIANT(answer != ANSWER_HARMFUL_ADDRESS || session->envelope.origin.is_live);
 	session->request = REQUEST_NONE;
 	session->output = answer_replies[answer];
 	if (answer == ANSWER_SERVER_DOWN) {

@@ -22,10 +22,14 @@ enum {
 /* The caller's answer to a request. */
 enum answer {
 	ANSWER_OK,
-	ANSWER_DEFERRED,    /* 451: the home's server has given no reply that can be passed on */
-	ANSWER_NO_CLIENT,   /* 451: the server cannot be shown this client */
-	ANSWER_NO_SPACE,    /* 452: the message can't be spooled or quarantined */
-	ANSWER_SERVER_DOWN, /* 421, and the session ends. The relay takes the home to be away */
+	ANSWER_DEFERRED,        /* 451: the home's server has given no reply that can be passed on */
+	ANSWER_NO_CLIENT,       /* 451: the server cannot be shown this client */
+	ANSWER_NO_SPACE,        /* 452: the message can't be spooled or quarantined */
+	ANSWER_ODD_ADDRESS,     /* 451: the sender or the recipient is not passed on */
+	ANSWER_LOOP,            /* 451 */
+	ANSWER_TOO_LARGE,       /* 452: above INGRESS_MESSAGE_MAX */
+	ANSWER_HARMFUL_ADDRESS, /* 553, the only refusal of our own; never for a queued message */
+	ANSWER_SERVER_DOWN,     /* 421, and the session ends. The relay takes the home to be away */
 	ANSWERS
 };
 

@@ -84,18 +84,44 @@ static void identify(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SI
 	crypto_generichash_final(&hash, id, MESSAGE_ID_SIZE);
 }
 
-enum refusal_cause verdict_before_recipient(const struct settings *settings, const struct envelope *envelope)
+/*
+ * Returns the verdict on what the ingress will not pass on. Anybody can send that, so it must not reach the
+ * quarantine while its sender can still be told.
+ */
+static struct verdict hold_back(const struct envelope *envelope, enum refusal_cause cause)
 {
-	if (!settings_claims(settings, envelope->domain))
-		return CAUSE_UNKNOWN_USER; /* KEY16.POOL has no mailboxes */
-	return sender_is_safe(envelope) && recipient_is_safe(envelope) ? CAUSE_NONE : CAUSE_UNSAFE_ADDRESS;
+	return (struct verdict){envelope->origin.is_live ? OUTCOME_DEFERRED : OUTCOME_QUARANTINED, cause};
 }
 
-enum refusal_cause verdict_before_message(uint64_t size, unsigned passes)
+struct verdict verdict_before_recipient(const struct envelope *envelope)
+{
+	enum address_risk sender = sender_risk(envelope), recipient = recipient_risk(envelope);
+
+	if (sender == ADDRESS_SAFE && recipient == ADDRESS_SAFE)
+		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
+	if (envelope->origin.is_live && (sender == ADDRESS_HARMFUL || recipient == ADDRESS_HARMFUL))
+		return (struct verdict){OUTCOME_REFUSED, CAUSE_UNSAFE_ADDRESS};
+	return hold_back(envelope, CAUSE_UNSAFE_ADDRESS);
+}
+
+struct verdict verdict_before_message(const struct envelope *envelope, uint64_t size, unsigned passes)
 {
 	if (size > INGRESS_MESSAGE_MAX)
-		return CAUSE_TOO_LARGE;
-	return passes >= PASSES_BEFORE_LOOP ? CAUSE_LOOP : CAUSE_NONE;
+		return hold_back(envelope, CAUSE_TOO_LARGE);
+	if (passes >= PASSES_BEFORE_LOOP)
+		return hold_back(envelope, CAUSE_LOOP);
+	return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
+}
+
+enum answer verdict_own_answer(struct verdict verdict)
+{
+	if (verdict.outcome == OUTCOME_REFUSED)
+		return ANSWER_HARMFUL_ADDRESS;
+	if (verdict.outcome != OUTCOME_DEFERRED)
+		return ANSWER_OK;
+	if (verdict.cause == CAUSE_UNSAFE_ADDRESS)
+		return ANSWER_ODD_ADDRESS;
+	return verdict.cause == CAUSE_LOOP ? ANSWER_LOOP : ANSWER_TOO_LARGE;
 }
 
 bool verdict_needs_postmaster(const struct exchange_result *result)
@@ -144,7 +170,7 @@ struct verdict verdict_after_reply(
 	if (result->code / 100 == 2)
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 	if (result->code / 100 == 5 && facts->postmaster != POSTMASTER_REFUSED) {
-		bool is_final = !result->is_ours && (facts->saw_true_client || result->is_unknown_user);
+		bool is_final = facts->saw_true_client || result->is_unknown_user;
 
 		return (struct verdict){is_live && is_final ? OUTCOME_REFUSED : OUTCOME_QUARANTINED,
 		        result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED};

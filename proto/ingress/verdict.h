@@ -48,7 +48,7 @@ enum outcome {
 
 struct verdict {
 	enum outcome outcome;
-	enum refusal_cause cause; /* CAUSE_NONE if delivered or deferred */
+	enum refusal_cause cause; /* CAUSE_NONE if delivered, or deferred by the server */
 };
 
 /* What our own probe for postmaster says about the server. */
@@ -84,14 +84,17 @@ struct deferrals {
 /* Frees the entries. */
 void deferrals_fini(struct deferrals *deferrals);
 
-/* Returns why the recipient of `envelope` must not reach the server, or CAUSE_NONE. */
-enum refusal_cause verdict_before_recipient(const struct settings *settings, const struct envelope *envelope);
+/* Decides about the recipient of `envelope` without the server. OUTCOME_DELIVERED: ask the server. */
+struct verdict verdict_before_recipient(const struct envelope *envelope);
 
 /*
- * Returns why a message must not reach the server, or CAUSE_NONE. `size` is in bytes. `passes` is how often
- * the message has come through this ingress before.
+ * Does the same for a message of `size` bytes. `passes` is how often the message has come through this
+ * ingress before.
  */
-enum refusal_cause verdict_before_message(uint64_t size, unsigned passes);
+struct verdict verdict_before_message(const struct envelope *envelope, uint64_t size, unsigned passes);
+
+/* Returns what the relay is told after one of these two verdicts. */
+enum answer verdict_own_answer(struct verdict verdict);
 
 /* Returns true if the verdict on this result needs a probe for postmaster at the recipient's domain. */
 bool verdict_needs_postmaster(const struct exchange_result *result);

@@ -160,6 +160,7 @@ static void on_macros(struct milter_session *session, struct bytes data)
 		session->origin.has_used_tls = milter_find_macro(data, "{tls_version}").length > 0;
 	if (next == MILTER_RCPT) {
 		copy_text(milter_find_macro(data, "{rcpt_addr}"), recipient, sizeof recipient);
+		recipient_trim(recipient);
 		session->transaction.domain = mail_address_domain(recipient);
 	}
 }
@@ -192,27 +193,35 @@ static void on_helo(struct milter_session *session, struct bytes data)
 
 /*
  * Parses a path as the client has written it; Postfix's own copy is in lower case. Like Postfix, it accepts
- * one without brackets. Returns false if the ingress could not read it.
+ * one without brackets.
  */
 static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
 {
-	char bracketed[MAILBOX_SIZE + 2], read_back[MAILBOX_SIZE];
+	char bracketed[MAILBOX_SIZE + 2];
 
 	if (path.length == 0 || path.length >= MAILBOX_SIZE)
 		return false;
 	snprintf(bracketed, sizeof bracketed, path.data[0] == '<' ? "%.*s" : "<%.*s>", (int)path.length,
 	        (const char *)path.data);
 	path = text_bytes(bracketed);
-	if (!path_parse(&path, mailbox) || path.length > 0)
-		return false;
+	return path_parse(&path, mailbox) && path.length == 0;
+}
 
-	/*
-	 * Parsing may have broken a quoted string. The ingress answers too many such errors with 421, which
-	 * would get the message queued.
-	 */
-	snprintf(bracketed, sizeof bracketed, "<%s>", mailbox);
-	path = text_bytes(bracketed);
-	return path_parse(&path, read_back) && strcmp(read_back, mailbox) == 0;
+/*
+ * Parsing may have broken a quoted string. The ingress answers too many such errors with 421, which would get
+ * the message queued. So these two return false if the ingress could not read the address.
+ */
+static bool parse_sender(struct bytes path, char sender[MAILBOX_SIZE])
+{
+	return parse_path(path, sender) && mailbox_fits_path(sender);
+}
+
+static bool parse_recipient(struct bytes path, char recipient[MAILBOX_SIZE])
+{
+	if (!parse_path(path, recipient))
+		return false;
+	recipient_trim(recipient);
+	return mailbox_fits_path(recipient);
 }
 
 /* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
@@ -228,7 +237,7 @@ static void on_mail(struct milter_session *session, struct bytes data)
 	char parameter[sizeof "SIZE=18446744073709551615"];
 
 	end_transaction(session);
-	if (!parse_path(milter_take_text(&data), sender))
+	if (!parse_sender(milter_take_text(&data), sender))
 		return;
 	snprintf(mail, sizeof session->transaction.mail, "<%s>", sender);
 	while (data.length > 0) {
@@ -305,7 +314,7 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 
 	if (transaction->mail[0] == '\0' || transaction->state == MILTER_SENDING)
 		return milter_reply_smtp(reply_bad_sender);
-	if (!parse_path(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))
+	if (!parse_recipient(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))
 		return milter_reply_smtp(reply_no_route);
 	if (!next_hop_equal(&transaction->route.next_hop, &route.next_hop)) {
 		if (transaction->recipient_count > 0)

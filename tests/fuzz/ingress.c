@@ -37,7 +37,6 @@ static void check_command(const char *line)
 		INVARIANT(strchr(line, ' ') == strrchr(line, ' '));
 		return;
 	}
-	INVARIANT(strchr(line, '<') == strrchr(line, '<') && strchr(line, '>') == strrchr(line, '>'));
 	if (strncmp(line, rcpt, strlen(rcpt)) == 0) {
 		const char *local_part = line + strlen(rcpt);
 		bool is_quoted = local_part[0] == '"';
@@ -103,12 +102,14 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	const struct verdict_facts facts = {
 	        relay.key, envelope, &result, client.is_true, POSTMASTER_ACCEPTED};
 	struct deferrals deferrals = {.count = 0};
+	struct verdict own = plan.has_message ? (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE}
+	                                      : verdict_before_recipient(envelope);
 	enum outcome outcome;
 
 	INVARIANT(address_is_global(&client.address));
-	if (plan.has_message ? plan.accepted_count == 0
-	                     : verdict_before_recipient(&settings, envelope) != CAUSE_NONE) {
-		relay_session_answer(session, ANSWER_OK);
+	INVARIANT(own.outcome != OUTCOME_QUARANTINED || !envelope->origin.is_live);
+	if (own.outcome != OUTCOME_DELIVERED || (plan.has_message && plan.accepted_count == 0)) {
+		relay_session_answer(session, verdict_own_answer(own));
 		return;
 	}
 	memcpy(plan.helo, client.helo, sizeof plan.helo);

@@ -53,7 +53,7 @@ def test_no_recipient_leads_to_an_outsider(home, server):
 
 def test_no_address_keeps_a_message_at_the_relay(home, server):
     session = home.connect()
-    for local_part in ("a" * 2000, '"a\tb"'):
+    for local_part in ("a" * 2000, '"a\vb"'):
         assert session.send(sender=f"<{local_part}@out.test>").startswith("250")
         assert session.send(to=f"<{local_part}@luz.test>").startswith("250")
     assert [entry["cause"] for entry in home.quarantine()] == ["unsafe-address"] * 4

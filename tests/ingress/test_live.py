@@ -15,6 +15,7 @@ from tests.support import sandbox
 pytestmark = pytest.mark.namespaces(seconds=20)
 
 UNKNOWN, GREYLISTED, SPAM = "550 5.1.1 Who?", "450 4.2.0 Greylisted", "554 5.7.1 Spam"
+HARMFUL = "553 5.1.3 An address has routing or control characters"
 STEPS = ["greeting", "EHLO", "MAIL", "RCPT", "DATA", "."]
 
 
@@ -56,14 +57,14 @@ def test_the_server_sees_one_connection_with_all_recipients(home, server):
 def test_each_recipient_has_its_own_verdict(home, server):
     server.replies = {"RCPT TO:<nobody@": UNKNOWN, "RCPT TO:<new@": GREYLISTED}
     session, replies = begin(home, "nobody", "luz", "a%far.test", "new")
-    assert replies == [UNKNOWN, "250 2.0.0 Ok", "250 2.0.0 Ok", GREYLISTED]
+    assert replies == [UNKNOWN, "250 2.0.0 Ok", HARMFUL, GREYLISTED]
     assert session.finish().startswith("250")
     [seen] = dialogues_of_client(server)
     assert users_in(seen) == ["nobody", "luz", "new"]
     assert dict(home.outcomes()) == {
         "nobody": "refused",
         "luz": "delivered",
-        "a%far.test": "quarantined",
+        "a%far.test": "refused",
         "new": "deferred",
     }
 
@@ -107,6 +108,24 @@ def test_addresses_of_forwarders_and_forges_pass(home, server):
     session, _ = begin(home, *users, sender="<SRS0=a/b=XY=far.test=y@out.test>")
     assert session.finish().startswith("250")
     assert users_in(server.deliveries[0]) == users and not home.quarantine()
+
+
+def test_nobody_who_waits_can_write_into_the_quarantine(home, server):
+    """SPEC 9.6"""
+    session = home.connect()
+    assert session.send(live=True).startswith("250")
+    mark = server.deliveries[0].messages[0].splitlines(keepends=True)[0]
+    server.replies = {'MAIL FROM:<"a@b"@': SPAM}
+    for envelope, reply in [
+        ({"sender": '<"a@b"@out.test>'}, SPAM),
+        ({"sender": "<a\rRSET@out.test>"}, HARMFUL),
+        ({"sender": f"<{'a' * 600}@out.test>"}, "451 4.1.3"),
+        ({"to": '<"a@b"@luz.test>'}, HARMFUL),
+        ({"to": "<a[b]@luz.test>"}, "451 4.1.3"),
+        ({"body": 2 * mark + b"\r\nx"}, "451 4.4.6"),
+    ]:
+        assert session.send(live=True, **envelope).startswith(reply), envelope
+    assert not home.quarantine() and len(server.deliveries) == 1
 
 
 def test_the_relays_header_is_no_hop(home, server):

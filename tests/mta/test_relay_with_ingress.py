@@ -70,6 +70,21 @@ class TestRelayWithIngress:
         send(*recipients)
         assert [message.recipients for message in server.messages] == [recipients]
 
+    @pytest.mark.parametrize(
+        "sender",
+        ['"a@b"@x.example', "a@x.example ", "josé@x.example", "Shop <a@x.example>", '"a[bot]"@x.example'],
+    )
+    def test_the_server_judges_a_sloppy_sender_itself(self, server, sender):
+        """SPEC 9.5"""
+        smtp.send(USER, sender=sender, **FROM_OUTSIDER)
+        assert server.wait_for_message().sender == sender
+
+    @pytest.mark.parametrize("recipient", [f"{USER} ", f" {USER}", f"{USER}.", f"Luz <{USER}>"])
+    def test_a_sloppy_recipient_gets_its_mail(self, server, recipient):
+        """SPEC 9.5"""
+        send(recipient)
+        assert server.wait_for_message().recipients == [USER]
+
     def test_an_unknown_recipient_is_rejected_in_the_session(self, server):
         assert smtp.rcpt(f"nobody@{DOMAIN}", **FROM_OUTSIDER).startswith("550 5.1.1")
 

@@ -168,28 +168,16 @@ static void no_reply_counts_before_required_tls(void **state)
 	expect_result("554 No\r\n", 554);
 }
 
-static void a_utf8_sender_needs_the_extension(void **state)
+static void a_server_without_smtputf8_judges_such_an_address_itself(void **state)
 {
 	(void)state;
 	exchange_init(&exchange, &first_recipient);
-	exchange.plan.envelope.sender[0] = '\303';
+	strcpy(exchange.plan.envelope.sender, "jos\303\251@out.test");
+	strcpy(exchange.plan.envelope.recipient, "pe\303\261a@luz.test");
+	exchange.plan.envelope.is_utf8 = true;
 	reply("220 home.test\r\n");
-	expect_result("250 home.test\r\n", 553);
-	assert_true(exchange.result.is_ours);
-}
-
-static void a_utf8_recipient_that_cannot_pass_affects_no_other(void **state)
-{
-	struct exchange_plan plan = plan_after(1, "pe\303\261a@luz.test");
-
-	(void)state;
-	connect_with(plan);
-	expect_result("250 Ok\r\n", 553);
-	assert_true(exchange.result.is_ours);
-	plan.has_message = true;
-	continue_with(plan, "DATA\r\n");
-	connect_with(plan);
-	expect_command("250 Ok\r\n", "DATA\r\n");
+	expect_command("250 home.test\r\n", "MAIL FROM:<jos\303\251@out.test>\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<pe\303\261a@luz.test>\r\n");
 }
 
 static void a_parameter_is_sent_only_if_it_is_needed_and_offered(void **state)
@@ -243,7 +231,6 @@ UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(a_message_f
         T(a_new_connection_repeats_the_accepted_recipients), T(a_changed_answer_is_no_result),
         T(a_421_ends_the_connection), T(the_text_begins_with_the_code_that_counts),
         T(helo_follows_a_refused_ehlo), T(wanted_tls_is_used_if_it_is_offered),
-        T(no_reply_counts_before_required_tls), T(a_utf8_sender_needs_the_extension),
-        T(a_utf8_recipient_that_cannot_pass_affects_no_other),
+        T(no_reply_counts_before_required_tls), T(a_server_without_smtputf8_judges_such_an_address_itself),
         T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
         T(a_refusal_is_classified_by_its_code_or_by_known_words))

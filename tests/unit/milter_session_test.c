@@ -177,6 +177,17 @@ static void the_client_hears_each_verdict(void **state)
 	assert_string_equal(send_message(), "y554 5.7.1 99%% spam");
 }
 
+static void sloppy_addresses_reach_the_home(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n250 Ok\n");
+	FEED("M<Shop <x@out.test> >");
+	assert_string_equal(rcpt_as("<a@luz.test >", "a@luz.test"), "c");
+	assert_string_equal(rcpt_as("<B <b@luz.test.>>", "b@luz.test."), "c");
+	assert_string_equal(strstr(home.received, "MAIL"),
+	        "MAIL FROM:<Shop <x@out.test> >\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<b@luz.test>\r\n");
+}
+
 static void a_refused_data_command_is_the_verdict(void **state)
 {
 	(void)state;
@@ -347,10 +358,10 @@ static void an_address_that_the_ingress_cannot_parse_is_not_sent(void **state)
 {
 	(void)state;
 	start(OPENING);
-	assert_begins(rcpt_as("<\"a\t\"@luz.test>", "a@luz.test"), "y451");
+	assert_begins(rcpt_as("<\"<\"a<b\"@luz.test>", "a@luz.test"), "y451");
 	assert_begins(rcpt_as("<@a\":\"b@luz.test>", "b@luz.test"), "y451");
 	assert_begins(rcpt_as("<marta@lu\305\276.test>", "marta@luz.test"), "y451");
-	FEED("M<\"a\t\"@out.test>");
+	FEED("M<@a\":\"b@out.test>");
 	assert_begins(rcpt("marta@luz.test"), "y451");
 	assert_int_equal(home.connect_count, 0);
 }
@@ -463,10 +474,10 @@ static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
 }
 
 UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
-        T(a_refused_data_command_is_the_verdict), T(a_reply_gets_a_status_code_of_its_own_class),
-        T(a_full_quota_stops_no_live_mail), T(no_content_ends_the_message),
-        T(an_aborted_message_gets_no_final_dot), T(listed_recipients_are_queued_while_the_home_is_away),
-        T(a_full_quota_stops_mail_from_being_queued),
+        T(sloppy_addresses_reach_the_home), T(a_refused_data_command_is_the_verdict),
+        T(a_reply_gets_a_status_code_of_its_own_class), T(a_full_quota_stops_no_live_mail),
+        T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
+        T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
         T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
         T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
         T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),

@@ -45,14 +45,11 @@ static void no_queued_message_bounces(void **state)
 /* SPEC 9.6 */
 static void a_refusal_is_final_only_if_it_would_have_been_given_directly(void **state)
 {
-	const struct exchange_result ours = {.step = STEP_MAIL, .code = 553, .is_ours = true};
-
 	(void)state;
 	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
 	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_UNKNOWN), OUTCOME_REFUSED);
 	assert_int_equal(outcome_of(&live, &unknown_user, false, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
 	assert_int_equal(outcome_of(&live, &refusal, false, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
-	assert_int_equal(outcome_of(&live, &ours, true, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
 	assert_int_equal(outcome_of(&live, &unknown_user, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
 }
 
@@ -78,20 +75,44 @@ static void the_day_starts_anew_after_an_outage(void **state)
 	deferrals_fini(&deferrals);
 }
 
-static void loops_and_unsafe_addresses_never_reach_the_server(void **state)
+static void expect_own(struct verdict verdict, enum outcome outcome, enum answer answer)
 {
-	static const struct domain_name claimed = {"luz.test"};
-	static const struct settings settings = {.domains = &claimed, .domain_count = 1};
-	static const struct envelope routed = {.recipient = "a%b@luz.test", .domain = "luz.test"};
-	static const struct envelope foreign = {.recipient = "a@far.test", .domain = "far.test"};
+	assert_int_equal(verdict.outcome, outcome);
+	assert_int_equal(verdict_own_answer(verdict), answer);
+}
 
+static struct verdict before_recipient(struct envelope envelope, const char *sender, const char *recipient)
+{
+	strcpy(envelope.sender, sender);
+	strcpy(envelope.recipient, recipient);
+	return verdict_before_recipient(&envelope);
+}
+
+/* SPEC 9.6 */
+static void queued_loops_and_unsafe_addresses_are_quarantined(void **state)
+{
 	(void)state;
-	assert_int_equal(verdict_before_message(INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1), CAUSE_NONE);
-	assert_int_equal(verdict_before_message(INGRESS_MESSAGE_MAX + 1, 0), CAUSE_TOO_LARGE);
-	assert_int_equal(verdict_before_message(0, PASSES_BEFORE_LOOP), CAUSE_LOOP);
-	assert_int_equal(verdict_before_recipient(&settings, &queued), CAUSE_NONE);
-	assert_int_equal(verdict_before_recipient(&settings, &routed), CAUSE_UNSAFE_ADDRESS);
-	assert_int_equal(verdict_before_recipient(&settings, &foreign), CAUSE_UNKNOWN_USER);
+	expect_own(verdict_before_message(&queued, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1),
+	        OUTCOME_DELIVERED, ANSWER_OK);
+	expect_own(
+	        verdict_before_message(&queued, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(verdict_before_message(&queued, 0, PASSES_BEFORE_LOOP), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(verdict_before_recipient(&queued), OUTCOME_DELIVERED, ANSWER_OK);
+	expect_own(before_recipient(queued, "", "a%b@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(before_recipient(queued, "\177", "a@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+}
+
+/* SPEC 9.6 */
+static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **state)
+{
+	(void)state;
+	expect_own(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
+	        ANSWER_TOO_LARGE);
+	expect_own(verdict_before_message(&live, 0, PASSES_BEFORE_LOOP), OUTCOME_DEFERRED, ANSWER_LOOP);
+	expect_own(before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
+	expect_own(before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
+	expect_own(before_recipient(live, "", "a%b@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
+	expect_own(before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
 }
 
 static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void **state)
@@ -123,6 +144,7 @@ static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void *
 
 UNIT_MAIN(T(no_queued_message_bounces), T(a_refusal_is_final_only_if_it_would_have_been_given_directly),
         T(a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted),
-        T(the_day_starts_anew_after_an_outage), T(loops_and_unsafe_addresses_never_reach_the_server),
+        T(the_day_starts_anew_after_an_outage), T(queued_loops_and_unsafe_addresses_are_quarantined),
+        T(a_waiting_sender_is_told_what_the_ingress_will_not_pass_on),
         T(a_refusal_of_the_probes_address_says_nothing_about_postmaster),
         T(a_server_is_down_only_if_neither_client_nor_probe_can_connect))
