@@ -12,8 +12,9 @@
 
 #include <sodium.h>
 
+#include "proto/util/buffer.h"
 #include "store/file.h"
-#include "store/json_file.h"
+#include "store/lines.h"
 
 #define RECORD_TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999, so that no age overflows */
 
@@ -129,16 +130,40 @@ static bool sync_directory(const char *path)
 	return is_synced;
 }
 
-/* Writes the envelope first: content left without one by a crash would never be counted or expired. */
-bool quarantine_commit(
-        const struct paths *paths, int spool_fd, const char *spool_id, const struct message_record *record)
+bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope)
 {
-	const char *id = record->id;
+	int directory = open(path_in(paths, "envelopes", "").text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct buffer lines = {.max = SIZE_MAX};
+	bool is_written;
+	size_t length;
+	char *text;
 	int error;
 
-	if (fsync(spool_fd) == 0 &&
-	        json_file_write_record(
-	                path_in(paths, "envelopes", "").text, id, &message_record_schema, record, 0600) &&
+	if (directory < 0)
+		return false;
+	for (unsigned i = 0; i < envelope.count; i++) {
+		char *line = record_to_json(&message_record_schema, &envelope.records[i]);
+
+		buffer_append_texts(&lines, line);
+		free(line);
+	}
+	text = (char *)buffer_take_text(&lines, &length);
+	is_written = file_replace(directory, envelope.records[0].id, text, FILE_ACCESS(0600));
+	error = errno;
+	free(text);
+	close(directory);
+	errno = error;
+	return is_written;
+}
+
+/* Writes the envelope first: content left without one by a crash would never be counted or expired. */
+bool quarantine_commit(
+        const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope)
+{
+	const char *id = envelope.records[0].id;
+	int error;
+
+	if (fsync(spool_fd) == 0 && quarantine_write_envelope(paths, envelope) &&
 	        link(path_in(paths, "tmp", spool_id).text, path_in(paths, "new", id).text) == 0 &&
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
@@ -148,10 +173,31 @@ bool quarantine_commit(
 	return false;
 }
 
-bool quarantine_read_record(const struct paths *paths, const char *id, struct message_record *out)
+/* Appends the record in `line` to the envelope. Returns false unless it is one of the message `id`. */
+static bool add_record(struct quarantine_envelope *envelope, struct bytes line, const char *id)
 {
-	return json_file_read_record(path_in(paths, "envelopes", "").text, id, &message_record_schema, out) &&
-	       strcmp(out->id, id) == 0;
+	struct message_record *record = array_add(&envelope->records, &envelope->count, sizeof *record);
+	json_t *object = json_loadb((const char *)line.data, line.length, 0, NULL);
+	bool is_valid = record_from_json(&message_record_schema, object, record, NULL);
+
+	json_decref(object);
+	return is_valid && strcmp(record->id, id) == 0;
+}
+
+struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id)
+{
+	char *text = file_read_at(AT_FDCWD, path_in(paths, "envelopes", id).text);
+	struct bytes rest = text_bytes(text != NULL ? text : "");
+	struct quarantine_envelope envelope = {.count = 0};
+	bool is_valid = true;
+
+	while (rest.length > 0 && is_valid)
+		is_valid = add_record(&envelope, line_take(&rest), id);
+	free(text);
+	if (is_valid)
+		return envelope;
+	free(envelope.records);
+	return (struct quarantine_envelope){.count = 0};
 }
 
 bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
@@ -162,10 +208,12 @@ bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void
 	if (count < 0)
 		return false;
 	for (int i = 0; i < count; i++) {
-		struct message_record record;
+		struct quarantine_envelope envelope = quarantine_read_envelope(paths, entries[i]->d_name);
 
-		if (quarantine_read_record(paths, entries[i]->d_name, &record))
-			visit(context, &record, access(path_in(paths, "new", record.id).text, F_OK) == 0);
+		if (envelope.count > 0)
+			visit(context, envelope,
+			        access(path_in(paths, "new", envelope.records[0].id).text, F_OK) == 0);
+		free(envelope.records);
 		free(entries[i]);
 	}
 	free((void *)entries);

@@ -4,7 +4,7 @@
  *
  *   tmp/        messages that the ingress is receiving
  *   new/ID      a quarantined message, with LF line ends; missing if it was evicted for space
- *   envelopes/ID   its record as JSON (see struct message_record)
+ *   envelopes/ID   a line of JSON for each of its recipients (see struct message_record)
  *
  * The directory belongs to the ingress' user, so root calls these functions only with that user's rights.
  * All calls block, and set errno when they fail.
@@ -33,7 +33,7 @@ struct quarantine_summary {
 
 extern const struct schema quarantine_summary_schema;
 
-/* What happened to one message. Stored as a line of messages.log, and as the file envelopes/ID. */
+/* What happened to a message for one recipient. Stored as a line of messages.log, and of envelopes/ID. */
 struct message_record {
 	char id[QUARANTINE_ID_SIZE];
 	int64_t time_s;                                           /* since 1970 */
@@ -47,6 +47,12 @@ struct message_record {
 
 /* The texts that it reads may hold control characters. */
 extern const struct schema message_record_schema;
+
+/* The recipients for whom one message is kept. Their records have the same id. */
+struct quarantine_envelope {
+	struct message_record *records; /* owned; grown by array_add() */
+	unsigned count;
+};
 
 /* Writes a new id for a message that arrives at `time_s`. */
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
@@ -64,19 +70,22 @@ int quarantine_open_spool(const struct paths *paths, const char *id);
 void quarantine_discard_spool(const struct paths *paths, const char *id);
 
 /*
- * Links the spooled message into the quarantine, as `record->id`; once for each recipient. If it returns
- * true, the message and its envelope are synced to disk.
+ * Links the spooled message into the quarantine, under the id of its records; there must be one at least. If
+ * it returns true, the message and its envelope are synced to disk.
  */
 bool quarantine_commit(
-        const struct paths *paths, int spool_fd, const char *spool_id, const struct message_record *record);
+        const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
+
+/* Replaces the envelope of a message, as after some of its recipients have got it. One must be left. */
+bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope);
+
+/* Reads an envelope; the caller frees its records. It has none if it is missing or malformed. */
+struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id);
 
 /* Calls `visit` for each readable envelope, oldest first. `has_content` is false if the message was evicted.
  */
-typedef void quarantine_visit_fn(void *context, const struct message_record *record, bool has_content);
+typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envelope, bool has_content);
 bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
-
-/* Reads one envelope. Returns false if it is missing or malformed. */
-bool quarantine_read_record(const struct paths *paths, const char *id, struct message_record *out);
 
 /* Returns a descriptor to read the message, or -1. */
 int quarantine_open_message(const struct paths *paths, const char *id);

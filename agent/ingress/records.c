@@ -20,10 +20,12 @@ enum {
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
 };
 
-static void index_message(void *context, const struct message_record *record, bool has_content)
+static void index_message(void *context, struct quarantine_envelope envelope, bool has_content)
 {
-	quarantine_index_add(
-	        context, record->id, record->time_s, &record->client, has_content ? record->size : 0);
+	const struct message_record *first = &envelope.records[0];
+
+	quarantine_index_add(context, first->id, first->time_s, &first->client, has_content ? first->size : 0,
+	        envelope.count);
 }
 
 static void enforce_limits(struct ingress *ingress)
@@ -59,16 +61,19 @@ static void write_summary(struct ingress *ingress)
 	struct quarantine_summary summary = {.count = 0};
 
 	for (unsigned i = index->count; i-- > 0 && summary.count < QUARANTINE_SUMMARY_MAX;) {
+		struct quarantine_envelope envelope =
+		        quarantine_read_envelope(&ingress->paths, index->items[i].id);
 		struct summary_entry *entry = &summary.entries[summary.count];
-		struct message_record record;
+		struct message_record *first = envelope.records;
 
-		if (!quarantine_read_record(&ingress->paths, index->items[i].id, &record))
+		if (envelope.count == 0)
 			continue;
-		memcpy(entry->id, record.id, sizeof entry->id);
-		memcpy(entry->sender, record.sender, sizeof entry->sender);
-		memcpy(entry->recipient, record.recipient, sizeof entry->recipient);
-		quarantine_read_subject(&ingress->paths, record.id, entry->subject);
+		memcpy(entry->id, first->id, sizeof entry->id);
+		memcpy(entry->sender, first->sender, sizeof entry->sender);
+		memcpy(entry->recipient, first->recipient, sizeof entry->recipient);
+		quarantine_read_subject(&ingress->paths, first->id, entry->subject);
 		summary.count++;
+		free(envelope.records);
 	}
 	if (json_file_write_record(ingress->paths.ingress, QUARANTINE_SUMMARY_FILE,
 	            &quarantine_summary_schema, &summary, 0640))
@@ -97,15 +102,15 @@ void records_maintain(struct ingress *ingress)
 }
 
 bool records_quarantine(
-        struct ingress *ingress, int spool_fd, const char *spool_id, const struct message_record *record)
+        struct ingress *ingress, int spool_fd, const char *spool_id, struct quarantine_envelope envelope)
 {
 	reindex_if_changed(ingress);
-	if (!quarantine_commit(&ingress->paths, spool_fd, spool_id, record)) {
+	if (!quarantine_commit(&ingress->paths, spool_fd, spool_id, envelope)) {
 		ingress_log(ingress,
 		        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = text_reason(strerror(errno))});
 		return false;
 	}
-	index_message(&ingress->quarantine, record, true);
+	index_message(&ingress->quarantine, envelope, true);
 	enforce_limits(ingress);
 	return true;
 }

@@ -17,7 +17,7 @@ void records_maintain(struct ingress *ingress);
  * stored.
  */
 bool records_quarantine(
-        struct ingress *ingress, int spool_fd, const char *spool_id, const struct message_record *record);
+        struct ingress *ingress, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
 /* Logs a message to standard error and messages.log. If it has arrived, it counts for `relay`. */
 void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -156,28 +157,53 @@ static bool deliver(struct ingress *ingress, const char *id, const struct envelo
 	return result.code / 100 == 2 || fail(reason_as_text(exchange_reason(&result)).text);
 }
 
-bool release_message(struct ingress *ingress, const char *id)
+static bool release_to(struct ingress *ingress, const struct message_record *record)
 {
 	struct envelope envelope = {.size = 0};
-	struct message_record record;
 	FILE *message;
 	bool is_delivered;
 	int fd;
 
-	if (!quarantine_id_is_valid(id) || !quarantine_read_record(&ingress->paths, id, &record))
-		return fail("no such message");
-	if (!restore_envelope(ingress->settings, &record, &envelope))
+	if (!restore_envelope(ingress->settings, record, &envelope))
 		return fail("its recipient is not a plain address in a claimed domain");
-	if (record.size > INGRESS_MESSAGE_MAX)
+	if (record->size > INGRESS_MESSAGE_MAX)
 		return fail("only its beginning was kept");
-	fd = quarantine_open_message(&ingress->paths, id);
+	fd = quarantine_open_message(&ingress->paths, record->id);
 	message = fd >= 0 ? fdopen(fd, "r") : NULL;
 	if (message == NULL)
 		return fail(strerror(errno));
+	is_delivered = deliver(ingress, record->id, &envelope, message);
+	fclose(message);
+	return is_delivered;
+}
+
+bool release_message(struct ingress *ingress, const char *id)
+{
+	struct quarantine_envelope envelope = {.count = 0};
+	unsigned count;
+	bool is_stored;
+
+	if (quarantine_id_is_valid(id))
+		envelope = quarantine_read_envelope(&ingress->paths, id);
+	if (envelope.count == 0)
+		return fail("no such message");
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
 	if (upstream_is_local(ingress->settings))
 		way_finder_run(ingress, WAY_IPV4);
-	is_delivered = deliver(ingress, id, &envelope, message);
-	fclose(message);
-	return is_delivered && (quarantine_delete(&ingress->paths, id, EVICT_ALL) || fail(strerror(errno)));
+
+	/* The envelope keeps those who have not got the message. */
+	count = envelope.count;
+	envelope.count = 0;
+	for (unsigned i = 0; i < count; i++) {
+		if (!release_to(ingress, &envelope.records[i]))
+			envelope.records[envelope.count++] = envelope.records[i];
+	}
+	if (envelope.count == 0)
+		is_stored = quarantine_delete(&ingress->paths, id, EVICT_ALL);
+	else
+		is_stored = envelope.count == count || quarantine_write_envelope(&ingress->paths, envelope);
+	if (!is_stored)
+		fail(strerror(errno));
+	free(envelope.records);
+	return is_stored && envelope.count == 0;
 }

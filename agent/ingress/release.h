@@ -15,8 +15,8 @@
 #include "agent/ingress/ingress.h"
 
 /*
- * Submits a quarantined message, and deletes it if the server accepts it; prints "attached" if it went as an
- * attachment. Otherwise prints one line with the reason to standard error, and returns false. Runs
- * `ingress->loop`.
+ * Submits a quarantined message to each of its recipients; prints "attached" for each time that it goes as an
+ * attachment. Deletes it if all have got it. Otherwise keeps it for the others, prints a line with the reason
+ * for each to standard error, and returns false. Runs `ingress->loop`.
  */
 bool release_message(struct ingress *ingress, const char *id);

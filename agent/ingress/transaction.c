@@ -34,8 +34,8 @@ struct transaction {
 	struct domain_name known_domain; /* where the server has accepted postmaster in this transaction */
 	struct mailbox *accepted;        /* by the server */
 	unsigned accepted_count;
-	struct message_record *withheld; /* for each recipient whose copy goes into the quarantine */
-	unsigned withheld_count;
+	struct quarantine_envelope
+	        withheld; /* the recipients for whom the message goes into the quarantine */
 	struct spool spool;
 };
 
@@ -76,7 +76,7 @@ static void log_record(
 	        !transaction->session->envelope.origin.is_live);
 }
 
-/* Logs a verdict about one recipient, or notes that its copy has to be quarantined. */
+/* Logs a verdict about one recipient, or notes that the message has to be quarantined for it. */
 static void record_verdict(
         struct transaction *transaction, const char *recipient, struct verdict verdict, const char *reply)
 {
@@ -84,24 +84,27 @@ static void record_verdict(
 
 	if (verdict.outcome == OUTCOME_QUARANTINED)
 		*(struct message_record *)array_add(
-		        &transaction->withheld, &transaction->withheld_count, sizeof record) = record;
+		        &transaction->withheld.records, &transaction->withheld.count, sizeof record) = record;
 	else
 		log_record(transaction, &record, verdict.outcome);
 }
 
-/* Returns false if a copy could not be stored. */
+/* Stores the message once, for all withheld recipients. Returns false if that has failed. */
 static bool quarantine_withheld(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
+	struct quarantine_envelope withheld = transaction->withheld;
 
-	for (unsigned i = 0; i < transaction->withheld_count; i++) {
-		struct message_record *record = &transaction->withheld[i];
-
-		record->size = spool->size;
-		if (!records_quarantine(transaction->ingress, spool->fd, spool->id, record))
-			return false;
-		log_record(transaction, record, OUTCOME_QUARANTINED);
+	if (withheld.count == 0)
+		return true;
+	for (unsigned i = 0; i < withheld.count; i++) {
+		memcpy(withheld.records[i].id, spool->id, sizeof spool->id);
+		withheld.records[i].size = spool->size;
 	}
+	if (!records_quarantine(transaction->ingress, spool->fd, spool->id, withheld))
+		return false;
+	for (unsigned i = 0; i < withheld.count; i++)
+		log_record(transaction, &withheld.records[i], OUTCOME_QUARANTINED);
 	return true;
 }
 
@@ -402,6 +405,6 @@ void transaction_close(struct transaction *transaction)
 	}
 	upstream_close(transaction->upstream);
 	free(transaction->accepted);
-	free(transaction->withheld);
+	free(transaction->withheld.records);
 	free(transaction);
 }

@@ -54,8 +54,9 @@ static const char *reason_of(const struct message_record *record)
 	return cause != NULL ? cause : record->reply;
 }
 
-static void print_entry(void *context, const struct message_record *record, bool has_content)
+static void print_entry(void *context, struct quarantine_envelope envelope, bool has_content)
 {
+	const struct message_record *record = &envelope.records[0];
 	struct listing *listing = context;
 	char subject[SUBJECT_SIZE];
 
@@ -67,16 +68,24 @@ static void print_entry(void *context, const struct message_record *record, bool
 	if (subject[0] != '\0')
 		print(_("  Subject: %s\n"), subject);
 	print("  %s\n", reason_of(record));
+	for (unsigned i = 1; i < envelope.count; i++)
+		print(_("  Also for <%s>: %s\n"), envelope.records[i].recipient,
+		        reason_of(&envelope.records[i]));
 	if (!has_content)
 		print("%s", _("  Only the envelope is left: the quarantine was full.\n"));
 }
 
-static void append_entry(void *context, const struct message_record *record, bool has_content)
+static void append_entry(void *context, struct quarantine_envelope envelope, bool has_content)
 {
+	const struct message_record *record = &envelope.records[0];
 	struct listing *listing = context;
 	json_t *entry = record_to_json_value(&message_record_schema, record);
+	json_t *recipients = json_array();
 	char subject[SUBJECT_SIZE];
 
+	for (unsigned i = 0; i < envelope.count; i++)
+		json_array_append_new(recipients, json_string(envelope.records[i].recipient));
+	json_object_set_new(entry, "recipients", recipients);
 	quarantine_read_subject(listing->paths, record->id, subject);
 	json_object_set_new(entry, "subject", json_string(subject));
 	json_object_set_new(entry, "has_content", json_boolean(has_content));
@@ -172,20 +181,32 @@ static enum exit_status show(const struct cli *cli, const char *id)
 	return length == 0 && fflush(stdout) == 0 ? EXIT_OK : fail("", "%s", strerror(errno));
 }
 
+static unsigned count_recipients(const struct cli *cli, const char *id)
+{
+	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
+
+	free(envelope.records);
+	return envelope.count;
+}
+
 static enum exit_status release(const struct cli *cli, const char *id)
 {
 	const char *const argv[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix", cli->paths.prefix,
 	        "--release", id, NULL};
 	int fd = quarantine_open_message(&cli->paths, id);
 	struct process_result result;
+	unsigned recipients;
 	bool is_released, is_attached;
 
 	if (fd < 0)
 		return fail_to_open(cli, id);
 	close(fd);
+	recipients = count_recipients(cli, id);
 	is_released = process_run(&(struct process_options){.argv = argv}, &result);
-	is_attached = strcmp(result.output, "attached\n") == 0;
+	is_attached = strstr(result.output, "attached\n") != NULL;
 	free(result.output);
+	if (!is_released && count_recipients(cli, id) < recipients)
+		print(_("The mail server has accepted %s for some of its recipients.\n"), id);
 	if (!is_released)
 		return fail(_("to save it as a file, type: meshctl quarantine show ID >message.eml"),
 		        _("%s stays in the quarantine: %s"), id, result.message);
@@ -213,8 +234,9 @@ struct search {
 	char id[QUARANTINE_ID_SIZE]; /* of the last match */
 };
 
-static void match_entry(void *context, const struct message_record *record, bool has_content)
+static void match_entry(void *context, struct quarantine_envelope envelope, bool has_content)
 {
+	const struct message_record *record = &envelope.records[0];
 	struct search *search = context;
 
 	(void)has_content;

@@ -109,13 +109,17 @@ static json_t *message_of(const struct message_record *record, const char *state
 	return message;
 }
 
-static void on_quarantined(void *context, const struct message_record *record, bool has_content)
+static void on_quarantined(void *context, struct quarantine_envelope envelope, bool has_content)
 {
 	struct collector *collector = context;
 
-	if (is_traced(collector->trace, record))
-		append_bounded(collector->trace, collector->list,
-		        message_of(record, has_content ? "quarantined" : "envelope_only"));
+	for (unsigned i = 0; i < envelope.count; i++) {
+		const struct message_record *record = &envelope.records[i];
+
+		if (is_traced(collector->trace, record))
+			append_bounded(collector->trace, collector->list,
+			        message_of(record, has_content ? "quarantined" : "envelope_only"));
+	}
 }
 
 /* Removes from `list` an earlier deferral of the same message, and returns its number of attempts, or 0. */
@@ -144,10 +148,20 @@ static bool has_outcome(const struct message_record *record, enum outcome outcom
 	return strcmp(record->outcome, outcome_name(outcome)) == 0;
 }
 
+static bool is_in_quarantine(const struct paths *paths, const struct message_record *record)
+{
+	struct quarantine_envelope envelope = quarantine_read_envelope(paths, record->id);
+	bool is_kept = false;
+
+	for (unsigned i = 0; i < envelope.count; i++)
+		is_kept |= strcmp(envelope.records[i].recipient, record->recipient) == 0;
+	free(envelope.records);
+	return is_kept;
+}
+
 static void on_logged(void *context, const struct message_record *record)
 {
 	struct collector *collector = context;
-	struct message_record kept;
 	json_t *message;
 
 	if (!is_traced(collector->trace, record))
@@ -159,7 +173,7 @@ static void on_logged(void *context, const struct message_record *record)
 	} else if (has_outcome(record, OUTCOME_DELIVERED) || has_outcome(record, OUTCOME_REFUSED)) {
 		message = message_of(record, record->outcome);
 	} else if (has_outcome(record, OUTCOME_QUARANTINED) &&
-	           !quarantine_read_record(collector->trace->paths, record->id, &kept)) {
+	           !is_in_quarantine(collector->trace->paths, record)) {
 		message = message_of(record, "left_quarantine");
 	} else {
 		return; /* a canary, or a message still in quarantine, which on_quarantined() adds */

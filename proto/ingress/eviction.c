@@ -10,7 +10,7 @@ enum { DAY_S = 86400, MIB = 1024 * 1024, NETWORK_V4_BYTES = 3, NETWORK_V6_BYTES 
 
 struct network_usage {
 	struct address network;
-	uint64_t bytes, envelopes;
+	uint64_t bytes, recipients;
 };
 
 static int compare_networks(const void *a, const void *b)
@@ -53,7 +53,7 @@ void quarantine_index_fini(struct quarantine_index *index)
 }
 
 void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTINE_ID_SIZE], int64_t time_s,
-        const struct address *client, uint64_t size)
+        const struct address *client, uint64_t size, unsigned recipients)
 {
 	unsigned position =
 	        sorted_lower_bound(index->items, index->count, sizeof *index->items, id, compare_ids);
@@ -64,13 +64,15 @@ void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTI
 	item->network = network_of(client);
 	item->time_s = time_s;
 	item->bytes = (size + QUARANTINE_BLOCK_BYTES - 1) / QUARANTINE_BLOCK_BYTES * QUARANTINE_BLOCK_BYTES;
+	item->recipients = recipients;
 	usage = usage_of(index, &item->network);
 	usage->bytes += item->bytes;
-	usage->envelopes++;
+	usage->recipients += recipients;
 	index->bytes += item->bytes;
+	index->recipients += recipients;
 }
 
-/* Returns the oldest item of the network with the most content or, if not `by_bytes`, the most envelopes. */
+/* Returns the oldest item of the network with the most content or, if not `by_bytes`, the most recipients. */
 static struct quarantine_item *find_victim(const struct quarantine_index *index, bool by_bytes)
 {
 	const struct network_usage *largest = &index->networks[0];
@@ -79,7 +81,7 @@ static struct quarantine_item *find_victim(const struct quarantine_index *index,
 	for (unsigned i = 1; i < index->network_count; i++) {
 		const struct network_usage *usage = &index->networks[i];
 
-		if (by_bytes ? usage->bytes > largest->bytes : usage->envelopes > largest->envelopes)
+		if (by_bytes ? usage->bytes > largest->bytes : usage->recipients > largest->recipients)
 			largest = usage;
 	}
 	while (address_compare(&item->network, &largest->network) != 0 || (by_bytes && item->bytes == 0))
@@ -99,7 +101,9 @@ static void drop_item(struct quarantine_index *index, struct quarantine_item *it
 	struct network_usage *usage = usage_of(index, &item->network);
 
 	drop_content(index, item);
-	if (--usage->envelopes == 0) {
+	usage->recipients -= item->recipients;
+	index->recipients -= item->recipients;
+	if (usage->recipients == 0) {
 		index->network_count--;
 		memmove(usage, usage + 1,
 		        (size_t)(index->networks + index->network_count - usage) * sizeof *usage);
@@ -115,7 +119,7 @@ enum eviction quarantine_index_evict(struct quarantine_index *index, struct quar
 
 	if (index->count > 0 && now_s - index->items[0].time_s > (int64_t)limits.days * DAY_S) {
 		item = &index->items[0];
-	} else if (index->count > QUARANTINE_ENVELOPES_MAX) {
+	} else if (index->recipients > QUARANTINE_RECIPIENTS_MAX) {
 		item = find_victim(index, false);
 	} else if (index->bytes > (uint64_t)limits.mib * MIB) {
 		item = find_victim(index, true);

@@ -2,8 +2,8 @@
  *
  * Which message leaves the quarantine when it is full: the oldest one from the client network (/24 or /48)
  * that uses the most space (SPEC 9.7). So a flood from one network displaces only that network's messages. A
- * message first loses its content; its envelope stays until it expires, or until there are too many
- * envelopes. No I/O, clock or global state.
+ * message first loses its content; its envelope stays until it expires, or until the envelopes have too
+ * many recipients. No I/O, clock or global state.
  */
 #pragma once
 
@@ -13,8 +13,8 @@
 
 enum {
 	QUARANTINE_ID_SIZE = sizeof "20261226-074500-0123abcd",
-	QUARANTINE_ENVELOPES_MAX = 50000, /* a disk block each: 200 MiB */
-	QUARANTINE_BLOCK_BYTES = 4096,    /* a message is charged whole blocks */
+	QUARANTINE_RECIPIENTS_MAX = 50000, /* in all envelopes; at most a disk block each: 200 MiB */
+	QUARANTINE_BLOCK_BYTES = 4096,     /* a message is charged whole blocks */
 };
 
 struct quarantine_item {
@@ -22,6 +22,7 @@ struct quarantine_item {
 	struct address network;      /* the client's /24 or /48 */
 	int64_t time_s;              /* since 1970 */
 	uint64_t bytes;              /* of the content, rounded up to whole blocks; 0: it was evicted */
+	unsigned recipients;
 };
 
 /* The messages in the quarantine, and each network's use of it. All zeroes is an empty index. */
@@ -30,7 +31,7 @@ struct quarantine_index {
 	unsigned count;
 	struct network_usage *networks; /* sorted by network */
 	unsigned network_count;
-	uint64_t bytes;
+	uint64_t bytes, recipients;
 };
 
 struct quarantine_limits {
@@ -44,7 +45,7 @@ void quarantine_index_fini(struct quarantine_index *index);
 
 /* Adds a message of `size` bytes; 0 for an envelope without content. `client` may have length 0. */
 void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTINE_ID_SIZE], int64_t time_s,
-        const struct address *client, uint64_t size);
+        const struct address *client, uint64_t size, unsigned recipients);
 
 /*
  * Takes one step towards the limits: updates the index, copies the message's id to `id`, and returns what

@@ -42,7 +42,7 @@ enum outcome {
 	OUTCOME_DELIVERED, /* for a recipient: the server has accepted it */
 	OUTCOME_DEFERRED,
 	OUTCOME_REFUSED,     /* in the client's own session */
-	OUTCOME_QUARANTINED, /* for a recipient: its copy of the message will be */
+	OUTCOME_QUARANTINED, /* for a recipient: the message will be, for it */
 	OUTCOMES
 };
 

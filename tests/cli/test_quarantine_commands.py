@@ -46,9 +46,16 @@ def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quara
         "  Only the envelope is left: the quarantine was full.",
     ]
     assert server.json("quarantine list") == [
-        {**WHOLE, "subject": "año", "has_content": True},
-        {**EVICTED, "subject": "", "has_content": False},
+        {**WHOLE, "recipients": [WHOLE["recipient"]], "subject": "año", "has_content": True},
+        {**EVICTED, "recipients": [EVICTED["recipient"]], "subject": "", "has_content": False},
     ]
+
+
+def test_a_message_for_several_recipients_is_one_entry(server, quarantine):
+    second = {**WHOLE, "recipient": "pepe@luz.example", "reply": "550 Who?"}
+    (quarantine / "envelopes" / WHOLE["id"]).write_text(f"{json.dumps(WHOLE)}\n{json.dumps(second)}\n")
+    assert "Spam\n  Also for <pepe@luz.example>: 550 Who?\n" in server.ok("quarantine", "list")
+    assert server.json("quarantine list")[0]["recipients"] == ["marta@luz.example", "pepe@luz.example"]
 
 
 @pytest.mark.parametrize(

@@ -234,6 +234,17 @@ class Relay:
         reply = self.command("DATA")
         return self.command("Subject: x\r\n\r\nx\r\n.") if reply.startswith("354") else reply
 
+    def begin_for(self, users, **origin):
+        """Runs a transaction up to its 354, for these users of luz.test."""
+        self.mail(**origin)
+        for user in users:
+            assert self.command(f"RCPT TO:<{user}@luz.test>").startswith("250")
+        assert self.command("DATA").startswith("354")
+
+    def send_to(self, users):
+        self.begin_for(users)
+        return self.command("Subject: x\r\n\r\nx\r\n.")
+
     def send(self, body=b"Subject: x\r\n\r\nx", **envelope):
         reply = self.begin(**envelope)
         return self.command(body + b"\r\n.") if reply.startswith("354") else reply
@@ -318,12 +329,15 @@ class Home:
         return Relay(self.own, source=LOOPBACK, helo="luz.pool.test")
 
     def quarantine(self):
-        """Returns the envelopes, oldest first, each with its "content" or None."""
-        envelopes = [json.loads(path.read_text()) for path in sorted(STATE.glob("quarantine/envelopes/*"))]
-        for envelope in envelopes:
-            path = STATE / "quarantine/new" / envelope["id"]
-            envelope["content"] = path.read_bytes() if path.exists() else None
-        return envelopes
+        """Returns each message's first record, oldest first, with "recipients", and "content" or None."""
+        entries = []
+        for path in sorted(STATE.glob("quarantine/envelopes/[0-9]*")):
+            records = [json.loads(line) for line in path.read_text().splitlines()]
+            message = STATE / "quarantine/new" / path.name
+            content = message.read_bytes() if message.exists() else None
+            recipients = [record["recipient"] for record in records]
+            entries.append({**records[0], "recipients": recipients, "content": content})
+        return entries
 
     def outcomes(self):
         """Returns the local part and the outcome of each line in messages.log."""

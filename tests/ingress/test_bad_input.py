@@ -3,6 +3,7 @@
 
 import os
 import socket
+import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -177,6 +178,43 @@ def test_a_flood_displaces_only_itself(home, server):
     [honest] = [entry for entry in entries if entry["client"] == "198.51.100.99"]
     assert honest["content"].endswith(b"Subject: honest\n")
     assert home.connect().send(sender="<y@out.test>").startswith("250")
+
+
+@pytest.fixture
+def real_disk(home, build):
+    """Puts the quarantine on the disk of the build directory, where a sync has to wait."""
+    with tempfile.TemporaryDirectory(dir=os.path.dirname(build.ingress)) as directory:
+        home.stop()
+        sandbox.run("mount", "--bind", directory, rig.STATE / "quarantine")
+        home.start()
+        yield
+        sandbox.run("umount", "--lazy", rig.STATE / "quarantine")
+
+
+@pytest.mark.sandbox(seconds=20)
+def test_a_message_for_many_is_stored_synced_and_counted_once(home, server, real_disk):
+    """SPEC 9.7. The ingress sleeps in each sync, and serves nobody meanwhile."""
+
+    def sleeps():
+        status = sandbox.read(f"/proc/{home.process.pid}/status")
+        return int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
+
+    home.configure("quarantine 30 1")
+    server.replies = {"MAIL FROM:<x@": "554 Spam"}
+    assert home.connect().send(b"Subject: honest").startswith("250")
+    users, sessions = [f"user{number}" for number in range(100)], [home.connect() for _ in range(45)]
+    for session in sessions:
+        session.begin_for(users)
+    before = sleeps()
+    for session in sessions:
+        session.socket.sendall(b"x" * 12_000 + b"\r\n.\r\n")
+    assert all(session.read_reply().startswith("250") for session in sessions)
+    assert sleeps() - before < len(sessions) * len(users)
+
+    entries = home.quarantine()
+    assert sorted(len(entry["recipients"]) for entry in entries) == [1] + [100] * 45
+    assert all(entry["content"] for entry in entries)
+    home.wait_for(quarantine_count=46, quarantine_bytes=4096 + 45 * 12_288)
 
 
 def test_idle_connections_of_others_keep_no_relay_out(home):

@@ -69,16 +69,12 @@ def test_each_recipient_has_its_own_verdict(home, server):
     }
 
 
-def test_queued_mail_is_quarantined_once_for_each_refused_recipient(home, server):
+def test_queued_mail_is_quarantined_once_for_all_refused_recipients(home, server):
     server.replies = {"RCPT TO:<gone": UNKNOWN}
-    session = home.connect()
-    session.mail()
-    for user in ("gone1", "luz", "gone2"):
-        assert session.command(f"RCPT TO:<{user}@luz.test>").startswith("250")
-    assert session.finish().startswith("250")
+    assert home.connect().send_to(["gone1", "luz", "gone2"]).startswith("250")
     assert len(server.deliveries) == 1
-    kept = {entry["recipient"]: entry["content"][-3:] for entry in home.quarantine()}
-    assert kept == {"gone1@luz.test": b"\nx\n", "gone2@luz.test": b"\nx\n"}
+    [entry] = home.quarantine()
+    assert entry["recipients"] == ["gone1@luz.test", "gone2@luz.test"] and entry["content"].endswith(b"\nx\n")
 
 
 def test_the_client_hears_the_verdict_of_each_step(home, server):

@@ -114,6 +114,21 @@ def test_release_gives_up_at_an_unknown_user(server, quarantine, refused):
     assert sum("RCPT TO:<luz@luz.test>" in seen.commands for seen in server.dialogues) == 1
 
 
+def test_release_keeps_the_message_for_those_who_do_not_get_it(home, server, quarantine, build):
+    server.replies = {".": "554 5.7.1 Spam"}
+    home.connect().send_to(["a", "gone", "b"])
+    [entry] = home.quarantine()
+    server.replies = {"RCPT TO:<gone@": "550 5.1.1 Unknown"}
+    server.dialogues.clear()
+    partly = quarantine("release", entry["id"])
+    assert partly.returncode == 1 and "for some of its recipients" in partly.stdout
+    assert len(server.deliveries) == 2 and home.quarantine()[0]["recipients"] == ["gone@luz.test"]
+    assert "for some" not in quarantine("release", entry["id"]).stdout
+    server.replies = {}
+    assert quarantine("release", entry["id"]).returncode == 0
+    assert len(server.deliveries) == 3 and not home.quarantine()
+
+
 def test_delete(home, quarantine, refused):
     home.wait_for(quarantine_count=1)
     assert "there is no message" in quarantine("delete", "../status.json").stdout

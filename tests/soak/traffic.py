@@ -233,7 +233,7 @@ class Traffic:
     def _quarantined_copies(self, second, name, machine):
         for path, text in self._new_files(machine, f"{INGRESS_STATE}/quarantine/envelopes/*"):
             try:
-                envelope = json.loads(text)
+                envelope = json.loads(text.partition("\n")[0])
             except ValueError:  # is being written
                 self._seen_files.remove(path)
                 continue

@@ -140,20 +140,24 @@ static void a_file_that_cannot_be_synced_does_not_replace_the_old_one(void **sta
 
 static bool quarantine_a_message(void)
 {
+	static struct message_record records[RECIPIENTS_MAX];
 	struct paths paths = {.net = "libre"};
 
+	for (unsigned i = 0; i < RECIPIENTS_MAX; i++)
+		strcpy(records[i].id, ID);
 	strcpy(paths.ingress, disk.root);
 	assert_true(quarantine_prepare(&paths));
 	int fd = quarantine_open_spool(&paths, ID);
 
 	assert_int_equal(write(fd, MESSAGE, strlen(MESSAGE)), strlen(MESSAGE));
-	bool is_committed = quarantine_commit(&paths, fd, ID, &(struct message_record){.id = ID});
+	bool is_committed =
+	        quarantine_commit(&paths, fd, ID, (struct quarantine_envelope){records, RECIPIENTS_MAX});
 
 	close(fd);
 	return is_committed;
 }
 
-/* The relay deletes its copy when the ingress has taken the message. */
+/* The relay deletes its copy when the ingress has taken the message. More recipients cost no more syncs. */
 static void quarantined_mail_is_on_disk_with_its_envelope(void **state)
 {
 	(void)state;

@@ -15,13 +15,18 @@ static struct quarantine_index quarantine;
 static char evicted[QUARANTINE_ID_SIZE];
 
 /* Adds a message with the id `number`, from a host that depends on it in the network 203.0.`network`.0. */
-static void add(unsigned number, uint8_t network, uint64_t size)
+static void add_for(unsigned recipients, unsigned number, uint8_t network, uint64_t size)
 {
 	struct address client = {ADDRESS_V4_BYTES, {203, 0, network, (uint8_t)number}};
 	char id[QUARANTINE_ID_SIZE] = "";
 
 	snprintf(id, sizeof id, "%06u", number);
-	quarantine_index_add(&quarantine, id, number, &client, size);
+	quarantine_index_add(&quarantine, id, number, &client, size, recipients);
+}
+
+static void add(unsigned number, uint8_t network, uint64_t size)
+{
+	add_for(1, number, network, size);
 }
 
 static void expect(int64_t now_s, enum eviction what, const char *id)
@@ -56,9 +61,12 @@ static void envelopes_are_bounded_too(void **state)
 {
 	(void)state;
 	add(0, 1, 0);
-	for (unsigned i = 1; i <= QUARANTINE_ENVELOPES_MAX; i++)
-		add(i, 2, 0);
-	expect(0, EVICT_ALL, "000001");
+	add(1, 1, 0);
+	add_for(QUARANTINE_RECIPIENTS_MAX - 2, 2, 2, 0);
+	assert_int_equal(quarantine_index_evict(&quarantine, limits, 0, evicted), EVICT_NOTHING);
+	add(3, 1, 0);
+	expect(0, EVICT_ALL, "000002");
+	assert_true(quarantine.recipients == 3 && quarantine.network_count == 1);
 	quarantine_index_fini(&quarantine);
 }
 

@@ -52,7 +52,7 @@ static struct message_record quarantine(int64_t time_s)
 	int fd = quarantine_open_spool(&ingress.paths, record.id);
 
 	dprintf(fd, "Subject: año\n\n");
-	assert_true(records_quarantine(&ingress, fd, record.id, &record));
+	assert_true(records_quarantine(&ingress, fd, record.id, (struct quarantine_envelope){&record, 1}));
 	close(fd);
 	return record;
 }
