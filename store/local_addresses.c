@@ -8,6 +8,8 @@
 
 #include <linux/in6.h>
 
+#include "proto/util/alloc.h"
+
 /* Reserved for documentation, so only the default route leads there. */
 static const struct address elsewhere4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
 static const struct address elsewhere6 = {ADDRESS_V6_BYTES, {0x3f, 0xff, [15] = 1}};
@@ -77,4 +79,45 @@ struct address local_public_address(const struct settings *settings, unsigned le
 	}
 	freeifaddrs(interfaces);
 	return found;
+}
+
+/*
+ * Goes by the names that Docker, Compose, podman, LXC, Incus and libvirt give their bridges, whose guests
+ * reach the Internet from this machine's address. Any other bridge may have a LAN or a VPN among its ports.
+ */
+static bool is_guest_bridge(const char *name)
+{
+	static const char *const beginnings[] = {
+	        "docker", "br-", "podman", "cni", "lxcbr", "lxdbr", "incusbr", "virbr"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(beginnings); i++) {
+		if (strncmp(name, beginnings[i], strlen(beginnings[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_own_host_at(const struct ifaddrs *interface, const struct address *address)
+{
+	struct prefix own = {.address = local_address_of(interface->ifa_addr)};
+	struct address mask = local_address_of(interface->ifa_netmask);
+
+	if (!is_guest_bridge(interface->ifa_name))
+		return address_compare(&own.address, address) == 0;
+	for (unsigned i = 0; i < mask.length; i++)
+		own.bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
+	return prefix_contains(&own, address);
+}
+
+bool local_is_own_host(const struct address *address)
+{
+	struct ifaddrs *interfaces;
+	bool is_own = false;
+
+	if (getifaddrs(&interfaces) != 0)
+		return false;
+	for (const struct ifaddrs *at = interfaces; at != NULL && !is_own; at = at->ifa_next)
+		is_own = is_own_host_at(at, address);
+	freeifaddrs(interfaces);
+	return is_own;
 }

@@ -17,5 +17,9 @@ struct address local_source_address(const struct address *to);
  */
 struct address local_public_address(const struct settings *settings, unsigned length);
 
+/* Returns true if `address` is one of this machine's, or is on the bridge of its containers or virtual
+ * machines. */
+bool local_is_own_host(const struct address *address);
+
 /* Converts a struct sockaddr, which may be NULL. Returns length 0 for another family. */
 struct address local_address_of(const void *sockaddr);

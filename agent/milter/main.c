@@ -14,6 +14,7 @@
 
 #include "agent/milter/home_link.h"
 #include "agent/milter/route_file.h"
+#include "store/local_addresses.h"
 
 enum { EXIT_USAGE = 2 };
 
@@ -28,6 +29,12 @@ struct milter {
 static bool find_route(void *context, const char *local_part, const char *domain, struct milter_route *out)
 {
 	return route_file_find(&((struct milter *)context)->paths, local_part, domain, out);
+}
+
+static bool is_own_host(void *context, const struct address *client)
+{
+	(void)context;
+	return local_is_own_host(client);
 }
 
 /* Loads the key on first use: many sessions end before a recipient. Exits if it cannot. */
@@ -98,8 +105,8 @@ int main(int argc, char **argv)
 {
 	static struct milter milter;
 	static struct milter_session session;
-	static const struct milter_io io = {&milter, find_route, connect_home, set_timeout, send_to_home,
-	        receive_from_home, disconnect_home};
+	static const struct milter_io io = {&milter, find_route, is_own_host, connect_home, set_timeout,
+	        send_to_home, receive_from_home, disconnect_home};
 
 	if (argc != 2 || !net_name_is_valid(argv[1])) {
 		fputs("usage: meshd-milter NET\nThe relay's Postfix runs this program. See meshd(8).\n",

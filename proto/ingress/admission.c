@@ -30,11 +30,17 @@ const struct admitted_relay *admission_find_own(
 	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &own_relay : NULL;
 }
 
-/* Returns true if `address` is public, and is not one of this machine's own addresses. */
-static bool is_foreign_public(
+/* Returns true if `address` is that of a host in the Internet. */
+static bool is_in_internet(const struct settings *settings, const struct address *address)
+{
+	return settings_is_public(settings, address) || address_is_tunnelled(address);
+}
+
+/* Returns true if `address` is in the Internet, and is not one of this machine's own addresses. */
+static bool is_foreign(
         const struct settings *settings, struct local_networks networks, const struct address *address)
 {
-	if (!settings_is_public(settings, address) || address_compare(address, &settings->public4) == 0 ||
+	if (!is_in_internet(settings, address) || address_compare(address, &settings->public4) == 0 ||
 	        address_compare(address, &settings->public6) == 0)
 		return false;
 	for (unsigned i = 0; i < networks.count; i++) {
@@ -63,29 +69,30 @@ static struct client client_of(const struct address *address, const char *helo, 
 	return client;
 }
 
-/* The IPv4 dummy address (RFC 7600) is neither private nor anybody's. */
-static const struct address dummy = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
-
 /*
- * The own relay's public address cannot stand in for a client: the server may trust it, and it passes SPF for
- * the member's domains.
- *
- * A client on one of our links gets a fallback. If that link is the bridge of the server's container, the
- * server's replies go straight to the real client, and never reach us.
+ * Returns the client as the relay has named it. One on our own links gets a fallback. If that link is the
+ * bridge of the server's container, the server's replies go straight to the real client, and never reach us.
  */
-static struct client choose_own_relays_client(
+static struct client named_client(
         const struct settings *settings, struct local_networks networks, const struct origin *origin)
 {
-	const struct address *address = &origin->address;
-	struct client client = client_of(address, origin->helo, true);
+	struct client client = client_of(&origin->address, origin->helo, true);
 
-	if (address_is_loopback(address))
-		return client;
-	if (address->length == 0 || !address_is_usable_host(address))
-		return client_of(&dummy, origin->helo, false);
-	if (is_on_link(settings, networks, address))
-		client.fallback = dummy;
+	if (!address_is_loopback(&origin->address) && is_on_link(settings, networks, &origin->address))
+		client.fallback = dummy_address;
 	return client;
+}
+
+/*
+ * Returns true if a friend's relay has named its own machine or one of its containers, or no client, as for
+ * its bounces. It names other private clients by the dummy address, except for this home (SPEC 9.3).
+ */
+static bool is_at_relay(const struct settings *settings, const struct address *address)
+{
+	if (address->length == 0 || address_is_loopback(address))
+		return true;
+	return address_is_private(address) && address_compare(address, &dummy_address) != 0 &&
+	       address_compare(address, &settings->vpn.address) != 0;
 }
 
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
@@ -93,19 +100,26 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 {
 	static const struct client none = {.address.length = 0};
 	const struct origin *origin = &envelope->origin;
-	bool is_public = settings_is_public(settings, &origin->address);
+	const struct address *address = &origin->address;
+	const struct client nobody = client_of(&dummy_address, origin->helo, false);
 	bool is_own_relay = memcmp(relay->key, own_relay_key, KEY_SIZE) == 0;
-	bool is_named = is_own_relay ? !address_is_loopback(&origin->address) : is_public;
+	bool is_named = is_own_relay ? !address_is_loopback(address) : is_in_internet(settings, address);
 
-	if (is_named && origin->address.length == ADDRESS_V6_BYTES && !server_has_ipv6)
-		return origin->is_live ? none : client_of(&dummy, origin->helo, false);
-	if (is_own_relay)
-		return choose_own_relays_client(settings, networks, origin);
-	if (is_foreign_public(settings, networks, &origin->address) &&
-	        !is_on_link(settings, networks, &origin->address))
-		return client_of(&origin->address, origin->helo, true);
-	if (!is_foreign_public(settings, networks, &relay->public4))
+	if (is_named && address->length == ADDRESS_V6_BYTES && !server_has_ipv6)
+		return origin->is_live ? none : nobody;
+
+	/* The own relay's public address never stands in: the server may trust it, and it passes our SPF. */
+	if (is_own_relay) {
+		bool is_usable = address_is_loopback(address) ||
+		                 (address->length > 0 && address_is_usable_host(address));
+
+		return is_usable ? named_client(settings, networks, origin) : nobody;
+	}
+	if (is_foreign(settings, networks, address))
+		return named_client(settings, networks, origin);
+	if (is_named || !is_at_relay(settings, address))
+		return nobody;
+	if (!is_foreign(settings, networks, &relay->public4))
 		return none;
-	/* A client on the relay's machine or in its LAN would have come from the relay's public address. */
-	return client_of(&relay->public4, envelope->relay_helo, !is_public && origin->address.length > 0);
+	return client_of(&relay->public4, envelope->relay_helo, address->length > 0);
 }

@@ -41,14 +41,16 @@ struct client {
 /*
  * Chooses the client of a message. `server_has_ipv6` says whether an IPv6 address can be used.
  *
- * For a friend's relay, returns the original client if its address is public and outside this machine's own
- * subnets, which the server may trust. Otherwise returns the relay's public address and name.
+ * For a friend's relay, returns the original client if it is in the Internet, and is not this machine. For
+ * the relay's own machine and containers, returns the relay's public address and name, from which they would
+ * have come directly. Any other client gets the dummy address: the relay's would pass SPF, and could be
+ * banned.
  *
  * For the own relay, returns any client, as the server would have seen it directly. If it is missing or
- * cannot be used, returns an address that nobody trusts.
+ * cannot be used, returns the dummy address.
  *
  * An IPv6 client that the server cannot see gets no address while it is waiting, so that it comes again by
- * IPv4. For its queued message the address that nobody trusts stands in: the relay's would pass SPF.
+ * IPv4. For its queued message the dummy address stands in.
  */
 struct client admission_choose_client(const struct settings *settings, struct local_networks networks,
         const struct admitted_relay *relay, const struct envelope *envelope, bool server_has_ipv6);

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/milter/policy.h"
 
-enum milter_decision milter_decide(const struct milter_route *route, enum home_answer answer)
+enum milter_decision milter_decide(
+        const struct milter_route *route, struct milter_mail mail, enum home_answer answer)
 {
 	if (answer == HOME_IS_LOST)
 		return MILTER_RETRY;
 	if (answer != HOME_IS_AWAY)
 		return MILTER_PASS_ON;
+	if (mail.is_masked)
+		return MILTER_MASKED;
 	if (route->is_over_quota)
 		return MILTER_OVER_QUOTA;
 	return route->is_listed ? MILTER_QUEUE : MILTER_NOT_LISTED;

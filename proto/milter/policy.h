@@ -19,6 +19,15 @@ struct milter_route {
 	bool is_listed; /* on the home's recipient list; true if it has none, or a catch-all */
 };
 
+/* What the relay knows of the message. */
+struct milter_mail {
+	/*
+	 * The client must be named by the dummy address (SPEC 9.3). From the queue, Postfix would name its
+	 * private one, for which the home lets the relay's public address stand in.
+	 */
+	bool is_masked;
+};
+
 /* What came of a step with the home's ingress. */
 enum home_answer {
 	HOME_ACCEPTS, /* 2xx, or 354 to DATA */
@@ -33,10 +42,12 @@ enum milter_decision {
 	MILTER_RETRY,      /* 451 */
 	MILTER_NOT_LISTED, /* 450: the list may be out of date */
 	MILTER_OVER_QUOTA, /* 452 */
+	MILTER_MASKED,     /* 451 */
 };
 
 /* Decides about a recipient or a message. A message's route is listed if all its recipients are. */
-enum milter_decision milter_decide(const struct milter_route *route, enum home_answer answer);
+enum milter_decision milter_decide(
+        const struct milter_route *route, struct milter_mail mail, enum home_answer answer);
 
 /*
  * Decides about the recipient of a member's own canary (SPEC 11.5). It is queued only on request, and only

@@ -18,9 +18,25 @@ static const char reply_not_listed[] =
         "450 4.1.1 The recipient's server is away, and has not listed this address";
 static const char reply_over_quota[] = /* also while the queue cannot be listed (SPEC 8.12) */
         "452 4.2.2 The queue quota for this domain is used up at this relay, or cannot be checked";
+static const char reply_masked[] =
+        "451 4.4.1 The recipient's server is away, and this relay queues no mail from private addresses";
 static const char reply_other_home[] = "452 4.5.3 Send to this recipient in another transaction";
 static const char reply_no_route[] = "451 4.1.2 This relay has no route for the domain as it is spelt";
 static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
+
+/*
+ * Returns what the policy needs to know of the message. The own ingress takes any client as it is, and a
+ * friend's knows its own address, from which canaries come.
+ */
+static struct milter_mail mail_of(const struct milter_session *session)
+{
+	const struct address *home = &session->transaction.route.next_hop.address;
+
+	return (struct milter_mail){
+	        .is_masked = session->is_stranger && !address_is_loopback(home) &&
+	                     address_compare(&session->origin.address, home) != 0,
+	};
+}
 
 /* --- The link to the home --- */
 
@@ -92,6 +108,7 @@ static unsigned open_link(struct milter_session *session)
 {
 	enum { GREETING_EHLO_XFORWARD_MAIL = 4 };
 	const struct origin *origin = &session->origin;
+	const struct address *client = mail_of(session).is_masked ? &dummy_address : &origin->address;
 	char commands[COMMAND_SIZE], helo[3 * HELO_SIZE];
 
 	if (!session->io->connect(session->io->context, &session->transaction.route.next_hop)) {
@@ -104,7 +121,7 @@ static unsigned open_link(struct milter_session *session)
 	snprintf(commands, sizeof commands,
 	        "EHLO %s\r\nXFORWARD SOURCE=LIVE PROTO=%s ADDR=%s HELO=%s\r\nMAIL FROM:%s\r\n",
 	        session->own_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP",
-	        origin->address.length > 0 ? address_text(&origin->address).text : "[UNAVAILABLE]",
+	        client->length > 0 ? address_text(client).text : "[UNAVAILABLE]",
 	        helo[0] != '\0' ? helo : "[UNAVAILABLE]", session->transaction.mail);
 	send_text(session, commands);
 	return GREETING_EHLO_XFORWARD_MAIL;
@@ -130,6 +147,8 @@ static struct milter_reply reply_to(const struct milter_transaction *transaction
 		return milter_reply_smtp(reply_not_listed);
 	case MILTER_OVER_QUOTA:
 		return milter_reply_smtp(reply_over_quota);
+	case MILTER_MASKED:
+		return milter_reply_smtp(reply_masked);
 	case MILTER_RETRY:
 		break;
 	}
@@ -182,6 +201,9 @@ static void on_connect(struct milter_session *session, struct bytes data)
 		literal += strlen(prefix);
 	if (address_parse(literal, strlen(literal), address) != RESULT_OK)
 		*address = (struct address){.length = 0};
+	session->is_stranger =
+	        address->length == 0 ||
+	        (address_is_private(address) && !session->io->is_own_host(session->io->context, address));
 }
 
 static void on_helo(struct milter_session *session, struct bytes data)
@@ -298,7 +320,7 @@ static enum milter_decision decide_recipient(
 
 	if (kind == CANARY_KIND_NONE ||
 	        address_compare(&session->origin.address, &route->next_hop.address) != 0)
-		return milter_decide(route, session->transaction.answer);
+		return milter_decide(route, mail_of(session), session->transaction.answer);
 	decision = milter_decide_canary(route, session->transaction.answer, kind == CANARY_KIND_QUEUED);
 	if (decision == MILTER_QUEUE)
 		end_link(session, HOME_IS_AWAY);
@@ -410,8 +432,9 @@ static struct milter_reply on_end(struct milter_session *session, struct bytes c
 	receive_answer(session, 2);
 	if (transaction->recipient_count == 0)
 		transaction->answer = HOME_IS_LOST; /* never discard or queue what nobody was asked about */
-	reply = reply_to(
-	        transaction, milter_decide(&transaction->route, transaction->answer), milter_reply_discard());
+	reply = reply_to(transaction,
+	        milter_decide(&transaction->route, mail_of(session), transaction->answer),
+	        milter_reply_discard());
 	end_transaction(session);
 	return reply;
 }

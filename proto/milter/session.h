@@ -31,6 +31,8 @@ struct milter_io {
 	/* Returns false if `domain` has no open route. `local_part` is in lower case. */
 	bool (*find_route)(
 	        void *context, const char *local_part, const char *domain, struct milter_route *out);
+	/* Returns true if the client is on the relay's own machine, or in one of its containers. */
+	bool (*is_own_host)(void *context, const struct address *client);
 	/* Opens the link. Returns true once the ingress has shown a pinned key. */
 	bool (*connect)(void *context, const struct next_hop *next_hop);
 	/* Sets the deadline of all further calls of `send` and `receive`. */
@@ -65,6 +67,7 @@ struct milter_session {
 	const struct milter_io *io;
 	struct domain_name own_name; /* the relay's HELO name */
 	struct origin origin;        /* the client */
+	bool is_stranger;            /* it has a private address, but is not an own host; or it has none */
 	struct milter_transaction transaction;
 };
 

@@ -88,33 +88,55 @@ static const struct prefix unusable[] = {
         V6(8, 0xff),        /* multicast */
 };
 
+/* RFC 5737, RFC 3849, RFC 9637 */
+static const struct prefix documentation[] = {V4(24, 192, 0, 2), V4(24, 198, 51, 100), V4(24, 203, 0, 113),
+        V6(32, 0x20, 0x01, 0x0d, 0xb8), V6(20, 0x3f, 0xff)};
+
+static const struct prefix tunnelled[] = {
+        V6(32, 0x20, 0x01), /* Teredo */
+        V6(16, 0x20, 0x02), /* 6to4 */
+};
+
 /* The rest of IANA's special-purpose registries (RFC 6890). */
 static const struct prefix special_purpose[] = {
-        V4(8, 10),                      /* private */
-        V4(10, 100, 64),                /* carrier-grade NAT */
-        V4(16, 169, 254),               /* link-local */
-        V4(12, 172, 16),                /* private */
-        V4(24, 192, 0, 0),              /* IETF protocol assignments */
-        V4(24, 192, 0, 2),              /* documentation */
-        V4(24, 192, 88, 99),            /* 6to4 relays */
-        V4(16, 192, 168),               /* private */
-        V4(15, 198, 18),                /* benchmarking */
-        V4(24, 198, 51, 100),           /* documentation */
-        V4(24, 203, 0, 113),            /* documentation */
-        V6(23, 0x20, 0x01),             /* IETF protocol assignments, Teredo */
-        V6(32, 0x20, 0x01, 0x0d, 0xb8), /* documentation */
-        V6(16, 0x20, 0x02),             /* 6to4 */
-        V6(20, 0x3f, 0xff),             /* documentation */
+        V4(8, 10),           /* private */
+        V4(10, 100, 64),     /* carrier-grade NAT */
+        V4(16, 169, 254),    /* link-local */
+        V4(12, 172, 16),     /* private */
+        V4(24, 192, 0, 0),   /* IETF protocol assignments */
+        V4(24, 192, 88, 99), /* 6to4 relays */
+        V4(16, 192, 168),    /* private */
+        V4(15, 198, 18),     /* benchmarking */
+        V6(23, 0x20, 0x01),  /* IETF protocol assignments */
 };
 
 /* 2000::/3, the only IPv6 range that is allocated for global unicast (RFC 4291 2.4). */
 static const struct prefix global_v6 = V6(3, 0x20);
 
+const struct address dummy_address = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
+
+static bool is_documentation(const struct address *address)
+{
+	return prefixes_contain(documentation, ARRAY_COUNT(documentation), address);
+}
+
 bool address_is_global(const struct address *address)
 {
 	return address_is_usable_host(address) &&
 	       (address->length == ADDRESS_V4_BYTES || prefix_contains(&global_v6, address)) &&
-	       !prefixes_contain(special_purpose, ARRAY_COUNT(special_purpose), address);
+	       !prefixes_contain(special_purpose, ARRAY_COUNT(special_purpose), address) &&
+	       !is_documentation(address) && !address_is_tunnelled(address);
+}
+
+bool address_is_tunnelled(const struct address *address)
+{
+	return prefixes_contain(tunnelled, ARRAY_COUNT(tunnelled), address);
+}
+
+bool address_is_private(const struct address *address)
+{
+	return address_is_usable_host(address) && !address_is_global(address) && !is_documentation(address) &&
+	       !address_is_tunnelled(address);
 }
 
 bool address_is_loopback(const struct address *address)

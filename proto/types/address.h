@@ -66,6 +66,16 @@ bool address_is_usable_host(const struct address *address);
 /* Returns true if the address is usable and in none of IANA's special-purpose ranges (RFC 6890). */
 bool address_is_global(const struct address *address);
 
+/* Returns true for 6to4 and Teredo: addresses of hosts in the Internet, although they are not global. */
+bool address_is_tunnelled(const struct address *address);
+
+/* Returns true if the address is usable, but means something only inside one network, such as a LAN or a VPN.
+ */
+bool address_is_private(const struct address *address);
+
+/* The IPv4 dummy address (RFC 7600). It is nobody's, and no server trusts it. */
+extern const struct address dummy_address;
+
 /* Parses "10.66.0.0/16". Returns RESULT_OK, or RESULT_MALFORMED, also if a host bit is set. */
 enum result prefix_parse(const char *text, size_t length, struct prefix *out);
 

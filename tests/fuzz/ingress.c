@@ -106,7 +106,8 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	                                      : verdict_before_recipient(envelope);
 	enum outcome outcome;
 
-	INVARIANT(address_is_global(&client.address));
+	INVARIANT(address_is_global(&client.address) || address_is_tunnelled(&client.address) ||
+	          address_compare(&client.address, &dummy_address) == 0);
 	INVARIANT(own.outcome != OUTCOME_QUARANTINED || !envelope->origin.is_live);
 	if (own.outcome != OUTCOME_DELIVERED || (plan.has_message && plan.accepted_count == 0)) {
 		relay_session_answer(session, verdict_own_answer(own));

@@ -76,13 +76,26 @@ def test_an_international_address_passes(home, server):
     ]
 
 
-@pytest.mark.parametrize("client", ["127.0.0.1", "192.168.1.9", rig.HOME_VPN, "::1", "::ffff:127.0.0.1", "x"])
-def test_the_relay_stands_in_for_an_address_that_the_server_may_trust(home, server, client):
+@pytest.mark.parametrize("client", ["127.0.0.1", "172.17.0.2", "::1", "::ffff:127.0.0.1", "x"])
+def test_the_relay_stands_in_for_its_own_machine_and_containers(home, server, client):
     assert home.connect().send(client=client).startswith("250")
     assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (
         rig.ANA_PUBLIC,
         "EHLO mail.ana.test",
     )
+
+
+def test_it_stands_in_for_nobody_else(home, server):
+    """SPEC 9.4"""
+    home.wait_for(accepts_ipv6=True)
+    sandbox.run("ip", "link", "add", "lan", "up", "type", "veth")
+    sandbox.run("ip", "address", "add", "93.184.216.1/24", "dev", "lan")
+    named = ["2002:cb00:7142::1", "2001:0:cb00:7142::1", "93.184.216.8"]
+    masked = ["93.184.216.1", rig.HOME_VPN, "192.0.0.8"]
+    replies = [home.connect().send(client=client, live=True)[:3] for client in named + masked]
+    sandbox.run("ip", "link", "del", "lan")
+    assert replies == ["250"] * 6
+    assert [seen.client for seen in server.deliveries] == named + ["192.0.0.8"] * 3
 
 
 def test_only_relays_are_admitted(home):

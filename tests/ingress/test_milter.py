@@ -12,7 +12,7 @@ import threading
 
 import pytest
 
-from tests.ingress.rig import ANA_VPN, CLIENT, HOME_VPN, VAR
+from tests.ingress.rig import ANA_PUBLIC, ANA_VPN, CLIENT, HOME_VPN, VAR
 from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=5)
@@ -24,10 +24,10 @@ CONTINUE, DISCARD, RETRY = "c", "d", "y451 4.4.2 The recipient's server has not 
 class Postfix:
     """One SMTP session of the relay, up to MAIL. A reply is its letter, and then its text."""
 
-    def __init__(self, build):
+    def __init__(self, build, client=CLIENT):
         self.process = subprocess.Popen([build.milter, "test"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.send("D", "C{daemon_name}\0mail.ana.test\0")
-        self.send("C", f"unknown\x004..{CLIENT}\0")
+        self.send("C", f"unknown\x004..{client}\0")
         self.send("H", "mx.out.test\0")
         self.send("M", "<x@out.test>\0")
 
@@ -98,6 +98,18 @@ def test_the_client_hears_the_home_and_a_long_message_arrives_whole(server, post
         assert server.deliveries[-1].messages[-1].endswith(f"\r\n\r\n{body}".encode())
         postfix.send("M", "<x@out.test>\0")
     assert postfix.close() == 0
+
+
+def test_the_relay_tells_its_containers_from_strangers(server, postfix, build):
+    """SPEC 9.3"""
+    for link, address in (("br-mailcow", "172.22.1.1/24"), ("lan", "192.168.1.1/24")):
+        sandbox.run("ip", "link", "add", link, "type", "veth")
+        sandbox.run("ip", "address", "add", address, "dev", link)
+    own, strangers = ["172.22.1.253", "192.168.1.1", "127.0.0.1"], ["172.22.2.1", "192.168.1.9", "10.66.0.77"]
+    for client in own + strangers:
+        session = Postfix(build, client)
+        assert (session.rcpt(), session.ask("E"), session.close()) == (CONTINUE, DISCARD, 0)
+    assert [seen.client for seen in server.deliveries] == [ANA_PUBLIC] * 3 + ["192.0.0.8"] * 3
 
 
 def test_the_relay_queues_if_the_home_is_away_or_lacks_the_pinned_key(home, server, postfix):

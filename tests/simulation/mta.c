@@ -255,7 +255,7 @@ static enum milter_decision decide(const struct mta_route *route, bool is_listed
 {
 	const struct milter_route facts = {route->next_hop, route->state == ROUTE_OVER_QUOTA, is_listed};
 
-	return milter_decide(&facts, answer);
+	return milter_decide(&facts, (struct milter_mail){.is_masked = false}, answer);
 }
 
 /* Does what the relay's milter decides: passes the home's verdict on, queues the message, or defers it. */

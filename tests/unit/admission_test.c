@@ -18,7 +18,10 @@ static const struct friend friends[] = {
         {.key = {1}, .endpoint.address = IPV4(10, 66, 0, 1)},
         {.key = {2}, .endpoint.address = IPV4(10, 66, 0, 2)},
 };
-static const struct settings settings = {.friends = friends, .friend_count = 2, .public4 = IPV4(9, 9, 9, 9)};
+static const struct settings settings = {.friends = friends,
+        .friend_count = 2,
+        .public4 = IPV4(9, 9, 9, 9),
+        .vpn.address = IPV4(10, 66, 0, 9)};
 static const struct admitted_relay relays[] = {
         {.key = {1}, .pin = {7}, .public4 = IPV4(8, 8, 8, 8)},
         {.key = {2}, .pin = {7}, .until_s = 100},
@@ -74,19 +77,40 @@ static void a_stand_in_is_the_true_client_only_for_the_relays_own_network(void *
 	(void)state;
 	assert_true(choose(relays, "5.5.6.1", false, true).is_true);
 	assert_true(choose(relays, "192.168.1.9", false, true).is_true);
-	assert_false(choose(relays, "5.5.5.1", false, true).is_true);
+	assert_false(choose(relays, "192.0.0.8", false, true).is_true);
+	assert_false(choose(relays, "9.9.9.9", false, true).is_true);
 	assert_false(choose(relays, "2a00::1", false, false).is_true);
 }
 
-static void the_relay_stands_in_for_a_client_that_may_be_trusted(void **state)
+/* SPEC 9.4 */
+static void a_friend_names_any_host_in_the_internet(void **state)
 {
+	static const char *const clients[] = {
+	        "5.5.6.1", "5.5.5.1", "2a00::1", "2002:808:808::1", "2001:0:808:808::1"};
+
 	(void)state;
-	assert_string_equal(client_for(relays, "5.5.6.1", false).text, "5.5.6.1");
-	assert_string_equal(client_for(relays, "2a00::1", true).text, "2a00::1");
+	for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
+		assert_string_equal(client_for(relays, clients[i], true).text, clients[i]);
+		assert_true(choose(relays, clients[i], true, true).is_true);
+	}
+	assert_int_equal(choose(relays, "5.5.5.1", true, true).fallback.length, ADDRESS_V4_BYTES);
+	assert_int_equal(choose(relays, "5.5.6.1", true, true).fallback.length, 0);
+	assert_int_equal(choose(relays, "2002:808:808::1", false, true).address.length, 0);
+}
+
+/* SPEC 9.4 */
+static void the_relay_stands_in_only_for_its_own_machine_and_containers(void **state)
+{
+	static const char *const own[] = {"127.0.0.1", "::1", "172.17.0.2", "fd4d::2"};
+	static const char *const others[] = {
+	        "192.0.0.8", "9.9.9.9", "5.5.5.5", "10.66.0.9", "fe80::1", "0.0.0.0", "192.0.2.1"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+		assert_string_equal(client_for(relays, own[i], false).text, "8.8.8.8");
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+		assert_string_equal(client_for(relays, others[i], true).text, "192.0.0.8");
 	assert_string_equal(client_for(relays, "2a00::1", false).text, "192.0.0.8");
-	assert_string_equal(client_for(relays, "5.5.5.1", false).text, "8.8.8.8");
-	assert_string_equal(client_for(relays, "9.9.9.9", false).text, "8.8.8.8");
-	assert_string_equal(client_for(relays, "172.17.0.1", false).text, "8.8.8.8");
 	assert_string_equal(client_for(&relays[1], "172.17.0.1", false).text, "none");
 }
 
@@ -109,5 +133,5 @@ static void the_own_relay_names_any_client(void **state)
 
 UNIT_MAIN(T(a_waiting_ipv6_client_gets_no_stand_in),
         T(a_stand_in_is_the_true_client_only_for_the_relays_own_network), T(the_own_relay_names_any_client),
-        T(the_source_address_decides_between_equal_pins),
-        T(the_relay_stands_in_for_a_client_that_may_be_trusted))
+        T(the_source_address_decides_between_equal_pins), T(a_friend_names_any_host_in_the_internet),
+        T(the_relay_stands_in_only_for_its_own_machine_and_containers))

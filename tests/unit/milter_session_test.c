@@ -16,7 +16,7 @@
 static struct milter_session session;
 
 static struct scripted_home {
-	bool is_away, is_over_quota, is_linked;
+	bool is_away, is_own, is_over_quota, is_linked;
 	const char *replies; /* one in each line; after the last, the link closes */
 	enum link_result send_result;
 	unsigned connect_count;
@@ -31,10 +31,16 @@ static bool find_route(void *context, const char *local_part, const char *domain
 {
 	(void)context;
 	*out = (struct milter_route){.next_hop.home.port = (uint16_t)domain[0],
-	        .next_hop.address = {ADDRESS_V4_BYTES, {10, 0, 0, 7}},
+	        .next_hop.address = {ADDRESS_V4_BYTES, {home.is_own ? 127 : 10, 0, 0, 7}},
 	        .is_over_quota = home.is_over_quota,
 	        .is_listed = strcmp(local_part, "marta") == 0};
 	return strcmp(domain, "luz.test") == 0 || strcmp(domain, "paz.test") == 0;
+}
+
+static bool is_own_host(void *context, const struct address *client)
+{
+	(void)context;
+	return client->bytes[0] == 172;
 }
 
 static bool connect_home(void *context, const struct next_hop *next_hop)
@@ -97,8 +103,8 @@ static const char *feed(struct bytes packet)
 /* Begins a session and a transaction. An empty line in `replies` is silence; NULL: the home is away. */
 static void start(const char *replies)
 {
-	static const struct milter_io io = {NULL, find_route, connect_home, set_timeout, send_to_home,
-	        receive_from_home, disconnect_home};
+	static const struct milter_io io = {NULL, find_route, is_own_host, connect_home, set_timeout,
+	        send_to_home, receive_from_home, disconnect_home};
 
 	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};
 	milter_session_init(&session, &io);
@@ -366,6 +372,53 @@ static void an_address_that_the_ingress_cannot_parse_is_not_sent(void **state)
 	assert_int_equal(home.connect_count, 0);
 }
 
+/* --- Private clients (SPEC 9.3) --- */
+
+static void start_from(const char *client, const char *replies)
+{
+	char packet[64];
+
+	start(replies);
+	feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "Ca%c4..%s", '\0', client) + 1));
+}
+
+static void a_stranger_with_a_private_address_is_named_by_the_dummy_address(void **state)
+{
+	static const char *const clients[][2] = {{"10.0.0.9", "ADDR=192.0.0.8 "},
+	        {"IPv6:fd00::9", "ADDR=192.0.0.8 "}, {"172.17.0.2", "ADDR=172.17.0.2 "},
+	        {"127.0.0.1", "ADDR=127.0.0.1 "}, {"10.0.0.7", "ADDR=10.0.0.7 "},
+	        {"IPv6:2002:808:808::1", "ADDR=2002:808:808::1 "}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
+		start_from(clients[i][0], OPENING "250 Ok\n");
+		assert_string_equal(rcpt("marta@luz.test"), "c");
+		assert_non_null(strstr(home.received, clients[i][1]));
+	}
+}
+
+static void its_mail_is_not_queued_but_that_of_a_container_is(void **state)
+{
+	(void)state;
+	start_from("10.0.0.9", NULL);
+	assert_begins(rcpt("marta@luz.test"), "y451 4.4.1");
+	start_from("10.0.0.9", OPENING "250 Ok\n354 Go on\n421 Down\n");
+	rcpt("marta@luz.test");
+	assert_begins(send_message(), "y451 4.4.1");
+	start_from("172.17.0.2", NULL);
+	rcpt("marta@luz.test");
+	assert_string_equal(send_message(), "c");
+}
+
+static void the_own_home_is_told_any_client(void **state)
+{
+	(void)state;
+	start_from("10.0.0.9", OPENING "421 Down\n");
+	home.is_own = true;
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_non_null(strstr(home.received, "ADDR=10.0.0.9 "));
+}
+
 /* --- Packets --- */
 
 static void only_recipients_and_the_end_need_replies(void **state)
@@ -455,7 +508,7 @@ static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
 	rcpt("marta@luz.test");
 	send_message();
 	assert_begins(home.received,
-	        "EHLO ana.test\r\nXFORWARD SOURCE=LIVE PROTO=ESMTP ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n"
+	        "EHLO ana.test\r\nXFORWARD SOURCE=LIVE PROTO=ESMTP ADDR=192.0.0.8 HELO=[UNAVAILABLE]\r\n"
 	        "MAIL FROM:<> SMTPUTF8\r\n");
 	assert_non_null(strstr(home.received, "Received: from unknown ([unknown])"));
 }
@@ -474,10 +527,13 @@ static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
 }
 
 UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
-        T(sloppy_addresses_reach_the_home), T(a_refused_data_command_is_the_verdict),
-        T(a_reply_gets_a_status_code_of_its_own_class), T(a_full_quota_stops_no_live_mail),
-        T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
-        T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
+        T(sloppy_addresses_reach_the_home),
+        T(a_stranger_with_a_private_address_is_named_by_the_dummy_address),
+        T(its_mail_is_not_queued_but_that_of_a_container_is), T(the_own_home_is_told_any_client),
+        T(a_refused_data_command_is_the_verdict), T(a_reply_gets_a_status_code_of_its_own_class),
+        T(a_full_quota_stops_no_live_mail), T(no_content_ends_the_message),
+        T(an_aborted_message_gets_no_final_dot), T(listed_recipients_are_queued_while_the_home_is_away),
+        T(a_full_quota_stops_mail_from_being_queued),
         T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
         T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
         T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),

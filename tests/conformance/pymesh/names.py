@@ -32,6 +32,13 @@ def is_member_name(text):
     return bool(re.fullmatch(r"[A-Za-z0-9_]{1,32}", text))
 
 
+def is_private(text):
+    """SPEC 3.2."""
+    documentation = "192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32", "3fff::/20"
+    others = map(ipaddress.ip_network, (*documentation, "2002::/16", "2001::/32"))
+    return not ipaddress.ip_address(text).is_loopback and not is_public(text, others)
+
+
 def is_public(text, test_networks):
     """Returns whether an IP address is public (SPEC 3.2), or in a network that stands for the Internet."""
     address = ipaddress.ip_address(text)

@@ -5,7 +5,9 @@ import contextlib
 import re
 from typing import NamedTuple
 
-from . import smtp, tls
+from . import names, smtp, tls
+
+DUMMY_ADDRESS = "192.0.0.8"
 
 
 class Away(OSError):
@@ -18,6 +20,12 @@ def _xtext(value):
 
 def _xforward(address, helo):
     return f"XFORWARD ADDR={'IPv6:' * (':' in address)}{address} HELO={_xtext(helo)}"
+
+
+def named_client(address, next_hop):
+    """Returns the address by which a client is named (SPEC 9.3). This relay has no containers."""
+    is_known = address in (next_hop.address, next_hop.own_address)
+    return DUMMY_ADDRESS if names.is_private(address) and not is_known else address
 
 
 class NextHop(NamedTuple):
@@ -53,7 +61,7 @@ class NextHop(NamedTuple):
 
     def deliver(self, helo, envelope, content):
         with self.session(helo) as client:
-            reply = client.command(_xforward(envelope.client, envelope.helo))
+            reply = client.command(_xforward(named_client(envelope.client, self), envelope.helo))
             return client.submit(envelope.sender, envelope.recipient, content) if reply.is_positive else reply
 
 
@@ -63,7 +71,8 @@ class LiveTransaction:
     def __init__(self, next_hop, mx):
         self._stack, self._client = contextlib.ExitStack(), None
         self._has_ended, self._last = False, None
-        origin = f"{_xforward(mx.client_address, mx.helo)} SOURCE=LIVE PROTO={mx.protocol}"
+        client = named_client(mx.client_address, next_hop)
+        origin = f"{_xforward(client, mx.helo)} SOURCE=LIVE PROTO={mx.protocol}"
         mail = f"MAIL FROM:<{mx.transaction.sender}> {mx.transaction.parameters}".rstrip()
 
         def begin():
