@@ -18,6 +18,7 @@ enum {
 	 * slow client holds only its own connection.
 	 */
 	CONNECTIONS_PER_RELAY_MAX = 256,
+	CONNECTIONS_IF_DENIED_MAX = 8, /* a relay empties its queue over seven, and probes over one */
 	HANDSHAKES_PER_SOURCE_MAX = CONNECTIONS_PER_RELAY_MAX,
 	HANDSHAKES_MAX = 1024, /* beyond that the oldest one is dropped */
 	HANDSHAKE_TIMEOUT_MS = 20000,
@@ -152,6 +153,35 @@ static bool admit(struct connection *connection)
 	return relay != NULL;
 }
 
+/* Returns true if the relay's other connections leave no place for this one. */
+static bool is_over_connection_limit(const struct connection *connection)
+{
+	const struct ingress *ingress = connection->ingress;
+	bool is_denied = admission_is_denied(ingress->settings, &connection->relay);
+	unsigned count = 0;
+
+	for (const struct connection *other = ingress->connections; other != NULL; other = other->next)
+		count += other != connection && other->is_admitted &&
+		         memcmp(other->relay.key, connection->relay.key, KEY_SIZE) == 0;
+	return count >= (is_denied ? CONNECTIONS_IF_DENIED_MAX : CONNECTIONS_PER_RELAY_MAX);
+}
+
+/*
+ * Turns away the request of a relay that has been blocked or denied, perhaps since it has connected. Returns
+ * true if it has answered.
+ */
+static bool turn_away(struct connection *connection)
+{
+	bool is_admitted = admit(connection);
+	bool is_denied = admission_is_denied(connection->ingress->settings, &connection->relay);
+
+	if (is_admitted && is_denied && connection->session.envelope.origin.is_live)
+		answer(connection, ANSWER_DENIED); /* after 421 the relay would queue the message */
+	else if (!is_admitted || (is_denied && is_over_connection_limit(connection)))
+		answer(connection, ANSWER_SERVER_DOWN);
+	return connection->session.request == REQUEST_NONE;
+}
+
 /*
  * Starts work on the session's pending request. Until on_answered() no timeout runs and nothing is read, so
  * the connection cannot be freed while an exchange with the home's server still points to it.
@@ -159,10 +189,8 @@ static bool admit(struct connection *connection)
 static void handle_request(struct connection *connection)
 {
 	stream_set_timeout(connection->stream, 0);
-	if (!admit(connection)) {
-		answer(connection, ANSWER_SERVER_DOWN);
+	if (turn_away(connection))
 		return;
-	}
 	switch (connection->session.request) {
 	case REQUEST_HEALTH:
 		report_health(connection);
@@ -200,15 +228,6 @@ static void log_refusal(struct ingress *ingress, const struct address *source, c
 	ingress_log(ingress, &(struct event){.code = EVENT_RELAY_REFUSED, .address = source, .cause = cause});
 }
 
-static unsigned count_connections_of(const struct ingress *ingress, const uint8_t relay[KEY_SIZE])
-{
-	unsigned count = 0;
-
-	for (const struct connection *other = ingress->connections; other != NULL; other = other->next)
-		count += other->is_admitted && memcmp(other->relay.key, relay, KEY_SIZE) == 0;
-	return count;
-}
-
 /*
  * Continues the TLS handshake, and then checks the relay's certificate. Like step() and step_input(), returns
  * 0 after progress, or STREAM_AGAIN or STREAM_FAILED.
@@ -225,8 +244,7 @@ static int step_handshake(struct connection *connection)
 	else if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(connection->stream)), connection->pin) ||
 	         !admit(connection))
 		cause = "not-our-relay";
-	else if (count_connections_of(connection->ingress, connection->relay.key) >=
-	         CONNECTIONS_PER_RELAY_MAX)
+	else if (is_over_connection_limit(connection))
 		cause = "too-many-connections";
 	if (cause != NULL) {
 		log_refusal(connection->ingress, &connection->source, cause);

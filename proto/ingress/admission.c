@@ -30,6 +30,13 @@ const struct admitted_relay *admission_find_own(
 	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &own_relay : NULL;
 }
 
+bool admission_is_denied(const struct settings *settings, const struct admitted_relay *relay)
+{
+	const struct friend *friend = settings_friend(settings, relay->key);
+
+	return friend != NULL && !friend->is_allowed; /* the own relay is no friend */
+}
+
 /* Returns true if `address` is that of a host in the Internet. */
 static bool is_in_internet(const struct settings *settings, const struct address *address)
 {

@@ -24,6 +24,12 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 const struct admitted_relay *admission_find_own(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source);
 
+/*
+ * Returns true if the operator has withdrawn consent from an admitted relay. It can still bring what it has
+ * queued, but no live mail.
+ */
+bool admission_is_denied(const struct settings *settings, const struct admitted_relay *relay);
+
 /* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
 struct local_networks {
 	const struct prefix *prefixes;

@@ -274,13 +274,17 @@ class Home:
         (ETC / "meshd.conf").write_text(SETTINGS)
         (ETC / "domains").write_text("luz.test\n")
         (ETC / "blocked").write_text("")
-        (ETC / "friends").write_text(f"ana {key_text('ana')} {ANA_VPN}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
+        self.set_consent(True)
         self.admit(until=0)
         self.add_rules()
         self.start()
 
     def configure(self, lines):
         (ETC / "meshd.conf").write_text(SETTINGS + lines + "\n")
+
+    def set_consent(self, is_allowed):
+        ana = f"ana {key_text('ana')} {ANA_VPN}" + is_allowed * " allowed"
+        (ETC / "friends").write_text(f"{ana}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
 
     def admit(self, until):
         ana = {"key": key_text("ana"), "pin": self.ana.pin, "public4": ANA_PUBLIC, "public6": None}

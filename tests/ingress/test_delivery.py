@@ -126,6 +126,27 @@ def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
     assert not server.deliveries
 
 
+def test_a_denied_relay_brings_its_queue_but_no_live_mail(home, server):
+    """SPEC 9.1"""
+    begun = home.connect()
+    assert begun.begin(live=True).startswith("354")
+    home.set_consent(False)
+    session = home.connect()
+    assert session.send(live=True).startswith("451 4.3.2")
+    assert begun.command("x\r\n.").startswith("451 4.3.2")
+    assert not server.deliveries and not home.quarantine()
+    assert session.send().startswith("250") and session.command("NOOP").startswith("250")
+
+
+def test_a_denied_relay_has_few_connections(home, server):
+    """SPEC 9.1"""
+    earlier = [home.connect() for _ in range(10)]
+    home.set_consent(False)
+    assert home.connect().greeting == ""
+    assert [session.send()[:3] for session in earlier] == ["421"] * 2 + ["250"] * 8
+    assert home.connect().greeting == ""
+
+
 @pytest.mark.parametrize("step", ["EHLO mx.out", "MAIL FROM:<x@", "RCPT TO:<luz@", "."])
 def test_a_refused_message_from_the_queue_is_quarantined(home, server, step):
     """SPEC 9.7"""

@@ -35,7 +35,7 @@ class Ingress:
         files = {
             "meshd.conf": SETTINGS,
             "domains": DOMAIN,
-            "friends": f"rosa {VALID_KEY} {VPN}",
+            "friends": f"rosa {VALID_KEY} {VPN} allowed",
             "blocked": "",
         }
         for name, text in files.items():
