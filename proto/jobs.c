@@ -122,6 +122,7 @@ static const char *const home_statuses[HOME_STATUSES] = {
 static const struct field home_probe_result_fields[] = {
         KEYWORD_FIELD(struct home_probe_result, status, home_statuses),
         REASON_FIELD(struct home_probe_result, reason),
+        FIELD(FIELD_UINT, struct home_probe_result, size_limit, UINT32_MAX, .is_appended = true),
 };
 static const struct schema home_probe_result_schema = {
         SCHEMA(struct home_probe_result, home_probe_result_fields)};
@@ -274,6 +275,7 @@ static const struct field route_fields[] = {
         FIELD(FIELD_TEXT, struct route_entry, domain, DOMAIN_LENGTH_MAX, .check = domain_check),
         KEYWORD_FIELD(struct route_entry, state, route_states),
         RECORD_FIELD(struct route_entry, next_hop, &next_hop_schema),
+        FIELD(FIELD_UINT, struct route_entry, size_limit, UINT32_MAX, .is_appended = true),
 };
 static const struct schema route_schema = {SCHEMA(struct route_entry, route_fields)};
 

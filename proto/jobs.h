@@ -188,6 +188,7 @@ enum home_status {
 struct home_probe_result {
 	enum home_status status;
 	struct reason reason; /* what went wrong; unset if HOME_GOOD */
+	uint32_t size_limit;  /* in bytes: the SIZE that the ingress has announced; 0: it has not */
 };
 
 /* --- JOB_MTA_PROBE --- */
@@ -315,6 +316,7 @@ struct route_entry {
 	char *domain; /* owned */
 	enum route_state state;
 	struct next_hop next_hop; /* no pins: keep the next hop that the tables have */
+	uint32_t size_limit;      /* of the home, in bytes; 0: unknown. It stays with the next hop */
 };
 
 struct route_maps_request {

@@ -376,6 +376,7 @@ void connection_accept(struct ingress *ingress, int fd, const struct address *so
 	connection->ingress = ingress;
 	connection->source = *source;
 	relay_session_init(&connection->session);
+	connection->session.size_limit = ingress->status.size_limit;
 	connection->stream = stream_open(&ingress->loop, fd, on_stream, connection);
 	/* A relay may wait long for its client, but one that has vanished keeps no slot and no spool. */
 	stream_set_peer_timeout(connection->stream, COMMAND_TIMEOUT_MS);

@@ -393,6 +393,7 @@ static bool prepare(struct service *service)
 	if (ingress_status_read(&ingress->paths, &last)) {
 		ingress->status.counts = last.counts;
 		ingress->status.count_count = last.count_count;
+		ingress->status.size_limit = last.size_limit;
 		ingress->status.kept_last_s = last.kept_last_s;
 		ingress->status.canaries = last.canaries;
 		ingress->status.canary_count = last.canary_count;

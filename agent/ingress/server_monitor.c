@@ -29,6 +29,8 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 	enum server_state state = state_of(result);
 
 	status->server_reason = state == SERVER_STATE_OK ? NO_REASON : exchange_reason(result);
+	if (result->step >= STEP_MAIL)
+		status->size_limit = result->size_limit;
 	if (state == status->server)
 		return;
 	status->server = state;

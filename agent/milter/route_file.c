@@ -50,11 +50,11 @@ static bool parse_pins(struct bytes list, struct home *home)
 bool route_file_parse(
         struct bytes table, const char *local_part, const char *domain, struct milter_route *out)
 {
-	enum { STATE, RECIPIENTS, ADDRESS, PORT, PINS, COLUMNS };
+	enum { STATE, RECIPIENTS, ADDRESS, PORT, PINS, SIZE_LIMIT, COLUMNS };
 	char pattern[PATTERN_SIZE];
 	struct line line;
 	struct bytes rest, text;
-	uint64_t port;
+	uint64_t port, size_limit = 0;
 
 	snprintf(pattern, sizeof pattern, "\n%s ", domain);
 	rest = find(table, pattern);
@@ -62,12 +62,15 @@ bool route_file_parse(
 		return false;
 	text = line_take(&rest);
 	line_split((const char *)text.data, (const char *)text.data + text.length, &line);
-	if (line.count != COLUMNS || !field_number(line.fields[PORT], UINT16_MAX, &port))
+	if (line.count <= PINS || line.count > COLUMNS || !field_number(line.fields[PORT], UINT16_MAX, &port))
+		return false;
+	if (line.count > SIZE_LIMIT && !field_number(line.fields[SIZE_LIMIT], UINT32_MAX, &size_limit))
 		return false;
 	*out = (struct milter_route){
 	        .is_over_quota = field_is(line.fields[STATE], "over-quota"),
 	        .is_listed = field_is(line.fields[RECIPIENTS], "any"),
 	        .next_hop.home.port = (uint16_t)port,
+	        .size_limit = (uint32_t)size_limit,
 	};
 	if ((!out->is_over_quota && !field_is(line.fields[STATE], "open")) ||
 	        (!out->is_listed && !field_is(line.fields[RECIPIENTS], "listed")))

@@ -2,7 +2,7 @@
  *
  * The milter's table, /var/lib/meshd/NET/tables/milter/routes. The relay's driver replaces it as a whole.
  *
- *	DOMAIN open|over-quota any|listed ADDRESS PORT PIN[,PIN...]
+ *	DOMAIN open|over-quota any|listed ADDRESS PORT PIN[,PIN...] [SIZE_LIMIT]
  *	LOCAL_PART@DOMAIN		on the recipient list of a domain that says "listed"
  *
  * Its first line is a comment.

@@ -184,6 +184,18 @@ enum address_risk sender_risk(const struct envelope *envelope)
 	return mailbox_fits_path(sender) ? ADDRESS_SAFE : ADDRESS_ODD;
 }
 
+uint64_t envelope_parse_size(struct bytes digits)
+{
+	uint64_t size = 0;
+
+	for (size_t i = 0; i < digits.length; i++) {
+		if (digits.data[i] < '0' || digits.data[i] > '9' || size > UINT32_MAX)
+			return 0;
+		size = size * 10 + (uint64_t)(digits.data[i] - '0');
+	}
+	return size;
+}
+
 bool mailbox_needs_utf8(const char *mailbox)
 {
 	for (; *mailbox != '\0'; mailbox++) {

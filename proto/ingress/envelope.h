@@ -80,6 +80,9 @@ enum address_risk recipient_risk(const struct envelope *envelope);
 /* Judges the sender. It is safe unless it has a control character, or cannot be written as a path. */
 enum address_risk sender_risk(const struct envelope *envelope);
 
+/* Returns the value of SIZE= (RFC 1870), or 0 if it is no number or is far above any limit. */
+uint64_t envelope_parse_size(struct bytes digits);
+
 /* Returns true if the address is not ASCII. */
 bool mailbox_needs_utf8(const char *mailbox);
 

@@ -139,6 +139,7 @@ static enum exchange_action on_ehlo_reply(struct exchange *exchange)
 	exchange->offers_8bitmime = reply->offers_8bitmime;
 	exchange->offers_smtputf8 = reply->offers_smtputf8;
 	exchange->offers_size = reply->offers_size;
+	exchange->result.size_limit = reply->size_limit;
 	if (!exchange->is_tls_ready &&
 	        (exchange->plan.needs_tls || (exchange->plan.wants_tls && reply->offers_starttls)))
 		return send_command(exchange, STEP_STARTTLS, "STARTTLS", "");

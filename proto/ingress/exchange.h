@@ -64,6 +64,7 @@ struct exchange_result {
 	bool is_relay_denied;            /* that reply says that the recipient's domain is not the server's */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or a system error; only for display */
 	enum failure failure;            /* or else why there is no reply */
+	uint32_t size_limit;             /* that the server has announced, in bytes; 0: none */
 	bool is_silent;                  /* there is none, since the server has taken too long */
 	bool saw_fallback;               /* the connection came from the fallback of struct client */
 	enum passage passage;            /* set by the caller */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/relay_session.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -10,13 +11,6 @@
 #include "proto/wire/canary.h"
 
 static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
-static const char reply_ehlo[] = "250-ingress.invalid\r\n"
-                                 "250-PIPELINING\r\n"
-                                 "250-SIZE 104857600\r\n"
-                                 "250-8BITMIME\r\n"
-                                 "250-SMTPUTF8\r\n"
-                                 "250-ENHANCEDSTATUSCODES\r\n"
-                                 "250 XFORWARD ADDR HELO\r\n";
 static const char reply_ok[] = "250 2.0.0 Ok\r\n";
 static const char reply_send_data[] = "354 End data with <CR><LF>.<CR><LF>\r\n";
 static const char reply_bye[] = "221 2.0.0 Bye\r\n";
@@ -126,10 +120,21 @@ static void end_transaction(struct relay_session *session)
 
 static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
 {
+	bool has_limit = session->size_limit != 0 && session->size_limit < INGRESS_MESSAGE_MAX;
+
 	(void)settings;
 	set_helo(session->envelope.relay_helo, name);
 	end_transaction(session);
-	session->output = reply_ehlo;
+	snprintf(session->reply, sizeof session->reply,
+	        "250-ingress.invalid\r\n"
+	        "250-PIPELINING\r\n"
+	        "250-SIZE %" PRIu32 "\r\n"
+	        "250-8BITMIME\r\n"
+	        "250-SMTPUTF8\r\n"
+	        "250-ENHANCEDSTATUSCODES\r\n"
+	        "250 XFORWARD ADDR HELO\r\n",
+	        has_limit ? session->size_limit : INGRESS_MESSAGE_MAX);
+	session->output = session->reply;
 	return true;
 }
 
@@ -151,19 +156,6 @@ static bool parse_path_argument(struct bytes *text, const char *keyword, char ma
 	return path_parse(text, mailbox);
 }
 
-/* Returns the value of SIZE=, or 0 if it is no number. */
-static uint64_t parse_size(struct bytes digits)
-{
-	uint64_t size = 0;
-
-	for (size_t i = 0; i < digits.length; i++) {
-		if (digits.data[i] < '0' || digits.data[i] > '9' || size > UINT32_MAX)
-			return 0;
-		size = size * 10 + (uint64_t)(digits.data[i] - '0');
-	}
-	return size;
-}
-
 /* Handles MAIL. Keeps only SIZE, BODY and SMTPUTF8: the parameters of DSN would cause backscatter. */
 static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
@@ -178,7 +170,7 @@ static bool on_mail(struct relay_session *session, const struct settings *settin
 		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
 		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
 		if (skip_prefix(&parameter, "SIZE="))
-			envelope->size = parse_size(parameter);
+			envelope->size = envelope_parse_size(parameter);
 	}
 	session->state = RELAY_HAS_SENDER;
 	session->output = reply_ok;
@@ -354,8 +346,7 @@ void relay_session_quote(struct relay_session *session, const char *text)
 
 	INVARIANT(strlen(text) >= CODE_DIGITS);
 	INVARIANT(text[0] == '4' || (text[0] == '5' && session->envelope.origin.is_live));
-	snprintf(session->quoted_reply, sizeof session->quoted_reply, "%.3s%.*s\r\n", code, TEXT_MAX,
-	        text + CODE_DIGITS);
+	snprintf(session->reply, sizeof session->reply, "%.3s%.*s\r\n", code, TEXT_MAX, text + CODE_DIGITS);
 	relay_session_answer(session, ANSWER_DEFERRED);
-	session->output = session->quoted_reply;
+	session->output = session->reply;
 }

@@ -14,7 +14,7 @@
 
 enum {
 	COMMAND_LINE_MAX = 8192, /* holds the longest address that an MTA accepts, with all quoting */
-	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE */
+	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE, unless the server's is lower */
 	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
 	QUOTED_REPLY_SIZE = 400,                 /* RFC 5321 4.5.3.1.5 allows 512 bytes; a relay adds a few */
 };
@@ -56,14 +56,15 @@ struct relay_session {
 	enum request request; /* unanswered; no input is consumed meanwhile */
 	const char *output;   /* to be sent before more is fed; valid until the next call; NULL: nothing */
 	struct envelope envelope;
+	uint32_t size_limit;      /* of the home's server, in bytes; 0: none. The caller may set it */
 	unsigned recipient_count; /* that were accepted in this transaction */
 	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 11.4) */
 
 	enum data_state data_state;
 	unsigned errors;
 	char line[COMMAND_LINE_MAX];
-	size_t line_length; /* COMMAND_LINE_MAX: too long; the rest is skipped */
-	char quoted_reply[QUOTED_REPLY_SIZE];
+	size_t line_length;            /* COMMAND_LINE_MAX: too long; the rest is skipped */
+	char reply[QUOTED_REPLY_SIZE]; /* holds `output`, unless that is constant */
 };
 
 /* Starts a session. Its first output is the greeting. */

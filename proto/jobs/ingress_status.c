@@ -88,5 +88,6 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct ingress_status, open_relay, 0, .is_appended = true),
         FIELD(FIELD_RECORD, struct ingress_status, proxy_refusals, 0, .element = &proxy_refusals_schema,
                 .is_appended = true),
+        FIELD(FIELD_UINT, struct ingress_status, size_limit, UINT32_MAX, .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

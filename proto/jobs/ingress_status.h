@@ -105,7 +105,8 @@ struct ingress_status {
 	struct lacking_domain lacking;
 	struct streaks streaks;
 	enum client_visibility visibility;
-	bool accepts_ipv6; /* the server can see an IPv6 client */
+	uint32_t size_limit; /* in bytes: the SIZE that the server has last announced; 0: none */
+	bool accepts_ipv6;   /* the server can see an IPv6 client */
 	uint64_t quarantine_count, quarantine_bytes;
 	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
 	int64_t kept_last_s;         /* since 1970: when a message last came from a queue; 0: never */

@@ -10,6 +10,8 @@ enum milter_decision milter_decide(
 		return MILTER_PASS_ON;
 	if (mail.is_masked)
 		return MILTER_MASKED;
+	if (route->size_limit != 0 && mail.size + MILTER_SIZE_MARGIN > route->size_limit)
+		return MILTER_TOO_LARGE;
 	if (route->is_over_quota)
 		return MILTER_OVER_QUOTA;
 	return route->is_listed ? MILTER_QUEUE : MILTER_NOT_LISTED;

@@ -3,8 +3,9 @@
  * The policy of a relay's milter: what the client hears, given what the home said (SPEC 8.9).
  *
  * While the home is up, the client hears its verdict and the relay keeps nothing. Only while the home is away
- * does the relay queue, and only then do the recipient list and the quota apply. A home that is slow or busy
- * is not away: otherwise a client could make it so, and fill the quota with mail that the home defers.
+ * does the relay queue, and only then do the recipient list, the size limit and the quota apply. A home that
+ * is slow or busy is not away: otherwise a client could make it so, and fill the quota with mail that the
+ * home defers.
  *
  * No state, no I/O.
  */
@@ -12,11 +13,15 @@
 
 #include "proto/wire/card.h"
 
+/* Bytes by which a message may grow on its way, by header lines; a server may count the envelope too. */
+enum { MILTER_SIZE_MARGIN = 4096 };
+
 /* What the relay's tables say about a recipient. */
 struct milter_route {
 	struct next_hop next_hop;
 	bool is_over_quota;
-	bool is_listed; /* on the home's recipient list; true if it has none, or a catch-all */
+	bool is_listed;      /* on the home's recipient list; true if it has none, or a catch-all */
+	uint32_t size_limit; /* of the home's server, in bytes; 0: unknown */
 };
 
 /* What the relay knows of the message. */
@@ -26,6 +31,7 @@ struct milter_mail {
 	 * private one, for which the home lets the relay's public address stand in.
 	 */
 	bool is_masked;
+	uint64_t size; /* in bytes: as declared, until the message has come; 0: unknown */
 };
 
 /* What came of a step with the home's ingress. */
@@ -42,6 +48,7 @@ enum milter_decision {
 	MILTER_RETRY,      /* 451 */
 	MILTER_NOT_LISTED, /* 450: the list may be out of date */
 	MILTER_OVER_QUOTA, /* 452 */
+	MILTER_TOO_LARGE,  /* 452: the home may have raised its limit when it is back */
 	MILTER_MASKED,     /* 451 */
 };
 

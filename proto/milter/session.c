@@ -20,6 +20,8 @@ static const char reply_over_quota[] = /* also while the queue cannot be listed 
         "452 4.2.2 The queue quota for this domain is used up at this relay, or cannot be checked";
 static const char reply_masked[] =
         "451 4.4.1 The recipient's server is away, and this relay queues no mail from private addresses";
+static const char reply_too_large[] =
+        "452 4.3.4 The recipient's server is away, and takes no message of this size";
 static const char reply_other_home[] = "452 4.5.3 Send to this recipient in another transaction";
 static const char reply_no_route[] = "451 4.1.2 This relay has no route for the domain as it is spelt";
 static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
@@ -30,11 +32,13 @@ static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sen
  */
 static struct milter_mail mail_of(const struct milter_session *session)
 {
-	const struct address *home = &session->transaction.route.next_hop.address;
+	const struct milter_transaction *transaction = &session->transaction;
+	const struct address *home = &transaction->route.next_hop.address;
 
 	return (struct milter_mail){
 	        .is_masked = session->is_stranger && !address_is_loopback(home) &&
 	                     address_compare(&session->origin.address, home) != 0,
+	        .size = transaction->size > 0 ? transaction->size : transaction->declared_size,
 	};
 }
 
@@ -147,6 +151,8 @@ static struct milter_reply reply_to(const struct milter_transaction *transaction
 		return milter_reply_smtp(reply_not_listed);
 	case MILTER_OVER_QUOTA:
 		return milter_reply_smtp(reply_over_quota);
+	case MILTER_TOO_LARGE:
+		return milter_reply_smtp(reply_too_large);
 	case MILTER_MASKED:
 		return milter_reply_smtp(reply_masked);
 	case MILTER_RETRY:
@@ -246,11 +252,16 @@ static bool parse_recipient(struct bytes path, char recipient[MAILBOX_SIZE])
 	return mailbox_fits_path(recipient);
 }
 
+static bool is_size(const char *parameter)
+{
+	return strncasecmp(parameter, "SIZE=", strlen("SIZE=")) == 0;
+}
+
 /* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
 static bool is_passed_on(const char *parameter)
 {
 	return strcasecmp(parameter, "BODY=8BITMIME") == 0 || strcasecmp(parameter, "SMTPUTF8") == 0 ||
-	       (strncasecmp(parameter, "SIZE=", strlen("SIZE=")) == 0 && helo_is_safe(text_bytes(parameter)));
+	       (is_size(parameter) && helo_is_safe(text_bytes(parameter)));
 }
 
 static void on_mail(struct milter_session *session, struct bytes data)
@@ -266,6 +277,9 @@ static void on_mail(struct milter_session *session, struct bytes data)
 		size_t used = strlen(mail), space = sizeof session->transaction.mail - used;
 
 		copy_text(milter_take_text(&data), parameter, sizeof parameter);
+		if (is_size(parameter))
+			session->transaction.declared_size =
+			        envelope_parse_size(text_bytes(parameter + strlen("SIZE=")));
 		if (is_passed_on(parameter) && strlen(parameter) + 1 < space)
 			snprintf(mail + used, space, " %s", parameter);
 	}
@@ -406,6 +420,7 @@ static void begin_message(struct milter_session *session)
 
 static void on_content(struct milter_session *session, struct bytes content)
 {
+	session->transaction.size += content.length;
 	begin_message(session);
 	send_content(session, content);
 }

@@ -56,11 +56,12 @@ struct milter_transaction {
 	char mail[MAILBOX_SIZE + 64]; /* path and parameters, for the ingress; "": they can't be passed on */
 	struct domain_name domain;    /* of the next recipient, as Postfix has parsed it */
 	enum milter_state state;
-	struct milter_route route; /* of the first accepted recipient; until then, of the last */
-	enum home_answer answer;   /* the last one */
-	struct smtp_reply reply;   /* if HOME_OBJECTS */
-	unsigned recipient_count;  /* that were accepted */
-	uint8_t last_byte;         /* of the message so far */
+	struct milter_route route;    /* of the first accepted recipient; until then, of the last */
+	enum home_answer answer;      /* the last one */
+	struct smtp_reply reply;      /* if HOME_OBJECTS */
+	unsigned recipient_count;     /* that were accepted */
+	uint64_t declared_size, size; /* in bytes: by SIZE=, or 0; and of the message so far */
+	uint8_t last_byte;            /* of the message so far */
 };
 
 struct milter_session {

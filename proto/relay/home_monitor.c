@@ -156,6 +156,10 @@ static void store_probe(struct home_monitor *monitor, struct context *ctx, struc
 		home->verified = home->target.next_hop;
 		monitor->generation++;
 	}
+	if (probe->size_limit != 0 && probe->size_limit != home->size_limit) {
+		home->size_limit = probe->size_limit;
+		monitor->generation++;
+	}
 	if (was_good != is_good || home->status == HOME_UNKNOWN)
 		home->since_ms = ctx->now.mono_ms;
 	if (home->status != probe->status)

@@ -26,6 +26,7 @@ struct home_state {
 	struct reason reason;     /* the home's reply or the error, unless HOME_GOOD */
 	int64_t since_ms;         /* when `status` last changed to or from HOME_GOOD */
 	struct next_hop verified; /* the latest next hop that showed a TLS key pinned in the card */
+	uint32_t size_limit;      /* in bytes, as its ingress has last announced it; 0: not yet */
 	bool is_failing;          /* its probes have been failing for 15 s or more */
 	unsigned recoveries;      /* number of times that it was found good after a possible outage */
 
@@ -37,7 +38,7 @@ struct home_state {
 struct home_monitor {
 	struct home_state *list; /* sorted by member */
 	unsigned count;
-	uint64_t generation; /* changes with `status`, `verified` or `is_failing` of a home */
+	uint64_t generation; /* changes with `status`, `verified`, `size_limit` or `is_failing` of a home */
 };
 
 /* Frees all states. */

@@ -52,6 +52,7 @@ static void add_routes(const struct routes *routes, struct route_maps_request *r
 		text_set(&entry->domain, text_bytes(route->domain));
 		entry->state = route->state == ROUTE_PAUSED ? ROUTE_OVER_QUOTA : route->state;
 		entry->next_hop = routes_next_hop(routes, route);
+		entry->size_limit = routes_size_limit(routes, route);
 	}
 }
 

@@ -6,6 +6,7 @@
 enum {
 	PORT_CHANGE_COST_MS = 10 * 60 * 1000,
 	PIN_CHANGE_COST_MS = 60 * 1000,
+	SIZE_CHANGE_COST_MS = PIN_CHANGE_COST_MS,
 	/* Allows a burst of three port changes, then one every 10 min. */
 	CHANGE_BURST_MS = 3 * PORT_CHANGE_COST_MS,
 };
@@ -15,6 +16,7 @@ static const struct field owner_fields[] = {
         FIELD(FIELD_ADDRESS, struct route_owner, next_hop.address, 0),
         FIELD(FIELD_UINT, struct route_owner, next_hop.home.port, UINT16_MAX),
         ARRAY_FIELD(struct route_owner, next_hop.home.pins, next_hop.home.pin_count, PINS_MAX, &pin_schema),
+        FIELD(FIELD_UINT, struct route_owner, size_limit, UINT32_MAX, .is_appended = true),
 };
 static const struct schema owner_schema = {SCHEMA(struct route_owner, owner_fields)};
 
@@ -70,6 +72,22 @@ bool route_owner_update_next_hop(struct route_owner *owner, struct context *ctx,
 		context_event(ctx, &(struct event){.code = EVENT_NEXT_HOP_CHANGED,
 		                           .member = owner->member,
 		                           .address = &wanted.address});
+	return true;
+}
+
+bool route_owner_update_size_limit(
+        struct route_owner *owner, struct context *ctx, const struct home_monitor *homes)
+{
+	const struct home_state *home = home_monitor_get(homes, owner->member);
+
+	if (home == NULL || home->size_limit == 0 || home->size_limit == owner->size_limit)
+		return false;
+	if (owner->size_limit != 0 &&
+	        !token_bucket_admit(&owner->changes, ctx->now.mono_ms, SIZE_CHANGE_COST_MS, CHANGE_BURST_MS))
+		return false;
+
+	owner->size_limit = home->size_limit;
+	persist_put(ctx, PERSIST_NEXT_HOP, bytes_of(owner->member, KEY_SIZE), &owner_schema, owner);
 	return true;
 }
 

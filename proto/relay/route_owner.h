@@ -22,7 +22,8 @@ struct route_owner {
 	 * For the MTA's tables; without pins it is unknown, and the tables keep the next hop that they have.
 	 */
 	struct next_hop next_hop;
-	struct token_bucket changes; /* limits how often the next hop changes */
+	uint32_t size_limit;         /* in bytes: larger messages are not queued (SPEC 8.9); 0: unknown */
+	struct token_bucket changes; /* limits how often these two change */
 	unsigned route_count;
 	uint64_t generation; /* of the route table, when its next hop or one of its routes last changed */
 
@@ -48,6 +49,10 @@ struct next_hop route_owner_wanted_next_hop(
 /* Switches to the wanted next hop if that is allowed now, and persists it. Returns true if it did. */
 bool route_owner_update_next_hop(struct route_owner *owner, struct context *ctx,
         const struct members *members, const struct home_monitor *homes);
+
+/* Takes over the size limit that the home has announced, in the same way. Returns true if it has changed. */
+bool route_owner_update_size_limit(
+        struct route_owner *owner, struct context *ctx, const struct home_monitor *homes);
 
 /* Compares `queued_messages` and `queued_kib` with the quota in the settings, and sets `is_over_quota`. */
 void route_owner_update_quota(struct route_owner *owner, struct context *ctx);

@@ -66,6 +66,13 @@ struct next_hop routes_next_hop(const struct routes *routes, const struct route 
 	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
 }
 
+uint32_t routes_size_limit(const struct routes *routes, const struct route *route)
+{
+	const struct route_owner *owner = route_table_owner_of(routes, route);
+
+	return owner != NULL ? owner->size_limit : 0;
+}
+
 bool route_has_owner(const struct route *route)
 {
 	static const uint8_t nobody[KEY_SIZE];

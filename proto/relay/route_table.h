@@ -63,6 +63,9 @@ const struct route *routes_find_owned(
 /* Returns the next hop of `route`; all zeroes if it is not known. */
 struct next_hop routes_next_hop(const struct routes *routes, const struct route *route);
 
+/* Returns the size limit of the route's home, in bytes; 0 if it is not known. */
+uint32_t routes_size_limit(const struct routes *routes, const struct route *route);
+
 /* Returns false for an imported route whose owner is not known yet. */
 bool route_has_owner(const struct route *route);
 

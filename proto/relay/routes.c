@@ -421,6 +421,8 @@ static void update_owners(struct pass *pass)
 		route_owner_update_quota(owner, pass->ctx);
 		if (route_owner_update_next_hop(owner, pass->ctx, pass->inputs->members, pass->inputs->homes))
 			owner->generation = ++routes->generation;
+		if (route_owner_update_size_limit(owner, pass->ctx, pass->inputs->homes))
+			owner->generation = ++routes->generation;
 	}
 }
 

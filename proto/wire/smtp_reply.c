@@ -73,6 +73,21 @@ static bool is_keyword(struct bytes word, const char *keyword)
 	       strncasecmp((const char *)word.data, keyword, word.length) == 0;
 }
 
+/* Notes the extension SIZE. `parameter` is what follows the keyword. */
+static void note_size(struct smtp_reply *reply, struct bytes parameter)
+{
+	struct bytes digits = first_word(skip(parameter, 1));
+	uint64_t limit = 0;
+
+	reply->offers_size = true;
+	for (size_t i = 0; i < digits.length; i++) {
+		limit = limit * 10 + (uint8_t)(digits.data[i] - '0');
+		if (digits.data[i] < '0' || digits.data[i] > '9' || limit > UINT32_MAX)
+			return;
+	}
+	reply->size_limit = (uint32_t)limit;
+}
+
 enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 {
 	struct bytes prose = line;
@@ -96,7 +111,8 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 		reply->offers_starttls |= is_keyword(first_word(prose), "STARTTLS");
 		reply->offers_8bitmime |= is_keyword(first_word(prose), "8BITMIME");
 		reply->offers_smtputf8 |= is_keyword(first_word(prose), "SMTPUTF8");
-		reply->offers_size |= is_keyword(first_word(prose), "SIZE");
+		if (is_keyword(first_word(prose), "SIZE"))
+			note_size(reply, skip(prose, strlen("SIZE")));
 	}
 	append_text(reply, prose);
 	return has_more ? SMTP_LINE_MORE : SMTP_LINE_LAST;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "proto/types/domain.h"
 #include "proto/util/reason.h"
@@ -35,6 +36,7 @@ struct smtp_reply {
 
 	/* For a reply to EHLO: the extensions that the server offers. */
 	bool offers_starttls, offers_8bitmime, offers_smtputf8, offers_size;
+	uint32_t size_limit; /* in bytes, from SIZE (RFC 1870); 0: there is none, or it is above 32 bits */
 };
 
 enum smtp_line {

@@ -111,6 +111,7 @@ def implicit_tls(handle):
 
 def summary(result):
     """Returns the status of a probe or a canary, and its reason, as one line. A failure is in brackets."""
+    result.pop("size_limit", None)
     words = [f"({each['failure']})" if isinstance(each, dict) else each for each in result.values()]
     return " ".join(words).strip() + "\n"
 
@@ -123,6 +124,13 @@ def probe_home(job, pin, handle, wrap=implicit_tls):
 def test_a_home_with_the_pinned_key_is_believed(job, pin):
     assert probe_home(job, pin, scripted({"MAIL": "451 4.5.1 No"})) == "ok\n"
     assert probe_home(job, pin, scripted({"NOOP": "451 4.3.0 No"})) == "deferred 451 4.3.0 No\n"
+
+
+def test_a_home_announces_its_size_limit(job, pin):
+    """SPEC 9.2"""
+    next_hop = {"address": OTHER, "home": {"port": 25, "pins": [pin]}}
+    with serving(implicit_tls(scripted({"EHLO": "250-ingress.invalid\r\n250 SIZE 10240000"}))):
+        assert job("home-probe", next_hop=next_hop)["size_limit"] == 10240000
 
 
 @pytest.mark.parametrize("step", ["greeting", "NOOP"])

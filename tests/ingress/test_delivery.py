@@ -68,6 +68,26 @@ def test_the_server_sees_an_ipv6_client(home, server):
     assert server.deliveries[0].client == rig.CLIENT6
 
 
+def test_relays_are_told_the_size_limit_of_the_server_also_while_it_is_down(home, server):
+    """SPEC 9.2"""
+
+    def announced():
+        session = home.connect()
+        session.socket.sendall(b"EHLO mail.ana.test\r\nQUIT\r\n")
+        return int(session.stream.read().split(b"250-SIZE ")[1].split()[0])
+
+    for limit in (2**31, 10_240_000):
+        server.replies = {"EHLO": f"250-home.test\r\n250 SIZE {limit}"}
+        home.admit(until=0)  # starts a round of probes
+        home.wait_for(size_limit=limit)
+        assert announced() == min(limit, 100 * 2**20)
+    server.replies = {"greeting": rig.HANG_UP}
+    home.stop()
+    home.start(keeps_status=True)
+    home.wait_for(server="down")
+    assert announced() == 10_240_000
+
+
 def test_an_international_address_passes(home, server):
     assert home.connect().send(to="<peña@luz.test>", sender="<x@out.test> SMTPUTF8").startswith("250")
     assert server.deliveries[0].commands[1:3] == [

@@ -4,7 +4,7 @@
 import pytest
 
 from tests.mta import servers
-from tests.mta.ingress import DOMAIN, RELAY_PUBLIC, USER, Ingress
+from tests.mta.ingress import ADDRESS, DOMAIN, PORT, RELAY_PUBLIC, USER, Ingress
 from tests.mta.servers import FROM_LOCALHOST, OWN_SERVER_PORT, PUBLIC, wait_until
 from tests.support import smtp
 
@@ -99,6 +99,17 @@ class TestRelayWithIngress:
         with smtp.Session(**connection) as session:
             session.command(f"EHLO {smtp.HELO_NAME}")
             assert session.submit(USER) == "554 5.7.1 This is spam"
+
+    def test_a_message_too_large_for_the_home_is_not_queued(self, relay, ingress, server):
+        """SPEC 8.9"""
+        relay.set_routes(f"{DOMAIN} active {ADDRESS} {PORT + 1} {ingress.certificate.pin} 100000")
+        relay.set_routes(f"{DOMAIN} active - 0 -")  # as from a meshd that has lost its state
+        with smtp.Session(**FROM_OUTSIDER) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert session.submit(USER, body=("x" * 98 + "\r\n") * 1000).startswith("452 4.3.4")
+            assert session.submit(USER, body=("x" * 98 + "\r\n") * 900).startswith("250")
+            session.command("MAIL FROM:<> SIZE=100000")
+            assert session.command(f"RCPT TO:<{USER}>").startswith("452 4.3.4")
 
     def test_a_refused_message_from_the_queue_does_not_bounce(self, relay, ingress, server, sender_mx):
         """SPEC 9.6"""

@@ -253,7 +253,9 @@ static enum home_answer ask_home(struct world *world, const struct node *node, c
 
 static enum milter_decision decide(const struct mta_route *route, bool is_listed, enum home_answer answer)
 {
-	const struct milter_route facts = {route->next_hop, route->state == ROUTE_OVER_QUOTA, is_listed};
+	const struct milter_route facts = {.next_hop = route->next_hop,
+	        .is_over_quota = route->state == ROUTE_OVER_QUOTA,
+	        .is_listed = is_listed};
 
 	return milter_decide(&facts, (struct milter_mail){.is_masked = false}, answer);
 }

@@ -12,11 +12,15 @@ def run_job(machine, name, **request):
 
 
 def route(line):
-    """Returns a route of set-routes, for "DOMAIN STATE ADDRESS PORT PIN,PIN". A "-" stands for none."""
-    domain, state, address, port, pins = line.split()
+    """Returns a route of set-routes, for "DOMAIN STATE ADDRESS PORT PIN,PIN [SIZE_LIMIT]".
+
+    A "-" stands for none.
+    """
+    domain, state, address, port, pins, *size_limit = line.split()
     home = {"port": int(port) if port.isdigit() else port, "pins": [] if pins == "-" else pins.split(",")}
     return {
         "domain": domain,
         "state": state,
         "next_hop": {"address": None if address == "-" else address, "home": home},
+        "size_limit": int(size_limit[0]) if size_limit else 0,
     }

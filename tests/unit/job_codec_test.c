@@ -69,8 +69,9 @@ static const struct sample requests[] = {
         {JOB_RECIPIENT_MAPS, "{'lists':[{'domain':'a.test','local_parts':['marta','*']}]}\n"},
         {JOB_RECIPIENT_MAPS, "{'lists':[{'domain':'a.test','local_parts':[]}]}\n"},
         {JOB_RECIPIENT_MAPS, "{'lists':[{'domain':'b.test','local_parts':[]}]}\n"},
-        {JOB_ROUTE_MAPS, "{'probe_hosts':[],'key':" KEY
-                         ",'routes':[{'domain':'a.test','state':'on-hold'," HOP("null", "0", "") "}]}\n"},
+        {JOB_ROUTE_MAPS,
+                "{'probe_hosts':[],'key':" KEY ",'routes':[{'domain':'a.test','state':'on-hold'," HOP(
+                        "null", "0", "") ",'size_limit':9}]}\n"},
         {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved'}\n"},
         {JOB_MTA_PROBE, "{}\n"},
 };

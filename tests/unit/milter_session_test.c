@@ -19,6 +19,7 @@ static struct scripted_home {
 	bool is_away, is_own, is_over_quota, is_linked;
 	const char *replies; /* one in each line; after the last, the link closes */
 	enum link_result send_result;
+	uint32_t size_limit;
 	unsigned connect_count;
 	int64_t timeout_ms;
 	char received[16384];
@@ -33,6 +34,7 @@ static bool find_route(void *context, const char *local_part, const char *domain
 	*out = (struct milter_route){.next_hop.home.port = (uint16_t)domain[0],
 	        .next_hop.address = {ADDRESS_V4_BYTES, {home.is_own ? 127 : 10, 0, 0, 7}},
 	        .is_over_quota = home.is_over_quota,
+	        .size_limit = home.size_limit,
 	        .is_listed = strcmp(local_part, "marta") == 0};
 	return strcmp(domain, "luz.test") == 0 || strcmp(domain, "paz.test") == 0;
 }
@@ -296,6 +298,33 @@ static void a_message_is_queued_if_the_link_is_too_slow_for_it(void **state)
 	assert_string_equal(send_message(), "c");
 }
 
+/* Returns the first reply that is not "c" to a message of 15 bytes. */
+static const char *offer(const char *replies, uint32_t space, struct bytes mail)
+{
+	const char *reply;
+
+	start(replies);
+	home.size_limit = MILTER_SIZE_MARGIN + space;
+	feed(mail);
+	reply = rcpt("marta@luz.test");
+	return strcmp(reply, "c") == 0 ? send_message() : reply;
+}
+
+/* SPEC 8.9 */
+static void what_the_home_would_not_take_is_not_queued(void **state)
+{
+	static const char declared[] = "M<>\0size=16";
+	const struct bytes plain = text_bytes("M<>"), with_size = bytes_of(declared, sizeof declared);
+
+	(void)state;
+	assert_string_equal(offer(NULL, 15, plain), "c");
+	assert_begins(offer(NULL, 14, plain), "y452 4.3.4");
+	assert_string_equal(offer(NULL, 16, with_size), "c");
+	assert_begins(offer(NULL, 15, with_size), "y452 4.3.4");
+	assert_begins(offer(OPENING "250 Ok\n354 Go on\n421 Down\n", 14, plain), "y452 4.3.4");
+	assert_string_equal(offer(OPENING "250 Ok\n354 Go on\n250 Ok\n", 1, with_size), "d");
+}
+
 static void each_transaction_tries_the_home_again(void **state)
 {
 	(void)state;
@@ -530,10 +559,10 @@ UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
         T(sloppy_addresses_reach_the_home),
         T(a_stranger_with_a_private_address_is_named_by_the_dummy_address),
         T(its_mail_is_not_queued_but_that_of_a_container_is), T(the_own_home_is_told_any_client),
-        T(a_refused_data_command_is_the_verdict), T(a_reply_gets_a_status_code_of_its_own_class),
-        T(a_full_quota_stops_no_live_mail), T(no_content_ends_the_message),
-        T(an_aborted_message_gets_no_final_dot), T(listed_recipients_are_queued_while_the_home_is_away),
-        T(a_full_quota_stops_mail_from_being_queued),
+        T(what_the_home_would_not_take_is_not_queued), T(a_refused_data_command_is_the_verdict),
+        T(a_reply_gets_a_status_code_of_its_own_class), T(a_full_quota_stops_no_live_mail),
+        T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
+        T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
         T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
         T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
         T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),

@@ -63,6 +63,7 @@ static void answer_home_probe(const struct home_probe_request *request, struct h
 	bool is_blocked = request->next_hop.home.port == rig.world.blocked_port;
 
 	result->status = is_blocked ? HOME_UNREACHABLE : rig.world.home_status;
+	result->size_limit = result->status == HOME_GOOD ? rig.world.size_limit : 0;
 	if (result->status != HOME_GOOD)
 		strcpy(result->reason.text, "not now");
 }

@@ -22,6 +22,7 @@ struct rig_world {
 	struct mx_record mx[RIG_RECORDS_MAX]; /* of every domain but paz.test, whose MX always names paz */
 	unsigned mx_count;
 	enum mx_lookup_status mx_status;
+	uint32_t size_limit;          /* that a good home announces */
 	enum home_status home_status; /* of every home */
 	uint16_t blocked_port;        /* no home is reachable at it */
 	struct queue_stats queued[RIG_QUEUED_MAX];

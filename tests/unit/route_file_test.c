@@ -9,7 +9,9 @@
 #define PIN "0707070707070707070707070707070707070707070707070707070707070707"
 
 static const char table[] = "# Written by meshd.\n"
-                            "sub.luz.test over-quota any 10.66.0.3 25 " PIN "\n"
+                            "sub.luz.test over-quota any 10.66.0.3 25 " PIN " 10240000\n"
+                            "size.test open any 10.66.0.3 25 " PIN " big\n"
+                            "long.test open any 10.66.0.3 25 " PIN " 1 2\n"
                             "luz.test open listed 10.66.0.2 2525 " PIN "," PIN "\n"
                             "cut.test open any 10.66.0.4\n"
                             "marta@luz.test\n"
@@ -35,6 +37,7 @@ static void a_domain_has_its_next_hop_and_quota(void **state)
 	assert_string_equal(address_text(&route.next_hop.address).text, "10.66.0.2");
 	assert_true(route.next_hop.home.port == 2525 && route.next_hop.home.pin_count == 2);
 	assert_true(find("anybody", "sub.luz.test") && route.is_over_quota && route.is_listed);
+	assert_int_equal(route.size_limit, 10240000);
 }
 
 static void only_a_whole_line_is_a_route(void **state)
@@ -43,6 +46,8 @@ static void only_a_whole_line_is_a_route(void **state)
 	assert_false(find("marta", "uz.test"));
 	assert_false(find("marta", "luz"));
 	assert_false(find("marta", "cut.test"));
+	assert_false(find("marta", "size.test"));
+	assert_false(find("marta", "long.test"));
 }
 
 /* SPEC 8.10 */

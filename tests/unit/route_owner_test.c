@@ -63,6 +63,21 @@ static void a_new_quota_applies_at_once(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_OVER_QUOTA);
 }
 
+/* SPEC 8.9 */
+static void the_size_limit_outlasts_an_outage_and_a_restart(void **state)
+{
+	(void)state;
+	for (rig.world.size_limit = 1; rig.world.size_limit <= 2; rig.world.size_limit++) {
+		rig_pass(2 * MINUTE_MS);
+		assert_int_equal(rig_mapped("luz.test")->size_limit, rig.world.size_limit);
+	}
+	rig.world.home_status = HOME_UNREACHABLE;
+	rig_pass(2 * MINUTE_MS);
+	rig_restart();
+	rig_pass(2 * MINUTE_MS);
+	assert_int_equal(rig_mapped("luz.test")->size_limit, 2);
+}
+
 static void all_domains_of_a_member_have_one_next_hop(void **state)
 {
 	(void)state;
@@ -129,6 +144,7 @@ static void a_port_that_keeps_changing_is_rate_limited(void **state)
 
 UNIT_MAIN(RIG_TEST(a_used_up_quota_defers_only_that_friends_mail),
         RIG_TEST(a_friends_friend_cannot_use_up_the_quota), RIG_TEST(a_new_quota_applies_at_once),
+        RIG_TEST(the_size_limit_outlasts_an_outage_and_a_restart),
         RIG_TEST(all_domains_of_a_member_have_one_next_hop),
         RIG_TEST(a_new_port_is_used_once_it_has_answered),
         RIG_TEST(a_former_friend_keeps_its_address_and_is_followed_to_a_new_port),

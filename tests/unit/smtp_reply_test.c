@@ -63,5 +63,20 @@ static void an_extension_is_a_keyword_after_the_first_line(void **state)
 	assert_true(reply.offers_starttls && reply.offers_8bitmime);
 }
 
-UNIT_MAIN(T(lines_are_joined_with_the_codes_once), T(an_enhanced_code_counts_only_in_its_place),
-        T(other_protocols_are_malformed), T(an_extension_is_a_keyword_after_the_first_line))
+static void a_size_limit_is_a_number_of_32_bits(void **state)
+{
+	static const char *const without[] = {"250-a|250 SIZE", "250-a|250 SIZE 0", "250-a|250 SIZE 10M",
+	        "250-a|250 SIZE 1/", "250-a|250 SIZE 4294967297"};
+
+	(void)state;
+	parse("250-a|250-size 4294967295 x|250 HELP");
+	assert_int_equal(reply.size_limit, UINT32_MAX);
+	for (size_t i = 0; i < ARRAY_COUNT(without); i++) {
+		parse(without[i]);
+		assert_true(reply.offers_size && reply.size_limit == 0);
+	}
+}
+
+UNIT_MAIN(T(a_size_limit_is_a_number_of_32_bits), T(lines_are_joined_with_the_codes_once),
+        T(an_enhanced_code_counts_only_in_its_place), T(other_protocols_are_malformed),
+        T(an_extension_is_a_keyword_after_the_first_line))

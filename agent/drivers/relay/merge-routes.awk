@@ -6,7 +6,7 @@
 #
 # The driver has turned the request into lines like the stored ones, which may also have the state "deleted",
 # or "-" for the pins. A stored line is one of these:
-#	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...]
+#	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...] [SIZE_LIMIT]
 #	DOMAIN on-hold
 #	HOST probe KEY
 # Routes whose pins come from this request are printed first, so that they win a conflict in the tables.
@@ -95,7 +95,7 @@ $2 == "deleted" {
 	next
 }
 
-NF != 5 || $2 !~ /^(active|over-quota|expired)$/ {
+NF < 5 || NF > 6 || $6 !~ /^[0-9]*$/ || $2 !~ /^(active|over-quota|expired)$/ {
 	reject()
 	next
 }
@@ -111,7 +111,7 @@ $5 == "-" {
 
 {
 	if (is_address($3) && is_port($4) && is_pin_list($5))
-		set_route($1, $2, $3 " " $4 " " $5)
+		set_route($1, $2, $3 " " $4 " " $5 (NF > 5 ? " " $6 : ""))
 	else
 		reject()
 }

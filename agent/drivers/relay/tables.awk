@@ -68,8 +68,9 @@ $2 == "on-hold" {
 $2 != "expired" {
 	print $1, "relayed" >"relay_domains"
 	is_limited[$1] = $1 in has_list && !($1 in has_catch_all)
-	printf "%s %s %s %s %s %s\n", $1, ($2 == "over-quota" ? $2 : "open"),
-	       (is_limited[$1] ? "listed" : "any"), $3, $4, pins_of[next_hop] >"milter"
+	printf "%s %s %s %s %s %s%s\n", $1, ($2 == "over-quota" ? $2 : "open"),
+	       (is_limited[$1] ? "listed" : "any"), $3, $4, pins_of[next_hop],
+	       (NF > 5 ? " " $6 : "") >"milter"
 }
 
 END {

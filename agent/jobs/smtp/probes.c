@@ -156,8 +156,10 @@ static void ask_health(struct smtp_session *session, const char *own_name, struc
 			return;
 		}
 	}
-	if (status == SMTP_OK)
+	if (status == SMTP_OK) {
+		found->size_limit = session->reply.size_limit;
 		status = smtp_command(session, "NOOP");
+	}
 	if (status == SMTP_OK) {
 		found->status = HOME_GOOD;
 		return;

@@ -91,6 +91,8 @@ class MxSession(smtp.Server):
             return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.7)
         if not self._must_queue and (reply := self._live.send(content)):
             return str(reply)
+        if not self._friend.next_hop.takes(len(content)):
+            return "452 4.3.4 The home is away, and takes no message of this size"
         if self._relay.is_over_quota(self._friend.key):
             return OVER_QUOTA
         for recipient in self.transaction.recipients:

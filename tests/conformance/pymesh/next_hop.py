@@ -8,6 +8,9 @@ from typing import NamedTuple
 from . import names, smtp, tls
 
 DUMMY_ADDRESS = "192.0.0.8"
+HEADER_MARGIN = 4096
+
+_size_limits = {}  # by the home's address: the SIZE that its ingress has last announced
 
 
 class Away(OSError):
@@ -51,9 +54,18 @@ class NextHop(NamedTuple):
                 raise Away(str(error)) from error
             if pin not in self.pins:
                 raise Away("the home shows no pinned key")
-            if not (reply := client.reply()).is_positive or not client.command(f"EHLO {helo}").is_positive:
+            if (reply := client.reply()).is_positive:
+                reply = client.command(f"EHLO {helo}")
+            if not reply.is_positive:
                 raise (Away if reply.code == 421 else ConnectionError)(f"the home greets with {reply}")
+            for line in reply.lines[1:]:
+                if size := re.fullmatch(r"SIZE ([1-9][0-9]*)", line, re.IGNORECASE):
+                    _size_limits[self.address] = int(size[1])
             yield client
+
+    def takes(self, size):
+        """Returns whether a message of `size` bytes may be queued (SPEC 8.9)."""
+        return size + HEADER_MARGIN <= _size_limits.get(self.address, smtp.MESSAGE_BYTES_MAX)
 
     def probe(self, helo):
         with self.session(helo) as client:

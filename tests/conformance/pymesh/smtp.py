@@ -19,7 +19,8 @@ LINE_BYTES_MAX = 4096
 COMMAND_SECONDS = 120
 MISTAKES_MAX = 20
 
-_PATH = re.compile(r"(?:FROM|TO): ?<(?:@[^:<>]*:)?([^<>\x00-\x1f]*)>(?: (.*))?", re.IGNORECASE)
+_PLAIN = r"[^<>\x00-\x1f]"
+_PATH = re.compile(rf"(?:FROM|TO): ?<(?:@[^:<>]*:)?((?:{_PLAIN}|<{_PLAIN}*>)*)>(?: (.*))?", re.IGNORECASE)
 
 log = logging.getLogger("smtp")
 
