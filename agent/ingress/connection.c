@@ -9,6 +9,7 @@
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transaction.h"
 #include "agent/net/tls.h"
+#include "proto/ingress/occupancy.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -26,6 +27,8 @@ enum {
 	TRANSACTION_TIMEOUT_MS =
 	        3600000, /* for a command or the message, while the relay's client sends it */
 	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* bytes on disk at once; further messages are deferred */
+	/* Not at once, so that a client that has been idle can still send its recipients in one run. */
+	IDLE_CHECK_MS = 200,
 	INPUT_SIZE = 4096,
 	REPLY_MAX = QUOTED_REPLY_SIZE,
 	STEPS_PER_TURN = 64, /* before other connections get their turn */
@@ -42,13 +45,61 @@ struct connection {
 
 	struct relay_session session;
 	struct transaction *transaction; /* from the first recipient on; else NULL */
-	struct bytes input, output;      /* input not yet consumed; output not yet sent */
+	int64_t paused_ms; /* for how long the transaction has waited for the relay, until its last request */
+	int64_t answered_ms;        /* monotonic: when that was answered */
+	struct bytes input, output; /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
 	uint8_t replies[2 * REPLY_MAX]; /* collected, and then sent as `output` */
 	size_t replies_length;
 };
 
 static void on_stream(void *owner, bool has_timed_out);
+
+/* --- Connections to the server --- */
+
+static int64_t paused_ms_of(const struct connection *connection)
+{
+	return connection->paused_ms + ingress_now_ms(connection->ingress) - connection->answered_ms;
+}
+
+/* Returns who has a connection to the server, or waits for one. The caller frees the list. */
+static struct server_use *list_server_uses(struct ingress *ingress, unsigned *count)
+{
+	struct server_use *uses = NULL;
+
+	*count = 0;
+	for (struct connection *at = ingress->connections; at != NULL; at = at->next) {
+		bool is_waiting = at->session.request != REQUEST_NONE;
+
+		if (is_waiting || (at->transaction != NULL && transaction_holds_server(at->transaction)))
+			*(struct server_use *)array_add(&uses, count, sizeof *uses) =
+			        (struct server_use){at, at->relay.key, is_waiting ? 0 : paused_ms_of(at)};
+	}
+	return uses;
+}
+
+static void on_idle_timer(uv_timer_t *timer)
+{
+	unsigned count;
+	struct server_use *uses = list_server_uses(timer->data, &count);
+	unsigned surplus = occupancy_find_surplus(uses, count);
+
+	for (unsigned i = 0; i < surplus; i++)
+		transaction_release_server(((struct connection *)uses[i].owner)->transaction);
+	if (count <= IDLE_CONNECTIONS_MAX)
+		uv_timer_stop(timer);
+	free(uses);
+}
+
+void connections_note_occupant(struct ingress *ingress)
+{
+	unsigned count;
+	struct server_use *uses = list_server_uses(ingress, &count);
+
+	ingress->is_status_dirty |= occupancy_update(
+	        &ingress->status.occupant, &ingress->occupied_ms, ingress_now_ms(ingress), uses, count);
+	free(uses);
+}
 
 /* --- Requests of the session --- */
 
@@ -62,7 +113,11 @@ static void restart_timeout(struct connection *connection)
 static void on_answered(void *context)
 {
 	struct connection *connection = context;
+	uv_timer_t *idle_timer = &connection->ingress->idle_timer;
 
+	connection->answered_ms = ingress_now_ms(connection->ingress);
+	if (!uv_is_active((uv_handle_t *)idle_timer))
+		uv_timer_start(idle_timer, on_idle_timer, IDLE_CHECK_MS, IDLE_CHECK_MS);
 	restart_timeout(connection);
 	stream_wait_writable(connection->stream);
 }
@@ -189,6 +244,7 @@ static bool turn_away(struct connection *connection)
 static void handle_request(struct connection *connection)
 {
 	stream_set_timeout(connection->stream, 0);
+	connection->paused_ms = connection->transaction != NULL ? paused_ms_of(connection) : 0;
 	if (turn_away(connection))
 		return;
 	switch (connection->session.request) {

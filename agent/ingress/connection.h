@@ -14,3 +14,6 @@
  * way.
  */
 void connection_accept(struct ingress *ingress, int fd, const struct address *source);
+
+/* Notes in the status which relay occupies the server. Call it every second. */
+void connections_note_occupant(struct ingress *ingress);

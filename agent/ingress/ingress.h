@@ -47,6 +47,8 @@ struct ingress {
 	char loop_header[64];                      /* the line that is added to each message, with its LF */
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
 	struct connection *connections;            /* linked, newest first */
+	uv_timer_t idle_timer;                     /* for connection.c, while many of them use the server */
+	int64_t occupied_ms;                       /* monotonic: when `status.occupant` was last seen */
 
 	struct way ways[WAY_FAMILIES];          /* to a server on this machine */
 	uint32_t plain_listeners[WAY_FAMILIES]; /* the last that were no proxy (proxy_check.h) */

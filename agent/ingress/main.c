@@ -369,6 +369,7 @@ static void on_tick(uv_timer_t *timer)
 		server_monitor_run(ingress);
 		malloc_trim(0); /* glibc would keep for good what a burst of connections has needed */
 	}
+	connections_note_occupant(ingress);
 	records_maintain(ingress);
 	log_suppressed_events(ingress);
 	write_status(ingress);
@@ -419,6 +420,8 @@ static int run(struct service *service)
 	uv_signal_init(&ingress->loop, &service->interrupt);
 	uv_signal_start(&service->terminate, on_signal, SIGTERM);
 	uv_signal_start(&service->interrupt, on_signal, SIGINT);
+	uv_timer_init(&ingress->loop, &ingress->idle_timer);
+	ingress->idle_timer.data = ingress;
 	uv_timer_init(&ingress->loop, &service->tick);
 	service->tick.data = service;
 	uv_timer_start(&service->tick, on_tick, TICK_MS, TICK_MS);

@@ -374,6 +374,17 @@ void transaction_deliver(struct transaction *transaction)
 
 /* --- Beginning and end --- */
 
+bool transaction_holds_server(const struct transaction *transaction)
+{
+	return upstream_is_held(transaction->upstream);
+}
+
+void transaction_release_server(struct transaction *transaction)
+{
+	upstream_close(transaction->upstream);
+	transaction->upstream = upstream_open(transaction->ingress);
+}
+
 struct transaction *transaction_open(struct ingress *ingress, const struct admitted_relay *relay,
         struct relay_session *session, transaction_answered_fn *on_answered, void *context)
 {

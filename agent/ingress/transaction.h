@@ -31,3 +31,9 @@ void transaction_write(struct transaction *transaction, struct bytes data, bool 
 
 /* Returns the size of the spool file, in bytes. */
 uint64_t transaction_spooled_bytes(const struct transaction *transaction);
+
+/* Returns true if the transaction keeps a connection to the server for its next request. */
+bool transaction_holds_server(const struct transaction *transaction);
+
+/* Gives that connection up. The next request repeats the envelope on a new one. None may be pending. */
+void transaction_release_server(struct transaction *transaction);

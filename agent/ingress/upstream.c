@@ -720,6 +720,11 @@ bool upstream_is_busy(const struct upstream *upstream)
 	return upstream->done != NULL;
 }
 
+bool upstream_is_held(const struct upstream *upstream)
+{
+	return upstream->phase == PHASE_HELD;
+}
+
 void upstream_close(struct upstream *upstream)
 {
 	if (upstream == NULL)

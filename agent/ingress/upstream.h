@@ -42,6 +42,9 @@ void upstream_ask(struct upstream *upstream, const struct upstream_request *requ
 /* Returns true until the last exchange has its result. */
 bool upstream_is_busy(const struct upstream *upstream);
 
+/* Returns true if a connection is open, and waits for the next exchange. */
+bool upstream_is_held(const struct upstream *upstream);
+
 /* Says QUIT and frees the handle, once a running exchange has its result. NULL is allowed. */
 void upstream_close(struct upstream *upstream);
 

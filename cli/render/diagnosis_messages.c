@@ -79,6 +79,16 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mta_defers",
+                .detail = "occupied",
+                .headline = N_("CLIENTS OF ONE RELAY OCCUPY YOUR MAIL SERVER"),
+                .text = N_(
+                        "Your mail server takes no new mail. Clients of the relay {member} have connections "
+                        "to it, or wait for one. Their number: {count}. Anybody in the Internet can cause "
+                        "that, also through an honest relay. Other senders have to try again."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
+                .code = "mta_defers",
                 .detail = "reported",
                 .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
                            "queued there, and are tried again. With greylisting that is normal."),

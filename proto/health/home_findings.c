@@ -42,6 +42,23 @@ static struct finding diagnose_machine(const struct home_facts *facts)
 	return plain(FINDING_NONE);
 }
 
+/* Returns true if the server has failed its probe while the clients of a relay had many of its connections.
+ */
+static bool is_occupied(const struct ingress_status *report)
+{
+	return report->occupant.connections > 0 &&
+	       (report->server == SERVER_STATE_DOWN || report->server == SERVER_STATE_DEFERS);
+}
+
+static struct finding occupied(const struct ingress_status *report)
+{
+	struct finding finding =
+	        finding_make(FINDING_MTA_DEFERS, report->occupant.relay, &report->server_reason);
+
+	finding.count = report->occupant.connections;
+	return finding_with_detail(finding, "occupied");
+}
+
 static struct finding diagnose_ingress(const struct home_facts *facts)
 {
 	const struct ingress_monitor *ingress = facts->inputs->ingress;
@@ -49,6 +66,8 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 
 	if (!ingress->is_known)
 		return plain(FINDING_PENDING);
+	if (ingress->is_running && is_occupied(report))
+		return occupied(report);
 	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
 		return finding_make(FINDING_MTA_DEFERS, NULL, &report->server_reason);
 	/* Without space the ingress can't spool a message, and may be unable to report. */

@@ -67,6 +67,12 @@ static const struct field proxy_refusals_fields[] = {
 };
 const struct schema proxy_refusals_schema = {SCHEMA(struct proxy_refusals, proxy_refusals_fields)};
 
+static const struct field occupant_fields[] = {
+        FIELD(FIELD_KEY, struct occupant, relay, 0),
+        FIELD(FIELD_UINT, struct occupant, connections, UINT32_MAX),
+};
+static const struct schema occupant_schema = {SCHEMA(struct occupant, occupant_fields)};
+
 static const struct field ingress_status_fields[] = {
         FIELD(FIELD_UINT, struct ingress_status, time_s, INT64_MAX),
         FLAG_FIELD(struct ingress_status, is_listening),
@@ -89,5 +95,7 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_RECORD, struct ingress_status, proxy_refusals, 0, .element = &proxy_refusals_schema,
                 .is_appended = true),
         FIELD(FIELD_UINT, struct ingress_status, size_limit, UINT32_MAX, .is_appended = true),
+        FIELD(FIELD_RECORD, struct ingress_status, occupant, 0, .element = &occupant_schema,
+                .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

@@ -95,6 +95,12 @@ struct proxy_refusals {
 	unsigned count;
 };
 
+/* The relay that has most of many connections to the server (proto/ingress/occupancy.h). */
+struct occupant {
+	uint8_t relay[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
+	unsigned connections;    /* open or awaited; 0: there is no such relay */
+};
+
 struct ingress_status {
 	int64_t time_s; /* since 1970: when it was written */
 	bool is_listening;
@@ -104,6 +110,7 @@ struct ingress_status {
 	int64_t probed_ms;           /* wall clock: start of the last finished round of probes; 0: none */
 	struct lacking_domain lacking;
 	struct streaks streaks;
+	struct occupant occupant;
 	enum client_visibility visibility;
 	uint32_t size_limit; /* in bytes: the SIZE that the server has last announced; 0: none */
 	bool accepts_ipv6;   /* the server can see an IPv6 client */

@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A home, luz, runs Exim. She receives and sends through ana's relay."""
 
+import contextlib
+import threading
+
 import pytest
 
 from tests.e2e import scenario
 from tests.e2e.scenario import LUZ
+from tests.support import smtp
 from tests.support.community import SECONDS, UNITS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
@@ -42,11 +46,64 @@ def test_mail_arrives_at_exim(community):
     wait_until("luz counts ana's deliveries", lambda: community.delivering_relays("luz") == ["ana"])
 
 
+def at_relay(community):
+    """Returns an outsider's session with ana's relay, after EHLO."""
+    session = smtp.Session(community["ana"].public, machine=community.external)
+    session.command("EHLO mail.outside.example")
+    return session
+
+
+def begin(session, parameters=""):
+    """Begins a transaction anew. Returns the reply to its recipient."""
+    session.command("RSET")
+    session.command(f"MAIL FROM:<{EXTERNAL_SENDER}>{parameters}")
+    return session.command(f"RCPT TO:<postmaster@{LUZ}>")
+
+
+def test_idle_transactions_at_a_relay_leave_exim_to_others(community):
+    """SPEC 9.4. Exim takes 20 connections."""
+    with contextlib.ExitStack() as stack:
+        for _ in range(30):
+            session = stack.enter_context(at_relay(community))
+            wait_until("the recipient is accepted", lambda each=session: begin(each).startswith("250"))
+        with at_relay(community) as honest:
+            wait_until("there is a place", lambda: begin(honest).startswith("250"))
+        community.mail.deliver(*RECIPIENTS)
+
+
+def test_status_names_the_relay_whose_clients_keep_exim_busy(community):
+    is_over = threading.Event()
+
+    def keep_busy(session):
+        with session:
+            while not is_over.wait(1):
+                begin(session)
+
+    def finding():
+        community["luz"].sh("meshctl check", check=False)
+        return [each for each in community.findings("luz") if each.get("detail") == "occupied"]
+
+    threads = [threading.Thread(target=keep_busy, args=[at_relay(community)]) for _ in range(30)]
+    for thread in threads:
+        thread.start()
+    try:
+        (occupied,) = wait_until("Exim is occupied", finding, SECONDS)
+    finally:
+        is_over.set()
+    assert occupied["member"]["name"] == "ana" and "restart" not in occupied["remedy"]
+    for thread in threads:
+        thread.join()
+    community.mail.deliver(*RECIPIENTS)  # ends the run of deferrals
+    community.wait_until_mail_arrives("luz")
+
+
 def test_the_relay_queues_while_the_home_is_down(community):
     scenario.wait_until_dequeued(community, "ana")
     community["luz"].sh(f"systemctl stop exim4 {UNITS}")
     numbers = community.mail.send(*RECIPIENTS)
     community.mail.wait_until_relayed()
+    with at_relay(community) as session:
+        assert begin(session, " SIZE=60000000").startswith("452 4.3.4")  # Exim takes 50 MiB
     community["luz"].sh(f"systemctl start exim4 meshd@{NET}")
     community.mail.wait(numbers)
 

@@ -343,6 +343,11 @@ class Home:
             entries.append({**records[0], "recipients": recipients, "content": content})
         return entries
 
+    @staticmethod
+    def occupant():
+        """Returns the key of the relay that occupies the server, by status.json."""
+        return json.loads((STATE / "status.json").read_text())["occupant"]["relay"]
+
     def outcomes(self):
         """Returns the local part and the outcome of each line in messages.log."""
         records = map(json.loads, (STATE / "messages.log").read_text().splitlines())

@@ -210,6 +210,42 @@ def test_slow_clients_delay_nobody(home, server):
     assert all(session.finish().startswith("250") for session in idle)
 
 
+def open_dialogues(server):
+    return [dialogue for dialogue in dialogues_of_client(server) if "QUIT" not in dialogue.commands]
+
+
+def test_idle_transactions_hold_few_of_the_servers_connections(home, server):
+    """SPEC 9.4. A recipient now and then does not keep them fresh."""
+    idle = [begin(home, "a")[0] for _ in range(21)]
+    sandbox.wait_until("eight are left", lambda: len(open_dialogues(server)) == 8)
+    for session in idle:
+        assert session.command("RCPT TO:<b@luz.test>").startswith("250")
+    sandbox.wait_until("eight are left again", lambda: len(open_dialogues(server)) == 8)
+    assert all(session.finish().startswith("250") for session in idle)
+    assert [users_in(seen) for seen in server.deliveries] == [["a", "b"]] * 21
+
+
+def test_a_burst_repeats_no_envelope_however_slow_the_server_is(home, server):
+    """SPEC 9.4. The status says whose clients are waiting for it."""
+    is_released = threading.Event()
+    idle = [begin(home, "luz", client="203.0.113.99")[0] for _ in range(9)]
+    server.replies_to[rig.CLIENT] = {"RCPT TO:<b@": lambda: is_released.wait() and "250 Ok"}
+    burst = [home.connect() for _ in range(25)]
+    for session in burst:
+        session.mail(live=True)
+        session.socket.sendall(b"RCPT TO:<a@luz.test>\r\nRCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\n")
+    sandbox.wait_until(
+        "an idle one has gone",
+        lambda: any(seen.client == "203.0.113.99" and "QUIT" in seen.commands for seen in server.dialogues),
+    )
+    sandbox.wait_until("the status names ana", lambda: home.occupant() == rig.key_text("ana"))
+    is_released.set()
+    for session in burst:
+        assert [session.read_reply()[:3] for _ in range(4)] == ["250", "250", "354", "250"]
+    assert len(dialogues_of_client(server)) == len(burst)
+    assert all(session.finish().startswith("250") for session in idle)
+
+
 def test_a_client_that_leaves_takes_its_connection_along(home, server):
     session, _ = begin(home, "luz")
     session.socket.shutdown(socket.SHUT_RDWR)

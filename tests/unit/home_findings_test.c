@@ -48,6 +48,26 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	expect("ok", EVIDENCE_PROVEN);
 }
 
+static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void **state)
+{
+	struct ingress_status *report = &luz->ingress.report;
+	struct finding diagnosis;
+
+	(void)state;
+	report->occupant.connections = 20;
+	expect("ok", EVIDENCE_PROVEN);
+	report->server = SERVER_STATE_DEFERS;
+	expect("mta_defers/occupied", EVIDENCE_BROKEN);
+	assert_memory_equal(cluster_view(LUZ).domains[0].diagnosis.member, luz->person.key, KEY_SIZE);
+	report->server = SERVER_STATE_DOWN;
+	memcpy(report->occupant.relay, cluster.nodes[ANA].person.key, KEY_SIZE);
+	expect("mta_defers/occupied", EVIDENCE_BROKEN);
+	diagnosis = cluster_view(LUZ).domains[0].diagnosis;
+	assert_true(diagnosis.count == 20 && memcmp(diagnosis.member, report->occupant.relay, KEY_SIZE) == 0);
+	report->occupant.connections = 0;
+	expect("mta_down", EVIDENCE_BROKEN);
+}
+
 static void one_deferred_spam_changes_nothing(void **state)
 {
 	(void)state;
@@ -141,6 +161,7 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 }
 
 UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accepted),
+        CLUSTER_TEST(a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down),
         CLUSTER_TEST(one_deferred_spam_changes_nothing),
         CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
         CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),

@@ -48,6 +48,7 @@ foreach name : [
   'lines',
   'message',
   'milter_session',
+  'occupancy',
   'msgpack',
   'path_check',
   'static_mx',
