@@ -152,6 +152,7 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     # The router of a home behind NAT looks the same.
     address = community["luz"].sh("meshctl config get public_address 2>/dev/null").strip()
     community.configure("luz", "public_address", None)
+    wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))
     finding = check(community, "luz", WARNING, "mx_host_untested")
     community.type("luz", re.search("type: (.*)", finding["remedy"])[1])
     community["luz"].sh("meshctl check", check=False)
