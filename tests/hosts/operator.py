@@ -32,6 +32,10 @@ _PLACEHOLDERS = {"KEY_FILE": servers.KEY, "CHAIN_FILE": servers.CHAIN, "DOMAIN":
 _MOVES_SERVER = re.compile(r"postconf|postfix|systemctl restart postfix|meshctl config set certificate /")
 
 
+def _is_expected(finding):
+    return not _EXPECTED.isdisjoint(finding_names(finding))
+
+
 class Refused(Exception):
     """A command has failed, and has printed nothing that the operator can do."""
 
@@ -101,29 +105,28 @@ class Operator:
         """Follows the remedies of `status` until it has none, and says that mail arrives."""
         first_seen, followed = {}, set()
 
-        def is_green():
+        def is_due(finding):
+            advice, now = (finding["code"], finding.get("remedy")), time.monotonic()
+            has_lasted = now > first_seen.setdefault(advice, now) + PATIENCE_SECONDS
+            return finding.get("remedy") and advice not in followed and (has_lasted or _is_expected(finding))
+
+        def next_step():
             self._host.sh("meshctl check", check=False)
             problems = self._problems()
-            for finding in (each for each in problems if each.get("remedy")):
-                is_expected = not _EXPECTED.isdisjoint(finding_names(finding))
-                key = finding["code"], finding["remedy"]
-                has_lasted = (
-                    time.monotonic() > first_seen.setdefault(key, time.monotonic()) + PATIENCE_SECONDS
-                )
-                if key not in followed and (is_expected or has_lasted):
-                    followed.add(key)
-                    self._act_on(finding, is_expected)
-                    break
-            assert not problems, problems
-            return self._world.status("luz")["state"] == "mail_arrives"
+            due = list(filter(is_due, problems))
+            assert due or not problems, problems
+            return due[0] if due else self._world.status("luz")["state"] == "mail_arrives"
 
-        wait_until("luz's status is green", is_green, 2 * SECONDS, CHECK_PAUSE_SECONDS)
+        what = "luz's status is green, or has a new remedy"
+        while (finding := wait_until(what, next_step, SECONDS, CHECK_PAUSE_SECONDS)) is not True:
+            followed.add((finding["code"], finding["remedy"]))
+            self._act_on(finding)
 
-    def _act_on(self, finding, is_expected):
+    def _act_on(self, finding):
         print(f"luz reads {finding['code']}: {finding['text']}\n{finding['remedy']}")
         self.read += f"{finding['text']}\n{finding['remedy']}\n"
         self.codes.update(finding_names(finding), [finding.get("explained_by")])
-        if not is_expected:
+        if not _is_expected(finding):
             self.remedies.append(finding["code"])
         self._follow(finding["remedy"], cause=finding["text"])
 
