@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd(8): parses the options, and runs the daemon, one job, or a policy server.
+ * meshd(8): parses the options, and runs the daemon, one job, a policy server, or the guard of port 25.
  */
 #include <getopt.h>
 #include <signal.h>
@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "agent/daemon.h"
+#include "agent/guard/guard.h"
 #include "agent/jobs/worker.h"
 #include "agent/policy_server.h"
 
@@ -17,6 +18,7 @@ static const struct option options[] = {
         {"prefix", required_argument, NULL, 'p'}, /* for tests */
         {"job", required_argument, NULL, 'j'},    /* for the daemon itself, and for scripts */
         {"policy", required_argument, NULL, 'P'}, /* for the relay's Postfix */
+        {"guard-port", no_argument, NULL, 'g'},   /* for the unit meshd-relay-guard@ */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -33,6 +35,7 @@ int main(int argc, char **argv)
 {
 	const char *net = NULL, *prefix = "", *job = NULL, *policy = NULL;
 	struct paths paths;
+	bool is_guard = false;
 	int option;
 
 	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -48,6 +51,9 @@ int main(int argc, char **argv)
 			break;
 		case 'P':
 			policy = optarg;
+			break;
+		case 'g':
+			is_guard = true;
 			break;
 		case 'v':
 			puts("meshd " CORREOMESH_VERSION);
@@ -66,6 +72,8 @@ int main(int argc, char **argv)
 	}
 	signal(SIGPIPE, SIG_IGN); /* a peer that closes its connection must not kill us */
 	paths_init(&paths, prefix, net);
+	if (is_guard)
+		guard_main(&paths);
 	if (policy != NULL)
 		return policy_server_main(&paths, policy);
 	return job != NULL ? worker_main(&paths, job) : daemon_run(&paths);

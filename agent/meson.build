@@ -15,6 +15,8 @@ agent_lib = static_library('agent',
   'control/server.c',
   'daemon.c',
   'effects.c',
+  'guard/guard.c',
+  'guard/steering.c',
   'host_monitor.c',
   'jobs/blocking_io.c',
   'jobs/dns/client.c',
@@ -91,7 +93,7 @@ meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c',
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
 foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',
     'meshd-certificate@.service', 'meshd-certificate@.timer', 'meshd-relay@.service',
-    'meshd-relay-config@.service', 'meshd-relay-config@.timer']
+    'meshd-relay-config@.service', 'meshd-relay-config@.timer', 'meshd-relay-guard@.service']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {
       'bindir': get_option('prefix') / get_option('bindir'),

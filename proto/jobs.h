@@ -200,6 +200,10 @@ struct mta_probe_result {
 	struct reason reason; /* why the MTA is not up */
 
 	struct mx_pins default_key; /* the MTA's TLS key without SNI; at most one pin */
+
+	/* Of the operator's own server on this machine */
+	bool has_old_ports; /* it uses a port that any local user can bind */
+	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
 };
 
 /* --- JOB_QUEUE, JOB_HOME_QUEUE --- */

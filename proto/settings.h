@@ -156,10 +156,10 @@ static inline bool settings_has_relay_mta(const struct settings *settings)
 	return settings->relay || settings->has_relay_queue;
 }
 
-/* Returns true for a port at which the relay takes mail. */
+/* Returns true for a port that is the relay's. RELAY_LOOPBACK_PORT is not: the relay leaves it to a home. */
 static inline bool settings_is_relay_port(uint16_t port)
 {
-	return port == RELAY_PORT || port == RELAY_LOOPBACK_PORT || port == RELAY_OLD_LOOPBACK_PORT;
+	return port == RELAY_PORT || port == RELAY_OLD_LOOPBACK_PORT;
 }
 
 /* Returns true if we claim the domain. */

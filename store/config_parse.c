@@ -276,7 +276,7 @@ static bool check_home_is_not_relay(struct parser *p)
 /* Returns true if a relay would need `port`. A member can become one at any time. */
 static bool is_reserved_port(uint16_t port)
 {
-	return port == RELAY_PORT || port == RELAY_OLD_LOOPBACK_PORT || port == RELAY_OUTBOUND_PORT;
+	return settings_is_relay_port(port) || port == RELAY_OUTBOUND_PORT;
 }
 
 static bool check_ports(struct parser *p)

@@ -61,7 +61,13 @@ bool socket_table_has_listener(const struct endpoint *server)
 uint32_t socket_table_listener(const struct endpoint *server)
 {
 	static const struct endpoint nobody;
-	struct inet_diag_msg found = find_socket(&nobody, server);
+
+	return socket_table_find_listener(&nobody, server);
+}
+
+uint32_t socket_table_find_listener(const struct endpoint *client, const struct endpoint *server)
+{
+	struct inet_diag_msg found = find_socket(client, server);
 
 	return found.idiag_state == TCP_LISTEN ? found.idiag_inode : 0;
 }

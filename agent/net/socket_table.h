@@ -15,6 +15,9 @@ bool socket_table_has_listener(const struct endpoint *server);
 /* Returns the id of that socket, its inode number; or 0. */
 uint32_t socket_table_listener(const struct endpoint *server);
 
+/* Does the same for one client. Among sockets that share a port, the kernel chooses by the client. */
+uint32_t socket_table_find_listener(const struct endpoint *client, const struct endpoint *server);
+
 /*
  * Returns true if `port` has more listeners than one server makes with a wildcard socket for each family.
  * Listeners at loopback addresses don't count.

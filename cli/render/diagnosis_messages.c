@@ -673,6 +673,13 @@ const struct message_template diagnosis_templates[] = {
                 .own_remedy = own_relay_remedy,
         },
         {
+                .code = "relay_fails",
+                .detail = "mta_down",
+                .headline = N_("MAIL THROUGH {member} MAY BOUNCE"),
+                .text = N_("{member} reports a fault at its port 25, although test messages arrive. That "
+                           "happens when another mail server shares the port. And {member} is still in DNS."),
+        },
+        {
                 .code = "canary_pending",
                 .detail = "unsent",
                 .headline = N_("YOUR RELAYS ARE UNTESTED"),

@@ -17,6 +17,7 @@ static const struct code_text failure_texts[] = {
         {"source-rewritten", N_("the firewall rewrites the address of the client")},
         {"port-proxy", N_("a port proxy hides the address of the client")},
         {"port-shared", N_("another program listens at port 25, beside the relay")},
+        {"port-diverted", N_("a NAT rule leads port 25 to another server")},
         {"own-relay", N_("the setting home names your relay, so mail would loop")},
         {"not-smtp", N_("its reply is not SMTP")},
         {"bad-command", N_("our SMTP command was too long, or had a control character")},

@@ -44,6 +44,7 @@ static const struct code_text details[] = {
         {"deferred", N_("they are deferred")},
         {"refused", N_("they are refused, so real mail bounces")},
         {"accepted", N_("they are accepted, but they don't arrive")},
+        {"mta_down", N_("some arrive, but the relay itself reports a fault at its port 25")},
         {NULL, NULL},
 };
 

@@ -80,9 +80,32 @@ const struct message_template warning_templates[] = {
                 .code = "relay_mta_down",
                 .failure = "port-shared",
                 .headline = N_("ANOTHER PROGRAM SHARES PORT 25"),
-                .text = N_("Another program listens at port 25, beside the relay. It gets a part of your "
-                           "friends' mail, and may refuse it."),
+                .text = N_("Another program listens at port 25, beside the relay. It refuses any mail for "
+                           "your friends that it gets."),
                 .remedy = "meshctl setup relay",
+        },
+        {
+                .code = "relay_mta_down",
+                .failure = "port-diverted",
+                .headline = N_("PORT 25 LEADS TO ANOTHER SERVER"),
+                .text = N_("A NAT rule on this machine leads port 25 to another server, not to the relay. "
+                           "That server refuses your friends' mail."),
+                .remedy = N_("change port 25 to 26 in that rule. For a container, that is -p 26:25.\nTo see "
+                             "the rule, type: (nft list ruleset; iptables-save) | grep -w 25\nThen type: "
+                             "meshctl check"),
+        },
+        {
+                .code = "own_server_unsafe",
+                .detail = "mail_loop",
+                .text = N_("Your Postfix has lost its setting best_mx_transport. So it bounces its mail for "
+                           "your friends as a loop, whenever their MX leads to your relay."),
+        },
+        {
+                .code = "own_server_unsafe",
+                .text = N_(
+                        "Your mail server and the relay talk at a port above 1023. Any user of this machine "
+                        "can take such a port, and read your mail. They should use ports 26 and 27."),
+                .remedy = N_("meshctl setup relay    prints the change for your server"),
         },
         {
                 .code = "relay_mta_down",
@@ -368,6 +391,12 @@ const struct message_template warning_templates[] = {
                 .quote = N_("The last one through {member} ended with:"),
                 .remedy = N_("ask {member} to type: meshctl status"),
                 .own_remedy = own_relay_remedy,
+        },
+        {
+                .code = "relay_withdrawn",
+                .detail = "mta_down",
+                .text = N_("{member} is out of DNS, because it reports a fault at its port 25. It returns by "
+                           "itself when that is mended."),
         },
         {
                 .code = "relay_brings_no_mail",

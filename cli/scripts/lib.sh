@@ -374,8 +374,9 @@ relay_pid() {
 	tr -d ' ' 2>/dev/null <"$relay_queue/pid/master.pid" || :
 }
 
+# relay_is_running: it leaves out a port that another program has.
 relay_is_running() {
-	ss -Hlntp 'sport = :25' | grep -qF "(\"master\",pid=$(relay_pid),"
+	ss -Hlntp 'sport = :25 or sport = :27' | grep -qF "(\"master\",pid=$(relay_pid),"
 }
 
 # listeners_at PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
@@ -403,7 +404,7 @@ is_own_address() {
 
 # home_is_relay: succeeds if the ingress would deliver to the relay, which passes the mail back to it.
 home_is_relay() {
-	case $home_port in 0 | 25 | 27 | 2527) ;; *) return 1 ;; esac
+	case $home_port in 0 | 25 | 2527) ;; *) return 1 ;; esac
 	[ -z "$home_host" ] || is_own_address "$home_host"
 }
 

@@ -243,6 +243,9 @@ static void pass_relay(struct canary_monitor *monitor, struct context *ctx, stru
 	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken;
 
 	trial_pass(&relay->trial, ctx);
+	if (relay->says_down && relay->despite.outcome == CANARY_NONE)
+		relay->despite =
+		        (struct canary_failure){.outcome = CANARY_MTA_DOWN, .at_ms = ctx->now.mono_ms};
 	if (is_news)
 		report_change(monitor, ctx, relay, EVENT_CANARIES_ARRIVE);
 	relay->evidence_ms = relay->sent_ms;
@@ -342,6 +345,29 @@ uint64_t canary_monitor_missed(const struct canary_monitor *monitor, const uint8
 	return relay->missed;
 }
 
+/* --- What a relay says of itself --- */
+
+/* Notes whether a friend says that its MTA is down, and tests it when that begins. */
+static void follow_beacon(struct canary_monitor *monitor, const struct context *ctx,
+        const struct members *members, struct tested_relay *relay)
+{
+	const struct member *member = members_find(members, relay->key);
+	bool says_down = member != NULL && member != members->self && member_has_beacon(member) &&
+	                 !member->beacon.mail_up && member_is_alive(member, ctx->now.mono_ms);
+
+	if (says_down == relay->says_down)
+		return;
+	relay->says_down = says_down;
+	relay->despite.outcome = CANARY_NONE;
+	if (says_down)
+		canary_monitor_refresh(monitor, ctx, relay->key);
+}
+
+bool canary_monitor_is_disowned(const struct tested_relay *relay, int64_t now_ms)
+{
+	return relay->despite.outcome != CANARY_NONE && now_ms >= relay->despite.at_ms + CANARY_PATIENCE_MS;
+}
+
 /* --- Which relays are tested --- */
 
 static void list_subjects(const struct canary_monitor *monitor, const struct context *ctx)
@@ -369,6 +395,7 @@ void canary_monitor_run(
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
 
+		follow_beacon(monitor, ctx, inputs->members, relay);
 		if (has_arrived(relay, &inputs->ingress->status))
 			pass_relay(monitor, ctx, relay);
 		if (monitor->lacks_mx)

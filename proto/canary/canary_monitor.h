@@ -42,6 +42,9 @@ struct tested_relay {
 	int64_t wanted_ms;   /* when a retest was last requested */
 	int64_t evidence_ms; /* when the last canary with a conclusive result was sent */
 
+	bool says_down;                /* a friend's beacon lacks "mail up" */
+	struct canary_failure despite; /* the first canary that has arrived in spite of that, if any */
+
 	bool is_counted;   /* `messages` is set */
 	uint64_t messages; /* real messages from this relay, by the ingress' latest count */
 	uint64_t missed;   /* real messages by other relays since this one's last, while it is in DNS */
@@ -109,3 +112,10 @@ void canary_monitor_run(
 
 /* Returns the monotonic time (ms) at which canary_monitor_run() next has work, or NEVER_MS. */
 int64_t canary_monitor_deadline(const struct canary_monitor *monitor);
+
+/*
+ * Returns true if the relay goes on saying that it is down, although canaries arrive (SPEC 11.5). Another
+ * server then shares its port, and may get any later connection. A relay that has just come back says so
+ * within seconds.
+ */
+bool canary_monitor_is_disowned(const struct tested_relay *relay, int64_t now_ms);

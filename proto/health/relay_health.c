@@ -15,6 +15,10 @@ static void describe_trial(struct relay_health *health, const struct context *ct
 	}
 	if (health->evidence.state != EVIDENCE_PROVEN && trial->failing_ms != 0)
 		health->failure = &trial->failure;
+	if (!trial->is_broken && canary_monitor_is_disowned(tested, ctx->now.mono_ms)) {
+		health->evidence.state = EVIDENCE_BROKEN;
+		health->failure = &tested->despite;
+	}
 	health->missed = canary_monitor_missed(inputs->canaries, tested->key);
 }
 

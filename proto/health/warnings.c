@@ -64,6 +64,10 @@ static void check_relay_mta(struct survey *survey)
 	if (inputs->mta->is_known && reason_is_set(&inputs->mta->reason))
 		survey_add(survey, FINDING_RELAY_MTA_DOWN, NULL, &inputs->mta->reason)->detail =
 		        inputs->mta->is_deferring ? "defers" : NULL;
+	if (inputs->mta->has_mail_loop)
+		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "mail_loop";
+	else if (inputs->mta->has_old_ports)
+		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "old_ports";
 }
 
 /* Warns if the latest job of a task that writes a file has failed. */

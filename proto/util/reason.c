@@ -20,6 +20,7 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_SOURCE_REWRITTEN] = "source-rewritten",
         [FAILURE_PORT_PROXY] = "port-proxy",
         [FAILURE_PORT_SHARED] = "port-shared",
+        [FAILURE_PORT_DIVERTED] = "port-diverted",
         [FAILURE_OWN_RELAY] = "own-relay",
         [FAILURE_NOT_SMTP] = "not-smtp",
         [FAILURE_BAD_COMMAND] = "bad-command",

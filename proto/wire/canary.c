@@ -16,6 +16,7 @@ const char *const canary_outcome_names[CANARY_OUTCOMES] = {
         [CANARY_DEFERRED] = "deferred",
         [CANARY_REFUSED] = "refused",
         [CANARY_ACCEPTED] = "accepted",
+        [CANARY_MTA_DOWN] = "mta_down",
 };
 
 struct canary_line canary_line_of(const uint8_t token[CANARY_TOKEN_SIZE])

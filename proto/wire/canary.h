@@ -28,6 +28,7 @@ enum canary_outcome {
 	CANARY_DEFERRED,      /* 4xx */
 	CANARY_REFUSED,       /* 5xx */
 	CANARY_ACCEPTED,      /* 2xx */
+	CANARY_MTA_DOWN,      /* no job's result: it has arrived, but the relay says that it is down */
 	CANARY_OUTCOMES
 };
 

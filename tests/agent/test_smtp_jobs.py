@@ -61,15 +61,15 @@ def job(build):
 
 
 @contextlib.contextmanager
-def serving(handle, address=OTHER, connections=1):
-    """Calls `handle` in a thread, with the first connections to port 25."""
+def serving(handle, address=OTHER, connections=1, port=25):
+    """Calls `handle` in a thread, with the first connections to the port."""
 
     def accept():
         for _ in range(connections):
             with contextlib.suppress(OSError), listener.accept()[0] as connection:
                 handle(connection)
 
-    with socket.create_server((address, 25)) as listener:
+    with socket.create_server((address, port)) as listener:
         threading.Thread(target=accept, daemon=True).start()
         yield
 
@@ -316,6 +316,28 @@ def test_a_second_listener_at_port_25_is_noticed(job, others, is_shared):
         assert (job("mta-probe")["reason"] == {"failure": "port-shared", "subject": ""}) == is_shared
 
 
+@pytest.mark.parametrize("mark", ["port-taken", "old-ports", "mail-loops"])
+def test_the_probe_of_the_own_relay_reports_what_root_has_marked(job, mark):
+    path = f"{sandbox.SCRATCH}/var/spool/meshd-relay/test/{mark}"
+    sandbox.write(path, "")
+    result = job("mta-probe")
+    shutil.rmtree(f"{sandbox.SCRATCH}/var/spool")
+    assert (result["reason"]["failure"] == "port-shared") == (mark == "port-taken")
+    assert (result["has_old_ports"], result["has_mail_loop"]) == (mark == "old-ports", mark == "mail-loops")
+
+
+@pytest.mark.parametrize("port, is_diverted", [(25, False), (26, True)])
+def test_a_nat_rule_for_port_25_is_noticed(job, port, is_diverted):
+    chain = f"type nat hook output priority 0; ip daddr {OTHER} tcp dport 25 dnat to {OTHER}:{port}"
+    with contextlib.ExitStack() as stack:
+        sandbox.run("ip", "route", "add", "default", "dev", "lo", "src", OTHER)
+        stack.callback(sandbox.run, "ip", "route", "delete", "default")
+        sandbox.run("nft", f"table ip other {{ chain output {{ {chain}; }}; }}")
+        stack.callback(sandbox.run, "nft", "delete table ip other")
+        stack.enter_context(serving(scripted({"EHLO": "554 No"}), "0.0.0.0", port=port))
+        assert (job("mta-probe")["reason"] == {"failure": "port-diverted", "subject": ""}) == is_diverted
+
+
 @pytest.mark.parametrize(
     "step, reply, status",
     [
@@ -354,7 +376,9 @@ def configure():
 def test_our_own_relay_is_up_or_defers_or_is_down(job, pin, configure):
     configure("relay yes\npublic_address auto")
     with serving(scripted({}), "0.0.0.0"):
-        assert job("mta-probe") == {"is_up": True, "is_deferring": False, "reason": "", "default_key": [pin]}
+        result = job("mta-probe")
+        assert result.items() >= {"is_up": True, "is_deferring": False, "reason": ""}.items()
+        assert result["default_key"] == [pin]
     with serving(scripted({"MAIL": "452 4.3.1 Full"}), "0.0.0.0"):
         assert list(job("mta-probe").values())[:3] == [False, True, "452 4.3.1 Full"]
     assert job("mta-probe")["reason"] == {"failure": "connection-refused", "subject": f"{OWN}:25"}

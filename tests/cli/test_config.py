@@ -83,7 +83,7 @@ def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
     assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")
     server.ok("config", "set", "home", "localhost", "26")
     server.ok("domain", "add", "luz.example")
-    assert "port 27" in server.refuses("config", "set", "home", "localhost", "27")
+    assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")
 
 
 def test_a_home_takes_three_pins(server):

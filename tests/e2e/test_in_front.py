@@ -198,6 +198,17 @@ def test_the_relay_stands_in_front_of_a_container(community):
     community.mail.deliver("marta@rosa.example")
 
 
+def test_a_container_moves_from_the_port_of_version_1_0(community):
+    rosa = community["rosa"]
+    container.start(rosa, 2526)
+    rosa.sh("meshctl setup home localhost 2526 --yes; meshctl relay-config")
+    assert re.search(r"\b26:25 in place of .*2526:25", rosa.sh(SETUP))
+    container.start(rosa, 26)
+    assert "home localhost 26" in rosa.sh(SETUP)
+    wait_until("the old port is closed", lambda: not rosa.sh("ss -Hlnt 'sport = :2527'"))
+    community.mail.deliver("marta@rosa.example")
+
+
 def test_each_relays_for_all_three(community):
     for name in MEMBERS:
         community.set_mx(f"{name}.example", f"10 {community.mx(name)}.")
@@ -288,10 +299,7 @@ def test_with_its_relay_dead_a_member_gets_mail_through_friends(community):
     ana = community["ana"]
     ana.sh(f"systemctl stop {RELAY}")
     community.mail.deliver(*["marta@ana.example"] * 3)
-
-    ana.sh("postconf -M 'smtp/inet=smtp inet n - y - - smtpd'; systemctl restart postfix")
-    assert "Another program has port 25" in refused(ana, f"systemctl start {RELAY}")
-    ana.sh(f"postconf -MX smtp/inet; systemctl restart postfix; systemctl start {RELAY}")
+    ana.sh(f"systemctl start {RELAY}")
 
 
 def test_undo_keeps_queued_mail_and_prints_the_way_back(community):

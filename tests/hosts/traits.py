@@ -145,7 +145,7 @@ def debian_postfix(host):
     host.run_postfix()
 
 
-@trait(takes="server postfix", cause="port 25")
+@trait(takes="server postfix", cause="port 25", finding="relay_mta_down")
 def yunohost(host):
     """A forced `regen-conf` puts its own files back, and so its Postfix at port 25."""
     host.run_postfix()
@@ -161,6 +161,10 @@ def yunohost(host):
         return not any(reply.startswith("5") for reply in replies)
 
     wait_until("ana's mail no longer bounces", nothing_bounces, interval=3)
+    host.wait_until_red("ana")
+    for _ in range(5):  # each check sends a canary, and now each arrives
+        host.friend.sh("meshctl check", check=False)
+        assert host.world.status("ana")["state"] == "failing" and nothing_bounces()
 
 
 @trait(takes="server postfix")

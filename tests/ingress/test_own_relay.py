@@ -80,10 +80,10 @@ def test_the_quarantine_names_the_own_relay(home, moved):
 
 
 def test_a_host_name_does_not_lead_back_to_the_relay(home):
-    relay = rig.Server(27)
+    relay = rig.Server(2527)
     (rig.ETC.parents[1] / "hosts").write_text("127.0.0.1 mail.luz.test\n")
     home.stop()
-    home.configure(RELAY.replace("localhost 26", "mail.luz.test 27"))
+    home.configure(RELAY.replace("localhost 26", "mail.luz.test 2527"))
     home.start()
     home.wait_for(server="down", server_reason={"failure": "own-relay", "subject": ""})
     relay.stop()

@@ -9,7 +9,7 @@ import json
 import pytest
 
 from tests.package.system import System, forget_the_host
-from tests.support import sandbox
+from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, attach
@@ -18,7 +18,8 @@ pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
 DOMAIN, RECIPIENT = "ana.example", "marta@ana.example"
 MESHD = f"meshd@{NET}"
-SERVICES = (MESHD, INGRESS, RELAY, f"meshd-vpn@{NET}", f"meshd-web@{NET}")
+GUARD = f"meshd-relay-guard@{NET}"
+SERVICES = (MESHD, INGRESS, RELAY, GUARD, f"meshd-vpn@{NET}", f"meshd-web@{NET}")
 OTHER_UNITS = (f"meshd-relay-config@{NET}.timer", f"meshd-certificate@{NET}.timer", f"tinc@{NET}")
 MAIL_FACILITY = "SYSLOG_FACILITY=2"
 
@@ -182,3 +183,45 @@ def test_a_deleted_configuration_is_written_again(community, ana):
         interval=2,
     )
     deliver(community)
+
+
+def servers_at_port_25(community):
+    """Asks each to relay for a stranger: the relay defers, Postfix refuses."""
+    connection = {"to": community["ana"].public, "machine": community.external}
+    replies = [smtp.rcpt("x@outside.example", **connection) for _ in range(16)]
+    return {"relay" if reply.startswith("4") else "own" for reply in replies}
+
+
+def wait_for_port_25(community, server):
+    wait_until(f"only {server} answers", lambda: servers_at_port_25(community) == {server}, interval=1)
+
+
+def test_the_relay_keeps_port_25_when_postfix_takes_it_back(community, ana):
+    assert "filter" not in ana.sh(f"journalctl -u {GUARD}")
+    ana.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
+    ana.sh("postconf -F 26/inet/service=smtp; systemctl restart postfix postfix@-")
+    wait_for_port_25(community, "relay")
+    assert "filter for port 25 loaded" in ana.sh(f"journalctl --sync; journalctl -u {GUARD}")
+
+
+@pytest.mark.parametrize("unit", [RELAY, GUARD])
+def test_the_filter_returns_after_a_kill(community, ana, unit):
+    pid = show(ana, unit, "MainPID")
+    ana.run("kill", "-9", pid)
+    wait_until("it has a new process", lambda: show(ana, unit, "MainPID") not in (pid, "0"))
+    wait_for_port_25(community, "relay")
+
+
+def test_a_saved_firewall_loads_after_a_reboot(community, ana):
+    ana.sh("nft add table inet own; nft list ruleset >/etc/nftables.conf; systemctl enable nftables")
+    sandbox.run("ip", "link", "delete", "wan-ana")
+    ana.reboot()
+    connect(ana)
+    assert "table inet own" in ana.sh("systemctl is-active nftables && nft list tables")
+    wait_for_port_25(community, "relay")
+
+
+def test_postfix_has_the_port_once_the_relay_has_stopped(community, ana):
+    ana.sh(f"systemctl stop {RELAY}")
+    wait_until("the guard has stopped", lambda: show(ana, GUARD, "ActiveState") == "inactive")
+    assert servers_at_port_25(community) == {"own"}

@@ -219,6 +219,40 @@ static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
 	assert_int_equal(health_of(eva).decision.standing, STANDING_MTA_DOWN);
 }
 
+/* SPEC 11.5 */
+static void a_relay_that_shares_its_port_is_broken_although_canaries_arrive(void **state)
+{
+	(void)state;
+	eva->is_port_shared = true;
+	cluster_wait(75 + 30 + 30);
+	for (unsigned i = 0; i < 10; i++) {
+		assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
+		assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "mta_down");
+		cluster_wait(60);
+	}
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+
+	ana->is_port_shared = true; /* now both stay in DNS */
+	cluster_wait(DETECTION_S);
+	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
+
+	ana->is_port_shared = eva->is_port_shared = false;
+	cluster_wait(60);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+}
+
+static void a_relay_has_time_to_say_that_it_is_back(void **state)
+{
+	(void)state;
+	eva->is_port_shared = true;
+	while (health_of(eva).decision.standing != STANDING_MTA_DOWN)
+		cluster_run(1);
+	cluster_run(25);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	cluster_run(10);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
+}
+
 /*
  * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Was left out, Not serving.
  * "-": it is left out. SPEC 11.6
@@ -339,6 +373,8 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_dead_relay_is_left_out_within_50_seconds),
         CLUSTER_TEST(a_draining_relay_is_left_out_at_once_and_goes_on_serving),
         CLUSTER_TEST(a_relay_that_says_that_its_mta_is_down_is_left_out),
+        CLUSTER_TEST(a_relay_that_shares_its_port_is_broken_although_canaries_arrive),
+        CLUSTER_TEST(a_relay_has_time_to_say_that_it_is_back),
         T(failing_relays_are_left_out_only_if_half_remain), T(the_token_is_found_at_the_start_of_any_line),
         CLUSTER_TEST(retries_back_off_and_only_changes_are_logged),
         CLUSTER_TEST(checks_get_one_canary_in_two_seconds_and_an_observer_none),

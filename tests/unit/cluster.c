@@ -130,7 +130,11 @@ static void answer_delegation(struct delegation_result *result)
 
 static void answer_mta_probe(const struct node *node, struct mta_probe_result *result)
 {
-	result->is_up = !node->mta_is_down;
+	result->is_up = !node->mta_is_down && !node->is_port_shared;
+	result->has_old_ports = node->has_old_ports;
+	result->has_mail_loop = node->has_mail_loop;
+	if (node->is_port_shared)
+		result->reason = failure_reason(FAILURE_PORT_SHARED);
 	if (node->mta_is_down)
 		snprintf(result->reason.text, REASON_SIZE, "Connection refused");
 }

@@ -26,6 +26,8 @@ struct node {
 	bool is_offline; /* it gets no input, and what it sends is lost */
 
 	bool mta_is_down;
+	bool is_port_shared; /* its probe finds that, but the relay works */
+	bool has_old_ports, has_mail_loop;
 	bool queue_job_fails;
 	bool queue_is_stuck; /* canaries that it queues never arrive */
 	bool roster_job_fails;

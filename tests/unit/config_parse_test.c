@@ -130,7 +130,7 @@ static void refuses_a_home_that_is_the_own_relay(void **state)
 {
 #define RELAY MINIMAL "relay yes\npublic_address 9.9.9.9\n"
 	static const char *const loops[] = {RELAY, RELAY "home localhost 25\n", RELAY "home localhost 2527\n",
-	        RELAY "home localhost 27\n", RELAY "home ::1 25\n", RELAY "home 9.9.9.9 25\n"};
+	        RELAY "home ::1 25\n", RELAY "home 9.9.9.9 25\n"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(loops); i++) {
@@ -140,6 +140,8 @@ static void refuses_a_home_that_is_the_own_relay(void **state)
 	}
 	assert_int_equal(parse(RELAY "home mail.luz.example 25\n", "", "luz.example\n", ""), RESULT_OK);
 	assert_false(settings_home_is_local(&config.settings));
+	assert_int_equal(
+	        parse(RELAY "home localhost 27\n", "", "luz.example\n", ""), RESULT_OK); /* as in 1.0 */
 	assert_int_equal(parse(RELAY "home localhost 2526\n", "", "luz.example\n", ""), RESULT_OK);
 	assert_true(settings_home_is_local(&config.settings));
 	assert_int_equal(config.settings.home_server.port, 2526);

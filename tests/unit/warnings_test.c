@@ -75,6 +75,21 @@ static void a_warning_is_dropped_while_its_cause_is_present(void **state)
 	assert_non_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
 }
 
+static void an_unsafe_server_behind_the_relay_needs_action(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].has_old_ports = true;
+	cluster_wait(90);
+	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "old_ports");
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_NEEDS_ATTENTION);
+	cluster.nodes[EVA].has_mail_loop = true;
+	cluster_wait(90);
+	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "mail_loop");
+	cluster.nodes[EVA].has_old_ports = cluster.nodes[EVA].has_mail_loop = false;
+	cluster_wait(90);
+	assert_null(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE));
+}
+
 static void a_cause_explains_only_its_own_subject(void **state)
 {
 	struct finding cause = finding_make(FINDING_POOL_DOWN, cluster.nodes[ANA].person.key, NULL);
@@ -433,6 +448,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
         CLUSTER_TEST(facts_of_the_host_become_warnings),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
+        CLUSTER_TEST(an_unsafe_server_behind_the_relay_needs_action),
         CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(no_finding_explains_its_own_cause),
         CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
         CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),

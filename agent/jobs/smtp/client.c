@@ -146,6 +146,14 @@ bool smtp_connect(struct smtp_session *session, const struct address *from, cons
 	return !session->is_broken;
 }
 
+bool smtp_get_own_end(const struct smtp_session *session, struct endpoint *own)
+{
+	struct sockaddr_storage name;
+
+	return getsockname(session->socket_fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
+	       sockaddr_address(&name, &own->address, &own->port) == RESULT_OK;
+}
+
 enum smtp_status smtp_read_greeting(struct smtp_session *session)
 {
 	begin_step(session);

@@ -62,6 +62,9 @@ bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
 /* Reads the greeting, after smtp_connect() or smtp_implicit_tls(). */
 enum smtp_status smtp_read_greeting(struct smtp_session *session);
 
+/* Gets the address and the port from which we have connected. Returns false if that fails. */
+bool smtp_get_own_end(const struct smtp_session *session, struct endpoint *own);
+
 /* Sends one command and reads the reply. A command with a control character, or too long, fails unsent. */
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
         __attribute__((format(printf, 2, 3)));

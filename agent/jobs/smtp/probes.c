@@ -8,13 +8,16 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/canary_message.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
+#include "agent/net/tls.h"
 #include "proto/util/reason.h"
+#include "store/relay_marks.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,
@@ -113,6 +116,11 @@ static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
 	return reply->code / 100 == SMTP_OK ? CANARY_ACCEPTED : CANARY_DEFERRED;
 }
 
+static uint16_t loopback_port(const struct paths *paths)
+{
+	return relay_has_mark(paths, MARK_PORT_27_TAKEN) ? RELAY_OLD_LOOPBACK_PORT : RELAY_LOOPBACK_PORT;
+}
+
 /*
  * The relay knows our canaries by their source address, which is that of our ingress. Our own relay is not
  * asked at port 25: on loopback, that may be the operator's own server.
@@ -123,7 +131,7 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 	const struct canary_request *canary = &request->canary;
 	bool is_own_relay = address_is_loopback(&canary->address);
 	const struct address *from = is_own_relay ? NULL : &settings->vpn.address;
-	struct endpoint relay = {canary->address, is_own_relay ? RELAY_LOOPBACK_PORT : SMTP_PORT};
+	struct endpoint relay = {canary->address, is_own_relay ? loopback_port(worker->paths) : SMTP_PORT};
 	struct smtp_session session;
 	enum smtp_status status = smtp_open(&session, from, &relay, CANARY_TIMEOUT_MS);
 	bool lacks_key;
@@ -233,17 +241,79 @@ static void probe_own_mta(const struct worker *worker, struct mta_probe_result *
 		        reason_about(endpoint_text(vpn, SMTP_PORT).text, smtp_reply_reason(&session.reply));
 }
 
+/* Finds the IPv4 address at which senders arrive: the public one, or behind NAT that of the default route. */
+static bool find_outer_address(const struct settings *settings, struct address *address)
+{
+	static const struct address example = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
+	struct sockaddr_storage name;
+	uint16_t port;
+	bool is_found;
+	int fd;
+
+	*address = settings->public4;
+	if (address->length > 0 && sockaddr_is_local(address))
+		return true;
+	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return false;
+	sockaddr_of(&example, SMTP_PORT, &name);
+	is_found = connect(fd, (struct sockaddr *)&name, sizeof name) == 0 && /* sends nothing */
+	           getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
+	           sockaddr_address(&name, address, &port) == RESULT_OK;
+	close(fd);
+	return is_found;
+}
+
+/* Returns true if the server, which has greeted, shows our MX key for a name in the pool (SPEC 8.7). */
+static bool shows_mx_key(struct smtp_session *session, const struct worker *worker)
+{
+	const struct settings *settings = &worker->config->settings;
+	char host[sizeof "mx." + DOMAIN_LENGTH_MAX];
+	uint8_t pin[PIN_SIZE];
+
+	snprintf(host, sizeof host, "mx.%s", settings->pool_count > 0 ? settings->pools[0].text : "invalid");
+	return smtp_hello(session, worker->helo_name.text) == SMTP_OK &&
+	       smtp_starttls(session, host) == SMTP_OK && tls_read_pin(worker->paths, MX_KEY_FILE, pin) &&
+	       memcmp(pin, session->pin, PIN_SIZE) == 0;
+}
+
+/*
+ * Returns true if a NAT rule, such as a container's, leads port 25 to another server. This machine then lacks
+ * the server's end of our connection. Source NAT looks the same, but leaves us with the relay.
+ */
+static bool is_diverted(const struct worker *worker)
+{
+	struct endpoint server = {.port = SMTP_PORT}, client;
+	struct smtp_session session;
+	bool is_other_server;
+	uid_t user;
+
+	if (!find_outer_address(&worker->config->settings, &server.address))
+		return false;
+	is_other_server = smtp_open(&session, NULL, &server, LOCAL_GREETING_TIMEOUT_MS) == SMTP_OK &&
+	                  smtp_get_own_end(&session, &client) &&
+	                  !socket_table_find_connection(&client, &server, &user) &&
+	                  !shows_mx_key(&session, worker);
+	smtp_close(&session);
+	return is_other_server;
+}
+
 /*
  * Postfix sets SO_REUSEPORT, so a second one binds port 25 without an error. The kernel then gives it a part
- * of the connections, and it refuses friends' mail. A session would show that only by chance.
+ * of the connections, and it refuses friends' mail. A session would show that only by chance, and
+ * not at all while the guard steers the port (agent/guard/guard.h).
  */
 void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	struct mta_probe_result *found = &result->mta_probe;
 
 	(void)request;
-	if (socket_table_is_shared(SMTP_PORT))
+	found->has_old_ports = relay_has_mark(worker->paths, MARK_OLD_PORTS);
+	found->has_mail_loop = relay_has_mark(worker->paths, MARK_MAIL_LOOPS);
+	if (socket_table_is_shared(SMTP_PORT) || relay_has_mark(worker->paths, MARK_PORT_TAKEN))
 		found->reason = failure_reason(FAILURE_PORT_SHARED);
+	else if (is_diverted(worker))
+		found->reason = failure_reason(FAILURE_PORT_DIVERTED);
 	else
 		probe_own_mta(worker, found);
 }

@@ -9,6 +9,10 @@
 set -eu
 # shellcheck source=../lib.sh
 . "$share/lib.sh"
+# shellcheck source=../setup/own-server.sh
+. "$share/setup/own-server.sh"
+# shellcheck source=ports.sh
+. "$share/instance/ports.sh"
 export LC_ALL=C
 templates=$share/instance
 tables=$var/tables
@@ -115,7 +119,9 @@ master_cf() {
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
 	milter=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd-milter)
 	meshd=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd)
-	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@"
+	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@" |
+		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
+			!is_left_out'
 }
 
 # from_checks: prints header checks that keep friends from writing in the name of the operator's domains and
@@ -220,6 +226,30 @@ update_hairpin() {
 	fi
 }
 
+# --- What meshd cannot see ---
+
+# mark NAME COMMAND...: sets a mark of store/relay_marks.h if the command succeeds, and clears it otherwise.
+mark() {
+	file=$relay_queue/$1
+	shift
+	if "$@"; then [ -e "$file" ] || touch "$file"; else rm -f "$file"; fi
+}
+
+is_unusable() {
+	case " $unusable " in *" $1 "*) ;; *) return 1 ;; esac
+}
+
+postfix_would_loop() {
+	postfix_meets_itself && [ -z "$(postconf -hx best_mx_transport 2>/dev/null)" ]
+}
+
+write_marks() {
+	mark port-taken is_unusable 25
+	mark port-27-taken is_unusable 127.0.0.1:$LOOPBACK_PORT
+	mark old-ports has_old_ports
+	mark mail-loops postfix_would_loop
+}
+
 # --- Main ---
 
 has_line "$journal_dir/relay" "instance$tab$net" || exit 0
@@ -233,7 +263,9 @@ if [ ! -d "$relay_config" ] || [ ! -d "$relay_queue/public" ] || [ ! -d "$relay_
 	create_queue
 	action=restart
 fi
+unusable=$(unusable_services | xargs)
 write_configuration
+write_marks || : # on a full disk
 if ! has_tables; then
 	create_tables
 	action=restart

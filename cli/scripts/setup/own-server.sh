@@ -7,7 +7,6 @@
 #
 # To add a server: a pattern in server_at, a name in one of the lists, and a case in print_moves.
 
-HOME_PORT=26 # below 1024, so that no local user can bind it while the server is down
 WAIT_TRIES=150 # of 0.2 s
 OWN_SERVER_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
 
@@ -34,6 +33,12 @@ postfix_services() {
 postfix_is_loopback_only() {
 	! postconf -hx inet_interfaces 2>/dev/null | tr -s ', ' '\n' |
 		grep -Eqvx 'loopback-only|localhost|127[.][0-9.]+|\[?::1]?'
+}
+
+# postfix_meets_itself: succeeds if that Postfix can find its own address behind a friend's MX record.
+postfix_meets_itself() {
+	has_own_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
+		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
 }
 
 # container_at PORT: prints the image of the container that publishes PORT, and then each mapping of that
@@ -103,21 +108,10 @@ bindings_at() (
 	fi
 )
 
-# can_share_port_25: succeeds if those that listen at the loopback addresses leave the others to the relay.
-# Only Postfix does (SO_REUSEPORT). The image cannot see the program, so it tries.
-can_share_port_25() {
-	if in_image; then
-		perl -MIO::Socket::INET -e \
-			'IO::Socket::INET->new(LocalPort => 25, ReuseAddr => 1, ReusePort => 1) or exit 1'
-	else
-		! listeners_at 25 | grep -qv ' master$'
-	fi
-}
-
 # port_25_is_taken: succeeds if another server has the port, or will take it at its next start.
 port_25_is_taken() {
 	[ -z "$(foreign_programs_at_port_25)" ] || return 0
-	can_share_port_25 || return 0
+	can_bind 25 0.0.0.0 :: || return 0 # only a Postfix at 127.0.0.1 leaves the rest to the relay
 	[ -z "$(postfix_services 25)" ] || postfix_is_loopback_only || return 0
 	# A container's port may have no listener, only a NAT rule.
 	! relay_is_running && [ -n "$(ip -o address show to "$vpn_address")" ] &&
@@ -129,10 +123,12 @@ find_own_server() {
 	server_port='' server=''
 	if port_25_is_taken; then
 		server_port=25
+	elif server_has_left_old_port; then
+		server_port=$HOME_PORT
 	elif ! home_is_relay; then
 		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port
-	elif [ -n "$(listeners_at $HOME_PORT; postfix_services $HOME_PORT)" ] ||
-		smtp_check "$vpn_address" $HOME_PORT >/dev/null; then
+	elif [ -n "$(listeners_at "$HOME_PORT"; postfix_services "$HOME_PORT")" ] ||
+		smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
 		server_port=25 # the ingress delivers there

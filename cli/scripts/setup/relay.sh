@@ -15,8 +15,11 @@ part=relay
 . "$share/setup/server-change.sh"
 # shellcheck source=cli/scripts/setup/server-tests.sh
 . "$share/setup/server-tests.sh"
+# shellcheck source=cli/scripts/instance/ports.sh
+. "$share/instance/ports.sh"
+# shellcheck source=cli/scripts/setup/ports.sh
+. "$share/setup/ports.sh"
 
-OUTBOUND_PORT=2587
 PORT_IS_CLOSED=3 # exit status of main: the relay runs, and mail does not arrive all the same
 IMAGE_MANUAL=/usr/share/doc/meshd/doc/image.md
 
@@ -97,7 +100,7 @@ choose_server() {
 	case $server in Postfix | Exim) ;; *) return 0 ;; esac
 	info "Make the whole change below. Setup can test the port, but not that your server still writes \
 		to your friends. Send one a message, once you relay for that friend."
-	[ "$server_port" = 25 ] || print_change 25 $HOME_PORT
+	[ "$server_port" = 25 ] || print_change 25 "$HOME_PORT"
 }
 
 # print_relayed_domains DOMAINS
@@ -190,15 +193,6 @@ print_losses() {
 	announce "At port 25 it loses AUTH and tests before the greeting."
 }
 
-# new_port: prints the port to which the server moves. One that has taken port 25 back returns to its own.
-new_port() {
-	if relay_is_set_up && ! home_is_relay && [ -z "$home_host" ]; then
-		echo "$home_port"
-	else
-		echo $HOME_PORT
-	fi
-}
-
 # require_free_port PORT: the server itself may be there already.
 require_free_port() {
 	[ -z "$(listeners_at "$1")" ] || in_image || [ "$(server_at "$1")" = "$server" ] ||
@@ -207,7 +201,7 @@ require_free_port() {
 
 # prepare_move: tests the server at port 25, and keeps what setup needs after the move. Sets $change.
 prepare_move() {
-	to_port=$(new_port)
+	to_port=$HOME_PORT
 	require_free_port "$to_port"
 	relay_is_running || test_before_move
 	keep_record
@@ -226,7 +220,7 @@ wait_for_move() {
 	[ "$server_port" = 25 ] || return 0
 	if [ -e "$way_back" ] && ! port_25_is_taken; then
 		change=$(info "Your mail server has left port 25, but is not at port %s. Start it there." \
-			"$(new_port)")
+			"$HOME_PORT")
 	else
 		prepare_move
 	fi
@@ -250,7 +244,7 @@ is_in_front() {
 plan_move() {
 	if [ "$server_port" = 25 ]; then
 		plan_change "The relay stands in front of your mail server (%s), which you move to port %s. \
-			Setup says how, and changes nothing in it." "$server" "$(new_port)" || print_losses
+			Setup says how, and changes nothing in it." "$server" "$HOME_PORT" || print_losses
 		relayed=$(postfix_domains relay_domains | unclaimed)
 		[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	elif [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
@@ -271,13 +265,19 @@ stand_in_front() {
 
 # adopt_home: has the ingress deliver to the server's new port.
 adopt_home() {
-	home_is_relay || return 0
+	if server_has_left_old_port; then
+		home_port=$HOME_PORT
+	elif home_is_relay; then
+		home_host=''
+	else
+		return 0
+	fi
 	options=$(home_options)
 	case $options in *container*) ;; *)
 		! in_image || ! is_container || options="$options container" # see proxy_check.h
 		;;
 	esac
-	ensure_setting home "localhost $HOME_PORT$options"
+	ensure_setting home "${home_host:-localhost} $HOME_PORT$options"
 	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule names the server's port
 }
 
@@ -367,6 +367,7 @@ require_preconditions() {
 	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
 		die "This machine already relays for the net %s. It can do so for one net only." "$other_net"
 	require_free_outbound_port
+	require_free_loopback_port
 }
 
 # test_port_25: exits if the relay that has just started does not get mail, or does not pass it on.
@@ -378,6 +379,7 @@ test_port_25() {
 
 main() {
 	require_preconditions
+	choose_home_port
 	find_own_server
 	is_new=yes
 	if [ -z "$server_port" ]; then
@@ -391,6 +393,7 @@ main() {
 	install_postfix
 	install_nftables
 	if [ -n "$server_port" ] && [ $is_new = yes ]; then
+		warn_of_open_ports
 		[ "$check" = yes ] || stand_in_front
 		adopt_home
 	fi
@@ -407,6 +410,7 @@ main() {
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
 		test_way_to_friends
 	fi
+	advise_new_ports
 	finish
 }
 

@@ -229,16 +229,11 @@ retest_own_server() {
 
 # --- The server's own mail for friends ---
 
-# postfix_meets_itself: succeeds if that Postfix can find its own address behind a friend's MX record.
-postfix_meets_itself() {
-	has_own_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
-		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
-}
-
 # require_way_to_friends: Postfix calls that a loop, and bounces the message unless best_mx_transport is set.
 require_way_to_friends() {
 	postfix_meets_itself || return 0
 	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$OWN_SERVER_TRANSPORT" ] ||
+		postfix_has_old_transport ||
 		die "Your Postfix would bounce its mail for your friends as a loop. Type:
 			%s" "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
 }

@@ -203,14 +203,3 @@ def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
     community.type("teo", community.wait_for_finding("teo", "domain_unclaimed")["remedy"])
     community.mail.deliver(f"marta@{SHOP}")
     assert not has_finding(community, "domain_unclaimed")
-
-
-@pytest.mark.remedy("relay_mta_down")
-def test_the_server_behind_the_relay_takes_port_25_again(community, teo):
-    teo.sh("postconf -F 26/inet/service=smtp; systemctl restart postfix; meshctl check", check=False)
-    finding = community.wait_for_finding("teo", "relay_mta_down")
-    assert (finding["failure"], finding["remedy"]) == ("port-shared", "meshctl setup relay")
-    community.setup_relay("teo")
-    teo.sh("meshctl check", check=False)
-    assert not has_finding(community, "relay_mta_down")
-    community.mail.deliver(f"marta@{TEO}")

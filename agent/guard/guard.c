@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/guard/guard.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "agent/guard/steering.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
+#include "proto/settings.h"
+#include "store/file.h"
+#include "store/relay_marks.h"
+
+enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE = 200 };
+
+struct guard {
+	const struct paths *paths;
+	struct steering steering;
+	char last_line[LOG_LINE_SIZE]; /* of the log */
+};
+
+/* --- The relay's sockets --- */
+
+/* Returns true if the process is the relay's master, which works in the queue's directory. */
+static bool is_master(const struct paths *paths, long pid)
+{
+	char path[PROC_PATH_SIZE];
+	struct stat directory, queue;
+
+	snprintf(path, sizeof path, "/proc/%ld/cwd", pid);
+	return stat(path, &directory) == 0 && stat(paths->relay_queue, &queue) == 0 &&
+	       directory.st_dev == queue.st_dev && directory.st_ino == queue.st_ino;
+}
+
+/* Returns the process id of the relay's master, or 0 if it does not run. Its file outlives it. */
+static long find_master(const struct paths *paths)
+{
+	char *text = file_read(path_join(paths->relay_queue, "pid/master.pid").text);
+	long pid = text != NULL ? strtol(text, NULL, 10) : 0;
+
+	free(text);
+	return is_master(paths, pid) ? pid : 0;
+}
+
+/*
+ * Puts `fd` into `sockets`, or closes it. The sockets at port 25 are wanted. A relay that could not bind that
+ * port still has the one for the operator's server, which treats each client in the same way.
+ */
+static void keep_if_wanted(int fd, int sockets[FAMILIES])
+{
+	struct sockaddr_storage name;
+	struct endpoint own;
+	int *place;
+
+	if (getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) != 0 ||
+	        sockaddr_address(&name, &own.address, &own.port) != RESULT_OK) {
+		close(fd);
+		return;
+	}
+	place = &sockets[name.ss_family == AF_INET ? FAMILY_IPV4 : FAMILY_IPV6];
+	if (own.port != RELAY_PORT && (own.port != RELAY_LOOPBACK_PORT || *place >= 0)) {
+		close(fd);
+		return;
+	}
+	if (*place >= 0)
+		close(*place);
+	*place = fd;
+}
+
+/* Fills `sockets` with copies of the master's. Returns false, and sets errno, if it gets none for IPv4. */
+static bool borrow_sockets(long pid, int sockets[FAMILIES])
+{
+	char path[PROC_PATH_SIZE];
+	int process_fd = (int)syscall(SYS_pidfd_open, pid, 0), error = ENOTSOCK;
+	const struct dirent *entry;
+	DIR *descriptors;
+
+	if (process_fd < 0)
+		return false;
+	snprintf(path, sizeof path, "/proc/%ld/fd", pid);
+	descriptors = opendir(path);
+	while (descriptors != NULL && (entry = readdir(descriptors)) != NULL) {
+		int fd = (int)syscall(SYS_pidfd_getfd, process_fd, strtol(entry->d_name, NULL, 10), 0);
+
+		if (fd >= 0)
+			keep_if_wanted(fd, sockets);
+		else
+			error = errno;
+	}
+	if (descriptors != NULL)
+		closedir(descriptors);
+	close(process_fd);
+	errno = error;
+	return sockets[FAMILY_IPV4] >= 0;
+}
+
+/* --- The guard --- */
+
+/* Logs a line, unless it repeats the last one. */
+static void report(struct guard *guard, const char *event, const char *reason)
+{
+	char line[LOG_LINE_SIZE];
+
+	snprintf(line, sizeof line, "%s: %s", event, reason);
+	if (strcmp(line, guard->last_line) != 0)
+		fprintf(stderr, "%s\n", line);
+	memcpy(guard->last_line, line, sizeof line);
+}
+
+static void start_steering(struct guard *guard, long master)
+{
+	int sockets[FAMILIES] = {-1, -1};
+
+	if (!borrow_sockets(master, sockets)) {
+		report(guard, "cannot get the relay's sockets", strerror(errno));
+	} else if (!steering_open(&guard->steering, sockets)) {
+		report(guard, "cannot load the filter for port 25", strerror(errno));
+	} else if (!steering_works(&guard->steering)) {
+		steering_close(&guard->steering);
+		report(guard, "filter for port 25 removed", "it has failed its test");
+	} else {
+		report(guard, "filter for port 25 loaded", "another program listens there");
+	}
+
+	/* Our copies would keep the port open after the relay has stopped. */
+	for (unsigned family = 0; family < FAMILIES; family++) {
+		if (sockets[family] >= 0)
+			close(sockets[family]);
+	}
+}
+
+static void stop_steering(struct guard *guard, const char *reason)
+{
+	if (guard->steering.link_fd < 0)
+		return;
+	steering_close(&guard->steering);
+	report(guard, "filter for port 25 removed", reason);
+}
+
+static void look(struct guard *guard)
+{
+	long master;
+
+	if (!socket_table_is_shared(RELAY_PORT) && !relay_has_mark(guard->paths, MARK_PORT_TAKEN)) {
+		stop_steering(guard, "the port is not shared any more");
+		return;
+	}
+	master = find_master(guard->paths);
+	if (master == 0) {
+		stop_steering(guard, "the relay has stopped");
+		return;
+	}
+	if (guard->steering.link_fd >= 0 && !steering_works(&guard->steering))
+		stop_steering(guard, "it has failed its test");
+	if (guard->steering.link_fd < 0)
+		start_steering(guard, master);
+}
+
+void guard_main(const struct paths *paths)
+{
+	struct guard guard = {.paths = paths, .steering = NO_STEERING};
+
+	for (;;) {
+		look(&guard);
+		sleep(1);
+	}
+}

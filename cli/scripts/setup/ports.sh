@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
+#
+# The ports at which the relay and the operator's own server talk. They are below 1024, since any local user
+# can bind a higher one while its server is down, and then gets the mail. Version 1.0 used 2526 and 2527.
+# Those go on working, and these functions lead the operator from there while the relay runs.
+
+HOME_PORTS='26 28 29 30' # the first that is free
+
+# port_is_used PORT: succeeds if a program or a container has it, or if Debian's Postfix will take it.
+port_is_used() {
+	[ -n "$(listeners_at "$1"; postfix_services "$1"; container_at "$1")" ]
+}
+
+# choose_home_port: sets $HOME_PORT. A server that has taken port 25 back returns to its own. One that has
+# still to move gets the first port that no other program has. So one that has moved is at the last port that
+# is used.
+choose_home_port() {
+	if home_is_here && ! home_is_relay && ! home_has_old_port &&
+		[ "$home_port" != "$LOOPBACK_PORT" ]; then
+		HOME_PORT=$home_port
+		return
+	fi
+	mover='' last_used=''
+	if port_25_is_taken; then
+		mover=$(server_at 25)
+	elif home_has_old_port && port_is_used "$home_port"; then
+		mover=$(server_at "$home_port")
+	fi
+	for HOME_PORT in $HOME_PORTS; do
+		port_is_used "$HOME_PORT" || break
+		[ "$(server_at "$HOME_PORT")" != "$mover" ] || break
+		last_used=$HOME_PORT
+	done
+	[ -z "$mover" ] && [ -n "$last_used" ] || return 0
+	# A relay without domains may have no mail server at all, and another service at that port.
+	if [ -n "$domains$(postfix_services "$last_used")" ] ||
+		smtp_check "$vpn_address" "$last_used" >/dev/null; then
+		HOME_PORT=$last_used
+	fi
+}
+
+server_has_left_old_port() {
+	home_has_old_port && ! port_is_used "$home_port" && port_is_used "$HOME_PORT"
+}
+
+require_free_loopback_port() {
+	! loopback_port_is_taken || [ "$relay" = yes ] ||
+		die "The relay needs port %s at 127.0.0.1, but another service has it. Give that service \
+			another port. Then type this again." "$LOOPBACK_PORT"
+}
+
+# advise_new_ports: exits with the change, if the server still has old ports. That is no failure: they work.
+advise_new_ports() {
+	[ "$server_port" != 25 ] && has_old_ports || return 0
+	[ "$missing" = no ] || [ "$check" = no ] || return 0 # the plan comes first
+	if loopback_port_is_taken; then
+		info "The relay needs port %s at 127.0.0.1, but another service has it. Give that service \
+			another port. Then type this again." "$LOOPBACK_PORT"
+		exit 0
+	fi
+	info "Any user of this machine can take a port above 1023, and read the mail that goes there."
+	if home_has_old_port; then
+		info "Move your mail server (%s) from port %s to port %s. The relay goes on, and no mail is \
+			lost meanwhile." "$server" "$home_port" "$HOME_PORT"
+		print_change "$home_port" "$HOME_PORT"
+	fi
+	if in_image; then
+		info "If it is a Postfix in the host's network, type on the host:"
+	elif postfix_has_old_transport && { ! home_has_old_port || [ "$server" != Postfix ]; }; then
+		info "Type:"
+	else
+		info "Then type again: meshctl setup relay"
+		exit 0
+	fi
+	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
+	info "Then type again: meshctl setup relay"
+	exit 0
+}
+
+# warn_of_open_ports: rootless containers often need this setting. Then no port is safe from local users.
+warn_of_open_ports() {
+	first_open=$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null) || return 0
+	[ "$first_open" -gt "$HOME_PORT" ] ||
+		announce "Any user of this machine can take port %s while your mail server is down, and \
+			read your mail: net.ipv4.ip_unprivileged_port_start is %s." "$HOME_PORT" "$first_open"
+}

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshd --guard-port` between two scripted servers that share port 25 (SPEC 8.7). BPF needs root."""
+
+import contextlib
+import os
+import socket
+import subprocess
+import sys
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.sandbox import wait_until
+
+pytestmark = pytest.mark.sandbox(seconds=15)
+
+IPV4, IPV6 = "10.66.0.1", "fd66::1"
+QUEUE, LOG = f"{sandbox.SCRATCH}/var/spool/meshd-relay/test", f"{sandbox.SCRATCH}/guard.log"
+WILDCARDS = ("0.0.0.0:25", ":::25")
+CONNECTIONS = 30
+SERVER = """
+import select, socket, sys
+listeners = []
+for host, _, port in (each.rpartition(":") for each in sys.argv[2:]):
+    family = socket.AF_INET6 if ":" in host else socket.AF_INET
+    listeners.append(socket.create_server((host, int(port)), family=family, reuse_port=True))
+print(flush=True)
+while True:
+    with select.select(listeners, [], [])[0][0].accept()[0] as client:
+        client.send(sys.argv[1].encode())
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def machine():
+    sandbox.add_addresses(IPV4, IPV6)
+    os.makedirs(f"{QUEUE}/pid")
+    sandbox.show_logs_on_failure(LOG)
+
+
+@pytest.fixture
+def start():
+    """Returns a function that starts a process for the time of one test."""
+    with contextlib.ExitStack() as stack:
+
+        def start(*argv, **options):
+            process = stack.enter_context(subprocess.Popen(argv, **options))
+            stack.callback(process.kill)
+            return process
+
+        yield start
+
+
+@pytest.fixture
+def serve(start):
+    """Returns a function that starts a server, which sends its name to each client."""
+
+    def serve(name, *endpoints):
+        directory = QUEUE if name == "relay" else "/"
+        server = start(sys.executable, "-c", SERVER, name, *endpoints, cwd=directory, stdout=subprocess.PIPE)
+        server.stdout.readline()
+        if name == "relay":
+            sandbox.write(f"{QUEUE}/pid/master.pid", f"{server.pid:32}\n")
+        return server
+
+    return serve
+
+
+@pytest.fixture
+def guard(build, start):
+    with open(LOG, "w") as log:
+        return start(build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--guard-port", stderr=log)
+
+
+def answering(address, port=25):
+    """Returns the names of the servers that get connections there."""
+
+    def connect():
+        try:
+            with socket.create_connection((address, port)) as connection:
+                return connection.recv(99).decode()
+        except ConnectionError:
+            return "nobody"
+
+    return {connect() for _ in range(CONNECTIONS)}
+
+
+def wait_for_log(text):
+    wait_until(f"the guard logs: {text}", lambda: text in sandbox.read(LOG).rstrip().rpartition("\n")[2])
+
+
+def end(process):
+    process.kill()
+    process.wait()
+
+
+@pytest.mark.parametrize("endpoints", [WILDCARDS, (f"{IPV4}:25", f"{IPV6}:25")])
+def test_the_relay_gets_every_connection_while_the_port_is_shared(guard, serve, endpoints):
+    serve("relay", "127.0.0.1:27", *WILDCARDS, "0.0.0.0:2587")
+    other = serve("other", *endpoints, "127.0.0.1:25", "::1:25", "0.0.0.0:26")
+    wait_for_log("loaded")
+    assert answering(IPV4) == answering(IPV6) == {"relay"}
+    assert answering("127.0.0.1") == answering("::1") == answering(IPV4, 26) == {"other"}
+    assert len(sandbox.read(LOG).splitlines()) == 1
+    end(other)
+    wait_for_log("removed: the port is not shared any more")
+
+
+def test_the_other_server_has_the_port_while_the_relay_is_stopped(guard, serve):
+    other = serve("other", *WILDCARDS)
+    relay = serve("relay", *WILDCARDS)
+    serve("third", *WILDCARDS)
+    wait_for_log("loaded")
+    end(relay)
+    sandbox.write(f"{QUEUE}/pid/master.pid", f"{other.pid}\n")  # as if the id were used again
+    wait_for_log("removed: the relay has stopped")
+    assert answering(IPV4) == {"other", "third"}
+    serve("relay", *WILDCARDS)
+    wait_for_log("loaded")
+    assert answering(IPV4) == {"relay"}
+
+
+def test_the_filter_ends_with_the_guard(guard, serve):
+    serve("relay", *WILDCARDS)
+    serve("other", *WILDCARDS)
+    wait_for_log("loaded")
+    end(guard)
+    wait_until("both servers answer", lambda: answering(IPV4) == {"relay", "other"})
+
+
+def test_the_filter_follows_a_new_master(guard, serve):
+    serve("other", f"{IPV4}:25")
+    old = serve("relay", *WILDCARDS)
+    wait_for_log("loaded")
+    serve("relay", *WILDCARDS)
+    end(old)
+    wait_until("the filter is loaded again", lambda: sandbox.read(LOG).count("loaded") == 2)
+    assert "failed its test" in sandbox.read(LOG) and answering(IPV4) == {"relay"}
+
+
+def test_a_relay_without_port_25_gets_its_connections_too(guard, serve):
+    serve("other", *WILDCARDS)
+    serve("relay", "0.0.0.0:2587", "127.0.0.1:27")
+    sandbox.write(f"{QUEUE}/port-taken", "")
+    wait_for_log("loaded")
+    assert (answering(IPV4), answering(IPV6)) == ({"relay"}, {"nobody"})
+    os.remove(f"{QUEUE}/port-taken")
+    wait_for_log("removed")
+    assert answering(IPV4) == {"other"}
+
+
+def test_without_its_privileges_the_guard_says_so(build, start, serve):
+    serve("relay", *WILDCARDS)
+    serve("other", *WILDCARDS)
+    argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--guard-port")
+    with open(LOG, "w") as log:
+        start("setpriv", "--bounding-set=-bpf,-sys_admin", *argv, stderr=log)
+    wait_for_log("cannot load the filter for port 25: Operation not permitted")
+    assert answering(IPV4) == {"relay", "other"}
