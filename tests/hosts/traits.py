@@ -195,7 +195,7 @@ def stalwart(host):
         host.server.port_options = lambda port: ""
         host.server.start()
 
-    host.by_hand[r"local_port"] = exempt_the_port
+    host.by_hand["refuses strangers.*local_port"] = exempt_the_port  # she overlooks it before the move
 
 
 @trait(takes="server container docker_nat")

@@ -189,9 +189,8 @@ class ContainerMember(ImageMember):
         container.start(self, 25, self.engine)
 
     def move_server(self, output):
-        container.start(
-            self, int(re.search(r"with -p (\d+):25 in place of -p 25:25", output)[1]), self.engine
-        )
+        change = re.search(r"with -p ([0.]+:)?(\d+):25 in place of -p ([0.]+:)?25:25", output)
+        container.start(self, int(change[2]), self.engine)
 
 
 class EximMember(ImageMember):

@@ -34,7 +34,12 @@ check_ports() {
 }
 
 run_check() {
-	read_firewall || return 0
+	# Without these programs, nobody has made any rules.
+	[ "$(id -u)" = 0 ] && { command -v nft || command -v iptables-save; } >/dev/null || return 0
+	if ! read_firewall; then
+		not_run "The firewall was not tested. Neither nft nor iptables lists its rules."
+		return 0
+	fi
 	ports='' steps=''
 	check_ports
 	! in_image || steps="$(translate "On the host, type:") $steps"

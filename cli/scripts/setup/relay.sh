@@ -211,6 +211,7 @@ prepare_move() {
 		info "Your mail server (%s) has port 25, which the relay needs. Move it to port %s." \
 			"$server" "$to_port"
 		print_losses
+		info "From this change until setup has started the relay, port 25 is closed."
 		print_moves 25 "$to_port" "$moves"
 	)
 }
@@ -255,6 +256,8 @@ plan_move() {
 
 # stand_in_front: has the operator move the server, and tests it there.
 stand_in_front() {
+	[ "$server_port" = 25 ] || [ -n "${MESHD_PLAN:-}" ] || port_25_is_open ||
+		info "Port 25 is closed until the relay runs."
 	choose_server
 	[ "$server_port" = 25 ] || [ -e "$way_back" ] || update_way_back # the operator has moved it unasked
 	choose_domains
