@@ -29,6 +29,7 @@
 #include "proto/event_limit.h"
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
+#include "proto/ingress/identity.h"
 #include "proto/ingress/verdict.h"
 #include "proto/ingress/way.h"
 #include "proto/jobs/ingress_status.h"
@@ -53,7 +54,7 @@ struct ingress {
 	struct way ways[WAY_FAMILIES];          /* to a server on this machine */
 	uint32_t plain_listeners[WAY_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
 	struct domain_name helo_name;           /* of this machine; a literal or "" if it has none */
-	bool greets_by_name; /* the server has refused an address literal as our HELO, and taken our name */
+	struct identities identities;           /* of this machine's probes */
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;

@@ -65,6 +65,7 @@ struct service {
 static void forget_ways(struct ingress *ingress)
 {
 	memset(ingress->ways, 0, sizeof ingress->ways);
+	ingress->identities = (struct identities){.usual = IDENTITY_LITERAL};
 	ingress->doubts_way = ingress->is_blocked = false;
 }
 
@@ -169,13 +170,12 @@ static bool load_tls_key(struct ingress *ingress)
 	return true;
 }
 
-static bool init_tls(struct ingress *ingress)
+static void init_server_tls(struct ingress *ingress)
 {
 	ingress->server_tls = SSL_CTX_new(TLS_client_method());
 	MEMORY(ingress->server_tls != NULL);
 	SSL_CTX_set_min_proto_version(ingress->server_tls, TLS1_2_VERSION);
 	SSL_CTX_set_default_verify_paths(ingress->server_tls);
-	return load_tls_key(ingress);
 }
 
 static void reload_if_changed(struct service *service)
@@ -512,9 +512,10 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	if (wants_port)
 		return printf("%u\n", upstream_port(service.ingress.settings)) < 0;
+	init_server_tls(&service.ingress);
 	if (test_port != NULL)
 		return test_server(&service.ingress, test_port, argv + optind, (unsigned)(argc - optind));
-	if (!init_tls(&service.ingress)) {
+	if (!load_tls_key(&service.ingress)) {
 		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", service.ingress.paths.etc);
 		return EXIT_FAILURE;
 	}

@@ -24,6 +24,7 @@ struct relay_test {
 	unsigned first_new_refusal; /* index in `plan.refusals` */
 	struct address address;     /* being asked */
 	struct proxy_refusal proxy; /* what listens there */
+	uint32_t hung_listener;     /* it has accepted and then kept silent, so it is not asked again */
 	bool is_without_dns;        /* the second recipient is being asked for */
 	enum relay_answer best;     /* the answer that `result.reason` quotes */
 	struct relay_test_result result;
@@ -34,6 +35,7 @@ static void on_result(void *context, const struct exchange_result *result);
 static void ask(struct relay_test *test, bool is_without_dns)
 {
 	struct upstream_request request = {
+	        .plan.wants_tls = true,
 	        .client = way_stranger(way_family_of(&test->address), randombytes_random()),
 	        .server = test->address,
 	};
@@ -64,11 +66,12 @@ static void ask_next(struct relay_test *test)
 		test->proxy = (struct proxy_refusal){.listener = socket_table_listener(&server),
 		        .is_ipv6 = family == WAY_IPV6,
 		        .time_s = time(NULL)};
-		if (!has_refused(test)) {
+		if (has_refused(test)) {
+			test->result.refused_count++;
+		} else if (test->hung_listener == 0 || test->proxy.listener != test->hung_listener) {
 			ask(test, false);
 			return;
 		}
-		test->result.refused_count++;
 	}
 	test->done(test->context, &test->result);
 	free(test->result.relaying);
@@ -99,6 +102,8 @@ static void on_result(void *context, const struct exchange_result *result)
 			proxy_refusals_add(test->plan.refusals, &test->proxy);
 	} else if (result->passage != PASSAGE_NONE || test->proxy.listener != 0) {
 		total->unanswered_count++;
+		if (result->is_silent)
+			test->hung_listener = test->proxy.listener;
 	}
 	ask_next(test);
 }

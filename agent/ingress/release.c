@@ -105,7 +105,6 @@ static struct exchange_result submit(struct ingress *ingress, const struct envel
 
 	memcpy(recipient.text, envelope->recipient, sizeof recipient.text);
 	request.plan.envelope = *envelope;
-	request.plan.wants_tls = true;
 	request.message_fd = fileno(message);
 	upstream_ask(upstream, &request, on_result, &result);
 	while (upstream_is_busy(upstream))

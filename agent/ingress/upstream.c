@@ -63,8 +63,9 @@ struct upstream {
 	unsigned address_count, tried;
 	struct address source; /* to bind, unless we connect from `client`; length 0: any */
 
-	bool greets_by_name;                  /* a probe: in place of an address literal */
-	struct exchange_result first_refusal; /* of that probe with the other HELO; code 0: none */
+	enum identity identity; /* of a probe */
+	unsigned tried_identities;
+	struct exchange_result first_result; /* of that probe; code 0: none yet */
 
 	struct stream *stream;
 	int fd;                  /* of `stream` */
@@ -95,7 +96,7 @@ uint16_t upstream_port(const struct settings *settings)
 
 struct upstream_request upstream_probe_of(const char *domain)
 {
-	struct upstream_request request = {.plan.wants_tls = false};
+	struct upstream_request request = {.plan.wants_tls = true};
 	struct envelope *envelope = &request.plan.envelope;
 
 	snprintf(envelope->recipient, sizeof envelope->recipient, "postmaster@%s", domain);
@@ -146,6 +147,8 @@ static enum progress end(struct upstream *upstream, struct reason reason)
 
 	result->failure = reason.failure;
 	memcpy(result->text, reason.text, sizeof reason.text);
+	if (upstream->first_result.code != 0)
+		*result = upstream->first_result; /* the next identity of a probe has got no reply */
 	disconnect(upstream);
 	report(upstream);
 	if (upstream->is_closed)
@@ -215,54 +218,50 @@ static enum progress leave_proxy(struct upstream *upstream)
 	return PROGRESS_BLOCKED;
 }
 
-/* --- The HELO name of a probe --- */
+/* --- Who a probe says it is --- */
 
 static bool has_helo_name(const struct ingress *ingress)
 {
 	return domain_check(ingress->helo_name.text, strlen(ingress->helo_name.text)) == RESULT_OK;
 }
 
-/*
- * An address literal is true of any client, has no SPF record, and is not the server's own name. Some servers
- * refuse literals, though. Then this machine greets with its name.
- */
 static void choose_helo(struct upstream *upstream)
 {
-	const struct ingress *ingress = upstream->ingress;
 	const struct address *own =
 	        upstream->client.length > 0 ? &upstream->client : &upstream->ends.client.address;
 	char *helo = upstream->exchange.plan.helo;
 
-	if (upstream->greets_by_name && has_helo_name(ingress))
-		snprintf(helo, HELO_SIZE, "%s", ingress->helo_name.text);
+	if (upstream->identity == IDENTITY_NAME && has_helo_name(upstream->ingress))
+		snprintf(helo, HELO_SIZE, "%s", upstream->ingress->helo_name.text);
 	else
 		snprintf(helo, HELO_SIZE, "[%s%s]", own->length == ADDRESS_V6_BYTES ? "IPv6:" : "",
 		        address_text(own).text);
 }
 
 /*
- * Returns true if this machine's probe is to be repeated with the other HELO. If that fails too, the result
- * is the first refusal.
+ * Returns true if this machine's probe is to be repeated with another identity. If all fail, the result is
+ * the first refusal.
  */
-static bool switches_helo(struct upstream *upstream)
+static bool changes_identity(struct upstream *upstream)
 {
 	struct ingress *ingress = upstream->ingress;
 	struct exchange_result *result = &upstream->exchange.result;
+	const struct identity_options options = {
+	        .has_name = has_helo_name(ingress),
+	        .has_public_address = upstream->is_local && ingress->settings->public4.length > 0 &&
+	                              ingress->ways[WAY_IPV4].is_forwarded,
+	};
 
-	if (!is_probe(upstream) || upstream->client.length > 0)
+	if (!is_probe(upstream) || upstream->request.client.length > 0)
 		return false;
-	if (upstream->first_refusal.code != 0) {
-		if (result->code / 100 == 2)
-			ingress->greets_by_name = upstream->greets_by_name;
-		else
-			*result = upstream->first_refusal;
-		return false;
-	}
-	if (!verdict_may_concern_helo(result) || !has_helo_name(ingress))
-		return false;
-	upstream->first_refusal = *result;
-	upstream->greets_by_name = !upstream->greets_by_name;
-	return true;
+	if (upstream->first_result.code == 0)
+		upstream->first_result = *result;
+	if (identity_next(
+	            &ingress->identities, &upstream->tried_identities, &upstream->identity, options, result))
+		return true;
+	if (result->code / 100 != 2)
+		*result = upstream->first_result;
+	return false;
 }
 
 /* --- The dialogue --- */
@@ -315,7 +314,7 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
 		break;
 	case ACTION_DONE:
-		if (switches_helo(upstream)) {
+		if (changes_identity(upstream)) {
 			upstream->pending = text_bytes("QUIT\r\n");
 			(void)stream_write(upstream->stream, &upstream->pending);
 			connect_anew(upstream);
@@ -636,7 +635,8 @@ static void connect_anew(struct upstream *upstream)
 
 	disconnect(upstream);
 	exchange_init(&upstream->exchange, &upstream->request.plan);
-	upstream->client = upstream->request.client;
+	upstream->client = upstream->identity == IDENTITY_PUBLIC ? upstream->ingress->settings->public4
+	                                                         : upstream->request.client;
 	upstream->fallback = upstream->request.fallback;
 	upstream->address_count = upstream->tried = 0;
 	if (host[0] != '\0' && address_parse(host, strlen(host), &address) != RESULT_OK) {
@@ -708,8 +708,11 @@ void upstream_ask(struct upstream *upstream, const struct upstream_request *requ
 	upstream->request = *request;
 	upstream->request.plan.needs_tls = !upstream->is_local;
 	upstream->is_line_start = true;
-	upstream->greets_by_name = upstream->ingress->greets_by_name && request->client.length == 0;
-	upstream->first_refusal.code = 0;
+	upstream->identity = is_probe(upstream) && request->client.length == 0
+	                             ? upstream->ingress->identities.usual
+	                             : IDENTITY_LITERAL;
+	upstream->tried_identities = 0;
+	upstream->first_result.code = 0;
 	if (upstream->stream != NULL)
 		stream_set_timeout(upstream->stream, 0);
 	uv_timer_start(&upstream->start_timer, on_start, 0, 0);

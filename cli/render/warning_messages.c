@@ -218,9 +218,11 @@ const struct message_template warning_templates[] = {
         {
                 .code = "open_relay",
                 .headline = N_("YOUR MAIL SERVER IS AN OPEN RELAY"),
-                .text = N_("At {address}, port {home_port}, your mail server accepts mail from strangers "
-                           "for any domain. In a container that happens when it trusts its gateway: behind "
-                           "a port proxy, such as docker-proxy, every client has that address."),
+                .text = N_(
+                        "Your mail server is an open relay: at {address}, port {home_port}, it accepts mail "
+                        "from strangers for any domain. In a container that happens when it trusts its "
+                        "gateway. Behind a port proxy, such as docker-proxy, every client has that "
+                        "address."),
                 .remedy = N_("publish the port for IPv4 only: write 0.0.0.0:{home_port}:25 in place of "
                              "{home_port}:25, and start the container anew.\n"
                              "If you have done so, restart Docker, which restores its firewall rules.\n"

@@ -154,12 +154,6 @@ bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign)
 	return probe->is_relay_denied || (probe->code / 100 == 5 && (!is_foreign || probe->is_unknown_user));
 }
 
-bool verdict_may_concern_helo(const struct exchange_result *probe)
-{
-	return probe->code >= 400 && probe->step > STEP_GREETING && probe->step <= STEP_RCPT &&
-	       !probe->is_unknown_user && !probe->is_relay_denied;
-}
-
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts)
 {

@@ -109,9 +109,6 @@ enum postmaster verdict_on_postmaster(
  */
 bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign);
 
-/* Returns true if the server has turned a probe away, and might take it with another HELO name. */
-bool verdict_may_concern_helo(const struct exchange_result *probe);
-
 /* Decides after the server was asked about a recipient or a message, and records a deferral. */
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts);

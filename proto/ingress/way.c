@@ -199,9 +199,11 @@ bool way_search_next(struct way_search *search, const struct address *stranger, 
 void way_search_record(
         struct way_search *search, const struct way_route *route, const struct exchange_result *result)
 {
-	if (way_state_of(result) > search->way.state)
-		set_state(&search->way, route, result);
-	/* A server that accepts and then hangs would do so at each of its addresses, for most of a minute. */
-	if (result->is_silent)
+	enum way_state state = way_state_of(result);
+
+	/* A server that hangs, or a proxy at two addresses, is the same at all. Each try may take long. */
+	if (result->is_silent || (state == WAY_PROXY && search->way.state == WAY_PROXY))
 		search->next = search->count;
+	if (state > search->way.state)
+		set_state(&search->way, route, result);
 }

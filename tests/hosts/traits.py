@@ -230,7 +230,7 @@ def mailu(host):
     host.server.trust_gateway()
 
 
-@trait(takes="server container ipv6 address", cause="open relay|strangers", finding="open_relay")
+@trait(takes="server container docker_nat ipv6 address", cause="open relay", finding="open_relay")
 def published_without_an_address(host):
     """As version 1.0 told Mailu's operators. Docker's proxy takes IPv6, and the server trusts that proxy."""
     mailu(host)

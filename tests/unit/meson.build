@@ -143,6 +143,7 @@ foreach name : [
   'mta_monitor',
   'mx_monitor',
   'open_relay',
+  'identity',
   'outbound_policy',
   'own_route',
   'queue_flush',

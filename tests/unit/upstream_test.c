@@ -211,7 +211,7 @@ static void a_probe_whose_literal_is_refused_greets_by_name(void **state)
 	answer_probe(name, "550 You are not me");
 	answer_probe(literal, "250 Yes");
 	assert_calls("250 Yes");
-	assert_false(ingress.greets_by_name);
+	assert_int_equal(ingress.identities.usual, IDENTITY_LITERAL);
 }
 
 static void assert_proxy_header(const char *start)

@@ -124,6 +124,8 @@ static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **sta
 static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
 {
 	(void)state;
+	SEARCH(WAY_IPV4, &proxied);
+	assert_string_equal(tried, TARGET " " PUBLIC " ");
 	SEARCH(WAY_IPV4, &refused, &rewritten, &proxied);
 	assert_false(way_is_open(&way, false));
 	assert_true(way_is_open(&way, true));

@@ -6,10 +6,17 @@
 
 is_slow=yes
 
+# is_worth_asking: fails if status is red already: for an open relay, or since no stranger gets an answer.
+is_worth_asking() {
+	printf '%s\n' "$status" | jq -e '(.ingress.client | IN("visible", "proxied", "hidden"))
+		and (.ingress.server | IN("down", "defers") | not)
+		and all(.warnings[]; .code != "open_relay")' >/dev/null
+}
+
 run_check() {
 	[ -n "$domains" ] && [ "$(id -u)" = 0 ] || return 0
 	[ -z "$home_host" ] || is_own_address "$home_host" || return 0
-	! printf '%s\n' "$status" | jq -e 'any(.warnings[]?; .code == "open_relay")' >/dev/null || return 0
+	is_worth_asking || return 0
 
 	server_port=$home_port
 	[ "$server_port" != 0 ] || server_port=25
@@ -18,6 +25,10 @@ run_check() {
 	failed)
 		fact open_relay home_port "$server_port" \
 			address "$(printf '%s\n' "$report" | jq -r '.addresses | join(", ")')"
+		;;
+	not_run)
+		not_run_because "$(explain "$(printf '%s\n' "$report" | jq -r .reason)")" \
+			"Your mail server at port %s was not tested for an open relay." "$server_port"
 		;;
 	esac
 }
