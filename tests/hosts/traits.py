@@ -18,7 +18,7 @@ from tests.support import smtp
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, REGISTRAR, RESOLVER, attach
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, REGISTRAR, RESOLVER, attach
 
 MARTA = f"marta@{DOMAIN}"
 TRAITS = {}  # by name
@@ -87,8 +87,6 @@ def floating_address(host):
     host.sh(f"ip address add 203.0.113.77/24 dev wan; ip address delete {public}/24 dev wan", check=False)
     host.sh(f"ip address replace 203.0.113.77/24 dev wan; ip address add {public}/32 dev wan")
     host.sh(f"ip route replace default via {REGISTRAR}")
-    host.world.add_records("outside.example", "vps77 A 203.0.113.77")
-    host.world.set_reverse_names({"203.0.113.77": "vps77.outside.example"})
 
 
 @trait(takes="address port_25")
@@ -316,9 +314,10 @@ def wildcard_spf(host):
     host.server.restrict(add_policyd_spf(host.server.machine))
 
 
-@trait(takes="clients")
+@trait()
 def server_requires_ptr(host):
     """Docker's gateway has none, and neither has an invented client (docker-mailserver#2970)."""
+    host.world.set_reverse_names({EXTERNAL: "mail.outside.example"})
     host.server.restrict("reject_unknown_client_hostname")
     host.server.configure("unknown_client_reject_code=550")
 
