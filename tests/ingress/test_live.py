@@ -182,11 +182,21 @@ def test_a_silent_probe_holds_up_no_mail(home, server):
 @pytest.mark.sandbox(seconds=11)
 def test_a_client_that_uses_up_its_source_ports_is_deferred(home, server):
     """At loopback, a container's port proxy would hide its address."""
-    sessions = [begin(home, "luz", client="203.0.113.99") for _ in range(75)]
-    assert sessions[0][1][0].startswith("250") and sessions[-1][1][0].startswith("451")
-    held = [dialogue for dialogue in server.dialogues if dialogue.client == "203.0.113.99"]
-    assert not any("127.0.0.1" in dialogue.connection.getsockname()[0] for dialogue in held)
+    client, is_released = "203.0.113.99", threading.Event()
+
+    def dialogues():
+        return [dialogue for dialogue in server.dialogues if dialogue.client == client]
+
+    server.replies_to[client] = {"RCPT": lambda: is_released.wait() and "250 Ok"}  # so that none is idle
+    sessions = [home.connect() for _ in range(35)]
+    for session in sessions:
+        session.mail(live=True, client=client)
+        session.socket.sendall(b"RCPT TO:<luz@luz.test>\r\n")
+    sandbox.wait_until("the ports are used up", lambda: len(dialogues()) == len(sessions))
+    assert begin(home, "luz", client=client)[1][0].startswith("451")
+    assert not any("127.0.0.1" in dialogue.connection.getsockname()[0] for dialogue in dialogues())
     assert home.connect().send(live=True).startswith("250")
+    is_released.set()
 
 
 def test_slow_clients_delay_nobody(home, server):
