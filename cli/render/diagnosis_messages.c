@@ -106,6 +106,15 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mta_rejects_messages",
+                .detail = "occupied",
+                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
+                .text = N_("Your mail server has deferred several attempts in a row. Meanwhile, clients of "
+                           "the relay {member} have connections to it, or wait for one. Their number: "
+                           "{count}. Anybody in the Internet can cause that, also through an honest relay."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
+                .code = "mta_rejects_messages",
                 .detail = "refused",
                 .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
                 .text = N_("Your mail server has refused several messages in a row, and has accepted none "

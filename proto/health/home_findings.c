@@ -50,10 +50,10 @@ static bool is_occupied(const struct ingress_status *report)
 	       (report->server == SERVER_STATE_DOWN || report->server == SERVER_STATE_DEFERS);
 }
 
-static struct finding occupied(const struct ingress_status *report)
+static struct finding occupied(
+        enum finding_code code, const struct ingress_status *report, const struct reason *reason)
 {
-	struct finding finding =
-	        finding_make(FINDING_MTA_DEFERS, report->occupant.relay, &report->server_reason);
+	struct finding finding = finding_make(code, report->occupant.relay, reason);
 
 	finding.count = report->occupant.connections;
 	return finding_with_detail(finding, "occupied");
@@ -67,7 +67,7 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	if (!ingress->is_known)
 		return plain(FINDING_PENDING);
 	if (ingress->is_running && is_occupied(report))
-		return occupied(report);
+		return occupied(FINDING_MTA_DEFERS, report, &report->server_reason);
 	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
 		return finding_make(FINDING_MTA_DEFERS, NULL, &report->server_reason);
 	/* Without space the ingress can't spool a message, and may be unable to report. */
@@ -116,8 +116,11 @@ static struct finding diagnose_streaks(const struct home_facts *facts)
 {
 	const struct streak *deferred = &facts->report->streaks.deferred;
 	const struct streak *refused = &facts->report->streaks.refused;
+	bool defers = streak_count(deferred, facts->now_s) >= DEFERRALS_SUSPECT;
 
-	if (streak_count(deferred, facts->now_s) >= DEFERRALS_SUSPECT)
+	if (defers && facts->report->occupant.connections > 0)
+		return occupied(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
+	if (defers)
 		return quoting(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
 	if (streak_count(refused, facts->now_s) >= REFUSALS_SUSPECT)
 		return finding_with_detail(

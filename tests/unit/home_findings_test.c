@@ -44,6 +44,8 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	cluster_wait(300);
 	answer_message(deferred);
 	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
+	luz->ingress.report.occupant.connections = 20;
+	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
 	expect("ok", EVIDENCE_PROVEN);
 }
