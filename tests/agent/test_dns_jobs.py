@@ -328,6 +328,15 @@ def test_a_resolver_that_gives_only_errors_is_dead(net, job):
     assert job("delegation", pools=[]) == failure("no-configured-resolver")
 
 
+def test_an_answer_that_a_stub_makes_up_for_the_root_proves_nothing(net, job):
+    def tamper(response, is_tcp):
+        response.answer, response.flags = [], response.flags | dns.flags.AA
+        failing("A")(response, is_tcp)
+
+    net.tamper[RESOLVER] = tamper
+    assert job("delegation", pools=[]) == failure("no-configured-resolver")
+
+
 def test_resolv_conf_may_have_any_option_and_a_link_local_resolver(net, job):
     configure(resolvers=None)
     sandbox.run("sh", "-ec", "ip link add lan up type veth; ip link set veth0 up")

@@ -370,17 +370,21 @@ static ldns_pkt *ask_once(
 static bool resolver_works(struct dns_client *client, const struct address *resolver)
 {
 	ldns_pkt *response = ask_once(client, resolver, ".", LDNS_RR_TYPE_SOA);
+	bool works;
 
 	if (response == NULL)
 		return false;
 	response = drop_if_error(client, response);
-	if (response == NULL) /* some forwarders refuse only the root, or unusual types */
-		response = drop_if_error(
-		        client, ask_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
-	if (response == NULL)
-		return false;
+	/* systemd-resolved makes up an empty answer for the root if it cannot ask anybody. */
+	works = response != NULL && (!ldns_pkt_aa(response) || ldns_pkt_ancount(response) > 0);
 	ldns_pkt_free(response);
-	return true;
+	if (works)
+		return true;
+	/* Some forwarders refuse only the root, or unusual types. */
+	response = drop_if_error(client, ask_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
+	works = response != NULL;
+	ldns_pkt_free(response);
+	return works;
 }
 
 bool dns_test_resolvers(struct dns_client *client)
