@@ -127,8 +127,8 @@ const struct command command_table[] = {
 		.synopsis = N_("[--SETTING VALUE]... [LINE]"), .max_arguments = MANY_ARGUMENTS,
 		.parses_own_options = true,
 		.summary = N_("create this server's key and configuration"),
-		.details = N_("It asks for the main settings, and starts meshd. With a friend's key "
-			"line, it takes the pool and the kind of VPN from that, and adds the friend. Every "
+		.details = N_("It asks for a friend's key line and the main settings, and starts meshd. "
+			"It takes the pool and the kind of VPN from that line, and adds the friend. Every "
 			"setting of meshd.conf(5) is also an option, with - for _."),
 		.options = {{"--yes", NULL, N_("do not ask")},
 			{"--vpn", "tinc|wireguard", N_("create a VPN with your friends")},

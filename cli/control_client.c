@@ -2,13 +2,38 @@
 #include "cli/control_client.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/render/config_error.h"
 #include "cli/render/text.h"
+#include "proto/util/assert.h"
 #include "store/control_socket.h"
 
 enum { TIMEOUT_S = 60 }; /* for each read or write on the socket */
+
+/* Turns each control character in the strings of `value` into "?", so that meshd can begin no line. */
+static void remove_controls(json_t *value)
+{
+	const char *name;
+	json_t *part;
+	char *text;
+
+	for (size_t i = 0; i < json_array_size(value); i++)
+		remove_controls(json_array_get(value, i));
+	json_object_foreach(value, name, part)
+		remove_controls(part);
+	if (!json_is_string(value))
+		return;
+	text = strdup(json_string_value(value));
+	MEMORY(text != NULL);
+	for (char *at = text; *at != '\0'; at++) {
+		if ((unsigned char)*at < ' ')
+			*at = '?';
+	}
+	MEMORY(json_string_set(value, text) == 0);
+	free(text);
+}
 
 enum exit_status client_call(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **answer)
@@ -18,6 +43,7 @@ enum exit_status client_call(
 	enum exit_status status = EXIT_OK;
 	int error = errno;
 
+	remove_controls(response);
 	*answer = json_incref(json_object_get(response, "result"));
 	if (*answer == NULL) {
 		*answer = json_incref(field_object(response, "error"));

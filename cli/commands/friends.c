@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "cli/config_edit.h"
@@ -26,23 +27,26 @@ enum { PASTE_PAUSE_MS = 300 };
 
 /* --- A key line --- */
 
-static void read_paste(char *text, size_t size)
+void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 {
 	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
-	size_t used = 0;
+	char piece[PASTE_BYTES_MAX];
+	bool is_terminal = isatty(STDIN_FILENO);
+	ssize_t length;
 
-	if (isatty(STDIN_FILENO))
-		fputs(_("Paste your friend's key line, and press Enter:\n"), stderr);
-	while (used + 1 < size) {
-		ssize_t length = read(STDIN_FILENO, text + used, size - 1 - used);
+	if (is_terminal)
+		fprintf(stderr, "%s\n", prompt);
+	text[0] = '\0';
+	while ((length = read(STDIN_FILENO, piece, sizeof piece)) > 0) {
+		size_t used = strlen(text);
 
-		if (length <= 0)
-			break;
-		used += (size_t)length;
-		if (text[used - 1] == '\n' && poll(&input, 1, PASTE_PAUSE_MS) <= 0)
+		snprintf(text + used, PASTE_BYTES_MAX - used, "%.*s", (int)length, piece);
+		if (!is_terminal && used + (size_t)length >= PASTE_BYTES_MAX)
+			break; /* a pipe may never end */
+		if (piece[length - 1] == '\n' && poll(&input, 1, PASTE_PAUSE_MS) <= 0)
 			break;
 	}
-	text[used] = '\0';
+	tcflush(STDIN_FILENO, TCIFLUSH); /* a last line without its line feed */
 }
 
 bool friend_parse_key_line(const char *pasted, struct keyline *line)
@@ -66,7 +70,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	for (unsigned i = 0; i < cli->argc && used < sizeof pasted; i++)
 		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
 	if (cli->argc == 0)
-		read_paste(pasted, sizeof pasted);
+		friend_read_paste(_("Paste your friend's key line, and press Enter:"), pasted);
 	return friend_parse_key_line(pasted, line);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The steps of `meshctl friend add` that `meshctl init LINE` takes too.
+ * The steps of `meshctl friend add` that `meshctl init` takes too.
  */
 #pragma once
 
@@ -8,6 +8,12 @@
 #include "cli/keyline.h"
 
 #define PASTE_BYTES_MAX (4 * KEYLINE_BYTES_MAX) /* a key line, and the chat message around it */
+
+/*
+ * Reads pasted text from standard input, after showing `prompt` on a terminal. Drops what does not fit.
+ * Leaves none of the text behind: the rest would answer the next question, or go to root's shell.
+ */
+void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX]);
 
 /* Finds and parses the key line in `pasted`. If there is no valid one, prints why and returns false. */
 bool friend_parse_key_line(const char *pasted, struct keyline *line);

@@ -142,6 +142,15 @@ static bool take_invitation(struct answers *answers, const char *pasted)
 	return true;
 }
 
+/* Asks for a friend's key line. It is another party's text, so no screen tells root to give it to a shell. */
+static bool ask_for_invitation(struct answers *answers)
+{
+	char pasted[PASTE_BYTES_MAX];
+
+	friend_read_paste(_("Has a friend sent you a key line? Paste it. If not, only press Enter:"), pasted);
+	return pasted[strspn(pasted, " \t\r\n")] == '\0' || take_invitation(answers, pasted);
+}
+
 /*
  * getopt_long()'s codes for a word that is no option, for our own options and for the settings. The option of
  * a setting has "-" in place of "_".
@@ -492,7 +501,7 @@ static bool print_own_key_line(const struct cli *cli)
 static enum exit_status exchange_keys(const struct cli *cli, const struct answers *answers)
 {
 	if (!answers->is_invited)
-		print("%s", _("Give this key line to a friend. A new member types: meshctl init LINE\n"
+		print("%s", _("Give this key line to a friend. A new member pastes it into: meshctl init\n"
 		              "Any other pastes it into: meshctl friend add\n"));
 	else if (friend_add(cli, &answers->inviter, answers->consent, answers->is_interactive) == EXIT_OK)
 		print(_("%s needs your line, too. Type there: meshctl friend add, and paste this:\n"),
@@ -529,6 +538,9 @@ static enum exit_status create_member(const struct cli *cli)
 	struct answers answers = {0};
 	enum exit_status status = parse_options(cli, &answers);
 
+	if (status == EXIT_OK && answers.is_interactive && !answers.is_invited &&
+	        !ask_for_invitation(&answers))
+		status = EXIT_FAILED;
 	if (status == EXIT_OK)
 		status = complete_answers(cli, &answers);
 	if (status == EXIT_OK && wanted_vpn(&answers) != VPN_OWN && !is_test(cli))
@@ -628,7 +640,7 @@ enum exit_status command_key(struct cli *cli)
 	if (!print_own_key_line(cli))
 		return EXIT_FAILED;
 	if (isatty(STDOUT_FILENO))
-		print("%s", _("Give this key line to a friend. A new member types: meshctl init LINE\n"
+		print("%s", _("Give this key line to a friend. A new member pastes it into: meshctl init\n"
 		              "Any other pastes it into: meshctl friend add\n"));
 	return EXIT_OK;
 }

@@ -27,8 +27,8 @@ struct rendered_config_error render_config_error(const json_t *object, const cha
 	snprintf(error.subject, sizeof error.subject, "%s", field_text(object, "subject"));
 	snprintf(error.other, sizeof error.other, "%s", field_text(object, "other"));
 	snprintf(paths.etc, sizeof paths.etc, "%s", field_text(object, "directory"));
-	snprintf(paths.net, sizeof paths.net, "%s", net);
 	rendered.message = config_error_text(&paths, &error);
+	paths_init(&paths, "", command_word(net)); /* the remedy can be a command with that directory */
 	rendered.remedy = config_error_remedy(&paths, &error);
 	return rendered;
 }

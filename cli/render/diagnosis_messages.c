@@ -259,14 +259,14 @@ const struct message_template diagnosis_templates[] = {
                 .code = "no_friends",
                 .headline = N_("YOU HAVE NO FRIEND YET"),
                 .text = N_("You and a friend give each other the line that meshctl key prints."),
-                .remedy = N_("meshctl friend add 'LINE'    with the line of your friend"),
+                .remedy = N_("meshctl friend add    and paste the line of your friend"),
         },
         {
                 .code = "key_not_accepted",
                 .headline = N_("{member} DOESN'T KNOW YOUR KEY YET"),
                 .text = N_("Friends exchange keys: {member} needs yours, too."),
                 .remedy = N_("give {member} the line that meshctl key prints. Ask {member} to type: meshctl "
-                             "friend add 'LINE'"),
+                             "friend add"),
         },
         {
                 .code = "relay_not_connected",

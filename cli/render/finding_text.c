@@ -58,8 +58,8 @@ static void set_member_values(json_t *values, const json_t *member, const struct
 	const char *unknown = template->unknown_member != NULL ? _(template->unknown_member) : _("a friend");
 
 	set_text(values, "member", member != NULL ? member_label(member).text : unknown);
-	set_text(values, "handle", field_text(member, "handle"));
-	set_text(values, "key", field_text(member, "key"));
+	set_text(values, "handle", field_word(member, "handle"));
+	set_text(values, "key", field_word(member, "key"));
 	if (strcmp(field_text(member, "handle"), field_text(member, "name")) != 0)
 		set_text(values, "as", _(" as OTHER_NAME"));
 	if (!field_flag(member, "is_self"))
@@ -110,8 +110,8 @@ static json_t *address_records_new(const json_t *view, const char *host)
 
 	for (size_t i = 0; i < json_array_size(addresses); i++) {
 		const char *address = json_string_value(json_array_get(addresses, i));
-		json_t *longer = json_sprintf(
-		        "%s%s. A %s\n", json_string_value(lines), host, address != NULL ? address : "");
+		json_t *longer = json_sprintf("%s%s. A %s\n", json_string_value(lines), host,
+		        command_word(address != NULL ? address : ""));
 
 		json_decref(lines);
 		lines = longer;
@@ -125,13 +125,13 @@ static void set_mx_values(json_t *values, const json_t *view, const json_t *find
 	bool has_pool = json_object_get(view, "mx") != NULL;
 
 	if (has_pool)
-		set_text(values, "mx", field_text(view, "mx"));
+		set_text(values, "mx", field_word(view, "mx"));
 	else
 		json_object_set_new(values, "mx",
-		        json_sprintf("%s.%s", field_text(view, "mx_label"), field_text(finding, "domain")));
+		        json_sprintf("%s.%s", field_word(view, "mx_label"), field_word(finding, "domain")));
 	if (field_equals(finding, "code", "mx_addresses_wrong"))
 		json_object_set_new(
-		        values, "records", address_records_new(view, field_text(finding, "host")));
+		        values, "records", address_records_new(view, field_word(finding, "host")));
 	else if (!has_pool)
 		json_object_set_new(values, "records", address_records_new(view, field_text(values, "mx")));
 }
@@ -153,7 +153,7 @@ static long long mx_ttl_s(const json_t *view, const char *domain)
 /* Sets {own_mx}, {backup} and {ttl}. */
 static void set_old_mx_values(json_t *values, const json_t *view, const json_t *finding)
 {
-	const char *domain = field_text(finding, "domain");
+	const char *domain = field_word(finding, "domain");
 	long long preference = field_integer(finding, "preference"), backup = BACKUP_PREFERENCE;
 
 	if (field_equals(finding, "host", domain))
@@ -164,6 +164,18 @@ static void set_old_mx_values(json_t *values, const json_t *view, const json_t *
 		        preference < UINT16_MAX - PREFERENCE_STEP ? preference + PREFERENCE_STEP : UINT16_MAX;
 	json_object_set_new(values, "backup", json_sprintf("%lld", backup));
 	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
+}
+
+/* Sets {home}, which has several words: "HOST PORT", and perhaps "container". */
+static void set_home_value(json_t *values, const json_t *view)
+{
+	const char *home = field_text(view, "home");
+	char host[DOMAIN_LENGTH_MAX + 1];
+
+	snprintf(host, sizeof host, "%.*s", (int)strcspn(home, " "), home);
+	json_object_set_new(values, "home",
+	        json_sprintf("%s %lld%s", command_word(host), field_integer(view, "home_port"),
+	                strstr(home, " container") != NULL ? " container" : ""));
 }
 
 static void set_conditions(json_t *values, const json_t *view)
@@ -182,26 +194,27 @@ static void set_conditions(json_t *values, const json_t *view)
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"vpn_address", "public_address", "home"};
+	static const char *const from_view[] = {"vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
-	const char *pool = field_text(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
+	const char *pool = field_word(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *dot = strchr(pool, '.');
 	const json_t *config_error = field_object(view, "config_error");
 	json_t *values = json_object();
 
 	for (size_t i = 0; i < ARRAY_COUNT(from_view); i++)
-		set_text(values, from_view[i], field_text(view, from_view[i]));
+		set_text(values, from_view[i], field_word(view, from_view[i]));
 	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
-		set_text(values, from_finding[i], field_text(finding, from_finding[i]));
+		set_text(values, from_finding[i], field_word(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
 	set_mx_values(values, view, finding);
 	set_old_mx_values(values, view, finding);
+	set_home_value(values, view);
 	set_conditions(values, view);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
 	set_text(values, "pool", pool);
-	set_text(values, "parent", dot != NULL ? dot + 1 : "");
+	set_text(values, "parent", command_word(dot != NULL ? dot + 1 : ""));
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
 	json_object_set_new(values, "home_port", json_sprintf("%lld", field_integer(view, "home_port")));
@@ -294,7 +307,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	json_t *values;
 
 	values = placeholder_values(view, finding, template);
-	set_text(values, "code", field_text(finding, "code"));
+	set_text(values, "code", field_word(finding, "code"));
 	text.headline = fill_template(template->headline, values);
 	text.text = fill_text(template, finding, values);
 	text.quote = fill_template(has_reason ? template->quote : NULL, values);

@@ -175,7 +175,7 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 
 	if (first > 0)
 		fprintf(out, _("  These are the newest. For more, type: meshctl trace %s\n"),
-		        field_text(entry, "domain"));
+		        field_word(entry, "domain"));
 	for (size_t i = first; i < count; i++) {
 		const json_t *message = json_array_get(messages, i);
 		const char *reason = field_text(message, "reason");

@@ -31,7 +31,8 @@
  *   no_address     meshd knows no public address of this server
  *   auto_address   `public_address auto` would work: the VPN is managed, and this server is no publisher
  *
- * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`.
+ * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`. Each
+ * string of meshd's that becomes a placeholder passes command_word().
  */
 #pragma once
 

@@ -160,7 +160,7 @@ static void print_working_path(FILE *out, const json_t *view, const json_t *doma
 		fprintf(out,
 		        _("  Mail takes this path only while %s doesn't answer.\n  That MX has a lower "
 		          "preference number. To see what it does for you, type:\n  meshctl why %s\n"),
-		        preferred_mx, field_text(domain, "domain"));
+		        preferred_mx, field_word(domain, "domain"));
 }
 
 /* Prints the stages before that of the diagnosis, then the diagnosis. */

@@ -15,6 +15,19 @@ const char *field_text(const json_t *object, const char *name)
 	return text != NULL ? text : "";
 }
 
+const char *command_word(const char *text)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_:.-";
+	bool is_plain = text[strspn(text, allowed)] == '\0' && text[0] != '-' && text[0] != '.';
+
+	return is_plain ? text : "?";
+}
+
+const char *field_word(const json_t *object, const char *name)
+{
+	return command_word(field_text(object, name));
+}
+
 bool field_equals(const json_t *object, const char *name, const char *value)
 {
 	return strcmp(field_text(object, name), value) == 0;
@@ -41,8 +54,8 @@ json_t *field_object(const json_t *object, const char *name)
 
 struct label member_label(const json_t *member)
 {
-	const char *name = field_text(member, "name");
-	const char *sponsor = field_text(member, "sponsor");
+	const char *name = field_word(member, "name");
+	const char *sponsor = field_word(member, "sponsor");
 	struct label label;
 
 	if (sponsor[0] == '\0')
@@ -173,7 +186,7 @@ const char *code_text_get(const struct code_text *table, const char *code)
 		if (strcmp(table->code, code) == 0)
 			return _(table->text);
 	}
-	return code;
+	return command_word(code);
 }
 
 const char *state_style(const char *state)

@@ -27,6 +27,16 @@ bool field_equals(const json_t *object, const char *name, const char *value);
 /* Returns the field `name` of `object` if it is an object itself, else NULL. */
 json_t *field_object(const json_t *object, const char *name);
 
+/*
+ * Returns `text` if it can be a name, a domain, an address, a key or an ID; else "?". Whatever meshd or
+ * another party has written passes this on its way into a command that the operator is told to type. The
+ * result is at most one word, which is no option and no path, and means nothing to a shell or to sed.
+ */
+const char *command_word(const char *text);
+
+/* Returns command_word() of the field `name` of `object`. */
+const char *field_word(const json_t *object, const char *name);
+
 /* A string returned by value. `member_label(member).text` lives until the end of the full expression. */
 struct label {
 	char text[128];
@@ -76,5 +86,5 @@ struct code_text {
 	const char *text; /* untranslated */
 };
 
-/* Returns the translated text for `code`, or `code` itself if the table lacks it. */
+/* Returns the translated text for `code`, or command_word() of it if the table lacks it. */
 const char *code_text_get(const struct code_text *table, const char *code);

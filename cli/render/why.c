@@ -125,7 +125,7 @@ static void print_claim(FILE *out, const char *domain, const json_t *claim)
 	        _("wait up to four hours. If you know that the domain has really moved, type: "
 	          "meshctl route add %s %s\n"
 	          "Once its mail has left, type: meshctl route remove %s"),
-	        domain, field_text(field_object(claim, "member"), "name"), domain);
+	        domain, field_word(field_object(claim, "member"), "name"), domain);
 	print_remedy(out, 2, remedy);
 }
 
@@ -136,7 +136,7 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 	const json_t *mx_error = field_object(view, "mx_error");
 
 	for (size_t i = 0; i < json_array_size(claims); i++)
-		print_claim(out, field_text(view, "domain"), json_array_get(claims, i));
+		print_claim(out, field_word(view, "domain"), json_array_get(claims, i));
 	if (mx != NULL)
 		fprintf(out, _("Its MX, according to its name servers: %lld %s\n"),
 		        field_integer(mx, "preference"), field_text(mx, "host"));

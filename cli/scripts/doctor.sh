@@ -48,6 +48,14 @@ not_run_because() (
 	fact check_not_run test "$(info "$@")" reason "$quotation"
 )
 
+# shell_word TEXT: prints TEXT as one word of a command. It is for names that another user may have chosen.
+shell_word() {
+	case $1 in
+	*[!A-Za-z0-9_./-]*) jq -nr '$ARGS.positional[0] | gsub("[[:cntrl:]]"; "?") | @sh' --args -- "$1" ;;
+	*) printf '%s\n' "$1" ;;
+	esac
+}
+
 # tinc_setting NAME FILE: prints each value of a setting in a file below /etc/tinc/NET, one a line.
 tinc_setting() {
 	sed -n "s/^[[:blank:]]*$1[[:blank:]=]*\([^[:blank:]]*\).*/\1/Ip" "$tinc/$2" 2>/dev/null

@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 from tests.cli.server import NET, Server
+from tests.support.terminal import Terminal
 
 
 def test_init_creates_all_files_and_protects_the_key(blank):
@@ -68,18 +69,44 @@ def test_an_invitation_without_a_pool_asks_only_about_this_server(blank, key_lin
     assert blank.read("friends").split()[-1] == "allowed"
 
 
+def init_at_a_terminal(server):
+    return Terminal([server.meshctl, "--prefix", server.prefix, "--net", NET, "init"], LANG="C")
+
+
 def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
-    keyboard, terminal = pty.openpty()
-    os.write(keyboard, b"\nmail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n\n")
-    command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init"]
-    done = subprocess.run(command, stdin=terminal, capture_output=True, text=True, env={}, timeout=60)
-    os.close(keyboard)
-    os.close(terminal)
-    assert done.returncode == 0, done.stderr
-    assert 'invalid name "mail-1"' in done.stdout
-    assert "192.168.1.5 is not a public address" in done.stdout
+    with init_at_a_terminal(blank) as terminal:
+        terminal.read_until("only press Enter:")
+        terminal.type("\n")
+        terminal.read_until("Name of this server")
+        terminal.type("mail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n\n")
+        output = terminal.read_until("Then paste")
+    assert 'invalid name "mail-1"' in output
+    assert "192.168.1.5 is not a public address" in output
     assert blank.read("meshd.conf").split()[:6:2] == ["name", "vpn_address", "public_address"]
     assert "8.8.8.8" in blank.read("meshd.conf")
+
+
+@pytest.mark.parametrize("rest", ["", "eva\n10.66.0.66\n\ny\n", "(\n" * 9000 + "eva\n", "eva"], ids=len)
+def test_init_asks_for_the_key_line_and_the_rest_of_the_paste_answers_nothing(blank, key_line_of, rest):
+    """SPEC 12.2"""
+    *fields, _ = key_line_of("ana").split()
+    with init_at_a_terminal(blank) as terminal:
+        terminal.read_until("only press Enter:")
+        terminal.paste(f"'{' '.join(fields)} mx.libre.example' --allow\n{rest}")
+        terminal.read_until("Name of this server")
+        terminal.type("luz\n10.66.0.21\n8.8.8.8\nn\n")
+        terminal.read_until("Then type here")
+    assert blank.read("meshd.conf").split()[:2] == ["name", "luz"]
+    assert "mx.libre.example" in blank.read("meshd.conf")
+    assert blank.read("friends").split() == fields[1:5]
+
+
+def test_init_creates_nothing_after_a_damaged_key_line(blank):
+    with init_at_a_terminal(blank) as terminal:
+        terminal.read_until("only press Enter:")
+        terminal.type("correomesh1 ana\n")
+        terminal.read_until("Copy all of it")
+    assert not blank.etc.exists()
 
 
 def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):

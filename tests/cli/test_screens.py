@@ -13,6 +13,7 @@ After an intended change, regenerate the expected output, and read its diff:
     UPDATE_SCREENS=1 pytest tests/cli/test_screens.py
 """
 
+import itertools
 import json
 import os
 import re
@@ -117,6 +118,72 @@ def test_no_line_of_a_peers_text_can_pass_for_ours(render):
         lines = render("status", status_with({**finding, field: reason})).splitlines()
         for line in lines:
             assert "EVIL" not in line or (line.lstrip().startswith("> ") and len(line) < 80), line
+
+
+def with_each_string_replaced(value, text):
+    """Yields a copy of a JSON value for each string in it, with `text` in place of that string."""
+    if isinstance(value, str):
+        yield text
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            for other in with_each_string_replaced(item, text):
+                yield [*value[:index], other, *value[index + 1 :]]
+    elif isinstance(value, dict):
+        for name, item in value.items():
+            for other in with_each_string_replaced(item, text):
+                yield {**value, name: other}
+
+
+INJECTIONS = [
+    "x;EVIL",
+    "x EVIL",
+    "--EVIL",
+    "x.-EVIL/",
+    "$(EVIL)",
+    "x'EVIL",
+    "/EVIL",
+    ".EVIL",
+    "x\nTo do: EVIL",
+]
+
+
+@pytest.mark.parametrize("injection", INJECTIONS)
+def test_no_field_of_a_finding_gets_into_its_remedy(render, injection):
+    """SPEC 12.2. Each finding also gets the fields of all others, and each field of a fact."""
+    examples = load("findings") + load("facts")
+    texts = {name: injection for each in examples for name, value in each.items() if isinstance(value, str)}
+    member = dict.fromkeys(("name", "handle", "key", "sponsor"), injection)
+    warnings = [other for each in examples for other in with_each_string_replaced(each, injection)]
+    for each in examples:
+        chosen = {name: each.get(name, "") for name in ("code", "detail", "failure")}
+        for is_self, is_removable in itertools.product((False, True), repeat=2):
+            flags = {"member": {**member, "is_self": is_self}, "is_removable": is_removable}
+            warnings.append({**texts, **chosen, **flags})
+
+    status = load("status")
+    hostile = {name: injection for name, value in status.items() if isinstance(value, str)}
+    hostile["mx_addresses"] = [injection]
+    hostile["config_error"] = {"code": "file_missing", "file": "friends", "directory": injection}
+    without_pool = {name: value for name, value in {**status, **hostile}.items() if name != "mx"}
+    for view in (status, {**status, **hostile}, {**without_pool, "mx_label": injection}):
+        answer = json.loads(render("--json --explain status", {**view, "warnings": warnings}))
+        assert [each["remedy"] for each in answer["warnings"] if "EVIL" in each["remedy"]] == []
+
+
+def test_no_field_of_a_screen_gets_into_a_command_or_begins_a_line(render):
+    def injected(value):
+        """Keeps the codes, so that the screen has the same parts."""
+        if isinstance(value, dict):
+            return {name: item if name in codes else injected(item) for name, item in value.items()}
+        if isinstance(value, list):
+            return [injected(item) for item in value]
+        return f"{value};EVIL\nEVIL" if isinstance(value, str) else value
+
+    codes = {"code", "detail", "state", "status", "stage", "step", "route_state"}
+    for view in load("views").values():
+        result = view["result"] if "result" in view else {**load("status"), **view["status"]}
+        screen = render(view["command"], injected(result))
+        assert not re.search(r"(meshctl|systemctl) .*EVIL|;EVIL\nEVIL", screen), screen
 
 
 def test_an_alert_begins_with_its_finding_and_has_no_text_of_another_party(render):

@@ -227,7 +227,8 @@ class Operator:
             command = typed[1]
         else:
             command = line.partition("    ")[0] if is_first else ""
-        return "" if re.search("NAME|ADDRESS|HOST|PORT|MESSAGES|meshctl friend add$", command) else command
+        needs_a_stranger = line.startswith("ask for the line")
+        return "" if needs_a_stranger or re.search("NAME|ADDRESS|HOST|PORT|MESSAGES", command) else command
 
     def _addressees(self, name, line):
         """Returns the members who are to type the line's command."""
@@ -244,8 +245,9 @@ class Operator:
     def _type(self, name, addressee, command):
         """Types a command of `name`'s remedy at the addressee's machine. Returns whether it did anything."""
         community = self._community
-        if "LINE" in command:
-            command = command.replace("LINE", community.key_line("ana" if addressee == name else name))
+        if command == "meshctl friend add":
+            line = community.key_line("ana" if addressee == name else name)
+            command = f"echo '{line}' | {command}"
         command = command.replace("DOMAIN", f"{name}.example")
         command = agreed(command)
         print(f"{addressee}# {command}")

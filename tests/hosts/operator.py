@@ -160,7 +160,7 @@ class Operator:
             if "Ask ana" in line or "ask ana" in line or not (command := _COMMAND.search(line)):
                 continue
             command = re.sub("|".join(_PLACEHOLDERS), lambda word: _PLACEHOLDERS[word[0]], command[1])
-            if not re.search(r"\b(NAME|ADDRESS|HOST|PORT|LINE)\b", command):
+            if not re.search(r"\b(NAME|ADDRESS|HOST|PORT|friend add$)\b", command):
                 yield command
 
     def _type_command(self, command):

@@ -34,6 +34,7 @@ class Member(System):
         self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
         self.commands, self.transcript, self.key_line = set(), "", None
         self.answers = {  # by the beginning of the question; any other with a default gets Enter
+            "Has a friend sent you": "",
             "Name of this server": name,
             "Your community's pool zone": "",
             "May this friend carry": "y",

@@ -84,7 +84,8 @@ class InFront:
         eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
         paz.type("apt install ./meshd_*.deb")
         paz.answers["Its public IP address"] = "auto"
-        paz.type(f"meshctl init {eva.key_line}", "Install them?", "meshd is running")
+        paz.answers["Has a friend sent you"] = eva.key_line
+        paz.type("meshctl init", "Install them?", "meshd is running")
         eva.answers["Paste"] = paz.key_line
         eva.type("meshctl friend add", "is your friend now")
         for member in (eva, paz):

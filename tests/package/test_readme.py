@@ -90,8 +90,10 @@ class Friends(World):
             self.typed.add((name, line))
             if line == "meshctl friend add":
                 self[name].answers["Paste"] = self[next(pasted)].key_line
+            elif line == "meshctl init":
+                self[name].answers["Has a friend sent you"] = self["ana"].key_line or ""
             expected = [text for start, text in SUCCESS.items() if line.startswith(start)]
-            outputs.append(self[name].type(line.replace("LINE", self["ana"].key_line or ""), *expected))
+            outputs.append(self[name].type(line, *expected))
         return "".join(outputs)
 
     def type_until(self, command, *expected):
@@ -335,7 +337,7 @@ def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
 def test_these_were_all_commands_of_both_readmes(friends):
     english, spanish = (sandbox.read(SOURCE / name) for name in ("README.md", "README.es.md"))
     assert friends.typed == set(commands_in(english))
-    assert commands_in(spanish.replace("LÍNEA", "LINE")) == commands_in(english)
+    assert commands_in(spanish) == commands_in(english)
 
 
 def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):

@@ -5,6 +5,8 @@ import os
 import pty
 import select
 import subprocess
+import termios
+import tty
 
 
 class Terminal:
@@ -27,6 +29,13 @@ class Terminal:
 
     def type(self, keys):
         os.write(self._leader, keys.encode())
+
+    def paste(self, text):
+        """Types a text of any length, without its echo, which would fill the terminal."""
+        settings = termios.tcgetattr(self._leader)
+        settings[tty.LFLAG] &= ~termios.ECHO
+        termios.tcsetattr(self._leader, termios.TCSANOW, settings)
+        self.type(text)
 
     def read_until(self, end):
         output = b""

@@ -10,6 +10,7 @@ report() {
 
 run_check() {
 	writable=$(find "$etc" \( ! -user root -o -perm /022 \) ! -type l -print -quit) || return
+	writable=$(shell_word "$writable")
 	[ -z "$writable" ] || report writable "$writable" "chown root $writable; chmod go-w $writable"
 	[ -z "$(find "$etc/key" -perm /007)" ] || report key "$etc/key" "chmod o= $etc/key"
 	pem=$etc/tls.pem

@@ -11,10 +11,11 @@ check_running() {
 }
 
 # foreign_listener PORT PROGRAM: prints "NAME PID" of the first listener that is not PROGRAM, and that gets
-# what comes to PORT at our VPN address.
+# what comes to PORT at our VPN address. A program chooses its name, so only the last PID of a line is sure.
 foreign_listener() {
 	ss -Hlntp "sport = :$1" | grep -F -e "$vpn_address:" -e "$vpn_address]:" -e '0.0.0.0:'"$1" \
-		-e "*:$1" -e "[::]:$1" | sed -n 's/.*users:(("\([^"]*\)",pid=\([0-9]*\).*/\1 \2/p' |
+		-e "*:$1" -e "[::]:$1" |
+		sed -n 's/^[^"]*users:(("\([^"]*\)\(".*\)\?",pid=\([0-9]*\),fd=[0-9]*)) *$/\1 \3/p' |
 		grep -v "^$2 " | head -n 1
 }
 

@@ -17,7 +17,7 @@ check_connect_to() {
 	connect_to=$(tinc_setting ConnectTo tinc.conf)
 	[ "$(printf '%s' "$connect_to" | grep -c .)" = 1 ] || return 0
 	other=$(grep -lis '^[[:blank:]]*Address' "$tinc/hosts/"* | sed 's#.*/##' |
-		grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
+		grep -x '[A-Za-z0-9_]*' | grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
 	if [ -n "$other" ]; then
 		fact tinc_single_link host "$connect_to" steps \
 			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; $meshctl service restart vpn"
