@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The key file /etc/meshd/NET/key: the member's Ed25519 seed as 64 hexadecimal digits and a newline.
- * Root and the group meshd can read it. No other code parses or writes it.
+ * Root and the group meshd-keys can read it. No other code parses or writes it.
  */
 #pragma once
 

@@ -24,7 +24,7 @@
 #include "store/identity.h"
 
 #define DEFAULT_NET "mesh"
-#define MESHD_GROUP "meshd"           /* may read the key */
+#define KEYS_GROUP "meshd-keys"       /* may read the key */
 #define INGRESS_GROUP "meshd-ingress" /* may read the TLS key */
 
 enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
@@ -429,7 +429,7 @@ static enum exit_status write_keys_and_config(
 {
 	uint8_t key[KEY_SIZE];
 
-	if (!identity_create(directory, group_id(MESHD_GROUP)) ||
+	if (!identity_create(directory, group_id(KEYS_GROUP)) ||
 	        !tls_key_create(directory, group_id(INGRESS_GROUP)))
 		return fail_file(cli->paths.etc);
 	if (!load_public_key(cli, key))
@@ -609,7 +609,7 @@ static enum exit_status complete_member(const struct cli *cli)
 
 enum exit_status command_init(struct cli *cli)
 {
-	static const char *const groups[] = {MESHD_GROUP, INGRESS_GROUP};
+	static const char *const groups[] = {KEYS_GROUP, INGRESS_GROUP};
 
 	if (cli->paths.net[0] == '\0') {
 		struct net_list nets = autodetect_nets(cli->paths.prefix, "meshd");

@@ -466,7 +466,7 @@ create_mx_key() (
 	umask 027
 	self_signed -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout - >"$1.new" 2>/dev/null ||
 		die "openssl cannot create a key."
-	chgrp meshd "$1.new"
+	chgrp meshd-keys "$1.new"
 	replace_file "$1.new" "$1"
 )
 
