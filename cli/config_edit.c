@@ -14,6 +14,8 @@
 #include "store/file.h"
 #include "store/lines.h"
 
+static const char lock_name[] = ".edit.lock";
+
 static bool check_directory(int directory, const char *path)
 {
 	struct stat status;
@@ -32,31 +34,51 @@ static bool check_directory(int directory, const char *path)
 	return false;
 }
 
-int config_directory_open(const struct cli *cli)
+/* Locks a file that only root can open. Whoever can read a file or a directory can lock it too. */
+static int take_lock(int directory, const char *path)
 {
-	int directory = open(cli->paths.etc, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	int lock = openat(directory, lock_name, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-	if (directory < 0) {
-		fail_file(cli->paths.etc);
-		return -1;
-	}
-	if (!check_directory(directory, cli->paths.etc)) {
-		close(directory);
-		return -1;
-	}
-	flock(directory, LOCK_EX);
-	return directory;
+	if (lock < 0)
+		fail_file(path_join(path, lock_name).text);
+	else
+		flock(lock, LOCK_EX);
+	return lock;
+}
+
+bool config_directory_open(const struct cli *cli, struct config_directory *out)
+{
+	const char *path = cli->paths.etc;
+
+	out->lock = -1;
+	out->fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (out->fd < 0)
+		fail_file(path);
+	else if (check_directory(out->fd, path))
+		out->lock = take_lock(out->fd, path);
+	if (out->lock < 0)
+		config_directory_close(out);
+	return out->lock >= 0;
+}
+
+void config_directory_close(struct config_directory *directory)
+{
+	if (directory->lock >= 0)
+		close(directory->lock);
+	if (directory->fd >= 0)
+		close(directory->fd);
+	*directory = (struct config_directory){.fd = -1, .lock = -1};
 }
 
 bool edit_open_unchecked(struct edit *edit, const struct cli *cli)
 {
-	*edit = (struct edit){.cli = cli, .directory = config_directory_open(cli)};
-	if (edit->directory < 0)
+	*edit = (struct edit){.cli = cli};
+	if (!config_directory_open(cli, &edit->directory))
 		return false;
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		struct path path = path_join(cli->paths.etc, config_file_names[file]);
 
-		edit->texts[file] = file_read_at(edit->directory, config_file_names[file]);
+		edit->texts[file] = file_read_at(edit->directory.fd, config_file_names[file]);
 		if (edit->texts[file] != NULL)
 			continue;
 		/* load_config() reports a missing file, with its remedy. */
@@ -77,8 +99,7 @@ void edit_fini(struct edit *edit)
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)
 		free(edit->texts[file]);
 	config_fini(&edit->config);
-	if (edit->directory >= 0)
-		close(edit->directory);
+	config_directory_close(&edit->directory);
 }
 
 static bool line_matches(const char *text, unsigned field, const char *value)
@@ -160,9 +181,9 @@ static bool save_file(const struct edit *edit, enum config_file file)
 	struct file_access access = FILE_ACCESS(0644);
 	struct stat old;
 
-	if (fstatat(edit->directory, name, &old, AT_SYMLINK_NOFOLLOW) == 0)
+	if (fstatat(edit->directory.fd, name, &old, AT_SYMLINK_NOFOLLOW) == 0)
 		access = (struct file_access){old.st_uid, old.st_gid, old.st_mode & 0777};
-	return file_replace(edit->directory, name, edit->texts[file], access);
+	return file_replace(edit->directory.fd, name, edit->texts[file], access);
 }
 
 /* Reports `error` as a bad argument, unless the files had the same error before the change. */

@@ -12,9 +12,15 @@
 
 #include "cli/cli.h"
 
+/* /etc/meshd/NET, open and locked. Both descriptors are -1 if it is closed. */
+struct config_directory {
+	int fd;
+	int lock;
+};
+
 struct edit {
 	const struct cli *cli;
-	int directory; /* /etc/meshd/NET, locked until edit_fini() */
+	struct config_directory directory; /* locked until edit_fini() */
 	char *texts[CONFIG_FILE_COUNT];
 	bool is_changed[CONFIG_FILE_COUNT];
 	struct config config; /* before the change */
@@ -41,5 +47,8 @@ bool edit_line(
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum exit_status edit_save(struct edit *edit);
 
-/* Opens /etc/meshd/NET, checks its owner and mode, and locks it until it is closed. Returns -1 on failure. */
-int config_directory_open(const struct cli *cli);
+/* Opens /etc/meshd/NET, checks its owner and mode, and locks it. After a failure it is closed. */
+bool config_directory_open(const struct cli *cli, struct config_directory *out);
+
+/* Unlocks and closes it, unless it is closed. */
+void config_directory_close(struct config_directory *directory);

@@ -453,12 +453,12 @@ static enum exit_status create_files(const struct cli *cli, const struct answers
 		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
 		        _("%s already has a net %s"), vpn_kind_names[kind], cli->paths.net);
 	make_directories(cli->paths.etc);
-	int directory = config_directory_open(cli);
+	struct config_directory directory;
 
-	if (directory < 0)
+	if (!config_directory_open(cli, &directory))
 		return EXIT_FAILED;
-	status = write_keys_and_config(cli, directory, answers);
-	close(directory);
+	status = write_keys_and_config(cli, directory.fd, answers);
+	config_directory_close(&directory);
 	return status;
 }
 
@@ -580,15 +580,15 @@ static bool has_tls_key(const struct cli *cli)
 
 static enum exit_status add_tls_key(const struct cli *cli)
 {
-	int directory = config_directory_open(cli);
+	struct config_directory directory;
 
-	if (directory < 0)
+	if (!config_directory_open(cli, &directory))
 		return EXIT_FAILED;
-	enum exit_status status = tls_key_create(directory, group_id(INGRESS_GROUP))
+	enum exit_status status = tls_key_create(directory.fd, group_id(INGRESS_GROUP))
 	                                  ? EXIT_OK
 	                                  : fail_file(path_join(cli->paths.etc, TLS_KEY_FILE).text);
 
-	close(directory);
+	config_directory_close(&directory);
 	return status;
 }
 

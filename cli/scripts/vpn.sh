@@ -14,6 +14,7 @@
 # vpn/KIND.sh has a function for each of these, and also `destroy`, `needs_tun` and `update_hooks`. It keeps
 # one file for each peer in $peers. For each live link, it records the address from which the packets come in
 # $run/seen (store/vpn_config.h).
+# It names in $lock a path that only root can open, since whoever opens it can lock it.
 set -eu
 verb=$1
 shift
@@ -93,7 +94,8 @@ destroy_former() (
 # with_lock COMMAND...: runs a command that changes the peers. `follow` can come at any time, and would else
 # mix its files with those of an operator's command, or bring back a peer that was just removed.
 with_lock() (
-	exec 9<"$peers"
+	[ -e "$lock" ] || (umask 077 && : >>"$lock")
+	exec 9<"$lock"
 	flock 9
 	"$@"
 )

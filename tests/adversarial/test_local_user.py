@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A user of a relay's machine, who may read the status, gets no key and stops no service."""
 
+import contextlib
+import json
+import re
+
 import pytest
 
 from tests.support.community import RELAY
@@ -48,3 +52,90 @@ def test_the_keys_of_version_1_0_are_protected_when_meshd_starts(rosa):
     rosa.sh(f"systemctl restart meshd@{NET}")
     assert readable_secrets(rosa) == []
     assert "rosa" in rosa.sh(f"{AS_USER} meshctl status", check=False)
+
+
+LOCK_EVERYTHING = """
+import fcntl, os, sys, time
+for path in sys.argv[1:]:
+    try:
+        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.lockf(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError:
+        pass
+print("ready", flush=True)
+time.sleep(600)
+"""
+
+LISTEN = """
+import ctypes, socket, sys, time
+ctypes.CDLL(None).prctl(15, b'x",pid=1,fd=1))')  # PR_SET_NAME
+listener = socket.create_server(("::", int(sys.argv[1])), family=socket.AF_INET6, dualstack_ipv6=True)
+print("ready", flush=True)
+time.sleep(600)
+"""
+
+
+@contextlib.contextmanager
+def user_runs(rosa, program, arguments):
+    """Runs a Python program as the user, until the block ends. Yields its PID."""
+    rosa.write("/tmp/user.py", program)
+    rosa.write("/tmp/user.log", "")
+    pid = rosa.sh(
+        f"{AS_USER} /usr/bin/python3 /tmp/user.py {arguments} >/tmp/user.log 2>&1 & echo $!"
+    ).strip()
+    try:
+        wait_until("the user's program is ready", lambda: "ready" in rosa.read("/tmp/user.log"))
+        yield pid
+    finally:
+        rosa.sh(f"kill {pid}")
+
+
+def test_a_user_who_locks_all_that_can_be_opened_stops_nothing(rosa):
+    other = "meshctl --prefix /tmp/other"
+    rosa.sh(f"{other} --net {NET} init --yes --name eva --vpn tinc --public-address 8.8.8.8 --pool pool.test")
+    rosa.sh(f"rm {VAR}/tables/probe.lmdb; meshctl config set pool pool2.test")  # so that meshd creates one
+    wait_until("the table is back", lambda: rosa.sh(f"ls {VAR}/tables/probe.lmdb"))
+    rosa.sh(f"setpriv --reuid postfix --regid postfix --clear-groups cat {VAR}/tables/*.lmdb >/dev/null")
+    with user_runs(rosa, LOCK_EVERYTHING, f"$(find {OUR_PATHS})"):
+        rosa.sh("timeout 60 meshctl config set pool pool.test")
+        rosa.sh(f"{other} key | timeout 60 meshctl friend add")
+        rosa.sh(f"timeout 60 systemctl restart {RELAY} meshd@{NET}")
+        probe = f"postmap -s lmdb:{VAR}/tables/probe"
+        wait_until("meshd has written its tables", lambda: ".pool.test" in rosa.sh(probe))
+        rosa.sh("timeout 60 meshctl block eva")
+
+
+def test_no_user_can_write_to_our_directories(rosa):
+    assert rosa.sh(f"find {OUR_PATHS} ! -type s ! -type l -exec {AS_USER} test -w {{}} ';' -print") == ""
+
+
+def test_a_user_at_the_port_for_outbound_mail_does_not_close_port_25(rosa):
+    def relays_ports():
+        return set(re.findall(r':(\d+) .*"master"', rosa.sh("ss -Hlntp src 0.0.0.0")))
+
+    rosa.sh(f"systemctl stop {RELAY}")
+    with user_runs(rosa, LISTEN, "2587"):
+        rosa.sh(f"systemctl start {RELAY}")
+        assert relays_ports() == {"25"}
+    wait_until("the port is free", lambda: not rosa.sh("ss -Hlnt 'sport = :2587'"))
+    rosa.sh("meshctl relay-config")
+    wait_until("the relay has both ports", lambda: relays_ports() == {"25", "2587"})
+
+
+def test_the_name_of_a_users_process_gets_into_no_command(rosa):
+    rosa.sh(f"systemctl stop meshd@{NET}")
+    with user_runs(rosa, LISTEN, "10655") as pid:
+        assert re.findall(r"type: kill (.*)", rosa.sh("meshctl doctor", check=False)) == [pid]
+
+
+def test_the_name_of_a_users_file_runs_no_command(rosa):
+    """The user has made it while the directory was writable."""
+    rosa.sh(f"install -o nobody /dev/null '{ETC}/x;>owned'")
+    (fact,) = [
+        each
+        for each in json.loads(rosa.sh("meshctl --json --explain doctor", check=False))
+        if each["code"] == "wrong_permissions"
+    ]
+    rosa.sh(f"cd /tmp; {fact['remedy']}")
+    rosa.sh(f"test ! -e /tmp/owned && test -O '{ETC}/x;>owned'")

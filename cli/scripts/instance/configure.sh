@@ -17,6 +17,7 @@ export LC_ALL=C
 templates=$share/instance
 tables=$var/tables
 routes_copy=$relay_queue/routes
+lock=$etc/.relay.lock
 action=none # for the running relay: none, reload or restart
 
 # --- Directories ---
@@ -38,19 +39,25 @@ has_tables() {
 		[ -s "$tables/$table.lmdb" ] || return 1
 	done
 	[ -e "$tables/routes" ] && [ -e "$tables/milter/routes" ] &&
-		[ "$(stat -c %G:%a "$tables/milter")" = meshd-milter:2750 ]
+		[ "$(stat -c %G:%a "$tables" "$tables/milter" | xargs)" = 'postfix:2755 meshd-milter:2750' ]
+}
+
+# change_tables GROUP SCRIPT: runs a shell script as user meshd in GROUP, with the tables' directory as $1.
+change_tables() {
+	unprivileged --reuid "$(stat -c %u "$var")" --regid "$1" --clear-groups \
+		flock "$tables/writer.lock" sh -euc "$2" - "$tables"
 }
 
 # create_tables: has the driver write the lookup tables from what meshd has stored, or else from the copy of
-# its routes. Only the milter may read its own, which lists friends' recipients. meshd owns them and could
-# plant links there, so whatever reads or writes them runs as user meshd.
+# its routes. Only the milter may read its own, which lists friends' recipients. Only Postfix may read the
+# others: a reader's lock keeps postmap(1) waiting. meshd owns them and could plant links there, so whatever
+# reads or writes them runs as user meshd.
+# shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
 	{ cat "$routes_copy" 2>/dev/null || :; } | as_meshd "$share/relay/driver" write-tables "$var" "$etc"
-	# shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
-	unprivileged --reuid "$(stat -c %u "$var")" --regid meshd-milter --clear-groups \
-		flock "$tables/lock" sh -euc 'chgrp -R meshd-milter "$1/."; chmod 2750 "$1/."' - \
-		"$tables/milter"
+	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."; chmod 2750 "$1/milter/."'
+	change_tables postfix 'chgrp postfix "$1/." "$1"/*.lmdb; chmod 640 "$1"/*.lmdb; chmod 2755 "$1/."'
 }
 
 # copy_routes: keeps the routes with the queue, whose mail would follow the MX if they were lost (SPEC 12.1).
@@ -254,7 +261,9 @@ write_marks() {
 
 has_line "$journal_dir/relay" "instance$tab$net" || exit 0
 [ -n "$host" ] || die "%s/key cannot be read." "$etc"
-exec 9<"$journal_dir" # excludes a concurrent run
+# Excludes a concurrent run. Whoever can open the file can lock it, so only root may.
+[ -e "$lock" ] || (umask 077 && : >>"$lock")
+exec 9<"$lock"
 flock 9
 
 # The running relay would keep the lost directories, and proxymap(8) remembers that a table was missing.

@@ -5,6 +5,7 @@
 # information. With forwarding off, no packet passes through this host. So only friends are linked.
 
 peers=$tinc/hosts
+lock=$tinc/.lock
 start_command="tincd -n $net"
 
 needs_tun() {

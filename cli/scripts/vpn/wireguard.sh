@@ -12,6 +12,7 @@ SILENT_ROUNDS=2 # of `follow`, 10 s apart, in which a live link would have broug
 HANDSHAKE_AGE_MAX_S=180
 
 peers=$vpn_directory/peers
+lock=$peers
 conf=$wireguard/$vpn_interface.conf
 start_command="wg-quick up $vpn_interface"
 
