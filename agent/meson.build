@@ -102,6 +102,8 @@ foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service'
     },
     install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
 endforeach
+install_data('systemd/journald-relay.conf', rename: '10-memory.conf',
+  install_dir: get_option('prefix') / 'lib/systemd/journald@meshd-relay.conf.d')
 install_data('systemd/meshd.sysusers', rename: 'meshd.conf',
   install_dir: get_option('prefix') / 'lib/sysusers.d')
 

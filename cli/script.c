@@ -138,6 +138,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define_address(out, "public6", &public.address6);
 	define(out, "dynamic", settings->public_source != ADDRESS_FIXED ? "yes" : "no");
 	define(out, "relay", settings->relay ? "yes" : "no");
+	define(out, "relay_log", config->is_relay_log_on_disk ? "disk" : "memory");
 	define(out, "publish", settings->publish ? "yes" : "no");
 	define_number(out, "outbound_limit", settings->outbound_limit);
 	define_domains(out, "pools", settings->pools, settings->pool_count);

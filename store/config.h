@@ -23,6 +23,7 @@ struct config {
 	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
 	/* For senders that ask for no name in the pool: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
 	char certificate[CERTIFICATE_SETTING_SIZE];
+	bool is_relay_log_on_disk;
 	struct address resolvers[RESOLVERS_MAX];
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };

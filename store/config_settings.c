@@ -287,6 +287,13 @@ static bool set_language(struct parser *p)
 	return true;
 }
 
+static bool set_relay_log(struct parser *p)
+{
+	p->config->is_relay_log_on_disk = is(p->fields[1], "disk");
+	return p->config->is_relay_log_on_disk || is(p->fields[1], "memory") ||
+	       reject_pair(p, CONFIG_BAD_CHOICE, p->fields[0], "memory, disk");
+}
+
 static bool set_test_networks(struct parser *p)
 {
 	struct settings *settings = p->settings;
@@ -325,6 +332,7 @@ static const struct setting {
         {"certificate", set_certificate, 2, ONCE},
         {"helo_name", set_helo_name, 1, ONCE},
         {"quarantine", set_quarantine, 2, ONCE},
+        {"relay_log", set_relay_log, 1, ONCE},
         {"ingress_port", set_ingress_port, 1, ONCE},
         {"port", set_port, 1, ONCE},
         {"resolvers", set_resolvers, RESOLVERS_MAX, ONCE},

@@ -14,6 +14,7 @@ const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", 
 struct unit {
 	char name[sizeof "meshd-ingress@" + NET_NAME_MAX];
 	bool is_enabled_alone; /* false: another unit starts it at boot */
+	bool has_own_journal;
 };
 
 static bool is_service(const char *word)
@@ -46,6 +47,7 @@ static enum exit_status find_unit(const struct paths *paths, const char *service
 	}
 	snprintf(out->name, sizeof out->name, "%s%s@%s", prefix, service, paths->net);
 	out->is_enabled_alone = strcmp(service, "ingress") != 0;
+	out->has_own_journal = strcmp(service, "relay") == 0;
 	return EXIT_OK;
 }
 
@@ -82,7 +84,11 @@ static bool stop(const struct unit *unit)
 
 static bool show_log(const struct unit *unit)
 {
-	return run_program((const char *[]){"journalctl", "-e", "-n", "200", "-u", unit->name, NULL}, NULL);
+	/* With "+", this also has systemd's own lines about the unit. */
+	const char *namespace = unit->has_own_journal ? "--namespace=+meshd-relay" : "--system";
+
+	return run_program(
+	        (const char *[]){"journalctl", namespace, "-e", "-n", "200", "-u", unit->name, NULL}, NULL);
 }
 
 enum exit_status command_service_restart(struct cli *cli)

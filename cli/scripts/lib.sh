@@ -19,6 +19,7 @@
 #   dynamic              yes if they may change; else no
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
+#   relay_log            memory or disk
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
 #   disk_free_min_mb     with less space, a disk counts as full
 #   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
@@ -368,6 +369,21 @@ is_behind_nat() {
 }
 
 HAIRPIN_TABLE=meshd_hairpin # of nftables, in the family ip; see instance/configure.sh
+
+relay_log_on_disk=/etc/systemd/journald@meshd-relay.conf.d/disk.conf # exists with "relay_log disk"
+
+# restart_relay_log: has the relay's journal read its settings again.
+restart_relay_log() {
+	systemctl try-restart systemd-journald@meshd-relay 2>/dev/null || :
+}
+
+# keep_relay_log_in_memory: ends "relay_log disk", and deletes what was stored.
+keep_relay_log_in_memory() {
+	[ -e $relay_log_on_disk ] || return 0
+	rm $relay_log_on_disk
+	restart_relay_log
+	rm -f /var/log/journal/*.meshd-relay/*
+}
 
 # relay_pid: prints the process id that the relay's master had last.
 relay_pid() {

@@ -93,6 +93,7 @@ remove_relay() {
 	systemctl disable --quiet "$relay_unit" 2>/dev/null || :
 	nft delete table ip $HAIRPIN_TABLE 2>/dev/null || :
 	rm -rf "$relay_config" "$relay_queue" "$relay_data"
+	keep_relay_log_in_memory
 	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
 	systemctl try-reload-or-restart "meshd@$1" 2>/dev/null || :
 	info "The relay is removed. Port 25 is closed now."

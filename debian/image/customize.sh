@@ -31,7 +31,7 @@ rm -rf /etc/postfix /etc/mailname /etc/hostname /etc/resolv.conf /var/cache/debc
 mkdir -p /data/enabled /data/log
 for directory in /etc/meshd /etc/meshd-relay /etc/tinc /etc/wireguard /etc/nsd/nsd.conf.d /var/lib/nsd \
 	/var/lib/meshd /var/lib/meshd-ingress /var/lib/meshd-relay /var/lib/meshd-acme \
-	/var/spool/meshd-relay; do
+	/var/spool/meshd-relay /etc/systemd/journald@meshd-relay.conf.d; do
 	mkdir -p $directory "/data${directory%/*}"
 	mv $directory /data$directory
 	ln -sr /data$directory $directory

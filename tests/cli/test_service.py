@@ -28,6 +28,20 @@ def test_the_log_can_be_read_while_the_configuration_is_invalid(server):
     assert server.ok("service", "log", "meshd").endswith(f" -u meshd@{NET}\n")
 
 
+def test_only_the_relays_log_is_in_a_namespace(server):
+    (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
+    ingress, relay = server.ok("service", "log", "ingress", "relay").splitlines()
+    assert "--namespace" not in ingress and " --namespace=+meshd-relay " in relay
+
+
+@pytest.mark.parametrize("value, variable", [(None, "memory"), ("memory", "memory"), ("disk", "disk")])
+def test_the_scripts_learn_where_the_relays_log_belongs(server, value, variable):
+    assert "memory, disk" in server.refuses("config", "set", "relay_log", "yes")
+    if value:
+        server.ok("config", "set", "relay_log", value)
+    assert f"relay_log='{variable}'\n" in server.ok("setup", "web", "--print")
+
+
 @pytest.mark.parametrize("missing", ["relay", "vpn", "sshd"])
 def test_nothing_stops_if_a_service_does_not_exist(server, missing):
     assert "systemctl" not in server.refuses("service", "stop", "meshd", missing)

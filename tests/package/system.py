@@ -51,12 +51,13 @@ def forget_the_host(root):
 class System(Machine):
     """Starts booting `root` up to `target`. Call wait_until_booted() next, and shut_down() at the end.
 
-    `prepare` is called with the path of the overlay, before the first boot.
+    `prepare` is called with the path of the overlay, before the first boot. The changed files are kept in
+    memory, or below the directory `parent`.
     """
 
-    def __init__(self, name, host, root, target="multi-user.target", prepare=lambda root: None):
+    def __init__(self, name, host, root, target="multi-user.target", prepare=lambda root: None, parent=None):
         self.name, self.host, self._target = name, host, target
-        self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=sandbox.SCRATCH)
+        self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=parent or sandbox.SCRATCH)
         if not os.path.exists(CGROUPS):
             os.mkdir(CGROUPS)
             sandbox.run("mount", "-t", "cgroup2", "cgroup", CGROUPS)

@@ -129,6 +129,26 @@ class InFront:
         eva.type(restart)
         wait_until_healthy(eva)
 
+    def test_the_relays_log_is_on_no_disk_unless_that_is_set(self, world, eva):
+        def stored():
+            return eva.beside_meshd("grep -rl meshd-relay/smtpd /data/log", check=False)
+
+        world.mail.deliver("marta@eva.example")
+        wait_until(
+            "the log has a session", lambda: "connect from" in eva.beside_meshd("meshctl service log relay")
+        )
+        assert not stored() and "meshd-relay/smtpd" not in eva.sh("docker logs correomesh")
+        eva.beside_meshd("meshctl config set relay_log disk && meshctl relay-config")
+        wait_until(
+            "the volume has the log", lambda: eva.beside_meshd("meshctl check", check=False) and stored()
+        )
+        eva.beside_meshd("meshctl config unset relay_log && meshctl relay-config")
+        wait_until("it is deleted", lambda: not stored())
+
+    def test_the_user_of_the_status_page_reads_no_key(self, eva):
+        as_web = "setpriv --reuid meshd-web --regid meshd-web --init-groups"
+        assert eva.beside_meshd(f"{as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
+
     def test_a_stop_leaves_nothing_on_the_host(self, world, eva, paz):
         paz.sh("systemctl stop postfix")
         world.router.run("ip", "link", "set", "wan", "down")

@@ -21,6 +21,8 @@ MESHD = f"meshd@{NET}"
 GUARD = f"meshd-relay-guard@{NET}"
 SERVICES = (MESHD, INGRESS, RELAY, GUARD, f"meshd-vpn@{NET}", f"meshd-web@{NET}")
 OTHER_UNITS = (f"meshd-relay-config@{NET}.timer", f"meshd-certificate@{NET}.timer", f"tinc@{NET}")
+RELAY_JOURNAL = "journalctl --namespace=meshd-relay"
+RELAY_LOG = f"{RELAY_JOURNAL} -u {RELAY}"
 MAIL_FACILITY = "SYSLOG_FACILITY=2"
 
 
@@ -37,7 +39,9 @@ def community(build):
     try:
         ana.public = "203.0.113.11"
         connect(ana)
-        sandbox.on_failure(lambda: ana.sh("systemctl --failed; journalctl -n 80", check=False))
+        sandbox.on_failure(
+            lambda: ana.sh("systemctl --failed; journalctl --namespace=+meshd-relay -n 80", check=False)
+        )
         ana.configure_postfix(DOMAIN)
         ana.sh("systemctl enable postfix tinc")  # as their packages do
         c.host_domains("ana", DOMAIN, system_users=True)
@@ -69,9 +73,9 @@ def deliver(community):
     """Sends a message from outside, and checks that the relay's milter has passed it on in the session."""
     ana = community["ana"]
     passes = f"grep -c ' milter-discard: .* to=<{RECIPIENT}>'"
-    before = int(ana.sh(f"journalctl -u {RELAY} | {passes}", check=False))
+    before = int(ana.sh(f"{RELAY_LOG} | {passes}", check=False))
     community.mail.deliver(RECIPIENT)
-    wait_until("the relay has logged it", lambda: int(ana.sh(f"journalctl -u {RELAY} | {passes}")) > before)
+    wait_until("the relay has logged it", lambda: int(ana.sh(f"{RELAY_LOG} | {passes}")) > before)
 
 
 def queue_of_relay(ana):
@@ -156,8 +160,8 @@ def test_a_stopped_relays_queue_can_be_held_and_copied(community, ana):
     numbers = queue_a_message(community)
     ana.sh(f"systemctl stop {RELAY} && meshctl queue hold {DOMAIN}")
     ana.sh(f"cd /var/spool/meshd-relay/{NET} && cp -a hold copy && rm -r hold && mv copy hold")
-    ana.sh(f"systemctl start {RELAY} postfix && journalctl --sync")
-    assert "Renamed to match inode number" in ana.sh("journalctl -t meshd-relay")
+    ana.sh(f"systemctl start {RELAY} postfix && {RELAY_JOURNAL} --sync")
+    assert "Renamed to match inode number" in ana.sh(f"{RELAY_JOURNAL} -t meshd-relay")
     ana.sh(f"meshctl queue release {DOMAIN}")
     community.mail.wait(numbers)
 
@@ -166,7 +170,10 @@ def test_the_relay_logs_nothing_to_the_mail_facility(ana):
     """The operator's own Postfix does log there. While the relay is down, its tools have no postlogd."""
     ana.sh(f"systemctl stop {RELAY}; meshctl queue; meshctl check; meshctl doctor", check=False)
     ana.sh(f"systemctl start {RELAY} && journalctl --sync")
-    entries = [json.loads(line) for line in ana.sh(f"journalctl -o json {MAIL_FACILITY}").splitlines()]
+    entries = [
+        json.loads(line)
+        for line in ana.sh(f"journalctl --namespace=+meshd-relay -o json {MAIL_FACILITY}").splitlines()
+    ]
     assert any(RECIPIENT in entry["MESSAGE"] for entry in entries)
     origins = {(each.get("SYSLOG_IDENTIFIER", ""), each.get("_SYSTEMD_UNIT", "")) for each in entries}
     # meshd also lists the queue of the operator's Postfix. The relay's tool is meshd-relay/postqueue.

@@ -251,7 +251,8 @@ probe_domain() {
 
 # probes_at_relay SINCE: prints how many the relay has logged at its port for the operator's server.
 probes_at_relay() {
-	journalctl --quiet --since "@$1" -u "$relay_unit" | grep -c '/own-server/.* to=<mesh-probe@' || :
+	journalctl --namespace=meshd-relay --quiet --since "@$1" -u "$relay_unit" |
+		grep -c '/own-server/.* to=<mesh-probe@' || :
 }
 
 # probe_postfix ADDRESS: has it verify that address, which sends no mail. Fails unless it asks the relay.

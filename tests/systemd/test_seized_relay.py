@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the disk of a relay says about a friend's mail (SPEC 12.2).
+
+All that ana's machine writes goes to one ext4 file system, whose device is searched. luz is up all the time.
+"""
+
+import os
+import uuid
+
+import pytest
+
+from tests.package.system import System, forget_the_host
+from tests.support import sandbox, smtp
+from tests.support.community import RELAY, Community
+from tests.support.sandbox import SCRATCH, wait_until
+from tests.support.world import attach
+
+pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
+
+DEVICE, DISK = f"{SCRATCH}/device", f"{SCRATCH}/disk"
+RECIPIENT = "marta@luz.example"
+
+
+def prepare(root):
+    forget_the_host(root)
+    os.makedirs(f"{root}/var/log/journal", exist_ok=True)  # as on Debian, the journal is on disk
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    c = Community(build, vpn="none")
+    os.mkdir(DISK)
+    sandbox.run("mkfs.ext4", "-q", DEVICE, "400M")
+    sandbox.run("mount", "-o", "loop", DEVICE, DISK)
+    ana = c.members["ana"] = System("ana", "mail.ana.example", "/", prepare=prepare, parent=DISK)
+    try:
+        ana.public = "203.0.113.11"
+        ana.wait_until_booted()
+        attach(ana, "wan", ana.public)
+        luz = c.add_machine("luz", 21, "none")
+        for name in c.members:
+            c.init(name, f"--vpn tinc --public-address {c[name].public}")
+        c.host_domains("luz", "luz.example")
+        c.befriend("luz", "ana")
+        luz.sh("meshctl domain add luz.example")
+        c.set_mx("luz.example", f"10 {c.mx('luz')}.")
+        ana.sh("meshctl setup relay --yes")
+        wait_until("luz answers through ana", lambda: answers_live(c))
+        yield c
+    finally:
+        ana.shut_down()
+
+
+def answers_live(community):
+    return smtp.rcpt("nadie@luz.example", to=community["ana"].public, machine=community.external)[0] == "5"
+
+
+def send(community, count):
+    """Sends messages from new senders, and waits until the relay's log has them. Returns their local parts."""
+    ana, senders = community["ana"], [uuid.uuid4().hex for _ in range(count)]
+    for sender in senders:
+        smtp.send(RECIPIENT, sender=f"{sender}@outside.example", to=ana.public, machine=community.external)
+    wait_until("the log has the last", lambda: senders[-1] in ana.sh("meshctl service log relay"))
+    return senders
+
+
+def on_disk(ana, texts):
+    ana.sh("journalctl --sync && journalctl --namespace=meshd-relay --sync")
+    sandbox.run("sync", "--file-system", DISK)
+    found = sandbox.run("grep", "-aoF", "-f", "-", DEVICE, input="\n".join(texts), check=False)
+    return set(found.stdout.splitlines())
+
+
+def test_the_disk_has_no_sender_of_quick_live_mail(community):
+    ana = community["ana"]
+    senders = send(community, 10)
+    ana.sh("meshctl check; meshctl trace luz.example", check=False)
+    assert on_disk(ana, [*senders, "Started meshd-relay@"]) == {"Started meshd-relay@"}
+
+
+def test_the_log_is_kept_for_two_days_and_not_forwarded(community):
+    settings = community["ana"].sh("systemd-analyze cat-config systemd/journald@meshd-relay.conf").split()
+    assert {"MaxRetentionSec=2day", "ForwardToSyslog=no"} <= set(settings)
+
+
+def test_a_setting_keeps_the_log_on_disk(community):
+    ana = community["ana"]
+    pid = ana.sh(f"systemctl show -p MainPID {RELAY}")
+    ana.sh("meshctl config set relay_log disk && meshctl relay-config")
+    senders = send(community, 1)
+    assert on_disk(ana, senders) == set(senders)
+
+    ana.sh("meshctl config unset relay_log && meshctl relay-config")
+    assert on_disk(ana, send(community, 1)) == set()
+    assert ana.sh(f"grep -rl {senders[0]} /var/log", check=False) == ""
+    assert ana.sh(f"systemctl show -p MainPID {RELAY}") == pid
