@@ -155,21 +155,22 @@ static char *append_record(const struct paths *paths, const struct message_recor
 	return line;
 }
 
-void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
-        enum outcome outcome, bool was_queued)
+void records_log(struct ingress *ingress, const struct message_record *record)
 {
 	char *line = append_record(&ingress->paths, record);
 
 	fprintf(stderr, "message %s %s", record->outcome, line);
 	free(line);
-	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED) {
-		struct relay_count *count = get_count(&ingress->status, relay, record->time_s);
+}
 
-		count->messages++;
-		if (was_queued)
-			kept_mail_record(&ingress->status, count, record->time_s);
-		ingress->is_status_dirty = true;
-	}
+void records_count(struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned kept)
+{
+	struct relay_count *count = get_count(&ingress->status, relay, now_s);
+
+	count->messages++;
+	for (unsigned i = 0; i < kept; i++)
+		kept_mail_record(&ingress->status, count, now_s);
+	ingress->is_status_dirty = true;
 }
 
 void records_canary(struct ingress *ingress, struct message_record *record, const uint8_t relay[KEY_SIZE],

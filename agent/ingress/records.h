@@ -19,9 +19,14 @@ void records_maintain(struct ingress *ingress);
 bool records_quarantine(
         struct ingress *ingress, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
-/* Logs a message to standard error and messages.log. If it has arrived, it counts for `relay`. */
-void records_log(struct ingress *ingress, const struct message_record *record, const uint8_t relay[KEY_SIZE],
-        enum outcome outcome, bool was_queued);
+/* Logs the verdict about one recipient, in messages.log and on stderr. */
+void records_log(struct ingress *ingress, const struct message_record *record);
+
+/*
+ * Counts one transaction whose message was delivered or quarantined, however many recipients it has. `kept`
+ * is their number if it comes from the relay's queue (kept_mail.h), and else 0.
+ */
+void records_count(struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned kept);
 
 /* Logs a canary to messages.log, and lists it in the status for meshd, unless its token is made up or
  * repeated. It does not count as mail. */

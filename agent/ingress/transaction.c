@@ -35,7 +35,8 @@ struct transaction {
 	struct mailbox *accepted;        /* by the server */
 	unsigned accepted_count;
 	struct quarantine_envelope
-	        withheld; /* the recipients for whom the message goes into the quarantine */
+	        withheld;     /* the recipients for whom the message goes into the quarantine */
+	unsigned taken_count; /* recipients whose copy is delivered or quarantined */
 	struct spool spool;
 };
 
@@ -70,10 +71,10 @@ static struct message_record make_record(const struct transaction *transaction, 
 }
 
 static void log_record(
-        const struct transaction *transaction, const struct message_record *record, enum outcome outcome)
+        struct transaction *transaction, const struct message_record *record, enum outcome outcome)
 {
-	records_log(transaction->ingress, record, transaction->relay->key, outcome,
-	        !transaction->session->envelope.origin.is_live);
+	records_log(transaction->ingress, record);
+	transaction->taken_count += outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED;
 }
 
 /* Logs a verdict about one recipient, or notes that the message has to be quarantined for it. */
@@ -137,6 +138,9 @@ static void accept_request(struct transaction *transaction)
 {
 	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
 
+	if (transaction->taken_count > 0)
+		records_count(transaction->ingress, transaction->relay->key, time(NULL),
+		        transaction->session->envelope.origin.is_live ? 0 : transaction->taken_count);
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 

@@ -401,14 +401,6 @@ const struct message_template warning_templates[] = {
                            "itself when that is mended."),
         },
         {
-                .code = "relay_brings_no_mail",
-                .text = N_("{member} is in DNS and passes test messages, but brings no real mail. The last "
-                           "{count} messages all came through your other relays."),
-                .remedy = N_("ask {member} what its relay does with your mail.\nIf you don't trust the "
-                             "answer, type: meshctl friend remove {handle}"),
-                .own_remedy = "meshctl service log relay",
-        },
-        {
                 .code = "messages_on_hold",
                 .text = N_("{member} reports that messages for {domain} are on hold there."),
                 .remedy = "{ask}meshctl queue release {domain}",

@@ -14,8 +14,6 @@ void canary_warnings_add(struct survey *survey)
 		const struct relay_health *health = &relays[i];
 		const uint8_t *key = health->relay->key;
 
-		if (health->missed > 0)
-			survey_add(survey, FINDING_RELAY_BRINGS_NO_MAIL, key, NULL)->count = health->missed;
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			survey_put(
 			        survey, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The warnings that follow from canaries (SPEC 11.6): of relays that are out of DNS because canaries
- * fail, and of those that deliver canaries but no real mail. A broken relay that is still in DNS is reported
- * in the domain's diagnosis instead (relay_health.h). Pure.
+ * fail. A broken relay that is still in DNS is reported in the domain's diagnosis instead (relay_health.h).
+ * Pure.
  */
 #pragma once
 

@@ -49,6 +49,7 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		        .name_servers =
 		                delegation_count_answers(inputs->delegation, &relay->public[FAMILY_IPV4]),
 		        .is_reached = health_is_reached(ctx, inputs, relay),
+		        .has_backlog = health_report_of(inputs, relay)->queued_count > 0,
 		        .decision = relay_list_get(inputs->relay_list, relay->key),
 		        .messages = ingress_monitor_count(inputs->ingress, relay->key)};
 		health->is_in_dns = (is_pool_used && health->name_servers > 0) ||
@@ -103,6 +104,17 @@ static enum concern concern_of(const struct relay_health *health)
 	return health->failure->outcome == CANARY_REFUSED ? CONCERN_BOUNCES : CONCERN_BROKEN;
 }
 
+/*
+ * Tests whether a broken relay bounces or swallows mail. One that is down only costs a retry. And a canary
+ * can wait in an honest relay's queue, behind junk that our server is slow to refuse.
+ */
+static bool loses_mail(const struct relay_health *health)
+{
+	enum canary_outcome outcome = health->failure->outcome;
+
+	return outcome == CANARY_REFUSED || (outcome == CANARY_ACCEPTED && !health->has_backlog);
+}
+
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count)
 {
 	static const enum finding_code codes[] = {
@@ -126,9 +138,8 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	if (concern_of(worst) == CONCERN_UNTESTABLE)
 		return relay_health_unsent();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
-	/* If all relays fail, the fault is more likely ours. One that is down only costs a retry. */
-	finding.is_removable =
-	        finding.code == FINDING_RELAY_FAILS && is_any_proven && !member_is_self(worst->relay) &&
-	        (worst->failure->outcome == CANARY_REFUSED || worst->failure->outcome == CANARY_ACCEPTED);
+	/* If all relays fail, the fault is more likely ours. */
+	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_proven &&
+	                       !member_is_self(worst->relay) && loses_mail(worst);
 	return finding;
 }

@@ -23,6 +23,7 @@ struct relay_health {
 	bool is_untestable;                   /* no MX names us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
 	uint64_t messages;                    /* real messages it brought in the last RELAY_COUNT_DAYS */
+	bool has_backlog;                     /* it reports that mail of ours is in its queue */
 	uint64_t missed;                      /* the result of canary_monitor_missed() */
 };
 

@@ -55,12 +55,12 @@ struct lacking_domain {
 	struct reason reason;      /* the server's reply */
 };
 
-/* Messages that one relay has brought on one day, delivered or quarantined. */
+/* Messages that one relay has brought on one day, delivered or quarantined. A transaction counts once. */
 struct relay_count {
 	uint8_t key[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
 	int64_t day;           /* days since 1970 */
 	uint64_t messages;
-	uint64_t kept;         /* those of them that belong to the latest run from the queues (kept_mail.h) */
+	uint64_t kept;         /* recipients in the latest run from the queues (kept_mail.h) */
 	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC); for display only */
 };
 

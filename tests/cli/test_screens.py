@@ -213,9 +213,7 @@ def test_an_alert_has_the_whole_remedy_of_status(render):
 
 
 def test_no_remedy_for_our_own_relay_says_to_ask_ourselves(render):
-    codes = (
-        "relay_(fails|with|unreach|wrong|brings|not_accepting)|quota_used|messages_on_hold|home_unreachable"
-    )
+    codes = "relay_(fails|with|unreach|wrong|not_accepting)|quota_used|messages_on_hold|home_unreachable"
     us = {"name": "luz", "handle": "luz", "is_self": True}
     warnings = [{**each, "member": us} for each in load("findings") if re.match(codes, each["code"])]
     screen = render("status", {**load("status"), "warnings": warnings})
@@ -236,7 +234,7 @@ def test_a_remedy_deletes_something_only_on_proof_of_harm(render):
         }
 
     is_the_proof = {"disk_full", "mx_host_harmful", "friend_left"}
-    asks_the_operator = {"mta_no_postmaster", "relay_brings_no_mail", "friend_request"}
+    asks_the_operator = {"mta_no_postmaster", "friend_request"}
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)
 

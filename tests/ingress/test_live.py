@@ -4,6 +4,7 @@
 The relay queues after 421, and its client bounces after 5xx. So a fault must cause neither.
 """
 
+import json
 import socket
 import threading
 
@@ -52,6 +53,15 @@ def test_the_server_sees_one_connection_with_all_recipients(home, server):
     assert session.finish().startswith("250")
     [seen] = dialogues_of_client(server)
     assert users_in(seen) == users and len(seen.messages) == 1
+
+
+def test_a_transaction_counts_once_for_its_relay(home):
+    def counts():
+        return [each["messages"] for each in json.loads((rig.STATE / "status.json").read_text())["counts"]]
+
+    session, _ = begin(home, *(f"user{number}" for number in range(60)))
+    assert session.finish().startswith("250")
+    assert sandbox.wait_until("it has counted", counts) == [1]
 
 
 def test_each_recipient_has_its_own_verdict(home, server):

@@ -61,7 +61,9 @@ static void log_message(int64_t time_s, const char *sender, const uint8_t *relay
 {
 	struct message_record record = record_at(time_s, sender);
 
-	records_log(&ingress, &record, relay, outcome, false);
+	records_log(&ingress, &record);
+	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED)
+		records_count(&ingress, relay, time_s, 0);
 }
 
 static void note_sender(void *context, const struct message_record *record)

@@ -117,6 +117,18 @@ static void a_name_without_its_final_dot_is_diagnosed_as_such(void **state)
 	expect("mx_wrong_name/backup_missing_dot");
 }
 
+static void a_relay_whose_canaries_wait_behind_other_mail_is_not_removable(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].canary_fault = CANARY_ACCEPTED;
+	cluster.nodes[EVA].queued.count = 700;
+	cluster_run(600);
+	assert_false(expect("relay_fails/accepted")->is_removable);
+	cluster.nodes[EVA].queued.count = 0;
+	cluster_run(120);
+	assert_true(expect("relay_fails/accepted")->is_removable);
+}
+
 static void a_relay_that_bounces_is_red_while_the_mx_has_its_address(void **state)
 {
 	(void)state;
@@ -214,6 +226,7 @@ UNIT_MAIN(STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_u
         STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),
         STATIC_TEST(an_address_that_is_no_relays_is_red),
         STATIC_TEST(a_name_without_its_final_dot_is_diagnosed_as_such),
+        STATIC_TEST(a_relay_whose_canaries_wait_behind_other_mail_is_not_removable),
         STATIC_TEST(a_relay_that_bounces_is_red_while_the_mx_has_its_address),
         STATIC_TEST(a_relay_that_is_missing_or_drains_is_a_warning),
         STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe), STATIC_TEST(dane_and_mta_sts_need_a_pool),

@@ -3,7 +3,6 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import send_through
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
@@ -27,28 +26,13 @@ def part(community, command):
     community.type("rosa", "meshctl friend remove luz")
 
 
-@pytest.mark.remedy("relay_brings_no_mail")
-def test_a_relay_passes_canaries_but_brings_no_mail(community, operator):
-    def remove_rosa(finding):
-        assert "brings no mail" in community["luz"].sh("meshctl members")
-        part(community, finding.command)
-        community.wait_for_relays("luz", ["ana"], RESOLVER)  # luz no longer takes what rosa accepts
-
-    # luz reads her counters every 20 s. An earlier message by rosa would void those that are read with it.
-    community.type("luz", "meshctl check")
-    for _ in range(31):
-        send_through(community, "ana")
-    operator.by_hand("relay_brings_no_mail", remove_rosa)
-    operator.repair("luz")
-    community.wait_for_relays("luz", ["ana"])
-
-
 def shut_port_25(machine):
     machine.run("nft", "add table ip shut; add chain ip shut out { type filter hook output priority 0; }")
     machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
 
 
 def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(community):
+    part(community, "meshctl friend remove rosa")
     shut_port_25(community["luz"])
     community.type("luz", "meshctl check")
     community.befriend("luz", "rosa")
