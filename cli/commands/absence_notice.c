@@ -16,7 +16,8 @@ static void print_notice(enum notice_kind kind, const char *relay, const char *f
 	if (kind == NOTICE_AWAY) {
 		print(_("The mail server of %s is away\n\n"), friend);
 		print(_("The relay %s has not been able to deliver to it for %s.\n"
-		        "New mail is queued at the relays, as a rule for 14 days.\n"),
+		        "While it is down, the relays queue new mail, as a rule for 14 days.\n"
+		        "While it answers and defers, senders keep their mail, for some days.\n"),
 		        relay, duration);
 	} else {
 		print(_("Mail for %s will bounce soon\n\n"), friend);

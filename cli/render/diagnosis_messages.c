@@ -71,11 +71,14 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_defers",
                 .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
-                .text = N_("Your mail server answers, but accepts no mail at present. Relays queue your mail "
-                           "meanwhile."),
+                .text = N_(
+                        "Your mail server answers, but accepts no mail at present. Relays queue nothing "
+                        "while it answers. Senders keep their mail and try again, as a rule for some days."),
                 .quote = N_("Its reply was:"),
                 .remedy = N_("meshctl service log ingress    shows the replies of your mail server\nIts "
-                             "own log says why. When you have changed something, type: meshctl check"),
+                             "own log says why. When you have changed something, type: meshctl check\n"
+                             "If the repair takes days, make your relays queue. Type: meshctl service stop "
+                             "ingress"),
         },
         {
                 .code = "mta_defers",

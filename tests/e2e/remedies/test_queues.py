@@ -5,6 +5,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
 from tests.e2e.scenario import LUZ
+from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
@@ -58,7 +59,18 @@ def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
     luz.sh("postconf -e milter_default_action=tempfail")  # Debian 13's default is to greet with 421: mta_down
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
-    operator.by_hand("mta_defers", lambda _: luz.sh("postconf -X smtpd_milters; systemctl reload postfix"))
+
+    def queue_and_repair(finding):
+        connection = {"to": community["ana"].public, "machine": community.external}
+        assert "Relays queue nothing" in finding.text
+        assert smtp.rcpt(f"marta@{LUZ}", **connection).startswith("4")
+        community.type("luz", finding.extract(r"queue. Type: (.*)"))
+        queue_at(community, "ana")
+        luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
+        community.type("luz", "meshctl service restart ingress")
+        wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"))
+
+    operator.by_hand("mta_defers", queue_and_repair)
     operator.repair("luz")
 
 
