@@ -168,6 +168,8 @@ static const struct field queue_result_fields[] = {
         LIST_FIELD(struct queue_result, domains, count, UINT_MAX, &queue_stats_schema, .skips_errors = true),
         LIST_FIELD(struct queue_result, outbound, outbound_count, UINT_MAX, &queue_stats_schema,
                 .is_optional = true),
+        FIELD(FIELD_UINT, struct queue_result, lost_s, UINT32_MAX, .is_optional = true),
+        LIST_FIELD(struct queue_result, lost, lost_count, UINT_MAX, &queue_stats_schema, .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, lifetime_s, UINT32_MAX, .is_optional = true),
         FIELD(FIELD_FLAG, struct queue_result, has_free_kib, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, free_kib, INT64_MAX, .is_optional = true),

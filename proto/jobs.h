@@ -228,6 +228,10 @@ struct queue_result {
 	/* Only of JOB_HOME_QUEUE: deferred mail that is to leave through friends, by the sender's domain. */
 	struct queue_stats *outbound;
 	unsigned outbound_count;
+	/* Only of JOB_QUEUE: when the queue was last found deleted (0: never), and what was listed before. */
+	int64_t lost_s;
+	struct queue_stats *lost;
+	unsigned lost_count;
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
 	bool has_free_kib;
 	uint64_t free_kib; /* on the file system of the queue */

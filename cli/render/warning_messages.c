@@ -406,6 +406,21 @@ const struct message_template warning_templates[] = {
                 .remedy = "{ask}meshctl queue release {domain}",
         },
         {
+                .code = "queued_mail_lost",
+                .text = N_("{member} reports that the queue of its relay was deleted {since}. Your mail in "
+                           "it is lost, and its senders are not told. Your messages at the last count before "
+                           "that: {count}."),
+                .remedy = N_("for two days, the log there says who wrote to you. Ask {member} to type: "
+                             "meshctl service log relay"),
+        },
+        {
+                .code = "queue_deleted",
+                .text = N_("The queue of your relay was deleted {since}. The mail in it is lost, and its "
+                           "senders are not told. Messages at the last count before that: {count}."),
+                .remedy = N_("meshctl service log relay    shows for two days who wrote to whom\nTell your "
+                             "friends who wrote to them, so that they can ask for that mail again."),
+        },
+        {
                 .code = "friend_home_down",
                 .text = N_("The server of {member} accepts no mail from this relay. This began {since}."),
                 .quote = N_("The last attempt to deliver to {member} ended with:"),

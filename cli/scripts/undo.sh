@@ -93,6 +93,7 @@ remove_relay() {
 	systemctl disable --quiet "$relay_unit" 2>/dev/null || :
 	nft delete table ip $HAIRPIN_TABLE 2>/dev/null || :
 	rm -rf "$relay_config" "$relay_queue" "$relay_data"
+	rm -f "/var/lib/meshd/$1/last-queue" # or a later relay would report this queue as deleted
 	keep_relay_log_in_memory
 	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
 	systemctl try-reload-or-restart "meshd@$1" 2>/dev/null || :

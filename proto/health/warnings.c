@@ -245,6 +245,25 @@ static void check_friends(struct survey *survey)
 
 /* --- Our mail at our relays --- */
 
+/* Adds a warning that `count` messages were found lost at the wall clock's `lost_s`. */
+static void add_loss(
+        struct survey *survey, enum finding_code code, const uint8_t *member, int64_t lost_s, uint64_t count)
+{
+	struct timestamp now = survey->ctx->now;
+	struct finding *finding = survey_add(survey, code, member, NULL);
+
+	finding->count = count;
+	finding->since_ms = now.mono_ms - max_ms(now.wall_ms - lost_s * 1000, 0);
+}
+
+static void check_reported_loss(struct survey *survey, const struct member *relay)
+{
+	const struct relay_report *report = health_report_of(survey->inputs, relay);
+
+	if (report->loss_expires_ms != 0)
+		add_loss(survey, FINDING_QUEUED_MAIL_LOST, relay->key, report->lost_s, report->lost_messages);
+}
+
 /* Adds the warning that our server defers the messages that `relay` has queued. */
 static struct finding *add_deferral(
         struct survey *survey, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
@@ -319,6 +338,7 @@ static void check_own_mail(struct survey *survey)
 		if (friend == NULL)
 			continue;
 		check_own_quota(survey, friend);
+		check_reported_loss(survey, friend);
 		is_selected = member_selects(survey->inputs->members->self, friend);
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, &reason))
 			survey_add(survey, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =
@@ -343,6 +363,17 @@ static void check_homes(struct survey *survey)
 			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;
 	}
+}
+
+static void check_queue_loss(struct survey *survey)
+{
+	const struct queue_monitor *queue = survey->inputs->queue;
+	uint64_t count = 0;
+
+	for (unsigned i = 0; i < queue->lost_count; i++)
+		count += queue->lost[i].count;
+	if (queue->lost_s != 0)
+		add_loss(survey, FINDING_QUEUE_DELETED, NULL, queue->lost_s, count);
 }
 
 static void check_quotas(struct survey *survey)
@@ -521,6 +552,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	canary_warnings_add(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
+	check_queue_loss(&survey);
 	check_quotas(&survey);
 	check_blocked_mail(&survey);
 	check_friend_requests(&survey);

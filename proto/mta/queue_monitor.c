@@ -8,12 +8,16 @@
 
 enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten intervals */
 
+/* A home can be away for as long as its mail would have been kept. */
+enum { LOSS_SHOWN_S = 14 * 86400, EMPTY_LOSS_SHOWN_S = 86400 };
+
 void queue_monitor_fini(struct queue_monitor *queue)
 {
 	for (unsigned i = 0; i < queue->domain_count; i++)
 		free(queue->domains[i]);
 	free(queue->domains);
 	free(queue->list);
+	free(queue->lost);
 	*queue = (struct queue_monitor){.count = 0};
 }
 
@@ -56,7 +60,8 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	drop_unmonitored(queue);
 	if (count == 0) { /* without domains no listing runs, so these would stay stale */
 		queue->lacks_space = queue->is_failing = queue->is_blind = false;
-		queue->outbound.count = 0;
+		queue->outbound.count = queue->lost_count = 0;
+		queue->lost_s = 0;
 	}
 }
 
@@ -104,6 +109,17 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	queue->lacks_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;
 }
 
+static void store_loss(struct queue_monitor *queue, const struct queue_result *listing, int64_t now_s)
+{
+	int64_t shown_s = listing->lost_count > 0 ? LOSS_SHOWN_S : EMPTY_LOSS_SHOWN_S;
+	bool is_shown = now_s - listing->lost_s < shown_s;
+
+	free(queue->lost);
+	queue->lost_s = is_shown ? listing->lost_s : 0;
+	queue->lost_count = is_shown ? listing->lost_count : 0;
+	queue->lost = array_copy(listing->lost, queue->lost_count, sizeof *queue->lost);
+}
+
 bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, const struct observation *seen,
         const struct job_result *result)
 {
@@ -115,8 +131,10 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 	queue->generation++;
 
 	/* An incomplete listing is stored too: one bad entry must not freeze the quotas of all friends. */
-	if (result->error == JOB_OK)
+	if (result->error == JOB_OK) {
 		store_listing(queue, &result->queue);
+		store_loss(queue, &result->queue, ctx->now.wall_ms / 1000);
+	}
 	if (!is_failing)
 		queue->listed_ms = seen->attempted_ms;
 

@@ -17,7 +17,7 @@
 
 #include "proto/task.h"
 
-/* All zeroes is a monitor without domains. All times are monotonic. */
+/* All zeroes is a monitor without domains. Times in ms are monotonic. */
 struct queue_monitor {
 	struct queue_stats *list; /* sorted by domain; only domains with queued mail */
 	unsigned count;
@@ -30,6 +30,11 @@ struct queue_monitor {
 	struct reason reason; /* why the listing failed; else "" */
 	int64_t listed_ms;    /* start of the latest complete listing; 0: none yet */
 	uint64_t generation;  /* changes with each listing that ends */
+
+	/* The queue's latest deletion, while it is recent enough to be shown. */
+	int64_t lost_s;           /* wall clock; 0: there is none */
+	struct queue_stats *lost; /* what the last listing before it had */
+	unsigned lost_count;
 
 	char **domains; /* to be listed */
 	unsigned domain_count;

@@ -17,7 +17,7 @@
 enum {
 	FEED_REPEAT_MS = 10 * 60 * 1000,
 	FEED_EXPIRY_MS = 3 * FEED_REPEAT_MS,
-	FEED_CHANNELS = 2,
+	FEED_CHANNELS = 3,
 };
 
 /* What one friend was sent in its current session. */

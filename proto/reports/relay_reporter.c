@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/reports/relay_reporter.h"
 
-enum channel { CHANNEL_ACCEPT_STATUS, CHANNEL_QUEUE };
+enum channel { CHANNEL_ACCEPT_STATUS, CHANNEL_QUEUE, CHANNEL_QUEUE_LOSS };
 
 struct report_source {
 	const struct routes *routes;
@@ -113,11 +113,27 @@ static void send_queue(const struct report_source *source, struct context *ctx, 
 		feed_send_if_changed(feed, CHANNEL_QUEUE, ctx, peer, &message);
 }
 
+static void send_queue_loss(const struct report_source *source, struct context *ctx, struct feed *feed,
+        struct peer *peer, const struct member *friend)
+{
+	const struct queue_monitor *queue = source->inputs->queue;
+	struct message message = {.type = MESSAGE_QUEUE_LOSS, .lost_s = (uint64_t)queue->lost_s};
+
+	if (queue->lost_s == 0)
+		return;
+	for (unsigned i = 0; i < queue->lost_count; i++) {
+		if (routes_find_owned(source->routes, queue->lost[i].domain, friend->key) != NULL)
+			message.total += (uint32_t)queue->lost[i].count;
+	}
+	feed_send_if_changed(feed, CHANNEL_QUEUE_LOSS, ctx, peer, &message);
+}
+
 static void send_reports(const void *source, struct context *ctx, struct feed *feed, struct peer *peer,
         const struct member *friend)
 {
 	send_accept_status(source, ctx, feed, peer, friend);
 	send_queue(source, ctx, feed, peer, friend);
+	send_queue_loss(source, ctx, feed, peer, friend);
 }
 
 void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,

@@ -2,7 +2,7 @@
  *
  * Relay reporter: tells each friend that selects this relay which of its
  * domains are not accepted and why (ACCEPT_STATUS), and how much of its mail is
- * queued here (QUEUE, SPEC 6.2). relay_status.c is the receiving side.
+ * queued here (QUEUE) or lost (QUEUE_LOSS, SPEC 6.2). relay_status.c is the receiving side.
  *
  * Its whole state is a struct feeds; feeds_deadline() says when it next has work.
  *

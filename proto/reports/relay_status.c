@@ -119,6 +119,13 @@ static void store_queued(
 	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
+static void store_loss(struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	report->lost_s = (int64_t)message->lost_s;
+	report->lost_messages = message->total;
+	report->loss_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
+}
+
 bool relay_status_on_message(struct relay_status *status, const struct received *received)
 {
 	const struct message *message = received->message;
@@ -139,13 +146,16 @@ bool relay_status_on_message(struct relay_status *status, const struct received 
 		store_refusals(report, ctx, message);
 	else if (message->type == MESSAGE_QUEUE)
 		store_queued(report, ctx, message);
+	else
+		store_loss(report, ctx, message);
 	return true;
 }
 
 /* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */
 static int64_t first_expiry_ms(const struct relay_report *report)
 {
-	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms};
+	const int64_t parts_ms[] = {
+	        report->refusals_expire_ms, report->queued_expires_ms, report->loss_expires_ms};
 	int64_t first_ms = NEVER_MS;
 
 	for (unsigned i = 0; i < sizeof parts_ms / sizeof *parts_ms; i++) {
@@ -180,6 +190,8 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 			clear_refusals(report);
 		if (!is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
 			clear_queued(report);
+		if (!is_our_relay(members, sender) || now_ms >= report->loss_expires_ms)
+			report->loss_expires_ms = 0;
 		if (first_expiry_ms(report) != NEVER_MS)
 			status->reports[count++] = *report;
 	}

@@ -2,7 +2,7 @@
  *
  * Relay status: what friends have reported to this member. Its relays report
  * the domains that they don't accept (ACCEPT_STATUS) and the mail that they
- * have queued (QUEUE).
+ * have queued (QUEUE) or lost (QUEUE_LOSS).
  *
  * A report is one friend's unverified statement. No route and no record depends on it, and code that displays
  * it must name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A
@@ -36,6 +36,10 @@ struct relay_report {
 	struct queue_quota quota; /* the relay's limit on our queued mail */
 	bool is_home_failing;     /* its probes of our home fail */
 	int64_t queued_expires_ms;
+
+	int64_t lost_s;         /* by the relay's clock: when it found its queue deleted */
+	uint32_t lost_messages; /* ours that it had last seen there */
+	int64_t loss_expires_ms;
 };
 
 /* All zeroes: no reports. */
@@ -55,7 +59,7 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Stores an ACCEPT_STATUS or a QUEUE, if its sender is entitled to send it. */
+/* Stores an ACCEPT_STATUS, a QUEUE or a QUEUE_LOSS, if its sender is entitled to send it. */
 bool relay_status_on_message(struct relay_status *status, const struct received *received);
 
 /* Returns the monotonic time (ms) at which a report next expires, or NEVER_MS. */

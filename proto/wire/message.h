@@ -74,7 +74,11 @@
 	  &queued_message_schema)                                                                            \
 	                                                                                                     \
 	/* The receiver has sent something invalid (SPEC 5.8). */                                           \
-	X(ERROR, 20, peers_on_message, &core->peers, FIELDS(VALUE(STR, text, REASON_SIZE)), NO_LIST)
+	X(ERROR, 20, peers_on_message, &core->peers, FIELDS(VALUE(STR, text, REASON_SIZE)), NO_LIST)         \
+	                                                                                                     \
+	/* From a relay: its queue was deleted (SPEC 6.2). */                                                \
+	X(QUEUE_LOSS, 21, relay_status_on_message, &core->relay_status,                                      \
+	  FIELDS(VALUE(UINT, lost_s, UINT32_MAX), VALUE(UINT, total, UINT32_MAX)), NO_LIST)
 /* clang-format on */
 
 #define MESSAGE_AS_TYPE(name, number, ...) MESSAGE_##name = (number),
@@ -168,7 +172,9 @@ struct message {
 	struct address address; /* SEEN_AT; length 0 withdraws the report */
 	uint32_t query_id;      /* LIST_QUEUE; QUEUE_LIST repeats it */
 	bool has_failed;        /* QUEUE_LIST: the queue could not be listed */
-	uint32_t total;         /* QUEUE_LIST: how many messages match, listed or not */
+	uint32_t
+	        total; /* QUEUE_LIST: how many messages match, listed or not. QUEUE_LOSS: how many are lost */
+	uint64_t lost_s; /* QUEUE_LOSS: when, in seconds since 1970 */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;

@@ -57,7 +57,7 @@ def test_a_message_of_an_unknown_type_is_ignored_without_being_read(ana):
     """SPEC 13.2: also one with a new kind of document, which is not passed on."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     document = LUZ.key + LUZ.identity.sign(b"correomesh later", LUZ.key)
-    for number in (0, 21, 63, 64, 255, 2**32, 2**64 - 1):
+    for number in (0, 62, 63, 64, 255, 2**32, 2**64 - 1):
         for values in ([], LATER, [wire.pack(document)], [b"\xc1"], [b"\xc0\xc0"]):
             data = array(wire.pack(number), *values)
             assert messages.decode(data) is None

@@ -197,3 +197,26 @@ class TestMinimalDsn:
 
     def test_fails_if_the_submission_does(self):
         assert self.rewrite("luz@luz.test", submit="cat >/dev/null; false") is None
+
+
+@pytest.mark.parametrize(
+    "before, after, lost",
+    [
+        ([(7, 100)], [], [7]),
+        ([(7, 100)], [(2, 200)], [7]),  # new mail has come since
+        ([(7, 100)], [(2, 100)], [5]),
+        ([(7, 100)], [(8, 100)], None),  # only the identity was lost
+        ([], [], []),  # mail may have come after the listing
+    ],
+)
+def test_what_a_queue_with_a_new_identity_has_lost(before, after, lost):
+    def listing(entries):
+        return json.dumps(
+            {"domains": [{"domain": "luz.test", "count": n, "oldest_s": s} for n, s in entries]}
+        )
+
+    program = SOURCE / "agent/drivers/relay/queue-loss.jq"
+    output = subprocess.check_output(
+        ["jq", "-s", "-f", program], input=listing(before) + listing(after), text=True
+    )
+    assert ([each["count"] for each in json.loads(output)["lost"]] if output else None) == lost

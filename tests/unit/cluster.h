@@ -38,6 +38,8 @@ struct node {
 	unsigned roster_count;
 	enum home_status home_status;     /* that its probes of luz's home find */
 	struct queue_stats queued;        /* for luz.test; count 0: nothing */
+	int64_t lost_s;                   /* when its queue was found deleted; 0: never */
+	struct queue_stats lost[2];       /* what was in it; count 0: nothing */
 	bool is_port25_shut;              /* outgoing */
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */

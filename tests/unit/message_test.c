@@ -37,6 +37,7 @@ static const struct {
         {{MESSAGE_QUEUE_LIST, .query_id = 9, .total = 3, .entries = &envelope, .count = 1},
                 BYTES("\x95\x13\x09\x00\x03\x91\x96\xa1X\x07\xa0\xa5z@x.y\x02\xa2no")},
         {{MESSAGE_ERROR, .text = BYTES("x")}, BYTES("\x92\x14\xa1x")},
+        {{MESSAGE_QUEUE_LOSS, .lost_s = 9, .total = 7}, BYTES("\x93\x15\x09\x07")},
 };
 
 static struct bytes wire_of(enum message_type type)

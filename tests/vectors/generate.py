@@ -264,6 +264,7 @@ VALID_MESSAGES = {
     "list-queue": [18, 7, "@luz.example"],
     "queue-list": [19, 7, 0, 1, [ENVELOPE]],
     "error": [20, "card: malformed"],
+    "queue-loss": [21, 1798000000, 7],
     "longest-list": [8, [["a.b", 2]] * 512],
     "longest-error": [20, "x" * 200],
     "later-values": [5, *LATER],

@@ -22,6 +22,18 @@ action=none # for the running relay: none, reload or restart
 
 # --- Directories ---
 
+# has_queue: fails if a directory is lost that holds mail, or the sockets.
+has_queue() {
+	for directory in active deferred hold incoming public; do
+		[ -d "$relay_queue/$directory" ] || return 1
+	done
+}
+
+# runs_without_its_queue: succeeds if the relay is active, although the file with its process id is lost.
+runs_without_its_queue() {
+	[ ! -e "$relay_queue/pid/master.pid" ] && systemctl is-active --quiet "$relay_unit" 2>/dev/null
+}
+
 # create_queue: makes the directories that Postfix's own installer makes.
 create_queue() {
 	install -d -m 755 "$relay_queue" "$relay_queue/pid"
@@ -275,12 +287,16 @@ has_line "$journal_dir/relay" "instance$tab$net" || exit 0
 exec 9<"$lock"
 flock 9
 
+# By a new identity the driver sees that the queue was deleted. A copy of the queue keeps it.
+has_queue || rm -f "$relay_queue/identity"
+
 # The running relay would keep the lost directories, and proxymap(8) remembers that a table was missing.
-if [ ! -d "$relay_config" ] || [ ! -d "$relay_queue/public" ] || [ ! -d "$relay_data" ]; then
+if [ ! -d "$relay_config" ] || ! has_queue || [ ! -d "$relay_data" ]; then
 	install -d -m 755 "$relay_config"
 	create_queue
 	action=restart
 fi
+[ -s "$relay_queue/identity" ] || cat /proc/sys/kernel/random/uuid >"$relay_queue/identity" || :
 unusable=$(unusable_services | xargs)
 write_configuration
 write_marks || : # on a full disk
@@ -297,6 +313,6 @@ else
 fi
 
 exec 9<&-
-if [ $action != none ] && relay_is_running; then
+if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then
 	systemctl "$action" --no-block "$relay_unit"
 fi

@@ -152,6 +152,11 @@ class Error(NamedTuple):
     text: Text()
 
 
+class QueueLoss(NamedTuple):
+    time: Number()
+    messages: Number()
+
+
 TYPES = {
     1: Have,
     2: Want,
@@ -168,6 +173,7 @@ TYPES = {
     18: ListQueue,
     19: QueueList,
     20: Error,
+    21: QueueLoss,
 }
 NUMBERS = {kind: number for number, kind in TYPES.items()}
 MANDATORY = (Have, Want, Card, Beacon, Ping, Refuse)
