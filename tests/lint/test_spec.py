@@ -77,3 +77,14 @@ def test_the_attackers_table_names_real_tests():
     for line in attackers:
         named = set(re.findall(r"`(\w+)`", line.split("|")[-2]))
         assert named and named <= known, line
+
+
+def test_each_promise_of_security_names_real_tests():
+    text = read("SECURITY.md")
+    promises = re.split(r"^\d+\. ", text.split("## What must hold")[1].split("\n## ")[0], flags=re.M)[1:]
+    known = {name for name, _ in all_tests()}
+    assert promises
+    for promise in promises:
+        named = set(re.findall(r"`(\w+)`", promise.partition("- Tests:")[2]))
+        assert named and not named - known, promise
+    assert not set(re.findall(r"`(test_\w+)`", text)) - known
