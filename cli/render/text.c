@@ -20,7 +20,7 @@ const char *command_word(const char *text)
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_:.-";
 	bool is_plain = text[strspn(text, allowed)] == '\0' && text[0] != '-' && text[0] != '.';
 
-	return is_plain ? text : "?";
+	return is_plain || strcmp(text, ".") == 0 ? text : "?";
 }
 
 const char *field_word(const json_t *object, const char *name)

@@ -28,9 +28,10 @@ bool field_equals(const json_t *object, const char *name, const char *value);
 json_t *field_object(const json_t *object, const char *name);
 
 /*
- * Returns `text` if it can be a name, a domain, an address, a key or an ID; else "?". Whatever meshd or
- * another party has written passes this on its way into a command that the operator is told to type. The
- * result is at most one word, which is no option and no path, and means nothing to a shell or to sed.
+ * Returns `text` if it can be a name, a domain, an address, a key or an ID, or is the root "."; else "?".
+ * Whatever meshd or another party has written passes this on its way into a command that the operator is told
+ * to type. The result is at most one word, which is no option and no path, and means nothing to a shell or to
+ * sed.
  */
 const char *command_word(const char *text);
 
