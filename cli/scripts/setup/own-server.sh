@@ -128,7 +128,7 @@ find_own_server() {
 	elif ! home_is_relay; then
 		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port
 	elif [ -n "$(listeners_at "$HOME_PORT"; postfix_services "$HOME_PORT")" ] ||
-		smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
+		[ -n "$(container_at "$HOME_PORT")" ] || smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
 		server_port=25 # the ingress delivers there
