@@ -333,6 +333,7 @@ def server_checks_helo(host):
 def server_requires_tls(host):
     """An attempt at hardening (docker-mailserver#1489)."""
     host.server.configure("smtpd_tls_security_level=encrypt")
+    host.world.external.sh("postconf -e smtp_tls_security_level=may; systemctl reload postfix")
 
 
 @trait(takes="listener", needs="container")
