@@ -115,6 +115,9 @@ static bool connects_transparently(const struct upstream *upstream)
 
 /* --- Finishing --- */
 
+static bool changes_identity(struct upstream *upstream);
+static void connect_anew(struct upstream *upstream);
+
 static void on_timer_closed(uv_handle_t *handle)
 {
 	free(handle->data);
@@ -147,8 +150,10 @@ static enum progress end(struct upstream *upstream, struct reason reason)
 
 	result->failure = reason.failure;
 	memcpy(result->text, reason.text, sizeof reason.text);
-	if (upstream->first_result.code != 0)
-		*result = upstream->first_result; /* the next identity of a probe has got no reply */
+	if (upstream->done != NULL && changes_identity(upstream)) {
+		connect_anew(upstream);
+		return PROGRESS_ENDED;
+	}
 	disconnect(upstream);
 	report(upstream);
 	if (upstream->is_closed)
@@ -249,6 +254,7 @@ static bool changes_identity(struct upstream *upstream)
 	const struct identity_options options = {
 	        .has_name = has_helo_name(ingress),
 	        .has_public_address = upstream->is_local && ingress->settings->public4.length > 0 &&
+	                              ingress->ways[WAY_IPV4].state == WAY_DIRECT &&
 	                              ingress->ways[WAY_IPV4].is_forwarded,
 	};
 
@@ -265,8 +271,6 @@ static bool changes_identity(struct upstream *upstream)
 }
 
 /* --- The dialogue --- */
-
-static void connect_anew(struct upstream *upstream);
 
 static void start_tls(struct upstream *upstream)
 {

@@ -123,6 +123,14 @@ def test_a_banned_client_does_not_get_to_the_proxy(home, start, container):
     assert [seen.client for seen in container.deliveries] == ["203.0.113.8"]
 
 
+def test_a_banned_gateway_does_not_make_the_server_down(home, start, container):
+    container.replies_to[GATEWAY] = {"greeting": rig.HANG_UP}
+    start(Proxy, "::")
+    use(home, "\npublic_address 198.51.100.1")
+    home.wait_for(server="ok", visibility="visible")
+    assert "198.51.100.1" in [seen.client for seen in container.dialogues]
+
+
 def test_nothing_passes_right_after_a_flush_of_nat(home, start, container):
     start(Proxy, "::")
     use(home)

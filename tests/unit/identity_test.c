@@ -51,6 +51,7 @@ static void a_reply_about_something_else_is_final(void **state)
 {
 	static const struct exchange_result results[] = {
 	        {.step = STEP_RCPT},
+	        {.step = STEP_GREETING, .is_silent = true},
 	        {.step = STEP_MESSAGE, .code = 554},
 	        {.step = STEP_RCPT, .code = 550, .is_unknown_user = true},
 	        {.step = STEP_RCPT, .code = 554, .is_relay_denied = true},
