@@ -54,7 +54,7 @@ static enum exit_status find_unit(const struct paths *paths, const char *service
 /* Applies `action` to the unit of each argument, or to none if an argument is wrong. */
 static enum exit_status for_each_unit(const struct cli *cli, bool (*action)(const struct unit *unit))
 {
-	struct unit unit;
+	struct unit unit = {.name = ""};
 	bool is_done = true;
 
 	for (unsigned i = 0; i < cli->argc; i++) {

@@ -56,7 +56,7 @@ def answers_live(community):
 
 
 def send(community, count):
-    """Sends messages from new senders, and waits until the relay's log has them. Returns their local parts."""
+    """Sends messages from new senders, and waits until the log has them. Returns their local parts."""
     ana, senders = community["ana"], [uuid.uuid4().hex for _ in range(count)]
     for sender in senders:
         smtp.send(RECIPIENT, sender=f"{sender}@outside.example", to=ana.public, machine=community.external)

@@ -9,8 +9,8 @@
 | [
 	$before.domains[]
 	| . as $old
-	| ($after.domains | map(select(.domain == $old.domain and .oldest_s == $old.oldest_s).count) | add) as $left
-	| {domain, count: (.count - ($left // 0)), kib: 0, oldest_s, deferral: "none", reason: ""}
+	| [$after.domains[] | select(.domain == $old.domain and .oldest_s == $old.oldest_s)] as [$left]
+	| {domain, count: (.count - ($left.count // 0)), kib: 0, oldest_s, deferral: "none", reason: ""}
 	| select(.count > 0)
 ]
 | select(. != [] or $before.domains == [])
