@@ -154,14 +154,17 @@ class Internet:
         self.zones, self.cache, self.tamper, self.queries = {}, [], {}, []
         self.register("")
 
-    def register(self, records, is_signed=False):
-        """Sets the records of the top-level domain `example`, and returns its zone."""
+    def register(self, records, is_signed=False, in_root=""):
+        """Sets the records of the top-level domain `example`, and returns its zone.
+
+        `in_root` are further records of the root zone.
+        """
         key, servers = (
             self._registry_key if is_signed else None,
             f"@ NS ns.example.\nns.example. A {REGISTRY}",
         )
         ds = f"example. DS {key.ds('example')}" if key else ""
-        root_servers = f"@ NS a.root.test.\na.root.test. A {ROOT}\nns.example. A {REGISTRY}"
+        root_servers = f"@ NS a.root.test.\na.root.test. A {ROOT}\nns.example. A {REGISTRY}\n{in_root}"
         self._root = Zone(".", f"{root_servers}\nexample. NS ns.example.\n{ds}", key=self._root_key)
         self.zones[REGISTRY] = [Zone("example", f"{servers}\n{records}", key=key)]
         self.zones[ROOT] = [self._root]

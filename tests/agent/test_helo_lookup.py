@@ -29,7 +29,7 @@ def fresh(net):
 
 def publish(net, records="", pointer="", pool=""):
     """ONE serves DOMAIN, TWO the reverse names, and THREE the pool."""
-    net.register(name_servers(DOMAIN, ONE) + name_servers(POOL, THREE))
+    net.register(name_servers(DOMAIN, ONE) + name_servers(POOL, THREE), in_root=name_servers("arpa", TWO))
     net.zones[ONE] = [Zone(DOMAIN, name_servers(DOMAIN, ONE) + records)]
     net.zones[TWO] = [Zone("arpa", name_servers("arpa", TWO) + (f"{REVERSE} {pointer}" if pointer else ""))]
     net.zones[THREE] = [Zone(POOL, name_servers(POOL, THREE) + pool)]

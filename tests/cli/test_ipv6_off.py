@@ -107,7 +107,7 @@ def test_a_machine_that_cannot_run_the_vpn_is_told_what_to_do(run, fault, advice
 
 def test_init_refuses_before_it_writes_anything(run, build):
     sandbox.minimal_etc()
-    sandbox.write("/etc/group", "meshd:x:0:\nmeshd-ingress:x:0:\n")
+    sandbox.write("/etc/group", "meshd-keys:x:0:\nmeshd-ingress:x:0:\n")
     done = run(
         f"{build.meshctl} init --yes --name luz --vpn tinc", before="mount -t tmpfs none /proc/sys/net"
     )

@@ -427,7 +427,7 @@ def firewall_reload_flushes_nat(host):
         host.server.engine.restart()
         host.server.start()
 
-    host.by_hand["restart docker"] = restart_docker
+    host.by_hand["restart Docker"] = restart_docker
 
 
 # --- The resolver ---
