@@ -101,6 +101,19 @@ def test_the_content_filter_before_the_queue_is_dead(community, luz):
     assert "451 4.3.0" in luz.sh(finding["remedy"].partition("    ")[0])
 
 
+@pytest.mark.remedy("mta_defers")
+def test_relays_queue_for_a_server_that_defers_only_at_the_operators_word(community, luz):
+    configure(luz, "smtpd_milters=inet:127.0.0.1:11332")  # a dead rspamd
+    assert offer_messages(community, 1)[0].startswith("4") and MARTA not in community.queue("ana")
+    finding = check(community, "luz", CRITICAL, "mta_defers")
+    community.type("luz", finding["remedy"].rpartition("Type: ")[2])
+    assert offer_messages(community, 1)[0].startswith("250") and MARTA in community.queue("ana")
+    configure(luz, "smtpd_milters=")
+    community.type("luz", "meshctl service restart ingress")
+    wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
+    assert not community.quarantine("luz")
+
+
 @pytest.mark.remedy("mta_queue_stuck/mailbox")
 def test_a_mailbox_is_full(community, luz):
     start_filter(luz, "{smtpd_recipient_restrictions=check_recipient_access static:{452 4.2.2 Over quota}}")
