@@ -32,6 +32,7 @@ ROUNDS = 21  # the ratio of one pair of batches varies by a sixth
 BUSY_ROUNDS = 3  # on a busy machine only the CPU times count, which vary little
 SAMPLES = 7  # of single messages
 SLOW_CLIENTS, DEFERRED, QUEUED = 40, 10_000, 5000
+IDLE_CONNECTIONS_MAX = 8  # that the ingress keeps at the home's server
 ROUND_TRIP_MS = 50
 CHANGES = 5
 INGRESS_PORT = 2525
@@ -123,7 +124,8 @@ def slow_clients(lab):
             threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, source=address, **at_relay)
             for address in addresses[half:]
         ]
-        sandbox.wait_until("all are at luz's server", lambda: lab.count_sessions("luz") >= SLOW_CLIENTS)
+        at_server = half + IDLE_CONNECTIONS_MAX
+        sandbox.wait_until("they are at luz's server", lambda: lab.count_sessions("luz") == at_server)
         slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
         assert not any(client.done() for client in waiting), "the tarpit has opened too early"
     yield extra_wait(f"an honest message's extra time, beside {SLOW_CLIENTS} slow clients", slowest, usual, 1)
