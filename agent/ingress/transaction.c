@@ -221,12 +221,14 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct domain_name domain = asked_domain(transaction);
 	bool is_lacking =
 	        result->is_relay_denied || strcmp(ingress->status.lacking.domain.text, domain.text) == 0;
+	/* A busy server can seem blocked. If it has taken the connection, the home is not away. */
+	bool is_unanswered = result->code == 0 && !result->is_silent;
 
 	transaction->result = *result;
 	if (!verdict_needs_postmaster(result))
 		decide(transaction,
 		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
-	else if (result->code == 0 && !server_monitor_check_transparency(ingress))
+	else if (is_unanswered && !server_monitor_check_transparency(ingress))
 		decide(transaction, POSTMASTER_UNREACHABLE);
 	else if (result->code != 0 && is_lacking)
 		decide(transaction, POSTMASTER_REFUSED);

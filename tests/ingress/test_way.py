@@ -187,6 +187,23 @@ def test_a_firewall_that_admits_only_loopback_is_noticed(home, start):
     home.wait_for(visibility="visible")
 
 
+@pytest.mark.sandbox(seconds=55)
+def test_a_busy_server_that_seems_blocked_is_not_away(home, start):
+    """Its load can fail the search for the way. After 421 the relay would queue the message."""
+    server, is_released = start(rig.Server, PORT), threading.Event()
+    server.replies_to[rig.CLIENT] = {"greeting": lambda: is_released.wait() and rig.HANG_UP}
+    use(home)
+    rule = f"ip saddr 192.0.2.0/24 tcp dport {PORT} reject with tcp reset"
+    nft(f"table ip t {{ chain c {{ type filter hook input priority 0; {rule}; }}; }}")
+    probe_again(home)
+    home.wait_for(server="ok", visibility="blocked")
+    relay = home.connect()
+    relay.socket.settimeout(120)  # the ingress waits 50 s for the greeting
+    reply = relay.send(live=True)
+    is_released.set()
+    assert reply.startswith("451")
+
+
 def test_an_open_relay_behind_a_proxy_is_found(home, start, container):
     """The first recipient would hide it."""
     container.replies_to[GATEWAY] = {RELAYING: "250 Ok"}
