@@ -226,7 +226,8 @@ const struct message_template diagnosis_templates[] = {
                            "mail meanwhile."),
                 .remedy = N_("if the port is published at 127.0.0.1, write 0.0.0.0 in its place, and start "
                              "the container anew.\n"
-                             "If it is not, restart Docker, which restores its firewall rules.\n"
+                             "If it is not, restart Docker, which restores its firewall rules: "
+                             "systemctl restart docker\n"
                              "If your server can never see the senders, as in a rootless container, type: "
                              "meshctl setup home {home} hidden"),
         },

@@ -225,7 +225,9 @@ const struct message_template warning_templates[] = {
                         "address."),
                 .remedy = N_("publish the port for IPv4 only: write 0.0.0.0:{home_port}:25 in place of "
                              "{home_port}:25, and start the container anew.\n"
-                             "If you have done so, restart Docker, which restores its firewall rules.\n"
+                             "In mailcow.conf, that is 0.0.0.0:{home_port} as SMTP_PORT.\n"
+                             "If you have done so, restart Docker, which restores its firewall rules: "
+                             "systemctl restart docker\n"
                              "With a rootless container, write 127.0.0.1:{home_port}:25. Without a "
                              "container, limit the networks that your server trusts.\n"
                              "Then type: meshctl check"),

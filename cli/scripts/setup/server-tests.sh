@@ -58,7 +58,8 @@ way_problem() {
 	case $(result .ipv4.cause) in
 	proxy)
 		info "Only a port proxy reaches your mail server at port %s, so it would not see the \
-			senders' addresses. If Docker has lost its firewall rules, restart Docker.
+			senders' addresses. If Docker has lost its firewall rules, restart Docker: \
+			systemctl restart docker
 			If the server never sees them, as in a rootless container, type:
 			%s" "$1" "  meshctl setup home localhost $1 hidden"
 		;;
@@ -97,7 +98,8 @@ open_relay_problem() {
 die_of_open_relay() {
 	open_relay_problem >&2
 	die "It must not trust strangers, nor the gateway of its container. If Docker has lost its firewall \
-		rules, restart Docker. Then type again: meshctl setup relay"
+		rules, restart Docker: systemctl restart docker
+		Then type again: meshctl setup relay"
 }
 
 # --- Before the move ---
