@@ -128,7 +128,8 @@ find_own_server() {
 	elif ! home_is_relay; then
 		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port
 	elif [ -n "$(listeners_at "$HOME_PORT"; postfix_services "$HOME_PORT")" ] ||
-		[ -n "$(container_at "$HOME_PORT")" ] || smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
+		[ -n "$(container_at "$HOME_PORT")" ] ||
+		smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
 		server_port=25 # the ingress delivers there
@@ -167,6 +168,12 @@ postfix_domains() (
 # unclaimed: prints those lines of its input that are not among $domains.
 unclaimed() {
 	grep -vFx -e "$(echo "$domains" | tr ' ' '\n')" | xargs
+}
+
+# relayed_domains: prints the unclaimed domains whose backup MX or gateway Debian's Postfix is. Below
+# compatibility_level 2, relay_domains has Postfix's own names too.
+relayed_domains() {
+	postfix_domains relay_domains | grep -vFx -e "$(postfix_domains mydestination)" | unclaimed
 }
 
 # likely_domains: prints the claimed domains, and the others for which Debian's Postfix accepts mail.

@@ -127,7 +127,7 @@ ask_domains() {
 # choose_domains: mail for a domain that is not claimed would be deferred until its sender gives up.
 choose_domains() {
 	[ "$server_port" = 25 ] || [ ! -e "$record" ] || [ -z "$domains" ] || return 0 # asked before the move
-	relayed=$(postfix_domains relay_domains | unclaimed)
+	relayed=$(relayed_domains)
 	[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	if can_ask; then
 		ask_domains
@@ -246,7 +246,7 @@ plan_move() {
 	if [ "$server_port" = 25 ]; then
 		plan_change "The relay stands in front of your mail server (%s), which you move to port %s. \
 			Setup says how, and changes nothing in it." "$server" "$HOME_PORT" || print_losses
-		relayed=$(postfix_domains relay_domains | unclaimed)
+		relayed=$(relayed_domains)
 		[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	elif [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
 		print_closed_port
