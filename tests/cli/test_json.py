@@ -79,4 +79,4 @@ def test_what_a_script_prints_stays_out_of_the_json(server):
 def test_json_cannot_control_the_terminal(server, daemon):
     daemon.reply = rb'{"result": [{"reason": "\u001b \u009b"}]}'
     output = server.ok("--json", "log")
-    assert output.isascii() and json.loads(output) == [{"reason": "\x1b \x9b"}]
+    assert output.isascii() and json.loads(output) == [{"reason": "? \x9b"}]

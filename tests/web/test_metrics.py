@@ -11,7 +11,7 @@ from tests.support.build import SOURCE
 RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
 
 # Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
-NOT_METRICS = {"time", "ingress_port", "quarantine_days", "is_self", "is_friend", "preference"}
+NOT_METRICS = {"time", "ingress_port", "home_port", "quarantine_days", "is_self", "is_friend", "preference"}
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
 NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_foreign_vpn"}  # advice for the screen
 
