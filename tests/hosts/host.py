@@ -120,8 +120,7 @@ class Host:
 
     def wait_until_red(self, name="luz"):
         def is_red():
-            self.world[name].sh("meshctl check", check=False)
-            return self.world.status(name)["state"] == "failing"
+            return self.world.check(name)["state"] == "failing"
 
         wait_until(f"{name}'s status is red", is_red, 240, interval=8)
 

@@ -19,7 +19,7 @@ from tests.support.community import SECONDS, agreed, finding_names
 from tests.support.sandbox import wait_until
 
 SETUP_ROUNDS_MAX = 6
-CHECK_PAUSE_SECONDS = 6
+CHECK_PAUSE_SECONDS = 9
 PATIENCE_SECONDS = 25  # a finding that ends by itself within this time is not acted on
 
 # The README announces these: the records of step 4, and that there is no pool yet.
@@ -111,7 +111,7 @@ class Operator:
             return finding.get("remedy") and advice not in followed and (has_lasted or _is_expected(finding))
 
         def next_step():
-            self._host.sh("meshctl check", check=False)
+            self._world.check("luz")
             problems = self._problems()
             due = list(filter(is_due, problems))
             assert due or not problems, problems

@@ -129,8 +129,7 @@ class Oracle:
         host, world = self._host, self._host.world
 
         def friend_is_green():
-            host.friend.sh("meshctl check", check=False)
-            assert world.status("ana")["state"] == "mail_arrives", world.findings("ana")
+            assert world.check("ana")["state"] == "mail_arrives", world.findings("ana")
             return True
 
         wait_until("ana's status is green", friend_is_green, SECONDS, interval=6)

@@ -200,6 +200,10 @@ class Community(World):
         user = "" if as_root else _AS_MONITORING_USER
         return json.loads(self[name].sh(f"{user} meshctl --json --explain status"))
 
+    def check(self, name):
+        """Has meshd run its tests now. Returns their result, like status() and as cheaply."""
+        return json.loads(self[name].sh(f"{_AS_MONITORING_USER} meshctl --json --explain check"))
+
     def member(self, name, other):
         """Returns the entry for `other` in a member's `meshctl members`. Fails if there is none."""
         entries = [entry for entry in self.query(name, "members") if entry["name"] == other]
