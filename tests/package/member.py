@@ -126,7 +126,7 @@ class Member(System):
         for text in expected:
             assert text in " ".join(output.split()), f"{self.name}: no {text!r} after: {output}"
         if is_init:
-            self.key_line = re.search(r"^correomesh1 .*$", output, re.M)[0]
+            self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # after the echo of a paste
         return output
 
     def type_until(self, line, *expected):

@@ -40,6 +40,9 @@ def debian(pytestconfig):
         system.wait_until_booted()
         sandbox.on_failure(lambda: system.sh(DIAGNOSTICS, check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
+        # Its public address is a router's, as behind NAT.
+        system.sh("ip link add lan up type veth peer name router; ip link set router up")
+        system.sh("ip route add 203.0.113.11 dev lan")
         system.configure_postfix("ana.example")
         system.sh("postconf -e 'mydestination = ana.example, localhost'; systemctl restart postfix")
         system.original_settings = postfix_settings(system)
