@@ -350,8 +350,9 @@ def test_a_list_takes_mail_from_its_members_only(community):
 
 
 def test_no_refusal_is_final_while_the_server_refuses_postmaster_too(community):
-    """A rule about HELO names refuses the ingress' probe. That stops no mail which the server wants."""
-    rules = "smtpd_helo_restrictions = reject_unknown_helo_hostname", "unknown_hostname_reject_code = 550"
+    """A list of HELO names refuses each probe of the ingress. That stops no mail which the server wants."""
+    known = f"check_helo_access inline:{{{HONEST.helo}=OK}}"
+    rules = f"smtpd_helo_restrictions = {known}, reject", "reject_code = 550"
     nameless = dataclasses.replace(HONEST, helo="nowhere.example")
     with postfix_rules(community["dnat"].server, *rules):
         assert attempt(community, "dnat", "direct", "nameless", nameless).startswith("550")
