@@ -208,14 +208,15 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
         return paz.sh(f"{client} -servername {server_name} </dev/null 2>/dev/null | openssl x509 {FIELDS}")
 
     def run_timer_after(days):
-        paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False)
+        print(paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False))
         stored = paz.sh(f"openssl x509 {FIELDS} -in {ETC}/mx.pem")
         wait_until("paz's relay shows that certificate", lambda: shown_certificate() == stored, interval=1)
         return stored
 
     first, renewed = run_timer_after(1), run_timer_after(acme.CERTIFICATE_DAYS - 15)
     assert "Pebble" in renewed and renewed != first
-    raise_firewall(paz, "tcp dport != 80")
+    # A closed port 80 would not do: the CA may reuse the last authorization.
+    paz.sh("iptables -A OUTPUT -p tcp --dport 14000 -j REJECT")
     assert run_timer_after(acme.CERTIFICATE_DAYS - 15) == renewed
     assert "Pebble" not in run_timer_after(acme.CERTIFICATE_DAYS - 1)
     paz.sh("nft flush ruleset; meshctl setup certificate --yes")
