@@ -11,7 +11,6 @@ import pytest
 
 from tests.e2e import scenario
 from tests.e2e.operator import doctor_findings
-from tests.e2e.remedies.helpers import raise_firewall
 from tests.e2e.scenario import LUZ
 from tests.support import acme, dnssec
 from tests.support.community import Community
