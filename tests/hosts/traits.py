@@ -30,16 +30,17 @@ class Trait:
     apply: typing.Callable
     takes: frozenset  # parts of the host, such as "server". No two traits of one host take the same
     needs: frozenset  # what another trait of the host has to take
+    excludes: frozenset  # what no trait of the host may take
     cause: str  # a pattern. With it the host may need remedies, and the product has to say this
     finding: str  # `status` has to show this code
     cannot_work: bool  # setup may refuse
 
 
-def trait(takes="", needs="", cause="", finding="", cannot_work=False):
+def trait(takes="", needs="", excludes="", cause="", finding="", cannot_work=False):
     """Adds a function to the table. Without `cause`, the host has to work without any remedy."""
 
     def add(function):
-        name, parts = function.__name__, (frozenset(takes.split()), frozenset(needs.split()))
+        name, parts = function.__name__, [frozenset(each.split()) for each in (takes, needs, excludes)]
         TRAITS[name] = Trait(name, function, *parts, cause, finding, cannot_work)
         return function
 
@@ -49,7 +50,8 @@ def trait(takes="", needs="", cause="", finding="", cannot_work=False):
 def fit_together(traits):
     taken = [part for each in traits for part in each.takes]
     needed = {"server"}.union(*(each.needs for each in traits))
-    return len(taken) == len(set(taken)) and needed <= set(taken)
+    excluded = set().union(*(each.excludes for each in traits))
+    return len(taken) == len(set(taken)) and needed <= set(taken) and excluded.isdisjoint(taken)
 
 
 def traits_named(names):
@@ -89,7 +91,7 @@ def floating_address(host):
     host.sh(f"ip route replace default via {REGISTRAR}")
 
 
-@trait(takes="address port_25")
+@trait(takes="address no_relay")
 def carrier_grade_nat(host):
     """Nothing comes in, so the machine can only be a home (mailcow#2347)."""
     host.router = Router(host.machine)
@@ -143,7 +145,7 @@ def debian_postfix(host):
     host.run_postfix()
 
 
-@trait(takes="server postfix", cause="port 25", finding="relay_mta_down")
+@trait(takes="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
 def yunohost(host):
     """A forced `regen-conf` puts its own files back, and so its Postfix at port 25."""
     host.run_postfix()
@@ -180,7 +182,7 @@ def mox(host):
     host.run_program("mox", host.machine.public, r"Port: (\d+)")
 
 
-@trait(takes="server", cause="Stalwart")
+@trait(takes="server", excludes="no_relay", cause="Stalwart")
 def stalwart(host):
     """At any port but 25 it asks for a login, until its rule for that is changed."""
     host.run_program("stalwart", "0.0.0.0", r"bind the listener \S+ to (\S+):(\d+)")
@@ -238,7 +240,7 @@ def published_without_an_address(host):
     host.wait_until_red()
 
 
-@trait(takes="server container address port_25", cause="proxy", finding="client_hidden_by_proxy")
+@trait(takes="server container address no_relay", cause="proxy", finding="client_hidden_by_proxy")
 def published_at_loopback(host):
     """Behind a tunnel or a web proxy of the operator's. Only Docker's proxy reaches the server."""
     host.run_container("mail-server", "127.0.0.1:25:25")
@@ -343,7 +345,7 @@ def postscreen(host):
     host.server.configure("postscreen_greet_action=enforce")
 
 
-@trait(needs="container", takes="port_25", cause="exim4", cannot_work=True)
+@trait(needs="container", excludes="no_relay", cause="exim4", cannot_work=True)
 def exim_came_with_the_system(host):
     """The relay needs the package postfix, for which apt would remove it (mailcow#63)."""
     status = host.machine.read("/var/lib/dpkg/status")
@@ -352,7 +354,7 @@ def exim_came_with_the_system(host):
     host.machine.write("/var/lib/dpkg/status", f"{status}{exim}Provides: mail-transport-agent\n")
 
 
-@trait(needs="postfix", cause=r"third\.example")
+@trait(needs="postfix", excludes="no_relay", cause=r"third\.example")
 def backup_mx_for_somebody(host):
     """The relay would defer that domain's mail. The operator has to hear so, and gives that duty up."""
     host.server.configure("relay_domains=third.example")
@@ -360,7 +362,7 @@ def backup_mx_for_somebody(host):
     host.by_hand[r"third\.example"] = lambda: host.sh("postconf -X relay_domains; systemctl reload postfix")
 
 
-@trait(takes="certificate port_25", cause="certificate")
+@trait(takes="certificate", excludes="no_relay", cause="certificate")
 def certificate_goes_missing(host):
     yield
     host.sh(f"mv {servers.CHAIN} {servers.CHAIN}.gone; meshctl relay-config")  # as its timer does
@@ -370,7 +372,7 @@ def certificate_goes_missing(host):
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
 
-@trait(takes="certificate port_25", cause="certificate")
+@trait(takes="certificate", excludes="no_relay", cause="certificate")
 def certificate_does_not_match(host):
     """A renewal has written the new certificate, but not its key."""
     yield
