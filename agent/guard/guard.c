@@ -54,7 +54,7 @@ static long find_master(const struct paths *paths)
  */
 static void keep_if_wanted(int fd, int sockets[FAMILIES])
 {
-	struct sockaddr_storage name;
+	struct sockaddr_storage name = {.ss_family = AF_UNSPEC};
 	struct endpoint own;
 	int *place;
 

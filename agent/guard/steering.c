@@ -163,7 +163,8 @@ bool steering_open(struct steering *steering, const int sockets[FAMILIES])
 	for (unsigned family = 0; family < FAMILIES; family++) {
 		struct stat status;
 
-		steering->inodes[family] = fstat(sockets[family], &status) == 0 ? status.st_ino : 0;
+		steering->inodes[family] =
+		        sockets[family] >= 0 && fstat(sockets[family], &status) == 0 ? status.st_ino : 0;
 	}
 	return true;
 }
@@ -179,8 +180,8 @@ bool steering_works(const struct steering *steering)
 	for (unsigned family = 0; family < FAMILIES; family++) {
 		const struct endpoint server = {examples[family], SMTP_PORT};
 
-		for (uint16_t port = 1; port <= TEST_LOOKUPS; port++) {
-			const struct endpoint client = {examples[family], port};
+		for (unsigned port = 1; port <= TEST_LOOKUPS; port++) {
+			const struct endpoint client = {examples[family], (uint16_t)port};
 
 			if (socket_table_find_listener(&client, &server) != steering->inodes[family])
 				return false;
