@@ -376,9 +376,9 @@ def certificate_goes_missing(host):
 def certificate_does_not_match(host):
     """A renewal has written the new certificate, but not its key."""
     yield
-    servers.make_certificate(host.machine, key="/root/new.key")
+    servers.make_certificate(host.machine, key="/tmp/new.key")
     host.sh("meshctl relay-config")
-    host.by_hand["certificate"] = lambda: host.sh(f"cp /root/new.key {servers.KEY}; meshctl relay-config")
+    host.by_hand["certificate"] = lambda: host.sh(f"cp /tmp/new.key {servers.KEY}; meshctl relay-config")
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
 
