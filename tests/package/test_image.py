@@ -147,7 +147,7 @@ class InFront:
 
     def test_the_user_of_the_status_page_reads_no_key(self, eva):
         as_web = "setpriv --reuid meshd-web --regid meshd-web --init-groups"
-        assert eva.beside_meshd(f"{as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
+        assert eva.beside_meshd(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
 
     def test_a_stop_leaves_nothing_on_the_host(self, world, eva, paz):
         paz.sh("systemctl stop postfix")
