@@ -421,8 +421,8 @@ def firewall_reload_flushes_nat(host):
     """Docker's rules are gone until it restarts, and its proxy takes all clients (docker/roadmap#867)."""
     yield
     host.sh("iptables -t nat -F; iptables -t nat -X")
-    reply = host.offer(host.friend.public, MARTA, host.new_stranger(is_listed=True))
-    assert not reply.startswith("2") or "queued as" in reply, reply
+    reply = host.offer(host.friend.public, MARTA, host.new_stranger())
+    assert reply.startswith("4") or MARTA in host.world.queue("ana"), f"it has passed the proxy: {reply}"
     host.wait_until_red()
 
     def restart_docker():
