@@ -280,7 +280,7 @@ def test_a_refusal_is_not_final_if_the_server_could_not_see_the_client(home, ser
     """SPEC 9.6"""
     server.replies = {".": "554 5.7.1 SPF", "RCPT TO:<nobody@": UNKNOWN}
     home.configure(f"home mail.far.test 25 pin {certificate.pin}")
-    home.wait_for(server="ok", visibility="remote")
+    home.wait_for(server="ok", visibility="remote", accepts_ipv6=True)
     assert home.connect().send(live=True).startswith("250")
     assert home.connect().send(live=True, to="<nobody@luz.test>") == UNKNOWN
     assert [entry["reply"] for entry in home.quarantine()] == ["554 5.7.1 SPF"]
