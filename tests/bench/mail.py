@@ -120,12 +120,15 @@ def slow_clients(lab):
             session = stack.enter_context(smtp.Session(source=address, **at_relay))
             replies = [session.command(command) for command in (*commands, "DATA")]
             assert replies[-1].startswith("354"), replies
+        sandbox.wait_until(
+            "few idle ones are left", lambda: lab.count_sessions("luz") <= IDLE_CONNECTIONS_MAX
+        )
         waiting = [
             threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, source=address, **at_relay)
             for address in addresses[half:]
         ]
         at_server = half + IDLE_CONNECTIONS_MAX
-        sandbox.wait_until("they are at luz's server", lambda: lab.count_sessions("luz") == at_server)
+        sandbox.wait_until("they are at luz's server", lambda: lab.count_sessions("luz") >= at_server)
         slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
         assert not any(client.done() for client in waiting), "the tarpit has opened too early"
     yield extra_wait(f"an honest message's extra time, beside {SLOW_CLIENTS} slow clients", slowest, usual, 1)
