@@ -3,7 +3,8 @@
 
     registrar  NSD, with the root zone, .example and the members' domains; and Unbound, everybody's resolver
     external   an external sender: a Postfix that knows only DNS, and retries within seconds. As a
-               receiver it is strict: the client's PTR, its HELO name and the sender's domain must exist
+               receiver it is strict: the client's PTR, its HELO name and the sender's domain must exist.
+               After require_spf() the sender must also pass SPF
     members    machines with a public address, a VPN address and Postfix
 
 The hoster gives each public address whose last part is 10 or more a PTR record, with its forward record.
@@ -162,6 +163,17 @@ class World:
             "smtp_connection_cache_on_demand=no smtp_connect_timeout=5s "
             f"'smtpd_client_restrictions = {_STRICT_RECEIVER}' && "
             "useradd -m -d /var/home/nico nico && systemctl start postfix"
+        )
+
+    def require_spf(self):
+        """Has the external server refuse each sender that does not pass SPF; see spf_policy.py."""
+        program = "/etc/postfix/spf_policy.py"
+        self.external.write(program, sandbox.read(f"{os.path.dirname(__file__)}/spf_policy.py"), 0o644)
+        self.external.sh(
+            "postconf -M 'spf/unix=spf unix - n n - 0 spawn "
+            f"user=nobody argv=/usr/bin/python3 {program}' && "
+            "postconf -e 'smtpd_recipient_restrictions = permit_mynetworks, "
+            "check_policy_service unix:private/spf' && postfix reload"
         )
 
     # --- DNS ---
