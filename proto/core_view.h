@@ -48,10 +48,11 @@ struct member_view {
 	const uint8_t *key;
 	const char *name;    /* the operator's name for it if there is one, else its card's, else "-" */
 	const char *sponsor; /* if the name is the card's: the friend through whom we know it. Else NULL */
-	const struct card *card;       /* NULL: we hold none */
-	const struct beacon *beacon;   /* NULL: we hold none, or the member is silent */
-	const struct endpoint *listed; /* its entry in the `friends` file; NULL: none */
-	unsigned distance;             /* 0: this server; 1: a friend */
+	const struct card *card;        /* NULL: we hold none */
+	const struct beacon *beacon;    /* NULL: we hold none, or the member is silent */
+	const struct endpoint *listed;  /* its entry in the `friends` file; NULL: none */
+	const struct exit_report *exit; /* what it reports as an exit; NULL: nothing */
+	unsigned distance;              /* 0: this server; 1: a friend */
 	int64_t heard_age_s; /* since its latest beacon or message; -1: there was none since our start */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool is_parted_by_nat; /* see health_is_parted_by_nat() */

@@ -38,6 +38,13 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 	return sorted_find(status->reports, status->report_count, sizeof *status->reports, relay, by_key);
 }
 
+const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE])
+{
+	const struct relay_report *report = relay_status_get(status, relay);
+
+	return report != NULL && report->exit_expires_ms != 0 ? &report->exit : NULL;
+}
+
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain)
 {
@@ -126,6 +133,33 @@ static void store_loss(struct relay_report *report, const struct context *ctx, c
 	report->loss_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
+/* Empties a name that has a character which no host name or address literal has. */
+static void drop_bad_name(struct domain_name *name)
+{
+	for (const char *next = name->text; *next != '\0'; next++) {
+		if (strchr("abcdefghijklmnopqrstuvwxyz0123456789-._[]:", *next) == NULL)
+			name->text[0] = '\0';
+	}
+}
+
+static void store_exit(struct relay_report *report, const struct context *ctx, const struct message *message)
+{
+	struct exit_report *exit = &report->exit;
+
+	*exit = message->exit;
+	if (exit->port >= EXIT_PORTS)
+		exit->port = EXIT_PORT_UNTESTED;
+	if (exit->names >= EXIT_NAMES_STATES)
+		exit->names = EXIT_NAMES_UNTESTED;
+	/* It is printed for an SPF record. */
+	if (exit->source.length != 4 || !settings_is_public(ctx->settings, &exit->source))
+		exit->source = (struct address){.length = 0};
+	drop_bad_name(&exit->helo);
+	drop_bad_name(&exit->ptr);
+	exit->stuck_reason = text_reason(message->exit.stuck_reason.text);
+	report->exit_expires_ms = exit->limit > 0 ? ctx->now.mono_ms + FEED_EXPIRY_MS : 0;
+}
+
 bool relay_status_on_message(struct relay_status *status, const struct received *received)
 {
 	const struct message *message = received->message;
@@ -146,6 +180,8 @@ bool relay_status_on_message(struct relay_status *status, const struct received 
 		store_refusals(report, ctx, message);
 	else if (message->type == MESSAGE_QUEUE)
 		store_queued(report, ctx, message);
+	else if (message->type == MESSAGE_EXIT_STATUS)
+		store_exit(report, ctx, message);
 	else
 		store_loss(report, ctx, message);
 	return true;
@@ -154,8 +190,8 @@ bool relay_status_on_message(struct relay_status *status, const struct received 
 /* Returns the time at which the first part of a report expires, or NEVER_MS if it has no parts. */
 static int64_t first_expiry_ms(const struct relay_report *report)
 {
-	const int64_t parts_ms[] = {
-	        report->refusals_expire_ms, report->queued_expires_ms, report->loss_expires_ms};
+	const int64_t parts_ms[] = {report->refusals_expire_ms, report->queued_expires_ms,
+	        report->loss_expires_ms, report->exit_expires_ms};
 	int64_t first_ms = NEVER_MS;
 
 	for (unsigned i = 0; i < sizeof parts_ms / sizeof *parts_ms; i++) {
@@ -192,6 +228,8 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 			clear_queued(report);
 		if (!is_our_relay(members, sender) || now_ms >= report->loss_expires_ms)
 			report->loss_expires_ms = 0;
+		if (!is_our_relay(members, sender) || now_ms >= report->exit_expires_ms)
+			report->exit_expires_ms = 0;
 		if (first_expiry_ms(report) != NEVER_MS)
 			status->reports[count++] = *report;
 	}

@@ -2,7 +2,8 @@
  *
  * Relay status: what friends have reported to this member. Its relays report
  * the domains that they don't accept (ACCEPT_STATUS) and the mail that they
- * have queued (QUEUE) or lost (QUEUE_LOSS).
+ * have queued (QUEUE) or lost (QUEUE_LOSS). Those that are exits also report on its outbound mail
+ * (EXIT_STATUS).
  *
  * A report is one friend's unverified statement. No route and no record depends on it, and code that displays
  * it must name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A
@@ -40,6 +41,9 @@ struct relay_report {
 	int64_t lost_s;         /* by the relay's clock: when it found its queue deleted */
 	uint32_t lost_messages; /* ours that it had last seen there */
 	int64_t loss_expires_ms;
+
+	struct exit_report exit; /* sanitised; read it with relay_status_exit() */
+	int64_t exit_expires_ms;
 };
 
 /* All zeroes: no reports. */
@@ -55,11 +59,17 @@ void relay_status_fini(struct relay_status *status);
 /* Returns what this friend reports, or NULL. Valid until the next non-const call. */
 const struct relay_report *relay_status_get(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
+/*
+ * Returns what this friend reports as an exit. NULL: it is none, is not our relay, or has version 1.0. Valid
+ * until the next non-const call.
+ */
+const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
+
 /* Returns why the relay doesn't accept our `domain`; ACCEPT_OK if it has reported no reason. */
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Stores an ACCEPT_STATUS, a QUEUE or a QUEUE_LOSS, if its sender is entitled to send it. */
+/* Stores one of these messages, if its sender is entitled to send it. */
 bool relay_status_on_message(struct relay_status *status, const struct received *received);
 
 /* Returns the monotonic time (ms) at which a report next expires, or NEVER_MS. */

@@ -8,6 +8,7 @@
 #include "proto/util/reason.h"
 #include "proto/wire/beacon.h"
 #include "proto/wire/card.h"
+#include "proto/wire/exit_report.h"
 #include "proto/wire/queued_message.h"
 
 /*
@@ -78,7 +79,16 @@
 	                                                                                                     \
 	/* From a relay: its queue was deleted (SPEC 6.2). */                                                \
 	X(QUEUE_LOSS, 21, relay_status_on_message, &core->relay_status,                                      \
-	  FIELDS(VALUE(UINT, lost_s, UINT32_MAX), VALUE(UINT, total, UINT32_MAX)), NO_LIST)
+	  FIELDS(VALUE(UINT, lost_s, UINT32_MAX), VALUE(UINT, total, UINT32_MAX)), NO_LIST)                  \
+	                                                                                                     \
+	/* From an exit: its state, and that of the member's outbound mail (SPEC 6.2). */                    \
+	X(EXIT_STATUS, 23, relay_status_on_message, &core->relay_status,                                     \
+	  FIELDS(VALUE(UINT, exit.port, UINT8_MAX), VALUE(UINT, exit.names, UINT8_MAX),                      \
+	         VALUE(OPTIONAL_ADDRESS, exit.source, 0), VALUE(STRING, exit.helo.text, 0),                  \
+	         VALUE(STRING, exit.ptr.text, 0), VALUE(FLAG, exit.carries_bounces, 0),                      \
+	         VALUE(UINT, exit.limit, UINT32_MAX), VALUE(UINT, exit.used, UINT32_MAX),                    \
+	         VALUE(UINT, exit.stuck, UINT32_MAX), VALUE(UINT, exit.stuck_oldest_s, UINT32_MAX),          \
+	         VALUE(REASON, exit.stuck_reason, 0)), NO_LIST)
 /* clang-format on */
 
 #define MESSAGE_AS_TYPE(name, number, ...) MESSAGE_##name = (number),
@@ -174,7 +184,8 @@ struct message {
 	bool has_failed;        /* QUEUE_LIST: the queue could not be listed */
 	uint32_t
 	        total; /* QUEUE_LIST: how many messages match, listed or not. QUEUE_LOSS: how many are lost */
-	uint64_t lost_s; /* QUEUE_LOSS: when, in seconds since 1970 */
+	uint64_t lost_s;         /* QUEUE_LOSS: when, in seconds since 1970 */
+	struct exit_report exit; /* EXIT_STATUS: not sanitised */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;

@@ -157,6 +157,20 @@ class QueueLoss(NamedTuple):
     messages: Number()
 
 
+class ExitStatus(NamedTuple):
+    port: Number(255)
+    names: Number(255)
+    source: Address(0, 4, 16)
+    helo: _plain_text(253)
+    ptr: _plain_text(253)
+    carries_bounces: Flag()
+    limit: Number()
+    used: Number()
+    stuck: Number()
+    oldest: Number()
+    reason: _plain_text(199)
+
+
 TYPES = {
     1: Have,
     2: Want,
@@ -174,6 +188,7 @@ TYPES = {
     19: QueueList,
     20: Error,
     21: QueueLoss,
+    23: ExitStatus,
 }
 NUMBERS = {kind: number for number, kind in TYPES.items()}
 MANDATORY = (Have, Want, Card, Beacon, Ping, Refuse)
