@@ -151,6 +151,8 @@ struct stored_route {
 	uint8_t member[KEY_SIZE];
 	bool is_on_hold;
 	struct lease lease;
+	int64_t hold_until_s;
+	struct bytes successor; /* a KEY16; empty: no hold has begun */
 };
 
 static const struct field route_fields[] = {
@@ -159,6 +161,8 @@ static const struct field route_fields[] = {
         FIELD(FIELD_FLAG, struct stored_route, is_on_hold, 0),
         FIELD(FIELD_UINT, struct stored_route, lease.expires_s, INT64_MAX),
         FIELD(FIELD_UINT, struct stored_route, lease.confirmed_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct stored_route, hold_until_s, INT64_MAX / 1000, .is_appended = true),
+        FIELD(FIELD_BIN, struct stored_route, successor, KEY16_SIZE, .is_appended = true),
 };
 static const struct schema route_schema = {SCHEMA(struct stored_route, route_fields)};
 
@@ -166,7 +170,9 @@ void route_persist(struct context *ctx, const struct route *route)
 {
 	struct stored_route stored = {.domain = text_bytes(route->domain),
 	        .is_on_hold = route->state == ROUTE_ON_HOLD,
-	        .lease = route->lease};
+	        .lease = route->lease,
+	        .hold_until_s = route->hold.until_s,
+	        .successor = bytes_of(route->hold.successor, route->hold.until_s != 0 ? KEY16_SIZE : 0)};
 
 	memcpy(stored.member, route->member, KEY_SIZE);
 	if (route->state == ROUTE_DELETED)
@@ -190,6 +196,10 @@ void routes_restore_route(struct routes *routes, struct bytes value)
 	memcpy(route->member, stored.member, KEY_SIZE);
 	route->state = stored.is_on_hold ? ROUTE_ON_HOLD : ROUTE_ACTIVE;
 	route->lease = stored.lease;
+	if (stored.successor.length == KEY16_SIZE) {
+		memcpy(route->hold.successor, stored.successor.data, KEY16_SIZE);
+		route->hold.until_s = stored.hold_until_s;
+	}
 	routes->is_counted = false;
 }
 

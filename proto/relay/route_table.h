@@ -11,6 +11,14 @@
 #include "proto/relay/claims.h"
 #include "proto/relay/route_owner.h"
 
+/* The wait of queued mail before it goes to the member that the MX now names (SPEC 8.6). All zeroes: none. */
+struct hold {
+	uint8_t successor[KEY16_SIZE];
+	int64_t until_s;  /* wall clock; it carries the hold over a restart */
+	int64_t until_ms; /* monotonic, so that setting the clock ends no hold; 0: not known since the start
+	                   */
+};
+
 struct route {
 	char *domain;
 	uint8_t member[KEY_SIZE]; /* its owner; zeroes: unknown, as the route was imported from the MTA */
@@ -20,9 +28,7 @@ struct route {
 	uint64_t generation; /* of the table, when the owner or the state last changed */
 
 	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
-	/* Monotonic: queued mail is held until then before it goes to `successor`; 0: no hold has begun. */
-	int64_t hold_until_ms;
-	uint8_t successor[KEY16_SIZE]; /* the member that the MX now names in place of the owner */
+	struct hold hold;
 	bool is_confirmed; /* at the last check, a friend that we serve had a valid claim to the domain */
 };
 

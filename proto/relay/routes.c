@@ -108,6 +108,14 @@ static void renew_route(struct pass *pass, struct route *route, bool is_confirme
 		route_persist(pass->ctx, route);
 }
 
+static void end_hold(struct pass *pass, struct route *route)
+{
+	if (route->hold.until_s == 0)
+		return;
+	route->hold = (struct hold){.until_s = 0};
+	route_persist(pass->ctx, route);
+}
+
 /* Makes `member` the owner of the route if it is not yet, opens the route, and renews its lease. */
 static void assign_route(struct pass *pass, struct route *route, const struct member *member)
 {
@@ -128,7 +136,7 @@ static void assign_route(struct pass *pass, struct route *route, const struct me
 		mark_changed(pass->routes, route);
 		route_log(pass->ctx, route, code, NULL);
 	}
-	route->hold_until_ms = 0;
+	end_hold(pass, route);
 	open_route(pass, route);
 	renew_route(pass, route, true);
 }
@@ -147,7 +155,8 @@ static bool is_released(const struct pass *pass, const struct route *route)
  */
 static bool hold_for_successor(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
 {
-	int64_t now_ms = pass->ctx->now.mono_ms;
+	struct timestamp now = pass->ctx->now;
+	struct hold *hold = &route->hold;
 
 	if (!route_has_owner(route) || is_released(pass, route) ||
 	        !queue_monitor_may_have_mail(pass->inputs->queue, pass->ctx, route->domain))
@@ -156,11 +165,18 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 	if (settings_static_route(pass->ctx->settings, route->domain) != NULL)
 		return false;
 	/* Restart the hold for each new successor, so that an attacker gains nothing from an earlier one. */
-	if (route->hold_until_ms == 0 || memcmp(route->successor, successor, KEY16_SIZE) != 0) {
-		route->hold_until_ms = now_ms + HOLD_MS;
-		memcpy(route->successor, successor, KEY16_SIZE);
+	if (hold->until_s == 0 || memcmp(hold->successor, successor, KEY16_SIZE) != 0) {
+		memcpy(hold->successor, successor, KEY16_SIZE);
+		hold->until_s = (max_ms(now.wall_ms, 0) + HOLD_MS) / 1000;
+		hold->until_ms = now.mono_ms + HOLD_MS;
+		route_persist(pass->ctx, route);
+	} else if (hold->until_ms == 0) {
+		/* It is from before a restart. More than a whole hold is left if the clock was set back. */
+		int64_t left_ms = min_ms(hold->until_s * 1000 - now.wall_ms, HOLD_MS);
+
+		hold->until_ms = max_ms(now.mono_ms + left_ms, 1);
 	}
-	return now_ms < route->hold_until_ms;
+	return now.mono_ms < hold->until_ms;
 }
 
 /* --- Claimed domains --- */
@@ -385,8 +401,8 @@ static void wind_down_route(struct pass *pass, struct route *route)
 	bool names_other = mx.verdict == MX_VERDICT_MEMBER && !mx_names_member(&mx, route->member);
 	const struct member *friend = names_other ? find_friend_for(pass, mx.owner, route->domain) : NULL;
 
-	if (!names_other)
-		route->hold_until_ms = 0;
+	if (!names_other && mx.verdict != MX_VERDICT_UNKNOWN)
+		end_hold(pass, route);
 
 	if (!settings_has_relay_mta(settings)) {
 		set_state(pass, route, ROUTE_DELETED, "no-relay"); /* its queue is gone too */

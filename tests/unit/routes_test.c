@@ -276,6 +276,61 @@ static void a_hold_survives_a_restart_until_dns_answers(void **state)
 	assert_int_equal(rig.record.events[EVENT_ROUTE_RESUMED], 1);
 }
 
+/* Holds luz's mail for paz for three hours, and restarts with the clock moved by `step_ms`. */
+static void restart_late_in_a_hold(int64_t step_ms)
+{
+	rig_send_card(&paz, "luz.test\n");
+	move_with_queued_mail(&paz);
+	rig_pass_hours(3);
+	rig.now.wall_ms += step_ms;
+	rig_restart();
+}
+
+/* SPEC 8.6 */
+static void a_restart_does_not_begin_the_hold_anew(void **state)
+{
+	(void)state;
+	restart_late_in_a_hold(0);
+	rig_pass(55 * MINUTE_MS);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+	rig_pass(7 * MINUTE_MS);
+	assert_true(rig_is_routed_to("luz.test", &paz));
+}
+
+static void a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most(void **state)
+{
+	(void)state;
+	restart_late_in_a_hold(-100 * HOUR_MS);
+	rig_pass_hours(3);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+	rig_pass(62 * MINUTE_MS);
+	assert_true(rig_is_routed_to("luz.test", &paz));
+}
+
+static void setting_the_clock_ends_no_hold(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "luz.test\n");
+	move_with_queued_mail(&paz);
+	rig.now.wall_ms += 5 * HOUR_MS;
+	rig_pass_hours(3);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+}
+
+/* Otherwise two short forgeries, hours apart, would give the mail away. */
+static void a_hold_that_has_ended_is_not_restored(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "luz.test\n");
+	move_with_queued_mail(&paz);
+	rig_set_mx(NULL);
+	rig_pass_hours(5);
+	rig_restart();
+	rig_set_mx(&paz);
+	rig_pass_hours(3);
+	assert_state("luz.test", ROUTE_ON_HOLD);
+}
+
 static void a_blocked_members_mail_is_held_until_it_is_released(void **state)
 {
 	(void)state;
@@ -405,6 +460,9 @@ UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_clai
         RIG_TEST(held_mail_stays_if_that_member_has_no_relay),
         RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(each_successor_gets_a_hold_of_its_own),
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
+        RIG_TEST(a_restart_does_not_begin_the_hold_anew),
+        RIG_TEST(a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most),
+        RIG_TEST(setting_the_clock_ends_no_hold), RIG_TEST(a_hold_that_has_ended_is_not_restored),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
         RIG_TEST(accept_overrides_the_mx), RIG_TEST(reports_under_a_domain_that_the_card_still_claims),
