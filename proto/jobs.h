@@ -335,8 +335,7 @@ struct route_maps_request {
 	unsigned count;
 };
 
-/* Routes that are in the tables but not in the request. They stay as they are. Only domain, host and port
- * are set. */
+/* The routes that the request has not named, or has named without pins: they keep their next hop. */
 struct route_maps_result {
 	struct route_entry *unlisted;
 	unsigned count;

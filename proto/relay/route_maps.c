@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/relay/pin_conflicts.h"
 #include "proto/util/alloc.h"
 
 void route_maps_run(const struct route_maps *maps, const struct context *ctx, const struct routes *routes)
@@ -33,27 +34,33 @@ static void add_probe_hosts(const struct context *ctx, struct route_maps_request
 }
 
 /* Adds the table, which may take megabytes, in one allocation. */
-static void add_routes(const struct routes *routes, struct route_maps_request *request)
+static void add_routes(
+        const struct context *ctx, const struct routes *routes, struct route_maps_request *request)
 {
 	struct route_entry *entries = allocate(routes->count, sizeof *entries);
+	struct pin_conflicts conflicts;
 
+	pin_conflicts_init(&conflicts, ctx, routes);
 	request->routes = entries;
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
-		struct route_entry *entry;
+		struct route_entry entry = {
+		        .state = route->state == ROUTE_PAUSED ? ROUTE_OVER_QUOTA : route->state,
+		        .next_hop = routes_next_hop(routes, route),
+		        .size_limit = routes_size_limit(routes, route)};
 
+		if (route_state_delivers(entry.state) && pin_conflicts_exclude(&conflicts, &entry.next_hop))
+			entry.state = ROUTE_ON_HOLD;
 		/*
 		 * A route that was imported from the MTA's tables is left unchanged there, until its owner is
-		 * known or it expires.
+		 * known or it is closed.
 		 */
-		if (!route_has_owner(route) && route->state == ROUTE_ACTIVE)
+		if (!route_has_owner(route) && entry.state == ROUTE_ACTIVE)
 			continue;
-		entry = &entries[request->count++];
-		text_set(&entry->domain, text_bytes(route->domain));
-		entry->state = route->state == ROUTE_PAUSED ? ROUTE_OVER_QUOTA : route->state;
-		entry->next_hop = routes_next_hop(routes, route);
-		entry->size_limit = routes_size_limit(routes, route);
+		text_set(&entry.domain, text_bytes(route->domain));
+		entries[request->count++] = entry;
 	}
+	pin_conflicts_fini(&conflicts);
 }
 
 bool route_maps_prepare(struct route_maps *maps, const struct context *ctx, const struct routes *routes,
@@ -62,7 +69,7 @@ bool route_maps_prepare(struct route_maps *maps, const struct context *ctx, cons
 	if (!settings_has_relay_mta(ctx->settings) || ctx->settings->observe)
 		return false;
 	add_probe_hosts(ctx, &request->route_maps);
-	add_routes(routes, &request->route_maps);
+	add_routes(ctx, routes, &request->route_maps);
 	maps->sent_generation = routes->generation;
 	maps->sent_settings = ctx->settings_generation;
 	return true;

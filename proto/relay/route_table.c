@@ -7,10 +7,16 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
+static void route_fini(struct route *route)
+{
+	free(route->domain);
+	free(route->found_next_hop);
+}
+
 void routes_fini(struct routes *routes)
 {
 	for (unsigned i = 0; i < routes->count; i++)
-		free(routes->list[i].domain);
+		route_fini(&routes->list[i]);
 	free(routes->list);
 	free(routes->owners);
 	free(routes->serves);
@@ -63,7 +69,9 @@ struct next_hop routes_next_hop(const struct routes *routes, const struct route 
 {
 	const struct route_owner *owner = route_table_owner_of(routes, route);
 
-	return owner != NULL ? owner->next_hop : (struct next_hop){.home.port = 0};
+	if (owner != NULL && owner->next_hop.home.pin_count > 0)
+		return owner->next_hop;
+	return route->found_next_hop != NULL ? *route->found_next_hop : (struct next_hop){.home.port = 0};
 }
 
 uint32_t routes_size_limit(const struct routes *routes, const struct route *route)
@@ -100,13 +108,11 @@ void route_log(struct context *ctx, const struct route *route, enum event_code c
 	                           .cause = cause});
 }
 
-void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found)
+static struct route *add_found_route(
+        struct routes *routes, struct context *ctx, const struct route_entry *found)
 {
-	struct route *route;
+	struct route *route = route_table_insert(routes, found->domain);
 
-	if (route_table_find(routes, found->domain) != NULL)
-		return;
-	route = route_table_insert(routes, found->domain);
 	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
 	if (address_is_loopback(&found->next_hop.address)) {
 		memcpy(route->member, ctx->key, KEY_SIZE);
@@ -115,6 +121,19 @@ void routes_import(struct routes *routes, struct context *ctx, const struct rout
 	}
 	route_log(ctx, route, EVENT_ROUTE_ADDED, "found-in-maps");
 	routes->next_pass_ms = 0;
+	return route;
+}
+
+void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found)
+{
+	struct route *route = route_table_find(routes, found->domain);
+
+	if (route == NULL)
+		route = add_found_route(routes, ctx, found);
+	if (route->found_next_hop == NULL && found->next_hop.home.pin_count > 0) {
+		route->found_next_hop = array_copy(&found->next_hop, 1, sizeof found->next_hop);
+		routes->generation++; /* its pins may conflict with those of another route */
+	}
 }
 
 void routes_end_import(struct routes *routes)
@@ -132,7 +151,7 @@ void routes_purge(struct routes *routes, uint64_t written_generation)
 		struct route *route = &routes->list[i];
 
 		if (route->state == ROUTE_DELETED && route->generation <= written_generation)
-			free(route->domain);
+			route_fini(route);
 		else if (count++ != i)
 			routes->list[count - 1] = *route;
 	}

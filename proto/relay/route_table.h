@@ -25,7 +25,8 @@ struct route {
 	unsigned owner_index;     /* cached index of the owner in `routes.owners`; may be stale */
 	enum route_state state;
 	struct lease lease;
-	uint64_t generation; /* of the table, when the owner or the state last changed */
+	struct next_hop *found_next_hop; /* owned: in the MTA's tables, while we knew none; or NULL */
+	uint64_t generation;             /* of the table, when the owner or the state last changed */
 
 	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
 	struct hold hold;
@@ -66,7 +67,7 @@ const struct route_owner *routes_find_owner(const struct routes *routes, const u
 const struct route *routes_find_owned(
         const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE]);
 
-/* Returns the next hop of `route`; all zeroes if it is not known. */
+/* Returns the next hop of the route's owner, else the one that the MTA's tables had; else all zeroes. */
 struct next_hop routes_next_hop(const struct routes *routes, const struct route *route);
 
 /* Returns the size limit of the route's home, in bytes; 0 if it is not known. */
@@ -93,7 +94,7 @@ void routes_restore_next_hop(struct routes *routes, struct bytes value);
 
 /*
  * Adds a route that was found in the MTA's lookup tables, as after the loss of the state DB. It has no owner,
- * unless it leads to our own ingress. Does nothing if the domain has a route.
+ * unless it leads to our own ingress. If the domain has a route, only notes the next hop.
  */
 void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found);
 

@@ -47,7 +47,7 @@ class TestTables:
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         assert mta.set_routes(f"sol.test active {OTHER_HOP} {OTHER_PIN}") == [f"luz.test {HOP}"]
         assert mta.set_routes() == [f"luz.test {HOP}", f"sol.test {OTHER_HOP}"]
-        assert mta.set_routes("luz.test on-hold - 0 -", "sol.test expired - 0 -") == []
+        assert mta.set_routes("luz.test on-hold - 0 -", "sol.test expired - 0 -") == [f"sol.test {OTHER_HOP}"]
         assert mta.set_routes() == ["luz.test - 0", f"sol.test {OTHER_HOP}"]
         assert mta.set_routes("luz.test deleted - 0 -", "sol.test deleted - 0 -") == []
         assert mta.set_routes() == []
@@ -99,11 +99,22 @@ class TestTables:
         assert list(table("relay_domains")) == ["luz.test"]
         assert table("probe") == {f"mesh-probe@{PROBE_HOST}": f"550 5.1.1 carried by {KEY}"}
 
-    def test_holds_an_old_route_whose_next_hop_has_another_owner(self, mta):
-        mta.set_routes(f"old.test active {HOP} {UNKNOWN_PIN}")
-        mta.set_routes("old.test expired - 0 -", f"new.test active {HOP} {OTHER_PIN}")
+    def test_lists_the_pins_that_a_route_has_kept(self, mta):
+        mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN},{OTHER_PIN}")
+        (kept,) = mta.driver("set-routes", probe_hosts=[], key=KEY, routes=[])["unlisted"]
+        assert kept["next_hop"]["home"]["pins"] == [UNKNOWN_PIN, OTHER_PIN]
+
+    @pytest.mark.parametrize("new_pins", [OTHER_PIN, f"{OTHER_PIN},{UNKNOWN_PIN}"], ids=["other", "shared"])
+    def test_routes_that_disagree_about_a_next_hop_wait_until_meshd_has_chosen(self, mta, new_pins):
+        mta.set_routes(f"old.test active {HOP} {UNKNOWN_PIN}", f"sol.test active {OTHER_HOP} {OTHER_PIN}")
+        mta.set_routes(f"new.test active {HOP} {new_pins}")
         transport = table("transport")
-        assert transport["old.test"].startswith("retry:")
+        assert transport["old.test"].startswith("retry:") and transport["new.test"].startswith("retry:")
+        assert list(table("relay_domains")) == ["sol.test"]
+
+        mta.set_routes("old.test on-hold - 0 -")
+        transport = table("transport")
+        assert transport["new.test"] == "mesh:[10.66.0.21]:25"
         assert transport["[10.66.0.21]:25"].startswith("fingerprint match=CD:")
 
     def test_routes_an_own_domain_to_loopback(self, mta):

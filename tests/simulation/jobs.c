@@ -408,8 +408,7 @@ static void run_route_maps(const struct job_call *call)
 			continue;
 		entry = array_add(&result->unlisted, &result->count, sizeof *entry);
 		entry->domain = array_copy(route->domain, strlen(route->domain), 1);
-		entry->next_hop.address = route->next_hop.address;
-		entry->next_hop.home.port = route->next_hop.home.port;
+		entry->next_hop = route->next_hop;
 	}
 }
 

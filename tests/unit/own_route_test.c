@@ -95,7 +95,7 @@ static void a_claim_takes_no_route_that_only_the_tables_have(void **state)
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
 	rig_send_card(&luz, "arte.test\n");
 	rig.world.unlisted_domain = "luz.test";
-	rig.world.unlisted_address = luz.card.vpn.address;
+	rig.world.unlisted_next_hop.address = luz.card.vpn.address;
 	claim("luz.test");
 	rig_pass(HOUR_MS);
 	assert_null(rig_mapped("luz.test"));
@@ -106,7 +106,7 @@ static void is_recognised_in_the_tables_after_the_loss_of_the_state(void **state
 	(void)state;
 	rig_set_mx(NULL);
 	rig.world.unlisted_domain = "ana.test";
-	rig.world.unlisted_address = (struct address){ADDRESS_V4_BYTES, {127, 0, 0, 1}};
+	rig.world.unlisted_next_hop.address = (struct address){ADDRESS_V4_BYTES, {127, 0, 0, 1}};
 	claim("ana.test");
 	assert_true(rig_is_routed_to("ana.test", &ana));
 	assert_int_equal(rig_mapped("ana.test")->next_hop.home.pin_count, 1);

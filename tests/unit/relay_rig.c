@@ -89,7 +89,7 @@ static void answer_route_maps(struct route_maps_result *result)
 		return;
 	entry = array_add(&result->unlisted, &result->count, sizeof *entry);
 	text_set(&entry->domain, text_bytes(rig.world.unlisted_domain));
-	entry->next_hop.address = rig.world.unlisted_address;
+	entry->next_hop = rig.world.unlisted_next_hop;
 	rig.world.unlisted_domain = NULL;
 }
 

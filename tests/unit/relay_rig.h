@@ -29,11 +29,11 @@ struct rig_world {
 	unsigned queued_count;
 	unsigned queue_rejected; /* entries of the queue listing that are not understood */
 	struct mta_probe_result mta;
-	const char *unlisted_domain;     /* found in the maps by the next write; NULL: none */
-	struct address unlisted_address; /* its next hop */
-	const char *local_parts;         /* of each of ana's own domains; NULL: they can't be listed */
-	bool fails[JOBS];                /* jobs of this type fail */
-	bool hangs[JOBS];                /* jobs of this type are not answered */
+	const char *unlisted_domain; /* found in the maps by the next write; NULL: none */
+	struct next_hop unlisted_next_hop;
+	const char *local_parts; /* of each of ana's own domains; NULL: they can't be listed */
+	bool fails[JOBS];        /* jobs of this type fail */
+	bool hangs[JOBS];        /* jobs of this type are not answered */
 };
 
 /* What the core has done. */

@@ -103,8 +103,92 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 }
 
-UNIT_MAIN(RIG_TEST(writes_only_after_a_change), RIG_TEST(a_member_that_does_not_relay_writes_nothing),
-        RIG_TEST(the_probe_host_follows_the_settings),
+/* Lets the first write find `domain` in the tables, with mail queued for the address of luz. */
+static void find_route_to_luz_address(const char *domain, struct home home)
+{
+	rig.world.unlisted_domain = domain;
+	rig.world.unlisted_next_hop = (struct next_hop){luz.card.vpn.address, home};
+	rig_queue(domain, 1);
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	rig_pass(0);
+	rig.world.hangs[JOB_ROUTE_MAPS] = false;
+	rig.world.mx_status = MX_LOOKUP_NO_ANSWER; /* or the MX would give that route to luz */
+	rig_finish_job(JOB_ROUTE_MAPS);
+}
+
+static void an_imported_route_with_the_pins_of_its_next_hop_is_left_alone(void **state)
+{
+	(void)state;
+	find_route_to_luz_address("a.test", luz.card.home);
+	assert_null(rig_mapped("a.test"));
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+}
+
+static void an_imported_route_with_other_pins_is_held(void **state)
+{
+	struct home home = luz.card.home;
+
+	(void)state;
+	home.pins[0][0] ^= 1;
+	find_route_to_luz_address("a.test", home);
+	assert_int_equal(rig_mapped("a.test")->state, ROUTE_ON_HOLD);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+}
+
+static void routes_to_two_ports_of_an_address_have_no_conflict(void **state)
+{
+	struct home home = luz.card.home;
+
+	(void)state;
+	home.pins[0][0] ^= 1;
+	home.port++;
+	find_route_to_luz_address("z.test", home);
+	assert_null(rig_mapped("z.test"));
+}
+
+/* Takes the friend `former` out of the settings, and gives its address to `successor`. */
+static void pass_address(const struct person *former, const struct person *successor)
+{
+	static struct friend only;
+
+	only = *settings_friend(rig.core->ctx.settings, successor->key);
+	only.endpoint = former->card.vpn;
+	rig.settings.friends = &only;
+	rig.settings.friend_count = 1;
+	rig_reload();
+	rig_pass(MINUTE_MS);
+}
+
+/* SPEC 8.8. paz lists the pin of luz beside its own, to get her mail. */
+static void the_friend_that_has_the_address_now_sets_its_pins(void **state)
+{
+	(void)state;
+	memcpy(paz.card.home.pins[paz.card.home.pin_count++], luz.card.home.pins[0], PIN_SIZE);
+	rig_send_card(&paz, "paz.test\n");
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	pass_address(&luz, &paz);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ON_HOLD);
+	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ACTIVE);
+}
+
+static void that_friend_also_wins_if_its_route_comes_first(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "paz.test\n");
+	rig_queue("paz.test", 1);
+	rig_pass(0);
+	pass_address(&paz, &luz);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ON_HOLD);
+}
+
+UNIT_MAIN(RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
+        RIG_TEST(an_imported_route_with_other_pins_is_held),
+        RIG_TEST(routes_to_two_ports_of_an_address_have_no_conflict),
+        RIG_TEST(the_friend_that_has_the_address_now_sets_its_pins),
+        RIG_TEST(that_friend_also_wins_if_its_route_comes_first), RIG_TEST(writes_only_after_a_change),
+        RIG_TEST(a_member_that_does_not_relay_writes_nothing), RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
         RIG_TEST(a_route_that_is_deleted_during_a_write_is_in_the_next_write),
         RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),

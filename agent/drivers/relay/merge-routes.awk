@@ -9,11 +9,10 @@
 #	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...] [SIZE_LIMIT]
 #	DOMAIN on-hold
 #	HOST probe KEY
-# Routes whose pins come from this request are printed first, so that they win a conflict in the tables.
 #
 # This is the only place where routes are validated. A line that is not understood is reported on standard
-# error and skipped; the other lines take effect. Stored routes that the request does not name are kept, and
-# listed in FILE, each as a line of JSON without pins.
+# error and skipped; the other lines take effect. Stored routes that the request does not name are kept. They
+# are listed in FILE, each as a line of JSON, and so are those that the request has named without pins.
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253
@@ -56,22 +55,18 @@ function set_route(domain, new_state, new_details) {
 	state[domain] = new_state
 	details[domain] = new_details
 	is_requested[domain] = input == "request"
-	has_fresh_pins[domain] = input == "request" && $5 != "-"
 }
 
 function has_next_hop(domain) {
 	return domain in state && state[domain] != "on-hold"
 }
 
-function print_route(domain) {
-	print domain " " state[domain] (details[domain] == "" ? "" : " " details[domain])
-}
-
 function list_unlisted(domain,    hop) {
 	split(has_next_hop(domain) ? details[domain] : " 0", hop, / /)
+	gsub(/[0-9a-f]+/, "\"&\"", hop[3])
 	printf "{\"domain\": \"%s\", \"state\": \"%s\", ", domain, state[domain] >unlisted
-	printf "\"next_hop\": {\"address\": \"%s\", \"home\": {\"port\": %d, \"pins\": []}}}\n",
-	       hop[1], hop[2] >unlisted
+	printf "\"next_hop\": {\"address\": \"%s\", \"home\": {\"port\": %d, \"pins\": [%s]}}}\n",
+	       hop[1], hop[2], hop[3] >unlisted
 }
 
 !is_domain($1) {
@@ -103,9 +98,7 @@ NF < 5 || NF > 6 || $6 !~ /^[0-9]*$/ || $2 !~ /^(active|over-quota|expired)$/ {
 # No pins: the route keeps its next hop. One that has none stays as it is.
 $5 == "-" {
 	if (has_next_hop($1))
-		set_route($1, $2, details[$1])
-	else if ($1 in state)
-		is_requested[$1] = 1
+		state[$1] = $2
 	next
 }
 
@@ -118,12 +111,7 @@ $5 == "-" {
 
 END {
 	for (domain in state) {
-		if (has_fresh_pins[domain])
-			print_route(domain)
-	}
-	for (domain in state) {
-		if (!has_fresh_pins[domain])
-			print_route(domain)
+		print domain " " state[domain] (details[domain] == "" ? "" : " " details[domain])
 		if (!is_requested[domain])
 			list_unlisted(domain)
 	}

@@ -3,12 +3,12 @@
 # Turns the stored files into the sources of Postfix's lookup tables and the milter's table: one file each, in
 # the current directory. The driver describes them.
 #
-#	awk input=recipients RECIPIENT_LISTS input=routes ROUTES
+#	awk input=recipients RECIPIENT_LISTS input=pins ROUTES input=routes ROUTES
 
 BEGIN {
 	OFS = "\t"
 	ON_HOLD = "retry:4.3.0 route on hold: the domain's owner is not confirmed"
-	PIN_CONFLICT = "retry:4.7.5 route on hold: its next hop now has another TLS key"
+	PIN_CONFLICT = "retry:4.7.5 route on hold: the routes to its next hop disagree about the TLS key"
 }
 
 # Returns "ab12...,cd34..." as a TLS policy: "fingerprint match=AB:12:...|CD:34:...".
@@ -18,14 +18,6 @@ function tls_policy(pins,    text) {
 	gsub(/:,/, "|", text)
 	sub(/:$/, "", text)
 	return "fingerprint match=" text
-}
-
-function share_a_pin(pins, other_pins,    list, i) {
-	for (i = split(pins, list, ","); i > 0; i--) {
-		if (index(other_pins, list[i]))
-			return 1
-	}
-	return 0
 }
 
 input == "recipients" {
@@ -40,6 +32,19 @@ input == "recipients" {
 	next
 }
 
+{
+	next_hop = "[" $3 "]:" $4
+}
+
+# Postfix has one TLS policy per next hop, and meshd chooses its pins. A route that meshd has not seen yet can
+# have others. Then no mail goes to that next hop, until meshd's next request.
+input == "pins" {
+	if (next_hop in pins_of && pins_of[next_hop] != $5 "")
+		has_conflict[next_hop]
+	pins_of[next_hop] = $5 ""
+	next
+}
+
 $2 == "probe" {
 	print "mesh-probe@" $1, "550 5.1.1 carried by " $3 >"probe"
 	next
@@ -50,18 +55,17 @@ $2 == "on-hold" {
 	next
 }
 
-# Postfix has one TLS policy per next hop. The first route sets it. A route with unrelated pins is left over
-# from an earlier owner of that address, and its mail must not go to the present one.
+next_hop in has_conflict {
+	print $1, PIN_CONFLICT >"transport"
+	next
+}
+
+!(next_hop in has_policy) {
+	has_policy[next_hop]
+	print next_hop, tls_policy($5) >"transport"
+}
+
 {
-	next_hop = "[" $3 "]:" $4
-	if (!(next_hop in pins_of)) {
-		pins_of[next_hop] = $5
-		print next_hop, tls_policy($5) >"transport"
-	}
-	if (pins_of[next_hop] != $5 && !share_a_pin($5, pins_of[next_hop])) {
-		print $1, PIN_CONFLICT >"transport"
-		next
-	}
 	print $1, "mesh:" next_hop >"transport"
 }
 
@@ -69,8 +73,7 @@ $2 != "expired" {
 	print $1, "relayed" >"relay_domains"
 	is_limited[$1] = $1 in has_list && !($1 in has_catch_all)
 	printf "%s %s %s %s %s %s%s\n", $1, ($2 == "over-quota" ? $2 : "open"),
-	       (is_limited[$1] ? "listed" : "any"), $3, $4, pins_of[next_hop],
-	       (NF > 5 ? " " $6 : "") >"milter"
+	       (is_limited[$1] ? "listed" : "any"), $3, $4, $5, (NF > 5 ? " " $6 : "") >"milter"
 }
 
 END {

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/relay/pin_conflicts.h"
+
+#include <stdlib.h>
+
+#include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
+
+struct chosen_hop {
+	struct next_hop next_hop; /* first, for by_address_and_port() */
+	bool is_current;          /* its route's owner has that address now */
+};
+
+static int by_address_and_port(const void *a, const void *b)
+{
+	const struct next_hop *left = a, *right = b;
+	int order = address_compare(&left->address, &right->address);
+
+	return order != 0 ? order : left->home.port - right->home.port;
+}
+
+static bool owner_has_address(
+        const struct context *ctx, const struct route *route, const struct address *address)
+{
+	const struct friend *friend = settings_friend(ctx->settings, route->member);
+
+	return friend != NULL && address_compare(&friend->endpoint.address, address) == 0;
+}
+
+/* Takes `candidate`, unless its address and port have a choice that is as good. */
+static void consider(struct pin_conflicts *conflicts, const struct chosen_hop *candidate)
+{
+	unsigned index = sorted_lower_bound(
+	        conflicts->list, conflicts->count, sizeof *candidate, candidate, by_address_and_port);
+
+	if (index == conflicts->count || by_address_and_port(&conflicts->list[index], candidate) != 0)
+		array_insert(&conflicts->list, &conflicts->count, index, sizeof *candidate);
+	else if (conflicts->list[index].is_current || !candidate->is_current)
+		return;
+	conflicts->list[index] = *candidate;
+}
+
+void pin_conflicts_init(
+        struct pin_conflicts *conflicts, const struct context *ctx, const struct routes *routes)
+{
+	*conflicts = (struct pin_conflicts){.count = 0};
+	for (unsigned i = 0; i < routes->count; i++) {
+		const struct route *route = &routes->list[i];
+		struct chosen_hop candidate = {.next_hop = routes_next_hop(routes, route)};
+
+		if (!route_state_delivers(route->state) || candidate.next_hop.home.pin_count == 0)
+			continue;
+		candidate.is_current = route_is_owned_by(route, ctx->key) ||
+		                       owner_has_address(ctx, route, &candidate.next_hop.address);
+		consider(conflicts, &candidate);
+	}
+}
+
+void pin_conflicts_fini(struct pin_conflicts *conflicts)
+{
+	free(conflicts->list);
+}
+
+bool pin_conflicts_exclude(const struct pin_conflicts *conflicts, const struct next_hop *next_hop)
+{
+	const struct chosen_hop *chosen =
+	        sorted_find(conflicts->list, conflicts->count, sizeof *chosen, next_hop, by_address_and_port);
+
+	return chosen != NULL && !next_hop_equal(&chosen->next_hop, next_hop);
+}
