@@ -240,10 +240,10 @@ static void run_canaries(struct core *core)
 	struct gossip *gossip = &core->gossip;
 	struct canary_inputs inputs = {&core->members, &core->mx_monitor, &core->ingress};
 
-	if (gossip->last_left_out_length > 0) {
+	if (gossip->last_listed_length > 0) {
 		canary_monitor_adopt(
-		        &core->canaries, bytes_of(gossip->last_left_out, gossip->last_left_out_length));
-		gossip->last_left_out_length = 0;
+		        &core->canaries, bytes_of(gossip->last_listed, gossip->last_listed_length));
+		gossip->last_listed_length = 0;
 	}
 	canary_monitor_run(&core->canaries, &core->ctx, &inputs);
 }

@@ -15,7 +15,7 @@ static const struct code_text faults[] = {
         {"no_session", N_("it is not connected")},
         {"mta_down", N_("it says that its Postfix is down")},
         {"canaries_fail", N_("test messages through it fail")},
-        {"not_retested", N_("it failed before meshd started, and has not passed a test since")},
+        {"untested", N_("no test message has come through it yet")},
         {NULL, NULL},
 };
 
@@ -33,6 +33,8 @@ static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 
 	if (standing[0] == '\0' || strcmp(standing, "good") == 0)
 		return;
+	if (strcmp(standing, "untested") == 0 && !field_flag(relay, "is_left_out"))
+		return; /* its row says so already */
 	fputs("    ", out);
 	if (field_equals(view, "pool", "")) /* nobody acts on the decision */
 		fprintf(out, _("At present %s.\n"), code_text_get(faults, standing));

@@ -65,7 +65,7 @@ void relay_list_run(struct relay_list *list, struct context *ctx, const struct m
 		        .has_no_session = now_ms >= session_fails_ms(&relays[count], peers),
 		        .is_mta_down = member_has_beacon(member) && !member->beacon.mail_up,
 		        .fails_canaries = tested->trial.is_broken,
-		        .was_left_out = tested->trial.was_left_out};
+		        .awaits_canary = canary_monitor_awaits_first(canaries, tested)};
 		count++;
 	}
 	relays_decide(evidence, count, decisions);

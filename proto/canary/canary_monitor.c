@@ -42,15 +42,17 @@ static bool is_adopted(const struct canary_monitor *monitor, const uint8_t key[K
 	return sorted_set_contains(adopted, KEY16_SIZE, key, KEY16_SIZE);
 }
 
-void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes left_out)
+void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes listed)
 {
-	monitor->adopted_count = (unsigned)(left_out.length / KEY16_SIZE);
-	memcpy(monitor->adopted, left_out.data, left_out.length);
-	for (unsigned i = 0; i < monitor->count; i++) {
-		struct trial *trial = &monitor->relays[i].trial;
+	monitor->adopted_count = (unsigned)(listed.length / KEY16_SIZE);
+	memcpy(monitor->adopted, listed.data, listed.length);
+	for (unsigned i = 0; i < monitor->count; i++)
+		monitor->relays[i].trial.was_listed = is_adopted(monitor, monitor->relays[i].key);
+}
 
-		trial->was_left_out = trial->arrived_ms == 0 && is_adopted(monitor, monitor->relays[i].key);
-	}
+bool canary_monitor_awaits_first(const struct canary_monitor *monitor, const struct tested_relay *relay)
+{
+	return !monitor->lacks_mx && relay->trial.arrived_ms == 0 && !relay->trial.was_listed;
 }
 
 void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)
@@ -86,9 +88,9 @@ static void follow_cards(
 			continue;
 		known = find_relay(monitor, relay->key);
 		entry = &relays[count++];
-		*entry = known != NULL ? *known
-		                       : (struct tested_relay){
-		                                 .trial.was_left_out = is_adopted(monitor, relay->key)};
+		*entry = known != NULL
+		                 ? *known
+		                 : (struct tested_relay){.trial.was_listed = is_adopted(monitor, relay->key)};
 		memcpy(entry->key, relay->key, KEY_SIZE);
 		if (!entry->is_serving)
 			entry->wanted_ms = max_ms(ctx->now.mono_ms, 1);
@@ -243,6 +245,7 @@ static void pass_relay(struct canary_monitor *monitor, struct context *ctx, stru
 	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken;
 
 	trial_pass(&relay->trial, ctx);
+	monitor->adopted_count = 0; /* a relay that we select from now on is new, also if we once had it */
 	if (relay->says_down && relay->despite.outcome == CANARY_NONE)
 		relay->despite =
 		        (struct canary_failure){.outcome = CANARY_MTA_DOWN, .at_ms = ctx->now.mono_ms};

@@ -67,7 +67,7 @@ struct canary_monitor {
 	bool can_test;               /* `has_mx`, and the ingress takes mail */
 	uint64_t generation;         /* changes when a relay breaks or recovers */
 
-	/* Sorted: the relays that our last card before the start left out. */
+	/* Sorted: the relays that our last card before the start listed. Emptied by the first arrival. */
 	uint8_t adopted[CARD_SELECTED_MAX][KEY16_SIZE];
 	unsigned adopted_count;
 };
@@ -79,8 +79,14 @@ struct canary_inputs {
 	const struct ingress_monitor *ingress;
 };
 
-/* Takes over `left_out` from our last card before the start: these relays fail until a canary arrives. */
-void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes left_out);
+/* Takes over the relays that our last card before the start listed: they need no first canary again. */
+void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes listed);
+
+/*
+ * Returns true if the relay has yet to pass its first canary (SPEC 11.6). That is not asked of any relay once
+ * lookups have shown that no MX names us.
+ */
+bool canary_monitor_awaits_first(const struct canary_monitor *monitor, const struct tested_relay *relay);
 
 /* Returns the entry of the relay with this key, or NULL. Valid until the next canary_monitor_run(). */
 const struct tested_relay *canary_monitor_get(

@@ -21,7 +21,7 @@ void trial_fail(struct trial *trial, const struct canary_failure *failure, int64
 void trial_suspend(struct trial *trial)
 {
 	if (!trial->is_broken && trial->failing_ms != 0)
-		*trial = (struct trial){.arrived_ms = trial->arrived_ms, .was_left_out = trial->was_left_out};
+		*trial = (struct trial){.arrived_ms = trial->arrived_ms, .was_listed = trial->was_listed};
 }
 
 bool trial_is_proven(const struct trial *trial, int64_t now_ms)

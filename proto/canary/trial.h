@@ -29,7 +29,7 @@ struct trial {
 	int64_t failing_ms;            /* when the first canary was sent that has failed since */
 	struct canary_failure failure; /* the latest of these */
 	bool is_broken;
-	bool was_left_out; /* by our last card before the start, and no canary has arrived since */
+	bool was_listed; /* by our last card before the start */
 };
 
 /* Notes that a canary has arrived, however late. Clears all failures. */

@@ -58,8 +58,11 @@ bool health_hears_publisher(const struct context *ctx, const struct health_input
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
-	if (reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_REACHED ||
-	        relay_is_said_to_be_reached(ctx, inputs->members, inputs->delegation, relay))
+	if (reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_REACHED)
+		return true;
+	if (reachability_refutes(inputs->reachability, relay))
+		return false;
+	if (relay_is_said_to_be_reached(ctx, inputs->members, inputs->delegation, relay))
 		return true;
 	return member_is_self(relay) && ctx->settings->publish && inputs->delegation->publisher_count <= 1 &&
 	       inputs->host->new_public_address.length == 0;
@@ -74,10 +77,8 @@ bool health_has_address(const struct member *member, const struct address *addre
 bool health_has_lost_address(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
-	if (health_is_reached(ctx, inputs, relay))
-		return false;
 	if (member_is_self(relay))
-		return inputs->host->new_public_address.length != 0;
+		return inputs->host->new_public_address.length != 0 && !health_is_reached(ctx, inputs, relay);
 	return reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_WRONG_HOST;
 }
 

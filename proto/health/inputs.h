@@ -84,8 +84,9 @@ bool health_is_heard(
 bool health_hears_publisher(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
- * Tests whether our own probes or a publisher's reach `relay` from the Internet. Nobody tests the only
- * publisher, so it counts as reached while this machine still has its public address.
+ * Tests whether `relay` is reached from the Internet. Our own probes decide; another member's word counts
+ * only where they show nothing. Nobody tests the only publisher, so it counts as reached while this machine
+ * still has its public address.
  */
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
@@ -94,8 +95,9 @@ bool health_is_reached(
 bool health_has_address(const struct member *member, const struct address *address);
 
 /*
- * Tests whether `relay` has lost the address in its card: no publisher reaches it there, and our probes find
- * another server. We cannot probe our own relay, but we know if this machine has got another address.
+ * Tests whether `relay` has lost the address in its card: our probes find another server there, whatever
+ * others say. We cannot probe our own relay. It has lost its address if this machine sends from another one,
+ * and nobody reaches it at the old one.
  */
 bool health_has_lost_address(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);

@@ -10,7 +10,7 @@ const char *const standing_names[STANDINGS] = {
         [STANDING_NO_SESSION] = "no_session",
         [STANDING_MTA_DOWN] = "mta_down",
         [STANDING_CANARIES_FAIL] = "canaries_fail",
-        [STANDING_NOT_RETESTED] = "not_retested",
+        [STANDING_UNTESTED] = "untested",
 };
 
 static enum standing standing_of(const struct relay_evidence *relay)
@@ -25,22 +25,29 @@ static enum standing standing_of(const struct relay_evidence *relay)
 		return STANDING_MTA_DOWN;
 	if (relay->fails_canaries)
 		return STANDING_CANARIES_FAIL;
-	return relay->was_left_out ? STANDING_NOT_RETESTED : STANDING_GOOD;
+	return relay->awaits_canary ? STANDING_UNTESTED : STANDING_GOOD;
 }
 
 void relays_decide(const struct relay_evidence *evidence, unsigned count, struct relay_decision *decisions)
 {
-	unsigned serving = 0, failing = 0;
+	unsigned serving = 0, failing = 0, untested = 0;
 
 	for (unsigned i = 0; i < count; i++) {
 		decisions[i].standing = standing_of(&evidence[i]);
 		serving += decisions[i].standing != STANDING_NOT_SERVING;
 		failing += decisions[i].standing > STANDING_GOOD;
+		untested += decisions[i].standing == STANDING_UNTESTED;
 	}
 	for (unsigned i = 0; i < count; i++) {
 		enum standing standing = decisions[i].standing;
 
-		decisions[i].is_left_out = standing == STANDING_NOT_SERVING ||
-		                           (standing > STANDING_GOOD && half_remains(serving, failing));
+		if (standing == STANDING_NOT_SERVING)
+			decisions[i].is_left_out = true;
+		else if (standing == STANDING_GOOD)
+			decisions[i].is_left_out = false;
+		else if (standing == STANDING_UNTESTED)
+			decisions[i].is_left_out = half_remains(serving, failing);
+		else
+			decisions[i].is_left_out = half_remains(serving, failing - untested);
 	}
 }

@@ -6,8 +6,12 @@
  * that we have sent ourselves. So no friend can make another look broken. Whether the Internet reaches a
  * relay is for each publisher to decide.
  *
- * Rejected: ranking the failing relays, to fill up half of the list with the least harmful. Each rank needed
- * a guard against relays that choose how they fail.
+ * A relay fails until its first canary has arrived. But a new relay must not bring a broken one back into
+ * DNS, where mail would bounce. So if too few would remain, the untested relays are kept before the others
+ * are. A hostile relay gains nothing by staying untested: it could as well pass its canaries.
+ *
+ * Rejected: further ranks among the failing relays, to fill up half of the list with the least harmful. Each
+ * needed a guard against relays that choose how they fail.
  *
  * No state, no I/O.
  */
@@ -18,12 +22,12 @@
 /* One status for each relay. If several apply, the first counts. All after STANDING_GOOD mean "it fails". */
 enum standing {
 	STANDING_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
-	STANDING_GOOD,        /* nothing speaks against it; it may be untested */
+	STANDING_GOOD,        /* a canary has arrived, or none can because no MX names us */
 	STANDING_DRAINING,
 	STANDING_NO_SESSION,
 	STANDING_MTA_DOWN,
 	STANDING_CANARIES_FAIL,
-	STANDING_NOT_RETESTED,
+	STANDING_UNTESTED,
 	STANDINGS
 };
 
@@ -37,7 +41,7 @@ struct relay_evidence {
 	bool has_no_session;
 	bool is_mta_down; /* by its beacon */
 	bool fails_canaries;
-	bool was_left_out; /* by our last card before the start, and no canary has arrived since */
+	bool awaits_canary; /* see canary_monitor_awaits_first() */
 };
 
 struct relay_decision {

@@ -48,9 +48,15 @@ static struct gossip_peer *state_of(struct gossip *gossip, const struct peer *pe
 void gossip_set_last_card(struct gossip *gossip, const struct card *card)
 {
 	gossip->has_last_card = true;
-	gossip->last_left_out_length = card->left_out.length;
-	if (card->left_out.length > 0)
-		memcpy(gossip->last_left_out, card->left_out.data, card->left_out.length);
+	gossip->last_listed_length = 0;
+	for (size_t offset = 0; offset < card->selected.length; offset += KEY16_SIZE) {
+		const uint8_t *relay = card->selected.data + offset;
+
+		if (sorted_set_contains(card->left_out, KEY16_SIZE, relay, KEY16_SIZE))
+			continue;
+		memcpy(gossip->last_listed + gossip->last_listed_length, relay, KEY16_SIZE);
+		gossip->last_listed_length += KEY16_SIZE;
+	}
 }
 
 /*

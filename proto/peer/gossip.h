@@ -32,19 +32,19 @@ struct gossip {
 	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.3) */
 
 	/*
-	 * The `left_out` relays of the last card that we signed before this process started; they stay out
-	 * until a canary arrives (SPEC 11.6). If the state DB did not have that card, it is requested from
-	 * peers.
+	 * The relays that the last card which we signed before this process started has selected and not left
+	 * out; all others need a first canary (SPEC 11.6). If the state DB did not have that card, it is
+	 * requested from peers.
 	 */
 	bool has_last_card;
-	uint8_t last_left_out[CARD_SELECTED_MAX * KEY16_SIZE];
-	size_t last_left_out_length; /* bytes; set to 0 once the canary monitor has adopted the list */
+	uint8_t last_listed[CARD_SELECTED_MAX * KEY16_SIZE];
+	size_t last_listed_length; /* bytes; set to 0 once the canary monitor has adopted the list */
 };
 
 /* Frees the memory that `gossip` owns. */
 void gossip_fini(struct gossip *gossip);
 
-/* Saves the `left_out` list of `card`, the last one that we signed before this process started. */
+/* Saves the listed relays of `card`, the last one that we signed before this process started. */
 void gossip_set_last_card(struct gossip *gossip, const struct card *card);
 
 /* Sends a peer whose session has just come up a HAVE for all members' cards, and all beacons. */

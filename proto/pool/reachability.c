@@ -244,6 +244,14 @@ bool reachability_reaches_nobody(const struct reachability *reachability)
 	return has_failed;
 }
 
+bool reachability_refutes(const struct reachability *reachability, const struct member *relay)
+{
+	enum reach reach = reachability_get(reachability, relay, FAMILY_IPV4)->reach;
+
+	return reach == REACH_WRONG_HOST ||
+	       (reach == REACH_SILENT && !reachability_reaches_nobody(reachability));
+}
+
 /* --- Results --- */
 
 static void log_status(struct context *ctx, const uint8_t relay[KEY_SIZE], const struct address *address,
@@ -347,7 +355,9 @@ bool relay_is_said_to_be_reached(const struct context *ctx, const struct members
 			return true;
 	}
 	for (unsigned i = 0; i < settings->friend_count && delegation->publisher_count == 0; i++) {
-		if (says_it_reaches(ctx, members_find(members, settings->friends[i].key), relay))
+		const struct friend *friend = &settings->friends[i];
+
+		if (friend->is_allowed && says_it_reaches(ctx, members_find(members, friend->key), relay))
 			return true;
 	}
 	return false;

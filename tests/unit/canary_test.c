@@ -185,6 +185,73 @@ static void before_the_mx_is_set_all_relays_are_listed_untested(void **state)
 	assert_int_equal(diagnosis(), FINDING_NONE);
 }
 
+/* Lets `seconds` pass, and fails if the publisher ever has a card that lists the relay. */
+static void assert_stays_out(const struct node *relay, unsigned seconds)
+{
+	for (unsigned i = 0; i < seconds; i++) {
+		cluster_wait(1);
+		assert_false(is_published(relay));
+	}
+}
+
+/* SPEC 11.6 */
+static void a_new_relay_is_listed_only_after_a_canary(void **state)
+{
+	(void)state;
+	eva->settings.relay = false;
+	cluster_configure(EVA);
+	cluster_wait(10);
+	eva->canary_fault = CANARY_REFUSED;
+	eva->settings.relay = true;
+	cluster_configure(EVA);
+	assert_stays_out(eva, 20);
+	assert_int_equal(health_of(eva).decision.standing, STANDING_UNTESTED);
+	assert_stays_out(eva, 60);
+	assert_int_equal(diagnosis(), FINDING_NONE);
+	eva->canary_fault = CANARY_NONE;
+	cluster_run(10);
+	assert_true(is_published(eva));
+}
+
+static void when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once(void **state)
+{
+	(void)state;
+	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
+	eva->canary_fault = CANARY_REFUSED;
+	cluster_start();
+	assert_int_equal(health_of(eva).decision.standing, STANDING_GOOD);
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	cluster_run(10);
+	assert_true(is_published(ana) && !is_published(eva));
+}
+
+static void after_a_start_only_the_relays_of_the_last_card_need_no_first_canary(void **state)
+{
+	(void)state;
+	eva->canary_fault = CANARY_ACCEPTED; /* its canaries are slow */
+	cluster_restart(LUZ);
+	cluster_wait(15);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+	assert_true(is_published(eva));
+
+	eva->settings.relay = false;
+	cluster_configure(EVA);
+	cluster_wait(10);
+	eva->settings.relay = true;
+	cluster_configure(EVA);
+	assert_stays_out(eva, 20);
+}
+
+/* SPEC 11.3 */
+static void a_publishers_beacon_does_not_hide_a_stranger_that_we_find(void **state)
+{
+	(void)state;
+	eva->stranger_seen_by = 1 << LUZ;
+	cluster_run(200);
+	assert_false(health_of(eva).is_reached);
+	assert_int_equal(diagnosis(), FINDING_NS_MISLEADS);
+}
+
 /* SPEC 11.6 */
 static void a_dead_relay_is_left_out_within_50_seconds(void **state)
 {
@@ -253,14 +320,15 @@ static void a_relay_has_time_to_say_that_it_is_back(void **state)
 }
 
 /*
- * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Was left out, Not serving.
+ * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Waits for one, Not serving.
  * "-": it is left out. SPEC 11.6
  */
 static void failing_relays_are_left_out_only_if_half_remain(void **state)
 {
 	static const char *const cases[][2] = {{"G", "G"}, {"C", "C"}, {"GC", "G-"}, {"DU", "DU"},
 	        {"GGM", "GG-"}, {"GUC", "GUC"}, {"GDGW", "G-G-"}, {"N", "-"}, {"GNNC", "G---"}, {"NC", "-C"},
-	        {"GNCC", "G-CC"}};
+	        {"GNCC", "G-CC"}, {"W", "W"}, {"GW", "G-"}, {"GWW", "GWW"}, {"GCW", "G-W"}, {"WC", "W-"},
+	        {"WCC", "WCC"}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -276,7 +344,7 @@ static void failing_relays_are_left_out_only_if_half_remain(void **state)
 			        .has_no_session = letter == 'U',
 			        .is_mta_down = letter == 'M',
 			        .fails_canaries = letter == 'C',
-			        .was_left_out = letter == 'W'};
+			        .awaits_canary = letter == 'W'};
 		}
 		relays_decide(evidence, count, decisions);
 		for (unsigned k = 0; k < count; k++)
@@ -369,6 +437,10 @@ UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_brings_only_canaries_is_named),
         CLUSTER_TEST(a_relay_whose_queue_is_stuck_stays_out), CLUSTER_TEST(our_own_relay_is_tested_too),
         STOPPED_CLUSTER_TEST(before_the_mx_is_set_all_relays_are_listed_untested),
+        CLUSTER_TEST(a_new_relay_is_listed_only_after_a_canary),
+        STOPPED_CLUSTER_TEST(when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once),
+        CLUSTER_TEST(after_a_start_only_the_relays_of_the_last_card_need_no_first_canary),
+        CLUSTER_TEST(a_publishers_beacon_does_not_hide_a_stranger_that_we_find),
         CLUSTER_TEST(a_dead_relay_is_left_out_within_50_seconds),
         CLUSTER_TEST(a_draining_relay_is_left_out_at_once_and_goes_on_serving),
         CLUSTER_TEST(a_relay_that_says_that_its_mta_is_down_is_left_out),

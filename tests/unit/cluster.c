@@ -147,6 +147,8 @@ static void answer_relay_probe(
 	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
 		return;
 	result->status = relay->blocklisted == node ? RELAY_PROBE_INCONCLUSIVE : RELAY_PROBE_CONFIRMED;
+	if ((relay->stranger_seen_by >> (node - cluster.nodes) & 1) != 0)
+		result->status = RELAY_PROBE_WRONG_HOST;
 }
 
 static void record_canary(const struct canary_arrival *arrival)

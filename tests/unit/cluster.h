@@ -36,11 +36,13 @@ struct node {
 	int64_t probe_age_s;                 /* of the ingress' probe of its server */
 	struct admitted_relay roster[NODES]; /* as last written */
 	unsigned roster_count;
-	enum home_status home_status;     /* that its probes of luz's home find */
-	struct queue_stats queued;        /* for luz.test; count 0: nothing */
-	int64_t lost_s;                   /* when its queue was found deleted; 0: never */
-	struct queue_stats lost[2];       /* what was in it; count 0: nothing */
-	bool is_port25_shut;              /* outgoing */
+	enum home_status home_status; /* that its probes of luz's home find */
+	struct queue_stats queued;    /* for luz.test; count 0: nothing */
+	int64_t lost_s;               /* when its queue was found deleted; 0: never */
+	struct queue_stats lost[2];   /* what was in it; count 0: nothing */
+	bool is_port25_shut;          /* outgoing */
+	/* For these nodes' probes, a stranger answers at its public address. One bit for each node_index. */
+	unsigned stranger_seen_by;
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* its reply to canaries, which then do not arrive; or none */
 	const struct node *blocklisted;   /* its MTA greets this node with 5xx; or NULL */

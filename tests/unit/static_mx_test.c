@@ -171,6 +171,41 @@ static void our_own_relay_is_proven_by_a_friends_probe(void **state)
 	expect("relay_unreached");
 }
 
+/* SPEC 11.3 */
+static void no_beacon_hides_a_stranger_at_a_relays_address(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ; /* ana goes on saying that she reaches eva */
+	expect("mx_addresses_wrong/wrong_host");
+	assert_int_equal(cluster_view(LUZ).mx_address_count, 1);
+	cluster.nodes[EVA].stranger_seen_by = 0;
+	expect("ok");
+}
+
+static void a_beacon_counts_only_where_our_own_probes_show_nothing(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].blocklisted = &cluster.nodes[LUZ];
+	cluster_run(60);
+	expect("relay_unreached");
+	cluster.nodes[LUZ].is_port25_shut = true;
+	cluster_run(60);
+	expect("ok");
+}
+
+static void a_denied_friends_beacon_proves_no_relay(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	luz->is_port25_shut = true;
+	luz->friends[1].is_allowed = false; /* eva, who alone could say that ana is reached */
+	cluster_configure(LUZ);
+	set_addresses(1 << ANA);
+	cluster_run(60);
+	expect("relay_unreached");
+}
+
 static void dane_and_mta_sts_need_a_pool(void **state)
 {
 	(void)state;
@@ -230,4 +265,7 @@ UNIT_MAIN(STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_u
         STATIC_TEST(a_relay_that_bounces_is_red_while_the_mx_has_its_address),
         STATIC_TEST(a_relay_that_is_missing_or_drains_is_a_warning),
         STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe), STATIC_TEST(dane_and_mta_sts_need_a_pool),
+        STATIC_TEST(no_beacon_hides_a_stranger_at_a_relays_address),
+        STATIC_TEST(a_beacon_counts_only_where_our_own_probes_show_nothing),
+        STATIC_TEST(a_denied_friends_beacon_proves_no_relay),
         STATIC_TEST(the_move_to_a_pool_is_green_at_each_step))

@@ -8,10 +8,10 @@
 
 static struct trial passed_at(int64_t at_ms)
 {
-	struct trial trial = {.is_broken = true, .was_left_out = true};
+	struct trial trial = {.is_broken = true};
 
 	trial_pass(&trial, &(struct context){.now.mono_ms = at_ms});
-	assert_false(trial.is_broken || trial.was_left_out);
+	assert_false(trial.is_broken);
 	return trial;
 }
 

@@ -70,8 +70,12 @@ class Home(Role):
     def _left_out(self):
         """SPEC 11.6."""
         failing = {key for key, trial in self._trials.items() if self._fails(key, trial)}
+        untested = {key for key, trial in self._trials.items() if self._mx_hosts and not trial.arrivals}
         not_serving = self._selected - self._trials.keys()
-        return not_serving | failing if 2 * len(failing) <= len(self._trials) else not_serving
+        for candidates in (failing | untested, failing):
+            if 2 * len(candidates) <= len(self._trials):
+                return not_serving | candidates
+        return not_serving
 
     def opened(self, peer):
         self._next_recipients.pop(peer.key, None)
