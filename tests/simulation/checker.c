@@ -404,19 +404,13 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 		        view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
 }
 
-/*
- * A relay that refuses or swallows must leave DNS, also the member's own, and also one of two. If it was
- * broken before it got the route, its time begins with the route: no earlier canary could have shown it.
- */
+/* A relay that refuses or swallows must leave DNS, also the member's own, and also one of two. */
 static void check_broken_relay(struct world *world, const struct name_view *view, const struct node *broken)
 {
-	bool is_new = broken->mta.accepts_since_ms[view->domain->index] > world->now_ms - CANARY_WITHDRAW_MS;
-
 	if (broken->public.length == 0 || !mta_is_reachable(world, broken) ||
 	        !mta_loses_mail(world, broken, view->domain))
 		return;
-	if (rule_applies(world, RULE_BROKEN_LEAVES,
-	            either(excuse_withdrawal(world, view), is_new ? EXCUSE_RELAY_IS_NEW : EXCUSE_NONE)) &&
+	if (rule_applies(world, RULE_BROKEN_LEAVES, excuse_withdrawal(world, view)) &&
 	        address_set_contains(&view->addresses, &broken->public))
 		violation(world, RULE_BROKEN_LEAVES,
 		        "%s is still under the name of %s at %s, after %d minutes of losing mail",

@@ -63,7 +63,6 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_HOME_NO_PORT_25] = "the home cannot probe that address",
 	[EXCUSE_RELAY_CUT_OFF] = "relay, home or their link has or just had a fault or a block",
 	[EXCUSE_RELAY_NOT_READY] = "the relay drains, is broken, has a new address, or is not set up",
-	[EXCUSE_RELAY_IS_NEW] = "the relay has accepted this domain for less than 10 min",
 	[EXCUSE_RELAY_SILENT] = "the VPN drops packets at this moment",
 	[EXCUSE_TOO_MANY_RELAYS] = "the member has more relays than a card can list",
 	[EXCUSE_TOO_FEW_WORK] = "too few of the member's relays are sure to work",
