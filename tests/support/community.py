@@ -278,11 +278,16 @@ class Community(World):
         return wait_until(what, lambda: find(as_root=False) and find(as_root=True), seconds, interval=1)
 
     def wait_until_mail_arrives(self, name):
-        """Waits until a member's status says that mail arrives for all its domains."""
+        """Waits until a member's status says that mail arrives for all its domains.
+
+        No relay awaits its first canary then, so the member's choice of relays has settled.
+        """
 
         def arrives():
-            domains = self.status(name)["domains"]
+            status = self.status(name)
+            domains, relays = status["domains"], status.get("relay_paths", [])
             assert domains and not any(domain["diagnosis"] for domain in domains), domains
+            assert not any(relay["standing"] == "untested" for relay in relays), relays
             return True
 
         wait_until(f"{name}'s status says that mail arrives", arrives, SECONDS, interval=1)
