@@ -17,8 +17,8 @@
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
  *
- * Below these are stream.c (sockets and TLS), transparent.c (connections from the client's address) and
- * confine.c (seccomp). All decisions are made in proto/ingress.
+ * Below these are listen.c and stream.c (sockets and TLS), transparent.c (connections from the client's
+ * address) and confine.c (seccomp). All decisions are made in proto/ingress.
  */
 #pragma once
 

@@ -15,6 +15,7 @@
 
 #include "agent/ingress/confine.h"
 #include "agent/ingress/connection.h"
+#include "agent/ingress/listen.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/release.h"
 #include "agent/ingress/server_monitor.h"
@@ -34,8 +35,6 @@ enum {
 	TICK_MS = 1000,
 	PROBE_INTERVAL_MS = 60000,
 	PROBE_RETRY_MS = 5000, /* while the server has a fault */
-	BACKLOG = 1024,
-	TLS_SESSIONS_MAX = 128,
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */
 };
@@ -106,61 +105,15 @@ static void load_relays(struct service *service)
 		free(previous);
 }
 
-/*
- * Accepts any certificate, because relays' certificates are self-signed. The handshake proves possession of
- * the key, and connection.c checks the key's pin.
- */
-static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
-{
-	(void)store;
-	(void)unused;
-	return 1;
-}
-
-/* Sends no new TLS ticket to a relay that resumes a session: its old ticket can be used again. */
-static void on_tls_progress(const SSL *tls, int where, int result)
-{
-	(void)result;
-	if (where == SSL_CB_ACCEPT_LOOP && SSL_session_reused(tls))
-		SSL_set_num_tickets(unconst(tls), 0);
-}
-
-/*
- * Enables TLS session resumption. A relay opens a connection for each message, and parsing its certificate
- * would be the greatest cost of each. Sessions are cached in our memory, because a stateless ticket would
- * contain the certificate, which we would have to parse again.
- */
-static void allow_resumption(SSL_CTX *context)
-{
-	static const unsigned char purpose[] = "ingress";
-
-	SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
-	SSL_CTX_set_num_tickets(context, 1);
-	SSL_CTX_set_session_id_context(context, purpose, sizeof purpose);
-	SSL_CTX_sess_set_cache_size(context, TLS_SESSIONS_MAX);
-	SSL_CTX_set_info_callback(context, on_tls_progress);
-}
-
 /* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */
 static bool load_tls_key(struct ingress *ingress)
 {
-	SSL_CTX *context = SSL_CTX_new(TLS_server_method());
 	uint8_t pin[PIN_SIZE];
+	SSL_CTX *context = listen_tls_new(&ingress->paths, pin);
 	char tag[2 * LOOP_TAG_BYTES + 1];
 
-	MEMORY(context != NULL);
-	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	SSL_CTX_set_cert_verify_callback(context, accept_any_issuer, NULL);
-	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
-	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_read_ahead(context, 1);
-	allow_resumption(context);
-	if (!tls_use_own_certificate(context, &ingress->paths) ||
-	        !tls_pin_of(SSL_CTX_get0_certificate(context), pin)) {
-		SSL_CTX_free(context);
+	if (context == NULL)
 		return false;
-	}
 	SSL_CTX_free(ingress->relay_tls);
 	ingress->relay_tls = context;
 	memcpy(ingress->own_pin, pin, PIN_SIZE);
@@ -216,26 +169,6 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 		else
 			close(fd);
 	}
-}
-
-/* Binds with IP_FREEBIND, so it doesn't matter whether the VPN is up. Returns the socket, or -1. */
-static int listen_at(const struct endpoint *endpoint)
-{
-	struct sockaddr_storage address;
-	int fd, error;
-
-	sockaddr_of(&endpoint->address, endpoint->port, &address);
-	fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -1;
-	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
-	setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){1}, sizeof(int));
-	if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, BACKLOG) == 0)
-		return fd;
-	error = errno;
-	close(fd);
-	errno = error;
-	return -1;
 }
 
 static void free_handle(uv_handle_t *handle)

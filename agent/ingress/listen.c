@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/listen.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+enum { BACKLOG = 1024, TLS_SESSIONS_MAX = 128 };
+
+int listen_at(const struct endpoint *endpoint)
+{
+	struct sockaddr_storage address;
+	int fd, error;
+
+	sockaddr_of(&endpoint->address, endpoint->port, &address);
+	fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -1;
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+	setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){1}, sizeof(int));
+	if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, BACKLOG) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+/*
+ * Accepts any certificate, because relays' certificates are self-signed. The handshake proves possession of
+ * the key, and the caller checks the key's pin.
+ */
+static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
+{
+	(void)store;
+	(void)unused;
+	return 1;
+}
+
+/* Sends no new TLS ticket to a relay that resumes a session: its old ticket can be used again. */
+static void on_tls_progress(const SSL *tls, int where, int result)
+{
+	(void)result;
+	if (where == SSL_CB_ACCEPT_LOOP && SSL_session_reused(tls))
+		SSL_set_num_tickets(unconst(tls), 0);
+}
+
+/*
+ * Enables TLS session resumption. A relay opens a connection for each message, and parsing its certificate
+ * would be the greatest cost of each. Sessions are cached in our memory, because a stateless ticket would
+ * contain the certificate, which we would have to parse again.
+ */
+static void allow_resumption(SSL_CTX *context)
+{
+	static const unsigned char purpose[] = "ingress";
+
+	SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+	SSL_CTX_set_num_tickets(context, 1);
+	SSL_CTX_set_session_id_context(context, purpose, sizeof purpose);
+	SSL_CTX_sess_set_cache_size(context, TLS_SESSIONS_MAX);
+	SSL_CTX_set_info_callback(context, on_tls_progress);
+}
+
+SSL_CTX *listen_tls_new(const struct paths *paths, uint8_t pin[PIN_SIZE])
+{
+	SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+
+	MEMORY(context != NULL);
+	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_cert_verify_callback(context, accept_any_issuer, NULL);
+	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	SSL_CTX_set_read_ahead(context, 1);
+	allow_resumption(context);
+	if (!tls_use_own_certificate(context, paths) || !tls_pin_of(SSL_CTX_get0_certificate(context), pin)) {
+		SSL_CTX_free(context);
+		return NULL;
+	}
+	return context;
+}
