@@ -65,14 +65,13 @@ static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], str
 /* Passes the list of relays that the ingress admits, as the previous run wrote it, to the core. */
 static void restore_roster(struct agent *agent)
 {
-	struct admitted_relay *relays;
-	unsigned count;
+	struct roster_request roster;
 
-	if (!ingress_relays_read(&agent->paths, &relays, &count))
+	if (!ingress_relays_read(&agent->paths, &roster))
 		return;
-	for (unsigned i = 0; i < count; i++)
-		core_restore_relay(agent->core, &relays[i]);
-	free(relays);
+	for (unsigned i = 0; i < roster.count; i++)
+		core_restore_relay(agent->core, &roster.relays[i]);
+	record_fini(&roster_schema, &roster);
 }
 
 void state_restore(struct agent *agent)

@@ -67,6 +67,17 @@ const struct blocked *settings_blocked(const struct settings *settings, const ui
 	        settings->blocked, settings->blocked_count, sizeof *settings->blocked, key, by_key);
 }
 
+const struct friend *settings_exit(const struct settings *settings, unsigned index)
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+
+		if (friend->is_allowed && strcmp(friend->name, settings->exits[index].text) == 0)
+			return friend;
+	}
+	return NULL;
+}
+
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
 	const struct friend *friend = settings_friend(settings, key);

@@ -17,6 +17,10 @@ enum {
 	RELAY_OUTBOUND_PORT = 2587,     /* where it takes friends' outbound mail */
 };
 
+/* Where the home's server hands over the mail that it sends (SPEC 9.11). Only root can bind the port. */
+enum { SMARTHOST_PORT = 925, EXITS_MAX = 8 };
+#define SMARTHOST_USER "mesh"
+
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
 	uint32_t messages; /* 0: not set */
@@ -113,6 +117,14 @@ struct settings {
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
+	/* The friends through which our own mail leaves, by name. See settings_exit(). */
+	struct exit_name {
+		char text[MEMBER_NAME_BYTES];
+	} exits[EXITS_MAX];
+	unsigned exit_count;
+	/* The claim that stands first in `domains`; "": none. Its postmaster sends forwards and alerts. */
+	struct domain_name first_domain;
+
 	char alert_to[MAIL_ADDRESS_MAX + 1]; /* gets our alerts and our relays' notices; "": none */
 	/* Program and arguments, separated by single spaces; "": none. */
 	char alert_command[ALERT_COMMAND_SIZE];
@@ -146,6 +158,12 @@ void settings_free_lists(struct settings *settings);
 /* Return the entry with this key, or NULL. */
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
+/*
+ * Returns the friend that `exits[index]` names. Returns NULL if there is no such friend, or it may not carry
+ * our mail. That is no error in the configuration, so that a friend can be removed at any time.
+ */
+const struct friend *settings_exit(const struct settings *settings, unsigned index);
 
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);

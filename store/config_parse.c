@@ -117,6 +117,8 @@ static bool parse_domain_line(struct parser *p)
 		return reject(p, CONFIG_DUPLICATE, domain.text);
 	if (p->field_count > 1)
 		return add_static_route(p, &domain);
+	if (settings->domain_count == 0)
+		settings->first_domain = domain;
 	/* A repeated claim is harmless: settings_copy() drops it. */
 	*(struct domain_name *)array_add(&settings->domains, &settings->domain_count, sizeof domain) = domain;
 	return true;

@@ -132,6 +132,19 @@ static bool set_outbound_limit(struct parser *p)
 	return true;
 }
 
+static bool set_exit(struct parser *p)
+{
+	struct settings *settings = p->settings;
+
+	for (unsigned i = 0; i < settings->exit_count; i++) {
+		if (is(settings->exits[i].text, p->fields[1]))
+			return reject(p, CONFIG_DUPLICATE, p->fields[1]);
+	}
+	if (settings->exit_count == EXITS_MAX)
+		return reject_detail(p, CONFIG_TOO_MANY_VALUES, p->fields[0], EXITS_MAX);
+	return parse_name(p, p->fields[1], settings->exits[settings->exit_count++].text);
+}
+
 static bool add_named_quota(struct parser *p, const char *name, struct queue_quota quota)
 {
 	for (unsigned i = 0; i < p->quota_count; i++) {
@@ -324,6 +337,7 @@ static const struct setting {
         {"relay", set_relay, 1, ONCE},
         {"publish", set_publish, 1, ONCE},
         {"outbound_limit", set_outbound_limit, 1, ONCE},
+        {"exit", set_exit, 1, REPEATABLE},
         {"queue_quota", set_queue_quota, 3, REPEATABLE},
         {"alert_to", set_alert_to, 1, ONCE},
         {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},

@@ -11,14 +11,13 @@ bool ingress_relays_write(const struct paths *paths, const struct roster_request
 	return json_file_write_record(paths->var, file_name, &roster_schema, roster, 0644);
 }
 
-bool ingress_relays_read(const struct paths *paths, struct admitted_relay **relays, unsigned *count)
+bool ingress_relays_read(const struct paths *paths, struct roster_request *out)
 {
 	struct roster_request roster;
 
 	if (!json_file_read_record(paths->var, file_name, &roster_schema, &roster))
 		return false;
-	*relays = roster.relays;
-	*count = roster.count;
+	*out = roster;
 	return true;
 }
 

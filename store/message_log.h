@@ -11,6 +11,15 @@
 #define MESSAGE_LOG_OLD_FILE "messages.log.1"
 
 /*
+ * The outcomes of mail that the home's server sends through the smarthost port. In such a record `relay` is
+ * the exit, or "" if none has taken the recipient; `client` is the server; and `reply` is the exit's.
+ */
+#define MESSAGE_SENT "sent"
+#define MESSAGE_SEND_DEFERRED "send-deferred"
+#define MESSAGE_SEND_REFUSED "send-refused"
+#define MESSAGE_REWRITTEN "rewritten" /* its cause, if `sender` was replaced by postmaster */
+
+/*
  * Calls `visit` for each record, oldest first. Skips a line that is malformed, such as one that is still
  * being written. A missing file counts as empty. Returns false, and sets errno, if a file cannot be read.
  */

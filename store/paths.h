@@ -10,6 +10,8 @@
 /* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.7). */
 #define MX_KEY_FILE "mx.pem"
 #define NEXT_MX_KEY_FILE "mx-next.pem"
+/* In paths.etc: one line, with which the home's server logs in. The smarthost port is closed without it. */
+#define SMARTHOST_PASSWORD_FILE "smarthost-password"
 
 enum {
 	NET_NAME_MAX = 32,

@@ -201,7 +201,7 @@ static bool admit(struct connection *connection)
 	        admission_find_own(ingress->own_pin, connection->pin, &connection->source);
 
 	if (relay == NULL)
-		relay = admission_find(ingress->relays, ingress->relay_count, ingress->settings,
+		relay = admission_find(ingress->roster.relays, ingress->roster.count, ingress->settings,
 		        connection->pin, &connection->source, time(NULL));
 	if (relay != NULL)
 		connection->relay = *relay;

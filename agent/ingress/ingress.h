@@ -39,9 +39,8 @@ struct ingress {
 	uv_loop_t loop;
 	struct paths paths;
 	struct settings *settings;
-	uint16_t port; /* the setting ingress_port */
-	struct admitted_relay *relays;
-	unsigned relay_count;
+	uint16_t port;                /* the setting ingress_port */
+	struct roster_request roster; /* from meshd */
 
 	SSL_CTX *relay_tls, *server_tls;
 	uint8_t own_pin[PIN_SIZE];                 /* of tls.pem */

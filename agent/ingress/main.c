@@ -96,13 +96,13 @@ static void load_config(struct service *service, enum config_reader reader)
 static void load_relays(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
-	struct admitted_relay *previous = ingress->relays;
+	struct roster_request previous = ingress->roster;
 
 	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
 	/* Probe now: `meshctl check` makes meshd rewrite this file, and then waits for a new probe. */
 	service->probed_ms = 0;
-	if (ingress_relays_read(&ingress->paths, &ingress->relays, &ingress->relay_count))
-		free(previous);
+	if (ingress_relays_read(&ingress->paths, &ingress->roster))
+		record_fini(&roster_schema, &previous);
 }
 
 /* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */

@@ -89,11 +89,38 @@ static bool follow_cards(
 	return has_changed;
 }
 
+/* Takes the pin of each exit from its card. Returns true if the list has changed. */
+static bool follow_exits(
+        struct relay_roster *roster, const struct settings *settings, const struct members *members)
+{
+	struct exit_pin exits[EXITS_MAX] = {0};
+	bool has_changed;
+
+	roster->exit_count = 0;
+	for (unsigned i = 0; i < settings->exit_count; i++) {
+		const struct friend *friend = settings_exit(settings, i);
+		const struct member *member = friend != NULL ? members_find(members, friend->key) : NULL;
+
+		if (!has_pin(member))
+			continue;
+		memcpy(exits[roster->exit_count].key, member->key, KEY_SIZE);
+		memcpy(exits[roster->exit_count++].pin, member->card.home.pins[0], PIN_SIZE);
+	}
+	has_changed = memcmp(roster->exits, exits, sizeof exits) != 0;
+	memcpy(roster->exits, exits, sizeof exits);
+	return has_changed;
+}
+
 void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct members *members)
 {
 	uint64_t generation = members->card_counter + members->generation + ctx->settings_generation;
 
-	if (roster->inputs_generation != generation && follow_cards(roster, ctx, members))
+	if (roster->inputs_generation == generation)
+		return;
+	bool have_relays_changed = follow_cards(roster, ctx, members);
+	bool have_exits_changed = follow_exits(roster, ctx->settings, members);
+
+	if (have_relays_changed || have_exits_changed)
 		task_schedule(ctx, JOB_RELAY_ROSTER, NO_SUBJECT, 0);
 	roster->inputs_generation = generation;
 }
@@ -102,5 +129,7 @@ bool relay_roster_prepare(const struct relay_roster *roster, struct job_request 
 {
 	request->roster.relays = array_copy(roster->list, roster->count, sizeof *roster->list);
 	request->roster.count = roster->count;
+	memcpy(request->roster.exits, roster->exits, sizeof roster->exits);
+	request->roster.exit_count = roster->exit_count;
 	return true;
 }

@@ -11,6 +11,9 @@
  * At startup the roster is restored from that file, not from the state DB. Otherwise a damaged DB would make
  * us forget former relays, and the mail in their queues would bounce.
  *
+ * The same file has the pins of our exits (SPEC 9.11). They are not restored: an exit that can be reached
+ * also sends its card again.
+ *
  * Task: JOB_RELAY_ROSTER, also at each change.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -26,6 +29,8 @@ enum { ROSTER_GRACE_S = (2 + 14) * 24 * 3600 };
 struct relay_roster {
 	struct admitted_relay *list; /* sorted by key */
 	unsigned count;
+	struct exit_pin exits[EXITS_MAX];
+	unsigned exit_count;
 	uint64_t inputs_generation; /* of the cards and settings that `list` follows */
 };
 

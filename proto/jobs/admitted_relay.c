@@ -12,7 +12,15 @@ static const struct field admitted_relay_fields[] = {
 };
 static const struct schema admitted_relay_schema = {SCHEMA(struct admitted_relay, admitted_relay_fields)};
 
+static const struct field exit_pin_fields[] = {
+        FIELD(FIELD_KEY, struct exit_pin, key, 0),
+        FIELD(FIELD_COPY, struct exit_pin, pin, 0),
+};
+static const struct schema exit_pin_schema = {SCHEMA(struct exit_pin, exit_pin_fields)};
+
 static const struct field roster_fields[] = {
         LIST_FIELD(struct roster_request, relays, count, UINT_MAX, &admitted_relay_schema),
+        ARRAY_FIELD(
+                struct roster_request, exits, exit_count, EXITS_MAX, &exit_pin_schema, .is_appended = true),
 };
 const struct schema roster_schema = {SCHEMA(struct roster_request, roster_fields)};

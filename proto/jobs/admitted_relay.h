@@ -4,7 +4,8 @@
  */
 #pragma once
 
-#include "proto/wire/card.h"
+#include "proto/settings.h"
+#include "proto/wire/record.h"
 
 /* Stands for the member's own relay in the ingress, which cannot read the member's key. */
 static const uint8_t own_relay_key[KEY_SIZE] = {0};
@@ -17,10 +18,18 @@ struct admitted_relay {
 	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
 };
 
+/* A friend that the setting `exit` names, and the key that it must show at RELAY_OUTBOUND_PORT. */
+struct exit_pin {
+	uint8_t key[KEY_SIZE];
+	uint8_t pin[PIN_SIZE]; /* from its card */
+};
+
 /* The request of JOB_RELAY_ROSTER, and the file that it writes. */
 struct roster_request {
 	struct admitted_relay *relays; /* owned */
 	unsigned count;
+	struct exit_pin exits[EXITS_MAX];
+	unsigned exit_count;
 };
 
 extern const struct schema roster_schema;

@@ -97,5 +97,7 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_UINT, struct ingress_status, size_limit, UINT32_MAX, .is_appended = true),
         FIELD(FIELD_RECORD, struct ingress_status, occupant, 0, .element = &occupant_schema,
                 .is_appended = true),
+        FIELD(FIELD_RECORD, struct ingress_status, smarthost, 0, .element = &smarthost_status_schema,
+                .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

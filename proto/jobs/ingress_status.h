@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "proto/jobs/smarthost_status.h"
 #include "proto/types/domain.h"
 #include "proto/types/key.h"
 #include "proto/util/reason.h"
@@ -124,6 +125,7 @@ struct ingress_status {
 	struct reason blocked_reason; /* for CLIENT_BLOCKED: what the foreign client has met */
 	struct address open_relay; /* at which a port proxy lets strangers relay; length 0: none is known */
 	struct proxy_refusals proxy_refusals;
+	struct smarthost_status smarthost;
 };
 
 /* The stable names of the states, also in `meshctl --json status`. */

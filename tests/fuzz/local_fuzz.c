@@ -120,12 +120,11 @@ static void fuzz_ingress_status(struct bytes input)
 
 static void fuzz_ingress_relays(struct bytes input)
 {
-	struct admitted_relay *relays;
-	unsigned count;
+	struct roster_request roster;
 
 	write_json_file(local_paths()->var, "ingress-relays.json", input);
-	if (ingress_relays_read(local_paths(), &relays, &count))
-		free(relays);
+	if (ingress_relays_read(local_paths(), &roster))
+		record_fini(&roster_schema, &roster);
 	local_files_remove();
 }
 

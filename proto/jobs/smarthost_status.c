@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs/smarthost_status.h"
+
+static const struct field exit_contact_fields[] = {
+        FIELD(FIELD_KEY, struct exit_contact, key, 0),
+        FIELD(FIELD_UINT, struct exit_contact, answered_s, INT64_MAX),
+        FLAG_FIELD(struct exit_contact, has_accepted),
+        FLAG_FIELD(struct exit_contact, is_unreachable),
+        REASON_FIELD(struct exit_contact, answer),
+        FIELD(FIELD_UINT, struct exit_contact, sent_s, INT64_MAX),
+};
+static const struct schema exit_contact_schema = {SCHEMA(struct exit_contact, exit_contact_fields)};
+
+static const struct field smarthost_status_fields[] = {
+        FLAG_FIELD(struct smarthost_status, is_open),
+        REASON_FIELD(struct smarthost_status, listen_reason),
+        FIELD(FIELD_UINT, struct smarthost_status, login_s, INT64_MAX),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct smarthost_status, login_client, 0),
+        FIELD(FIELD_UINT, struct smarthost_status, failed_logins, INT64_MAX),
+        FIELD(FIELD_UINT, struct smarthost_status, failed_login_s, INT64_MAX),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct smarthost_status, failed_client, 0),
+        FIELD(FIELD_UINT, struct smarthost_status, sent_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct smarthost_status, deferrals, INT64_MAX),
+        FIELD(FIELD_UINT, struct smarthost_status, deferred_s, INT64_MAX),
+        REASON_FIELD(struct smarthost_status, deferred_reason),
+        ARRAY_FIELD(struct smarthost_status, exits, exit_count, EXITS_MAX, &exit_contact_schema),
+};
+const struct schema smarthost_status_schema = {SCHEMA(struct smarthost_status, smarthost_status_fields)};

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What the ingress reports about the way out (SPEC 9.11): its smarthost port, the server's use of it, and the
+ * exits. It is part of struct ingress_status. Times are seconds since 1970; 0 means never.
+ */
+#pragma once
+
+#include "proto/settings.h"
+#include "proto/util/reason.h"
+#include "proto/wire/record.h"
+
+/* How an exit has last answered real mail. */
+struct exit_contact {
+	uint8_t key[KEY_SIZE];
+	int64_t answered_s;
+	bool has_accepted;    /* the recipient or the message */
+	bool is_unreachable;  /* it gave no reply */
+	struct reason answer; /* its reply, or why there was none */
+	int64_t sent_s;       /* when it last took a message */
+};
+
+struct smarthost_status {
+	bool is_open;                /* there is a password, so the ingress listens or tries to */
+	struct reason listen_reason; /* why it cannot, with the address; empty if it listens everywhere */
+
+	int64_t login_s; /* the last login with the right password */
+	struct address login_client;
+	uint64_t failed_logins; /* since then. Any neighbour can cause them */
+	int64_t failed_login_s;
+	struct address failed_client;
+
+	int64_t sent_s;     /* when an exit last took a message of the server */
+	uint64_t deferrals; /* of recipients and messages since then */
+	int64_t deferred_s;
+	struct reason deferred_reason; /* the last reply that the server got */
+
+	/* Each exit that can be used: it is named and allowed, and its pin is known. */
+	struct exit_contact exits[EXITS_MAX];
+	unsigned exit_count;
+};
+
+extern const struct schema smarthost_status_schema;
