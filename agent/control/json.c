@@ -397,6 +397,8 @@ static json_t *relay_path_object(
 	set_text(object, "state", evidence_state_name(relay->evidence.state));
 	if (relay->evidence.at_ms != 0)
 		set_integer(object, "canary_age_s", (node->now.mono_ms - relay->evidence.at_ms) / 1000);
+	if (relay->outside_mail_s != 0)
+		set_integer(object, "outside_mail_age_s", node->now.wall_ms / 1000 - relay->outside_mail_s);
 	set_count(object, "messages", relay->messages);
 	set(object, "days", relay_days(node, relay->relay->key));
 	set_flag(object, "brings_no_mail", relay->missed > 0);

@@ -333,6 +333,7 @@ static bool prepare(struct service *service)
 		ingress->status.canary_count = last.canary_count;
 		ingress->status.accepts_ipv6 = last.accepts_ipv6;
 		ingress->status.proxy_refusals = last.proxy_refusals;
+		ingress->status.public_clients = last.public_clients;
 	}
 	load_relays(service);
 	return true;

@@ -10,6 +10,7 @@
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/transparent.h"
+#include "proto/ingress/public_clients.h"
 #include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 
@@ -136,11 +137,16 @@ static void apply_verdict(struct transaction *transaction, struct verdict verdic
 /* Answers 250; to a message only once all that is withheld is on disk. */
 static void accept_request(struct transaction *transaction)
 {
+	struct ingress *ingress = transaction->ingress;
+	const struct origin *origin = &transaction->session->envelope.origin;
 	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
 
-	if (transaction->taken_count > 0)
-		records_count(transaction->ingress, transaction->relay->key, time(NULL),
-		        transaction->session->envelope.origin.is_live ? 0 : transaction->taken_count);
+	if (transaction->taken_count > 0) {
+		public_clients_record(&ingress->status.public_clients, ingress->settings, transaction->relay,
+		        origin, time(NULL));
+		records_count(ingress, transaction->relay->key, time(NULL),
+		        origin->is_live ? 0 : transaction->taken_count);
+	}
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 

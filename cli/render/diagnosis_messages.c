@@ -722,12 +722,16 @@ const struct message_template diagnosis_templates[] = {
                 .code = "relay_unreached",
                 .headline = N_("{member} IS UNTESTED FROM THE INTERNET"),
                 .text = N_("{member} is in DNS, and test messages pass through it in the VPN. But no other "
-                           "member has reached its port 25 from the Internet."),
-                .remedy = N_("allow outgoing connections to port 25 here. With a pool, a second publisher "
-                             "will do.\nIf "
-                             "that doesn't help, {ask}meshctl doctor"),
-                .own_remedy = N_("let port 25 through at your firewall and your router.\nIf it is open, ask "
-                                 "whether your friends can make connections to port 25."),
+                           "member reaches its port 25 from the Internet, and no mail from outside has come "
+                           "through it lately. Many providers block outgoing port 25."),
+                .remedy = N_("send a message from an outside account to postmaster@{domain}\nThen type: "
+                             "meshctl check\n"
+                             "If it doesn't arrive, {ask}meshctl doctor\nIf it comes by another MX, allow "
+                             "outgoing connections to port 25 here."),
+                .own_remedy =
+                        N_("send a message from an outside account to postmaster@{domain}\nThen type: "
+                           "meshctl check\n"
+                           "If it doesn't arrive, let port 25 through at your firewall and your router."),
         },
         {
                 .code = "relay_unreachable",

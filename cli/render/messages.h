@@ -29,6 +29,7 @@
  *
  *   known_vpn      `meshctl service` can start the VPN; foreign_vpn is the opposite
  *   no_address     meshd knows no public address of this server
+ *   no_relay       this server does not offer to relay
  *   auto_address   `public_address auto` would work: the VPN is managed, and this server is no publisher
  *
  * Text that another party wrote is never a placeholder: it is printed as a quotation after `quote`. Each

@@ -82,6 +82,9 @@ static void print_relay(FILE *out, const json_t *view, const json_t *relay, doub
 	else
 		fprintf(out, "%s\n", _("none"));
 	print_decision(out, view, relay);
+	if (json_object_get(relay, "outside_mail_age_s") != NULL)
+		fprintf(out, _("    No member reaches its port 25, but mail from outside did, %s.\n"),
+		        ago_label(field_integer(relay, "outside_mail_age_s")).text);
 }
 
 void print_relay_lines(FILE *out, const json_t *view)
@@ -100,6 +103,10 @@ void print_relay_lines(FILE *out, const json_t *view)
 	fprintf(out, "%s\n", _("mail in 30 days"));
 	for (size_t i = 0; i < json_array_size(relays); i++)
 		print_relay(out, view, json_array_get(relays, i), total);
+	if (json_array_size(relays) == 1 && field_flag(json_array_get(relays, 0), "is_self"))
+		print_wrapped(out, 0,
+		        _("You have no backup MX yet: while this machine is down, senders keep your mail for "
+		          "some days. That changes when a friend relays, and you allow it."));
 }
 
 /* A publisher's decision on a relay, by its status (proto/pool/relay_filter.h). */

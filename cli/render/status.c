@@ -14,6 +14,7 @@
 #include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
+#include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 
 enum {
@@ -126,6 +127,11 @@ static void print_static_mx(FILE *out, const json_t *view, const json_t *domain)
 
 	if (mx == NULL)
 		return;
+	if (pool[0] == '\0' && json_array_size(json_object_get(view, "relay_paths")) == 1) {
+		/* A pool needs two publishers. */
+		fprintf(out, "  %s\n", _("You have one relay, and set its address in your MX by hand."));
+		return;
+	}
 	fprintf(out, "  %s\n",
 	        _("You set the addresses of your MX by hand. A pool would keep them up to date."));
 	if (pool[0] == '\0')
@@ -399,6 +405,18 @@ void render_doctor(FILE *out, const json_t *view)
 	json_decref(findings);
 }
 
+/* Tests whether all warnings are notes, which have no remedy. */
+static bool are_notes(const json_t *warnings)
+{
+	for (size_t i = 0; i < json_array_size(warnings); i++) {
+		enum finding_code code = finding_code_named(field_text(json_array_get(warnings, i), "code"));
+
+		if (code == FINDING_NONE || finding_type(code)->severity != SEVERITY_INFO)
+			return false;
+	}
+	return true;
+}
+
 void render_status(FILE *out, const json_t *view)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
@@ -416,7 +434,7 @@ void render_status(FILE *out, const json_t *view)
 	print_other_facts(out, view);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		finding_print(out, view, json_array_get(warnings, i), 0, 2);
-	if (json_array_size(warnings) + json_array_size(json_object_get(view, "facts")) == 0 &&
+	if (are_notes(warnings) && json_array_size(json_object_get(view, "facts")) == 0 &&
 	        calm_headline(view) != NULL)
 		print_remedy(out, 0, _("nothing"));
 }

@@ -17,13 +17,15 @@ const struct message_template warning_templates[] = {
                 .code = "no_role",
                 .text = N_("This server has no role yet. It can have one of these, or both."),
                 .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here\n"
-                             "meshctl setup relay          if the Internet reaches port 25 here: it relays "
+                             "{if no_relay}meshctl setup relay          if the Internet reaches port 25 "
+                             "here: it relays "
                              "for friends"),
         },
         {
                 .code = "no_role",
                 .detail = "no_domains",
-                .text = N_("This server has no domain of its own yet."),
+                .text = N_("No friend uses this relay yet. At a friend's server, meshctl status shows the "
+                           "next step. A machine that only relays needs no domain."),
         },
         {
                 .code = "config_invalid",
@@ -286,6 +288,11 @@ const struct message_template warning_templates[] = {
                            "everybody's mail is deferred, and bounces after some days."),
                 .remedy = N_("ask {member} to type: meshctl setup dns"),
                 .unknown_member = N_("a friend who runs a relay"),
+        },
+        {
+                .code = "no_second_publisher",
+                .text = N_("{pool} has only one name server, and no other relay could run a second. If it "
+                           "stops, mail is deferred, and bounces after some days."),
         },
         {
                 .code = "own_ns_down",

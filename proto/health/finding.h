@@ -23,7 +23,7 @@
 /* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */
 enum stage {
 	STAGE_MTA,          /* the ingress runs, and the server behind it accepts the domain */
-	STAGE_RELAYS,       /* a friend relays for us */
+	STAGE_RELAYS,       /* a friend relays for us, or we do so alone */
 	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
 	STAGE_MX,           /* the domain's MX names us */
 	STAGE_REACHABILITY, /* real messages come through each relay that is in DNS */

@@ -23,6 +23,19 @@ bool health_is_served_by(const struct health_inputs *inputs, const struct member
 	return member_is_self(relay) || member_serves(relay, inputs->members->self);
 }
 
+bool health_serves_a_friend(const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct member *self = inputs->members->self;
+
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
+		const struct member *friend = members_find(inputs->members, ctx->settings->friends[i].key);
+
+		if (friend != NULL && member_serves(self, friend))
+			return true;
+	}
+	return false;
+}
+
 unsigned health_connected_count(const struct health_inputs *inputs)
 {
 	unsigned count = 0;

@@ -73,6 +73,9 @@ unsigned health_selected_relays(
 /* Tests whether a selected `relay` is this server or announces that it serves us. */
 bool health_is_served_by(const struct health_inputs *inputs, const struct member *relay);
 
+/* Tests whether this server relays for a friend, who may have no route here yet. */
+bool health_serves_a_friend(const struct context *ctx, const struct health_inputs *inputs);
+
 /* Returns the number of established sessions. */
 unsigned health_connected_count(const struct health_inputs *inputs);
 

@@ -100,16 +100,39 @@ static struct finding diagnose_offers(const struct path *path)
 	return plain(FINDING_NO_RELAY_OFFERED);
 }
 
-/* Without a pool, a friend's relay has to suit a static MX. Once that is set, our own relay will do. */
+/* Without a pool, one of our relays has to suit a static MX. */
 static struct finding diagnose_suitability(const struct path *path)
 {
+	if (!path->uses_no_pool)
+		return plain(FINDING_NONE);
 	for (unsigned i = 0; i < path->serving_count; i++) {
-		const struct relay_health *relay = &path->serving[i];
-
-		if (static_mx_suits(relay) && (!member_is_self(relay->relay) || mx_names_us(path)))
+		if (static_mx_suits(&path->serving[i]))
 			return plain(FINDING_NONE);
 	}
 	return finding_with_detail(plain(FINDING_NO_RELAY_OFFERED), "none_fixed");
+}
+
+/*
+ * Tests whether our own relay is the only one, so that our mail depends on no friend. Until we have a
+ * friend's card, we cannot know that. A relay that we allow, but have lost, is a fault.
+ */
+static bool relays_alone(const struct path *path)
+{
+	const struct settings *settings = path->ctx->settings;
+	bool knows_a_friend = false;
+
+	if (path->relay_count != 1 || !member_is_self(path->relays[0]))
+		return false;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct member *friend = members_find(path->inputs->members, settings->friends[i].key);
+
+		if (friend == NULL || !member_has_card(friend))
+			continue;
+		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
+			return false;
+		knows_a_friend = true;
+	}
+	return knows_a_friend;
 }
 
 static struct finding diagnose_relays(const struct path *path)
@@ -121,6 +144,8 @@ static struct finding diagnose_relays(const struct path *path)
 
 	if (path->ctx->settings->friend_count == 0)
 		return plain(FINDING_NO_FRIENDS);
+	if (relays_alone(path))
+		return diagnose_suitability(path);
 	if (!is_connected) {
 		struct finding failed_dial = diagnose_dials(inputs->peers);
 
@@ -133,7 +158,7 @@ static struct finding diagnose_relays(const struct path *path)
 		if (member_is_self(relay))
 			continue;
 		if (health_is_served_by(inputs, relay))
-			return path->uses_no_pool ? diagnose_suitability(path) : plain(FINDING_NONE);
+			return diagnose_suitability(path);
 		if (peers_up(inputs->peers, relay->key) == NULL)
 			disconnected = relay;
 		else
@@ -317,6 +342,8 @@ static struct finding diagnose_home(const struct path *path)
 {
 	struct finding diagnosis = finding_pending("relays", NULL); /* if we hear no relay */
 
+	if (relays_alone(path))
+		return plain(FINDING_NONE); /* STAGE_MTA covers our own relay */
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
 		struct reason reason;
@@ -397,7 +424,10 @@ static struct finding diagnose_entrances(const struct path *path)
 	return diagnosis;
 }
 
-/* Before a static MX is set: returns what is missing until the address of a friend's relay can be printed. */
+/*
+ * Before a static MX is set: returns what is missing until the address of a friend's relay can be printed.
+ * If none of them suits, that of our own will do.
+ */
 static struct finding diagnose_candidates(const struct path *path)
 {
 	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
@@ -416,6 +446,10 @@ static struct finding diagnose_candidates(const struct path *path)
 		diagnosis = finding_make(probe->reach == REACH_WRONG_HOST ? FINDING_RELAY_WRONG_HOST
 		                                                          : FINDING_RELAY_UNREACHABLE,
 		        health->relay->key, &probe->reason);
+	}
+	for (unsigned i = 0; i < path->serving_count && diagnosis.code == FINDING_CANARY_PENDING; i++) {
+		if (static_mx_wants(path->ctx, path->inputs, &path->serving[i]))
+			return relay_health_unsent();
 	}
 	return diagnosis;
 }

@@ -90,17 +90,35 @@ static void check_own_probes(struct survey *survey)
 	}
 }
 
+static bool could_publish_beside(const struct member *member, const struct name_server *only)
+{
+	return member->public[FAMILY_IPV4].length > 0 && member->card.relays &&
+	       !member->card.has_dynamic_address && !is_run_by(only, member->key);
+}
+
 /* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
 static const uint8_t *candidate_publisher(const struct survey *survey, const struct name_server *only)
 {
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
 		const struct member *friend = survey_friend_at(survey, i);
 
-		if (friend != NULL && friend->public[0].length > 0 && friend->card.relays &&
-		        !friend->card.has_dynamic_address && !is_run_by(only, friend->key))
+		if (friend != NULL && could_publish_beside(friend, only))
 			return friend->key;
 	}
 	return NULL;
+}
+
+/* Warns that `only` is the pool's only name server. If no member could run another, that is just a note. */
+static void add_single_name_server(struct survey *survey, const struct name_server *only)
+{
+	const struct members *members = survey->inputs->members;
+	enum finding_code code = FINDING_NO_SECOND_PUBLISHER;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i]->is_member && could_publish_beside(members->list[i], only))
+			code = FINDING_SINGLE_NAME_SERVER;
+	}
+	finding_set_name(survey_add(survey, code, candidate_publisher(survey, only), NULL)->pool, only->pool);
 }
 
 static struct finding *add_name_server(
@@ -163,13 +181,8 @@ void pool_warnings_add(struct survey *survey)
 		if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
 			return; /* nothing here depends on the pool */
 	}
-	if (address_count == 1) {
-		const struct name_server *only = &delegation->list[0];
-		const uint8_t *candidate = candidate_publisher(survey, only);
-
-		finding_set_name(
-		        survey_add(survey, FINDING_SINGLE_NAME_SERVER, candidate, NULL)->pool, only->pool);
-	}
+	if (address_count == 1)
+		add_single_name_server(survey, &delegation->list[0]);
 	for (unsigned i = 0; i < delegation->count; i++)
 		check_name_server(survey, &delegation->list[i]);
 	sole_link = trust_graph_sole_link(survey->inputs->members, delegation_publishers(delegation));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/relay_health.h"
 
+#include "proto/health/outside_mail.h"
+
 static void describe_trial(struct relay_health *health, const struct context *ctx,
         const struct health_inputs *inputs, const struct tested_relay *tested)
 {
@@ -54,6 +56,8 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		        .messages = ingress_monitor_count(inputs->ingress, relay->key)};
 		health->is_in_dns = (is_pool_used && health->name_servers > 0) ||
 		                    domain_auditor_lists(inputs->auditor, NULL, &relay->public[FAMILY_IPV4]);
+		if (!health->is_reached)
+			health->outside_mail_s = outside_mail_time_s(ctx, inputs, relay);
 		if (tested != NULL)
 			describe_trial(health, ctx, inputs, tested);
 		count++;
@@ -98,7 +102,7 @@ static enum concern concern_of(const struct relay_health *health)
 	if (!health->is_in_dns)
 		return CONCERN_NONE;
 	if (health->evidence.state == EVIDENCE_PROVEN)
-		return health->is_reached ? CONCERN_NONE : CONCERN_UNREACHED;
+		return health->is_reached || health->outside_mail_s != 0 ? CONCERN_NONE : CONCERN_UNREACHED;
 	if (health->evidence.state == EVIDENCE_UNTESTED)
 		return health->is_untestable ? CONCERN_UNTESTABLE : CONCERN_PENDING;
 	return health->failure->outcome == CANARY_REFUSED ? CONCERN_BOUNCES : CONCERN_BROKEN;

@@ -19,6 +19,7 @@ struct relay_health {
 	bool is_in_dns;
 	unsigned name_servers;                /* how many give its address for our name */
 	bool is_reached;                      /* from the Internet, by us or by a publisher */
+	int64_t outside_mail_s;               /* if it is not: the result of outside_mail_time_s(); else 0 */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
 	bool is_untestable;                   /* no MX names us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
@@ -40,7 +41,8 @@ struct finding relay_health_unsent(void);
 bool relay_health_is_unsent(const struct finding *finding);
 
 /*
- * Returns FINDING_NONE if each relay that is in DNS is proven and reached. Otherwise the gravest of
- * FINDING_RELAY_FAILS, FINDING_CANARY_PENDING, FINDING_RELAY_UNREACHED and relay_health_unsent().
+ * Returns FINDING_NONE if each relay that is in DNS is proven, and reached by a probe or by mail. Otherwise
+ * the gravest of FINDING_RELAY_FAILS, FINDING_CANARY_PENDING, FINDING_RELAY_UNREACHED and
+ * relay_health_unsent().
  */
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count);

@@ -33,6 +33,11 @@ static void add_plain(struct survey *survey, enum finding_code code)
 
 /* --- This server --- */
 
+static bool works_for_friends(const struct context *ctx, const struct health_inputs *inputs)
+{
+	return inputs->routes->count > 0 || health_serves_a_friend(ctx, inputs);
+}
+
 /* Warns of faults that the path checks would report, for a server that has no own domain to check. */
 static void check_without_domains(struct survey *survey)
 {
@@ -43,7 +48,7 @@ static void check_without_domains(struct survey *survey)
 		add_plain(survey, FINDING_IDENTITY_CLONED);
 	if (settings->friend_count == 0)
 		add_plain(survey, FINDING_NO_FRIENDS);
-	if (inputs->routes->count == 0 && !settings->publish && !settings->drain)
+	if (!works_for_friends(survey->ctx, inputs) && !settings->publish && !settings->drain)
 		survey_add(survey, FINDING_NO_ROLE, NULL, NULL)->detail =
 		        settings->relay ? "no_domains" : NULL;
 	if (inputs->host->lacks_vpn_address)
@@ -615,7 +620,7 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 	struct health_summary summary = {
 	        .state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks, EVIDENCE_BROKEN)};
 	const struct finding *untested = worst_diagnosis(checks, EVIDENCE_UNTESTED);
-	bool has_routes = inputs->routes->count > 0;
+	bool is_used = works_for_friends(ctx, inputs);
 
 	if (summary.cause == NULL)
 		summary.cause = worst_warning(warnings);
@@ -625,9 +630,9 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 		summary = (struct health_summary){HEALTH_UNTESTED, untested};
 	else if (checks->count > 0)
 		summary.state = HEALTH_MAIL_ARRIVES;
-	else if ((has_routes || ctx->settings->publish) && needs_action(warnings))
+	else if ((is_used || ctx->settings->publish) && needs_action(warnings))
 		summary.state = HEALTH_NEEDS_ATTENTION;
-	else if (has_routes && ctx->settings->relay)
+	else if (is_used && ctx->settings->relay)
 		summary.state = HEALTH_RELAYING;
 	else if (ctx->settings->publish)
 		summary.state = HEALTH_PUBLISHING;

@@ -48,6 +48,10 @@ static void store_report(
 		if (memcmp(report->canaries[i].relay, own_relay_key, KEY_SIZE) == 0)
 			memcpy(monitor->status.canaries[i].relay, ctx->key, KEY_SIZE);
 	}
+	for (unsigned i = 0; i < report->public_clients.count; i++) {
+		if (memcmp(report->public_clients.entries[i].relay, own_relay_key, KEY_SIZE) == 0)
+			memcpy(monitor->status.public_clients.entries[i].relay, ctx->key, KEY_SIZE);
+	}
 }
 
 static bool is_well(const struct ingress_monitor *monitor)

@@ -67,6 +67,19 @@ static const struct field proxy_refusals_fields[] = {
 };
 const struct schema proxy_refusals_schema = {SCHEMA(struct proxy_refusals, proxy_refusals_fields)};
 
+static const struct field public_client_fields[] = {
+        FIELD(FIELD_KEY, struct public_client, relay, 0),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct public_client, relay_address, 0),
+        FIELD(FIELD_ADDRESS, struct public_client, address, 0),
+        FIELD(FIELD_UINT, struct public_client, time_s, INT64_MAX),
+};
+static const struct schema public_client_schema = {SCHEMA(struct public_client, public_client_fields)};
+
+static const struct field public_clients_fields[] = {
+        ARRAY_FIELD(struct public_clients, entries, count, PUBLIC_CLIENTS_MAX, &public_client_schema),
+};
+static const struct schema public_clients_schema = {SCHEMA(struct public_clients, public_clients_fields)};
+
 static const struct field occupant_fields[] = {
         FIELD(FIELD_KEY, struct occupant, relay, 0),
         FIELD(FIELD_UINT, struct occupant, connections, UINT32_MAX),
@@ -98,6 +111,8 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_RECORD, struct ingress_status, occupant, 0, .element = &occupant_schema,
                 .is_appended = true),
         FIELD(FIELD_RECORD, struct ingress_status, smarthost, 0, .element = &smarthost_status_schema,
+                .is_appended = true),
+        FIELD(FIELD_RECORD, struct ingress_status, public_clients, 0, .element = &public_clients_schema,
                 .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};

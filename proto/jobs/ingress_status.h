@@ -19,6 +19,8 @@ enum {
 	CANARY_ARRIVALS_PER_RELAY = 16, /* capped, so one relay's flood cannot evict the others' canaries */
 	CANARY_ARRIVALS_MAX = 256,
 	PROXY_REFUSALS_MAX = 32,
+	PUBLIC_CLIENTS_PER_RELAY = 4, /* several, so that mail from members does not displace a stranger's */
+	PUBLIC_CLIENTS_MAX = 32,      /* for eight relays */
 };
 
 /* The result of the last probe for postmaster. */
@@ -96,6 +98,17 @@ struct proxy_refusals {
 	unsigned count;
 };
 
+/* The latest senders in the Internet whose mail has come through each relay (public_clients.h). */
+struct public_clients {
+	struct public_client {
+		uint8_t relay[KEY_SIZE];      /* the ingress writes own_relay_key for the own relay */
+		struct address relay_address; /* its public IPv4 address at that time; length 0: unknown */
+		struct address address;
+		int64_t time_s;        /* since 1970: of its latest message */
+	} entries[PUBLIC_CLIENTS_MAX]; /* oldest first */
+	unsigned count;
+};
+
 /* The relay that has most of many connections to the server (proto/ingress/occupancy.h). */
 struct occupant {
 	uint8_t relay[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
@@ -126,6 +139,7 @@ struct ingress_status {
 	struct address open_relay; /* at which a port proxy lets strangers relay; length 0: none is known */
 	struct proxy_refusals proxy_refusals;
 	struct smarthost_status smarthost;
+	struct public_clients public_clients;
 };
 
 /* The stable names of the states, also in `meshctl --json status`. */

@@ -326,6 +326,7 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 			log_status(ctx, subject.data, &result->address, outcome);
 		reachability->generation += reach != result->reach;
 		result->reach = reach;
+		result->was_reached |= reach == REACH_REACHED;
 		result->has_status = true;
 		result->status = outcome->status;
 		result->reason = outcome->reason;

@@ -35,6 +35,7 @@ struct probe_result {
 	struct reason reason;           /* unless RELAY_PROBE_CONFIRMED */
 	int64_t failing_ms;             /* the first failure since the latest success */
 	enum reach reach;               /* what follows from all probes so far */
+	bool was_reached;               /* by any of them */
 };
 
 struct probe_target {

@@ -34,7 +34,13 @@ REMEDY_PAUSE_SECONDS = 5  # between two looks for a further remedy
 DOCTOR_PAUSE_SECONDS = 8
 
 # True of a small test community even when all is well.
-TOLERATED = {"single_name_server", "single_path_to_publishers", "no_role/no_domains", "pending/port25"}
+TOLERATED = {
+    "single_name_server",
+    "no_second_publisher",
+    "single_path_to_publishers",
+    "no_role/no_domains",
+    "pending/port25",
+}
 
 # These outlast the repair of another fault until the next test. Unless expected, they must end unaided.
 _AFTEREFFECTS = {"relay_fails", "publisher_reaches_nobody"}

@@ -97,16 +97,15 @@ class TestAddresses:
         community.type("rosa", "meshctl setup home localhost 26 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
-    def test_the_home_without_ipv4_cannot_test_the_only_publisher(self, community):
-        """Nobody else probes ana's IPv4 address, so it is untested."""
+    def test_the_home_without_ipv4_knows_from_mail_that_the_only_publisher_is_reached(self, community):
+        """Nobody else probes ana's IPv4 address."""
 
-        def is_untested():
-            assert {each["code"] for each in community.findings("luz") if not is_tolerated(each)} == {
-                "relay_unreached"
-            }
-            return True
+        def is_proven_by_mail():
+            assert all(map(is_tolerated, community.findings("luz")))
+            paths = community.status("luz")["relay_paths"]
+            return [path["name"] for path in paths if "outside_mail_age_s" in path] == ["ana"]
 
-        wait_until("luz's status shows only that ana is untested", is_untested, SECONDS, interval=1)
+        wait_until("luz's status counts the mail through ana", is_proven_by_mail, SECONDS, interval=1)
         community.mail.deliver(f"marta@{LUZ}")
 
     def test_a_lost_address_leaves_dns(self, community):

@@ -135,7 +135,7 @@ static void a_friend_whose_address_changes_is_not_asked_to_publish(void **state)
 	cluster.nodes[EVA].settings.public_host = (struct domain_name){"dyn.test"};
 	cluster_configure(EVA);
 	cluster_run(20);
-	assert_warnings(LUZ, "single_name_server mx.libre.test");
+	assert_warnings(LUZ, "no_second_publisher mx.libre.test");
 }
 
 static void a_host_without_tlsa_is_named_once_dane_can_be_expected(void **state)

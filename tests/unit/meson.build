@@ -44,6 +44,7 @@ foreach name : [
   'ingress_monitor',
   'members',
   'kept_mail',
+  'public_clients',
   'key',
   'lines',
   'message',

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/health/outside_mail.h"
 #include "tests/unit/cluster.h"
 
 static const struct mx_record old_mx = {10, "mail.luz.test"};
@@ -206,6 +207,122 @@ static void a_denied_friends_beacon_proves_no_relay(void **state)
 	expect("relay_unreached");
 }
 
+/* --- One relay --- */
+
+static const struct address stranger = {ADDRESS_V4_BYTES, {9, 9, 9, 9}};
+
+/* Has luz's ingress report a message from `client` through `relay`, after those that it has reported. */
+static struct public_client *report_mail(enum node_index relay, struct address client, int64_t age_s)
+{
+	struct public_clients *clients = &cluster.nodes[LUZ].ingress.report.public_clients;
+	struct public_client *entry = &clients->entries[clients->count++];
+
+	*entry = (struct public_client){.address = client, .time_s = cluster.now.wall_ms / 1000 - age_s};
+	if (relay != LUZ) {
+		memcpy(entry->relay, cluster.nodes[relay].person.key, KEY_SIZE);
+		entry->relay_address = cluster.nodes[relay].settings.public4;
+	}
+	return entry;
+}
+
+static void leave_only_ana(void)
+{
+	cluster.nodes[EVA].settings.relay = false;
+	cluster_configure(EVA);
+	set_addresses(1 << ANA);
+}
+
+/* SPEC 11.3 */
+static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
+	leave_only_ana();
+	cluster_run(120);
+	cluster_restart(LUZ);
+	cluster_run(60);
+	report_mail(ANA, stranger, OUTSIDE_MAIL_VALID_S + 1);
+	report_mail(ANA, stranger, -3600);
+	report_mail(ANA, cluster.nodes[EVA].settings.public4, 0);
+	report_mail(EVA, stranger, 0)->relay_address = cluster.nodes[ANA].settings.public4;
+	report_mail(ANA, stranger, 0)->relay_address = stranger;
+	expect("relay_unreached");
+
+	report_mail(ANA, stranger, OUTSIDE_MAIL_VALID_S - 60);
+	report_mail(ANA, cluster.nodes[ANA].settings.public4, 0);
+	expect("ok");
+	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+	expect("relay_unreached");
+}
+
+static void mail_from_before_our_probes_began_to_fail_shows_nothing(void **state)
+{
+	(void)state;
+	leave_only_ana();
+	report_mail(ANA, stranger, 0);
+	expect("ok");
+	assert_int_equal(
+	        cluster_view(LUZ).relays[0].outside_mail_s, 0); /* the probe is the better evidence */
+	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
+	cluster_run(120);
+	expect("relay_unreached");
+	report_mail(ANA, stranger, 0);
+	expect("ok");
+}
+
+static void find_strangers(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_RELAY_PROBE)
+		result->relay_probe.status = RELAY_PROBE_WRONG_HOST;
+}
+
+/* SPEC 11.3 */
+static void mail_does_not_outweigh_another_server_that_we_find_there(void **state)
+{
+	(void)state;
+	leave_only_ana();
+	cluster.tamper = find_strangers;
+	cluster_run(60);
+	report_mail(ANA, stranger, 0);
+	expect("relay_wrong_host");
+	assert_int_equal(cluster_view(LUZ).relays[0].outside_mail_s, 0);
+}
+
+static void our_own_relay_will_do_while_no_friend_relays(void **state)
+{
+	(void)state;
+	cluster.world.mx[1] = (struct mx_record){0};
+	for (enum node_index i = LUZ; i <= EVA; i++) {
+		cluster.nodes[i].settings.relay = i == LUZ;
+		cluster.nodes[i].is_port25_shut = true;
+		cluster_configure(i);
+	}
+	expect("mx_elsewhere");
+	assert_int_equal(cluster_view(LUZ).mx_address_count, 1);
+	cluster.world.mx[1] = static_mx("luz.test");
+	set_addresses(1 << LUZ);
+	cluster_run(60);
+	expect("relay_unreached");
+	report_mail(LUZ, stranger, 0);
+	expect("ok");
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster_run(300);
+	expect("ok");
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
+}
+
+static void a_relay_without_a_domain_is_in_order_before_its_first_route(void **state)
+{
+	(void)state;
+	cluster.world.mx[1] = (struct mx_record){0};
+	cluster_restart(ANA);
+	cluster_run(40);
+	assert_int_equal(cluster_view(ANA).route_count, 0);
+	assert_warnings(ANA, "");
+	assert_int_equal(cluster_view(ANA).health.state, HEALTH_RELAYING);
+}
+
 static void dane_and_mta_sts_need_a_pool(void **state)
 {
 	(void)state;
@@ -256,7 +373,12 @@ static void a_pool_that_is_unset_is_forgotten(void **state)
 
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
-UNIT_MAIN(STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_unset_is_forgotten),
+UNIT_MAIN(STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reached),
+        STATIC_TEST(mail_from_before_our_probes_began_to_fail_shows_nothing),
+        STATIC_TEST(mail_does_not_outweigh_another_server_that_we_find_there),
+        STATIC_TEST(our_own_relay_will_do_while_no_friend_relays),
+        STATIC_TEST(a_relay_without_a_domain_is_in_order_before_its_first_route),
+        STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_unset_is_forgotten),
         STATIC_TEST(the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut),
         STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),
         STATIC_TEST(an_address_that_is_no_relays_is_red),

@@ -7,6 +7,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
 from tests.e2e.scenario import LUZ
+from tests.support import smtp
 from tests.support.world import EXTERNAL, NET, POOL, POOL_PARENT
 
 pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
@@ -44,10 +45,19 @@ def test_the_publisher_has_no_outgoing_port_25(community, operator):
 
 @pytest.mark.remedy("relay_unreached")
 def test_nobody_else_has_reached_the_only_publisher(community, operator):
-    shut_outgoing_port_25(community["luz"])
-    community["luz"].sh(f"systemctl restart meshd@{NET}")
-    operator.by_hand("relay_unreached", lambda _: open_outgoing_port_25(community, "luz"))
+    """luz's ingress first has to forget the mail that has come through ana."""
+
+    def write_from_outside(finding):
+        recipient = finding.extract(r"outside account to (\S+)")
+        smtp.send(recipient, to=community["ana"].public, machine=community.external)
+
+    luz = community["luz"]
+    shut_outgoing_port_25(luz)
+    luz.sh(f"systemctl stop meshd-ingress@{NET} && rm /var/lib/meshd-ingress/{NET}/status.json")
+    luz.sh(f"systemctl restart meshd@{NET} && systemctl start meshd-ingress@{NET}")
+    operator.by_hand("relay_unreached", write_from_outside)
     operator.repair("luz")
+    open_outgoing_port_25(community, "luz")
 
 
 @pytest.mark.remedy("pool_relays_missing")

@@ -86,7 +86,11 @@ def check_for(community, name, code):
 
 def check_until_green(community):
     for name in reversed(NAMES):
-        check_until(community, name, lambda all: {each["code"] for each in all} <= {"single_name_server"})
+        check_until(
+            community,
+            name,
+            lambda all: {each["code"] for each in all} <= {"single_name_server", "no_second_publisher"},
+        )
 
 
 def loopback_ports(machine):
