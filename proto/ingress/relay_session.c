@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include <sodium.h>
 
@@ -31,35 +30,6 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
 };
 
-/* --- Words of a command --- */
-
-/* Removes `prefix` from the start of `*text`, ignoring case. Returns false if it isn't there. */
-static bool skip_prefix(struct bytes *text, const char *prefix)
-{
-	size_t length = strlen(prefix);
-
-	if (text->length < length || strncasecmp((const char *)text->data, prefix, length) != 0)
-		return false;
-	*text = bytes_of(text->data + length, text->length - length);
-	return true;
-}
-
-static bool is_word(struct bytes text, const char *word)
-{
-	return skip_prefix(&text, word) && text.length == 0;
-}
-
-/* Removes and returns what stands before the next `separator`. */
-static struct bytes take_word(struct bytes *text, char separator)
-{
-	const uint8_t *end = memchr(text->data, separator, text->length);
-	struct bytes word = bytes_of(text->data, end != NULL ? (size_t)(end - text->data) : text->length);
-	size_t used = word.length + (end != NULL);
-
-	*text = bytes_of(text->data + used, text->length - used);
-	return word;
-}
-
 /* --- The original client --- */
 
 /* Decodes xtext (RFC 3461 4), and keeps the name only if it is safe. */
@@ -69,7 +39,7 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	size_t length = 0;
 
 	out[0] = '\0';
-	if (is_word(xtext, "[UNAVAILABLE]"))
+	if (command_is(xtext, "[UNAVAILABLE]"))
 		return;
 	for (size_t i = 0; i < xtext.length && length < sizeof name; i++, length++) {
 		name[length] = xtext.data[i];
@@ -88,19 +58,19 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 static void parse_attributes(struct origin *origin, struct bytes text)
 {
 	while (text.length > 0) {
-		struct bytes value = take_word(&text, ' ');
+		struct bytes value = command_take_word(&text, ' ');
 
-		if (skip_prefix(&value, "ADDR=")) {
-			skip_prefix(&value, "IPv6:");
+		if (command_skip(&value, "ADDR=")) {
+			command_skip(&value, "IPv6:");
 			if (address_parse((const char *)value.data, value.length, &origin->address) !=
 			        RESULT_OK)
 				origin->address = (struct address){.length = 0};
-		} else if (skip_prefix(&value, "HELO=")) {
+		} else if (command_skip(&value, "HELO=")) {
 			set_helo(origin->helo, value);
-		} else if (skip_prefix(&value, "SOURCE=")) {
-			origin->is_live = is_word(value, "LIVE");
-		} else if (skip_prefix(&value, "PROTO=")) {
-			origin->has_used_tls = is_word(value, "ESMTPS");
+		} else if (command_skip(&value, "SOURCE=")) {
+			origin->is_live = command_is(value, "LIVE");
+		} else if (command_skip(&value, "PROTO=")) {
+			origin->has_used_tls = command_is(value, "ESMTPS");
 		}
 	}
 }
@@ -148,30 +118,11 @@ static bool on_xforward(struct relay_session *session, const struct settings *se
 	return true;
 }
 
-static bool parse_path_argument(struct bytes *text, const char *keyword, char mailbox[MAILBOX_SIZE])
-{
-	if (!skip_prefix(text, keyword))
-		return false;
-	skip_prefix(text, " ");
-	return path_parse(text, mailbox);
-}
-
-/* Handles MAIL. Keeps only SIZE, BODY and SMTPUTF8: the parameters of DSN would cause backscatter. */
 static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
-	struct envelope *envelope = &session->envelope;
-
 	(void)settings;
-	if (session->state != RELAY_READY || !parse_path_argument(&text, "FROM:", envelope->sender))
+	if (session->state != RELAY_READY || !command_parse_mail(text, &session->envelope))
 		return false;
-	while (text.length > 0) {
-		struct bytes parameter = take_word(&text, ' ');
-
-		envelope->is_8bit |= is_word(parameter, "BODY=8BITMIME");
-		envelope->is_utf8 |= is_word(parameter, "SMTPUTF8");
-		if (skip_prefix(&parameter, "SIZE="))
-			envelope->size = envelope_parse_size(parameter);
-	}
 	session->state = RELAY_HAS_SENDER;
 	session->output = reply_ok;
 	return true;
@@ -190,7 +141,7 @@ static bool on_rcpt(struct relay_session *session, const struct settings *settin
 	bool is_canary;
 
 	if ((session->state != RELAY_HAS_SENDER && session->state != RELAY_HAS_RECIPIENT) ||
-	        !parse_path_argument(&text, "TO:", envelope->recipient))
+	        !command_parse_rcpt(text, envelope))
 		return false;
 	if (!envelope_set_domain(envelope)) {
 		session->output = reply_not_claimed;
@@ -263,14 +214,10 @@ static const struct command {
 
 static bool run_command(struct relay_session *session, const struct settings *settings, struct bytes line)
 {
-	struct bytes verb;
+	struct bytes verb = command_take_word(&line, ' ');
 
-	if (line.length == 0 || line.length == COMMAND_LINE_MAX || line.data[line.length - 1] != '\r')
-		return false;
-	line.length--;
-	verb = take_word(&line, ' ');
 	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
-		if (is_word(verb, commands[i].verb))
+		if (command_is(verb, commands[i].verb))
 			return commands[i].run(session, settings, line);
 	}
 	return false;
@@ -278,20 +225,16 @@ static bool run_command(struct relay_session *session, const struct settings *se
 
 static void feed_command(struct relay_session *session, const struct settings *settings, struct bytes *input)
 {
-	size_t available = input->length, space = COMMAND_LINE_MAX - session->line_length;
-	struct bytes part = take_word(input, '\n');
-	size_t length = part.length < space ? part.length : space;
+	struct bytes line;
+	enum command_line kind = command_read(&session->reader, input, &line);
 
-	memcpy(session->line + session->line_length, part.data, length);
-	session->line_length += length;
-	if (part.length == available)
-		return; /* no LF yet: wait for the rest of the line */
-	if (!run_command(session, settings, bytes_of(session->line, session->line_length)))
+	if (kind == COMMAND_INCOMPLETE)
+		return;
+	if (kind == COMMAND_MALFORMED || !run_command(session, settings, line))
 		session->output =
 		        ++session->errors < SESSION_ERRORS_MAX ? reply_bad_command : reply_too_many_errors;
 	if (session->errors >= SESSION_ERRORS_MAX)
 		session->state = RELAY_CLOSED;
-	session->line_length = 0;
 }
 
 void relay_session_init(struct relay_session *session)

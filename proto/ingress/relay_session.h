@@ -9,11 +9,10 @@
 #pragma once
 
 #include "proto/ingress/data_codec.h"
-#include "proto/ingress/envelope.h"
+#include "proto/ingress/smtp_command.h"
 #include "proto/settings.h"
 
 enum {
-	COMMAND_LINE_MAX = 8192, /* holds the longest address that an MTA accepts, with all quoting */
 	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE, unless the server's is lower */
 	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
 	QUOTED_REPLY_SIZE = 400,                 /* RFC 5321 4.5.3.1.5 allows 512 bytes; a relay adds a few */
@@ -62,8 +61,7 @@ struct relay_session {
 
 	enum data_state data_state;
 	unsigned errors;
-	char line[COMMAND_LINE_MAX];
-	size_t line_length;            /* COMMAND_LINE_MAX: too long; the rest is skipped */
+	struct command_reader reader;
 	char reply[QUOTED_REPLY_SIZE]; /* holds `output`, unless that is constant */
 };
 
