@@ -268,6 +268,46 @@ static void a_member_that_names_us_requests_friendship(void **state)
 	assert_ptr_equal(requests[1], entry(&rosa));
 }
 
+/*
+ * SPEC 7.2. Each friend introduces another number of members, who introduce nobody. So they are all in the
+ * heap at once, and their shares do not change afterwards. Each round has other keys and another order.
+ */
+static void members_are_admitted_by_descending_share_and_then_by_key(void **state)
+{
+	enum { INTRODUCED = 1 + 2 + 3 + 4, ROUNDS = 8 };
+	struct person *const friends[] = {&luz, &paz, &rosa, &eva};
+	const unsigned first = 1 + ARRAY_COUNT(friends);
+
+	for (unsigned round = 0; round < ROUNDS; round++) {
+		unsigned number = round * INTRODUCED;
+
+		if (round > 0)
+			teardown(state);
+		setup(state);
+		ana.friend_count = luz.friend_count = paz.friend_count = rosa.friend_count = 0;
+		for (unsigned i = 0; i < ARRAY_COUNT(friends); i++)
+			persons_befriend(&ana, friends[i]);
+		start();
+		for (unsigned i = 0; i < ARRAY_COUNT(friends); i++) {
+			for (unsigned k = 0; k <= (round + 3 * i) % ARRAY_COUNT(friends); k++) {
+				struct person *person = person_invent(number++);
+
+				persons_befriend(friends[i], person);
+				person_send_card(friends[i], 2 + k, &members, &ctx);
+				person_send_card(person, 1, &members, &ctx);
+				free(person);
+			}
+		}
+		assert_int_equal(members.ranked_count, first + INTRODUCED);
+		for (unsigned i = first + 1; i < members.ranked_count; i++) {
+			const struct member *earlier = members.ranked[i - 1], *later = members.ranked[i];
+
+			assert_true(earlier->share >= later->share);
+			assert_true(earlier->share > later->share || by_key(earlier->key, later->key) < 0);
+		}
+	}
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_cards),
         CASE(listing_a_key_does_not_make_one_its_sponsor), CASE(a_disconnected_member_is_removed),
@@ -275,4 +315,5 @@ UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_car
         CASE(a_new_path_ends_the_grace_period), CASE(a_beacon_waits_while_its_author_is_not_admitted),
         CASE(each_friend_has_an_equal_part_of_the_domains), CASE(the_only_friend_is_the_sole_link),
         CASE(a_second_friend_behind_the_first_is_no_second_link),
+        CASE(members_are_admitted_by_descending_share_and_then_by_key),
         CASE(a_member_that_names_us_requests_friendship))
