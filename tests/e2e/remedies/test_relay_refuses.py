@@ -6,11 +6,11 @@ import pytest
 from tests.e2e.operator import DETECTION_SECONDS
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
-from tests.support.community import RELAY
+from tests.support.community import RELAY, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=560), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=620), pytest.mark.ordered]
 
 REFUSE_ALL = "check_client_access static:{550 5.7.1 Go away}"
 
@@ -23,6 +23,24 @@ def test_a_relay_refuses_all_after_the_probe(community, operator):
 
     edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
     expect_withdrawal(community, operator, "refused", "Go away", send_past_rosa)
+
+
+def test_a_new_relay_that_refuses_all_never_enters_dns(community):
+    """SPEC 11.6"""
+    seen = set()
+
+    def has_failed():
+        seen.update(community.published_relays("luz"))
+        return relay_path(community, "rosa")["standing"] == "canaries_fail"
+
+    community.type("luz", "meshctl friend deny rosa")
+    community.wait_for_relays("luz", ["ana"])
+    edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
+    community.type("luz", "meshctl friend allow rosa")
+    wait_until("the canaries through rosa have failed", has_failed, SECONDS, interval=1)
+    assert seen == {"ana"}
+    community["rosa"].sh(f"systemctl restart {RELAY}")
+    community.wait_for_relays("luz", ["ana", "rosa"])
 
 
 def test_a_relay_whose_queue_is_stuck_leaves_dns(community):
