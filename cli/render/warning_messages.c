@@ -316,9 +316,11 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "ds_not_validated",
-                .text = N_("This server can't validate the DS records of {pool}. So it keeps the keys that "
-                           "it has: it learns no new publisher's, and drops no stolen one. If its clock is "
-                           "more than a week off, it signs no new zone."),
+                .text = N_(
+                        "This server can't validate the DS records of {pool}. So it keeps the keys that "
+                        "it has: it learns no new publisher's, and drops no stolen one. If its clock is "
+                        "more than a week off, or the parent zone has not answered since meshd started, it "
+                        "signs no new zone."),
                 .quote = N_("The error was:"),
                 .remedy = N_("check the clock, and the resolver in /etc/resolv.conf. For the root's key, "
                              "type: apt install --reinstall dns-root-data"),

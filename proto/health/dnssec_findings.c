@@ -127,7 +127,8 @@ static void check_ds_set(struct survey *survey, const struct guard_view *view)
 
 /*
  * Warns a publisher if it cannot validate the DS set: it then neither adds new keys to its DNSKEY set nor
- * removes stolen ones. Also tells it when DNSSEC is ready to be turned on.
+ * removes stolen ones. So it does if it has not reached the parent zone since the start, and therefore signs
+ * nothing. Also tells it when DNSSEC is ready to be turned on.
  */
 static void check_publisher(struct survey *survey, const struct guard_view *view)
 {
@@ -136,6 +137,10 @@ static void check_publisher(struct survey *survey, const struct guard_view *view
 	if (pool->status == DS_NOT_VALIDATED && (pool_has_ds(pool) || pool->seems_to_have_ds) &&
 	        pool->checked_ms >= pool->failing_ms + VALIDATION_GRACE_MS)
 		add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason = pool->reason;
+	else if (pool->status == DS_UNKNOWN && pool_doubts_clock(pool, view->ctx->now) &&
+	         view->ctx->now.mono_ms >= view->ctx->started_ms + VALIDATION_GRACE_MS)
+		add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason =
+		        pool->checked_ms != 0 ? pool->reason : view->delegation->reason;
 	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
 		add(survey, view, FINDING_DNSSEC_READY, NULL);
 }

@@ -39,14 +39,18 @@ const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monito
 	return index < POOLS_MAX ? &monitor->pools[index] : &unknown;
 }
 
-bool pool_contradicts_clock(const struct pool_dnssec *pool, struct timestamp now)
+bool pool_doubts_clock(const struct pool_dnssec *pool, struct timestamp now)
 {
 	/* What the clock, as it is set now, would have shown then. So an old answer stays evidence. */
 	int64_t answered_s = (now.wall_ms - (now.mono_ms - pool->answered_ms)) / 1000;
 
-	return pool_has_ds(pool) && pool->expiration_s != 0 &&
-	       (answered_s < pool->inception_s - CLOCK_ERROR_MAX_S ||
-	               answered_s > pool->expiration_s + CLOCK_ERROR_MAX_S);
+	/* With a wrong clock nothing validates, so after a loss of state the DS is only a seeming one. */
+	if (!pool_has_ds(pool) && !pool->seems_to_have_ds)
+		return false;
+	if (pool->expiration_s == 0)
+		return !pool->is_confirmed; /* a validation checks the clock too */
+	return answered_s < pool->inception_s - CLOCK_ERROR_MAX_S ||
+	       answered_s > pool->expiration_s + CLOCK_ERROR_MAX_S;
 }
 
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE])
@@ -302,6 +306,8 @@ static void store_result(struct pool_dnssec *pool, const struct job_result *resu
 	pool->seems_to_have_ds = found->ds_count > 0;
 	pool->ds_ttl_s = found->ds_ttl_s;
 	pool->ns_ttl_s = found->ns_ttl_s;
+	if (found->expiration_s == 0)
+		return;
 	pool->inception_s = found->inception_s;
 	pool->expiration_s = found->expiration_s;
 	pool->answered_ms = pool->checked_ms;

@@ -50,7 +50,7 @@ struct pool_dnssec {
 	struct zone_copy *copies;
 	unsigned copy_count;
 
-	/* From the latest lookup that the parent zone has answered */
+	/* From the latest lookup that the parent zone has answered with a signed DS set */
 	int64_t inception_s, expiration_s; /* since 1970: of its signature on the DS set; 0: there is none */
 	int64_t answered_ms;
 
@@ -93,10 +93,11 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
 }
 
 /*
- * Returns true if the pool has a DS, and our wall clock is more than a week outside the validity period of
- * the parent's signature on it. Resolvers might then reject what we sign (SPEC 10.8).
+ * Returns true if resolvers might reject what we sign now (SPEC 10.8): the pool has a DS, validated or not,
+ * and our wall clock is more than a week outside the validity period of the parent's signature on it, or we
+ * have not seen that signature since the start.
  */
-bool pool_contradicts_clock(const struct pool_dnssec *pool, struct timestamp now);
+bool pool_doubts_clock(const struct pool_dnssec *pool, struct timestamp now);
 
 /* Returns the entry whose DS names `dnskey`, or NULL. */
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);

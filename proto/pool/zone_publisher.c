@@ -235,9 +235,9 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		const char *pool = ctx->settings->pools[i].text;
 
-		/* With a wrong clock, the name server's old copy is safer than a new one. */
+		/* Until the clock is known to be right, the name server's old copy is the safer one. */
 		if (publisher->zones[i].pending_id == 0 &&
-		        !pool_contradicts_clock(dnssec_monitor_get(view->dnssec, pool), ctx->now))
+		        !pool_doubts_clock(dnssec_monitor_get(view->dnssec, pool), ctx->now))
 			publish_if_changed(&publisher->zones[i], ctx, view, pool);
 	}
 }

@@ -8,7 +8,8 @@
  * every 50 s, for renewals and retries. A build ends at once if the hash of its inputs is unchanged.
  *
  * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
- * has jumped. A zone is held back while our clock is so far off that senders might reject its signatures.
+ * has jumped. A zone with a DS is held back until our clock is checked, and while it is so far off that
+ * senders might reject the signatures.
  *
  * Effects: EFFECT_ZONE.
  * Log events: EVENT_RELAY_PUBLISHED, EVENT_RELAY_WITHDRAWN, EVENT_ZONE_WRITTEN, EVENT_ZONE_FAILED.

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Signers without a shared secret: rosa is removed, and the others' copies grow old. See publishers.py."""
 
+import time
 
 import pytest
 
@@ -17,13 +18,21 @@ from tests.e2e.publishers import (
     key_count,
     publish,
     restart_meshd,
+    serial,
+    set_clock,
 )
 from tests.support import dnssec
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL
 
-pytestmark = [pytest.mark.sandbox(seconds=270), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+
+WARM_UP_SECONDS = 70  # after a minute a publisher replaces its copy in any case (SPEC 10.6)
+CUT_OFF_MESHD = """table inet offline {
+    chain output { type filter hook output priority 0; meta skuid meshd oifname != lo reject; }
+}
+"""
 
 
 @pytest.fixture(scope="module")
@@ -55,6 +64,25 @@ def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
     finding(c, "paz", "ds_not_validated")
     paz.write("/etc/root.key", c.signer.ds("."))  # as a new dns-root-data would
     wait_until("paz validates again", lambda: dnssec.pool_state(c, "paz")["step"] != "lookup-failed")
+
+
+def test_a_start_without_a_network_and_with_a_wrong_clock_keeps_the_signatures(c):
+    """SPEC 10.8. Only meshd is cut off, so that its name server can still be asked."""
+    ana = c["ana"]
+    ana.sh(f"systemctl stop {MESHD}")
+    before = serial(c, "ana")
+    ana.run("nft", "-f", "-", input=CUT_OFF_MESHD)
+    set_clock(ana, "-90d")
+    ana.sh(f"{FAKETIME} systemctl start {MESHD}")
+    warm_up_end = time.monotonic() + WARM_UP_SECONDS
+    c.wait_for_finding("ana", "ds_not_validated")
+    time.sleep(max(0, warm_up_end - time.monotonic()))  # no event shows that nothing is signed
+    assert serial(c, "ana") == before
+    set_clock(ana, "+0")
+    ana.run("nft", "delete table inet offline")
+    ana.sh("meshctl check", check=False)
+    wait_until("ana signs again", lambda: serial(c, "ana") != before, SECONDS)
+    assert_all_validate(c)
 
 
 @pytest.mark.remedy("ds_wrong/unused")

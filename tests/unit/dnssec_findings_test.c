@@ -4,6 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
+#include "proto/core_state.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 
@@ -85,6 +86,18 @@ static void no_server_is_blamed_while_the_ds_set_does_not_validate(void **state)
 	assert_warnings(ANA, "ds_not_validated mx.libre.test bogus");
 }
 
+static void a_publisher_that_cannot_check_its_clock_is_told(void **state)
+{
+	struct pool_dnssec *pool = &cluster.nodes[ANA].core->dnssec.pools[0];
+
+	(void)state;
+	found = (struct pool_dnssec_result){.status = DS_UNKNOWN, .reason = text_reason("timeout")};
+	cluster_run(60);
+	assert_warnings(ANA, "");
+	pool->is_confirmed = false; /* as after a start */
+	assert_warnings(ANA, "ds_not_validated mx.libre.test timeout");
+}
+
 static void a_copy_is_old_with_less_than_21_days_left(void **state)
 {
 	(void)state;
@@ -155,6 +168,7 @@ static void a_host_without_tlsa_is_named_once_dane_can_be_expected(void **state)
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(one_bogus_server_is_a_warning_and_all_are_an_outage),
         CASE(no_server_is_blamed_while_the_ds_set_does_not_validate),
+        CASE(a_publisher_that_cannot_check_its_clock_is_told),
         CASE(a_copy_is_old_with_less_than_21_days_left), CASE(publishers_get_three_minutes_to_exchange_keys),
         CASE(a_ds_that_is_missing_unknown_or_unused_is_named),
         CASE(a_friend_whose_address_changes_is_not_asked_to_publish),

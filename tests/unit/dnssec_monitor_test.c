@@ -181,7 +181,7 @@ static void a_key_is_taken_from_a_card_that_comes_after_its_ds(void **state)
 /* Takes what our clock showed when the parent answered, five seconds ago. */
 static bool is_contradicted(int64_t wall_s)
 {
-	return pool_contradicts_clock(monitor.pools,
+	return pool_doubts_clock(monitor.pools,
 	        (struct timestamp){.mono_ms = ctx.now.mono_ms + 5000, .wall_ms = (wall_s + 5) * 1000});
 }
 
@@ -203,9 +203,43 @@ static void the_clock_may_be_a_week_outside_the_parents_signature(void **state)
 	assert_false(is_contradicted(0));
 }
 
+/* SPEC 10.8 */
+static void a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_its_dates(void **state)
+{
+	(void)state;
+	dnssec_monitor_run(&monitor, &ctx, &members, &delegation);
+	assert_false(is_contradicted(5000));
+	monitor.pools[0].key_count = 1;
+	assert_true(is_contradicted(5000));
+	result.pool_dnssec = (struct pool_dnssec_result){.status = DS_UNKNOWN};
+	look_up();
+	assert_true(is_contradicted(5000));
+	result.pool_dnssec = (struct pool_dnssec_result){
+	        .status = DS_NOT_VALIDATED, .ds_count = 1, .inception_s = 4000, .expiration_s = 6000};
+	look_up();
+	assert_false(is_contradicted(5000));
+}
+
+static void a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clears_nothing(void **state)
+{
+	enum { YEAR_S = 365 * 86400 };
+
+	(void)state;
+	result.pool_dnssec = (struct pool_dnssec_result){
+	        .status = DS_NOT_VALIDATED, .ds_count = 1, .inception_s = 4000, .expiration_s = 6000};
+	look_up();
+	assert_true(is_contradicted(YEAR_S));
+	result.pool_dnssec = (struct pool_dnssec_result){.status = DS_VALIDATED, .ds_count = 1};
+	look_up();
+	assert_true(is_contradicted(YEAR_S));
+	assert_false(is_contradicted(5000));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(each_working_server_of_the_pool_is_asked_once_and_a_new_one_at_once),
         CASE(each_new_fault_is_watched_closely_for_two_minutes),
         CASE(each_change_of_the_keys_is_logged_and_stored_once),
         CASE(a_key_is_taken_from_a_card_that_comes_after_its_ds),
+        CASE(a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_its_dates),
+        CASE(a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clears_nothing),
         CASE(the_clock_may_be_a_week_outside_the_parents_signature))

@@ -193,6 +193,16 @@ static void a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds(void
 	assert_true(run_after(50000));
 }
 
+static void after_a_start_without_a_network_a_zone_with_a_ds_waits_for_the_parent(void **state)
+{
+	(void)state;
+	dnssec.pools[0].key_count = 1; /* from the state DB */
+	dnssec.pools[0].checked_ms = delegation.seen_ms = 0;
+	assert_false(run_after(3600000));
+	let_parent_sign();
+	assert_true(run_after(50000));
+}
+
 static void neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone(void **state)
 {
 	struct person *friends[] = {&luz, &rosa};
@@ -212,6 +222,7 @@ static void neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone(void **s
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump),
         CASE(a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds),
+        CASE(after_a_start_without_a_network_a_zone_with_a_ds_waits_for_the_parent),
         CASE(neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone),
         CASE(waits_a_minute_at_most_to_hear_others),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
