@@ -9,8 +9,9 @@
 /* Subjects that wait for their owner's other jobs are offered a turn this often. */
 enum { ROUND_INTERVAL_MS = WORKER_HELD_MS };
 
-/* Durations that are assumed for a subject's priority: the least, and that before its first job. */
-enum { DURATION_MIN_MS = 1000, DURATION_UNKNOWN_MS = 60000 };
+/* For a subject's priority: the least duration of a job, and how long a new subject is taken to have waited.
+ */
+enum { DURATION_MIN_MS = 1000, HEAD_START_MS = 5 * 60 * 1000 };
 
 /* One subject of one task. Times are monotonic. */
 struct entry {
@@ -22,6 +23,8 @@ struct entry {
 	int64_t backoff_ms;
 	double share;
 	int64_t duration_ms; /* of its longest recent job */
+	int64_t started_ms;  /* when its latest job began; may be negative */
+	double priority;     /* while due entries are sorted: see `share` in struct subject */
 	bool is_waiting;     /* it is due, but waits for the next round */
 	bool is_unchecked;   /* see tasks_are_checking() */
 };
@@ -116,7 +119,8 @@ static void entry_init(const struct context *ctx, enum job type, struct entry *e
 {
 	*entry = (struct entry){.seen = {.subject = copy_of(name), .reason = &no_reason},
 	        .due_ms = NEVER_MS,
-	        .duration_ms = DURATION_UNKNOWN_MS};
+	        .duration_ms = DURATION_MIN_MS,
+	        .started_ms = ctx->now.mono_ms - HEAD_START_MS};
 	if (job_types[type].task.interval_ms != 0)
 		make_due(&ctx->tasks->schedules[type], entry, 0);
 }
@@ -296,7 +300,7 @@ struct turn {
  * the oldest. */
 static int by_urgency(const struct entry *left, const struct entry *right)
 {
-	double lead = left->share * (double)right->duration_ms - right->share * (double)left->duration_ms;
+	double lead = left->priority - right->priority;
 
 	if (lead < 0 || lead > 0)
 		return lead > 0 ? -1 : 1;
@@ -352,6 +356,7 @@ static void start_job(struct context *ctx, enum job type, struct turn *turn)
 		entry->due_ms = NEVER_MS;
 		entry->is_waiting = false;
 		if (prepare(ctx->tasks, entry->seen.subject, &request)) {
+			entry->started_ms = flight.started_ms;
 			*(struct bytes *)array_add(&flight.subjects, &flight.subject_count,
 			        sizeof(struct bytes)) = copy_of(entry->seen.subject);
 		} else {
@@ -409,9 +414,13 @@ static void run_task(struct context *ctx, enum job type)
 	unsigned due_count = 0, turn_count = 0;
 
 	for (unsigned i = 0; i < schedule->count; i++) {
-		if (start_ms(&schedule->entries[i]) <= ctx->now.mono_ms)
-			*(struct entry **)array_add(&due, &due_count, sizeof(struct entry *)) =
-			        &schedule->entries[i];
+		struct entry *entry = &schedule->entries[i];
+		int64_t waited_ms = ctx->now.mono_ms - entry->started_ms;
+
+		if (start_ms(entry) > ctx->now.mono_ms)
+			continue;
+		entry->priority = entry->share * (double)waited_ms / (double)entry->duration_ms;
+		*(struct entry **)array_add(&due, &due_count, sizeof(struct entry *)) = entry;
 	}
 	sorted_sort(due, due_count, sizeof(struct entry *), by_owner_and_urgency);
 	for (unsigned i = 0; i < due_count; i++) {
@@ -480,7 +489,7 @@ static void finish(struct context *ctx, const struct flight *flight, struct entr
 	const struct task_hooks *hooks = &ctx->tasks->hooks[flight->type];
 	bool is_good = result->error == JOB_OK;
 	/* It decays slowly, so that a subject gains no priority by alternating fast and slow answers. */
-	int64_t least_ms = entry->seen.attempted_ms != 0 ? entry->duration_ms * 3 / 4 : 0;
+	int64_t least_ms = entry->duration_ms * 3 / 4;
 
 	entry->duration_ms = max_ms(ctx->now.mono_ms - flight->started_ms, max_ms(least_ms, DURATION_MIN_MS));
 	observe(&entry->seen, ctx, flight, result);

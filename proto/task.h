@@ -67,8 +67,9 @@ struct subject {
 	struct bytes name;
 	const uint8_t *owner; /* KEY16_SIZE bytes of a friend; NULL: ourselves */
 	/*
-	 * If not 0, due subjects start in the order of this share, divided by the duration of their recent
-	 * jobs. So many slow subjects with small shares delay another of the same owner by one job at most.
+	 * If not 0, due subjects start in the order of this share, times the time since their latest job
+	 * began, divided by the duration of their recent jobs. So many slow subjects with small shares delay
+	 * another of the same owner by one job at most, and none waits for ever. A new one has a head start.
 	 */
 	double share;
 };

@@ -11,12 +11,15 @@
 struct stored_tenure {
 	uint8_t key[KEY_SIZE];
 	uint64_t admitted_s, lost_s;
+	struct address reached4, reached6;
 };
 
 static const struct field tenure_fields[] = {
         FIELD(FIELD_COPY, struct stored_tenure, key, 0),
         FIELD(FIELD_UINT, struct stored_tenure, admitted_s, INT64_MAX),
         FIELD(FIELD_UINT, struct stored_tenure, lost_s, INT64_MAX),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct stored_tenure, reached4, 0, .is_appended = true),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct stored_tenure, reached6, 0, .is_appended = true),
 };
 static const struct schema tenure_schema = {SCHEMA(struct stored_tenure, tenure_fields)};
 
@@ -32,25 +35,53 @@ void grace_period_restore(struct members *members, struct bytes value)
 	member = members_get_or_add(members, stored.key);
 	member->admitted_s = (int64_t)stored.admitted_s;
 	member->lost_s = (int64_t)stored.lost_s;
+	member->reached_at[FAMILY_IPV4] = stored.reached4;
+	member->reached_at[FAMILY_IPV6] = stored.reached6;
+}
+
+static void persist_tenure(struct context *ctx, const struct member *member)
+{
+	struct stored_tenure stored = {.admitted_s = (uint64_t)member->admitted_s,
+	        .lost_s = (uint64_t)member->lost_s,
+	        .reached4 = member->reached_at[FAMILY_IPV4],
+	        .reached6 = member->reached_at[FAMILY_IPV6]};
+	char name[sizeof PERSIST_TENURE + KEY_TEXT_LENGTH];
+	struct buffer value = {.max = SIZE_MAX};
+
+	memcpy(stored.key, member->key, KEY_SIZE);
+	if (member->admitted_s != 0)
+		schema_write(&value, &tenure_schema, &stored);
+	snprintf(name, sizeof name, PERSIST_TENURE "%s", key_text(member->key).text);
+	context_persist(ctx, name, buffer_bytes(&value));
+	buffer_fini(&value);
 }
 
 /* Sets and persists the tenure of `member`. Zeroes delete it. */
 static void set_tenure(struct context *ctx, struct member *member, int64_t admitted_s, int64_t lost_s)
 {
-	struct stored_tenure stored = {.admitted_s = (uint64_t)admitted_s, .lost_s = (uint64_t)lost_s};
-	char name[sizeof PERSIST_TENURE + KEY_TEXT_LENGTH];
-	struct buffer value = {.max = SIZE_MAX};
-
 	if (member->admitted_s == admitted_s && member->lost_s == lost_s)
 		return;
 	member->admitted_s = admitted_s;
 	member->lost_s = lost_s;
-	memcpy(stored.key, member->key, KEY_SIZE);
-	if (admitted_s != 0)
-		schema_write(&value, &tenure_schema, &stored);
-	snprintf(name, sizeof name, PERSIST_TENURE "%s", key_text(member->key).text);
-	context_persist(ctx, name, buffer_bytes(&value));
-	buffer_fini(&value);
+	persist_tenure(ctx, member);
+}
+
+void grace_period_note_reached(
+        struct context *ctx, struct member *member, enum family family, const struct address *address)
+{
+	if (address_compare(&member->reached_at[family], address) == 0)
+		return;
+	member->reached_at[family] = *address;
+	if (member->admitted_s != 0)
+		persist_tenure(ctx, member);
+}
+
+struct address grace_period_probed_address(const struct member *member, enum family family)
+{
+	if (member->in_grace_period &&
+	        address_compare(&member->reached_at[family], &member->public[family]) != 0)
+		return (struct address){.length = 0};
+	return member->public[family];
 }
 
 static void update_tenure(struct context *ctx, struct member *member)

@@ -60,6 +60,8 @@ struct member {
 	bool in_grace_period; /* no longer admitted, but its name stays in the zone (SPEC 7.5) */
 	int64_t admitted_s;   /* since 1970: when it was first admitted; 0: it has no name */
 	int64_t lost_s;       /* since 1970: when its grace period began; 0: it has not */
+	struct address
+	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
 
 	/* Set by documents.c */
 	struct raw_document card_raw;

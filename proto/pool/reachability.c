@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/membership/grace_period.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -17,6 +18,7 @@ enum {
 void reachability_fini(struct reachability *reachability)
 {
 	free(reachability->targets);
+	probe_budget_fini(&reachability->budget);
 	*reachability = (struct reachability){.target_count = 0};
 }
 
@@ -94,15 +96,16 @@ static void update_targets(
 		memcpy(target->key, relay->key, KEY_SIZE);
 		for (enum family family = 0; family < FAMILIES; family++) {
 			struct probe_name name = name_of(target, family);
+			struct address address = grace_period_probed_address(relay, family);
 
 			target->results[family] = *reachability_get(reachability, relay, family);
-			if (address_compare(&target->results[family].address, &relay->public[family]) != 0) {
+			if (address_compare(&target->results[family].address, &address) != 0) {
+				target->results[family] = (struct probe_result){.address = address};
 				reachability->generation++;
 				task_restart(ctx, JOB_RELAY_PROBE, bytes_of(&name, sizeof name));
-			} else if (relay->public[family].length != 0) {
+			} else if (address.length != 0) {
 				task_want(ctx, JOB_RELAY_PROBE, bytes_of(&name, sizeof name));
 			}
-			target->results[family].address = relay->public[family];
 		}
 	}
 	free(reachability->targets);
@@ -153,15 +156,37 @@ static bool relay_probe_init(struct relay_probe_request *request, const struct s
 	return snprintf(request->host, sizeof request->host, "%s.%s", label, pool.text) <= DOMAIN_LENGTH_MAX;
 }
 
-bool reachability_prepare(const struct reachability *reachability, const struct context *ctx,
+/* Returns true if the next probe of an address with this `result` counts against the budget. */
+static bool is_budgeted(const struct member *relay, const struct probe_result *result)
+{
+	bool has_just_succeeded = result->reach == REACH_REACHED && result->failing_ms == 0;
+
+	return !member_is_friend(relay) && !has_just_succeeded;
+}
+
+bool reachability_prepare(struct reachability *reachability, const struct context *ctx,
         const struct members *members, struct bytes subject, struct job_request *request)
 {
 	const struct member *relay = members_find(members, subject.data);
 	enum family family = (enum family)subject.data[KEY_SIZE];
+	const struct probe_result *result =
+	        relay != NULL ? reachability_get(reachability, relay, family) : NULL;
+	int64_t ready_ms;
 
-	return relay != NULL && relay->public[family].length != 0 &&
-	       relay_probe_init(&request->relay_probe, ctx->settings, relay, family,
-	               reachability_get(reachability, relay, family)->pool_index);
+	if (result == NULL || result->address.length == 0 ||
+	        !relay_probe_init(&request->relay_probe, ctx->settings, relay, family, result->pool_index))
+		return false;
+	if (!is_budgeted(relay, result))
+		return true;
+	/* All that wait for one budget become due together, and the scheduler offers the most urgent first.
+	 */
+	ready_ms = probe_budget_ready_ms(&reachability->budget, relay->sponsor, &result->address);
+	if (ready_ms > ctx->now.mono_ms) {
+		task_schedule(ctx, JOB_RELAY_PROBE, subject, ready_ms);
+		return false;
+	}
+	probe_budget_charge(&reachability->budget, relay->sponsor, &result->address, ctx->now.mono_ms);
+	return true;
 }
 
 /* --- What follows from the results --- */
@@ -307,14 +332,21 @@ void reachability_on_result(struct reachability *reachability, struct context *c
         const struct members *members, struct bytes subject, const struct job_result *job)
 {
 	const struct relay_probe_result *outcome = &job->relay_probe;
-	const struct member *relay = members_find(members, subject.data);
-	struct probe_result *result =
-	        &find_target(reachability, subject.data)->results[subject.data[KEY_SIZE]];
+	struct member *relay = members_find(members, subject.data);
+	enum family family = (enum family)subject.data[KEY_SIZE];
+	struct probe_result *result = &find_target(reachability, subject.data)->results[family];
+	bool is_success = job->error == JOB_OK && outcome->status == RELAY_PROBE_CONFIRMED;
 	bool is_dynamic = relay != NULL && relay->card.has_dynamic_address;
 
+	if (is_success && relay != NULL) {
+		if (is_budgeted(relay, result))
+			probe_budget_refund(
+			        &reachability->budget, relay->sponsor, &result->address, ctx->now.mono_ms);
+		grace_period_note_reached(ctx, relay, family, &result->address);
+	}
 	reachability->has_new_result = true;
 	result->probed_ms = max_ms(ctx->now.mono_ms, 1);
-	if (job->error == JOB_OK && outcome->status == RELAY_PROBE_CONFIRMED)
+	if (is_success)
 		result->failing_ms = 0;
 	else if (result->failing_ms == 0)
 		result->failing_ms = result->probed_ms;

@@ -7,6 +7,7 @@
  *
  * A probe can take a minute, and a malicious member can invent many relays that are this slow. So each friend
  * owns the probes of its relay (task.h), and the other relays take turns by their shares (trust_graph.h).
+ * Unless their latest probe has succeeded, they also have to fit their sponsor's budget (probe_budget.h).
  *
  * Task: JOB_RELAY_PROBE.
  * Log events: EVENT_PROBE_CHANGED.
@@ -16,6 +17,7 @@
 
 #include "proto/peer/peers.h"
 #include "proto/pool/delegation.h"
+#include "proto/pool/probe_budget.h"
 #include "proto/pool/relay_filter.h"
 
 enum {
@@ -49,6 +51,7 @@ struct reachability {
 	unsigned target_count;
 	uint64_t members_generation; /* of the member table that `targets` was made from */
 	bool has_new_result;         /* since the latest reachability_run() */
+	struct probe_budget budget;
 
 	uint64_t generation; /* changes with an address or a `reach` */
 
@@ -64,8 +67,11 @@ void reachability_fini(struct reachability *reachability);
 /* Updates the targets from the member table, and updates `reached`. */
 void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members);
 
-/* Fills in a probe. Returns false if the relay lacks that address, or a host name. */
-bool reachability_prepare(const struct reachability *reachability, const struct context *ctx,
+/*
+ * Fills in a probe. Returns false if the relay lacks that address or a host name, or if the budget has no
+ * room yet; the probe is then scheduled for later.
+ */
+bool reachability_prepare(struct reachability *reachability, const struct context *ctx,
         const struct members *members, struct bytes subject, struct job_request *request);
 
 /* Stores the result of that probe. */

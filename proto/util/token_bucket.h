@@ -19,7 +19,7 @@ struct token_bucket {
 /* Charges `cost_ms`, unless more than `burst_ms` would then be unpaid. Returns true if it has charged. */
 bool token_bucket_admit(struct token_bucket *bucket, int64_t now_ms, int64_t cost_ms, int64_t burst_ms);
 
-/* Charges `cost_ms` in any case: for work whose cost is known only when it is done. */
+/* Charges `cost_ms` in any case: for work whose cost is known only when it is done. Negative: a refund. */
 void token_bucket_charge(struct token_bucket *bucket, int64_t now_ms, int64_t cost_ms);
 
 /* Returns the time from which no more than `burst_ms` is unpaid. It may be in the past. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/membership/grace_period.h"
 #include "proto/pool/reachability.h"
 #include "tests/unit/fixtures.h"
 
@@ -26,6 +27,8 @@ static struct probe {
 } probes[PROBES_MAX];
 static unsigned changes_logged;
 static unsigned mta_probes;
+static unsigned invented_probes; /* how many probes of invented relays have started */
+static struct effect tenure;     /* the latest that was persisted for paz */
 
 static bool prepare_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -63,7 +66,7 @@ static int setup(void **state)
 	settings.domain_count = 1;
 	node_hooks[JOB_RELAY_PROBE] = (struct task_hooks){prepare_probe, finish_probe};
 	memset(probes, 0, sizeof probes);
-	changes_logged = 0;
+	changes_logged = invented_probes = 0;
 	node_init(&ctx, &members, &ana, &settings);
 	person_send_card(&ana, 1, &members, &ctx);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
@@ -75,6 +78,8 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
+	effect_fini(&tenure);
+	tenure = (struct effect){.data = NULL};
 	reachability_fini(&reachability);
 	node_fini(&ctx, &members);
 	return 0;
@@ -104,6 +109,25 @@ static struct probe *find_probe(uint64_t id)
 	return &probes[slot];
 }
 
+static bool is_invented(const uint8_t key[KEY_SIZE])
+{
+	const struct person *const real[] = {&luz, &paz, &rosa, &eva};
+
+	for (size_t i = 0; i < ARRAY_COUNT(real); i++) {
+		if (memcmp(real[i]->key, key, KEY_SIZE) == 0)
+			return false;
+	}
+	return true;
+}
+
+static bool is_tenure_of(const struct effect *effect, const struct person *person)
+{
+	char name[sizeof PERSIST_TENURE + KEY_TEXT_LENGTH];
+
+	snprintf(name, sizeof name, PERSIST_TENURE "%s", key_text(person->key).text);
+	return effect->type == EFFECT_PERSIST && strcmp(effect->name, name) == 0;
+}
+
 static void run(void)
 {
 	struct effect effect;
@@ -114,14 +138,21 @@ static void run(void)
 	while (context_effect_next(&ctx, &effect)) {
 		const struct event_record *record = (const void *)effect.data;
 
-		if (effect_is_job(&effect, JOB_RELAY_PROBE))
+		if (effect_is_job(&effect, JOB_RELAY_PROBE)) {
 			*find_probe(0) =
 			        (struct probe){effect.id, effect.request->relay_probe, ctx.now.mono_ms};
+			invented_probes += is_invented(effect.request->relay_probe.key);
+		}
 		if (effect_is_job(&effect, JOB_MTA_PROBE)) {
 			mta_probes++;
 			tasks_on_result(&ctx, &(struct job_result){.type = JOB_MTA_PROBE, .id = effect.id});
 		}
 		changes_logged += effect.type == EFFECT_LOG && record->code == EVENT_PROBE_CHANGED;
+		if (is_tenure_of(&effect, &paz)) {
+			effect_fini(&tenure);
+			tenure = effect;
+			continue;
+		}
 		effect_fini(&effect);
 	}
 }
@@ -156,16 +187,20 @@ static void wait_ms(int64_t duration_ms)
 	run();
 }
 
-static void invent_relays(void)
+/* Has `inventor` introduce `count` relays. They all have the address `target`; if it is NULL, each its own.
+ */
+static void invent_relays(struct person *inventor, unsigned count, const struct address *target)
 {
 	struct person *sybils[SYBILS];
 
-	for (unsigned i = 0; i < SYBILS; i++) {
+	for (unsigned i = 0; i < count; i++) {
 		sybils[i] = person_invent(i);
-		persons_befriend(&eva, sybils[i]);
+		if (target != NULL)
+			sybils[i]->card.public4 = *target;
+		persons_befriend(inventor, sybils[i]);
 	}
-	person_send_card(&eva, 2, &members, &ctx);
-	for (unsigned i = 0; i < SYBILS; i++) {
+	person_send_card(inventor, 2, &members, &ctx);
+	for (unsigned i = 0; i < count; i++) {
 		assert_int_equal(person_send_card(sybils[i], 1, &members, &ctx), RESULT_OK);
 		free(sybils[i]);
 	}
@@ -177,7 +212,7 @@ static void answer_sybils(enum relay_probe_status status, int64_t age_ms)
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
 		const struct probe *probe = &probes[i];
 
-		if (probe->id != 0 && members_find(&members, probe->request.key)->distance == 3 &&
+		if (probe->id != 0 && is_invented(probe->request.key) &&
 		        probe->started_ms + age_ms <= ctx.now.mono_ms)
 			finish(probe->id, (struct relay_probe_result){.status = status});
 	}
@@ -205,6 +240,16 @@ static void a_relay_is_silent_after_30_seconds_of_failures(void **state)
 	answer_after(19000, &paz, RELAY_PROBE_UNREACHABLE);
 	assert_int_equal(result_of(&paz)->reach, REACH_SILENT);
 	assert_int_equal(reachability.reached_count, 0);
+}
+
+static void a_success_begins_the_30_seconds_anew(void **state)
+{
+	(void)state;
+	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
+	answer_after(100000, &paz, RELAY_PROBE_UNREACHABLE);
+	answer_after(15000, &paz, RELAY_PROBE_CONFIRMED);
+	answer_after(100000, &paz, RELAY_PROBE_UNREACHABLE);
+	assert_true(is_reachable(&paz));
 }
 
 static void a_dynamic_address_is_silent_after_one_failure(void **state)
@@ -328,7 +373,7 @@ static void a_refresh_during_a_probe_starts_another(void **state)
 static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
 {
 	(void)state;
-	invent_relays();
+	invent_relays(&eva, SYBILS, NULL);
 	for (unsigned step = 0; step < 360; step++) {
 		wait_ms(10000);
 		if (probe_of(&paz) != 0)
@@ -343,7 +388,7 @@ static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 	(void)state;
 	run();
 	answer(&rosa, RELAY_PROBE_CONFIRMED);
-	invent_relays();
+	invent_relays(&eva, SYBILS, NULL);
 	for (unsigned second = 0; second < 10; second++)
 		wait_ms(1000);
 	assert_in_range(find_probe(0) - probes, 30, 40);
@@ -354,6 +399,147 @@ static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 	run();
 	assert_int_equal(mta_probes, 1);
 	assert_int_not_equal(probe_of(&rosa), 0);
+}
+
+static const struct address victim = {ADDRESS_V4_BYTES, {198, 51, 100, 250}};
+
+/* Lets `seconds` pass. Real relays answer at once, invented ones with `status` after `delay_ms`. */
+static void pass_seconds(unsigned seconds, enum relay_probe_status status, int64_t delay_ms)
+{
+	const struct person *const real[] = {&luz, &paz, &rosa, &eva};
+
+	while (seconds-- > 0) {
+		wait_ms(1000);
+		for (size_t i = 0; i < ARRAY_COUNT(real); i++) {
+			if (probe_of(real[i]) != 0)
+				answer(real[i], RELAY_PROBE_CONFIRMED);
+		}
+		answer_sybils(status, delay_ms);
+	}
+}
+
+/* luz herself invents relays, so that they have the same share as paz. Later paz begins to relay. */
+static void assert_new_relay_is_probed(unsigned count, enum relay_probe_status status, int64_t delay_ms)
+{
+	paz.card.relays = false;
+	person_send_card(&paz, 2, &members, &ctx);
+	invent_relays(&luz, count, NULL);
+	pass_seconds(400, status, delay_ms);
+	paz.card.relays = true;
+	person_send_card(&paz, 3, &members, &ctx);
+	pass_seconds(30, status, delay_ms);
+	assert_true(is_reachable(&paz));
+}
+
+static void a_new_relay_is_probed_before_slow_invented_ones(void **state)
+{
+	(void)state;
+	assert_new_relay_is_probed(70, RELAY_PROBE_INCONCLUSIVE, 29000);
+}
+
+static void a_new_relay_is_probed_before_invented_ones_that_fail_at_once(void **state)
+{
+	(void)state;
+	assert_new_relay_is_probed(100, RELAY_PROBE_WRONG_HOST, 0);
+}
+
+static void a_new_relay_is_probed_before_invented_ones_that_succeed_slowly(void **state)
+{
+	(void)state;
+	assert_new_relay_is_probed(SYBILS, RELAY_PROBE_CONFIRMED, 29000);
+}
+
+/* SPEC 11.3 */
+static void invented_relays_cause_four_probes_a_minute_at_one_address(void **state)
+{
+	(void)state;
+	invent_relays(&eva, 100, &victim);
+	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
+	assert_int_equal(invented_probes, 4 + 3);
+	pass_seconds(120, RELAY_PROBE_WRONG_HOST, 0);
+	assert_int_equal(invented_probes, 4 + 3 + 8);
+}
+
+static void a_sponsors_invented_relays_cause_30_failures_a_minute(void **state)
+{
+	(void)state;
+	invent_relays(&eva, 100, NULL);
+	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
+	assert_in_range(invented_probes, 32 + 28, 32 + 30);
+	invented_probes = 0;
+	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
+	assert_int_equal(invented_probes, 30);
+}
+
+static void relays_that_answer_are_not_limited(void **state)
+{
+	(void)state;
+	invent_relays(&eva, SYBILS, NULL);
+	pass_seconds(30, RELAY_PROBE_CONFIRMED, 0);
+	assert_int_equal(invented_probes, SYBILS);
+	pass_seconds(100, RELAY_PROBE_WRONG_HOST, 5000); /* and each is asked once more without waiting */
+	assert_true(invented_probes > SYBILS + 100);
+}
+
+static void each_sponsor_and_each_family_has_its_own_budget(void **state)
+{
+	const struct address other = {ADDRESS_V4_BYTES, {198, 51, 100, 251}};
+	const struct address ipv6 = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8}};
+	struct probe_budget budget = {.count = 0};
+
+	(void)state;
+	for (unsigned i = 0; i < 32; i++)
+		probe_budget_charge(&budget, luz.key, &victim, 1000);
+	assert_int_equal(probe_budget_ready_ms(&budget, luz.key, &other), 3000);
+	assert_true(probe_budget_ready_ms(&budget, luz.key, &ipv6) <= 1000);
+	assert_true(probe_budget_ready_ms(&budget, rosa.key, &victim) <= 1000);
+	probe_budget_charge(&budget, rosa.key, &victim, 1000000);
+	assert_int_equal(budget.count, 2); /* luz's are paid off */
+	probe_budget_fini(&budget);
+}
+
+static void block(const struct person *person)
+{
+	struct settings settings = *ctx.settings, *before = ctx.settings;
+	struct blocked blocked = {.since_s = 0};
+
+	memcpy(blocked.key, person->key, KEY_SIZE);
+	settings.blocked = &blocked;
+	settings.blocked_count = 1;
+	ctx.settings = settings_copy(&settings);
+	settings_destroy(before);
+	members_invalidate(&members);
+	trust_graph_run(&members, &ctx);
+}
+
+static void a_block_ends_the_probes_of_addresses_that_were_never_reached(void **state)
+{
+	(void)state;
+	invent_relays(&eva, 100, &victim);
+	pass_seconds(20, RELAY_PROBE_WRONG_HOST, 0);
+	block(&luz);
+	invented_probes = 0;
+	pass_seconds(300, RELAY_PROBE_WRONG_HOST, 0);
+	assert_int_equal(invented_probes, 0);
+	assert_true(entry(&paz)->in_grace_period && is_reachable(&paz));
+	assert_true(result_of(&paz)->probed_ms >= ctx.now.mono_ms - 101000);
+
+	paz.card.public4 = victim; /* nor does a new address help */
+	person_send_card(&paz, 2, &members, &ctx);
+	wait_ms(300000);
+	assert_int_equal(probe_of(&paz), 0);
+}
+
+static void where_a_relay_was_reached_is_known_after_a_restart(void **state)
+{
+	struct member *member = members_find(&members, paz.key);
+
+	(void)state;
+	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
+	member->reached_at[FAMILY_IPV4] = victim;
+	grace_period_restore(&members, bytes_of(tenure.data, tenure.length));
+	assert_int_equal(address_compare(&member->reached_at[FAMILY_IPV4], &paz.card.public4), 0);
+	assert_int_equal(member->reached_at[FAMILY_IPV6].length, 0);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -395,7 +581,15 @@ static void failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more
 	assert_false(reachability.has_probed_all);
 }
 
-UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures),
+UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures), CASE(a_success_begins_the_30_seconds_anew),
+        CASE(a_new_relay_is_probed_before_slow_invented_ones),
+        CASE(a_new_relay_is_probed_before_invented_ones_that_fail_at_once),
+        CASE(a_new_relay_is_probed_before_invented_ones_that_succeed_slowly),
+        CASE(invented_relays_cause_four_probes_a_minute_at_one_address),
+        CASE(a_sponsors_invented_relays_cause_30_failures_a_minute), CASE(relays_that_answer_are_not_limited),
+        CASE(each_sponsor_and_each_family_has_its_own_budget),
+        CASE(a_block_ends_the_probes_of_addresses_that_were_never_reached),
+        CASE(where_a_relay_was_reached_is_known_after_a_restart),
         CASE(a_dynamic_address_is_silent_after_one_failure),
         CASE(a_wrong_host_counts_at_once_and_until_a_success),
         CASE(reaching_nobody_takes_a_failure_and_no_success), CASE(only_a_change_of_status_is_logged),

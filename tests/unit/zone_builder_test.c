@@ -379,10 +379,8 @@ static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
 	assert_false(zone_has_address(&sybil->card.vpn.address));
 	assert_false(zone_has_address(&cas.card.public4));
 
-	/* An honest member behind cas proves its address, and keeps its mail for the grace period. */
-	probe_all(NULL, RELAY_PROBE_CONFIRMED);
-	assert_string_equal(addresses_of(sybil), " 11.0.0.0");
-	assert_string_equal(lookup(host_of(sybil), ZONE_ADDRESS), "");
+	probe_all(NULL, RELAY_PROBE_CONFIRMED); /* it was never reached, and is not probed any more */
+	assert_false(zone_has_address(&sybil->card.public4));
 	free(sybil);
 }
 
@@ -401,11 +399,14 @@ static void a_member_in_its_grace_period_keeps_its_relays(void **state)
 	send_card(&luz);
 	send_card(&eva);
 	send_card(&paz);
+	probe_all(NULL, RELAY_PROBE_CONFIRMED);
+	reachability_fini(&reachability); /* as at a restart */
 	luz.friend_count = 0;
 	send_card(&luz);
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	assert_true(members_find(&members, eva.key)->in_grace_period);
 	assert_string_equal(addresses_of(&eva) + 1, address_text(&paz.card.public4).text);
+	assert_string_equal(lookup(host_of(&paz), ZONE_ADDRESS), "");
 }
 
 /* The table is edited by hand: a key with a given KEY8 takes a day to make. */
