@@ -288,6 +288,29 @@ static void a_message_is_queued_if_the_home_leaves_after_its_recipient(void **st
 	assert_string_equal(send_message(), "c");
 }
 
+/* SPEC 8.9 */
+static void a_home_goes_or_returns_between_two_recipients(void **state)
+{
+	(void)state;
+	start(NULL);
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	home = (struct scripted_home){.replies = OPENING "250 Ok\n"};
+	assert_begins(rcpt("unlisted@luz.test"), "y450 4.1.1");
+	assert_string_equal(send_message(), "c");
+	assert_int_equal(home.connect_count, 0);
+
+	start(OPENING "250 Ok\n421 Down\n");
+	assert_string_equal(rcpt("unlisted@luz.test"), "c");
+	assert_begins(rcpt("other@luz.test"), "y450 4.1.1");
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_string_equal(send_message(), "c");
+
+	start(OPENING "250 Ok\n");
+	assert_string_equal(rcpt("unlisted@luz.test"), "c");
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_begins(send_message(), "y451");
+}
+
 static void a_message_is_queued_if_the_link_is_too_slow_for_it(void **state)
 {
 	(void)state;
@@ -564,6 +587,7 @@ UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
         T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
         T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
         T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
+        T(a_home_goes_or_returns_between_two_recipients),
         T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
         T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),
         T(a_home_that_is_away_takes_no_other_homes_mail_into_the_queue),

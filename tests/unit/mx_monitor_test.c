@@ -51,6 +51,18 @@ static void the_lowest_preference_and_then_the_lowest_key_owns_a_domain(void **s
 }
 
 /* SPEC 8.3 */
+static void keys_are_compared_as_bytes_and_not_as_text(void **state)
+{
+	(void)state;
+	rig.world.mx_count = 0;
+	rig_add_mx_member(10, &luz);
+	rig_add_mx_member(10, &luz);
+	memcpy(rig.world.mx[0].host, "2aaaaaaaaaaaaaaa", KEY_POOL_LENGTH);
+	memcpy(rig.world.mx[1].host, "zzzzzzzzzzzzzzzz", KEY_POOL_LENGTH);
+	assert_string_equal(look_up()->host, rig.world.mx[1].host);
+}
+
+/* SPEC 8.3 */
 static void a_mistyped_key_beside_the_right_one_does_not_take_the_domain(void **state)
 {
 	struct person nobody = luz;
@@ -174,6 +186,7 @@ static void a_friend_cannot_bury_a_domain_by_claiming_it_too(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(the_lowest_preference_and_then_the_lowest_key_owns_a_domain),
+        RIG_TEST(keys_are_compared_as_bytes_and_not_as_text),
         RIG_TEST(a_mistyped_key_beside_the_right_one_does_not_take_the_domain),
         RIG_TEST(lists_the_hosts_that_senders_try_before_the_member), RIG_TEST(tells_a_foreign_mx_from_none),
         RIG_TEST(a_failed_lookup_keeps_the_verdict_and_is_logged_once),
