@@ -90,6 +90,10 @@ static const struct {
         [EVENT_SERVER_FAILED] = {LOG_ERR, "mail server failed"},
         [EVENT_ROUTING_RULE_MISSING] = {LOG_ERR, "routing rule missing"},
         [EVENT_SPOOL_FAILED] = {LOG_ERR, "message not stored"},
+        [EVENT_SMARTHOST_OPEN] = {LOG_INFO, "smarthost port open"},
+        [EVENT_SMARTHOST_CLOSED] = {LOG_INFO, "smarthost port closed"},
+        [EVENT_SMARTHOST_FAILED] = {LOG_ERR, "cannot open smarthost port"},
+        [EVENT_LOGIN_FAILED] = {LOG_NOTICE, "smarthost login failed"},
 
         [EVENT_STARTED] = {LOG_NOTICE, "started"},
         [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},

@@ -96,6 +96,10 @@ enum event_code {
 	EVENT_SERVER_FAILED,
 	EVENT_ROUTING_RULE_MISSING,
 	EVENT_SPOOL_FAILED,
+	EVENT_SMARTHOST_OPEN,
+	EVENT_SMARTHOST_CLOSED,
+	EVENT_SMARTHOST_FAILED,
+	EVENT_LOGIN_FAILED, /* at the smarthost port, from `address` */
 
 	/* The daemon around the core */
 	EVENT_STARTED,

@@ -12,7 +12,7 @@
 
 /*
  * The outcomes of mail that the home's server sends through the smarthost port. In such a record `relay` is
- * the exit, or "" if none has taken the recipient; `client` is the server; and `reply` is the exit's.
+ * the exit that has answered, or "" if there is none; `client` is the server; and `reply` is the exit's.
  */
 #define MESSAGE_SENT "sent"
 #define MESSAGE_SEND_DEFERRED "send-deferred"

@@ -16,6 +16,7 @@
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
+ *   smarthost.c       the way out: the port through which the home's server sends
  *
  * Below these are listen.c and stream.c (sockets and TLS), transparent.c (connections from the client's
  * address) and confine.c (seccomp). All decisions are made in proto/ingress.
@@ -30,10 +31,22 @@
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
 #include "proto/ingress/identity.h"
+#include "proto/ingress/submission.h"
 #include "proto/ingress/verdict.h"
 #include "proto/ingress/way.h"
 #include "proto/jobs/ingress_status.h"
 #include "store/paths.h"
+
+enum { SMARTHOST_ADDRESSES = 3 };
+
+/* See smarthost.h. */
+struct smarthost {
+	struct smarthost_password password;
+	SSL_CTX *tls;       /* has tls.pem, for both clients and exits; NULL until the port first opens */
+	uint64_t tls_stamp; /* of that file, when it was read */
+	struct smarthost_listener *listeners[SMARTHOST_ADDRESSES]; /* NULL: not listening */
+	struct smarthost_client *clients;                          /* linked, newest first */
+};
 
 struct ingress {
 	uv_loop_t loop;
@@ -54,6 +67,8 @@ struct ingress {
 	uint32_t plain_listeners[WAY_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
 	struct domain_name helo_name;           /* of this machine; a literal or "" if it has none */
 	struct identities identities;           /* of this machine's probes */
+
+	struct smarthost smarthost;
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;

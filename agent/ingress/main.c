@@ -20,6 +20,7 @@
 #include "agent/ingress/release.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/server_test.h"
+#include "agent/ingress/smarthost.h"
 #include "agent/ingress/upstream.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
@@ -294,6 +295,7 @@ static void on_tick(uv_timer_t *timer)
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
 	update_listeners(service);
+	smarthost_update(ingress);
 	restart_if_rule_is_lost(service);
 	if (!ingress->is_monitor_busy &&
 	        (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms)) {
@@ -333,6 +335,7 @@ static bool prepare(struct service *service)
 		ingress->status.canary_count = last.canary_count;
 		ingress->status.accepts_ipv6 = last.accepts_ipv6;
 		ingress->status.proxy_refusals = last.proxy_refusals;
+		ingress->status.smarthost = last.smarthost;
 		ingress->status.public_clients = last.public_clients;
 	}
 	load_relays(service);

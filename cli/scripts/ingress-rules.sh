@@ -6,7 +6,8 @@
 # agent/ingress/transparent.h explains the ports, and proto/ingress/way.h the addresses. It can be repeated,
 # and IPv6 may be missing.
 #
-# ingress-rules.sh --remove: deletes the rules, which all nets share.
+# ingress-rules.sh --remove: deletes the rules, which all nets share. The IPv4 address stays while a net has
+# a smarthost password: without it, a container would send that password to the gateway.
 set -eu
 TABLE=109
 TARGET4=169.254.25.25/32
@@ -35,15 +36,16 @@ add_rules() {
 	done
 }
 
-# remove_rules -4|-6 TARGET
+# remove_rules -4|-6 TARGET|""
 remove_rules() {
 	while ip "$1" rule del lookup $TABLE; do :; done
 	ip "$1" route del local default dev lo table $TABLE || :
-	ip "$1" address del "$2" dev lo || :
+	[ -z "$2" ] || ip "$1" address del "$2" dev lo || :
 }
 
 if [ "$1" = --remove ]; then
-	remove_rules -4 $TARGET4 2>/dev/null
+	! ls /etc/meshd/*/smarthost-password >/dev/null 2>&1 || TARGET4=
+	remove_rules -4 "$TARGET4" 2>/dev/null
 	remove_rules -6 $TARGET6 2>/dev/null
 else
 	port=${2:-$(meshd-ingress --net "$1" --server-port)}

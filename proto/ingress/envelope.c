@@ -173,15 +173,18 @@ enum address_risk recipient_risk(const struct envelope *envelope)
 	                                                                        : ADDRESS_ODD;
 }
 
+enum address_risk mailbox_risk(const char *mailbox)
+{
+	if (is_cut(mailbox))
+		return ADDRESS_ODD;
+	if (strchr(mailbox, LOST) != NULL)
+		return ADDRESS_HARMFUL;
+	return mailbox_fits_path(mailbox) ? ADDRESS_SAFE : ADDRESS_ODD;
+}
+
 enum address_risk sender_risk(const struct envelope *envelope)
 {
-	const char *sender = envelope->sender;
-
-	if (is_cut(sender))
-		return ADDRESS_ODD;
-	if (strchr(sender, LOST) != NULL)
-		return ADDRESS_HARMFUL;
-	return mailbox_fits_path(sender) ? ADDRESS_SAFE : ADDRESS_ODD;
+	return mailbox_risk(envelope->sender);
 }
 
 uint64_t envelope_parse_size(struct bytes digits)

@@ -77,7 +77,10 @@ enum address_risk {
 /* Judges the recipient's local part. Call envelope_set_domain() first. */
 enum address_risk recipient_risk(const struct envelope *envelope);
 
-/* Judges the sender. It is safe unless it has a control character, or cannot be written as a path. */
+/* Judges only the syntax: it is safe unless it has a control character, or cannot be written as a path. */
+enum address_risk mailbox_risk(const char *mailbox);
+
+/* Judges the sender in that way. */
 enum address_risk sender_risk(const struct envelope *envelope);
 
 /* Returns the value of SIZE= (RFC 1870), or 0 if it is no number or is far above any limit. */

@@ -32,7 +32,7 @@ struct smarthost_status {
 	int64_t sent_s;     /* when an exit last took a message of the server */
 	uint64_t deferrals; /* of recipients and messages since then */
 	int64_t deferred_s;
-	struct reason deferred_reason; /* the last reply that the server got */
+	struct reason deferred_reason; /* the exit's; empty if there was no exit */
 
 	/* Each exit that can be used: it is named and allowed, and its pin is known. */
 	struct exit_contact exits[EXITS_MAX];

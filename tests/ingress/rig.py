@@ -112,6 +112,11 @@ class _Handler(socketserver.StreamRequestHandler):
             lines.append(line)
         return b"".join(lines) if line else None
 
+    def finish(self):
+        super().finish()
+        if isinstance(self.request, ssl.SSLSocket):
+            self.request.close()  # the server knows only the plain socket
+
     def handle(self):
         self.client = self.client_address[0].removeprefix("::ffff:")
         dialogue = Dialogue(self.client, self.request)
@@ -127,6 +132,7 @@ class _Handler(socketserver.StreamRequestHandler):
             elif line == "STARTTLS":
                 self.reply(line, "220 Go on")
                 self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+                dialogue.connection = self.request
                 self.setup()
             elif line == "DATA":
                 self.reply(line, "354 Go on")

@@ -1,0 +1,386 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The smarthost port, between a scripted server that sends and the scripted exits ana and rosa (SPEC 9.11)."""
+
+import base64
+import json
+import resource
+import smtplib
+import socket
+import ssl
+import threading
+import time
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.namespaces(seconds=35)
+
+PASSWORD = "0123456789abcdefghij"
+PASSWORD_FILE = rig.ETC / "smarthost-password"
+ADDRESSES = {"ana": rig.ANA_VPN, "rosa": rig.ROSA_VPN}
+MESSAGE = b"Subject: x\r\n\r\nx\r\n"
+TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+TLS.check_hostname, TLS.verify_mode = False, ssl.CERT_NONE
+
+
+def wait_for_status(what, predicate):
+    def holds():
+        status = rig.evidence()["smarthost"]
+        assert predicate(status), status
+        return status
+
+    return sandbox.wait_until(what, holds, interval=0.02)
+
+
+def logged(*fields):
+    records = map(json.loads, (rig.STATE / "messages.log").read_text().splitlines())
+    return [tuple(record[field] for field in fields) for record in records]
+
+
+def set_password(text):
+    (rig.ETC / "new").write_text(text + "\n")
+    (rig.ETC / "new").rename(PASSWORD_FILE)
+
+
+def name_exits(home, *names):
+    """Restarts the ingress with these exits, and an open port."""
+    home.stop()
+    home.configure("\n".join(f"exit {name}" for name in names))
+    friends = (f"{name} {rig.key_text(name)} {address} allowed\n" for name, address in ADDRESSES.items())
+    (rig.ETC / "friends").write_text("".join(friends))
+    roster = json.loads((rig.VAR / "ingress-relays.json").read_text())
+    roster["exits"] = [{"key": rig.key_text(name), "pin": getattr(home, name).pin} for name in ADDRESSES]
+    (rig.VAR / "ingress-relays.json").write_text(json.dumps(roster))
+    set_password(PASSWORD)
+    home.start()
+
+
+def show_certificate(exit, certificate):
+    exit.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    exit.tls.load_cert_chain(certificate.path)
+    exit.tls.load_verify_locations(rig.ETC / "tls.pem")
+    exit.tls.verify_mode = ssl.CERT_REQUIRED
+
+
+def start_exit(home, name):
+    exit = rig.Server(2587, f"::ffff:{ADDRESSES[name]}")
+    show_certificate(exit, getattr(home, name))
+    yield exit
+    exit.stop()
+    PASSWORD_FILE.unlink(missing_ok=True)
+
+
+@pytest.fixture
+def ana(home):
+    name_exits(home, "ana")
+    yield from start_exit(home, "ana")
+
+
+@pytest.fixture
+def rosa(home, ana):
+    name_exits(home, "ana", "rosa")
+    yield from start_exit(home, "rosa")
+
+
+def connect(address="127.0.0.25"):
+    client = smtplib.SMTP(address, 925, "mail.luz.test", timeout=60)
+    client.starttls(context=TLS)
+    client.ehlo()
+    return client
+
+
+def authenticate(client, password):
+    return client.docmd("AUTH PLAIN", base64.b64encode(f"\0mesh\0{password}".encode()).decode())[0]
+
+
+def log_in(address="127.0.0.25"):
+    client = connect(address)
+    assert authenticate(client, PASSWORD) == 235
+    return client
+
+
+def send(client=None, sender="luz@luz.test", message=MESSAGE):
+    """Returns the code and the text of the first negative reply, or of the last."""
+    client = client or log_in()
+    client.rset()
+    assert client.mail(sender)[0] == 250
+    reply = client.rcpt("bob@out.test")
+    return client.data(message) if reply[0] == 250 else reply
+
+
+def envelopes(exit):
+    return [[line for line in seen.commands if line[:4] in ("MAIL", "RCPT")] for seen in exit.deliveries]
+
+
+# --- The port ---
+
+
+def test_the_port_is_open_only_while_there_is_a_password(home, ana):
+    for address in ("127.0.0.1", "127.0.0.25", "169.254.25.25"):
+        assert send(log_in(address))[0] == 250
+    with pytest.raises(ConnectionRefusedError):
+        connect(rig.HOME_VPN)
+
+    PASSWORD_FILE.unlink()
+    wait_for_status("the port is closed", lambda status: not status["is_open"])
+    with pytest.raises(ConnectionRefusedError):
+        connect()
+
+    set_password("short")
+    wait_for_status("the file is refused", lambda status: "malformed" in str(status["listen_reason"]))
+    with pytest.raises(ConnectionRefusedError):
+        connect()
+
+
+def test_a_new_password_ends_the_sessions_of_the_old_one(home, ana):
+    old = log_in()
+    set_password(PASSWORD[::-1])
+    assert old.sock.recv(1) == b""
+    assert authenticate(connect(), PASSWORD) == 454
+    assert authenticate(connect(), PASSWORD[::-1]) == 235
+
+
+def test_a_port_that_is_taken_is_reported_and_tried_again(home):
+    with socket.create_server(("127.0.0.25", 925)):
+        set_password(PASSWORD)
+        status = wait_for_status("it has failed", lambda status: status["listen_reason"])
+        assert status["is_open"] and "127.0.0.25:925" in str(status["listen_reason"])
+    wait_for_status("it listens", lambda status: not status["listen_reason"])
+    assert send()[0] == 451  # there is no exit
+    assert logged("outcome", "relay") == [("send-deferred", "")]
+    PASSWORD_FILE.unlink()
+
+
+def test_the_address_for_containers_stays_while_one_may_send_the_password_there(home, ana):
+    def has_address_after_removal():
+        sandbox.run("sh", rig.build.SOURCE / "cli/scripts/ingress-rules.sh", "--remove")
+        return "169.254.25.25" in sandbox.run("ip", "address", "show", "lo").stdout
+
+    assert has_address_after_removal()
+    PASSWORD_FILE.unlink()
+    assert not has_address_after_removal()
+
+
+def test_without_the_password_nothing_is_sent(home, ana):
+    client = connect("169.254.25.25")
+    assert authenticate(client, PASSWORD + "x") == 454
+    assert [client.mail("luz@luz.test")[0], client.rcpt("bob@out.test")[0]] == [451, 451]
+    assert not ana.dialogues
+    status = wait_for_status("both are counted", lambda status: status["failed_logins"] == 2)
+    assert status["failed_client"] == "169.254.25.25" and status["failed_login_s"] and not status["login_s"]
+
+    log_in()
+    status = wait_for_status("the login is noted", lambda status: status["login_s"])
+    assert (status["failed_logins"], status["login_client"]) == (0, "127.0.0.1")
+
+
+# --- Mail ---
+
+
+def test_a_message_streams_through_unchanged_and_is_logged(home, ana):
+    message = b"Subject: x\r\n\r\n.\r\n" + (b".\xe9" + b"x" * 3000 + b"\r\n") * 7000
+    client = log_in()
+    assert not client.sendmail("luz@luz.test", ["a@out.test", "b@out.test"], message, ["BODY=8BITMIME"])
+    assert envelopes(ana) == [
+        ["MAIL FROM:<luz@luz.test> BODY=8BITMIME", "RCPT TO:<a@out.test>", "RCPT TO:<b@out.test>"]
+    ]
+    (seen,) = ana.deliveries
+    assert seen.messages == [message.replace(b"\n.", b"\n..")]
+    assert (seen.client, seen.commands[0]) == (rig.HOME_VPN, "EHLO ingress.invalid")
+    sandbox.wait_until("the ingress has said QUIT", lambda: seen.commands[-1] == "QUIT", interval=0.02)
+
+    size = len(message.replace(b"\r", b""))
+    assert logged("recipient", "outcome", "relay", "relay_key", "reply", "size", "cause") == [
+        (f"{user}@out.test", "sent", "ana", rig.key_text("ana"), "250 Queued", size, "") for user in "ab"
+    ]
+    status = wait_for_status("the message is noted", lambda status: status["sent_s"])
+    assert status["exits"][0]["has_accepted"] and status["exits"][0]["sent_s"]
+    home.stop()
+    stopped_ms = time.time() * 1000
+    home.start(keeps_status=True)
+    sandbox.wait_until("it reports anew", lambda: rig.evidence()["probed_ms"] > stopped_ms, interval=0.02)
+    assert rig.evidence()["smarthost"] == status
+
+
+def test_a_foreign_sender_becomes_postmaster_and_the_null_sender_stays(home, ana):
+    client = log_in()
+    assert [send(client, sender)[0] for sender in ("eve@else.test", "")] == [250, 250]
+    assert [mail for mail, _ in envelopes(ana)] == ["MAIL FROM:<postmaster@luz.test>", "MAIL FROM:<>"]
+    assert logged("sender", "cause") == [("eve@else.test", "rewritten"), ("", "")]
+    assert len(set(logged("id"))) == 2
+
+
+def test_a_bare_line_end_cannot_end_the_message_at_the_exit(home, ana):
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
+    client.send(b"a\n.\nMAIL FROM:<>\r\n.\r\n")
+    assert client.getreply()[0] == 250
+    assert ana.deliveries[0].messages == [b"a\r\n..\r\nMAIL FROM:<>\r\n"]
+
+
+def test_a_limit_in_mid_transaction_defers_only_the_later_recipients(home, ana):
+    ana.replies["RCPT TO:<b"] = "450 4.7.1 Limit"
+    refused = log_in().sendmail("luz@luz.test", ["a@out.test", "b@out.test"], MESSAGE)
+    assert refused == {"b@out.test": (451, b"4.0.0 Exit ana: 450 4.7.1 Limit")}
+    assert logged("recipient", "outcome") == [("b@out.test", "send-deferred"), ("a@out.test", "sent")]
+
+
+def test_of_an_exits_refusals_only_syntax_and_size_are_final(home, ana):
+    for command, reply, code in [
+        ("RCPT", "554 No", 451),
+        ("RCPT", "501 Bad", 501),
+        (".", "550 No", 451),
+        (".", "552 Large", 552),
+        (".", rig.HANG_UP, 451),
+    ]:
+        ana.replies = {command: reply}
+        assert send()[0] == code
+    assert [outcome[5:] for outcome, in logged("outcome")] == ["deferred", "refused"] * 2 + ["deferred"]
+    wait_for_status("they are counted", lambda status: status["deferrals"] == 3 and not status["sent_s"])
+
+    ana.replies = {"DATA": "451 Later"}
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 451]
+    assert logged("reply")[-1] == ("451 Later",)
+    ana.replies = {}
+    assert send(client)[0] == 250
+
+
+@pytest.mark.parametrize("lines", [1, 20000])
+def test_an_exit_that_dies_in_mid_message_defers_it(home, ana, lines):
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
+    client.send(b"x\r\n")
+    socket.socket.shutdown(ana.dialogues[-1].connection, socket.SHUT_RDWR)
+    client.send((b"x" * 998 + b"\r\n") * lines + b".\r\n")
+    assert client.getreply()[0] == 451
+    assert not ana.deliveries
+    assert send(client)[0] == 250
+
+
+def test_a_server_that_dies_in_mid_message_sends_nothing(home, ana):
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
+    client.send(b"x\r\n")
+    client.close()
+    assert send()[0] == 250
+    assert [seen.messages for seen in ana.deliveries] == [[MESSAGE]]
+
+
+# --- Several exits ---
+
+
+def test_the_exits_share_the_mail(home, ana, rosa):
+    client = log_in()
+    sandbox.wait_until(
+        "both have mail", lambda: send(client) and ana.deliveries and rosa.deliveries, interval=0
+    )
+
+
+@pytest.mark.parametrize(
+    "replies",
+    [{"RCPT": "450 Limit"}, {"MAIL": "554 No"}, {"RCPT": "501 Bad"}, {"greeting": rig.HANG_UP}],
+    ids=["limit", "sender", "syntax", "hang-up"],
+)
+def test_what_one_exit_does_not_take_goes_to_the_next(home, ana, rosa, replies):
+    ana.replies = replies
+    client = log_in()
+    while not ana.dialogues:
+        assert send(client)[0] == 250
+    assert not ana.deliveries
+    status = wait_for_status("ana's answer is noted", lambda status: status["exits"][0]["answered_s"])
+    assert not status["exits"][0]["has_accepted"] and status["deferrals"] == 0
+
+
+def test_an_exit_with_another_key_learns_nothing_and_comes_last(home, ana, rosa):
+    show_certificate(ana, home.rosa)
+    client = log_in()
+    while not ana.dialogues:
+        assert send(client)[0] == 250
+    assert [send(client)[0] for _ in range(10)] == [250] * 10
+    assert [seen.commands for seen in ana.dialogues] == [["EHLO ingress.invalid", "STARTTLS"]]
+
+    rosa.replies["RCPT"] = "450 Limit"
+    assert send(client) == (451, b"4.0.0 Exit rosa: 450 Limit")
+    assert len(ana.dialogues) == 2
+
+
+def test_a_silent_exit_is_passed_over(home, ana, rosa):
+    ended = threading.Event()
+    ana.replies["greeting"] = lambda: ended.wait() and rig.HANG_UP
+    client = log_in()
+    while not ana.dialogues:
+        assert send(client)[0] == 250
+    ended.set()
+
+
+def test_if_no_exit_answers_a_transaction_tries_them_once(home, ana):
+    ana.replies["greeting"] = rig.HANG_UP
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.rcpt("b@out.test")[0]] == [250, 451, 451]
+    assert len(ana.dialogues) == 1
+    ana.replies = {}
+    assert send(client)[0] == 250
+
+
+def test_an_exit_that_may_no_longer_carry_our_mail_gets_none(home, ana):
+    home.set_consent(False)
+    wait_for_status("there is no exit", lambda status: not status["exits"])
+    assert send()[0] == 451 and not ana.dialogues
+
+
+# --- Bounds ---
+
+
+def crowd(count, source):
+    """Returns idle connections, each of which has been greeted."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+    sockets = [socket.create_connection(("127.0.0.25", 925), 60, (source, 0)) for _ in range(count)]
+    assert all(each.recv(100).startswith(b"220") for each in sockets)
+    return sockets
+
+
+def is_open(idle):
+    idle.sendall(b"NOOP\r\n")
+    try:
+        return idle.recv(100).startswith(b"250")
+    except ConnectionError:
+        return False
+
+
+def test_a_crowd_pushes_out_only_its_oldest_and_locks_nobody_out(home, server, ana):
+    logged_in = log_in()
+    (other,) = crowd(1, "127.0.0.2")
+    same_address = crowd(257, "127.0.0.1")
+    assert [is_open(each) for each in (other, *same_address[:2])] == [True, False, True]
+
+    others = crowd(200, "127.0.0.3") + crowd(56, "127.0.0.4")
+    assert [is_open(each) for each in (other, same_address[1], others[0])] == [False, True, True]
+    assert send(logged_in)[0] == send()[0] == 250
+    assert home.connect().send().startswith("250")
+
+
+def test_mail_flows_both_ways_while_clients_guess_from_the_servers_address(home, server, ana):
+    ended = threading.Event()
+
+    def guess():
+        while not ended.is_set():
+            with connect() as client:
+                authenticate(client, "x" * 20)
+
+    guessers = [threading.Thread(target=guess, daemon=True) for _ in range(8)]
+    for guesser in guessers:
+        guesser.start()
+    wait_for_status("they guess", lambda status: status["failed_logins"] > 20)
+    assert send()[0] == 250 and home.connect().send().startswith("250")
+    ended.set()
+    for guesser in guessers:
+        guesser.join()
+
+
+def test_too_many_logins_are_deferred(home, ana):
+    clients = [log_in() for _ in range(128)]
+    assert authenticate(connect(), PASSWORD) == 421
+    assert send(clients[0])[0] == 250
