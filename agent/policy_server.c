@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "proto/util/alloc.h"
 #include "store/control_socket.h"
@@ -12,13 +13,39 @@
 enum {
 	VALUE_SIZE = 4096, /* twice Postfix's line_length_limit */
 	OUTBOUND_TIMEOUT_S = 60,
+	TESTING_POLL_MS = 100,
+	TESTING_POLLS_MAX = 50, /* a little longer than a recipient waits for one test (exit_port.h) */
 	DEFERRED_TIMEOUT_S = 1, /* a daemon that hangs delays the next answer by so long */
 };
 
 /* The attributes that we use. One that is missing or too long is empty. */
 struct request {
 	char fingerprint[VALUE_SIZE], sender[VALUE_SIZE], recipient[VALUE_SIZE];
+	char instance[VALUE_SIZE]; /* the same for all recipients of a transaction */
 };
+
+/* The transaction in which a recipient was last permitted, and with which action. */
+struct transaction {
+	char instance[VALUE_SIZE];
+	const char *action; /* NULL: there was none yet */
+};
+
+/* What Postfix does after each verdict of meshd. main.cf defines the first two. */
+static const struct outcome {
+	const char *verdict, *action;
+	bool is_permitted;
+} outcomes[] = {
+        {"permit", "meshd_by_mx", true},
+        {"permit_static", "meshd_by_route", true},
+        {"testing", "DEFER this server is testing its outgoing port 25", false},
+        {"disabled", "DEFER this server relays no outgoing mail", false},
+        {"unknown_key", "DEFER no friend has this TLS key", false},
+        {"null_sender", "DEFER this server's operator has not agreed to carry bounces", false},
+        {"foreign_sender", "DEFER the MX of the sender's domain doesn't name this friend", false},
+        {"limit_reached", "DEFER this friend's daily limit of recipients is reached", false},
+        {"port_blocked", "DEFER this server's outgoing port 25 is blocked", false},
+};
+static const struct outcome no_answer = {"", "DEFER meshd does not answer", false};
 
 static void take_attribute(const char *line, const char *prefix, char value[VALUE_SIZE])
 {
@@ -42,6 +69,7 @@ static bool read_request(struct request *request)
 		take_attribute(line, "ccert_pubkey_fingerprint=", request->fingerprint);
 		take_attribute(line, "sender=", request->sender);
 		take_attribute(line, "recipient=", request->recipient);
+		take_attribute(line, "instance=", request->instance);
 	}
 	free(line);
 	return length > 0;
@@ -65,36 +93,46 @@ static void normalize(char *text, char separator)
 	*out = '\0';
 }
 
-static const char *action_of(const char *verdict)
+static const struct outcome *ask_meshd(const struct paths *paths, struct request *request)
 {
-	static const struct {
-		const char *verdict, *action;
-	} actions[] = {
-	        {"permit", "OK"},
-	        {"disabled", "DEFER this server relays no outgoing mail"},
-	        {"unknown_key", "DEFER no friend has this TLS key"},
-	        /* Receivers would check SPF against this relay's HELO name, and pass DMARC for its domain. */
-	        {"null_sender", "DEFER the null sender is not relayed"},
-	        {"foreign_sender", "DEFER the MX of the sender's domain doesn't name this friend"},
-	        {"limit_reached", "DEFER this friend's daily limit of recipients is reached"},
-	};
+	char *arguments[] = {request->fingerprint, request->sender, request->recipient};
+	json_t *response =
+	        control_socket_call(paths, OUTBOUND_TIMEOUT_S, "policy", ARRAY_COUNT(arguments), arguments);
+	const char *verdict =
+	        json_string_value(json_object_get(json_object_get(response, "result"), "verdict"));
+	const struct outcome *outcome = &no_answer;
 
-	for (size_t i = 0; i < ARRAY_COUNT(actions) && verdict != NULL; i++) {
-		if (strcmp(actions[i].verdict, verdict) == 0)
-			return actions[i].action;
+	for (size_t i = 0; i < ARRAY_COUNT(outcomes) && verdict != NULL; i++) {
+		if (strcmp(outcomes[i].verdict, verdict) == 0)
+			outcome = &outcomes[i];
 	}
-	return "DEFER meshd does not answer";
+	json_decref(response);
+	return outcome;
 }
 
-static void serve_outbound(const struct paths *paths, struct request *request)
+/* Postfix gives all recipients of a message the same way out: that of the last. So they have to agree. */
+static const char *join_transaction(
+        struct transaction *last, const struct request *request, const char *action)
 {
-	json_t *response;
+	if (last->action != NULL && last->action != action && strcmp(last->instance, request->instance) == 0)
+		return "452 4.5.3 this recipient needs a transaction of its own";
+	memcpy(last->instance, request->instance, VALUE_SIZE);
+	last->action = action;
+	return action;
+}
+
+static void serve_outbound(const struct paths *paths, struct request *request, struct transaction *last)
+{
+	const struct outcome *outcome;
 
 	normalize(request->fingerprint, ':');
-	response = control_socket_call(
-	        paths, OUTBOUND_TIMEOUT_S, "policy", 2, (char *[]){request->fingerprint, request->sender});
-	answer(action_of(json_string_value(json_object_get(json_object_get(response, "result"), "verdict"))));
-	json_decref(response);
+	outcome = ask_meshd(paths, request);
+	for (unsigned polls = 0; polls < TESTING_POLLS_MAX && strcmp(outcome->verdict, "testing") == 0;
+	        polls++) {
+		nanosleep(&(struct timespec){.tv_nsec = TESTING_POLL_MS * 1000000L}, NULL);
+		outcome = ask_meshd(paths, request);
+	}
+	answer(outcome->is_permitted ? join_transaction(last, request, outcome->action) : outcome->action);
 }
 
 static void serve_deferred(const struct paths *paths, struct request *request)
@@ -111,6 +149,7 @@ static void serve_deferred(const struct paths *paths, struct request *request)
 int policy_server_main(const struct paths *paths, const char *name)
 {
 	bool is_outbound = strcmp(name, "outbound") == 0;
+	struct transaction last = {.action = NULL};
 	struct request request;
 
 	if (!is_outbound && strcmp(name, "deferred") != 0) {
@@ -119,7 +158,7 @@ int policy_server_main(const struct paths *paths, const char *name)
 	}
 	while (read_request(&request)) {
 		if (is_outbound)
-			serve_outbound(paths, &request);
+			serve_outbound(paths, &request, &last);
 		else
 			serve_deferred(paths, &request);
 	}

@@ -149,6 +149,7 @@ const struct command command_table[] = {
 		.details = N_("It shows what it would change, and asks. The parts:\n"
 			"  home    say to which mail server your relayed mail goes\n"
 			"  relay   accept and queue mail for friends\n"
+			"  exit    relay, and send friends' own mail: to 200 recipients a day, or LIMIT\n"
 			"  out     send your own mail through friends\n"
 			"  dns     publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"

@@ -53,10 +53,14 @@ static bool is_at(const json_t *entry, const json_t *relay)
 	return strcmp(field_text(field_object(entry, "relay"), "key"), key) == 0;
 }
 
-/* Returns the entry for the domain of `recipient` at `relay`. Adds it if there is none. */
-static json_t *get_entry(json_t *summary, json_t *relay, const char *recipient)
+/*
+ * Returns the entry for `message` at `relay`. Adds it if there is none. Its domain is the recipient's, but of
+ * outbound mail the sender's.
+ */
+static json_t *get_entry(json_t *summary, json_t *relay, const json_t *message)
 {
-	const char *at_sign = strrchr(recipient, '@');
+	bool is_outbound = field_flag(message, "is_outbound");
+	const char *at_sign = strrchr(field_text(message, is_outbound ? "sender" : "recipient"), '@');
 	char domain[QUEUED_ADDRESS_SIZE];
 	json_t *entry;
 
@@ -65,12 +69,15 @@ static json_t *get_entry(json_t *summary, json_t *relay, const char *recipient)
 		*at = (char)(isgraph(*at & 0x7f) ? tolower(*at & 0x7f) : '?'); /* valid in JSON */
 	for (size_t i = 0; i < json_array_size(summary); i++) {
 		entry = json_array_get(summary, i);
-		if (is_at(entry, relay) && field_equals(entry, "domain", domain))
+		if (is_at(entry, relay) && field_equals(entry, "domain", domain) &&
+		        field_flag(entry, "is_outbound") == is_outbound)
 			return entry;
 	}
 	entry = json_pack("{s:s, s:O?, s:i, s:i, s:i, s:b}", "domain", domain, "relay",
 	        field_flag(relay, "is_self") ? NULL : relay, "count", 0, "size_kib", 0, "oldest_age_s", 0,
 	        "on_hold", false);
+	if (is_outbound)
+		json_object_set_new(entry, "is_outbound", json_true());
 	json_array_append_new(summary, entry);
 	return entry;
 }
@@ -106,7 +113,7 @@ static void merge_queue(json_t *summary, const json_t *queue)
 
 	for (size_t i = 0; i < json_array_size(messages); i++) {
 		json_t *message = json_array_get(messages, i);
-		json_t *entry = get_entry(summary, relay, field_text(message, "recipient"));
+		json_t *entry = get_entry(summary, relay, message);
 
 		if (json_object_get(entry, "messages") == NULL)
 			json_object_set_new(entry, "messages", json_array());

@@ -52,6 +52,7 @@ void core_destroy(struct core *core)
 	queue_listings_fini(&core->listings);
 	queue_queries_fini(&core->queries);
 	outbound_policy_fini(&core->outbound_policy);
+	feeds_fini(&core->exit_reporter.feeds);
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
 	relay_roster_fini(&core->roster);
@@ -306,14 +307,14 @@ void core_set_network(struct core *core, struct timestamp now, const struct netw
 }
 
 enum outbound_verdict core_outbound_check(
-        struct core *core, struct timestamp now, const uint8_t *pin, const char *sender)
+        struct core *core, struct timestamp now, const struct outbound_request *request)
 {
 	enum outbound_verdict verdict;
 
 	core->ctx.now = now;
 	verdict = outbound_policy_check(
-	        &core->outbound_policy, &core->ctx, &core->members, &core->routes, pin, sender);
-	core->deadline_ms = min_ms(core->deadline_ms, event_limit_deadline(&core->ctx.event_limit));
+	        &core->outbound_policy, &core->ctx, &core->members, &core->routes, request);
+	core_run_all(core);
 	return verdict;
 }
 

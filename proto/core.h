@@ -97,11 +97,10 @@ void core_log(struct core *core, struct timestamp now, const struct event *event
 
 /*
  * Decides whether a friend may send to one more recipient through this relay, and counts the recipient (SPEC
- * 8.15). `pin` (PIN_SIZE bytes) identifies the client's TLS key; NULL: the client showed no certificate.
- * `sender` is the envelope sender.
+ * 8.15).
  */
 enum outbound_verdict core_outbound_check(
-        struct core *core, struct timestamp now, const uint8_t *pin, const char *sender);
+        struct core *core, struct timestamp now, const struct outbound_request *request);
 
 /* Reports that our relay has deferred a recipient at `domain`, which passes domain_check(), for lack of a
  * route. */

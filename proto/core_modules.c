@@ -275,6 +275,23 @@ static int64_t relay_reporter_due(const struct core *core)
 	return feeds_deadline(&core->report_feeds);
 }
 
+struct exit_inputs core_exit_inputs(const struct core *core)
+{
+	return (struct exit_inputs){&core->members, &core->routes, &core->queue, &core->outbound_policy};
+}
+
+static void run_exit_reporter(struct core *core)
+{
+	struct exit_inputs inputs = core_exit_inputs(core);
+
+	exit_reporter_run(&core->exit_reporter, &core->ctx, &core->peers, &inputs);
+}
+
+static int64_t exit_reporter_due(const struct core *core)
+{
+	return feeds_deadline(&core->exit_reporter.feeds);
+}
+
 static void run_absence_notices(struct core *core)
 {
 	struct route_inputs inputs = core_route_inputs(core);
@@ -351,6 +368,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .own_queue = &core->own_queue,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
+	        .exit_port = &core->outbound_policy.port,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
 	        .canaries = &core->canaries,
@@ -454,6 +472,7 @@ static const struct module {
         {run_canaries, canaries_due},
         {run_relay_list, relay_list_due},
         {run_relay_reporter, relay_reporter_due},
+        {run_exit_reporter, exit_reporter_due},
         {run_absence_notices, absence_notices_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},

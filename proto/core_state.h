@@ -17,6 +17,7 @@
 #include "proto/relay/outbound_policy.h"
 #include "proto/relay/queue_flush.h"
 #include "proto/reports/absence_notice.h"
+#include "proto/reports/exit_reporter.h"
 #include "proto/reports/local_recipients.h"
 #include "proto/reports/queue_query.h"
 #include "proto/reports/recipient_maps.h"
@@ -49,6 +50,7 @@ struct core {
 	struct queue_queries queries;             /* our operator's questions about queued mail */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* which outbound mail friends may send through us */
+	struct exit_reporter exit_reporter;       /* what we report as an exit */
 	struct relay_roster roster;               /* the relays that our ingress admits */
 	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct delegation delegation;             /* NS delegation of the pool zones */
@@ -85,6 +87,9 @@ void core_refresh_member(struct core *core, const uint8_t key[KEY_SIZE]);
 
 /* Returns pointers to the modules that routes follow. */
 struct route_inputs core_route_inputs(struct core *core);
+
+/* Returns pointers to the modules that an exit reports on. */
+struct exit_inputs core_exit_inputs(const struct core *core);
 
 /* Returns pointers to the modules that the zone is built from. */
 struct zone_view core_zone_view(const struct core *core);

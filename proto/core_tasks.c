@@ -189,6 +189,54 @@ static bool prepare_helo(struct core *core, struct bytes subject, struct job_req
 	return core->ctx.settings->helo_name.text[0] == '\0';
 }
 
+static bool finish_helo(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)result;
+	task_refresh(&core->ctx, JOB_EXIT_NAMES, NO_SUBJECT); /* the name may have changed */
+	return seen->failures == 0;
+}
+
+static bool prepare_exit_names(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	(void)request;
+	return settings_is_exit(core->ctx.settings);
+}
+
+/* Only a relay that somebody has reached can show that the fault is ours. */
+static void add_reached_relays(const struct core *core, struct exit_port_request *request)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	for (unsigned i = 0; i < core->members.count && request->relay_count < EXIT_PORT_RELAYS_MAX; i++) {
+		const struct member *relay = core->members.list[i];
+
+		if (member_is_friend(relay) && relay->card.relays && relay->public[FAMILY_IPV4].length > 0 &&
+		        health_is_heard(&core->ctx, &inputs, relay) &&
+		        health_is_reached(&core->ctx, &inputs, relay))
+			request->relays[request->relay_count++] = relay->public[FAMILY_IPV4];
+	}
+}
+
+static bool prepare_exit_port(struct core *core, struct bytes subject, struct job_request *request)
+{
+	const char *notice_address = "";
+
+	(void)subject;
+	for (unsigned i = 0; i < core->absences.count && notice_address[0] == '\0'; i++)
+		notice_address = core->absences.list[i].address;
+	add_reached_relays(core, &request->exit_port);
+	exit_port_prepare(&core->outbound_policy.port, &core->ctx, notice_address, &request->exit_port);
+	return settings_is_exit(core->ctx.settings);
+}
+
+static bool finish_exit_port(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)seen;
+	return exit_port_on_result(&core->outbound_policy.port, &core->ctx, result);
+}
+
 static bool prepare_home(struct core *core, struct bytes subject, struct job_request *request)
 {
 	return home_monitor_prepare(&core->home_monitor, subject, request);
@@ -313,7 +361,9 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_MX_HERE] = {prepare_unclaimed, finish_unclaimed},
         [JOB_DELEGATION] = {prepare_delegation, finish_delegation},
         [JOB_HOST_LOOKUP] = {prepare_host, NULL},
-        [JOB_HELO_LOOKUP] = {prepare_helo, NULL},
+        [JOB_HELO_LOOKUP] = {prepare_helo, finish_helo},
+        [JOB_EXIT_NAMES] = {prepare_exit_names, NULL},
+        [JOB_EXIT_PORT] = {prepare_exit_port, finish_exit_port},
         [JOB_HOME_PROBE] = {prepare_home, finish_home},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
         [JOB_ABSENCE_NOTICE] = {prepare_absence_notice, finish_absence_notice},

@@ -68,6 +68,13 @@ struct node_view core_view_node(const struct core *core)
 	return node;
 }
 
+struct exit_report core_view_exit(const struct core *core, const uint8_t *friend)
+{
+	struct exit_inputs inputs = core_exit_inputs(core);
+
+	return exit_reporter_describe(&core->ctx, &inputs, friend);
+}
+
 /* --- Members --- */
 
 /* Returns the name that the operator's files give to `key`, or NULL. */

@@ -125,6 +125,9 @@ unsigned core_view_members(const struct core *core, const char *word, struct mem
  */
 struct key_text core_view_member_handle(const struct core *core, const uint8_t key[KEY_SIZE]);
 
+/* Returns this server's state as an exit, with the figures of one friend; with NULL, of all together. */
+struct exit_report core_view_exit(const struct core *core, const uint8_t *friend);
+
 /* Lists the routes, sorted by domain. */
 unsigned core_view_routes(const struct core *core, struct route_view **list);
 

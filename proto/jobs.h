@@ -19,6 +19,7 @@
 #include "proto/jobs/admitted_relay.h"
 #include "proto/jobs/dnssec.h"
 #include "proto/jobs/domain_audit.h"
+#include "proto/jobs/exit_tests.h"
 #include "proto/jobs/ingress_status.h"
 #include "proto/jobs/schedule.h"
 #include "proto/types/domain_list.h"
@@ -44,6 +45,10 @@
 	X(HOME_PROBE, home_probe)                                                                            \
 	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
 	X(MTA_PROBE, mta_probe)                                                                              \
+	/* `exit_port`: connect to another machine's port 25 (SPEC 8.15) */                                  \
+	X(EXIT_PORT, exit_port)                                                                              \
+	/* nothing -> `exit_names`: test our PTR record and HELO name (SPEC 8.15) */                         \
+	X(EXIT_NAMES, exit_names)                                                                            \
 	/* `domains` -> `queue`: mail that is queued for them at the relay */                                \
 	DRIVER(QUEUE)                                                                                        \
 	/* `domains` -> `queue`: the same in the queue of the home's own server */                           \
@@ -225,7 +230,8 @@ struct queue_stats {
 struct queue_result {
 	struct queue_stats *domains;
 	unsigned count;
-	/* Only of JOB_HOME_QUEUE: deferred mail that is to leave through friends, by the sender's domain. */
+	/* Deferred outbound mail, by the sender's domain: at a home for its exits, at an exit for the
+	 * Internet. */
 	struct queue_stats *outbound;
 	unsigned outbound_count;
 	/* Only of JOB_QUEUE: when the queue was last found deleted (0: never), and what was listed before. */
@@ -398,6 +404,7 @@ struct job_request {
 	struct relay_probe_request relay_probe;
 	struct canary_request canary;
 	struct home_probe_request home_probe;
+	struct exit_port_request exit_port;
 	struct delegation_request delegation;
 	struct recipient_lists recipients;
 	struct route_maps_request route_maps;
@@ -426,6 +433,8 @@ struct job_result {
 	struct canary_result canary;
 	struct home_probe_result home_probe;
 	struct mta_probe_result mta_probe;
+	struct exit_port_result exit_port;
+	struct exit_names_result exit_names;
 	struct queue_result queue;
 	struct message_listing messages;
 	struct delegation_result delegation;

@@ -112,6 +112,7 @@ struct settings {
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
 	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
+	bool outbound_bounces;          /* the operator has agreed to carry friends' null sender */
 	struct home_server home_server; /* where the ingress delivers */
 	struct queue_quota queue_quota; /* for friends without their own quota; zeroed: the default */
 	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
@@ -172,6 +173,12 @@ struct queue_quota settings_queue_quota(const struct settings *settings, const u
 static inline bool settings_has_relay_mta(const struct settings *settings)
 {
 	return settings->relay || settings->has_relay_queue;
+}
+
+/* Returns true if this server offers to send its friends' outbound mail (SPEC 8.15). */
+static inline bool settings_is_exit(const struct settings *settings)
+{
+	return settings->outbound_limit > 0 && !settings->observe;
 }
 
 /* Returns true for a port that is the relay's. RELAY_LOOPBACK_PORT is not: the relay leaves it to a home. */

@@ -145,6 +145,11 @@ static bool set_exit(struct parser *p)
 	return parse_name(p, p->fields[1], settings->exits[settings->exit_count++].text);
 }
 
+static bool set_outbound_bounces(struct parser *p)
+{
+	return parse_bool(p, &p->settings->outbound_bounces);
+}
+
 static bool add_named_quota(struct parser *p, const char *name, struct queue_quota quota)
 {
 	for (unsigned i = 0; i < p->quota_count; i++) {
@@ -338,6 +343,7 @@ static const struct setting {
         {"publish", set_publish, 1, ONCE},
         {"outbound_limit", set_outbound_limit, 1, ONCE},
         {"exit", set_exit, 1, REPEATABLE},
+        {"outbound_bounces", set_outbound_bounces, 1, ONCE},
         {"queue_quota", set_queue_quota, 3, REPEATABLE},
         {"alert_to", set_alert_to, 1, ONCE},
         {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},

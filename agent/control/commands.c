@@ -10,7 +10,7 @@
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
-enum { ARGUMENTS_MAX = 2 };
+enum { ARGUMENTS_MAX = 3 };
 
 /* A parsed request. The strings are borrowed from its JSON; absent arguments are NULL. */
 struct call {
@@ -141,17 +141,23 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 {
 	static const char *const verdict_names[OUTBOUND_VERDICTS] = {
 	        [OUTBOUND_OK] = "permit",
+	        [OUTBOUND_OK_STATIC] = "permit_static",
+	        [OUTBOUND_TESTING] = "testing",
 	        [OUTBOUND_DISABLED] = "disabled",
 	        [OUTBOUND_UNKNOWN_KEY] = "unknown_key",
 	        [OUTBOUND_NULL_SENDER] = "null_sender",
 	        [OUTBOUND_FOREIGN_SENDER] = "foreign_sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit_reached",
+	        [OUTBOUND_PORT_BLOCKED] = "port_blocked",
 	};
 	uint8_t pin[PIN_SIZE];
 	bool has_pin = field_hex(text_bytes(call->arguments[0]), pin, PIN_SIZE);
-	const char *sender = call->arguments[1] != NULL ? call->arguments[1] : "";
-	enum outbound_verdict verdict =
-	        core_outbound_check(agent->core, call->now, has_pin ? pin : NULL, sender);
+	struct outbound_request request = {
+	        .pin = has_pin ? pin : NULL,
+	        .sender = call->arguments[1] != NULL ? call->arguments[1] : "",
+	        .recipient = call->arguments[2] != NULL ? call->arguments[2] : "",
+	};
+	enum outbound_verdict verdict = core_outbound_check(agent->core, call->now, &request);
 
 	return success(json_pack("{s:s}", "verdict", verdict_names[verdict]));
 }
@@ -190,7 +196,7 @@ static const struct command {
         {"queue-answers", 1, 1, run_queue_answers},
         {"log", 0, 2, run_log},
         {"reload", 0, 0, run_reload},
-        {"policy", 1, 2, run_policy},
+        {"policy", 1, 3, run_policy},
         {"deferred", 1, 1, run_deferred},
         {"outbound-pins", 0, 0, run_outbound_pins},
 };

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "agent/control/json_exit.h"
 #include "agent/control/json_fields.h"
 #include "agent/log.h"
 #include "agent/net/sockaddr.h"
@@ -495,6 +496,7 @@ json_t *json_status(const struct instance *instance)
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
 	set_flag(object, "is_publishing", node.is_publishing);
+	json_add_exit(object, core);
 	add_counters(object, &node);
 	if (node.ingress != NULL)
 		add_ingress(object, &node);
@@ -633,6 +635,8 @@ static json_t *queued_message_object(const struct queued_message *message, int64
 	set_text(object, "sender", message->sender);
 	set_text(object, "recipient", message->recipient);
 	set_flag(object, "on_hold", message->deferral == DEFERRAL_HELD);
+	if (message->is_outbound)
+		set_flag(object, "is_outbound", true);
 	set_optional_text(object, "reason", message->reason.text);
 	return object;
 }

@@ -17,7 +17,7 @@ enum {
 };
 
 const char *const setup_parts[] = {
-        "home", "relay", "out", "dns", "vpn", "mx-key", "certificate", "web", NULL};
+        "home", "relay", "exit", "out", "dns", "vpn", "mx-key", "certificate", "web", NULL};
 
 static bool is_part(const char *name)
 {
@@ -113,6 +113,11 @@ static enum exit_status use_script(const struct cli *cli, const char *script)
 	return run_part_if_confirmed(cli, script);
 }
 
+static bool takes_arguments(const char *part)
+{
+	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0;
+}
+
 enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
@@ -122,7 +127,7 @@ enum exit_status command_setup(struct cli *cli)
 
 	if (!is_part(part))
 		return fail_part(part);
-	if (cli->argc > 1 && (strcmp(part, "home") != 0 || cli_option(cli, "--print") != NULL))
+	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes exclude each other"));

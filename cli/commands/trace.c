@@ -60,6 +60,13 @@ static void append_bounded(struct trace *trace, json_t *list, json_t *message)
 
 /* --- The queues --- */
 
+static const char *queued_state(const json_t *message)
+{
+	if (field_flag(message, "on_hold"))
+		return "on_hold";
+	return field_flag(message, "is_outbound") ? "queued_outbound" : "queued";
+}
+
 static void add_queue(struct trace *trace, const json_t *queue)
 {
 	const json_t *listed = json_object_get(queue, "messages");
@@ -77,8 +84,7 @@ static void add_queue(struct trace *trace, const json_t *queue)
 			continue;
 		json_array_append_new(trace->messages,
 		        json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:b, s:s}", "time",
-		                field_integer(message, "time"), "state",
-		                field_flag(message, "on_hold") ? "on_hold" : "queued", "id",
+		                field_integer(message, "time"), "state", queued_state(message), "id",
 		                field_text(message, "id"), "sender", field_text(message, "sender"),
 		                "recipient", field_text(message, "recipient"), "relay",
 		                field_text(relay, "name"), "is_here", field_flag(relay, "is_self"), "reply",

@@ -173,7 +173,7 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 	size_t count = json_array_size(messages);
 	size_t first = count > QUEUED_SHOWN_MAX ? count - QUEUED_SHOWN_MAX : 0;
 
-	if (first > 0)
+	if (first > 0 && !field_equals(entry, "domain", ""))
 		fprintf(out, _("  These are the newest. For more, type: meshctl trace %s\n"),
 		        field_word(entry, "domain"));
 	for (size_t i = first; i < count; i++) {
@@ -189,6 +189,28 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 	}
 }
 
+/* Prints the heading of mail that an exit has yet to deliver. */
+static void print_outbound_heading(FILE *out, const json_t *entry)
+{
+	const json_t *relay = field_object(entry, "relay");
+	const char *domain = field_equals(entry, "domain", "") ? "<>" : field_text(entry, "domain");
+	long long count = field_integer(entry, "count");
+	struct age_text age = age_text(field_integer(entry, "oldest_age_s"));
+
+	if (relay == NULL)
+		fprintf(out,
+		        ngettext("Queued here on its way out, from %s: %lld message, %s old\n",
+		                "Queued here on their way out, from %s: %lld messages, the oldest %s\n",
+		                (unsigned long)count),
+		        domain, count, age.text);
+	else
+		fprintf(out,
+		        ngettext("%s has yet to send out, from %s: %lld message, %s old\n",
+		                "%s has yet to send out, from %s: %lld messages, the oldest %s\n",
+		                (unsigned long)count),
+		        member_label(relay).text, domain, count, age.text);
+}
+
 static void print_queue_entry(FILE *out, const json_t *entry)
 {
 	const json_t *relay = field_object(entry, "relay");
@@ -196,7 +218,9 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 	long long count = field_integer(entry, "count");
 	struct age_text age = age_text(field_integer(entry, "oldest_age_s"));
 
-	if (relay == NULL)
+	if (field_flag(entry, "is_outbound"))
+		print_outbound_heading(out, entry);
+	else if (relay == NULL)
 		fprintf(out,
 		        ngettext("Queued here for %s: %lld message, %s old\n",
 		                "Queued here for %s: %lld messages, the oldest %s\n", (unsigned long)count),

@@ -9,6 +9,7 @@
 #include "cli/i18n.h"
 #include "cli/output.h"
 #include "cli/render/age.h"
+#include "cli/render/exit.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/outage.h"
 #include "cli/render/relay_lines.h"
@@ -287,6 +288,7 @@ static void print_services(FILE *out, const json_t *view)
 		        ngettext("Queued for friends: %lld message, %s old\n",
 		                "Queued for friends: %lld messages, the oldest %s\n", (unsigned long)queued),
 		        queued, age_text(field_integer(view, "queued_oldest_age_s")).text);
+	print_exit(out, field_object(view, "exit"));
 	if (field_flag(view, "is_publishing"))
 		fprintf(out, _("You publish %s, the zone of your community.\n"), field_text(view, "pool"));
 }

@@ -19,6 +19,7 @@ static const struct code_text state_texts[] = {
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
         {"queued", N_("Queued at %s.")},
+        {"queued_outbound", N_("On its way out: the exit %s has it, and tries for five days.")},
         {"on_hold", N_("On hold at %s.")},
         {NULL, NULL},
 };

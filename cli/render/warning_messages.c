@@ -79,6 +79,38 @@ const struct message_template warning_templates[] = {
                              "outbound_limit that is not used up.\nThen type: sendmail -q; meshctl check"),
         },
         {
+                .code = "exit_port_blocked",
+                .headline = N_("YOUR FRIENDS CANNOT SEND THROUGH YOU"),
+                .text = N_("This machine cannot connect to port 25 of other mail servers. Most providers "
+                           "block that at a new server. Until it is open, you take no outbound mail: it "
+                           "goes to another exit, or waits at your friend's server."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("ask your provider to open outgoing port 25. If this machine's firewall "
+                             "blocks it, open it there.\nThen type: meshctl check"),
+        },
+        {
+                .code = "exit_name_wrong",
+                .text = N_("Your address {address} has no PTR record. Many receivers refuse mail from such "
+                           "an address. Your friends' mail is sent all the same."),
+                .remedy = N_("choose a name that has the A record {address}, and have your provider put "
+                             "it into the PTR record (\"reverse DNS\") of that address.\nThen type, with "
+                             "that name: meshctl config set helo_name NAME; meshctl check"),
+        },
+        {
+                .code = "exit_name_wrong",
+                .detail = "ptr_elsewhere",
+                .text = N_("The PTR record of your address {address} has the name {host}, but that name "
+                           "does not have this address. Many receivers refuse such mail. Your friends' "
+                           "mail is sent all the same."),
+        },
+        {
+                .code = "exit_name_wrong",
+                .detail = "helo_elsewhere",
+                .text = N_("The name with which your relay greets (HELO) does not have your address "
+                           "{address}. Some receivers refuse such mail. Your friends' mail is sent all the "
+                           "same. The name in your PTR record would do: {host}"),
+        },
+        {
                 .code = "relay_mta_down",
                 .failure = "port-shared",
                 .headline = N_("ANOTHER PROGRAM SHARES PORT 25"),

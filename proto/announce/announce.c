@@ -106,7 +106,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .public6 = settings->public6,
 	        .has_dynamic_address = settings->public_source != ADDRESS_FIXED,
 	        .relays = settings->relay && !settings->observe,
-	        .offers_outbound = settings->outbound_limit > 0 && !settings->observe,
+	        .offers_outbound = settings_is_exit(settings),
 	        .friends = buffer_bytes(&draft->friends),
 	        .selected = bytes_of(draft->selected, selected_count * KEY16_SIZE),
 	        .serves = inputs->serves,

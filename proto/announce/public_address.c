@@ -153,4 +153,5 @@ void public_address_run(struct public_address *state, struct context *ctx, const
 	settings->public6 = state->current6;
 	ctx->settings_generation++;
 	task_refresh(ctx, JOB_HELO_LOOKUP, NO_SUBJECT); /* the name may be that of the old address */
+	task_refresh(ctx, JOB_EXIT_NAMES, NO_SUBJECT);
 }

@@ -20,6 +20,7 @@
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/ingress/relay_roster.h"
 #include "proto/pool/zone_publisher.h"
+#include "proto/relay/exit_port.h"
 #include "proto/relay/route_maps.h"
 #include "proto/reports/relay_status.h"
 
@@ -55,6 +56,7 @@ struct health_inputs {
 	const struct queue_monitor *own_queue;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
+	const struct exit_port_test *exit_port;
 	const struct delegation *delegation;
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;

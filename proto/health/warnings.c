@@ -6,6 +6,7 @@
 #include "proto/health/canary_warnings.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
+#include "proto/health/exit_warnings.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
@@ -555,6 +556,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	dnssec_warnings_add(&survey);
 	check_friends(&survey);
 	canary_warnings_add(&survey);
+	exit_warnings_add(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
 	check_queue_loss(&survey);

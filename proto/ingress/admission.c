@@ -68,6 +68,12 @@ static bool is_on_link(
 	       !prefixes_contain(settings->test_networks, settings->test_network_count, address);
 }
 
+/*
+ * Behind NAT, this machine reaches its own public address by a rule of cli/scripts/instance/configure.sh, and
+ * then comes from here. An exit does so with a friend's mail for our domains.
+ */
+static const struct address hairpin_address = {ADDRESS_V4_BYTES, {127, 0, 0, 27}};
+
 static struct client client_of(const struct address *address, const char *helo, bool is_true)
 {
 	struct client client = {.address = *address, .is_true = is_true};
@@ -115,7 +121,9 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 	if (is_named && address->length == ADDRESS_V6_BYTES && !server_has_ipv6)
 		return origin->is_live ? none : nobody;
 
-	/* The own relay's public address never stands in: the server may trust it, and it passes our SPF. */
+	if (is_own_relay && address_compare(address, &hairpin_address) == 0 && settings->public4.length > 0)
+		return client_of(&settings->public4, origin->helo, true);
+	/* Our public address stands in for no other client: the server may trust it, and it passes SPF. */
 	if (is_own_relay) {
 		bool is_usable = address_is_loopback(address) ||
 		                 (address->length > 0 && address_is_usable_host(address));

@@ -17,6 +17,7 @@ void queue_monitor_fini(struct queue_monitor *queue)
 		free(queue->domains[i]);
 	free(queue->domains);
 	free(queue->list);
+	free(queue->leaving);
 	free(queue->lost);
 	*queue = (struct queue_monitor){.count = 0};
 }
@@ -60,7 +61,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	drop_unmonitored(queue);
 	if (count == 0) { /* without domains no listing runs, so these would stay stale */
 		queue->lacks_space = queue->is_failing = queue->is_blind = false;
-		queue->outbound.count = queue->lost_count = 0;
+		queue->outbound.count = queue->leaving_count = queue->lost_count = 0;
 		queue->lost_s = 0;
 	}
 }
@@ -104,6 +105,9 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	drop_unmonitored(queue);
 	queue->outbound =
 	        listing->outbound_count > 0 ? listing->outbound[0] : (struct queue_stats){.count = 0};
+	free(queue->leaving);
+	queue->leaving = array_copy(listing->outbound, listing->outbound_count, sizeof *queue->leaving);
+	queue->leaving_count = listing->outbound_count;
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
 	queue->lacks_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;

@@ -19,10 +19,10 @@ void outbound_policy_fini(struct outbound_policy *policy)
 	*policy = (struct outbound_policy){.count = 0};
 }
 
-/* Returns the route of the sender's domain, or NULL if there is none or it is expired, held or deleted. */
-static const struct route *find_sender_route(const struct routes *routes, const char *sender)
+/* Returns the route of the address' domain, or NULL if there is none or it is expired, held or deleted. */
+static const struct route *find_open_route(const struct routes *routes, const char *address)
 {
-	const struct route *route = routes_find(routes, mail_address_domain(sender).text);
+	const struct route *route = routes_find(routes, mail_address_domain(address).text);
 
 	return route != NULL && route_state_is_leased(route->state) ? route : NULL;
 }
@@ -48,8 +48,27 @@ static const struct member *find_client(
 	return client;
 }
 
-/* Counts one recipient. Returns false, and counts nothing, if the friend has reached its limit. */
-static bool count_recipient(
+/* Returns true if any domain has an open route to `friend`. */
+static bool has_open_route(const struct routes *routes, const struct member *friend)
+{
+	for (unsigned i = 0; i < routes->count; i++) {
+		if (route_is_owned_by(&routes->list[i], friend->key) &&
+		        route_state_is_leased(routes->list[i].state))
+			return true;
+	}
+	return false;
+}
+
+unsigned outbound_policy_used(
+        const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE])
+{
+	const struct outbound_usage *usage =
+	        sorted_find(policy->usage, policy->count, sizeof *usage, friend, by_key);
+
+	return usage != NULL && ctx->now.mono_ms < usage->period_end_ms ? usage->recipients : 0;
+}
+
+static void count_recipient(
         struct outbound_policy *policy, const struct context *ctx, const struct member *friend)
 {
 	struct outbound_usage *usage =
@@ -59,14 +78,11 @@ static bool count_recipient(
 		usage->period_end_ms = ctx->now.mono_ms + LIMIT_PERIOD_MS;
 		usage->recipients = 0;
 	}
-	if (usage->recipients >= ctx->settings->outbound_limit)
-		return false;
 	usage->recipients++;
-	return true;
+	policy->generation++;
 }
 
-static enum outbound_verdict defer(
-        struct context *ctx, const struct member *client, enum outbound_verdict verdict)
+static void log_deferral(struct context *ctx, const struct member *client, enum outbound_verdict verdict)
 {
 	static const char *const causes[OUTBOUND_VERDICTS] = {
 	        [OUTBOUND_DISABLED] = "disabled",
@@ -74,30 +90,72 @@ static enum outbound_verdict defer(
 	        [OUTBOUND_NULL_SENDER] = "null-sender",
 	        [OUTBOUND_FOREIGN_SENDER] = "foreign-sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit-reached",
+	        [OUTBOUND_PORT_BLOCKED] = "port-blocked",
 	};
 
 	context_event(ctx, &(struct event){.code = EVENT_OUTBOUND_DEFERRED,
 	                           .member = client != NULL ? client->key : NULL,
 	                           .cause = causes[verdict]});
-	return verdict;
+}
+
+/* Decides whether `client`, which may be NULL, may send one more message from `sender`. */
+static enum outbound_verdict check_client(const struct outbound_policy *policy, const struct context *ctx,
+        const struct routes *routes, const struct member *client, const char *sender)
+{
+	const struct settings *settings = ctx->settings;
+	const struct route *route = find_open_route(routes, sender);
+
+	if (!settings_is_exit(settings) || settings->drain)
+		return OUTBOUND_DISABLED;
+	if (client == NULL)
+		return OUTBOUND_UNKNOWN_KEY;
+	if (sender[0] == '\0') {
+		if (!settings->outbound_bounces)
+			return OUTBOUND_NULL_SENDER;
+		if (!has_open_route(routes, client))
+			return OUTBOUND_FOREIGN_SENDER;
+	} else if (route == NULL || !route_is_owned_by(route, client->key)) {
+		return OUTBOUND_FOREIGN_SENDER;
+	}
+	if (outbound_policy_used(policy, ctx, client->key) >= settings->outbound_limit)
+		return OUTBOUND_LIMIT_REACHED;
+	return OUTBOUND_OK;
+}
+
+static bool is_probe_sender(const char *sender)
+{
+	const char *at_sign = strrchr(sender, '@');
+
+	return at_sign != NULL &&
+	       bytes_equal(bytes_of(sender, (size_t)(at_sign - sender)), text_bytes(OUTBOUND_PROBE_USER));
+}
+
+static bool has_static_route(const struct context *ctx, const struct routes *routes, const char *recipient)
+{
+	const struct route *route = find_open_route(routes, recipient);
+
+	return route != NULL && settings_static_route(ctx->settings, route->domain) != NULL;
 }
 
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
-        const struct members *members, const struct routes *routes, const uint8_t *pin, const char *sender)
+        const struct members *members, const struct routes *routes, const struct outbound_request *request)
 {
-	const struct settings *settings = ctx->settings;
-	const struct route *route = find_sender_route(routes, sender);
-	const struct member *client = pin != NULL ? find_client(members, pin, route) : NULL;
+	const struct route *route = find_open_route(routes, request->sender);
+	const struct member *client = request->pin != NULL ? find_client(members, request->pin, route) : NULL;
+	enum outbound_verdict verdict = check_client(policy, ctx, routes, client, request->sender);
+	bool is_probe = is_probe_sender(request->sender);
 
-	if (settings->outbound_limit == 0 || settings->observe || settings->drain)
-		return defer(ctx, client, OUTBOUND_DISABLED);
-	if (client == NULL)
-		return defer(ctx, client, OUTBOUND_UNKNOWN_KEY);
-	if (sender[0] == '\0')
-		return defer(ctx, client, OUTBOUND_NULL_SENDER);
-	if (route == NULL || memcmp(route->member, client->key, KEY_SIZE) != 0)
-		return defer(ctx, client, OUTBOUND_FOREIGN_SENDER);
-	if (!count_recipient(policy, ctx, client))
-		return defer(ctx, client, OUTBOUND_LIMIT_REACHED);
-	return OUTBOUND_OK;
+	if (verdict == OUTBOUND_OK && !is_probe &&
+	        exit_port_offer(&policy->port, ctx, mail_address_domain(request->recipient).text))
+		return OUTBOUND_TESTING;
+	if (verdict == OUTBOUND_OK && policy->port.state == EXIT_PORT_BLOCKED)
+		verdict = OUTBOUND_PORT_BLOCKED;
+	if (is_probe)
+		return verdict;
+	if (verdict != OUTBOUND_OK) {
+		log_deferral(ctx, client, verdict);
+		return verdict;
+	}
+	count_recipient(policy, ctx, client);
+	return has_static_route(ctx, routes, request->recipient) ? OUTBOUND_OK_STATIC : OUTBOUND_OK;
 }

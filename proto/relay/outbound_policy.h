@@ -5,16 +5,18 @@
  *
  * The client must show a TLS key that a friend's card pins, the sender must be
  * in a domain that is routed to that friend, and the friend must be within its
- * daily limit. The counters start anew when meshd does.
+ * daily limit. The counters start anew when meshd does. Nothing is accepted while outgoing port 25 is
+ * blocked.
  *
- * The null sender is never accepted. Receivers check SPF for such a message against the HELO name, which is
- * this relay's, so the friend could send mail in the name of this relay's operator and pass DMARC.
+ * The null sender needs the operator's agreement. A friend's bounces can go to forged senders, and receivers
+ * check SPF for them against the HELO name, which is this relay's.
  *
  * Log events: EVENT_OUTBOUND_DEFERRED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
+#include "proto/relay/exit_port.h"
 #include "proto/relay/outbound_verdict.h"
 #include "proto/relay/routes.h"
 
@@ -22,16 +24,20 @@
 struct outbound_policy {
 	struct outbound_usage *usage; /* sorted by member */
 	unsigned count;
+	uint64_t generation; /* changes with each recipient that is counted */
+	struct exit_port_test port;
 };
 
 /* Frees the counters. */
 void outbound_policy_fini(struct outbound_policy *policy);
 
 /*
- * Decides on one recipient, and counts it if the verdict is OUTBOUND_OK.
- *
- * `pin` is the SPKI pin of the client's certificate, or NULL if it showed none.
- * `sender` is the envelope sender as the client gave it, without angle brackets.
+ * Decides on one recipient, and counts it if it is accepted. A probe gets the verdict that the latest test of
+ * the port gives, and is neither counted nor logged.
  */
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
-        const struct members *members, const struct routes *routes, const uint8_t *pin, const char *sender);
+        const struct members *members, const struct routes *routes, const struct outbound_request *request);
+
+/* Returns how many recipients of its daily limit the friend has used. */
+unsigned outbound_policy_used(
+        const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE]);

@@ -75,6 +75,15 @@ bool queue_listings_prepare(struct queue_listings *listings, struct context *ctx
 	return false;
 }
 
+/* A bounce on its way out belongs to nobody. */
+static bool belongs_to(
+        const struct routes *routes, const struct queued_message *message, const uint8_t member[KEY_SIZE])
+{
+	const char *address = message->is_outbound ? message->sender : message->recipient;
+
+	return routes_find_owned(routes, mail_address_domain(address).text, member) != NULL;
+}
+
 void queue_listings_on_result(struct queue_listings *listings, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct observation *seen, const struct job_result *result)
 {
@@ -86,9 +95,7 @@ void queue_listings_on_result(struct queue_listings *listings, struct context *c
 	entries = allocate(listing->count + 1, sizeof *entries);
 	/* The driver was asked for these domains only, but a route may have changed its owner since. */
 	for (unsigned i = 0; i < listing->count; i++) {
-		struct domain_name domain = mail_address_domain(listing->list[i].recipient);
-
-		if (routes_find_owned(routes, domain.text, request->member) != NULL)
+		if (belongs_to(routes, &listing->list[i], request->member))
 			entries[answer.count++] = listing->list[i];
 	}
 	answer.entries = entries;

@@ -3,9 +3,9 @@
  * Queue listings: a relay's answers to LIST_QUEUE, a friend's request to list its queued messages
  * (SPEC 8.13). The local operator's queries share listing_prepare(). queue_query.h is the side that asks.
  *
- * A friend learns only of recipients in the domains that are routed to it. Listing a long queue is costly, so
- * a friend has one listing at a time, and its next one must wait for a pause. A request
- * that comes too early waits, and replaces the friend's previous one.
+ * A friend learns only of recipients in the domains that are routed to it, and of its own outbound mail.
+ * Listing a long queue is costly, so a friend has one listing at a time, and its next one must wait for a
+ * pause. A request that comes too early waits, and replaces the friend's previous one.
  *
  * Task: JOB_LIST_MESSAGES, with a friend's key as the subject. Effects: EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -16,6 +16,7 @@ static const struct field queued_message_fields[] = {
         FIELD(FIELD_STRING, struct queued_message, recipient, 0),
         FIELD(FIELD_UINT, struct queued_message, deferral, UINT8_MAX, KEYWORDS(deferral_keywords)),
         REASON_FIELD(struct queued_message, reason),
+        FIELD(FIELD_FLAG, struct queued_message, is_outbound, 0, .is_appended = true),
 };
 const struct schema queued_message_schema = {SCHEMA(struct queued_message, queued_message_fields)};
 

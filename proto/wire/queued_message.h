@@ -35,6 +35,7 @@ struct queued_message {
 	char recipient[QUEUED_ADDRESS_SIZE];
 	uint8_t deferral; /* an enum deferral, or a value of a later version */
 	struct reason reason;
+	bool is_outbound; /* a friend has sent it through this exit (SPEC 8.15) */
 };
 
 /* All zeroes is an empty listing. */

@@ -156,7 +156,7 @@ def test_a_liar_cannot_send_from_anothers_domain(community):
         return ask(pin.strip(), sender)
 
     community.configure("ana", "outbound_limit", 200)
-    wait_until("luz may send through ana", lambda: policy("luz", f"marta@{LUZ}") == "OK", SECONDS)
+    wait_until("luz may send through ana", lambda: policy("luz", f"marta@{LUZ}") == "meshd_by_mx", SECONDS)
     unknown_key = ask("0" * 64, f"marta@{LUZ}")
     wait_until("ana knows eva's TLS key", lambda: policy("eva", f"marta@{LUZ}") != unknown_key, SECONDS)
     assert policy("eva", f"marta@{LUZ}").startswith("DEFER")

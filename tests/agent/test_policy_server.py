@@ -37,9 +37,21 @@ def ask(build, prefix):
 
 def test_each_outbound_request_is_passed_on_with_its_own_attributes(ask, meshd):
     meshd.answer({"verdict": "permit"})
-    first = "ccert_pubkey_fingerprint=AB:0C\nsender=-A=b@luz.test\nsasl_sender=x"
-    assert ask("outbound", first, f"sender={'x' * 5000}@luz.test") == ["OK", "OK"]
-    assert meshd.calls() == [["policy", "ab0c", "-A=b@luz.test"], ["policy", "", ""]]
+    first = "ccert_pubkey_fingerprint=AB:0C\nsender=-A=b@luz.test\nsasl_sender=x\nrecipient=c@d.test"
+    assert ask("outbound", first, f"sender={'x' * 5000}@luz.test") == 2 * ["meshd_by_mx"]
+    assert meshd.calls() == [["policy", "ab0c", "-A=b@luz.test", "c@d.test"], ["policy", "", "", ""]]
+
+
+def test_a_recipient_waits_for_the_test_of_the_port(ask, meshd):
+    meshd.answer_to("policy", *({"verdict": each} for each in ("testing", "testing", "port_blocked")))
+    assert ask("outbound", "sender=a@luz.test") == ["DEFER this server's outgoing port 25 is blocked"]
+
+
+def test_the_recipients_of_a_transaction_have_one_way_out(ask, meshd):
+    verdicts = "permit", "disabled", "permit_static", "permit", "permit_static"
+    meshd.answer_to("policy", *({"verdict": each} for each in verdicts))
+    actions = [action.split()[0] for action in ask("outbound", *4 * ["instance=1"], "instance=2")]
+    assert actions == ["meshd_by_mx", "DEFER", "452", "meshd_by_mx", "meshd_by_route"]
 
 
 @pytest.mark.parametrize(

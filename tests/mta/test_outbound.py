@@ -131,7 +131,7 @@ class TestOutboundRelay:
         meshd.answer({"verdict": verdict})
         session.mail("luz@luz.test")
         assert session.rcpt(smtp.SENDER)[0] == code
-        assert meshd.calls()[-1] == ["policy", certificate.pin, "luz@luz.test"]
+        assert meshd.calls()[-1] == ["policy", certificate.pin, "luz@luz.test", smtp.SENDER]
 
     def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
         relay.set_routes(f"rosa.test active {home.address} {home.port} {home.pin}")
@@ -142,7 +142,7 @@ class TestOutboundRelay:
         meshd.answer({"verdict": "null_sender"})
         session.mail("")
         assert session.rcpt(smtp.SENDER)[0] == 450
-        assert meshd.calls()[-1] == ["policy", certificate.pin, ""]
+        assert meshd.calls()[-1] == ["policy", certificate.pin, "", smtp.SENDER]
 
     @pytest.mark.parametrize(
         "header",

@@ -39,12 +39,12 @@ class TestPostfixQueue:
 
     @pytest.fixture
     def read(self, tmp_path):
-        def read(text, output="stats", domains=DOMAINS):
+        def read(text, output="stats", domains=DOMAINS, routes=""):
             request = tmp_path / "request"
             request.write_text(json.dumps({"domains": domains}))
-            options = "--slurpfile", "request", request, "--arg", "output", output
+            options = "--slurpfile", "request", request, "--arg", "output", output, "--arg", "routes", routes
             lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
-            return json.loads(lines[0]) if lines and output == "stats" else lines
+            return json.loads(lines[0]) if lines and output != "ids" else lines
 
         return read
 
@@ -61,6 +61,30 @@ class TestPostfixQueue:
             ("mar.test", 1, 18, 1798270072, "held", None, None),
             ("sol.test", 1, 20, 1798270069, "connection", refused, None),
         ]
+
+    def test_tells_a_friends_outbound_mail_from_mail_for_a_friend(self, read):
+        """SPEC 8.13"""
+        reason = "host mx.test[192.0.2.1] said: 450 Later (in reply to RCPT TO command)"
+        text = "\n".join(
+            json.dumps({**self.MESSAGE, "queue_id": name, "sender": sender, "recipients": [recipient]})
+            for name, sender, recipient in (
+                ("A", "a@luz.test", {"address": "b@sol.test", "delay_reason": f"outbound: {reason}"}),
+                ("B", "a@luz.test", {"address": "b@sol.test", "delay_reason": reason}),
+                ("C", "a@luz.test", {"address": "b@far.test"}),
+                ("D", "MAILER-DAEMON", {"address": "b@far.test", "delay_reason": "outbound: no"}),
+            )
+        )
+
+        def listed(*domains):
+            found = read(text, "messages", domains, "luz.test active\nsol.test on-hold\nfar.test probe K\n")
+            return [(each["id"], each.get("is_outbound", False)) for each in found["list"]]
+
+        assert listed("luz.test") == [("A", True), ("C", True)]
+        assert listed("sol.test") == [("B", False)]
+        assert listed("luz.test", "sol.test") == [("A", True), ("B", False), ("C", True), ("D", True)]
+        assert read(text, "ids") == ["B"]
+        (stuck,) = read(text, "outbound")
+        assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
 
     def test_lists_each_message_once(self, read):
         assert read(listing("postfix-3.7.json"), "ids") == ["0417A63", "4E76D68", "53A5B56", "A46DF5E"]

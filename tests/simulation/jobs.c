@@ -494,6 +494,8 @@ void job_run(
 	        [JOB_FLUSH] = run_flush,
 	        [JOB_HOME_QUEUE] = find_nothing,
 	        [JOB_HELO_LOOKUP] = find_nothing,
+	        [JOB_EXIT_PORT] = find_nothing,
+	        [JOB_EXIT_NAMES] = find_nothing,
 	        [JOB_LIST_MESSAGES] = find_nothing,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,

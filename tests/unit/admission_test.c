@@ -126,6 +126,8 @@ static void the_own_relay_names_any_client(void **state)
 	assert_string_equal(client_for(own, "5.5.5.1", false).text, "5.5.5.1");
 	assert_string_equal(client_for(own, "9.9.9.9", false).text, "9.9.9.9");
 	assert_string_equal(client_for(own, "::1", false).text, "::1");
+	assert_string_equal(client_for(own, "127.0.0.1", false).text, "127.0.0.1");
+	assert_string_equal(client_for(own, "127.0.0.27", false).text, "9.9.9.9"); /* behind NAT */
 	assert_string_equal(client_for(own, "2a00::1", true).text, "2a00::1");
 	assert_string_equal(client_for(own, "2a00::1", false).text, "192.0.0.8");
 	assert_string_equal(client_for(own, "fe80::1", true).text, "192.0.0.8");

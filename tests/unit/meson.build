@@ -37,6 +37,7 @@ foreach name : [
   'event_limit',
   'eviction',
   'exchange',
+  'exit',
   'file',
   'finding',
   'gossip',

@@ -59,6 +59,25 @@ static void the_operator_of_a_relay_sees_all(void **state)
 	assert_int_equal(answer_of(ANA, id, ANA)->listing.count, 2);
 }
 
+/* SPEC 8.13 */
+static void outbound_mail_is_listed_for_its_sender(void **state)
+{
+	static struct queued_message outbound[] = {
+	        {.id = "A", .sender = "x@other.test", .recipient = "marta@luz.test", .is_outbound = true},
+	        {.id = "B", .sender = "marta@luz.test", .recipient = "x@other.test", .is_outbound = true},
+	        {.id = "C", .sender = "marta@luz.test", .recipient = "x@other.test"},
+	};
+	uint32_t id = ask(LUZ);
+	const struct message_listing *listing;
+
+	(void)state;
+	cluster.nodes[ANA].messages = (struct message_listing){outbound, 3, 3};
+	cluster_wait(2);
+	listing = &answer_of(LUZ, id, ANA)->listing;
+	assert_true(listing->count == 1 && listing->list[0].is_outbound);
+	assert_string_equal(listing->list[0].id, "B");
+}
+
 static void a_flood_of_requests_costs_few_listings_and_the_last_is_answered(void **state)
 {
 	uint32_t first = ask(LUZ), last = 0;
@@ -92,6 +111,6 @@ static void an_address_cannot_add_a_line_to_the_request(void **state)
 }
 
 UNIT_MAIN(CLUSTER_TEST(a_member_learns_only_of_its_own_domains),
-        CLUSTER_TEST(the_operator_of_a_relay_sees_all),
+        CLUSTER_TEST(the_operator_of_a_relay_sees_all), CLUSTER_TEST(outbound_mail_is_listed_for_its_sender),
         CLUSTER_TEST(a_flood_of_requests_costs_few_listings_and_the_last_is_answered),
         CLUSTER_TEST(a_relay_that_is_away_is_named), T(an_address_cannot_add_a_line_to_the_request))

@@ -77,6 +77,8 @@ static void answer_queue(struct job_result *result)
 			*(struct queue_stats *)array_add(
 			        &queue->domains, &queue->count, sizeof *queue->domains) = rig.world.queued[i];
 	}
+	queue->outbound_count = rig.world.leaving.count > 0;
+	queue->outbound = array_copy(&rig.world.leaving, queue->outbound_count, sizeof *queue->outbound);
 	queue->lifetime_s = 3600;
 	result->rejected = rig.world.queue_rejected;
 }
@@ -103,6 +105,10 @@ static void answer(const struct job_request *request, struct job_result *result)
 		answer_queue(result);
 	} else if (request->type == JOB_ROUTE_MAPS) {
 		answer_route_maps(&result->route_maps);
+	} else if (request->type == JOB_EXIT_PORT) {
+		result->exit_port = rig.world.exit_port;
+	} else if (request->type == JOB_EXIT_NAMES) {
+		result->exit_names = rig.world.exit_names;
 	} else if (request->type == JOB_MTA_PROBE) {
 		result->mta_probe = rig.world.mta;
 	} else if (request->type == JOB_RECIPIENTS && rig.world.local_parts != NULL) {
@@ -117,7 +123,8 @@ static bool is_modelled(enum job type)
 {
 	return type == JOB_MX_LOOKUP || type == JOB_HOME_PROBE || type == JOB_QUEUE ||
 	       type == JOB_ROUTE_MAPS || type == JOB_MTA_PROBE || type == JOB_RECIPIENTS ||
-	       type == JOB_RECIPIENT_MAPS || type == JOB_FLUSH || type == JOB_ABSENCE_NOTICE;
+	       type == JOB_RECIPIENT_MAPS || type == JOB_FLUSH || type == JOB_ABSENCE_NOTICE ||
+	       type == JOB_EXIT_PORT || type == JOB_EXIT_NAMES;
 }
 
 static void finish_job(enum job type)

@@ -29,6 +29,9 @@ struct rig_world {
 	unsigned queued_count;
 	unsigned queue_rejected; /* entries of the queue listing that are not understood */
 	struct mta_probe_result mta;
+	struct exit_port_result exit_port;
+	struct exit_names_result exit_names;
+	struct queue_stats leaving;  /* deferred outbound mail; count 0: none */
 	const char *unlisted_domain; /* found in the maps by the next write; NULL: none */
 	struct next_hop unlisted_next_hop;
 	const char *local_parts; /* of each of ana's own domains; NULL: they can't be listed */

@@ -3,11 +3,12 @@
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
 #	jq -nrc -f postfix-queue.jq --slurpfile request FILE --arg output stats|outbound|ids|messages
-#		[--arg local_names LINES]
+#		[--arg local_names LINES] [--rawfile routes ROUTES]
 #
 # FILE has the driver's request. Mail for the domains in local_names counts for the first of its domains.
 # "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
 # result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
+# ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
 #
 # Members may come in any order and unknown ones are ignored. If a member that is
 # needed is missing or has another type, jq fails: a listing that is not understood must not look like an
@@ -37,9 +38,13 @@ def fold_to_ascii:
 def domain_of:
 	split("@") | (last // "") | rtrimstr(".") | fold_to_ascii | ascii_downcase;
 
-# Returns a delay reason without Postfix's prefix and without control characters.
+# Tests whether an exit has deferred this recipient on its way out; the relay's main.cf makes the mark.
+def is_marked_outbound:
+	.delay_reason // "" | startswith("outbound: ");
+
+# Returns a delay reason without prefixes and without control characters.
 def own_words:
-	ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
+	ltrimstr("outbound: ") | ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 
 # Turns a delay reason into its cause and text. Only Postfix's own words at the start decide, never a
 # server's.
@@ -69,16 +74,23 @@ def recipient_bytes:
 | ($request[0].domains | min) as $first_domain
 | ($request[0].listed_address // "" | ascii_downcase) as $listed_address
 | ($ARGS.named.local_names // "" | ascii_downcase | split("\n")) as $local_names
+| ($ARGS.named.routes // "" | split("\n") | map(split(" ") | select(length > 1 and .[1] != "probe") | .[0]))
+	as $routed
+| ($routed | map({key: ., value: true}) | from_entries) as $is_routed
+| all($routed[]; $is_wanted[.]) as $wants_all
 
 # Returns the wanted domain for which a recipient counts, or nothing.
 | def counted_domain:
-	.address
+	select(is_marked_outbound | not)
+	| .address
 	| domain_of
 	| if $is_wanted[.] then . elif IN($local_names[]) then $first_domain else empty end;
 
 # Returns the wanted domain of a message's sender if this recipient is elsewhere and deferred, or nothing.
+# Postfix forgets the reason while it tries again.
 def sending_domain($message):
-	select(.delay_reason != null and ([counted_domain] | length) == 0)
+	select(.delay_reason != null or ($message.queue_name == "active" and now - $message.arrival_time > 60))
+	| select([counted_domain] | length == 0)
 	| $message.sender // ""
 	| domain_of
 	| select($is_wanted[.]);
@@ -129,12 +141,24 @@ def is_listed_address:
 	end
 	| . == $listed_address;
 
+# Tests whether a recipient is outbound. Before the first deferral that shows only if it has no route.
+def is_outbound($message):
+	is_marked_outbound
+	or ($is_routed[$message.sender // "" | domain_of] and ($is_routed[.address | domain_of] | not));
+
+# A bounce on its way out has no domain. It is listed only for a request that has all.
+def is_wanted_sender:
+	if . == "MAILER-DAEMON" then $wants_all else $is_wanted[domain_of] end;
+
 def listed_messages:
 	inputs
 	| checked_message
 	| . as $message
 	| .recipients[]
-	| select($is_wanted[.address | domain_of])
+	| is_outbound($message) as $is_outbound
+	| select(if $is_outbound then $message.sender // "" | is_wanted_sender
+		else $is_wanted[.address | domain_of]
+		end)
 	| {
 		id: $message.queue_id,
 		arrival_s: $message.arrival_time,
@@ -142,6 +166,7 @@ def listed_messages:
 		recipient: (.address | as_field)
 	}
 	+ if $message.queue_name == "hold" then {deferral: "held"} else .delay_reason // "" | deferral end
+	+ if $is_outbound then {is_outbound: true} else {} end
 	| select($listed_address == "" or any(.sender, .recipient; is_listed_address));
 
 if $output == "messages" then

@@ -4,7 +4,8 @@
 # Reads the queue of a Postfix: the relay's instance if MAIL_CONFIG names it, or else the operator's own.
 # postqueue needs the group postdrop for that, or root.
 
-# read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input.
+# read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input. The relay's
+# driver sets $routes_file.
 read_queue() {
 	local request listing
 
@@ -15,7 +16,8 @@ read_queue() {
 		return
 	fi
 	jq -nrc -f "$common_dir/postfix-queue.jq" --slurpfile request <(echo "$request") \
-		--arg output "$1" --arg local_names "${2-}" <<<"$listing" ||
+		--arg output "$1" --arg local_names "${2-}" --rawfile routes "${routes_file:-/dev/null}" \
+		<<<"$listing" ||
 		fail "cannot read the Postfix queue: the output of postqueue -j is not understood"
 }
 

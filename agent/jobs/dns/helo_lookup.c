@@ -15,6 +15,7 @@
 
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/dns/reverse.h"
 #include "agent/jobs/job.h"
 #include "store/helo_name.h"
 
@@ -74,54 +75,6 @@ static struct domain_name name_below(const char *label, const struct domain_name
 	return name;
 }
 
-/* Returns the first authoritative response to a PTR query for `name`, or NULL. */
-static ldns_pkt *ask_for_pointer(struct dns_client *client, const char *name)
-{
-	struct dns_zone zone;
-
-	if (!dns_find_zone(client, name, &zone))
-		return NULL;
-	for (unsigned i = 0; i < zone.server_count; i++) {
-		const struct dns_server *server = dns_zone_server(client, &zone, i);
-		ldns_pkt *response = NULL;
-
-		if (server->address_count > 0)
-			response = dns_ask_server(client, server->addresses, DNS_UDP, name, LDNS_RR_TYPE_PTR);
-		if (response != NULL && ldns_pkt_aa(response))
-			return response;
-		ldns_pkt_free(response);
-	}
-	return NULL;
-}
-
-/* Sets `name` from the PTR record of an IPv4 address; "" if it has none. Returns false without an answer. */
-static bool find_reverse_name(
-        struct dns_client client, const struct address *address, struct domain_name *name)
-{
-	const uint8_t *bytes = address->bytes;
-	char owner[DNS_NAME_SIZE];
-	const ldns_rr *record;
-	ldns_pkt *response;
-
-	snprintf(owner, sizeof owner, "%u.%u.%u.%u.in-addr.arpa", bytes[3], bytes[2], bytes[1], bytes[0]);
-	response = ask_for_pointer(&client, owner);
-	if (response == NULL)
-		return false;
-	/* Networks smaller than a /24 are delegated by aliases (RFC 2317). */
-	record = dns_find_record(ldns_pkt_answer(response), owner, LDNS_RR_TYPE_CNAME);
-	if (record != NULL && dns_name_text(ldns_rr_rdf(record, 0), owner)) {
-		ldns_pkt_free(response);
-		response = dns_ask_resolver(&client, owner, LDNS_RR_TYPE_PTR);
-		if (response == NULL)
-			return false;
-	}
-	record = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_PTR);
-	if (record == NULL || !dns_name_text(ldns_rr_rdf(record, 0), name->text))
-		name->text[0] = '\0';
-	ldns_pkt_free(response);
-	return true;
-}
-
 /* --- Choosing --- */
 
 static enum fit fit_of(const struct settings *settings, const struct dns_server *host)
@@ -138,17 +91,6 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 	return fit;
 }
 
-/* Returns true if the resolver says that `name` has no address. Silence says nothing. */
-static bool is_denied(struct dns_client client, const char *name)
-{
-	ldns_pkt *response = dns_ask_resolver(&client, name, LDNS_RR_TYPE_A);
-	bool is_empty =
-	        response != NULL && dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_A) == NULL;
-
-	ldns_pkt_free(response);
-	return is_empty;
-}
-
 /* Makes `name` the best so far, if it fits at least as well as `least`, and better than the earlier ones. */
 static void consider(struct search *search, struct domain_name name, enum fit least)
 {
@@ -160,7 +102,7 @@ static void consider(struct search *search, struct domain_name name, enum fit le
 		return;
 	host = dns_find_host(&client, name.text);
 	if (host.address_count == 0 && strcmp(name.text, search->stored.text) == 0)
-		search->is_stored_in_doubt = !is_denied(client_for_lookup(search), name.text);
+		search->is_stored_in_doubt = !dns_denies_address(client_for_lookup(search), name.text);
 	fit = fit_of(search->client.settings, &host);
 	if (fit >= least && fit > search->best_fit) {
 		search->best = name;
@@ -175,7 +117,7 @@ static void consider_reverse_name(struct search *search)
 
 	if (search->best_fit == FIT_LEADS_HERE || address->length == 0)
 		return;
-	if (!find_reverse_name(client_for_lookup(search), address, &name))
+	if (!dns_find_reverse_name(client_for_lookup(search), address, &name))
 		name = search->stored;
 	consider(search, name, FIT_LEADS_HERE);
 }

@@ -21,6 +21,7 @@ check_ports() {
 	fi
 	check_port tcp "$port" "$vpn_device"
 	[ -z "$domains" ] || check_port tcp "$ingress_port" "$vpn_device"
+	[ "$outbound_limit" = 0 ] || check_port tcp 2587 "$vpn_device"
 
 	[ -n "$public4$public6" ] || return 0
 	tinc_name=$(tinc_setting Name tinc.conf)

@@ -123,6 +123,7 @@ meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
 proxy_interfaces = $public4
 meshd_source_address = $(source_address)
+meshd_own_address = ${public4:-127.0.0.1}
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $(mx_key_maps)
@@ -212,12 +213,13 @@ write_configuration() {
 
 # --- Behind NAT ---
 #
-# The operator's own server finds the public address behind a friend's MX. Many routers do not lead such a
-# connection back inside, and the others hide who made it. So this machine does that itself, whatever the
-# server is. Without the rules that mail only waits, and they are back within a minute.
+# The operator's own server finds the public address behind a friend's MX, and so does an exit. Many routers
+# do not lead such a connection back inside, and the others hide who made it. So this machine does that
+# itself, whatever the server is. Without the rules that mail only waits, and they are back within a minute.
 
 # hairpin_rules: the first chain is for programs on this machine, and the second for its containers. Port 25
-# of the loopback address may be the operator's server. meshd's probes must see what the router does.
+# of the loopback address may be the operator's server. meshd's probes must see what the router does. The
+# third marks the first's connections, which our ingress presents as from the public address (SPEC 9.4).
 hairpin_rules() {
 	cat <<END
 table ip $HAIRPIN_TABLE
@@ -231,6 +233,10 @@ table ip $HAIRPIN_TABLE {
 		type nat hook prerouting priority -100
 		ip daddr $public4 tcp dport 25 redirect
 	}
+	chain postrouting {
+		type nat hook postrouting priority 100
+		ip daddr 127.0.0.1 tcp dport 27 ct status dnat snat to 127.0.0.27
+	}
 }
 END
 }
@@ -239,10 +245,25 @@ update_hairpin() {
 	command -v nft >/dev/null || return 0
 	loaded_rules=$(nft list table ip $HAIRPIN_TABLE 2>/dev/null || :)
 	if is_behind_nat; then
-		case $loaded_rules in *" $public4 "*) ;; *) hairpin_rules | nft -f - ;; esac
+		case $loaded_rules in *" $public4 "*snat*) ;; *) hairpin_rules | nft -f - ;; esac
 	elif [ -n "$loaded_rules" ]; then
 		nft delete table ip $HAIRPIN_TABLE
 	fi
+}
+
+# --- Friends' outbound mail ---
+
+OUTBOUND_LIFETIME_S=$((5 * 24 * 3600))
+
+# expire_outbound_mail: has the relay return such mail at its next attempt, once it is too old (SPEC 8.15).
+# Postfix has one lifetime for its whole queue, and only root can shorten that of a message. main.cf says how
+# the mail is marked. Most queues have none, and then are not listed.
+expire_outbound_mail() {
+	grep -rqs '^reason=outbound: ' "$relay_queue/defer" || return 0
+	postqueue -c "$relay_config" -j 2>/dev/null | jq -r --argjson lifetime $OUTBOUND_LIFETIME_S '
+		select(now - .arrival_time > $lifetime and (.forced_expire | not))
+		| select(any(.recipients[]; .delay_reason // "" | startswith("outbound: ")))
+		| .queue_id' | postsuper -c "$relay_config" -e - >/dev/null 2>&1
 }
 
 # --- What meshd cannot see ---
@@ -306,6 +327,7 @@ if ! has_tables; then
 fi
 copy_routes || : # the old copy stays, and the relay must get its configuration even if the disk is full
 update_hairpin || : # `meshctl setup relay` tests the result
+expire_outbound_mail || :
 if [ "$relay_log" = disk ]; then
 	keep_relay_log_on_disk || :
 else

@@ -403,6 +403,7 @@ main() {
 	[ "$server_port" = 25 ] || require_way_to_friends # still 25 only with --dry-run
 	ensure_mx_key
 	start_relay
+	[ "${is_exit:-no}" = no ] || set_up_exit # see exit.sh
 	enable_role relay "$relay"
 	if [ $is_new = yes ] && [ "$check" = no ]; then
 		test_port_25

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_EXIT_PORT: tests whether this machine can connect to another one's port 25 (SPEC 8.15).
+ *
+ * A recipient waits for the result, so the attempts overlap. But each begins a moment after the one before,
+ * and only while none has succeeded (as in RFC 8305). An open port so costs one connection as a rule.
+ */
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "agent/jobs/parallel.h"
+#include "agent/jobs/smtp/client.h"
+
+enum {
+	HOSTS_PER_DOMAIN = 2, /* the best MX of some domains never answers ("nolisting") */
+	STAGGER_MS = 250,
+	POLL_MS = 10,
+	LOOKUP_TIMEOUT_MS = 10000,
+	SESSION_TIMEOUT_MS = 2500, /* a lost SYN is repeated after 1 s */
+};
+
+struct attempt {
+	struct address address; /* length 0: none is known */
+	const char *domain;     /* "": `address` is a relay's */
+	unsigned rank;          /* which of the domain's MX hosts, from 0 */
+	enum exit_port outcome;
+	struct reason reason;
+};
+
+struct test {
+	const struct config *config;
+	struct attempt *attempts;
+	unsigned count;
+	atomic_bool is_open;
+};
+
+/* Sets `host` to the MX of this rank. A domain without MX records is its own (RFC 5321 5.1). */
+static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned rank, char host[DNS_NAME_SIZE])
+{
+	ldns_pkt *response = dns_ask_resolver(dns, domain, LDNS_RR_TYPE_MX);
+	ldns_rr_list *records;
+	unsigned seen = 0;
+	bool is_found = false;
+
+	if (response == NULL)
+		return false;
+	records = ldns_pkt_answer(response);
+	ldns_rr_list_sort(records); /* the canonical order of MX records is by preference */
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+
+		if (dns_record_is(record, NULL, LDNS_RR_TYPE_MX) && seen++ == rank)
+			is_found = dns_name_text(ldns_rr_rdf(record, 1), host) && dns_name_is_host(host);
+	}
+	ldns_pkt_free(response);
+	if (seen > 0 || rank > 0)
+		return is_found;
+	snprintf(host, DNS_NAME_SIZE, "%s", domain);
+	return true;
+}
+
+/* Returns true if a connection to `address` takes the way of outbound mail: over IPv4, to the Internet. */
+static bool is_elsewhere(const struct settings *settings, const struct address *address)
+{
+	return address->length == 4 && settings_is_public(settings, address) &&
+	       !dns_address_is_own(settings, address);
+}
+
+static void look_up(const struct config *config, struct attempt *attempt)
+{
+	struct dns_server host = {.address_count = 0};
+	struct dns_client dns;
+	char name[DNS_NAME_SIZE];
+
+	dns_client_init(&dns, config, LOOKUP_TIMEOUT_MS);
+	if (!find_mx_host(&dns, attempt->domain, attempt->rank, name))
+		return;
+	dns_resolve_cached(&dns, name, &host);
+	for (unsigned i = 0; i < host.address_count && attempt->address.length == 0; i++) {
+		if (is_elsewhere(&config->settings, &host.addresses[i]))
+			attempt->address = host.addresses[i];
+	}
+}
+
+/* Waits for the turn of attempt `index`. Returns false if another has succeeded meanwhile. */
+static bool wait_for_turn(struct test *test, unsigned index)
+{
+	int64_t turn_ms = blocking_now_ms() + (int64_t)index * STAGGER_MS;
+
+	while (!test->is_open && blocking_now_ms() < turn_ms)
+		nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+	return !test->is_open;
+}
+
+static void make_attempt(void *context, unsigned index)
+{
+	struct test *test = context;
+	struct attempt *attempt = &test->attempts[index];
+	struct smtp_session session;
+
+	if (!wait_for_turn(test, index))
+		return;
+	if (attempt->domain[0] != '\0')
+		look_up(test->config, attempt);
+	if (test->is_open || !is_elsewhere(&test->config->settings, &attempt->address))
+		return;
+	if (smtp_connect(
+	            &session, NULL, &(struct endpoint){attempt->address, RELAY_PORT}, SESSION_TIMEOUT_MS)) {
+		test->is_open = true;
+		attempt->outcome = EXIT_PORT_OPEN;
+		smtp_read_greeting(&session); /* only so that QUIT does not come too early */
+	} else {
+		attempt->outcome = EXIT_PORT_BLOCKED;
+		attempt->reason =
+		        reason_about(address_text(&attempt->address).text, smtp_reply_reason(&session.reply));
+	}
+	smtp_close(&session);
+}
+
+static void plan_attempts(struct test *test, const struct exit_port_request *request)
+{
+	test->attempts = allocate(
+	        request->relay_count + request->domains.count * HOSTS_PER_DOMAIN + 1, sizeof *test->attempts);
+	for (unsigned i = 0; i < request->relay_count; i++)
+		test->attempts[test->count++] = (struct attempt){.address = request->relays[i], .domain = ""};
+	for (unsigned rank = 0; rank < HOSTS_PER_DOMAIN; rank++) {
+		for (unsigned i = 0; i < request->domains.count; i++)
+			test->attempts[test->count++] =
+			        (struct attempt){.domain = request->domains.names[i], .rank = rank};
+	}
+}
+
+void job_exit_port(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct test test = {.config = worker->config};
+	struct exit_port_result *found = &result->exit_port;
+
+	plan_attempts(&test, &request->exit_port);
+	parallel_for(test.count, make_attempt, &test);
+	for (unsigned i = 0; i < test.count; i++) {
+		const struct attempt *attempt = &test.attempts[i];
+
+		if (attempt->outcome != (test.is_open ? EXIT_PORT_OPEN : EXIT_PORT_BLOCKED))
+			continue;
+		found->port = attempt->outcome;
+		found->reason = attempt->reason;
+		snprintf(found->domain, sizeof found->domain, "%s", attempt->domain);
+		break;
+	}
+	free(test.attempts);
+}

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and relay.sh
+#
+# meshctl setup exit [LIMIT]: makes this server an exit, through which friends send their own mail
+# (SPEC 8.15). An exit is a relay, so this is relay.sh with one more step.
+set -eu
+
+DEFAULT_LIMIT=200
+LIMIT_MAX=100000 # as in store/config_settings.c
+
+[ $check = no ] || shift
+[ "$outbound_limit" != 0 ] || outbound_limit=$DEFAULT_LIMIT
+outbound_limit=${1:-$outbound_limit}
+if [ $# -gt 1 ] || ! printf '%s\n' "$outbound_limit" | grep -qx '[1-9][0-9]\{0,5\}' ||
+	[ "$outbound_limit" -gt $LIMIT_MAX ]; then
+	die "The limit is the number of recipients that each friend may have in a day, from 1 to %s. For \
+		example: meshctl setup exit 200" $LIMIT_MAX
+fi
+
+print_what_is_lent() {
+	announce "Your friends' own mail leaves from this machine, to %s recipients a day for each.
+		You lend them the reputation of your address, also for what their servers forward,
+		and for their bounces. A stranger can cause both, with spam or a forged sender.
+		If that gets your address on a blocklist, your own mail suffers too.
+		You can read their mail. To stop, type: meshctl undo exit" "$outbound_limit"
+}
+
+wait_for_outbound_port() {
+	tries=$WAIT_TRIES
+	until smtp_check 127.0.0.1 "$OUTBOUND_PORT" >/dev/null; do
+		[ $((tries -= 1)) -gt 0 ] ||
+			die "The relay has not opened port %s. To see why, type: meshctl service log relay" \
+				"$OUTBOUND_PORT"
+		sleep 0.2
+	done
+}
+
+# A guess, as in `meshctl doctor`: only a friend can test the way.
+advise_firewall() {
+	vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
+	read_firewall && is_blocked tcp "$OUTBOUND_PORT" "$vpn_device" || return 0
+	! in_image || opening="$(translate "On the host, type:") $opening"
+	info "This machine's firewall probably blocks port %s, at which your friends submit. Type:" \
+		"$OUTBOUND_PORT"
+	printf '  %s\n' "$opening"
+}
+
+# set_up_exit: relay.sh calls this once the relay runs.
+set_up_exit() {
+	part=exit
+	ensure_setting outbound_limit "$outbound_limit"
+	ensure_setting outbound_bounces yes
+	part=relay
+	[ "$missing" = yes ] || return 0
+	print_what_is_lent
+	[ "$check" = no ] || return 0
+	meshctl --net "$net" relay-config
+	wait_for_outbound_port
+	advise_firewall
+}
+
+is_exit=yes
+# shellcheck source=cli/scripts/setup/relay.sh
+. "$share/setup/relay.sh"

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The warnings of an exit about itself (SPEC 8.15): its outgoing port 25, its PTR record and its HELO name.
+ * Pure.
+ */
+#pragma once
+
+#include "proto/health/survey.h"
+
+/* Adds the warnings to `survey`. */
+void exit_warnings_add(struct survey *survey);

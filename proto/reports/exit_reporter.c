@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/reports/exit_reporter.h"
+
+static void add_names(struct exit_report *report, const struct context *ctx)
+{
+	const struct exit_names_result *found = task_get(ctx, JOB_EXIT_NAMES, NO_SUBJECT)->value;
+
+	if (found == NULL)
+		return;
+	report->names = (uint8_t)found->names;
+	report->helo = domain_name_of(text_bytes(found->helo));
+	report->ptr = domain_name_of(text_bytes(found->ptr));
+}
+
+static void add_usage(struct exit_report *report, const struct context *ctx, const struct exit_inputs *inputs,
+        const uint8_t *friend)
+{
+	if (friend != NULL) {
+		report->used = outbound_policy_used(inputs->policy, ctx, friend);
+		return;
+	}
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++)
+		report->used += outbound_policy_used(inputs->policy, ctx, ctx->settings->friends[i].key);
+}
+
+/* Bounces have no sender by which to tell their friend, and nobody waits for them. So they do not count. */
+static void add_stuck_mail(
+        struct exit_report *report, const struct exit_inputs *inputs, const uint8_t *friend)
+{
+	for (unsigned i = 0; i < inputs->queue->leaving_count; i++) {
+		const struct queue_stats *stats = &inputs->queue->leaving[i];
+
+		if (friend != NULL && routes_find_owned(inputs->routes, stats->domain, friend) == NULL)
+			continue;
+		if (report->stuck == 0 || stats->oldest_s < report->stuck_oldest_s) {
+			report->stuck_oldest_s = (uint32_t)stats->oldest_s;
+			report->stuck_reason = reason_as_text(stats->reason);
+		}
+		report->stuck += (uint32_t)stats->count;
+	}
+}
+
+struct exit_report exit_reporter_describe(
+        const struct context *ctx, const struct exit_inputs *inputs, const uint8_t *friend)
+{
+	const struct settings *settings = ctx->settings;
+	struct exit_report report = {
+	        .port = (uint8_t)inputs->policy->port.state,
+	        .source = settings->public4,
+	        .carries_bounces = settings->outbound_bounces,
+	        .limit = settings_is_exit(settings) ? settings->outbound_limit : 0,
+	};
+
+	add_names(&report, ctx);
+	add_usage(&report, ctx, inputs, friend);
+	add_stuck_mail(&report, inputs, friend);
+	return report;
+}
+
+static void send_report(const void *inputs, struct context *ctx, struct feed *feed, struct peer *peer,
+        const struct member *friend)
+{
+	struct message message = {
+	        .type = MESSAGE_EXIT_STATUS, .exit = exit_reporter_describe(ctx, inputs, friend->key)};
+
+	feed_send_if_changed(feed, 0, ctx, peer, &message);
+}
+
+void exit_reporter_run(struct exit_reporter *reporter, struct context *ctx, const struct peers *peers,
+        const struct exit_inputs *inputs)
+{
+	const struct outbound_policy *policy = inputs->policy;
+	struct feed_source source = {
+	        .is_subscriber = feed_is_for_member, .send = send_report, .data = inputs};
+
+	reporter->has_begun |= settings_is_exit(ctx->settings);
+	if (!reporter->has_begun)
+		return;
+	source.version = ctx->settings_generation + policy->generation + policy->port.generation +
+	                 inputs->queue->generation +
+	                 (uint64_t)task_get(ctx, JOB_EXIT_NAMES, NO_SUBJECT)->value_ms;
+	feeds_run(&reporter->feeds, ctx, peers, inputs->members, &source);
+}

@@ -1,0 +1,272 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Exits without a pool, and a receiver that checks PTR, HELO and SPF (SPEC 8.15).
+
+ana has a bare VPS, and at first only the friend luz. rosa joins later: she is behind NAT, and her relay
+stands in front of her own server. The tests submit at port 2587 with luz's key, as a server of 1.0 does.
+"""
+
+import contextlib
+import email
+import re
+import smtplib
+import ssl
+
+import pytest
+
+from tests.e2e.homes import add_policyd_spf
+from tests.support import schema
+from tests.support.community import RELAY_CONFIG, RELAY_LOG, SECONDS, Community, finding_names
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import (
+    EXTERNAL,
+    EXTERNAL_SENDER,
+    NET,
+    PUBLIC_NETWORK,
+    add_address,
+    hoster_name,
+    mailbox_messages,
+)
+
+pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
+
+LUZ, ROSA = "luz.example", "rosa.example"
+MARTA, PROBE = f"marta@{LUZ}", f"mesh-probe@{LUZ}"
+EXTERNAL6 = "2001:db8::4"
+BLOCK = "table ip shut { chain out { type filter hook output priority 0; oif wan tcp dport 25 drop; }; }"
+REFUSE = "table ip shut { chain in { type filter hook input priority 0; ip daddr 203.0.113.5 reject; }; }"
+
+
+def join(community, machine, public):
+    machine.install(community.build)
+    machine.sh(
+        f"meshctl --net {NET} init --yes --name {machine.name} --vpn-address {machine.vpn} "
+        f"--public-address {public} --test-networks {PUBLIC_NETWORK}"
+    )
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    community.require_spf()
+    ana, luz = community.add_machine("ana", 11, "bridge"), community.add_machine("luz", 21, "bridge")
+    ana.unconfigure_postfix()
+    ana.sh("hostname debian; echo '127.0.0.1 localhost debian' >/etc/hosts")
+    ana.run("nft", BLOCK)
+    community.add_mailboxes("luz", LUZ, "inside.example")
+    join(community, ana, ana.public)
+    join(community, luz, "''")
+    host = community.status("luz")["mx_label"]
+    spf = f"v=spf1 ip4:{ana.public} ip4:203.0.113.12 -all"
+    community.set_zone(LUZ, f'@ MX 10 {host}\n{host} A {ana.public}\n@ TXT "{spf}"')
+    community.befriend("ana", "luz")
+    community.type("luz", f"meshctl domain add {LUZ}")
+    return community
+
+
+@contextlib.contextmanager
+def session(community, at="ana"):
+    luz = community["luz"]
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(luz.path(f"/etc/meshd/{NET}/tls.pem"))
+    with luz.network():
+        client = smtplib.SMTP(community[at].vpn, 2587, "secret.luz.example", timeout=60)
+    with client:
+        client.starttls(context=context)
+        client.ehlo()
+        yield client
+
+
+def submit(community, recipient, subject, sender=MARTA, at="ana"):
+    """Returns the reply that has refused the message, or else the last one."""
+    with session(community, at) as client:
+        client.mail(sender)
+        code, text = client.rcpt(recipient)
+        if code == 250:
+            code, text = client.data(f"From: {MARTA}\nSubject: {subject}\n\nHello!\n")
+    return f"{code} {text.decode()}"
+
+
+def probe(community, at="ana"):
+    with session(community, at) as client:
+        client.mail(PROBE)
+        code, text = client.rcpt("mesh-probe@exit.invalid")
+    return f"{code} {text.decode()}"
+
+
+def wait_for_probe(community, at="ana"):
+    wait_until(f"{at} would take luz's mail", lambda: probe(community, at)[:3] == "250", SECONDS, interval=1)
+
+
+def wait_for_message(machine, subject):
+    """Returns the message with this subject, or a bounce that quotes it."""
+
+    def find():
+        return [each.text for each in mailbox_messages(machine) if f"Subject: {subject}\n" in each.text]
+
+    (text,) = wait_until(f"{subject!r} arrives at {machine.name}", find, SECONDS, interval=0.5)
+    return email.message_from_string(text)
+
+
+def send(community, recipient, subject, **options):
+    reply = submit(community, recipient, subject, **options)
+    assert reply.startswith("250"), reply
+
+
+def exit_of(community, name="ana"):
+    return community.status(name)["exit"]
+
+
+def codes(status):
+    return [name for warning in status["warnings"] for name in finding_names(warning)]
+
+
+def test_one_command_makes_a_fresh_server_an_exit_and_says_what_it_lends(community):
+    ana = community["ana"]
+    assert "from 1 to 100000" in ana.sh("meshctl setup exit many --yes", check=False)
+    plan = " ".join(ana.sh("meshctl setup exit --dry-run", check=False).split())
+    assert all(words in plan for words in ("The relay:", "200 recipients", "forward", "bounces"))
+    assert "Done." in ana.sh("meshctl setup exit 50 --yes")
+    assert ana.sh("meshctl setup exit --dry-run").strip() == "Nothing is missing."
+    wait_for_probe(community)
+    assert exit_of(community)["port"] == "untested"
+
+
+@pytest.mark.remedy("exit_port_blocked")
+def test_it_takes_no_mail_while_port_25_is_blocked(community):
+    """SPEC 8.15"""
+    assert re.match("450 .*port 25 is blocked", submit(community, EXTERNAL_SENDER, "blocked"))
+    assert re.match("450 .*port 25 is blocked", probe(community))
+    assert not community.queue("ana")
+    assert EXTERNAL in community.wait_for_status("ana", "open outgoing port 25")
+    community["ana"].sh("nft delete table ip shut")
+    status = community.check("ana")
+    assert status["exit"]["port"] == "open" and "exit_port_blocked" not in codes(status)
+
+
+def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
+    """SPEC 8.15"""
+    name = hoster_name(community["ana"].public)
+    community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", name)
+    for sender, result in (MARTA, "pass"), ("", "none"):
+        send(community, EXTERNAL_SENDER, result, sender=sender)
+        message = wait_for_message(community.external, result)
+        assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {name} ")
+        assert not re.search("secret|10[.]66|invalid", str(message))
+
+
+def test_a_probe_is_not_counted_and_carries_no_message(community):
+    """SPEC 8.15"""
+    with pytest.raises(smtplib.SMTPDataError, match="450.*a probe"):
+        submit(community, EXTERNAL_SENDER, "probe", sender=PROBE)
+    (sender,) = exit_of(community)["senders"]
+    assert (sender["member"]["name"], sender["used"]) == ("luz", 2)
+
+
+def test_an_unknown_user_at_a_routed_domain_gives_a_bounce(community):
+    send(community, f"nobody@{LUZ}", "mistyped")
+    bounce = wait_for_message(community["luz"], "mistyped")
+    assert f"<MAILER-DAEMON@{hoster_name(community['ana'].public)}>" in bounce["From"]
+    assert "User unknown" in str(bounce) and not community.quarantine("luz")
+
+
+def test_a_bounce_that_fails_is_dropped(community):
+    send(community, "gone@outside.example", "dead end", sender="")
+    community.wait_for_output("ana", f"grep gone@outside {RELAY_LOG}", "status=bounced")
+    wait_until("ana's queue is empty", lambda: not community.queue("ana"), SECONDS)
+    assert not any("dead end" in each.text for each in mailbox_messages(community["luz"]))
+
+
+def test_a_static_route_takes_the_place_of_the_mx(community):
+    community.type("luz", "meshctl domain add inside.example")
+    community["ana"].sh(f"echo 'inside.example from luz' >>/etc/meshd/{NET}/domains")
+    community.wait_for_output("ana", f"cat /var/lib/meshd/{NET}/tables/milter/routes", "inside.example")
+    with session(community) as client:
+        refused = client.sendmail(
+            MARTA, ["pepe@inside.example", EXTERNAL_SENDER], f"From: {MARTA}\nSubject: inside\n\nx\n"
+        )
+    assert [(address, code) for address, (code, _) in refused.items()] == [(EXTERNAL_SENDER, 452)]
+    assert community["ana"].public in wait_for_message(community["luz"], "inside")["Received"]
+
+
+def test_mail_waits_rather_than_leave_over_ipv6_and_both_ends_show_it(community):
+    """SPEC 8.15, 8.13"""
+    add_address(community["ana"], "wan", "2001:db8::11")
+    add_address(community.external, "wan", EXTERNAL6)
+    community.external.sh("ip address add 203.0.113.5/24 dev wan")
+    community.external.run("nft", REFUSE)
+    community.set_zone("far.example", f"@ MX 10 mail\nmail A 203.0.113.5\nmail AAAA {EXTERNAL6}")
+    send(community, "x@far.example", "stuck")
+    community.wait_for_output("ana", "meshctl check", "Stuck on its way out from luz: 1 message")
+    status = community.status("ana")
+    for line in ("status", "queue list", "trace x@far.example"):
+        schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
+    assert status["exit"]["port"] == "open" and status["queued_messages"] == 0
+    assert "connect to mail.far.example[203.0.113.5]" in status["exit"]["senders"][0]["reason"]
+    assert f"Queued here on its way out, from {LUZ}" in community.type("ana", "meshctl queue")
+    assert f"ana has yet to send out, from {LUZ}" in community.type("luz", "meshctl queue")
+    for name in ("ana", "luz"):
+        assert "the exit ana has it" in community.type(name, "meshctl trace x@far.example")
+
+
+def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community):
+    """SPEC 8.15"""
+    ana, luz = community["ana"], community["luz"]
+    luz.sh(f"systemctl stop meshd-ingress@{NET}")
+    (number,) = community.mail.send(MARTA)
+    wait_until("both are deferred", lambda: community.queue("ana").count('"deferred"') == 2, SECONDS)
+    for hours, expired in (119, 0), (121, 1):
+        ana.sh(f"faketime -f +{hours}h meshctl relay-config")
+        assert community.queue("ana").count('"forced_expire": true') == expired
+    luz.sh(f"systemctl start meshd-ingress@{NET}")
+    ana.sh(f"postqueue -c {RELAY_CONFIG} -f")
+    assert "Action: failed" in str(wait_for_message(luz, "stuck"))
+    community.mail.wait([number])
+
+
+@pytest.mark.remedy("exit_name_wrong")
+def test_a_wrong_name_warns_and_stops_nothing(community):
+    ana = community["ana"]
+    assert exit_of(community)["names"] == "ok"
+    community.type("ana", f"meshctl config set helo_name {community.external.host}")
+    assert "exit_name_wrong/helo_elsewhere" in codes(community.check("ana"))
+    assert probe(community).startswith("250")
+    assert hoster_name(ana.public) in community.wait_for_status("ana", "helo_name NAME")
+    community.type("ana", f"meshctl config set helo_name {hoster_name(ana.public)}")
+    assert "exit_name_wrong" not in codes(community.check("ana"))
+    for address, names in ("203.0.113.9", "no_ptr"), (ana.public, "ok"):
+        community.type("ana", f"meshctl config set public_address {address}")
+        assert community.check("ana")["exit"]["names"] == names
+
+
+def test_an_exit_of_version_1_carries_bounces_once_its_operator_agrees(community):
+    rosa = community.add_machine("rosa", 12, "bridge")
+    Router(rosa).forward(25)
+    community.host_domains("rosa", ROSA)
+    join(community, rosa, rosa.public)
+    community.befriend("rosa", "luz")
+    community.type("rosa", f"meshctl domain add {ROSA}; meshctl config set outbound_limit 20")
+    community.setup_relay("rosa")
+    wait_for_probe(community, "rosa")
+    assert re.match("450 .*not agreed", submit(community, EXTERNAL_SENDER, "null", sender="", at="rosa"))
+    community.wait_for_status("rosa", "To agree to that, type: meshctl setup exit")
+    assert "20 recipients" in community.type("rosa", "meshctl setup exit")
+    send(community, EXTERNAL_SENDER, "null", sender="", at="rosa")
+    wait_for_message(community.external, "null")
+
+
+def test_behind_nat_the_operators_server_sees_the_public_address(community):
+    """SPEC 8.15, 9.4"""
+    rosa = community["rosa"]
+    rosa.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(rosa)}")
+    rosa.sh("postfix reload")
+    send(community, f"pepe@{ROSA}", "operator", at="rosa")
+    assert re.match(f"Pass.*client-ip={rosa.public};", wait_for_message(rosa, "operator")["Received-SPF"])
+
+
+def test_undo_ends_the_exit_and_leaves_the_relay(community):
+    community.type("ana", "meshctl undo exit; meshctl relay-config")
+    wait_until("ana is no exit", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
+    wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
+    community.mail.deliver(MARTA)
