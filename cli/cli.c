@@ -74,6 +74,24 @@ const struct friend *friend_by_key(const struct settings *settings, const uint8_
 	return NULL;
 }
 
+const struct former_friend *former_by_name(const struct settings *settings, const char *typed)
+{
+	const struct former_friend *found = NULL;
+	size_t length = strlen(typed);
+
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		const struct former_friend *former = &settings->former[i];
+
+		if (length >= KEY_SHORT_LENGTH &&
+		        strncmp(key_text(former->friend.key).text, typed, length) == 0)
+			return former;
+		if (strcmp(former->friend.name, typed) == 0 &&
+		        (found == NULL || former->removed_s >= found->removed_s))
+			found = former;
+	}
+	return found;
+}
+
 bool names_blocked(const struct blocked *blocked, const char *typed)
 {
 	size_t length = strlen(typed);

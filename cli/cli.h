@@ -56,6 +56,9 @@ const struct friend *read_friend(const struct config *config, const char *typed)
  */
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
+/* Returns the former friend with this key prefix, or the latest with this name; else NULL. */
+const struct former_friend *former_by_name(const struct settings *settings, const char *typed);
+
 /* Returns true if `typed` is the name of this blocked member, or at least the KEY8 of its key. */
 bool names_blocked(const struct blocked *blocked, const char *typed);
 
@@ -90,6 +93,7 @@ enum exit_status command_queue_list(struct cli *cli);
 enum exit_status command_queue_hold(struct cli *cli);
 enum exit_status command_queue_release(struct cli *cli);
 enum exit_status command_queue_flush(struct cli *cli);
+enum exit_status command_queue_forward(struct cli *cli);
 enum exit_status command_quarantine_list(struct cli *cli);
 enum exit_status command_quarantine_show(struct cli *cli);
 enum exit_status command_quarantine_release(struct cli *cli);

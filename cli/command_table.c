@@ -96,6 +96,13 @@ const struct command command_table[] = {
 		.examples = {"queue flush ana"},
 	},
 	{
+		.name = "queue forward", .run = command_queue_forward, .group = GROUP_MAIL,
+		.synopsis = N_("NAME"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("let a former friend's queued mail follow its MX"),
+		.details = N_("This is the last resort: the mail fails SPF there, and may bounce."),
+		.examples = {"queue forward rosa"},
+	},
+	{
 		.name = "quarantine list", .run = command_quarantine_list, .group = GROUP_MAIL,
 		.summary = N_("list relayed messages that your mail server has refused"),
 		.examples = {"quarantine"},
@@ -266,8 +273,8 @@ const struct command command_table[] = {
 		.name = "friend remove", .run = command_friend_remove, .group = GROUP_CONFIGURE,
 		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("stop relaying for each other"),
-		.details = N_("It stays a member if it has other friends. For a stolen server, use: "
-			"meshctl block FRIEND"),
+		.details = N_("Queued mail is still delivered. It stays a member if it has other friends. "
+			"For a stolen server, use: meshctl block FRIEND"),
 		.examples = {"friend remove rosa"},
 	},
 	{

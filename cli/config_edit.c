@@ -163,6 +163,18 @@ bool edit_line(
 	return has_matched;
 }
 
+struct friend_line friend_line_of(const struct friend *friend, const char *marks)
+{
+	const struct vpn_hosts *hosts = &friend->vpn_hosts;
+	struct friend_line line;
+
+	snprintf(line.text, sizeof line.text, "%s %s %s %u%s%s%s%s%s%s", friend->name,
+	        key_text(friend->key).text, address_text(&friend->endpoint.address).text,
+	        friend->endpoint.port, hosts->has_none ? " -" : "", hosts->count > 0 ? " " : "",
+	        hosts->list[0].text, hosts->count > 1 ? " " : "", hosts->list[1].text, marks);
+	return line;
+}
+
 /* Asks meshd to reload its files. Succeeds also if meshd is not running, since it reads them at its start. */
 static enum exit_status reload_daemon(const struct cli *cli)
 {

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "cli/cli.h"
+#include "cli/keyline.h"
 
 /* /etc/meshd/NET, open and locked. Both descriptors are -1 if it is closed. */
 struct config_directory {
@@ -43,6 +44,13 @@ void edit_fini(struct edit *edit);
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);
+
+struct friend_line {
+	char text[KEYLINE_BYTES_MAX];
+};
+
+/* Returns the friend's line for the file `friends`, followed by `marks`, such as " allowed". */
+struct friend_line friend_line_of(const struct friend *friend, const char *marks);
 
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum exit_status edit_save(struct edit *edit);

@@ -80,7 +80,7 @@ static const char *operator_name_for(const struct context *ctx, const uint8_t *k
 		return "";
 	if (memcmp(key, ctx->key, KEY_SIZE) == 0)
 		return ctx->settings->name;
-	friend = settings_friend(ctx->settings, key);
+	friend = settings_friend_or_former(ctx->settings, key);
 	if (friend != NULL)
 		return friend->name;
 	blocked = settings_blocked(ctx->settings, key);

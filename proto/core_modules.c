@@ -104,8 +104,19 @@ static int64_t refresh_requests_due(const struct core *core)
 	return deadline_ms;
 }
 
+static struct parting_ties find_ties(const void *data, const uint8_t key[KEY_SIZE])
+{
+	const struct core *core = data;
+	bool has_route = routes_find_owner(&core->routes, key) != NULL;
+
+	return (struct parting_ties){.has_route = has_route,
+	        .may_have_route = has_route || routes_have_unknown_owner(&core->routes, core->ctx.settings),
+	        .is_on_roster = relay_roster_has(&core->roster, &core->ctx, key)};
+}
+
 static void run_members(struct core *core)
 {
+	partings_run(&core->peers.partings, &core->ctx, &core->members, find_ties, core);
 	trust_graph_run(&core->members, &core->ctx);
 	former_friends_run(&core->former_friends, &core->ctx, &core->members);
 }
@@ -326,7 +337,7 @@ static int64_t relay_status_due(const struct core *core)
 
 static void run_relay_roster(struct core *core)
 {
-	relay_roster_run(&core->roster, &core->ctx, &core->members);
+	relay_roster_run(&core->roster, &core->ctx, &core->peers.partings, &core->members);
 }
 
 static void run_zone(struct core *core)

@@ -81,7 +81,7 @@ struct exit_report core_view_exit(const struct core *core, const uint8_t *friend
 static const char *configured_name(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = core->ctx.settings;
-	const struct friend *friend = settings_friend(settings, key);
+	const struct friend *friend = settings_friend_or_former(settings, key);
 	const struct blocked *blocked = settings_blocked(settings, key);
 
 	if (memcmp(key, core->ctx.key, KEY_SIZE) == 0)
@@ -233,6 +233,54 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 	else if (member.sponsor != NULL && !is_ambiguous(core, key, prefix.text))
 		snprintf(handle.text, sizeof handle.text, "%s", prefix.text);
 	return handle;
+}
+
+/* Adds the record unless the list has it: several domains can have the same MX host. */
+static void add_static_record(
+        struct static_record_view **list, unsigned *count, struct static_record_view record)
+{
+	for (unsigned i = 0; i < *count; i++) {
+		if (strcmp((*list)[i].host, record.host) == 0 &&
+		        address_compare(&(*list)[i].address, &record.address) == 0)
+			return;
+	}
+	*(struct static_record_view *)array_add(list, count, sizeof record) = record;
+}
+
+static void add_host_records(struct static_record_view **list, unsigned *count,
+        const struct audited_host *host, const struct member *member)
+{
+	bool has_other = false;
+
+	for (unsigned i = 0; i < host->address_count; i++)
+		has_other |= host->addresses[i].length == ADDRESS_V4_BYTES &&
+		             !health_has_address(member, &host->addresses[i]);
+	for (unsigned i = 0; i < host->address_count; i++) {
+		if (health_has_address(member, &host->addresses[i]))
+			add_static_record(list, count,
+			        (struct static_record_view){host->name, host->addresses[i], !has_other});
+	}
+}
+
+unsigned core_view_static_records(
+        const struct core *core, const uint8_t key[KEY_SIZE], struct static_record_view **list)
+{
+	const struct member *member = members_find(&core->members, key);
+	unsigned count = 0;
+
+	*list = NULL;
+	for (unsigned i = 0; member != NULL && i < core->auditor.count; i++) {
+		const struct domain_audit *audit = &core->auditor.list[i].audit;
+
+		for (unsigned k = 0; k < audit->host_count; k++)
+			add_host_records(list, &count, &audit->hosts[k], member);
+	}
+	return count;
+}
+
+bool core_parting_is_over(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	return partings_is_over(&core->peers.partings, &core->ctx, key);
 }
 
 /* --- Domains --- */

@@ -158,3 +158,17 @@ bool core_view_dnssec_is_pending(const struct core *core);
  * member that claims any. Members with a greater share come first. Lists nothing unless we publish.
  */
 unsigned core_view_listings(const struct core *core, const char *domain, struct listing_view **list);
+
+/* An address record of one of our static MX hosts (SPEC 9.10). */
+struct static_record_view {
+	const char *host;
+	struct address address;
+	bool is_needed; /* the host has no IPv4 address of another server; without any, mail bounces */
+};
+
+/* Lists those records that have a public address of the member `key`. The caller frees the list. */
+unsigned core_view_static_records(
+        const struct core *core, const uint8_t key[KEY_SIZE], struct static_record_view **list);
+
+/* Returns true if `key` is a former friend, and no mail needs the VPN's link to it any more (SPEC 7.6). */
+bool core_parting_is_over(const struct core *core, const uint8_t key[KEY_SIZE]);

@@ -21,6 +21,7 @@ struct settings *settings_copy(const struct settings *settings)
 	struct settings *copy = array_copy(settings, 1, sizeof *settings);
 
 	copy->friends = copy_sorted(copy->friends, &copy->friend_count, sizeof *copy->friends, by_key);
+	copy->former = copy_sorted(copy->former, &copy->former_count, sizeof *copy->former, by_key);
 	copy->blocked = copy_sorted(copy->blocked, &copy->blocked_count, sizeof *copy->blocked, by_key);
 	copy->domains = copy_sorted(copy->domains, &copy->domain_count, sizeof *copy->domains, by_name);
 	copy->static_routes = copy_sorted(
@@ -33,6 +34,7 @@ struct settings *settings_copy(const struct settings *settings)
 void settings_free_lists(struct settings *settings)
 {
 	free(unconst(settings->friends));
+	free(unconst(settings->former));
 	free(unconst(settings->blocked));
 	free(unconst(settings->domains));
 	free(unconst(settings->static_routes));
@@ -50,6 +52,18 @@ void settings_destroy(struct settings *settings)
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
 	return sorted_find(settings->friends, settings->friend_count, sizeof *settings->friends, key, by_key);
+}
+
+const struct former_friend *settings_former(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	return sorted_find(settings->former, settings->former_count, sizeof *settings->former, key, by_key);
+}
+
+const struct friend *settings_friend_or_former(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	const struct former_friend *former = settings_former(settings, key);
+
+	return former != NULL ? &former->friend : settings_friend(settings, key);
 }
 
 const struct friend *settings_friend16(const struct settings *settings, const uint8_t key16[KEY16_SIZE])

@@ -76,6 +76,16 @@ struct friend
 	bool is_allowed; /* our operator lets it carry our mail, as a relay and as an exit (SPEC 9.8) */
 };
 
+/* For how long mail may still be queued after a friendship's end: a lease of 2 days, and 14 in the queue. */
+enum { FORMER_FRIEND_S = (2 + 14) * 24 * 3600 };
+
+/* A line of `friends` that is marked as removed. It is no friend, but queued mail still passes (SPEC 7.6). */
+struct former_friend {
+	struct friend friend;
+	int64_t removed_s; /* seconds since 1970 */
+	bool is_forwarded; /* the mail that we have queued for it follows its MX */
+};
+
 /* A line of `blocked`: a member that gets no session, route or DNS record from us. */
 struct blocked {
 	uint8_t key[KEY_SIZE];
@@ -134,6 +144,8 @@ struct settings {
 	unsigned test_network_count;
 	const struct friend *friends;
 	unsigned friend_count;
+	const struct former_friend *former;
+	unsigned former_count;
 	const struct blocked *blocked;
 	unsigned blocked_count;
 	const struct domain_name *domains; /* our claims: the mailboxes are at our home */
@@ -158,7 +170,15 @@ void settings_free_lists(struct settings *settings);
 
 /* Return the entry with this key, or NULL. */
 const struct friend *settings_friend(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+const struct former_friend *settings_former(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+const struct friend *settings_friend_or_former(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE]);
+
+/* Returns true while the link and the ingress' admission may stay. `now_s` is in seconds since 1970. */
+static inline bool former_friend_is_recent(const struct former_friend *former, int64_t now_s)
+{
+	return now_s < former->removed_s + FORMER_FRIEND_S;
+}
 
 /*
  * Returns the friend that `exits[index]` names. Returns NULL if there is no such friend, or it may not carry

@@ -28,7 +28,7 @@ static bool check_friend_is_distinct(struct parser *p, const struct friend *frie
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *other = &settings->friends[i];
 
-		if (is(other->name, friend->name) || memcmp(other->key, friend->key, KEY_SIZE) == 0)
+		if (is(other->name, friend->name))
 			return reject_pair(p, CONFIG_SAME_NAME_OR_KEY, other->name, friend->name);
 		if (address_compare(&other->endpoint.address, &friend->endpoint.address) == 0)
 			return reject_pair(p, CONFIG_SAME_ADDRESS, other->name, friend->name);
@@ -54,16 +54,25 @@ bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text)
 	return true;
 }
 
-static bool parse_friend_line(struct parser *p)
+/* Converts YYYY-MM-DD to the seconds since 1970 at which that day begins in UTC. */
+static bool parse_date(struct parser *p, const char *text, int64_t *out_s)
+{
+	struct tm date = {0};
+	const char *end = strptime(text, "%Y-%m-%d", &date);
+
+	if (end == NULL || *end != '\0')
+		return reject(p, CONFIG_BAD_DATE, text);
+	*out_s = timegm(&date);
+	return true;
+}
+
+/* Parses the first `count` fields of a line of `friends`: the name, the key and the addresses. */
+static bool parse_friend_fields(struct parser *p, unsigned count, struct friend *out)
 {
 	enum { FIRST_HOST = 4 };
-	struct settings *settings = p->settings;
 	struct friend friend = {.endpoint.port = DEFAULT_MESH_PORT};
 	bool is_pasted_key_line = is(p->fields[0], "correomesh1");
-	unsigned count = p->field_count;
 
-	friend.is_allowed = is(p->fields[count - 1], "allowed");
-	count -= friend.is_allowed;
 	if (count < 3 || is_pasted_key_line)
 		return reject(p, CONFIG_BAD_FRIEND_LINE, "");
 	if (!parse_name(p, p->fields[0], friend.name) || !parse_key(p, p->fields[1], friend.key) ||
@@ -75,8 +84,62 @@ static bool parse_friend_line(struct parser *p)
 		if (!config_add_vpn_host(&friend.vpn_hosts, text_bytes(p->fields[i])))
 			return reject(p, CONFIG_BAD_FRIEND_LINE, "");
 	}
-	if (!check_friend_is_distinct(p, &friend))
+	*out = friend;
+	return true;
+}
+
+/* Returns the friend or former friend with this key that has been parsed so far, or NULL. */
+static const struct friend *find_listed(const struct settings *settings, const uint8_t key[KEY_SIZE])
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (memcmp(settings->friends[i].key, key, KEY_SIZE) == 0)
+			return &settings->friends[i];
+	}
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		if (memcmp(settings->former[i].friend.key, key, KEY_SIZE) == 0)
+			return &settings->former[i].friend;
+	}
+	return NULL;
+}
+
+static bool check_key_is_new(struct parser *p, const struct friend *friend)
+{
+	const struct friend *other = find_listed(p->settings, friend->key);
+
+	return other == NULL || reject_pair(p, CONFIG_SAME_NAME_OR_KEY, other->name, friend->name);
+}
+
+/* Parses a line that has "removed DATE" at the field `mark`. A new friend may take its name and address. */
+static bool parse_former_line(struct parser *p, unsigned mark)
+{
+	struct settings *settings = p->settings;
+	struct former_friend former = {.is_forwarded = p->field_count == mark + 3};
+
+	if (p->field_count > mark + 3 || (former.is_forwarded && !is(p->fields[mark + 2], "forwarded")))
+		return reject(p, CONFIG_BAD_FRIEND_LINE, "");
+	if (!parse_friend_fields(p, mark, &former.friend) ||
+	        !parse_date(p, p->fields[mark + 1], &former.removed_s) ||
+	        !check_key_is_new(p, &former.friend))
 		return false;
+	*(struct former_friend *)array_add(&settings->former, &settings->former_count, sizeof former) =
+	        former;
+	return true;
+}
+
+static bool parse_friend_line(struct parser *p)
+{
+	struct settings *settings = p->settings;
+	struct friend friend = {.is_allowed = false};
+	bool is_allowed = is(p->fields[p->field_count - 1], "allowed");
+
+	for (unsigned i = 1; i + 1 < p->field_count; i++) {
+		if (is(p->fields[i], "removed"))
+			return parse_former_line(p, i);
+	}
+	if (!parse_friend_fields(p, p->field_count - is_allowed, &friend) || !check_key_is_new(p, &friend) ||
+	        !check_friend_is_distinct(p, &friend))
+		return false;
+	friend.is_allowed = is_allowed;
 	*(struct friend *)array_add(&settings->friends, &settings->friend_count, sizeof friend) = friend;
 	return true;
 }
@@ -124,18 +187,6 @@ static bool parse_domain_line(struct parser *p)
 	return true;
 }
 
-/* Converts YYYY-MM-DD to the seconds since 1970 at which that day begins in UTC. */
-static bool parse_date(struct parser *p, const char *text, int64_t *out_s)
-{
-	struct tm date = {0};
-	const char *end = strptime(text, "%Y-%m-%d", &date);
-
-	if (end == NULL || *end != '\0')
-		return reject(p, CONFIG_BAD_DATE, text);
-	*out_s = timegm(&date);
-	return true;
-}
-
 static bool parse_blocked_line(struct parser *p)
 {
 	struct settings *settings = p->settings;
@@ -148,10 +199,10 @@ static bool parse_blocked_line(struct parser *p)
 		return false;
 	if (p->field_count > 2 && !parse_date(p, p->fields[2], &blocked.since_s))
 		return false;
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (memcmp(settings->friends[i].key, blocked.key, KEY_SIZE) == 0)
-			return reject(p, CONFIG_FRIEND_IS_BLOCKED, settings->friends[i].name);
-	}
+	const struct friend *friend = find_listed(settings, blocked.key);
+
+	if (friend != NULL)
+		return reject(p, CONFIG_FRIEND_IS_BLOCKED, friend->name);
 	snprintf(blocked.name, sizeof blocked.name, "%.*s", MEMBER_NAME_MAX, p->fields[1]);
 	*(struct blocked *)array_add(&settings->blocked, &settings->blocked_count, sizeof blocked) = blocked;
 	return true;

@@ -88,6 +88,16 @@ struct vpn_key vpn_config_read_key(const struct paths *paths, const struct addre
 	return key;
 }
 
+bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address)
+{
+	struct path peers = tinc_path(paths, "hosts");
+
+	if (vpn_config_kind(paths) == VPN_WIREGUARD)
+		snprintf(peers.text, sizeof peers.text, "%s/etc/wireguard/%s.d/peers", paths->prefix,
+		        paths->net);
+	return access(path_join(peers.text, host_name(vpn_address).text).text, F_OK) == 0;
+}
+
 struct address vpn_config_read_sighting(const struct paths *paths, const struct address *vpn_address)
 {
 	struct address seen = {.length = 0};

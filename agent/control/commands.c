@@ -7,6 +7,7 @@
 #include "agent/control/json.h"
 #include "agent/control/json_dnssec.h"
 #include "agent/control/json_outage.h"
+#include "agent/control/json_parting.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
@@ -78,6 +79,15 @@ static json_t *run_check_dnssec(struct agent *agent, const struct call *call)
 static json_t *run_members(struct agent *agent, const struct call *call)
 {
 	return success(json_members(agent->core, call->arguments[0]));
+}
+
+static json_t *run_parting(struct agent *agent, const struct call *call)
+{
+	uint8_t key[KEY_SIZE];
+
+	if (key_parse(call->arguments[0], strlen(call->arguments[0]), key) != RESULT_OK)
+		return failure("bad_arguments");
+	return success(json_parting(agent->core, key));
 }
 
 static json_t *run_routes(struct agent *agent, const struct call *call)
@@ -190,6 +200,7 @@ static const struct command {
         {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
+        {"parting", 1, 1, run_parting},
         {"routes", 0, 0, run_routes},
         {"queue", 0, 0, run_queue},
         {"ask-queues", 0, 1, run_ask_queues},

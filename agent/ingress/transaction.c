@@ -54,7 +54,7 @@ static struct message_record make_record(const struct transaction *transaction, 
         struct verdict verdict, const char *reply)
 {
 	const struct settings *settings = transaction->ingress->settings;
-	const struct friend *friend = settings_friend(settings, transaction->relay->key);
+	const struct friend *friend = settings_friend_or_former(settings, transaction->relay->key);
 	struct message_record record = {
 	        .time_s = time(NULL), .client = transaction->client.address, .size = transaction->spool.size};
 

@@ -1,147 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl block`, `unblock` and `friend remove`: ending a friendship, and starting or ending a block.
+ * `meshctl block` and `unblock`. A block ends a friendship at once, and leaves no link for queued mail.
  */
 #include <string.h>
 #include <time.h>
 
-#include "cli/config_edit.h"
+#include "cli/commands/parting.h"
 #include "cli/control_client.h"
-#include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
-#include "proto/wire/canary.h"
 #include "store/identity.h"
-
-/* Removes the queue_quota line for the friend `name` from meshd.conf. Returns true if there was one. */
-static bool remove_quota(struct edit *edit, const char *name)
-{
-	char start[sizeof "queue_quota * * " + MEMBER_NAME_MAX];
-
-	snprintf(start, sizeof start, "queue_quota * * %s", name);
-	return edit_line(edit, FILE_CONF, 0, start, NULL);
-}
-
-/*
- * Removes the friend, its static routes and its queue quota, saves the files, and prints which routes and
- * quota were removed.
- */
-static enum exit_status save_without_friend(struct edit *edit, const struct friend *friend)
-{
-	const struct settings *settings = &edit->config.settings;
-	bool had_quota = remove_quota(edit, friend->name);
-
-	for (unsigned i = 0; i < settings->static_route_count; i++) {
-		if (memcmp(settings->static_routes[i].member, friend->key, KEY_SIZE) == 0)
-			edit_line(edit, FILE_DOMAINS, 0, settings->static_routes[i].domain.text, NULL);
-	}
-	edit_line(edit, FILE_FRIENDS, 1, key_text(friend->key).text, NULL);
-	if (edit_save(edit) != EXIT_OK)
-		return EXIT_FAILED;
-	for (unsigned i = 0; i < settings->static_route_count; i++) {
-		if (memcmp(settings->static_routes[i].member, friend->key, KEY_SIZE) == 0)
-			print(_("Your route for %s is removed.\n"), settings->static_routes[i].domain.text);
-	}
-	if (had_quota)
-		print(_("Your queue_quota for %s is removed.\n"), friend->name);
-	return EXIT_OK;
-}
-
-/* --- friend remove --- */
-
-static bool has_key(const json_t *member, const uint8_t key[KEY_SIZE])
-{
-	return strcmp(field_text(member, "key"), key_text(key).text) == 0;
-}
-
-static bool is_routed_to(const json_t *routes, const char *domain, const uint8_t key[KEY_SIZE])
-{
-	for (size_t i = 0; i < json_array_size(routes); i++) {
-		const json_t *route = json_array_get(routes, i);
-
-		if (strcmp(field_text(route, "domain"), domain) == 0)
-			return has_key(field_object(route, "member"), key);
-	}
-	return false;
-}
-
-/*
- * Tests whether a queue entry counts any message other than canaries (our test messages). A message that the
- * entry counts but does not list is taken as real mail.
- */
-static bool has_real_mail(const json_t *entry)
-{
-	const json_t *messages = json_object_get(entry, "messages");
-	long long count = field_integer(entry, "count");
-
-	for (size_t i = 0; i < json_array_size(messages); i++)
-		count -= canary_kind_of(field_text(json_array_get(messages, i), "recipient")) !=
-		         CANARY_KIND_NONE;
-	return count > 0;
-}
-
-/* Tests whether `queue` has real mail that is queued here for the member `key`, or at that member for us. */
-static bool has_mail_of(const json_t *queue, const json_t *routes, const uint8_t key[KEY_SIZE])
-{
-	for (size_t i = 0; i < json_array_size(queue); i++) {
-		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
-
-		if (has_real_mail(entry) &&
-		        (relay != NULL ? has_key(relay, key)
-		                       : is_routed_to(routes, field_text(entry, "domain"), key)))
-			return true;
-	}
-	return false;
-}
-
-/* Returns true if meshd knows of mail that is queued here for the member `key`, or at that member for us. */
-static bool has_queued_mail(const struct cli *cli, const uint8_t key[KEY_SIZE])
-{
-	json_t *queue, *routes, *listings = NULL;
-	bool is_found;
-
-	client_call(cli, "queue", 0, NULL, &queue);
-	client_call(cli, "routes", 0, NULL, &routes);
-	/*
-	 * meshd's queue summary is up to a minute old, and may count a message that has been delivered since.
-	 * So confirm it with a fresh listing.
-	 */
-	if (has_mail_of(queue, routes, key) && queue_client_ask(cli, NULL, &listings) == EXIT_OK)
-		queue_summary_merge(queue, listings);
-	is_found = has_mail_of(queue, routes, key);
-	json_decref(listings);
-	json_decref(queue);
-	json_decref(routes);
-	return is_found;
-}
-
-static enum exit_status remove_friend(struct edit *edit, const struct friend *friend)
-{
-	char remedy[256];
-
-	/* Mail is relayed only between friends, so mail that is still queued would bounce. */
-	if (has_queued_mail(edit->cli, friend->key)) {
-		snprintf(remedy, sizeof remedy,
-		        _("wait until meshctl queue shows none. To part at once, type: meshctl block %s"),
-		        friend->name);
-		return fail(remedy, _("mail is still queued between you and %s"), friend->name);
-	}
-	if (save_without_friend(edit, friend) != EXIT_OK)
-		return EXIT_FAILED;
-	print(_("%s is no longer your friend. Ask there to type: meshctl friend remove %s\n"), friend->name,
-	        edit->config.settings.name);
-	return vpn_remove_peer(edit->cli, &edit->config, friend->key);
-}
-
-enum exit_status command_friend_remove(struct cli *cli)
-{
-	struct edit edit;
-	const struct friend *friend = edit_open(&edit, cli) ? read_friend(&edit.config, cli->argv[0]) : NULL;
-	enum exit_status status = friend != NULL ? remove_friend(&edit, friend) : EXIT_FAILED;
-
-	edit_fini(&edit);
-	return status;
-}
 
 /* --- block --- */
 
@@ -168,6 +36,7 @@ static unsigned find_blocked(const struct settings *settings, const char *word, 
 static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
         char name[MEMBER_NAME_BYTES])
 {
+	const struct former_friend *former = former_by_name(&config->settings, cli->argv[0]);
 	const struct blocked *blocked;
 	json_t *member;
 
@@ -175,6 +44,11 @@ static bool resolve_member(const struct cli *cli, const struct config *config, u
 		const struct friend *friend = friend_by_key(&config->settings, key);
 
 		snprintf(name, MEMBER_NAME_BYTES, "%s", friend != NULL ? friend->name : "-");
+		return true;
+	}
+	if (former != NULL) {
+		memcpy(key, former->friend.key, KEY_SIZE);
+		memcpy(name, former->friend.name, MEMBER_NAME_BYTES);
 		return true;
 	}
 	bool is_known = client_find_member(cli, cli->argv[0], &member) == EXIT_OK;
@@ -214,7 +88,8 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
 	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
 	edit_line(edit, FILE_BLOCKED, 0, key_text(key).text, entry);
-	if ((friend != NULL ? save_without_friend(edit, friend) : edit_save(edit)) != EXIT_OK ||
+	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL); /* also that of a former friend */
+	if ((friend != NULL ? parting_save(edit, friend, NULL) : edit_save(edit)) != EXIT_OK ||
 	        vpn_remove_peer(edit->cli, &edit->config, key) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is blocked. This server accepts no new mail for it.\n"
@@ -250,8 +125,10 @@ static enum exit_status unblock(struct edit *edit, const char *word)
 	if (count > 1)
 		return fail_as(ERROR_INVALID_VALUE, _("type its key instead. It is in: meshctl friend list"),
 		        _("several blocked members have the name %s"), word);
-	bool has_mail = has_queued_mail(edit->cli, blocked->key);
+	struct dependents dependents = dependents_get(edit->cli, blocked->key);
+	bool has_mail = dependents.queued_here + dependents.queued_there > 0;
 
+	dependents_fini(&dependents);
 	edit_line(edit, FILE_BLOCKED, 0, key_text(blocked->key).text, NULL);
 	if (edit_save(edit) != EXIT_OK)
 		return EXIT_FAILED;

@@ -14,7 +14,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "cli/config_edit.h"
+#include "cli/commands/parting.h"
 #include "cli/control_client.h"
 #include "cli/keyline.h"
 #include "cli/paste.h"
@@ -178,15 +178,9 @@ static void print_consent(const struct friend *friend)
 /* Adds or replaces the friend's line in the file `friends`. */
 static enum exit_status save_friend(struct edit *edit, const struct friend *friend)
 {
-	const struct vpn_hosts *hosts = &friend->vpn_hosts;
-	struct key_text key = key_text(friend->key);
-	char entry[KEYLINE_BYTES_MAX];
+	struct friend_line line = friend_line_of(friend, friend->is_allowed ? " allowed" : "");
 
-	snprintf(entry, sizeof entry, "%s %s %s %u%s%s%s%s%s%s", friend->name, key.text,
-	        address_text(&friend->endpoint.address).text, friend->endpoint.port,
-	        hosts->has_none ? " -" : "", hosts->count > 0 ? " " : "", hosts->list[0].text,
-	        hosts->count > 1 ? " " : "", hosts->list[1].text, friend->is_allowed ? " allowed" : "");
-	edit_line(edit, FILE_FRIENDS, 1, key.text, entry);
+	edit_line(edit, FILE_FRIENDS, 1, key_text(friend->key).text, line.text);
 	return edit_save(edit);
 }
 
@@ -198,11 +192,18 @@ static enum exit_status set_consent(const struct cli *cli, bool is_allowed)
 
 	if (known != NULL) {
 		struct friend friend = *known;
+		bool is_withdrawn = known->is_allowed && !is_allowed;
+		struct dependents dependents = {.is_known = false};
 
+		if (is_withdrawn)
+			dependents = dependents_get(cli, friend.key);
 		friend.is_allowed = is_allowed;
 		status = save_friend(&edit, &friend);
 		if (status == EXIT_OK)
 			print_consent(&friend);
+		if (status == EXIT_OK && is_withdrawn)
+			dependents_print_ours(&dependents, friend.name);
+		dependents_fini(&dependents);
 	}
 	edit_fini(&edit);
 	return status;
@@ -362,6 +363,24 @@ static json_t *list_friends(const struct settings *settings)
 	return list;
 }
 
+/* Lists the former friends to whom queued mail may still pass. */
+static json_t *list_former(const struct cli *cli, const struct settings *settings)
+{
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		const struct friend *friend = &settings->former[i].friend;
+
+		if (parting_is_over(cli, &settings->former[i]))
+			continue;
+		print("%-16s %s  %-15s  %s\n", friend->name, key16_text(friend->key).text,
+		        address_text(&friend->endpoint.address).text, _("removed; queued mail still passes"));
+		json_array_append_new(list,
+		        json_pack("{s:s, s:s}", "name", friend->name, "key", key_text(friend->key).text));
+	}
+	return list;
+}
+
 static json_t *list_blocked(const struct settings *settings)
 {
 	json_t *list = json_array();
@@ -384,9 +403,10 @@ enum exit_status command_friend_list(struct cli *cli)
 
 	if (is_loaded) {
 		json_t *friends = list_friends(&config.settings);
+		json_t *former = list_former(cli, &config.settings);
 
-		print_json(json_pack(
-		        "{s:o, s:o}", "friends", friends, "blocked", list_blocked(&config.settings)));
+		print_json(json_pack("{s:o, s:o, s:o}", "friends", friends, "former", former, "blocked",
+		        list_blocked(&config.settings)));
 	}
 	config_fini(&config);
 	return is_loaded ? EXIT_OK : EXIT_FAILED;

@@ -2,6 +2,8 @@
  *
  * `meshctl drain` and `leave`: stop relaying, for a while or for good.
  */
+#include "cli/commands/lifecycle.h"
+
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,18 +174,14 @@ static bool may_lead_here(const struct settings *settings, const char *domain, c
 	return false;
 }
 
-/*
- * Tests whether a friend has set our address by hand (SPEC 9.10). Whatever gets port 25 after the relay would
- * bounce that friend's mail. It asks the resolver, so an old answer counts until its TTL is over.
- */
-static bool is_in_a_static_mx(const struct cli *cli, const struct config *config)
+bool static_mx_leads_here(
+        const struct cli *cli, const struct config *config, const struct domain_list *domains)
 {
-	struct job_request request = {.type = JOB_MX_HERE};
+	struct job_request request = {.type = JOB_MX_HERE, .domains = *domains}; /* borrowed */
 	struct job_result result = {.type = JOB_MX_HERE};
 	bool is_listed = false;
 
-	list_friends_domains(cli, &config->settings, &request.domains);
-	if (request.domains.count > 0) {
+	if (domains->count > 0) {
 		char *input = codec_encode_request(&request);
 		char *output = script_output(cli, config, "mx-here.sh", text_bytes(input));
 
@@ -191,13 +189,27 @@ static bool is_in_a_static_mx(const struct cli *cli, const struct config *config
 		free(output);
 		free(input);
 	}
-	for (unsigned i = 0; i < request.domains.count; i++) {
-		const char *domain = request.domains.names[i];
+	for (unsigned i = 0; i < domains->count; i++) {
+		const char *domain = domains->names[i];
 
 		is_listed |= may_lead_here(&config->settings, domain, mx_result_find(&result.mx, domain));
 	}
-	job_request_fini(&request);
 	job_result_fini(&result);
+	return is_listed;
+}
+
+/*
+ * Tests whether a friend has set our address by hand. Whatever gets port 25 after the relay would bounce that
+ * friend's mail.
+ */
+static bool is_in_a_static_mx(const struct cli *cli, const struct config *config)
+{
+	struct domain_list domains = {.count = 0};
+
+	list_friends_domains(cli, &config->settings, &domains);
+	bool is_listed = static_mx_leads_here(cli, config, &domains);
+
+	domain_list_fini(&domains);
 	return is_listed;
 }
 

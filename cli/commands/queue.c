@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/commands/parting.h"
 #include "cli/commands/query.h"
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
@@ -15,12 +16,30 @@
 #include "proto/util/assert.h"
 #include "store/job_codec.h"
 
+/* Adds the domains that are routed to the former friend `name`. Returns false if there is none. */
+static bool add_former_domains(const struct cli *cli, const char *name, struct domain_list *out)
+{
+	struct config config;
+	struct config_error error;
+
+	config_load(cli->paths.etc, &config, &error);
+	const struct former_friend *former = former_by_name(&config.settings, name);
+	bool is_found = former != NULL;
+
+	if (is_found)
+		add_routed_domains(cli, former->friend.key, out);
+	config_fini(&config);
+	return is_found;
+}
+
 /* Adds the domains that are routed to the member `name`, one per line. Reports a failure. */
 static enum exit_status add_member_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
 	json_t *member, *routes = NULL;
 	enum exit_status status = client_find_member(cli, name, &member);
 
+	if (status == EXIT_FAILED && add_former_domains(cli, name, out))
+		return EXIT_OK;
 	if (status == EXIT_FAILED)
 		return fail_as(ERROR_NOT_FOUND, "meshctl members", _("there is no member %s"), name);
 	if (status == EXIT_OK)

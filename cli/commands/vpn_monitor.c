@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * `meshctl vpn-monitor`, which the unit meshd-vpn@NET runs as root: brings a link of the managed VPN back
- * after a friend's public address has changed, and its own address after IPv6 was switched off.
+ * after a friend's public address has changed, and its own address after IPv6 was switched off. It also ends
+ * the link to a former friend, once no queued mail needs it (SPEC 7.6).
  *
  * For each friend that is not connected, it gives the VPN the places where that friend may be: the addresses
  * in its card, which other friends pass on; the hosts of its key line; and its host name in the pool. meshd
@@ -12,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/commands/parting.h"
 #include "cli/control_client.h"
 #include "cli/public_address.h"
 #include "cli/render/text.h"
@@ -89,11 +91,42 @@ static void follow_friends(const struct cli *cli, const struct config *config, e
 		if (!field_flag(entry, "connected"))
 			add_line(&lines, settings, &settings->friends[i], entry);
 	}
+	/* WireGuard resolves no name by itself. tinc keeps the addresses that it was last given. */
+	for (unsigned i = 0; kind != VPN_TINC && i < settings->former_count; i++)
+		add_line(&lines, settings, &settings->former[i].friend,
+		        find_entry(members, &settings->former[i].friend));
 	json_decref(members);
 	char *input = (char *)buffer_take_text(&lines, &length);
 
 	script_run_with_input(cli, config, "vpn.sh", (const char *const[]){"follow", NULL}, input);
 	free(input);
+}
+
+/* Removes a former friend's link, unless the operator has added that friend again in this moment. */
+static void end_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
+{
+	struct config_directory directory;
+	struct config config;
+	struct config_error error;
+
+	if (!config_directory_open(cli, &directory))
+		return;
+	if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
+	        friend_by_key(&config.settings, key) == NULL)
+		vpn_remove_peer(cli, &config, key);
+	config_fini(&config);
+	config_directory_close(&directory);
+}
+
+static void end_links(const struct cli *cli, const struct settings *settings)
+{
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		const struct former_friend *former = &settings->former[i];
+		struct address address = vpn_address_of(former->friend.key);
+
+		if (vpn_config_has_peer(&cli->paths, &address) && parting_is_over(cli, former))
+			end_link(cli, former->friend.key);
+	}
 }
 
 enum exit_status command_vpn_monitor(struct cli *cli)
@@ -106,8 +139,10 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 
 		/* meshd reports an error in the files. */
 		if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
-		        CONFIG_FROM_NOWHERE)
+		        CONFIG_FROM_NOWHERE) {
+			end_links(cli, &config.settings);
 			follow_friends(cli, &config, kind);
+		}
 		config_fini(&config);
 		sleep(ROUND_S);
 	}

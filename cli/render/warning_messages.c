@@ -397,6 +397,16 @@ const struct message_template warning_templates[] = {
                              "record at _25._tcp.{host} in a signed zone"),
         },
         {
+                .code = "no_path_to_publishers",
+                .headline = N_("YOU HAVE NO WAY TO THE PUBLISHERS"),
+                .text = N_(
+                        "None of your friends leads to a publisher of {pool}. Changes to your relays don't "
+                        "reach DNS. Your name in the pool ends 14 days after the last way was lost, and "
+                        "mail to it then bounces."),
+                .remedy = N_("exchange keys with a publisher, or with a friend of one. Each of you types: "
+                             "meshctl friend add"),
+        },
+        {
                 .code = "single_path_to_publishers",
                 .text = N_("You reach the publishers only through {member}. While that server is down, "
                            "changes to your relays don't reach DNS."),
@@ -412,6 +422,25 @@ const struct message_template warning_templates[] = {
                 .remedy =
                         N_("meshctl block {handle}    after an hour, if meshctl queue shows no mail for you "
                            "at {member}"),
+        },
+        {
+                .code = "friend_removed_us",
+                .text = N_(
+                        "{member} no longer has you as a friend. You carry no new mail for each other. Mail "
+                        "that is queued is still delivered, unless {member} blocks you."),
+                .remedy = N_("if that is a mistake, give {member} the line that meshctl key prints\n"
+                             "Otherwise type: meshctl friend remove {handle}"),
+        },
+        {
+                .code = "former_friend_away",
+                .text = N_("{member} is no longer your friend, and its server accepts no mail from here. "
+                           "Messages queued for {domain}: {count}. They are delivered when it is back, and "
+                           "bounce after 14 days in the queue."),
+                .quote = N_("The last attempt to deliver to {member} ended with:"),
+                .remedy = N_(
+                        "ask {member} whether that server comes back. If so, wait\n"
+                        "If not, they can follow the MX, where they fail SPF and may be refused. For that, "
+                        "type: meshctl queue forward {handle}"),
         },
         {
                 .code = "friend_behind_nat",

@@ -48,11 +48,15 @@ struct draft {
 	bool is_truncated; /* not all domains fit */
 };
 
-static void write_lists(struct draft *draft, const struct settings *settings)
+static void write_lists(struct draft *draft, const struct settings *settings, const struct members *members)
 {
 	draft->friends = (struct buffer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
-		if (settings_blocked(settings, settings->friends[i].key) == NULL)
+		const struct member *friend = members_find(members, settings->friends[i].key);
+		/* Its new card cannot reach us. With the old one, others would still see a path here. */
+		bool has_left = friend != NULL && friend->has_left;
+
+		if (!has_left && settings_blocked(settings, settings->friends[i].key) == NULL)
 			buffer_append(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
 	draft->domains = (struct buffer){.max = CARD_SIZE_MAX / 2};
@@ -96,7 +100,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        settings->relay && !settings->observe && settings_is_public(settings, &settings->public4);
 	size_t selected_count = relays_select(members, ctx, include_self, draft->selected);
 
-	write_lists(draft, settings);
+	write_lists(draft, settings, members);
 	draft->pools = settings_pools_text(settings);
 	*card = (struct card){.key = ctx->key,
 	        .vpn = settings->vpn,

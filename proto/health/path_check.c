@@ -73,11 +73,13 @@ static struct finding not_connected(const struct peers *peers, const uint8_t key
 }
 
 /* Returns why the first friend whose dial has failed is not connected, or FINDING_NONE. */
-static struct finding diagnose_dials(const struct peers *peers)
+static struct finding diagnose_dials(const struct settings *settings, const struct peers *peers)
 {
 	for (unsigned i = 0; i < peers->dialer.count; i++) {
 		const struct dial_target *target = &peers->dialer.targets[i];
 
+		if (settings_friend(settings, target->key) == NULL)
+			continue;
 		if (target->error == DISCONNECT_UNKNOWN_TO_PEER)
 			return finding_make(FINDING_KEY_NOT_ACCEPTED, target->key, NULL);
 		if (target->error != DISCONNECT_NONE)
@@ -147,7 +149,7 @@ static struct finding diagnose_relays(const struct path *path)
 	if (relays_alone(path))
 		return diagnose_suitability(path);
 	if (!is_connected) {
-		struct finding failed_dial = diagnose_dials(inputs->peers);
+		struct finding failed_dial = diagnose_dials(path->ctx->settings, inputs->peers);
 
 		if (failed_dial.code != FINDING_NONE)
 			return failed_dial;
@@ -546,6 +548,16 @@ static unsigned obstacle_weight(const struct finding *finding)
 	return finding_state(code) == EVIDENCE_BROKEN ? 2 : 1;
 }
 
+/*
+ * Tests whether `later` replaces `earlier`, the first broken stage so far. A missing friend can wait while
+ * the MX leads to one who no longer relays.
+ */
+static bool comes_first(const struct finding *later, const struct finding *earlier)
+{
+	return earlier->code == FINDING_NONE ||
+	       (earlier->found_in == STAGE_RELAYS && later->code == FINDING_MX_ADDRESSES_WRONG);
+}
+
 /* Sets `stages`, and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
@@ -559,7 +571,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 
 		finding.found_in = stage;
 		stages[stage] = (struct evidence){state, stage_checks[stage].tested_ms(path)};
-		if (state == EVIDENCE_BROKEN && broken.code == FINDING_NONE)
+		if (state == EVIDENCE_BROKEN && comes_first(&finding, &broken))
 			broken = finding;
 		if (state == EVIDENCE_UNTESTED && untested.code == FINDING_NONE)
 			untested = finding;

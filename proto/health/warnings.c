@@ -8,6 +8,7 @@
 #include "proto/health/domain_findings.h"
 #include "proto/health/exit_warnings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/parting_warnings.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
@@ -365,6 +366,8 @@ static void check_homes(struct survey *survey)
 
 		if (memcmp(home->target.member, survey->ctx->key, KEY_SIZE) == 0)
 			continue; /* home_findings.c diagnoses our own */
+		if (settings_former(survey->settings, home->target.member) != NULL)
+			continue; /* it matters only while mail is queued: see parting_warnings.c */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;
@@ -444,6 +447,7 @@ static void check_unknown_peers(struct survey *survey)
 		const struct member *member = members_find(survey->inputs->members, peer->key);
 		bool is_known = (member != NULL && member->is_member) ||
 		                former_friends_has(survey->inputs->former_friends, peer->key) ||
+		                settings_former(survey->settings, peer->key) != NULL ||
 		                settings_blocked(survey->settings, peer->key) != NULL;
 
 		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
@@ -555,6 +559,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	pool_warnings_add(&survey);
 	dnssec_warnings_add(&survey);
 	check_friends(&survey);
+	parting_warnings_add(&survey);
 	canary_warnings_add(&survey);
 	exit_warnings_add(&survey);
 	check_own_mail(&survey);

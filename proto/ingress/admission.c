@@ -10,8 +10,10 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 	const struct admitted_relay *found = NULL;
 
 	for (const struct admitted_relay *relay = relays; relay < relays + count; relay++) {
-		const struct friend *friend = settings_friend(settings, relay->key);
-		bool has_expired = relay->until_s != 0 && relay->until_s < now_s;
+		const struct friend *friend = settings_friend_or_former(settings, relay->key);
+		const struct former_friend *former = settings_former(settings, relay->key);
+		bool has_expired = (relay->until_s != 0 && relay->until_s < now_s) ||
+		                   (former != NULL && !former_friend_is_recent(former, now_s));
 
 		if (memcmp(relay->pin, pin, PIN_SIZE) != 0 || friend == NULL || has_expired ||
 		        settings_blocked(settings, relay->key) != NULL)
@@ -34,6 +36,8 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
 {
 	const struct friend *friend = settings_friend(settings, relay->key);
 
+	if (settings_former(settings, relay->key) != NULL)
+		return true;
 	return friend != NULL && !friend->is_allowed; /* the own relay is no friend */
 }
 

@@ -10,8 +10,9 @@
 #include "proto/settings.h"
 
 /*
- * Returns the relay whose TLS key has this pin, or NULL. The relay must be a friend now, not blocked, and its
- * entry not expired. Several cards can name the same pin: then the friend whose VPN address is `source` wins.
+ * Returns the relay whose TLS key has this pin, or NULL. The relay must be a friend or a recent former
+ * friend, not blocked, and its entry not expired. Several cards can name the same pin: then the friend whose
+ * VPN address is `source` wins.
  */
 const struct admitted_relay *admission_find(const struct admitted_relay *relays, unsigned count,
         const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,
@@ -25,8 +26,8 @@ const struct admitted_relay *admission_find_own(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source);
 
 /*
- * Returns true if the operator has withdrawn consent from an admitted relay. It can still bring what it has
- * queued, but no live mail.
+ * Returns true if the operator has withdrawn consent from an admitted relay, or has removed it. It can still
+ * bring what it has queued, but no live mail.
  */
 bool admission_is_denied(const struct settings *settings, const struct admitted_relay *relay);
 

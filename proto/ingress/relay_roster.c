@@ -28,6 +28,20 @@ void relay_roster_restore(struct relay_roster *roster, const struct admitted_rel
 	*get_or_add(roster, relay->key) = *relay;
 }
 
+static bool has_expired(const struct admitted_relay *entry, const struct context *ctx)
+{
+	return entry->until_s != 0 && entry->until_s < ctx->now.wall_ms / 1000;
+}
+
+bool relay_roster_has(
+        const struct relay_roster *roster, const struct context *ctx, const uint8_t key[KEY_SIZE])
+{
+	const struct admitted_relay *entry =
+	        sorted_find(roster->list, roster->count, sizeof *entry, key, by_key);
+
+	return entry != NULL && !has_expired(entry, ctx);
+}
+
 static bool has_pin(const struct member *member)
 {
 	return member != NULL && member->card.home.pin_count > 0;
@@ -59,17 +73,23 @@ static bool update_entry(struct admitted_relay *entry, const struct members *mem
 }
 
 /*
- * Returns true if the entry has expired and its member is no longer a friend. A friend's expired entry is
- * kept, in case our clock is wrong; the ingress ignores expired entries anyway.
+ * Returns true if a former relay has said that it has none of our mail; or if the entry has expired and its
+ * member is no longer a friend. A friend's expired entry is kept, in case our clock is wrong; the ingress
+ * ignores expired entries anyway.
  */
-static bool is_obsolete(const struct admitted_relay *entry, const struct settings *settings, int64_t now_s)
+static bool is_obsolete(
+        const struct admitted_relay *entry, const struct context *ctx, const struct partings *partings)
 {
-	return entry->until_s != 0 && entry->until_s < now_s && settings_friend(settings, entry->key) == NULL;
+	const struct parting *parting = partings_get(partings, entry->key);
+
+	if (entry->until_s != 0 && parting != NULL && parting->has_said_farewell)
+		return true;
+	return has_expired(entry, ctx) && settings_friend(ctx->settings, entry->key) == NULL;
 }
 
 /* Adds new relays, updates all entries, and drops obsolete ones. Returns true if the list has changed. */
-static bool follow_cards(
-        struct relay_roster *roster, const struct context *ctx, const struct members *members)
+static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
+        const struct partings *partings, const struct members *members)
 {
 	int64_t now_s = ctx->now.wall_ms / 1000;
 	bool has_changed = false;
@@ -81,7 +101,7 @@ static bool follow_cards(
 	}
 	for (unsigned i = 0; i < roster->count; i++) {
 		has_changed |= update_entry(&roster->list[i], members, now_s);
-		if (!is_obsolete(&roster->list[i], ctx->settings, now_s))
+		if (!is_obsolete(&roster->list[i], ctx, partings))
 			roster->list[remaining++] = roster->list[i];
 	}
 	has_changed |= remaining != roster->count;
@@ -111,13 +131,15 @@ static bool follow_exits(
 	return has_changed;
 }
 
-void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct members *members)
+void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct partings *partings,
+        const struct members *members)
 {
-	uint64_t generation = members->card_counter + members->generation + ctx->settings_generation;
+	uint64_t generation =
+	        members->card_counter + members->generation + partings->generation + ctx->settings_generation;
 
 	if (roster->inputs_generation == generation)
 		return;
-	bool have_relays_changed = follow_cards(roster, ctx, members);
+	bool have_relays_changed = follow_cards(roster, ctx, partings, members);
 	bool have_exits_changed = follow_exits(roster, ctx->settings, members);
 
 	if (have_relays_changed || have_exits_changed)

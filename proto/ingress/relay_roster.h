@@ -4,9 +4,9 @@
  * ingress.
  *
  * A friend is on the roster from when our card selects it as a relay, until ROSTER_GRACE_S after our card
- * drops it. Its pin and public addresses are taken from its own card. Blocking is not decided here: the
- * ingress reads the files `blocked` and `friends` itself, so that changes take effect while meshd is down,
- * and so that undoing a block loses nothing.
+ * drops it, or until it says FAREWELL (SPEC 7.6). Its pin and public addresses are taken from its own card.
+ * Blocking is not decided here: the ingress reads the files `blocked` and `friends` itself, so that changes
+ * take effect while meshd is down, and so that undoing a block loses nothing.
  *
  * At startup the roster is restored from that file, not from the state DB. Otherwise a damaged DB would make
  * us forget former relays, and the mail in their queues would bounce.
@@ -19,11 +19,11 @@
  */
 #pragma once
 
-#include "proto/membership/members.h"
+#include "proto/membership/parting.h"
 #include "proto/task.h"
 
-/* A former relay may accept our mail for 2 more days (SPEC 8.5), and then keep it queued for 14 days. */
-enum { ROSTER_GRACE_S = (2 + 14) * 24 * 3600 };
+/* A relay that we no longer select may have our mail for as long as a former friend. */
+enum { ROSTER_GRACE_S = FORMER_FRIEND_S };
 
 /* All zeroes is an empty roster. */
 struct relay_roster {
@@ -41,7 +41,12 @@ void relay_roster_fini(struct relay_roster *roster);
 void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay);
 
 /* Updates the roster from our card and our friends' cards, and asks for a write if it has changed. */
-void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct members *members);
+void relay_roster_run(struct relay_roster *roster, struct context *ctx, const struct partings *partings,
+        const struct members *members);
+
+/* Returns true if `key` has an entry that has not expired. */
+bool relay_roster_has(
+        const struct relay_roster *roster, const struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Fills in a write of the file. */
 bool relay_roster_prepare(const struct relay_roster *roster, struct job_request *request);

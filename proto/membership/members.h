@@ -63,6 +63,10 @@ struct member {
 	struct address
 	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
 
+	/* Set by parting.c */
+	bool has_parted; /* it is not our mutual friend, whatever its card says */
+	bool has_left;   /* it has ended the friendship, so our card no longer lists it */
+
 	/* Set by documents.c */
 	struct raw_document card_raw;
 	struct card card;      /* a view of card_raw; `domains` is cut to the quota */
@@ -162,6 +166,12 @@ static inline bool member_is_friend(const struct member *member)
 static inline bool member_names(const struct member *member, const uint8_t key[KEY_SIZE])
 {
 	return sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
+}
+
+/* Returns true if `member` is our friend, and as far as we know we are its friend too. */
+static inline bool member_is_mutual(const struct member *member, const uint8_t own_key[KEY_SIZE])
+{
+	return member_is_friend(member) && member_names(member, own_key) && !member->has_parted;
 }
 
 /* Returns true if the cards of `a` and `b` list each other as friends (SPEC 7.1). */

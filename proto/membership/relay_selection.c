@@ -30,7 +30,7 @@ static int compare_key16s(const void *a, const void *b)
 
 bool relay_is_offered(const struct context *ctx, const struct member *member)
 {
-	return member_is_friend(member) && member_names(member, ctx->key) && member->card.relays &&
+	return member_is_mutual(member, ctx->key) && member->card.relays &&
 	       member->public[FAMILY_IPV4].length != 0;
 }
 

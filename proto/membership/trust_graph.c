@@ -382,7 +382,7 @@ static const struct member *find_first_hop(
 	for (unsigned i = 0; i < members->ranked_count; i++) {
 		const struct member *friend = members->ranked[i];
 
-		if (member_is_friend(friend) && member_names(friend, members->self->key) && friend != avoided)
+		if (member_is_mutual(friend, members->self->key) && friend != avoided)
 			visit(&search, friend, friend);
 	}
 	for (unsigned i = 0; i < search.count && first_hop == NULL; i++) {
@@ -404,6 +404,22 @@ static const struct member *find_first_hop(
 	free(search.first_hop);
 	free(search.visited);
 	return first_hop;
+}
+
+bool trust_graph_has_path(const struct members *members, struct bytes publishers)
+{
+	struct buffer signers = {.max = SIZE_MAX};
+	bool has_path;
+
+	if (publishers.length > 0)
+		return find_first_hop(members, publishers, NULL) != NULL;
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i]->card.dnskey.length > 0)
+			buffer_append(&signers, members->list[i]->key, KEY_SIZE);
+	}
+	has_path = find_first_hop(members, buffer_bytes(&signers), NULL) != NULL;
+	buffer_fini(&signers);
+	return has_path;
 }
 
 const struct member *trust_graph_sole_link(const struct members *members, struct bytes publishers)

@@ -52,3 +52,9 @@ const struct member *trust_graph_sole_link(const struct members *members, struct
  */
 unsigned trust_graph_friend_requests(
         const struct members *members, const struct member **requests, unsigned max);
+
+/*
+ * Returns true if mutual friendships lead to one of `publishers`, a sorted set of keys without ours. If it is
+ * empty, any member whose card has a DNSSEC key counts: its name server may be a hidden primary.
+ */
+bool trust_graph_has_path(const struct members *members, struct bytes publishers);

@@ -6,7 +6,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum { BACKOFF_MIN_MS = 500, BACKOFF_MAX_MS = 30000 };
+enum { BACKOFF_MIN_MS = 500, BACKOFF_MAX_MS = 30000, FORMER_BACKOFF_MAX_MS = 120000 };
 _Static_assert(DISCONNECTS <= 32, "errors_seen has one bit for each");
 
 void dialer_fini(struct dialer *dialer)
@@ -15,27 +15,38 @@ void dialer_fini(struct dialer *dialer)
 	*dialer = (struct dialer){.count = 0};
 }
 
-void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members)
+/* Adds a target to `updated`, with the state that it has in `dialer`. */
+static void add_target(struct dialer *updated, const struct dialer *dialer, const struct context *ctx,
+        const uint8_t key[KEY_SIZE])
 {
-	struct dialer updated = {.members_generation = members->generation};
+	const struct dial_target *known = dialer_find(dialer, key);
+	struct dial_target *target =
+	        sorted_get_or_insert(&updated->targets, &updated->count, sizeof *target, key);
+
+	if (known != NULL) {
+		*target = *known;
+		return;
+	}
 	/* A new target counts as connected for HEARD_MS, so that our own restart makes no friend look dead.
 	 */
-	const struct dial_target fresh = {
-	        .since_ms = ctx->now.mono_ms, .heard_until_ms = ctx->now.mono_ms + HEARD_MS};
+	target->since_ms = ctx->now.mono_ms;
+	target->heard_until_ms = ctx->now.mono_ms + HEARD_MS;
+}
 
-	if (dialer->members_generation == members->generation)
+void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
+        const struct partings *partings)
+{
+	struct dialer updated = {.inputs_generation = members->generation + partings->generation};
+
+	if (dialer->inputs_generation == updated.inputs_generation)
 		return;
 	for (unsigned i = 0; i < members->count; i++) {
-		const struct member *friend = members->list[i];
-		const struct dial_target *known;
-		struct dial_target *target;
-
-		if (!member_is_friend(friend))
-			continue;
-		known = dialer_find(dialer, friend->key);
-		target = array_add(&updated.targets, &updated.count, sizeof *target);
-		*target = known != NULL ? *known : fresh;
-		memcpy(target->key, friend->key, KEY_SIZE);
+		if (member_is_friend(members->list[i]))
+			add_target(&updated, dialer, ctx, members->list[i]->key);
+	}
+	for (unsigned i = 0; i < partings->count; i++) {
+		if (partings_await_farewell(partings, ctx, partings->list[i].key))
+			add_target(&updated, dialer, ctx, partings->list[i].key);
 	}
 	dialer_fini(dialer);
 	*dialer = updated;
@@ -49,7 +60,7 @@ struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[K
 struct endpoint dialer_endpoint(
         const struct dial_target *target, const struct context *ctx, const struct members *members)
 {
-	const struct friend *friend = settings_friend(ctx->settings, target->key);
+	const struct friend *friend = settings_friend_or_former(ctx->settings, target->key);
 	const struct member *member = members_find(members, target->key);
 
 	if (friend == NULL)
@@ -81,11 +92,14 @@ bool dialer_is_new_error(const struct dial_target *target, enum disconnect error
 
 void dialer_on_failure(struct dial_target *target, struct context *ctx, enum disconnect error)
 {
+	bool is_former = settings_former(ctx->settings, target->key) != NULL;
+
 	if (target->failures++ == 0)
 		target->since_ms = ctx->now.mono_ms;
 	target->error = error;
 	target->errors_seen |= UINT32_C(1) << error;
-	target->backoff_ms = backoff_next(target->backoff_ms, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
+	target->backoff_ms = backoff_next(
+	        target->backoff_ms, BACKOFF_MIN_MS, is_former ? FORMER_BACKOFF_MAX_MS : BACKOFF_MAX_MS);
 	target->next_ms = ctx->now.mono_ms + context_jitter(ctx, target->backoff_ms);
 }
 

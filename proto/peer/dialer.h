@@ -2,14 +2,15 @@
  *
  * Dialer: knows for each friend when and where to dial next, and why the last attempt failed (SPEC 5.1).
  *
- * Only friends are dialled. peers.c opens the connections and reports their outcome here. After a failure the
- * dialer backs off from 0.5 s to 30 s.
+ * Only friends are dialled, and former friends whose FAREWELL we wait for. peers.c opens the connections and
+ * reports their outcome here. After a failure the dialer backs off from 0.5 s to 30 s; for a former friend,
+ * to 2 min.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
-#include "proto/membership/members.h"
+#include "proto/membership/parting.h"
 #include "proto/peer/disconnect.h"
 
 /* For how long a friend whose session has ended still counts as connected. */
@@ -35,22 +36,23 @@ struct dial_target {
 struct dialer {
 	struct dial_target *targets; /* sorted by key */
 	unsigned count;
-	uint64_t members_generation; /* members.generation when `targets` was built */
+	uint64_t inputs_generation; /* of the members and partings when `targets` was built */
 };
 
 /* Frees the memory that `dialer` owns. */
 void dialer_fini(struct dialer *dialer);
 
-/* Makes the friends in `members` the targets. New ones are due at once; the others keep their state. */
-void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members);
+/* Brings the targets up to date. New ones are due at once; the others keep their state. */
+void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
+        const struct partings *partings);
 
-/* Returns the target for `key`, or NULL if it is no friend. Valid until the next dialer_update(). */
+/* Returns the target for `key`, or NULL if it is none. Valid until the next dialer_update(). */
 struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[KEY_SIZE]);
 
 /*
  * Returns where to dial `target`. The address is always that of our `friends` file: a card could name any
  * host. The port alternates between the card's and the file's, since either can be out of date. Port 0 if the
- * target has ceased to be a friend.
+ * target is no longer in that file.
  */
 struct endpoint dialer_endpoint(
         const struct dial_target *target, const struct context *ctx, const struct members *members);

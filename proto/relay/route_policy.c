@@ -9,9 +9,11 @@ enum {
 	KIB_PER_MIB = 1024,
 };
 
-static bool is_mutual_friend(const struct context *ctx, const struct member *member)
+bool route_policy_has_parted(const struct context *ctx, const struct member *member)
 {
-	return member_is_friend(member) && member_names(member, ctx->key);
+	if (member == NULL || !member_is_friend(member))
+		return true;
+	return member->has_parted || (member_has_card(member) && !member_names(member, ctx->key));
 }
 
 bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out)
@@ -23,7 +25,7 @@ bool route_policy_next_hop(const struct context *ctx, const struct member *membe
 		*out = (struct next_hop){{ADDRESS_V4_BYTES, {127, 0, 0, 1}}, ctx->settings->ingress};
 		return true;
 	}
-	if (friend == NULL || !is_mutual_friend(ctx, member) || home->port == 0 || home->pin_count == 0)
+	if (friend == NULL || !member_is_mutual(member, ctx->key) || home->port == 0 || home->pin_count == 0)
 		return false;
 	if (address_compare(&friend->endpoint.address, &ctx->settings->vpn.address) == 0)
 		return false;
@@ -37,7 +39,7 @@ enum accept_status route_policy_check_member(const struct context *ctx, const st
 	bool selects_us = sorted_set_contains(member->card.selected, KEY16_SIZE, ctx->key, KEY16_SIZE);
 	struct next_hop next_hop;
 
-	if (!is_relaying || !is_mutual_friend(ctx, member) || !selects_us)
+	if (!is_relaying || !member_is_mutual(member, ctx->key) || !selects_us)
 		return ACCEPT_MX_ELSEWHERE;
 	if (!route_policy_next_hop(ctx, member, &next_hop))
 		return ACCEPT_NO_HOME;

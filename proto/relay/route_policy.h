@@ -25,6 +25,12 @@ struct lease {
 };
 
 /*
+ * Returns true if our friendship with `member`, which may be NULL, is known to have ended on either side
+ * (SPEC 7.6). A friend whose card we lack may only be away.
+ */
+bool route_policy_has_parted(const struct context *ctx, const struct member *member);
+
+/*
  * Sets `out` to the next hop for `member` (SPEC 8.8): the address from our
  * `friends` file, with port and pins from its card. Our own ingress is at 127.0.0.1, so it needs no VPN.
  *

@@ -108,14 +108,33 @@ void route_log(struct context *ctx, const struct route *route, enum event_code c
 	                           .cause = cause});
 }
 
+/* Returns the key behind a next hop that no claim will explain: our own or a former friend's. Else NULL. */
+static const uint8_t *owner_at(const struct context *ctx, const struct address *address)
+{
+	const struct settings *settings = ctx->settings;
+
+	if (address_is_loopback(address))
+		return ctx->key;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (address_compare(&settings->friends[i].endpoint.address, address) == 0)
+			return NULL;
+	}
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		if (address_compare(&settings->former[i].friend.endpoint.address, address) == 0)
+			return settings->former[i].friend.key;
+	}
+	return NULL;
+}
+
 static struct route *add_found_route(
         struct routes *routes, struct context *ctx, const struct route_entry *found)
 {
+	const uint8_t *owner = owner_at(ctx, &found->next_hop.address);
 	struct route *route = route_table_insert(routes, found->domain);
 
 	lease_renew(&route->lease, ctx->now.wall_ms / 1000, true);
-	if (address_is_loopback(&found->next_hop.address)) {
-		memcpy(route->member, ctx->key, KEY_SIZE);
+	if (owner != NULL) {
+		memcpy(route->member, owner, KEY_SIZE);
 		route_persist(ctx, route);
 		routes->is_counted = false;
 	}
@@ -134,6 +153,17 @@ void routes_import(struct routes *routes, struct context *ctx, const struct rout
 		route->found_next_hop = array_copy(&found->next_hop, 1, sizeof found->next_hop);
 		routes->generation++; /* its pins may conflict with those of another route */
 	}
+}
+
+bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings)
+{
+	if (!routes->has_imported)
+		return settings_has_relay_mta(settings) && !settings->observe;
+	for (unsigned i = 0; i < routes->count; i++) {
+		if (!route_has_owner(&routes->list[i]))
+			return true;
+	}
+	return false;
 }
 
 void routes_end_import(struct routes *routes)

@@ -94,9 +94,13 @@ void routes_restore_next_hop(struct routes *routes, struct bytes value);
 
 /*
  * Adds a route that was found in the MTA's lookup tables, as after the loss of the state DB. It has no owner,
- * unless it leads to our own ingress. If the domain has a route, only notes the next hop.
+ * unless it leads to our own ingress or to a former friend. If the domain has a route, only notes the next
+ * hop.
  */
 void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found);
+
+/* Returns true if the MTA's tables may have a route whose owner we don't know. */
+bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings);
 
 /* Notes that routes_import() has been called for all that the MTA's tables have. */
 void routes_end_import(struct routes *routes);

@@ -393,6 +393,21 @@ static struct mx_status effective_mx(const struct pass *pass, const char *domain
 	return mx;
 }
 
+/* Returns true if the route is that of a former friend. A lease is for one who is away (SPEC 7.6). */
+static bool has_owner_parted(const struct pass *pass, const struct route *route)
+{
+	return route_has_owner(route) && !route_is_owned_by(route, pass->ctx->key) &&
+	       route_policy_has_parted(pass->ctx, members_find(pass->inputs->members, route->member));
+}
+
+/* Returns true if the operator has said that the mail for the route's owner shall follow the MX. */
+static bool is_forwarded(const struct pass *pass, const struct route *route)
+{
+	const struct former_friend *former = settings_former(pass->ctx->settings, route->member);
+
+	return former != NULL && former->is_forwarded;
+}
+
 /* Decides what becomes of a route that nobody whom we serve has a valid claim to. */
 static void wind_down_route(struct pass *pass, struct route *route)
 {
@@ -406,6 +421,8 @@ static void wind_down_route(struct pass *pass, struct route *route)
 
 	if (!settings_has_relay_mta(settings)) {
 		set_state(pass, route, ROUTE_DELETED, "no-relay"); /* its queue is gone too */
+	} else if (is_forwarded(pass, route)) {
+		set_state(pass, route, ROUTE_DELETED, "delivered-by-mx");
 	} else if (names_other && route_has_owner(route)) {
 		follow_mx(pass, route, mx.owner);
 	} else if (friend != NULL) {
@@ -418,6 +435,8 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		close_route(pass, route, ROUTE_EXPIRED, "blocked");
 	} else if (settings_blocked(settings, route->member) != NULL) {
 		close_route(pass, route, ROUTE_ON_HOLD, "blocked");
+	} else if (has_owner_parted(pass, route)) {
+		close_route(pass, route, ROUTE_EXPIRED, "not-a-friend");
 	} else {
 		run_out_lease(pass, route, &mx);
 	}

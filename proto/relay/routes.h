@@ -9,7 +9,8 @@
  * Instead, a route goes from the open states on the left to a closed one, in which new mail is
  * deferred:
  *
- *                   lease over (SPEC 8.5)
+ *                   lease over (SPEC 8.5),
+ *                   or friendship over (7.6)
  *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
  *   OVER_QUOTA                                            +------------> DELETED
  *   PAUSED       ----------------------------> ON_HOLD ---+  queued

@@ -81,6 +81,9 @@
 	X(QUEUE_LOSS, 21, relay_status_on_message, &core->relay_status,                                      \
 	  FIELDS(VALUE(UINT, lost_s, UINT32_MAX), VALUE(UINT, total, UINT32_MAX)), NO_LIST)                  \
 	                                                                                                     \
+	/* After a friendship's end: the sender has none of the receiver's mail (SPEC 7.6). */               \
+	X(FAREWELL, 22, peers_on_message, &core->peers, NO_FIELDS, NO_LIST)                                  \
+	                                                                                                     \
 	/* From an exit: its state, and that of the member's outbound mail (SPEC 6.2). */                    \
 	X(EXIT_STATUS, 23, relay_status_on_message, &core->relay_status,                                     \
 	  FIELDS(VALUE(UINT, exit.port, UINT8_MAX), VALUE(UINT, exit.names, UINT8_MAX),                      \

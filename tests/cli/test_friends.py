@@ -3,6 +3,7 @@
 
 import json
 import re
+import time
 
 import pytest
 
@@ -161,15 +162,51 @@ def test_remove_says_what_else_goes(server, key_line_of):
     server.ok("config", "add", "queue_quota", "100", "10", "ana")
     output = server.ok("friend", "remove", "ana")
     assert "lan.example" in output and "queue_quota" in output
-    assert server.read("friends") == server.read("domains") == server.read("blocked") == ""
+    assert "meshd doesn't answer" in output
+    assert server.read("domains") == server.read("blocked") == ""
+    assert server.read("friends").split()[4:] == ["removed", time.strftime("%Y-%m-%d", time.gmtime())]
 
 
-def test_a_friend_whose_queue_has_our_mail_is_not_removed(server, daemon, key_line_of):
+@pytest.mark.parametrize("verb", ["remove", "deny"])
+def test_what_depends_on_a_friend_is_said(server, daemon, key_line_of, verb):
+    """SPEC 7.6"""
+    line = key_line_of("ana")
+    server.ok("friend", "add", "--allow", line)
+    records = [{"host": "mx.luz.example", "address": each} for each in ("203.0.113.11", "2001:db8::11")]
+    daemon.answer_to("reload", {})
+    daemon.answer_to("routes", [])
+    daemon.answer_to("parting", {"is_only_relay": True, "is_only_link": True, "records": records})
+    daemon.answer_to("queue", [{"relay": {"key": line.split()[2]}, "count": 7}])
+    daemon.answer_to("ask-queues", {"id": 1, "queues": []})
+    output = " ".join(server.ok("friend", verb, "ana").split())
+    assert "mx.luz.example. A 203.0.113.11 mx.luz.example. AAAA 2001:db8::11" in output
+    assert "your only relay" in output and "your only way to the publishers" in output
+    assert "queued for you at ana: 7" in output and "bounces" not in output
+
+    server.ok("friend", "add", "--allow", line)
+    daemon.answer_to("parting", {"records": [{**records[0], "is_needed": True}]})
+    assert "first give it that of another relay" in " ".join(server.ok("friend", verb, "ana").split())
+
+
+def test_a_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line_of):
     line = key_line_of("ana")
     server.ok("friend", "add", line)
-    daemon.reply = json.dumps({"result": [{"relay": {"key": line.split()[2]}, "count": 1}]}).encode()
-    assert "still queued" in server.fails("friend", "remove", "ana")
-    assert "ana" in server.ok("friend", "list")
+    server.ok("friend", "remove", "ana")
+    assert "removed" in server.ok("friend", "list")
+    assert "ana is your friend now" in server.ok("friend", "add", line)
+    assert server.read("friends").split() == line.split()[1:5]
+    server.ok("friend", "remove", "ana")
+    server.ok("block", "ana")
+    assert server.read("friends") == "" and f"{line.split()[2]} ana " in server.read("blocked")
+
+
+def test_lines_go_that_no_mail_needs(server, daemon, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.append("friends", f"eva {key_line_of('eva').split()[2]} 10.66.0.99 10655 removed 2020-01-02\n")
+    assert "eva" not in server.ok("friend", "list")
+    daemon.reply = json.dumps({"result": {"is_over": True}}).encode()
+    assert "meshctl block" not in server.ok("friend", "remove", "ana")
+    assert server.read("friends") == ""
 
 
 def test_a_second_block_keeps_the_date_and_the_release(server, key_line_of):

@@ -112,7 +112,7 @@ def test_release_lifts_the_hold_of_a_blocked_member_and_that_of_a_friend_of_its_
     assert driver() == [("release", "a.example")]
 
 
-def test_only_real_mail_that_is_still_queued_keeps_a_friend(server, daemon, key_line_of):
+def test_remove_counts_only_real_mail_that_is_still_queued(server, daemon, key_line_of):
     line = key_line_of("ana")
     ana = {**ANA, "key": line.split()[2]}
     server.ok("friend", "add", line)
@@ -128,10 +128,23 @@ def test_only_real_mail_that_is_still_queued_keeps_a_friend(server, daemon, key_
     daemon.answer_to("queue", [*others, counted("a.example", None, 1), counted("luz.example", ana, 1)])
     canary = listing(ana, message("1", "mesh-canary@luz.example"))
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary]})
-    assert "mail is still queued between you and ana" in server.fails("friend", "remove", "ana")
+    daemon.answer_to("parting", {})
+    output = server.ok("friend", "remove", "ana")
+    assert "queued here for ana: 1." in output and "queued for you" not in output
+    assert "New mail for a.example is deferred" in output and "rosa.example" not in output
+    server.ok("friend", "add", line)
     here = listing(SELF, message("2", "a@rosa.example"), message("3", "a@stray.example"))
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary, here]})
-    assert "ana is no longer your friend" in server.ok("friend", "remove", "ana")
+    assert "Messages queued" not in server.ok("friend", "remove", "ana")
+
+
+def test_only_a_former_friends_mail_is_forwarded(server, daemon, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    assert "there is no former friend ana" in server.fails("queue", "forward", "ana", status=2)
+    server.ok("friend", "remove", "ana")
+    daemon.answer_to("routes", [{"domain": "rosa.example", "member": ROSA}])
+    assert "no route to ana" in server.fails("queue", "forward", "ana", status=2)
+    assert "forwarded" not in server.read("friends")
 
 
 def test_a_member_who_is_no_friend_is_blocked_by_the_key_that_meshd_knows(server, daemon, key_line_of):

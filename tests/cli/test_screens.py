@@ -233,7 +233,7 @@ def test_a_remedy_deletes_something_only_on_proof_of_harm(render):
             if re.search(r"delete|remove|deny|meshctl block", each["remedy"])
         }
 
-    is_the_proof = {"disk_full", "mx_host_harmful", "friend_left"}
+    is_the_proof = {"disk_full", "mx_host_harmful", "friend_left", "friend_removed_us"}
     asks_the_operator = {"mta_no_postmaster", "friend_request"}
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)

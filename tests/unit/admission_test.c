@@ -44,6 +44,20 @@ static void the_source_address_decides_between_equal_pins(void **state)
 	assert_null(find(9, 0, 0));
 }
 
+/* SPEC 7.6 */
+static void a_former_friend_brings_queued_mail_for_16_days(void **state)
+{
+	const struct former_friend former = {.friend.key = {3}, .removed_s = 100};
+	const struct settings parted = {.former = &former, .former_count = 1};
+	const struct address *source = &former.friend.endpoint.address;
+	int64_t end_s = 100 + 16 * 86400;
+
+	(void)state;
+	assert_ptr_equal(admission_find(relays, 3, &parted, relays[2].pin, source, end_s - 1), &relays[2]);
+	assert_null(admission_find(relays, 3, &parted, relays[2].pin, source, end_s));
+	assert_true(admission_is_denied(&parted, &relays[2]));
+}
+
 static struct client choose(
         const struct admitted_relay *relay, const char *named, bool has_ipv6, bool is_live)
 {
@@ -133,7 +147,7 @@ static void the_own_relay_names_any_client(void **state)
 	assert_string_equal(client_for(own, "fe80::1", true).text, "192.0.0.8");
 }
 
-UNIT_MAIN(T(a_waiting_ipv6_client_gets_no_stand_in),
+UNIT_MAIN(T(a_former_friend_brings_queued_mail_for_16_days), T(a_waiting_ipv6_client_gets_no_stand_in),
         T(a_stand_in_is_the_true_client_only_for_the_relays_own_network), T(the_own_relay_names_any_client),
         T(the_source_address_decides_between_equal_pins), T(a_friend_names_any_host_in_the_internet),
         T(the_relay_stands_in_only_for_its_own_machine_and_containers))

@@ -305,7 +305,32 @@ static void finds_a_friend_by_name_key_or_key_prefix(void **state)
 	assert_false(config_find_friend(&config, "5pph6s2k", key));
 }
 
-UNIT_MAIN(T(reports_an_invalid_setting_with_its_line),
+static void a_removed_friend_is_no_friend_and_frees_its_name_and_address(void **state)
+{
+#define REMOVED "ana " EVA_KEY " 10.66.0.11 10655 a.example removed "
+	static const struct invalid cases[] = {
+	        {REMOVED "soon\n", CONFIG_BAD_DATE, 1},
+	        {REMOVED "2026-01-02 allowed\n", CONFIG_BAD_FRIEND_LINE, 1},
+	        {REMOVED "2026-01-02 forwarded now\n", CONFIG_BAD_FRIEND_LINE, 1},
+	        {REMOVED "2026-01-02\neva " EVA_KEY " 10.66.0.12\n", CONFIG_SAME_NAME_OR_KEY, 2},
+	        {"eva " EVA_KEY " 10.66.0.12\n" REMOVED "2026-01-02\n", CONFIG_SAME_NAME_OR_KEY, 2},
+	};
+
+	(void)state;
+	assert_int_equal(parse(MINIMAL, REMOVED "1970-01-02\n" ANA, "", ""), RESULT_OK);
+	assert_int_equal(config.settings.friend_count, 1);
+	assert_int_equal(config.settings.former[0].removed_s, 86400);
+	assert_string_equal(config.settings.former[0].friend.vpn_hosts.list[0].text, "a.example");
+	assert_false(config.settings.former[0].is_forwarded);
+	assert_int_equal(parse(MINIMAL, REMOVED "1970-01-02 forwarded\n", "", ""), RESULT_OK);
+	assert_true(config.settings.former[0].is_forwarded);
+	parse(MINIMAL, REMOVED "1970-01-02\n", "", EVA_KEY " ana\n");
+	assert_int_equal(error.code, CONFIG_FRIEND_IS_BLOCKED);
+	expect_errors(FILE_FRIENDS, cases, ARRAY_COUNT(cases));
+}
+
+UNIT_MAIN(T(a_removed_friend_is_no_friend_and_frees_its_name_and_address),
+        T(reports_an_invalid_setting_with_its_line),
         T(names_characters_from_other_formats_and_word_processors),
         T(reports_missing_and_conflicting_settings), T(finds_a_conflicting_claim_in_an_unsorted_file),
         T(refuses_a_home_that_is_the_own_relay), T(reports_an_invalid_friend),

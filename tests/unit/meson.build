@@ -55,6 +55,7 @@ foreach name : [
   'path_check',
   'static_mx',
   'peers',
+  'parting',
   'pool_warnings',
   'process',
   'public_address',

@@ -445,7 +445,52 @@ static void ignores_damaged_records(void **state)
 	        rig.core->routes.count + rig.core->routes.owner_count + rig.core->recipient_maps.count, 0);
 }
 
-UNIT_MAIN(RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_claim_alone_takes_no_domain),
+/* SPEC 7.6 */
+static void a_refusal_ends_the_lease_until_the_next_session(void **state)
+{
+	(void)state;
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	rig_receive(&luz, &(struct message){.type = MESSAGE_REFUSE, .refusal = REFUSAL_BLOCKED});
+	rig_pass(SECOND_MS);
+	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
+	rig_restart();
+	rig_pass(MINUTE_MS);
+	rig_connect(&luz); /* which she may still refuse */
+	rig_pass(SECOND_MS);
+	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
+	assert_int_equal(rig.record.sent[MESSAGE_FAREWELL], 0);
+	rig_request_refresh(&luz);
+	rig_pass(SECOND_MS);
+	assert_int_equal(rig_state("luz.test"), ROUTE_ACTIVE);
+}
+
+static void a_route_in_the_tables_is_known_as_a_former_friends(void **state)
+{
+	struct former_friend former = {.friend.endpoint = eva.card.vpn, .removed_s = rig.now.wall_ms / 1000};
+
+	(void)state;
+	memcpy(former.friend.key, eva.key, KEY_SIZE);
+	rig.settings.former = &former;
+	rig.settings.former_count = 1;
+	rig.world.unlisted_domain = "eva.test";
+	rig.world.unlisted_next_hop = (struct next_hop){eva.card.vpn.address, luz.card.home};
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	rig_set_mx(NULL);
+	rig_queue("eva.test", 1);
+	rig_reload();
+	assert_false(partings_is_over(&rig.core->peers.partings, &rig.core->ctx, eva.key));
+	rig.world.hangs[JOB_ROUTE_MAPS] = false;
+	rig_finish_job(JOB_ROUTE_MAPS);
+	rig_pass(MINUTE_MS);
+	assert_true(rig_is_routed_to("eva.test", &eva));
+	assert_int_equal(rig_state("eva.test"), ROUTE_EXPIRED);
+	assert_false(partings_is_over(&rig.core->peers.partings, &rig.core->ctx, eva.key));
+}
+
+UNIT_MAIN(RIG_TEST(a_route_in_the_tables_is_known_as_a_former_friends),
+        RIG_TEST(a_refusal_ends_the_lease_until_the_next_session),
+        RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_claim_alone_takes_no_domain),
         RIG_TEST(adds_no_route_for_a_friends_friend), RIG_TEST(a_route_outlives_silent_dns),
         RIG_TEST(a_route_expires_within_two_days_and_goes_when_its_queue_is_empty),
         RIG_TEST(an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here),

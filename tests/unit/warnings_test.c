@@ -273,8 +273,11 @@ static void a_removed_friend_is_no_request_until_it_asks_anew(void **state)
 	assert_false(
 	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key).requests_friendship);
 
+	cluster.nodes[EVA].settings.former = &(struct former_friend){.friend = cluster.nodes[EVA].friends[0]};
+	cluster.nodes[EVA].settings.former_count = 1;
 	cluster.nodes[EVA].friends[0] = cluster.nodes[EVA].friends[1]; /* ana, in place of luz */
 	remove_last_friend(EVA);
+	cluster.nodes[EVA].settings.former_count = 0;
 	cluster_add_friend(EVA, LUZ);
 	cluster_configure(EVA);
 	cluster_wait(60);

@@ -83,7 +83,13 @@ class Agent:
 
     def mutual_friends(self):
         """Returns the cards of the friends who name us, too."""
-        return [card for card in map(self.card_of, self.friends) if card and self.own.key in card.friends]
+        return [card for card in map(self.card_of, self.friends) if card and not self.has_parted(card.key)]
+
+    def has_parted(self, key):
+        """Returns whether either side has ended the friendship (SPEC 7.6)."""
+        card = self.card_of(key)
+        is_dropped = bool(card) and self.own.key not in card.friends
+        return key not in self.friends or key in self.peers.refusing or is_dropped
 
     def is_alive(self, key):
         """Returns whether a member has shown signs of life (SPEC 7.4)."""

@@ -77,6 +77,7 @@ class Peers:
     def __init__(self, agent, credentials):
         self._agent, self._credentials = agent, credentials
         self.up, self._diallers = {}, {}
+        self.refusing = set()  # keys of friends who have said that we are not theirs (SPEC 7.6)
         serve(agent.own.address, agent.own.port, lambda connection: self._run(connection, None))
 
     def tick(self):
@@ -159,11 +160,14 @@ class Peers:
         while True:
             message = self._receive(peer)
             with self._agent.lock:
+                self.refusing.discard(peer.key)
                 self._agent.dispatch(peer, message)
 
     def _receive(self, peer):
         message = peer.session.receive()
         if type(message) is messages.Refuse:
+            if message.reason in (Reason.NOT_A_FRIEND, Reason.BLOCKED):
+                self.refusing.add(peer.key)
             raise session.Closed(f"refused with reason {message.reason}")
         return message
 

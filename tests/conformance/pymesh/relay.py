@@ -105,6 +105,7 @@ class Relay(Role):
     def _update_routes(self):
         queued = {envelope.domain for envelope in self._spool.envelopes().values()}
         self._routes.update(self._served.values(), queued, time.monotonic())
+        self._routes.expire(self._agent.has_parted, time.monotonic())
 
     def _follow(self, friend, card):
         address = self._agent.friends[card.key].address

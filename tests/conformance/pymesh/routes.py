@@ -61,6 +61,12 @@ class Routes:
                 if self._named.get(domain) == names.key16(card.key):
                     self._routes[domain] = Route(card.key, now, now + LEASE_SECONDS)
 
+    def expire(self, has_parted, now):
+        """Ends the leases of former friends (SPEC 7.6)."""
+        for route in self._routes.values():
+            if has_parted(route.owner):
+                route.lease_until = now
+
     def owner(self, domain, now):
         """Returns the key of the member who gets the domain's queued mail, or None."""
         route = self._routes.get(domain)

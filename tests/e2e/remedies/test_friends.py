@@ -51,16 +51,30 @@ def test_a_newcomer_begins_as_a_relay(community, operator):
     operator.repair("paz")
 
 
+@pytest.mark.remedy("no_path_to_publishers")
+def test_the_publisher_removes_a_members_only_link(community):
+    community.join("lia", 15, "--relay no --publish no")
+    community.join("teo", 14, "--public-address 203.0.113.14 --relay no --publish no")
+    community.host_domains("teo", "teo.example")
+    community.type("teo", "meshctl domain add teo.example")
+    community.befriend("lia", "teo", "ana")
+    community.wait_for_finding("teo", "single_path_to_publishers")
+    community.type("ana", "meshctl friend remove lia")
+    assert "meshctl friend add" in community.wait_for_finding("teo", "no_path_to_publishers")["remedy"]
+    assert community.status("teo")["state"] == "failing"
+    community.befriend("teo", "rosa")
+    community.wait_for_finding("teo", "single_path_to_publishers")
+    assert "no_path_to_publishers" not in [each["code"] for each in community.findings("teo")]
+    community.type("lia", "meshctl friend remove ana; meshctl friend remove teo")
+    community.type("teo", "meshctl friend remove lia")
+
+
 @pytest.mark.remedy("single_path_to_publishers")
 def test_a_member_reaches_the_publishers_through_one_friend(community, operator):
     def befriend_the_publisher(finding):
         community.type("teo", finding.command.replace("NAME", "ana"))
         community.type("ana", "meshctl friend add teo")
 
-    community.join("teo", 14, "--public-address 203.0.113.14 --relay no --publish no")
-    community.host_domains("teo", "teo.example")
-    community.type("teo", "meshctl domain add teo.example")
-    community.befriend("teo", "rosa")
     wait_until("ana has teo's card", lambda: community.member("ana", "teo")["has_card"])
     operator.by_hand("single_path_to_publishers", befriend_the_publisher)
     operator.repair("teo")

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/control/json_parting.h"
+
+#include <stdlib.h>
+
+#include "agent/control/json_fields.h"
+
+static json_t *json_records(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	struct static_record_view *records;
+	unsigned count = core_view_static_records(core, key, &records);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		json_t *record = json_object();
+
+		set_text(record, "host", records[i].host);
+		set_address(record, "address", &records[i].address);
+		set_flag(record, "is_needed", records[i].is_needed);
+		append(list, record);
+	}
+	free(records);
+	return list;
+}
+
+json_t *json_parting(const struct core *core, const uint8_t key[KEY_SIZE])
+{
+	struct node_view node = core_view_node(core);
+	bool is_our_relay = false;
+	json_t *object = json_object();
+
+	for (unsigned i = 0; i < node.relay_count; i++)
+		is_our_relay |= memcmp(node.relays[i].relay->key, key, KEY_SIZE) == 0;
+	set_flag(object, "is_over", core_parting_is_over(core, key));
+	set_flag(object, "is_only_relay", node.domain_count > 0 && is_our_relay && node.relay_count == 1);
+	set_flag(
+	        object, "is_only_link", node.only_link != NULL && memcmp(node.only_link, key, KEY_SIZE) == 0);
+	set(object, "records", json_records(core, key));
+	return object;
+}

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl friend remove` and `queue forward`. A removed friend keeps a marked line in the file `friends`,
+ * from which the ingress and the VPN's monitor know that queued mail may still pass, and until when.
+ */
+#include "cli/commands/parting.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "cli/commands/lifecycle.h"
+#include "cli/control_client.h"
+#include "cli/queue_client.h"
+#include "cli/render/text.h"
+#include "cli/vpn.h"
+#include "proto/wire/canary.h"
+
+/* --- What depends on a friend --- */
+
+static bool has_key(const json_t *member, const uint8_t key[KEY_SIZE])
+{
+	return strcmp(field_text(member, "key"), key_text(key).text) == 0;
+}
+
+void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out)
+{
+	json_t *routes;
+
+	client_call(cli, "routes", 0, NULL, &routes);
+	for (size_t i = 0; i < json_array_size(routes); i++) {
+		const json_t *route = json_array_get(routes, i);
+		const char *domain = field_text(route, "domain");
+
+		/* The domains may go to a script that root runs, and root does not trust meshd. */
+		if (has_key(field_object(route, "member"), key) &&
+		        domain_check(domain, strlen(domain)) == RESULT_OK)
+			domain_list_add(out, text_bytes(domain));
+	}
+	json_decref(routes);
+}
+
+static bool is_listed(const struct domain_list *list, const char *domain)
+{
+	for (unsigned i = 0; i < list->count; i++) {
+		if (strcmp(list->names[i], domain) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Counts the messages of a queue entry other than canaries (our test messages). A message that the entry
+ * counts but does not list is taken as real mail.
+ */
+static long long count_real_mail(const json_t *entry)
+{
+	const json_t *messages = json_object_get(entry, "messages");
+	long long count = field_integer(entry, "count");
+
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		count -= canary_kind_of(field_text(json_array_get(messages, i), "recipient")) !=
+		         CANARY_KIND_NONE;
+	return count < 0 ? 0 : count > UINT32_MAX ? UINT32_MAX : count;
+}
+
+static void count_queued(struct dependents *dependents, const json_t *queue, const uint8_t key[KEY_SIZE])
+{
+	dependents->queued_here = dependents->queued_there = 0;
+	for (size_t i = 0; i < json_array_size(queue); i++) {
+		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
+
+		if (relay == NULL && is_listed(&dependents->routed, field_text(entry, "domain")))
+			dependents->queued_here += count_real_mail(entry);
+		else if (has_key(relay, key))
+			dependents->queued_there += count_real_mail(entry);
+	}
+}
+
+/* Returns meshd's answer to `parting`, or NULL. */
+static json_t *ask_parting(const struct cli *cli, const uint8_t key[KEY_SIZE])
+{
+	struct key_text text = key_text(key);
+	json_t *answer;
+
+	if (client_call(cli, "parting", 1, (char *[]){text.text}, &answer) == EXIT_OK)
+		return answer;
+	json_decref(answer);
+	return NULL;
+}
+
+struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE])
+{
+	struct dependents dependents = {.parting = ask_parting(cli, key)};
+	json_t *queue, *listings = NULL;
+
+	add_routed_domains(cli, key, &dependents.routed);
+	dependents.is_known = client_call(cli, "queue", 0, NULL, &queue) == EXIT_OK;
+	count_queued(&dependents, queue, key);
+	/* meshd's summary is up to a minute old, and counts canaries too. So confirm it with a listing. */
+	if (dependents.queued_here + dependents.queued_there > 0 &&
+	        queue_client_ask(cli, NULL, &listings) == EXIT_OK) {
+		queue_summary_merge(queue, listings);
+		count_queued(&dependents, queue, key);
+	}
+	json_decref(listings);
+	json_decref(queue);
+	return dependents;
+}
+
+void dependents_fini(struct dependents *dependents)
+{
+	json_decref(dependents->parting);
+	domain_list_fini(&dependents->routed);
+}
+
+static void print_records(const json_t *records, const char *name)
+{
+	bool is_needed = false;
+
+	for (size_t i = 0; i < json_array_size(records); i++)
+		is_needed |= field_flag(json_array_get(records, i), "is_needed");
+	if (is_needed)
+		print(_("Your MX leads only to %s, where mail is now deferred. An MX host without an address "
+		        "bounces mail. So first give it that of another relay, or name another MX. Then "
+		        "delete "
+		        "in your DNS:\n"),
+		        name);
+	else if (json_array_size(records) > 0)
+		print(_("Your MX still leads to %s, where mail is now deferred. Delete in your DNS:\n"),
+		        name);
+	for (size_t i = 0; i < json_array_size(records); i++) {
+		const json_t *record = json_array_get(records, i);
+		const char *address = field_text(record, "address");
+
+		print("  %s. %s %s\n", command_word(field_text(record, "host")),
+		        strchr(address, ':') != NULL ? "AAAA" : "A", command_word(address));
+	}
+}
+
+void dependents_print_ours(const struct dependents *dependents, const char *name)
+{
+	if (!dependents->is_known)
+		print("%s", _("meshd doesn't answer, so what depends on this friend is not known. When it "
+		              "runs, type: meshctl status\n"));
+	print_records(json_object_get(dependents->parting, "records"), name);
+	if (field_flag(dependents->parting, "is_only_relay"))
+		print(_("%s was your only relay. No mail comes through relays until you have another.\n"),
+		        name);
+	if (dependents->queued_there > 0)
+		print(_("Messages queued for you at %s: %lld. This server still takes them.\n"), name,
+		        dependents->queued_there);
+	if (field_flag(dependents->parting, "is_only_link"))
+		print(_("%s is your only way to the publishers. Without one, your name in the pool ends "
+		        "after 14 days. Exchange keys with another publisher, or with a friend of one.\n"),
+		        name);
+}
+
+static void print_theirs(const struct dependents *dependents, const char *name)
+{
+	for (unsigned i = 0; i < dependents->routed.count; i++)
+		print(_("New mail for %s is deferred here. If its MX has this server's address, %s has to "
+		        "delete that.\n"),
+		        dependents->routed.names[i], name);
+	if (dependents->queued_here > 0)
+		print(_("Messages queued here for %s: %lld. They are still delivered.\n"), name,
+		        dependents->queued_here);
+}
+
+/* --- friend remove --- */
+
+/* Removes the queue_quota line for the friend `name` from meshd.conf. Returns true if there was one. */
+static bool remove_quota(struct edit *edit, const char *name)
+{
+	char start[sizeof "queue_quota * * " + MEMBER_NAME_MAX];
+
+	snprintf(start, sizeof start, "queue_quota * * %s", name);
+	return edit_line(edit, FILE_CONF, 0, start, NULL);
+}
+
+enum exit_status parting_save(struct edit *edit, const struct friend *friend, const char *line)
+{
+	const struct settings *settings = &edit->config.settings;
+	bool had_quota = remove_quota(edit, friend->name);
+
+	for (unsigned i = 0; i < settings->static_route_count; i++) {
+		if (memcmp(settings->static_routes[i].member, friend->key, KEY_SIZE) == 0)
+			edit_line(edit, FILE_DOMAINS, 0, settings->static_routes[i].domain.text, NULL);
+	}
+	edit_line(edit, FILE_FRIENDS, 1, key_text(friend->key).text, line);
+	if (edit_save(edit) != EXIT_OK)
+		return EXIT_FAILED;
+	for (unsigned i = 0; i < settings->static_route_count; i++) {
+		if (memcmp(settings->static_routes[i].member, friend->key, KEY_SIZE) == 0)
+			print(_("Your route for %s is removed.\n"), settings->static_routes[i].domain.text);
+	}
+	if (had_quota)
+		print(_("Your queue_quota for %s is removed.\n"), friend->name);
+	return EXIT_OK;
+}
+
+bool parting_is_over(const struct cli *cli, const struct former_friend *former)
+{
+	if (!former_friend_is_recent(former, time(NULL)))
+		return true;
+	json_t *answer = ask_parting(cli, former->friend.key);
+	bool is_over = field_flag(answer, "is_over");
+
+	json_decref(answer);
+	return is_over;
+}
+
+static struct friend_line line_of(const struct former_friend *former)
+{
+	time_t removed = (time_t)former->removed_s;
+	char marks[64];
+
+	strftime(marks, sizeof marks,
+	        former->is_forwarded ? " removed %Y-%m-%d forwarded" : " removed %Y-%m-%d", gmtime(&removed));
+	return friend_line_of(&former->friend, marks);
+}
+
+/* Deletes the link and the line of a former friend. The caller saves the files. */
+static enum exit_status forget(struct edit *edit, const struct former_friend *former)
+{
+	edit_line(edit, FILE_FRIENDS, 1, key_text(former->friend.key).text, NULL);
+	return vpn_remove_peer(edit->cli, &edit->config, former->friend.key);
+}
+
+/* Forgets those who were removed long ago. The VPN's monitor ends their links, but cannot edit the file. */
+static enum exit_status forget_old(struct edit *edit)
+{
+	const struct settings *settings = &edit->config.settings;
+
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		const struct former_friend *former = &settings->former[i];
+
+		if (!former_friend_is_recent(former, time(NULL)) && forget(edit, former) != EXIT_OK)
+			return EXIT_FAILED;
+	}
+	return EXIT_OK;
+}
+
+static enum exit_status remove_friend(
+        struct edit *edit, const struct friend *friend, const struct dependents *dependents)
+{
+	struct former_friend former = {.friend = *friend, .removed_s = time(NULL)};
+
+	if (forget_old(edit) != EXIT_OK || parting_save(edit, friend, line_of(&former).text) != EXIT_OK)
+		return EXIT_FAILED;
+	print(_("%s is no longer your friend. Ask there to type: meshctl friend remove %s\n"), friend->name,
+	        edit->config.settings.name);
+	dependents_print_ours(dependents, friend->name);
+	print_theirs(dependents, friend->name);
+	if (parting_is_over(edit->cli, &former))
+		return forget(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
+	if (vpn_config_kind(&edit->cli->paths) == VPN_OWN)
+		print(_("Keep %s in your VPN while mail is queued between you, for 16 days at most.\n"),
+		        friend->name);
+	else
+		print("%s", _("The VPN keeps your link for queued mail only. It ends by itself when none is "
+		              "left, after 16 days at most.\n"));
+	print(_("To part at once, and hold that mail, type: meshctl block %s\n"), friend->name);
+	return EXIT_OK;
+}
+
+enum exit_status command_friend_remove(struct cli *cli)
+{
+	struct edit edit;
+	const struct friend *friend = edit_open(&edit, cli) ? read_friend(&edit.config, cli->argv[0]) : NULL;
+	enum exit_status status = EXIT_FAILED;
+
+	if (friend != NULL) {
+		struct dependents dependents = dependents_get(cli, friend->key);
+
+		status = remove_friend(&edit, friend, &dependents);
+		dependents_fini(&dependents);
+	}
+	edit_fini(&edit);
+	return status;
+}
+
+/* --- queue forward --- */
+
+static enum exit_status forward(
+        struct edit *edit, struct former_friend former, const struct domain_list *domains)
+{
+	const char *name = former.friend.name;
+
+	if (domains->count == 0)
+		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd reports no route to %s"), name);
+	/* An MTA that finds itself behind an MX tries none of the others with that preference. */
+	if (static_mx_leads_here(edit->cli, &edit->config, domains))
+		return fail(_("ask its owner to delete this server's address. Then type this command again"),
+		        "%s", _("the mail would come back here"));
+	former.is_forwarded = true;
+	edit_line(edit, FILE_FRIENDS, 1, key_text(former.friend.key).text, line_of(&former).text);
+	if (edit_save(edit) != EXIT_OK)
+		return EXIT_FAILED;
+	print(_("Done. The mail that is queued for %s follows its MX, from the next attempt on.\n"
+	        "It fails SPF there. What is refused for that bounces to its sender.\n"),
+	        name);
+	for (unsigned i = 0; i < domains->count; i++)
+		print(_("To try at once, type: meshctl queue flush %s\n"), domains->names[i]);
+	return EXIT_OK;
+}
+
+enum exit_status command_queue_forward(struct cli *cli)
+{
+	struct edit edit;
+	struct domain_list domains = {.count = 0};
+	bool is_open = edit_open(&edit, cli);
+	const struct former_friend *former = former_by_name(&edit.config.settings, cli->argv[0]);
+	enum exit_status status = EXIT_FAILED;
+
+	if (is_open && former == NULL) {
+		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("there is no former friend %s"),
+		        cli->argv[0]);
+	} else if (is_open) {
+		add_routed_domains(cli, former->friend.key, &domains);
+		status = forward(&edit, *former, &domains);
+	}
+	domain_list_fini(&domains);
+	edit_fini(&edit);
+	return status;
+}

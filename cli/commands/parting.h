@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The steps of `meshctl friend remove` that other commands take too (SPEC 7.6).
+ */
+#pragma once
+
+#include "cli/config_edit.h"
+#include "proto/types/domain_list.h"
+
+/* What depends on a friend, as meshd has told it. */
+struct dependents {
+	bool is_known;             /* meshd has answered */
+	json_t *parting;           /* its answer to `parting`, or NULL */
+	struct domain_list routed; /* the friend's domains that we relay */
+	long long queued_here;     /* messages for the friend, without canaries */
+	long long queued_there;    /* messages for us */
+};
+
+/* Adds the domains that meshd routes to `key`. Adds none if it does not answer. */
+void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out);
+
+/* Asks meshd. Call it before the files change. Free the result with dependents_fini(). */
+struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE]);
+void dependents_fini(struct dependents *dependents);
+
+/* Prints what our own mail needs of the friend `name`: records, queued mail, the way to the publishers. */
+void dependents_print_ours(const struct dependents *dependents, const char *name);
+
+/*
+ * Removes the friend's static routes and its queue quota, and replaces its line in `friends` by `line`, or
+ * deletes it if that is NULL. Saves the files, and prints which routes and quota were removed.
+ */
+enum exit_status parting_save(struct edit *edit, const struct friend *friend, const char *line);
+
+/* Returns true if no mail needs the link to this former friend any more. meshd may be down. */
+bool parting_is_over(const struct cli *cli, const struct former_friend *former);

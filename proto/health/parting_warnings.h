@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The warnings about what a friendship's end leaves behind (SPEC 7.6): a friend who has removed us, mail that
+ * cannot reach a former friend, and a lost way to the publishers. Pure.
+ */
+#pragma once
+
+#include "proto/health/survey.h"
+
+/* Adds these warnings to `survey`. */
+void parting_warnings_add(struct survey *survey);
