@@ -10,7 +10,7 @@
 static const struct have_entry have = {(const uint8_t *)KEY, {7, {1}}};
 static const struct queue_entry queued = {BYTES("x.y"), 2, 3, 4, BYTES("no"), 1, 451};
 static const struct accept_entry deferred = {BYTES("x.y"), ACCEPT_OVER_QUOTA};
-static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, {.text = "no"}};
+static const struct queued_message envelope = {"X", 7, "", "z@x.y", 2, {.text = "no"}, false};
 
 /* One message of each type, with bytes written by hand from SPEC 6.1. */
 static const struct {
