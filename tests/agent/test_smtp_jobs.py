@@ -266,6 +266,55 @@ def test_the_absence_notice_has_the_null_sender(job):
     assert email.message_from_bytes(received[0])["To"] == "eva@elsewhere.test"
 
 
+@pytest.fixture
+def exit_eva(pin, configure):
+    """Makes eva our exit, and returns a function that sets her pin."""
+    etc, roster = (
+        f"{sandbox.SCRATCH}/etc/meshd/test",
+        f"{sandbox.SCRATCH}/var/lib/meshd/test/ingress-relays.json",
+    )
+
+    def set_pin(text):
+        sandbox.write(roster, json.dumps({"relays": [], "exits": [{"key": KEY, "pin": text}]}))
+
+    sandbox.write(f"{etc}/friends", f"eva {KEY} {OTHER} allowed\n")
+    sandbox.write(f"{etc}/domains", "ana.test\naaa.test\n")
+    configure("exit eva")
+    set_pin(pin)
+    yield set_pin
+    for name in ("friends", "domains"):
+        sandbox.write(f"{etc}/{name}", "")
+
+
+def test_alerts_and_notices_leave_through_an_exit_while_no_server_runs(job, exit_eva):
+    """SPEC 9.11"""
+    received, notice = [], {
+        "kind": "away",
+        "name": "luz",
+        "address": "luz@elsewhere.test",
+        "duration_s": 3700,
+    }
+    with serving(
+        scripted({"MAIL": "550 No", "MAIL FROM:<postmaster@ana.test>": "250 Ok"}, received), port=2587
+    ):
+        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+    message = email.message_from_bytes(received[0])
+    assert message["From"] == "meshd <postmaster@ana.test>" and message["Message-ID"].endswith("@ana.test>")
+    with serving(scripted({"MAIL": "550 No", "MAIL FROM:<>": "250 Ok"}, received), port=2587):
+        assert job("absence-notice", **notice) == {}
+    assert len(received) == 2
+
+
+def test_an_alert_that_no_exit_takes_goes_the_other_ways(job, exit_eva):
+    received = []
+    with serving(scripted({"RCPT": "450 4.7.1 Limit"}), port=2587):
+        assert job("alert", subjects=["ana.test"], kind="firing") == "eva: 450 4.7.1 Limit\n"
+    exit_eva("00" * 32)
+    with serving(scripted({}, received), port=2587), serving(scripted({}, received), "127.0.0.1"):
+        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+    assert len(received) == 1 and b"From: meshd <meshd@" in received[0]
+
+
 def test_the_quarantine_notice_goes_to_the_postmaster(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):

@@ -4,9 +4,10 @@
  * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
  * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
  *
- * meshd has no prose and no translations, so meshctl writes the text. The message goes to the local MTA. That
- * may be the very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. So we
- * do if the resolver is dead. The envelope sender is empty: an alert must never bounce.
+ * meshd has no prose and no translations, so meshctl writes the text. Mail for the outside goes to our exits
+ * first, if there are any (alert_transfer.h). Otherwise the message goes to the local MTA. That may be the
+ * very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. So we do if the
+ * resolver is dead. On these ways the envelope sender is empty: an alert must never bounce.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -17,7 +18,7 @@
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/alert_message.h"
-#include "agent/jobs/smtp/client.h"
+#include "agent/jobs/smtp/alert_transfer.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
@@ -84,18 +85,7 @@ static enum smtp_status submit(
 		if (status != SMTP_FAILED)
 			status = smtp_hello(session, helo_name);
 	}
-	if (status == SMTP_OK)
-		status = smtp_command(
-		        session, "MAIL FROM:<>%s", session->offers_8bitmime ? " BODY=8BITMIME" : "");
-	if (status == SMTP_OK)
-		status = smtp_command(session, "RCPT TO:<%s>", message->to);
-	if (status == SMTP_OK) {
-		char *text = alert_message_format(message, session->offers_8bitmime);
-
-		status = smtp_send_message(session, text_bytes(text));
-		free(text);
-	}
-	return status;
+	return status == SMTP_OK ? alert_transfer(session, message) : status;
 }
 
 static enum smtp_status run_session(
@@ -236,6 +226,37 @@ static void deliver(
 		job_result_fail(result, JOB_ERROR_FAILED, delivery->reason);
 }
 
+/*
+ * Delivers to an address outside: through an exit, as `by_exit` and with time left for the other ways. If all
+ * fail, the reason is the exit's, since a home that has one seldom has another way.
+ */
+static void deliver_outside(struct delivery *delivery, const struct worker *worker,
+        const struct alert_message *by_exit, struct job_result *result)
+{
+	struct reason reason = NO_REASON;
+
+	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - LAST_SESSION_MS, &reason))
+		return;
+	deliver(delivery, worker->config, strrchr(by_exit->to, '@') + 1, result);
+	if (result->error != JOB_OK && reason_is_set(&reason))
+		job_result_fail(result, JOB_ERROR_FAILED, reason);
+}
+
+/* An exit gets an alert from our postmaster, so that it passes SPF and DMARC. A bounce stays at home. */
+static void deliver_alert(struct delivery *delivery, const struct worker *worker, struct job_result *result)
+{
+	const char *domain = worker->config->settings.first_domain.text;
+	char postmaster[sizeof "postmaster@" + DOMAIN_LENGTH_MAX];
+	struct alert_message by_exit = delivery->message;
+
+	if (domain[0] != '\0') {
+		snprintf(postmaster, sizeof postmaster, "postmaster@%s", domain);
+		by_exit.from = postmaster;
+		by_exit.host = domain;
+	}
+	deliver_outside(delivery, worker, &by_exit, result);
+}
+
 /* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
 static bool run_command(const struct worker *worker, const struct alert_request *alert, const char *subject,
         const char *text, struct reason *reason)
@@ -311,7 +332,7 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	} else if (!is_sent && at_sign != NULL) {
 		compose(&delivery, worker, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
-		deliver(&delivery, worker->config, at_sign + 1, result);
+		deliver_alert(&delivery, worker, result);
 	} else if (!is_sent) {
 		job_result_fail(result, JOB_ERROR_FAILED, delivery.reason);
 	}
@@ -332,7 +353,7 @@ void job_absence_notice(
 	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
 	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
 	compose(&delivery, worker, notice->address, text);
-	deliver(&delivery, worker->config, strrchr(notice->address, '@') + 1, result);
+	deliver_outside(&delivery, worker, &delivery.message, result);
 	free(text);
 }
 

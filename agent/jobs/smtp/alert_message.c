@@ -109,7 +109,10 @@ char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 	size_t length;
 
 	put_date(&w, alert->date);
-	buffer_append_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
+	if (alert->from != NULL)
+		buffer_append_texts(&w, "From: meshd <", alert->from, ">\r\n");
+	else
+		buffer_append_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
 	buffer_append_texts(&w, "To: ", alert->to, "\r\n");
 	put_subject(&w, alert->subject);
 	buffer_append_texts(&w, "Message-ID: <", alert->id, "@", alert->host, ">\r\n");

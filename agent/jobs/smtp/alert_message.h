@@ -11,6 +11,7 @@
 
 struct alert_message {
 	const char *host; /* our name, for From and Message-ID */
+	const char *from; /* an address in place of meshd@HOST; NULL: none */
 	const char *to;   /* passes mail_address_check() */
 	const char *id;   /* unique; letters and digits */
 	time_t date;

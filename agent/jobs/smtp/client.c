@@ -283,28 +283,44 @@ static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *conte
 	return SMTP_OK;
 }
 
-bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
+static enum smtp_status shake_hands_as_member(struct smtp_session *session, const struct paths *paths)
 {
 	SSL_CTX *context = create_context();
 
 	if (tls_use_own_certificate(context, paths))
-		return shake_hands(session, context, NULL) == SMTP_OK;
+		return shake_hands(session, context, NULL);
 	SSL_CTX_free(context);
-	fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
-	return false;
+	return fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
+}
+
+bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
+{
+	return shake_hands_as_member(session, paths) == SMTP_OK;
+}
+
+static enum smtp_status request_tls(struct smtp_session *session)
+{
+	enum smtp_status status = smtp_command(session, "STARTTLS");
+
+	/* Plain text that follows the reply to STARTTLS would later be read as if it had come over TLS
+	 * (CVE-2011-0411). */
+	if (status == SMTP_OK && session->input_length > 0)
+		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
+	return status;
 }
 
 enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name)
 {
-	enum smtp_status status = smtp_command(session, "STARTTLS");
+	enum smtp_status status = request_tls(session);
 
-	if (status != SMTP_OK)
-		return status;
-	/* Plain text that follows the reply to STARTTLS would later be read as if it had come over TLS
-	 * (CVE-2011-0411). */
-	if (session->input_length > 0)
-		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
-	return shake_hands(session, create_context(), server_name);
+	return status == SMTP_OK ? shake_hands(session, create_context(), server_name) : status;
+}
+
+enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const struct paths *paths)
+{
+	enum smtp_status status = request_tls(session);
+
+	return status == SMTP_OK ? shake_hands_as_member(session, paths) : status;
 }
 
 /* Notes why we do not accept the last reply. Returns false. */

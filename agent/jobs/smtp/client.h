@@ -78,6 +78,9 @@ enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
  */
 enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name);
 
+/* Works like smtp_starttls(), without SNI, and presents our client certificate (found through `paths`). */
+enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const struct paths *paths);
+
 /*
  * Does what a sender that checks DANE does after EHLO (RFC 7672): STARTTLS with SNI, a check of the key
  * against `pins`, and EHLO again. Returns false, and says why in `reply`, if that sender would not
