@@ -9,6 +9,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/ingress.h"
 #include "tests/fuzz/milter.h"
+#include "tests/fuzz/smarthost.h"
 
 enum { PIECE_SIZE = 13 }; /* small, so that frames are split everywhere */
 
@@ -203,5 +204,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'i', fuzz_ingress},     /* a relay's SMTP: paths, XFORWARD, DATA, canaries; the server's replies */
         {'e', fuzz_envelope},    /* what a sender can choose of that */
         {'l', fuzz_milter},      /* what Postfix tells the milter, and the replies of an ingress */
+        {'s', fuzz_smarthost},   /* a client of the smarthost port: STARTTLS, AUTH; an exit's replies */
+        {'t', fuzz_smarthost_logged_in}, /* its transactions */
         {0, NULL},
 };

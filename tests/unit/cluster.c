@@ -218,6 +218,8 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 	INVARIANT(roster->count <= NODES);
 	memcpy(node->roster, roster->relays, roster->count * sizeof *roster->relays);
 	node->roster_count = roster->count;
+	memcpy(node->exits, roster->exits, sizeof node->exits);
+	node->exit_count = roster->exit_count;
 	return JOB_OK;
 }
 

@@ -36,6 +36,8 @@ struct node {
 	int64_t probe_age_s;                 /* of the ingress' probe of its server */
 	struct admitted_relay roster[NODES]; /* as last written */
 	unsigned roster_count;
+	struct exit_pin exits[EXITS_MAX]; /* in the same file */
+	unsigned exit_count;
 	enum home_status home_status; /* that its probes of luz's home find */
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
 	int64_t lost_s;               /* when its queue was found deleted; 0: never */

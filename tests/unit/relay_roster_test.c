@@ -98,8 +98,30 @@ static void a_failed_write_is_shown_and_retried(void **state)
 	assert_true(until_s_of(EVA) > 0);
 }
 
+/* SPEC 9.11 */
+static void the_pins_of_the_named_exits_are_listed(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ], *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	assert_int_equal(luz->exit_count, 0);
+	luz->settings.exits[0] = (struct exit_name){"nobody"};
+	luz->settings.exits[1] = (struct exit_name){"eva"};
+	luz->settings.exit_count = 2;
+	cluster_configure(LUZ);
+	cluster_run(20);
+	assert_int_equal(luz->exit_count, 1);
+	assert_memory_equal(luz->exits[0].key, eva->person.key, KEY_SIZE);
+	assert_memory_equal(luz->exits[0].pin, eva->settings.ingress.pins[0], PIN_SIZE);
+
+	luz->settings.exit_count = 1;
+	cluster_configure(LUZ);
+	cluster_run(20);
+	assert_int_equal(luz->exit_count, 0);
+}
+
 UNIT_MAIN(STOPPED_CLUSTER_TEST(only_our_relays_are_listed),
         CLUSTER_TEST(a_former_relay_stays_for_the_lifetime_of_its_queue),
-        CLUSTER_TEST(an_entry_follows_the_card),
+        CLUSTER_TEST(an_entry_follows_the_card), CLUSTER_TEST(the_pins_of_the_named_exits_are_listed),
         STOPPED_CLUSTER_TEST(the_file_is_remembered_until_an_entry_has_expired),
         CLUSTER_TEST(a_failed_write_is_shown_and_retried))
