@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "proto/jobs/admitted_relay.h"
 #include "proto/wire/canary.h"
 #include "proto/wire/card.h"
 
@@ -18,7 +19,7 @@ enum {
 };
 
 /* Where the home's server hands over the mail that it sends (SPEC 9.11). Only root can bind the port. */
-enum { SMARTHOST_PORT = 925, EXITS_MAX = 8 };
+enum { SMARTHOST_PORT = 925 };
 #define SMARTHOST_USER "mesh"
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */

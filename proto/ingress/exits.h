@@ -11,6 +11,7 @@
 #include "proto/ingress/exchange.h"
 #include "proto/jobs/admitted_relay.h"
 #include "proto/jobs/smarthost_status.h"
+#include "proto/settings.h"
 #include "proto/util/rng.h"
 
 /* Our name in EHLO. The exit knows us by our key, and the home's own name is to stay out of the message. */

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "proto/settings.h"
+#include "proto/wire/card.h"
 #include "proto/wire/record.h"
 
 /* Stands for the member's own relay in the ingress, which cannot read the member's key. */
@@ -17,6 +17,8 @@ struct admitted_relay {
 	struct address public4, public6; /* from its card; length 0: none */
 	int64_t until_s;                 /* since 1970: when it stops being admitted; 0: it is a relay now */
 };
+
+enum { EXITS_MAX = 8 };
 
 /* A friend that the setting `exit` names, and the key that it must show at RELAY_OUTBOUND_PORT. */
 struct exit_pin {

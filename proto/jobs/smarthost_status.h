@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/settings.h"
+#include "proto/jobs/admitted_relay.h"
 #include "proto/util/reason.h"
 #include "proto/wire/record.h"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The smarthost port, between a scripted server that sends and the scripted exits ana and rosa (SPEC 9.11)."""
+"""The smarthost port, between a server that sends and the scripted exits ana and rosa (SPEC 9.11)."""
 
 import base64
 import json
