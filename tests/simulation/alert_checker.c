@@ -36,9 +36,9 @@ static enum excuse excuse_owner(
 	return member->has_port25_shut ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
 }
 
-/* Judges a domain whose mail the name server of `publisher` has sent to `host` for ALERT_MS. */
-static void check_owner_is_alerted(struct world *world, const struct domain *domain,
-        const struct node *publisher, const struct internet_host *host)
+/* Judges a domain whose mail a name server has sent to `host` for ALERT_MS. */
+static void check_owner_is_alerted(
+        struct world *world, const struct domain *domain, const struct internet_host *host)
 {
 	const struct node *member = domain->home;
 	bool was_told = member->is_alerted[domain->index] ||
@@ -47,8 +47,8 @@ static void check_owner_is_alerted(struct world *world, const struct domain *dom
 	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain, host)) || was_told)
 		return;
 	violation(world, RULE_OWNER_ALERTED,
-	        "%s was not told that %s sends mail for %s to the former address of %s", member->name,
-	        publisher->name, domain->name, host->owner->name);
+	        "%s was not told that mail for %s goes to the former address of %s", member->name,
+	        domain->name, host->owner->name);
 }
 
 static void check_domain(struct world *world, struct bouncing *bouncing, const struct domain *domain)
@@ -62,7 +62,7 @@ static void check_domain(struct world *world, struct bouncing *bouncing, const s
 		else if (*since_ms == 0)
 			*since_ms = world->now_ms;
 		else if (*since_ms <= world->now_ms - ALERT_MS)
-			check_owner_is_alerted(world, domain, &world->nodes[i], host);
+			check_owner_is_alerted(world, domain, host);
 	}
 }
 

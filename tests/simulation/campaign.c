@@ -46,6 +46,7 @@ static void print_failure(const struct simulation_options *options, int status)
 		printf(" --days %g", options->days);
 	if (options->only != NULL)
 		printf(" --only %s", options->only);
+	printf("%s%s", options->plain ? " --plain" : "", options->no_pool ? " --no-pool" : "");
 	printf("%s%s --trace\n\n", options->mild ? " --mild" : "", options->byzantine ? " --byzantine" : "");
 	fflush(stdout);
 }

@@ -23,7 +23,7 @@ static void canary_deliver(struct world *world, const struct node *relay, struct
 	struct mta *mta = &home->mta;
 	struct canary_arrival *arrival;
 
-	if (home->is_byzantine || !mta_reaches_ingress(world, relay, home))
+	if (home->is_byzantine || !mta_passes_live_mail(world, relay, home))
 		return;
 	arrival = &mta->canaries[mta->canary_count++ % COUNT_OF(mta->canaries)];
 	memcpy(arrival->relay, relay->key, KEY_SIZE);
@@ -48,14 +48,14 @@ enum canary_outcome canary_send(
 	struct node *home;
 
 	if (relay == NULL || (relay != sender && !network_reaches(world, sender, relay)) ||
-	        node_has_fault(world, relay, FAULT_MTA_DOWN))
+	        node_has_fault(world, relay, FAULT_MTA_DOWN) || relay->has_undone_relay)
 		return CANARY_UNREACHABLE;
 	if (relay->is_byzantine)
 		return offer_to_byzantine(world, relay, canary);
 	if (node_has_fault(world, relay, FAULT_RELAY_REFUSES))
 		return CANARY_REFUSED;
 	home = mta_next_hop(world, relay, canary->domain);
-	if (home == NULL || !mta_reaches_ingress(world, relay, home))
+	if (home == NULL || !mta_passes_live_mail(world, relay, home))
 		return CANARY_DEFERRED;
 	if (!node_has_fault(world, relay, FAULT_RELAY_SWALLOWS) && takes_domain(world, home, canary->domain))
 		canary_deliver(world, relay, home, canary->token);

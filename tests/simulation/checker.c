@@ -158,7 +158,14 @@ static enum excuse excuse_absence(
 static bool is_honest_relay_of(const struct node *relay, const struct node *member)
 {
 	return !relay->is_byzantine && relay->relays && relay->public.length > 0 &&
-	       (relay == member || nodes_are_friends(relay, member));
+	       (relay == member || nodes_are_friends(relay, member)) && !member->denies[relay->index];
+}
+
+/* Returns true if `relay` has left, or has parted from the member, who may not have heard of that. */
+static bool may_pass_for_relay_of(const struct node *relay, const struct node *member)
+{
+	return (relay->has_left || (relay->relays && relay->parted_ms[member->index] > 0)) &&
+	       member->friends[relay->index] && !member->denies[relay->index];
 }
 
 /* Returns how many relays the member has at most: working, broken or Byzantine. */
@@ -167,7 +174,8 @@ static unsigned count_relays(const struct world *world, const struct node *membe
 	unsigned count = count_byzantine_friends(world, member);
 
 	for (unsigned i = 0; i < world->node_count; i++)
-		count += is_honest_relay_of(&world->nodes[i], member);
+		count += is_honest_relay_of(&world->nodes[i], member) ||
+		         may_pass_for_relay_of(&world->nodes[i], member);
 	return count;
 }
 
@@ -418,6 +426,17 @@ static void check_broken_relay(struct world *world, const struct name_view *view
 		        CANARY_WITHDRAW_MS / MINUTE);
 }
 
+static void check_leaver(struct world *world, const struct name_view *view, const struct node *leaver)
+{
+	enum excuse excuse =
+	        either(excuse_publisher(world, view->publisher), excuse_unheard(world, view, leaver));
+
+	if (rule_applies(world, RULE_LEAVER_LEAVES, excuse) &&
+	        address_set_contains(&view->addresses, &leaver->public))
+		violation(world, RULE_LEAVER_LEAVES, "%s gives up port 25, but is under the name of %s at %s",
+		        leaver->name, view->domain->home->name, view->publisher->name);
+}
+
 static bool uses_the_mesh(const struct world *world, const struct domain *domain)
 {
 	return !domain->home->is_byzantine && domain_names_node(world, domain, domain->home);
@@ -460,6 +479,11 @@ void checker_on_power_off(struct world *world, struct node *node)
 {
 	schedule_in(world, FAILOVER_MS, on_withdrawal_due, node, FAILOVER_MS);
 	schedule_in(world, WITHDRAW_MS, on_withdrawal_due, node, WITHDRAW_MS);
+}
+
+void checker_on_undo(struct world *world, const struct node *node)
+{
+	check_all_names(world, check_leaver, node);
 }
 
 static void on_flap_check(struct world *world, void *subject, uint64_t unused)
@@ -505,22 +529,19 @@ static void sample_exposure(struct world *world, const struct domain *domain)
 	unsigned servers = 0;
 
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct pool_server *server = &world->pools[0].servers[i];
-		struct name_view view;
+		struct address_set addresses;
 		unsigned working = 0;
 
-		if (pool_server_zone(world, 0, server) == NULL)
-			continue;
-		view = view_name(world, server->node, 0, domain);
-		for (unsigned k = 0; k < view.addresses.count; k++) {
-			const struct address *address = &view.addresses.list[k];
+		dns_ask_server(world, 0, i, member_host(world, 0, domain->home->key).text, &addresses);
+		for (unsigned k = 0; k < addresses.count; k++) {
+			const struct address *address = &addresses.list[k];
 
 			working += !is_useless(world, address, domain) &&
 			           !node_at_public(world, address)->drains;
 		}
 		if (working == 0)
 			continue;
-		shares += (double)count_byzantine_addresses(world, &view.addresses) / working;
+		shares += (double)count_byzantine_addresses(world, &addresses) / working;
 		servers++;
 	}
 	exposure->deferred++;
@@ -563,7 +584,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 	        mta_defers(world, relay, domain->name))
 		violation(world, RULE_NEWCOMER_ACCEPTED, "%s defers mail for %s, whose setup is complete",
 		        relay->name, domain->name);
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
+	for (unsigned i = 0; i < WORLD_PUBLISHERS && world->pool_count > 0; i++) {
 		const struct node *publisher = &world->nodes[i];
 		struct name_view view = view_name(world, publisher, 0, domain);
 		enum excuse excuse =

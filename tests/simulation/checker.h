@@ -33,5 +33,9 @@ void checker_on_silence(struct world *world);
 /* Schedules the checks that a relay which has just begun to refuse or swallow mail leaves DNS in time. */
 void checker_on_relay_fault(struct world *world, struct node *node, enum fault fault);
 
+/* Checks that no pool has the address of a relay that now gives up port 25, as `meshctl leave` has allowed.
+ */
+void checker_on_undo(struct world *world, const struct node *node);
+
 /* Returns which part, from 0 to 1, of the domain's working MX addresses was Byzantine over the whole run. */
 double checker_byzantine_share(const struct world *world, const struct domain *domain);

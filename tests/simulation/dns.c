@@ -13,6 +13,7 @@
 enum {
 	RRSET_MAX = 100, /* BIND's default max-records-per-type */
 	NEGATIVE_TTL_MS = MINUTE,
+	STATIC_TTL_MS = 5 * MINUTE,
 };
 
 struct served_record {
@@ -53,18 +54,28 @@ bool address_set_contains(const struct address_set *set, const struct address *a
 
 /* --- Members' domains --- */
 
+unsigned dns_zone_count(const struct world *world)
+{
+	return world->pool_count > 0 ? world->pool_count : 1;
+}
+
+static const char *zone_name(const struct world *world, unsigned zone)
+{
+	return world->pool_count > 0 ? world->pools[zone].name : STATIC_ZONE;
+}
+
 struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE])
 {
 	struct domain_name host;
 
 	/* The checkers ask so often that snprintf() would show in a profile. The pools' names are short. */
-	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), world->pools[pool].name);
+	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), zone_name(world, pool));
 	return host;
 }
 
 bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node)
 {
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
+	for (unsigned pool = 0; pool < dns_zone_count(world); pool++) {
 		struct domain_name host = member_host(world, pool, node->key);
 
 		for (unsigned i = 0; i < domain->mx_count; i++) {
@@ -279,8 +290,10 @@ static bool server_is_up(struct world *world, const struct pool_server *server)
 	       !node_has_fault(world, server->node, FAULT_NAME_SERVER_DOWN);
 }
 
-bool dns_pool_is_up(struct world *world)
+bool dns_zone_is_up(struct world *world)
 {
+	if (world->pool_count == 0)
+		return true;
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		if (server_is_up(world, &world->pools[0].servers[i]))
 			return true;
@@ -296,16 +309,37 @@ const struct served_zone *pool_server_zone(
 	return server_is_up(world, server) && zone->serial != 0 ? zone : NULL;
 }
 
+static enum dns_status look_up_static(const struct world *world, const char *host, struct address_set *out)
+{
+	*out = (struct address_set){.ttl_ms = STATIC_TTL_MS};
+	for (const struct node *node = world->nodes; node < world->nodes + world->node_count; node++) {
+		if (strcmp(member_host(world, 0, node->key).text, host) != 0)
+			continue;
+		out->count = node->static_address_count;
+		memcpy(out->list, node->static_addresses, sizeof node->static_addresses);
+	}
+	return out->count > 0 ? DNS_OK : DNS_NXDOMAIN;
+}
+
+enum dns_status dns_ask_server(
+        struct world *world, unsigned zone, unsigned index, const char *host, struct address_set *out)
+{
+	const struct served_zone *copy;
+
+	if (world->pool_count == 0)
+		return look_up_static(world, host, out);
+	copy = pool_server_zone(world, zone, &world->pools[zone].servers[index]);
+	out->count = 0;
+	return copy != NULL ? served_zone_lookup(copy, host, out) : DNS_TIMEOUT;
+}
+
 const struct internet_host *dns_find_taken_address(
         struct world *world, unsigned index, const struct node *member)
 {
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
-		const struct served_zone *zone =
-		        pool_server_zone(world, pool, &world->pools[pool].servers[index]);
-		struct address_set addresses = {.count = 0};
+	for (unsigned zone = 0; zone < dns_zone_count(world); zone++) {
+		struct address_set addresses;
 
-		if (zone != NULL)
-			served_zone_lookup(zone, member_host(world, pool, member->key).text, &addresses);
+		dns_ask_server(world, zone, index, member_host(world, zone, member->key).text, &addresses);
 		for (unsigned i = 0; i < addresses.count; i++) {
 			const struct internet_host *host = internet_host(world, &addresses.list[i]);
 
@@ -359,20 +393,16 @@ enum dns_status resolve_mx(
 	return entry->status;
 }
 
-/* Returns the copy of the first name server that answers, trying them from a random one on; or NULL. */
-static const struct served_zone *query_pool(struct world *world, unsigned pool)
+/* Returns the answer of the first name server that gives one, trying them from a random one on. */
+static enum dns_status query_zone(
+        struct world *world, unsigned zone, const char *host, struct address_set *out)
 {
 	unsigned first = random_index(world, WORLD_PUBLISHERS);
+	enum dns_status status = DNS_TIMEOUT;
 
-	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct pool_server *server =
-		        &world->pools[pool].servers[(first + i) % WORLD_PUBLISHERS];
-		const struct served_zone *zone = pool_server_zone(world, pool, server);
-
-		if (zone != NULL)
-			return zone;
-	}
-	return NULL;
+	for (unsigned i = 0; i < WORLD_PUBLISHERS && status == DNS_TIMEOUT; i++)
+		status = dns_ask_server(world, zone, (first + i) % WORLD_PUBLISHERS, host, out);
+	return status;
 }
 
 enum dns_status resolve_host(
@@ -381,17 +411,15 @@ enum dns_status resolve_host(
 	struct cache_entry *entry = cache_get(world, resolver, host, false);
 
 	if (entry->expires_ms <= world->now_ms) {
-		const struct served_zone *zone;
-		unsigned pool = 0;
+		unsigned zone = 0;
 
-		while (pool < world->pool_count && !is_within(host, world->pools[pool].name))
-			pool++;
-		if (pool == world->pool_count)
+		while (zone < dns_zone_count(world) && !is_within(host, zone_name(world, zone)))
+			zone++;
+		if (zone == dns_zone_count(world))
 			return DNS_NXDOMAIN;
-		zone = query_pool(world, pool);
-		if (zone == NULL)
+		entry->status = query_zone(world, zone, host, &entry->addresses);
+		if (entry->status == DNS_TIMEOUT)
 			return DNS_TIMEOUT;
-		entry->status = served_zone_lookup(zone, host, &entry->addresses);
 		sabotage_answer(world, &entry->addresses);
 		entry->expires_ms = cache_expiry(world, resolver, entry->addresses.ttl_ms);
 	}

@@ -11,6 +11,9 @@
 /* The MX host of the provider that has a domain's mailboxes before its owner joins. */
 #define PROVIDER_MX "mx.provider.example"
 
+/* The zone of the members' names in a community without a pool. Its name servers always answer. */
+#define STATIC_ZONE "by-hand.example"
+
 enum {
 	RESOLVER_COUNT = 6,
 	STALE_RESOLVER = 0, /* if `has_stale_resolver`, it ignores TTLs and caches everything for a day */
@@ -24,7 +27,7 @@ struct address_set {
 	struct address list[ADDRESS_SET_MAX];
 	unsigned count;
 	int64_t ttl_ms;
-	const struct node *publisher; /* whose name server gave them */
+	const struct node *publisher; /* whose name server gave them; NULL: they are set by hand */
 };
 
 struct mx_set {
@@ -35,7 +38,10 @@ struct mx_set {
 /* Creates the resolvers. */
 void dns_init(struct world *world);
 
-/* Returns KEY16.POOL for `key` in the pool with that index (SPEC 3.4). */
+/* Returns the number of zones that have the members' names: the pools, or else STATIC_ZONE. */
+unsigned dns_zone_count(const struct world *world);
+
+/* Returns KEY16.ZONE for `key` in the zone with that index (SPEC 3.4, 9.10). */
 struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE]);
 
 /* Returns the index of the pool that `node` has named. Reports a violation if there is no such pool. */
@@ -68,14 +74,21 @@ const struct served_zone *pool_server_zone(
         struct world *world, unsigned pool, const struct pool_server *server);
 
 /*
- * Returns an address that the name server of publisher number `index` gives for the name of `member`, in any
- * pool, although an unrelated MTA has taken it over from an honest member. NULL: there is none.
+ * Asks the name server number `index`, below WORLD_PUBLISHERS, of a zone for the A records of `host`. `out`
+ * is empty unless the result is DNS_OK.
+ */
+enum dns_status dns_ask_server(
+        struct world *world, unsigned zone, unsigned index, const char *host, struct address_set *out);
+
+/*
+ * Returns an address that the name server number `index` gives for the name of `member`, in any
+ * zone, although an unrelated MTA has taken it over from an honest member. NULL: there is none.
  */
 const struct internet_host *dns_find_taken_address(
         struct world *world, unsigned index, const struct node *member);
 
-/* Returns true if a name server of the first pool runs at the address that the parent zone has. */
-bool dns_pool_is_up(struct world *world);
+/* Returns true if a name server of the first zone runs at the address that the parent zone has. */
+bool dns_zone_is_up(struct world *world);
 
 /* Returns true if `address` is in the set. */
 bool address_set_contains(const struct address_set *set, const struct address *address);

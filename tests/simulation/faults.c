@@ -133,6 +133,7 @@ static void lose_disk(struct world *world, struct node *node)
 
 	node_inject_fault(world, node, FAULT_POWER_OFF, HOUR + random_duration(world));
 	node->has_lost_disk = true;
+	node->reset_ms = world->now_ms;
 	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_POWER_OFF]);
 	disk_copy(&node->disk, &(struct disk){.count = 0});
 	mta_wipe(&node->mta);
@@ -152,6 +153,7 @@ static void restore_backup(struct world *world, struct node *node)
 	node_inject_fault(world, node, FAULT_AGENT_DOWN, RESTART_MS);
 	disk_copy(&node->disk, &node->backup);
 	node->has_lost_disk = true;
+	node->reset_ms = world->now_ms;
 	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_AGENT_DOWN]);
 	for (unsigned i = 0; i < world->domain_count; i++) /* it has to follow each move anew */
 		world->domains[i].undisturbed_ms[node->index] = 0;

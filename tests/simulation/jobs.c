@@ -14,7 +14,6 @@
 
 enum {
 	MESSAGE_KIB = 20,
-	FLUSH_SPREAD_MS = 10 * SECOND,
 	PARENT_TIMEOUT_PERCENT = 1,
 };
 
@@ -81,6 +80,27 @@ static void run_mx_lookup(const struct job_call *call)
 	}
 }
 
+/* Adds the MX hosts whose first label is the member's KEY16, with the addresses that were set by hand. */
+static void audit_static_hosts(const struct job_call *call, const struct domain *domain)
+{
+	struct domain_audit *audit = &call->result->domain_audit;
+
+	for (const struct domain_mx *mx = domain->mx; mx < domain->mx + domain->mx_count; mx++) {
+		struct address_set addresses;
+		struct audited_host *host;
+
+		if (strncmp(mx->host, call->request->own_label, KEY_POOL_LENGTH) != 0)
+			continue;
+		host = array_add(&audit->hosts, &audit->host_count, sizeof *host);
+		SET_TEXT(host->name, mx->host);
+		host->preference = (uint16_t)mx->preference;
+		host->status = MX_HOST_STATIC;
+		dns_ask_server(call->world, 0, 0, mx->host, &addresses);
+		host->address_count = addresses.count;
+		memcpy(host->addresses, addresses.list, addresses.count * sizeof *addresses.list);
+	}
+}
+
 /* A domain has one name server here, and no MX host outside the pool that would refuse its mail. */
 static void run_domain_audit(const struct job_call *call)
 {
@@ -91,6 +111,15 @@ static void run_domain_audit(const struct job_call *call)
 	audit->security = DELEGATION_UNSIGNED;
 	SET_TEXT(server->name, "ns.registrar.example");
 	server->has_answered = domain == NULL || domain->outage_until_ms <= call->world->now_ms;
+	if (domain != NULL && server->has_answered && call->world->pool_count == 0)
+		audit_static_hosts(call, domain);
+}
+
+static void run_host_lookup(const struct job_call *call)
+{
+	call->result->host_lookup.address4 = call->node->named_public;
+	if (call->node->named_public.length == 0)
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("no such host"));
 }
 
 static void ask_name_server(struct world *world, unsigned pool, const struct pool_server *server,
@@ -123,9 +152,14 @@ static void run_delegation(const struct job_call *call)
 	for (unsigned i = 0; i < call->request->delegation.count; i++) {
 		const struct delegation_query *query = &call->request->delegation.pools[i];
 		struct pool_answer *answer = array_add(&result->pools, &result->count, sizeof *answer);
-		unsigned pool = pool_index(world, call->node, query->pool);
+		unsigned pool;
 
 		SET_TEXT(answer->pool, query->pool);
+		if (strcmp(query->pool, SPARE_POOL) == 0) {
+			answer->status = POOL_NOT_DELEGATED;
+			continue;
+		}
+		pool = pool_index(world, call->node, query->pool);
 		if (random_chance(world, PARENT_TIMEOUT_PERCENT)) {
 			answer->status = POOL_LOOKUP_FAILED;
 			SET_TEXT(answer->reason.text, "timed out");
@@ -160,10 +194,13 @@ static void run_pool_dnssec(const struct job_call *call)
 {
 	struct world *world = call->world;
 	struct pool_dnssec_result *result = &call->result->pool_dnssec;
-	unsigned pool = pool_index(world, call->node, call->request->zone);
 	uint8_t dnskey[DNSKEY_SIZE];
+	unsigned pool;
 
 	result->status = DS_VALIDATED;
+	if (strcmp(call->request->zone, SPARE_POOL) == 0)
+		return;
+	pool = pool_index(world, call->node, call->request->zone);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && pool_is_secure(pool); i++) {
 		node_dnskey(world->pools[pool].servers[i].node, dnskey);
 		result->ds[result->ds_count++] = ds_record_of(call->request->zone, dnskey);
@@ -334,16 +371,8 @@ static void run_flush(const struct job_call *call)
 {
 	struct world *world = call->world;
 
-	for (unsigned i = 0; i < call->request->domains.count; i++) {
-		const struct domain *domain = world_find_domain(world, call->request->domains.names[i]);
-
-		for (unsigned k = 0; k < world->mail->pending_count; k++) {
-			struct mail *mail = world->mail->pending[k];
-
-			if (mail->holder == call->node && mail->domain == domain)
-				mail_retry_in(world, mail, random_up_to(world, FLUSH_SPREAD_MS));
-		}
-	}
+	for (unsigned i = 0; i < call->request->domains.count; i++)
+		mail_flush(world, call->node, world_find_domain(world, call->request->domains.names[i]));
 }
 
 static void run_recipients(const struct job_call *call)
@@ -493,6 +522,7 @@ void job_run(
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
 	        [JOB_HOME_QUEUE] = find_nothing,
+	        [JOB_HOST_LOOKUP] = run_host_lookup,
 	        [JOB_HELO_LOOKUP] = find_nothing,
 	        [JOB_EXIT_PORT] = find_nothing,
 	        [JOB_EXIT_NAMES] = find_nothing,

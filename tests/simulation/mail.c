@@ -24,6 +24,7 @@ enum {
 	FIRST_MESSAGE_MS = 30 * MINUTE, /* the founders need some minutes */
 	MESSAGE_GAP_MAX_MS = 4 * MINUTE,
 	MILD_GAP_MAX_MS = MINUTE,
+	FLUSH_SPREAD_MS = 10 * SECOND,
 	WITHDRAWAL_MS = 4 * MINUTE, /* a publisher's next probe, its next zone, and the TTL */
 };
 
@@ -179,7 +180,8 @@ static enum outcome explain_foreign_address(
 static enum outcome explain_foreign_bounce(const struct world *world, const struct mail *mail,
         const struct node *publisher, const struct internet_host *host)
 {
-	enum outcome outcome = explain_foreign_address(world, publisher, host);
+	enum outcome outcome =
+	        publisher != NULL ? explain_foreign_address(world, publisher, host) : OUTCOME_FOREIGN_BY_HAND;
 
 	return outcome != OUTCOME_FOREIGN_RECENT && mail_has_stale_dns(world, mail)
 	               ? OUTCOME_FOREIGN_STALE_DNS
@@ -206,6 +208,13 @@ static enum smtp_reply send_to_target(struct world *world, struct mail *mail, co
 	return SMTP_REJECTED;
 }
 
+/* Returns true if there is no pool, and the owner has set the home's addresses, so that the MX is at fault.
+ */
+static bool has_mistyped_static_mx(const struct world *world, const struct mail *mail)
+{
+	return world->pool_count == 0 && mail->domain->home->static_address_count > 0;
+}
+
 static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 {
 	struct targets targets;
@@ -217,7 +226,8 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 		return SMTP_DEFERRED;
 	}
 	if (status != DNS_OK) {
-		mail_finish(world, mail, mail->holder, OUTCOME_NO_ADDRESS);
+		mail_finish(world, mail, mail->holder,
+		        has_mistyped_static_mx(world, mail) ? OUTCOME_MISTYPED_MX : OUTCOME_NO_ADDRESS);
 		return SMTP_REJECTED;
 	}
 	/* A stock MTA would bounce here. `meshctl setup` makes it defer, which tests/mta checks. */
@@ -245,13 +255,13 @@ static void on_attempt(struct world *world, void *subject, uint64_t timer)
 	struct node *holder = mail->holder;
 	enum smtp_reply reply;
 
-	if (mail->timer != timer)
+	if (mail->timer != timer || mail->is_held)
 		return;
 	if (holder != NULL && node_has_fault(world, holder, FAULT_MTA_DOWN)) {
 		mail_retry_in(world, mail, BACKOFF_FIRST_MS);
 		return;
 	}
-	if (holder == NULL && mail->domain->outage_until_ms < world->now_ms && dns_pool_is_up(world))
+	if (holder == NULL && mail->domain->outage_until_ms < world->now_ms && dns_zone_is_up(world))
 		mail->attempts++;
 	if (holder != NULL && mta_has_transport(holder, mail->domain))
 		reply = mta_forward(world, holder, mail);
@@ -281,6 +291,28 @@ void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms)
 	random_switch(world, before);
 }
 
+void mail_flush(struct world *world, const struct node *node, const struct domain *domain)
+{
+	enum stream before = random_switch(world, STREAM_REACTIONS);
+
+	for (unsigned i = 0; i < world->mail->pending_count; i++) {
+		struct mail *mail = world->mail->pending[i];
+
+		if (mail->holder == node && mail->domain == domain)
+			mail_retry_in(world, mail, random_up_to(world, FLUSH_SPREAD_MS));
+	}
+	random_switch(world, before);
+}
+
+unsigned mail_count_queued(const struct world *world, const struct node *node)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < world->mail->pending_count; i++)
+		count += world->mail->pending[i]->holder == node;
+	return count;
+}
+
 /* --- Senders --- */
 
 bool domain_is_set_up(const struct world *world, const struct domain *domain)
@@ -298,7 +330,7 @@ static void note_whether_heard(const struct world *world, const struct node *hom
 
 	find_heard(world, home, heard);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
-		world->mail->was_heard[home->index] |= heard[i];
+		world->mail->was_heard[home->index] |= heard[i] || world->pool_count == 0;
 }
 
 /* The home's own route counts only while the home has power: perhaps no friend has ever heard of it. */

@@ -39,7 +39,10 @@ enum outcome {
 	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
 	OUTCOME_FOREIGN_FROZEN,     /* the publisher could not change its zone */
 	OUTCOME_FOREIGN_UNPROBED,   /* the publisher could not probe it */
+	OUTCOME_FOREIGN_BY_HAND,    /* there is no pool, and the owner had not deleted it */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
+
+	OUTCOME_MISTYPED_MX, /* bounced: outside a pool no wildcard catches that */
 
 	/* Bugs. */
 	OUTCOME_MISROUTED,
@@ -74,6 +77,7 @@ struct mail {
 	uint64_t timer;           /* the scheduled attempt; earlier ones are void */
 	unsigned attempts;        /* by the sender, while DNS worked */
 	enum deferral deferral;   /* why the last attempt by `holder` failed */
+	bool is_held;             /* by `meshctl queue hold` */
 	bool was_held;            /* `holder` had its route on hold, or forgot whose the route is */
 	bool met_byzantine_relay; /* one of the recipient's own relays has delayed it on purpose */
 
@@ -110,6 +114,12 @@ void mail_finish(struct world *world, struct mail *mail, const struct node *node
 
 /* Schedules the next delivery attempt, in place of the one that was scheduled. */
 void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms);
+
+/* Lets the MTA of `node` retry its queued mail for the domain within seconds. */
+void mail_flush(struct world *world, const struct node *node, const struct domain *domain);
+
+/* Counts the messages in the queue of `node`. */
+unsigned mail_count_queued(const struct world *world, const struct node *node);
 
 /* Prints the message's history. */
 void mail_print_history(const struct mail *mail);

@@ -37,6 +37,8 @@ static const char usage[] =
         "  --byzantine      add Byzantine members to every seed, not every third\n"
         "  --only A,B       only these incidents, and more of them; implies --partial\n"
         "  --mild           a world with short faults, in which fewer checks are excused\n"
+        "  --no-pool        addresses are set by hand in every seed, not every fourth\n"
+        "  --plain          a pool, fixed addresses, and none of the incidents of commands.c\n"
         "  --trace          print everything that happens\n"
         "  --digest         print a hash of all effects of each seed\n";
 
@@ -93,6 +95,8 @@ static void parse_options(int argc, char **argv, struct request *request)
 	        {"days", required_argument, NULL, 'd'},
 	        {"mild", no_argument, NULL, 'm'},
 	        {"byzantine", no_argument, NULL, 'b'},
+	        {"no-pool", no_argument, NULL, 'N'},
+	        {"plain", no_argument, NULL, 'l'},
 	        {"only", required_argument, NULL, 'o'},
 	        {"trace", no_argument, NULL, 't'},
 	        {"digest", no_argument, NULL, 'g'},
@@ -139,6 +143,12 @@ static void parse_options(int argc, char **argv, struct request *request)
 			break;
 		case 'b':
 			options->byzantine = true;
+			break;
+		case 'N':
+			options->no_pool = true;
+			break;
+		case 'l':
+			options->plain = true;
 			break;
 		case 'o':
 			options->only = optarg;

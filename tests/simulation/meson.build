@@ -14,34 +14,43 @@ foreach name : [
   simulator_link_args += '-Wl,--wrap=crypto_' + name
 endforeach
 
-simulator = executable('simulator',
-  'alert_checker.c',
+world_lib = static_library('world',
+  'addresses.c',
   'adversary.c',
+  'alert_checker.c',
   'byzantine.c',
   'campaign.c',
   'canaries.c',
   'checker.c',
-  'crypto.c',
+  'commands.c',
   'dns.c',
   'faults.c',
   'generator.c',
   'jobs.c',
   'mail.c',
-  'main.c',
   'mta.c',
   'network.c',
   'node.c',
   'operators.c',
   'outcomes.c',
+  'parting_checker.c',
+  'partings.c',
   'premises.c',
   'rules.c',
   'sabotage.c',
   'simulation.c',
+  'static_mx.c',
   'status_checker.c',
   'world.c',
   '../../agent/log.c',
-  dependencies: [store_dep, cc.find_library('m')],
-  link_args: simulator_link_args)
+  dependencies: store_dep)
+world_dep = declare_dependency(link_with: world_lib, dependencies: [store_dep, cc.find_library('m')])
+simulator = executable('simulator', 'main.c', 'crypto.c',
+  dependencies: world_dep, link_args: simulator_link_args)
+
+test('simulator-commands',
+  executable('command_coverage', 'command_coverage.c', dependencies: [world_dep, cli_dep, cmocka]),
+  suite: 'unit', protocol: 'tap', env: unit_env)
 
 fresh = find_program('with-fresh-seeds')
 test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1', '--partial'],

@@ -58,7 +58,8 @@ static void check_next_hop(struct world *world, const struct node *node, const s
 	const struct node *home = node_at_vpn(world, &entry->next_hop.address);
 
 	if (entry->state != ROUTE_DELETED && !address_is_loopback(&entry->next_hop.address) &&
-	        rule_fails(world, RULE_ROUTES_TO_FRIENDS, home != NULL && node->friends[home->index]))
+	        rule_fails(world, RULE_ROUTES_TO_FRIENDS,
+	                home != NULL && (node->friends[home->index] || node->parted_ms[home->index] > 0)))
 		violation(world, RULE_ROUTES_TO_FRIENDS, "%s routes %s to %s, where it has no friend",
 		        node->name, entry->domain, address_text(&entry->next_hop.address).text);
 }
@@ -91,13 +92,18 @@ void mta_set_route(struct world *world, struct node *node, const struct route_en
 		*route = mta->routes[--mta->route_count];
 }
 
-void mta_wipe(struct mta *mta)
+void mta_wipe_relay(struct mta *mta)
 {
 	mta->route_count = 0;
-	mta->roster_count = 0;
 	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
 	memset(mta->backlog, 0, sizeof mta->backlog);
+}
+
+void mta_wipe(struct mta *mta)
+{
+	mta_wipe_relay(mta);
+	mta->roster_count = 0;
 }
 
 /* --- The next hop --- */
@@ -111,12 +117,11 @@ static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
 	return home->pin_count == 0; /* only a probe goes without pins */
 }
 
-/* Works like admission_find(), with the operator's files as they are now. */
-static bool admits(const struct world *world, const struct node *home, const struct node *relay)
+bool mta_admits(const struct world *world, const struct node *home, const struct node *relay)
 {
 	if (home->is_byzantine || home == relay)
 		return true;
-	if (!home->friends[relay->index] || home->blocks[relay->index])
+	if ((!home->friends[relay->index] && node_former(home, relay) == NULL) || home->blocks[relay->index])
 		return false;
 	for (unsigned i = 0; i < home->mta.roster_count; i++) {
 		const struct admitted_relay *entry = &home->mta.roster[i];
@@ -127,6 +132,13 @@ static bool admits(const struct world *world, const struct node *home, const str
 			               entry->until_s >= node_wall_ms(home, world->now_ms) / SECOND);
 	}
 	return false;
+}
+
+/* Works like admission_is_denied(): the ingress answers the relay's live transactions with 451. */
+static bool is_denied(const struct node *home, const struct node *relay)
+{
+	return !home->is_byzantine && home != relay &&
+	       (home->denies[relay->index] || !home->friends[relay->index]);
 }
 
 /* Returns true if the ingress of `home` lets recipients at `domain` pass, and its server accepts them. */
@@ -148,17 +160,18 @@ static enum home_status connect_home(
 		return HOME_UNREACHABLE;
 	if (!is_pinned(&next_hop->home, (*home)->mta.pin))
 		return HOME_WRONG_KEY;
-	return admits(world, *home, node) && !node_has_fault(world, *home, FAULT_MTA_DOWN) ? HOME_GOOD
-	                                                                                   : HOME_UNREACHABLE;
+	return mta_admits(world, *home, node) && !node_has_fault(world, *home, FAULT_MTA_DOWN)
+	               ? HOME_GOOD
+	               : HOME_UNREACHABLE;
 }
 
-bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home)
+bool mta_passes_live_mail(struct world *world, const struct node *relay, const struct node *home)
 {
 	static const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
 	struct next_hop next_hop = {relay == home ? loopback : home->vpn, {.port = SMTP_PORT}};
 	struct node *found;
 
-	return connect_home(world, relay, &next_hop, &found) == HOME_GOOD;
+	return connect_home(world, relay, &next_hop, &found) == HOME_GOOD && !is_denied(home, relay);
 }
 
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain)
@@ -169,6 +182,32 @@ struct node *mta_next_hop(struct world *world, const struct node *node, const ch
 		return NULL;
 	return address_is_loopback(&route->next_hop.address) ? &world->nodes[node->index]
 	                                                     : node_at_vpn(world, &route->next_hop.address);
+}
+
+static bool leads_to(const struct mta_route *route, const struct node *home)
+{
+	return route != NULL && address_compare(&route->next_hop.address, &home->vpn) == 0;
+}
+
+bool mta_accepts_for(const struct node *relay, const struct node *home)
+{
+	for (unsigned i = 0; i < relay->mta.route_count; i++) {
+		if (leads_to(&relay->mta.routes[i], home) && accepts_new_mail(&relay->mta.routes[i]))
+			return true;
+	}
+	return false;
+}
+
+unsigned mta_count_queued_for(const struct world *world, const struct node *relay, const struct node *home)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < world->mail->pending_count; i++) {
+		const struct mail *mail = world->mail->pending[i];
+
+		count += mail->holder == relay && leads_to(find_route(relay, mail->domain->name), home);
+	}
+	return count;
 }
 
 enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop)
@@ -248,6 +287,8 @@ static enum home_answer ask_home(struct world *world, const struct node *node, c
 {
 	if (connect_home(world, node, &route->next_hop, home) != HOME_GOOD)
 		return HOME_IS_AWAY;
+	if (is_denied(*home, node))
+		return HOME_OBJECTS;
 	return (*home)->is_byzantine || accepts_domain(*home, domain) ? HOME_ACCEPTS : HOME_OBJECTS;
 }
 
@@ -283,7 +324,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 		return deliver(world, node, home, mail);
 	if (decision != MILTER_QUEUE) {
 		mail_record(world, mail, node,
-		        answer == HOME_OBJECTS ? "4xx: the home does not accept the domain"
+		        answer == HOME_OBJECTS ? "4xx: the home does not accept the domain, or this relay"
 		                               : "4xx: the home is away; over quota, or not listed");
 		return SMTP_DEFERRED;
 	}
@@ -309,7 +350,8 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 		return byzantine_receive(world, node, mail);
 	if (!mta_is_reachable(world, node))
 		return SMTP_NO_ANSWER;
-	if (!node->relays && mail->domain->has_mailbox[node->index]) /* its own server has port 25 */
+	/* Without a relay, its own server has port 25. */
+	if (!node->relays && !node->has_relay_queue && mail->domain->has_mailbox[node->index])
 		return deliver(world, NULL, node, mail);
 	return receive_as_relay(world, node, mail);
 }
@@ -368,6 +410,7 @@ bool mta_defers(struct world *world, struct node *node, const char *domain)
 
 	if (!accepts_new_mail(route))
 		return true;
-	return connect_home(world, node, &route->next_hop, &home) != HOME_GOOD &&
-	       decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE;
+	if (connect_home(world, node, &route->next_hop, &home) == HOME_GOOD)
+		return is_denied(home, node);
+	return decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE;
 }

@@ -32,7 +32,10 @@ bool mta_is_reachable(const struct world *world, const struct node *node);
 /* Adds, changes or deletes one entry. Reports a violation if the next hop is no friend's, nor its own. */
 void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry);
 
-/* Deletes the tables and the caches, as a lost disk does. */
+/* Deletes the relay's tables and caches, as `meshctl undo relay` does. */
+void mta_wipe_relay(struct mta *mta);
+
+/* Deletes the ingress' roster too, as a lost disk does. */
 void mta_wipe(struct mta *mta);
 
 /* Offers a message at the node's public address. It may get its outcome, or move to the node's queue. */
@@ -57,8 +60,17 @@ bool mta_loses_mail(const struct world *world, const struct node *node, const st
 /* Returns the node to which the MTA would pass new mail for `domain`, or NULL if it accepts none. */
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain);
 
-/* Returns true if the ingress of `home` is up, and admits `relay` now. */
-bool mta_reaches_ingress(struct world *world, const struct node *relay, const struct node *home);
+/* Returns true if the ingress of `home` is up, and admits `relay` now for more than its queue (SPEC 9.1). */
+bool mta_passes_live_mail(struct world *world, const struct node *relay, const struct node *home);
+
+/* Returns true if the ingress of `home` admits `relay`. It works like admission_find(). */
+bool mta_admits(const struct world *world, const struct node *home, const struct node *relay);
+
+/* Returns true if `relay` accepts new mail for any domain whose next hop is `home`. */
+bool mta_accepts_for(const struct node *relay, const struct node *home);
+
+/* Counts the messages in the queue of `relay` whose next hop is `home`. */
+unsigned mta_count_queued_for(const struct world *world, const struct node *relay, const struct node *home);
 
 /* Returns what `node` finds when it asks `next_hop` how its server is. */
 enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop);

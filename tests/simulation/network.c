@@ -38,9 +38,21 @@ struct segment {
 	uint8_t data[];
 };
 
+/* Returns true if the managed VPN of `node` has `other` as a peer. */
+static bool has_vpn_peer(const struct node *node, const struct node *other)
+{
+	return (node->friends[other->index] || node->former[other->index].has_link) &&
+	       !node->blocks[other->index];
+}
+
+bool network_has_link(const struct world *world, const struct node *a, const struct node *b)
+{
+	return !world->vpn_links_friends_only || a == b || (has_vpn_peer(a, b) && has_vpn_peer(b, a));
+}
+
 bool network_reaches(const struct world *world, const struct node *a, const struct node *b)
 {
-	if (world->vpn_links_friends_only && a != b && !nodes_are_friends(a, b))
+	if (!network_has_link(world, a, b))
 		return false;
 	if (a != b && max_ms(a->silent_until_ms, b->silent_until_ms) > world->now_ms)
 		return false;

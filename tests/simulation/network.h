@@ -10,6 +10,9 @@
 
 #include "tests/simulation/world.h"
 
+/* Returns true if the VPN is set up to link the two. A managed one needs each to have the other as a peer. */
+bool network_has_link(const struct world *world, const struct node *a, const struct node *b);
+
 /* Returns true if packets pass between the two nodes now. */
 bool network_reaches(const struct world *world, const struct node *a, const struct node *b);
 

@@ -10,6 +10,7 @@
 #include "agent/log.h"
 #include "proto/util/alloc.h"
 #include "store/job_codec.h"
+#include "tests/simulation/addresses.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/jobs.h"
@@ -61,6 +62,8 @@ struct node *node_at_public(struct world *world, const struct address *address)
 	if (host == NULL || host->owner == NULL)
 		return NULL;
 	owner = &world->nodes[host->owner->index];
+	if (owner->has_undone_relay)
+		return NULL;
 	/* Byzantine members never give up an address. */
 	return owner->is_byzantine || address_compare(&owner->public, address) == 0 ? owner : NULL;
 }
@@ -77,6 +80,13 @@ struct node *node_at_vpn(struct world *world, const struct address *address)
 bool nodes_are_friends(const struct node *a, const struct node *b)
 {
 	return a->friends[b->index] && b->friends[a->index];
+}
+
+const struct former *node_former(const struct node *node, const struct node *other)
+{
+	const struct former *former = &node->former[other->index];
+
+	return former->removed_s != 0 && !node->friends[other->index] ? former : NULL;
 }
 
 int64_t node_wall_ms(const struct node *node, int64_t at_ms)
@@ -207,13 +217,14 @@ static void start_job(struct world *world, struct node *node, struct effect *eff
 	schedule_at(world, due_ms, on_job_due, job, 0);
 }
 
-/* Connects to a friend. No card may make a member connect to anybody else (SPEC 5.1). */
+/* Connects to a friend, or a former one. No card may make a member connect to anybody else (SPEC 5.1). */
 static void dial(struct world *world, struct node *node, const struct effect *effect)
 {
 	const struct address *address = &effect->endpoint.address;
 	const struct node *peer = node_at_vpn(world, address);
 
-	if (rule_fails(world, RULE_DIALS_FRIENDS, peer != NULL && node->friends[peer->index]))
+	if (rule_fails(world, RULE_DIALS_FRIENDS,
+	            peer != NULL && (node->friends[peer->index] || node_former(node, peer) != NULL)))
 		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, where it has no friend", node->name,
 		        address_text(address).text);
 	network_dial(world, node, effect->session, &effect->endpoint);
@@ -398,25 +409,106 @@ void node_on_closed(struct world *world, struct node *node, uint32_t session, en
 
 /* --- Starting and stopping --- */
 
+static void set_public_address(const struct node *node, struct settings *settings)
+{
+	if (node->line == LINE_FIXED) {
+		settings->public4 = node->configured_public;
+	} else if (node->line == LINE_BY_NAME) {
+		settings->public_source = ADDRESS_BY_NAME;
+		settings->public_host = domain_name_of(text_bytes("line.provider.example"));
+	} else {
+		settings->public_source = ADDRESS_AUTO;
+	}
+}
+
+static void set_pools(const struct world *world, const struct node *node, struct settings *settings)
+{
+	for (unsigned i = 0; i < world->pool_count; i++)
+		settings->pools[settings->pool_count++] = domain_name_of(text_bytes(world->pools[i].name));
+	if (node->has_spare_pool)
+		settings->pools[settings->pool_count++] = domain_name_of(text_bytes(SPARE_POOL));
+}
+
+/* The lists that a struct settings points to. */
+struct settings_lists {
+	struct friend friends[WORLD_NODES_MAX];
+	struct former_friend former[WORLD_NODES_MAX];
+	struct blocked blocked[WORLD_NODES_MAX];
+	struct domain_name domains[WORLD_DOMAINS_MAX];
+	struct static_route static_routes[WORLD_DOMAINS_MAX];
+};
+
+static struct friend friend_of(const struct node *other, bool is_allowed)
+{
+	struct friend friend = {
+	        .endpoint = {.address = other->vpn, .port = MESH_PORT}, .is_allowed = is_allowed};
+
+	memcpy(friend.key, other->key, KEY_SIZE);
+	memcpy(friend.name, other->name, sizeof other->name);
+	return friend;
+}
+
+static void list_members(const struct world *world, const struct node *node, struct settings *settings,
+        struct settings_lists *lists)
+{
+	settings->friends = lists->friends;
+	settings->former = lists->former;
+	settings->blocked = lists->blocked;
+	for (unsigned i = 0; i < world->node_count; i++) {
+		const struct node *other = &world->nodes[i];
+
+		if (node->blocks[i]) {
+			struct blocked *entry = &lists->blocked[settings->blocked_count++];
+
+			memcpy(entry->key, other->key, KEY_SIZE);
+			memcpy(entry->name, other->name, sizeof other->name);
+			entry->is_released = node->releases[i];
+		} else if (node->friends[i]) {
+			lists->friends[settings->friend_count++] = friend_of(other, !node->denies[i]);
+		} else if (node_former(node, other) != NULL) {
+			lists->former[settings->former_count++] =
+			        (struct former_friend){.friend = friend_of(other, false),
+			                .removed_s = node->former[i].removed_s,
+			                .is_forwarded = node->former[i].is_forwarded};
+		}
+	}
+}
+
+static void list_domains(const struct world *world, const struct node *node, struct settings *settings,
+        struct settings_lists *lists)
+{
+	settings->domains = lists->domains;
+	settings->static_routes = lists->static_routes;
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		const struct domain *domain = &world->domains[i];
+		struct domain_name name = domain_name_of(text_bytes(domain->name));
+
+		if (domain->is_claimed[node->index])
+			lists->domains[settings->domain_count++] = name;
+		if (domain->has_static_route[node->index] && !node->blocks[domain->home->index]) {
+			struct static_route *route = &lists->static_routes[settings->static_route_count++];
+
+			route->domain = name;
+			memcpy(route->member, domain->home->key, KEY_SIZE);
+		}
+	}
+}
+
 static void load_settings(struct world *world, struct node *node)
 {
 	struct prefix internet = {.address = internet_address(0), .bits = 24};
-	struct friend friends[WORLD_NODES_MAX] = {{.name = ""}};
-	struct blocked blocked[WORLD_NODES_MAX] = {{.name = ""}};
-	struct domain_name domains[WORLD_DOMAINS_MAX];
+	struct settings_lists lists = {.friends[0].name = ""};
 	struct settings settings = {
 	        .vpn = {.address = node->vpn, .port = MESH_PORT},
-	        .public4 = node->configured_public,
 	        .ingress = {.port = SMTP_PORT, .pin_count = 1},
 	        .relay = node->relays,
+	        .has_relay_queue = node->has_relay_queue,
 	        .publish = node->publishes,
 	        .drain = node->drains,
+	        .queue_quota = {node->quota_messages, node->quota_messages > 0 ? QUOTA_DEFAULT_MIB : 0},
 	        .alert_command = "alert",
 	        .test_networks = &internet,
 	        .test_network_count = 1,
-	        .friends = friends,
-	        .blocked = blocked,
-	        .domains = domains,
 	};
 
 	node->configured_ms = world->now_ms;
@@ -426,32 +518,10 @@ static void load_settings(struct world *world, struct node *node)
 	node_dnskey(node, settings.dnskey);
 	mx_pins_add(&settings.mx_pins, node->mta.pin);
 	memcpy(settings.name, node->name, sizeof node->name);
-	for (unsigned i = 0; i < world->pool_count; i++)
-		memcpy(settings.pools[settings.pool_count++].text, world->pools[i].name,
-		        DOMAIN_LENGTH_MAX + 1);
-	for (unsigned i = 0; i < world->node_count; i++) {
-		const struct node *other = &world->nodes[i];
-
-		if (node->blocks[i]) {
-			struct blocked *entry = &blocked[settings.blocked_count++];
-
-			memcpy(entry->key, other->key, KEY_SIZE);
-			memcpy(entry->name, other->name, sizeof other->name);
-		} else if (node->friends[i]) {
-			struct friend *entry = &friends[settings.friend_count++];
-
-			memcpy(entry->key, other->key, KEY_SIZE);
-			memcpy(entry->name, other->name, sizeof other->name);
-			entry->is_allowed = true;
-			entry->endpoint = (struct endpoint){.address = other->vpn, .port = MESH_PORT};
-		}
-	}
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		const struct domain *domain = &world->domains[i];
-
-		if (domain->is_claimed[node->index])
-			memcpy(domains[settings.domain_count++].text, domain->name, sizeof domain->name);
-	}
+	set_public_address(node, &settings);
+	set_pools(world, node, &settings);
+	list_members(world, node, &settings, &lists);
+	list_domains(world, node, &settings, &lists);
 	core_settings(node->core, node_now(world, node), &settings);
 	drain_effects(world, node);
 }
@@ -460,6 +530,38 @@ void node_reload(struct world *world, struct node *node)
 {
 	world->edited_ms = max_ms(world->edited_ms, world->now_ms);
 	load_settings(world, node);
+}
+
+void node_call(struct world *world, struct node *node, void (*call)(struct core *core, struct timestamp now))
+{
+	if (node->core == NULL)
+		return;
+	call(node->core, node_now(world, node));
+	drain_effects(world, node);
+}
+
+void node_hint_server(struct world *world, struct node *node, bool has_begun)
+{
+	if (node->core == NULL)
+		return;
+	core_server_hint(node->core, node_now(world, node), has_begun);
+	drain_effects(world, node);
+}
+
+void node_poll_network(struct world *world, struct node *node)
+{
+	struct network_view view = {.local4.length = 0};
+
+	if (node->core == NULL)
+		return;
+	if (node->network == NULL)
+		node->network = allocate(1, sizeof *node->network);
+	addresses_observe(world, node, &view);
+	if (memcmp(&view, node->network, sizeof view) == 0)
+		return;
+	*node->network = view;
+	core_set_network(node->core, node_now(world, node), &view);
+	drain_effects(world, node);
 }
 
 void node_start(struct world *world, struct node *node)
@@ -480,6 +582,7 @@ void node_start(struct world *world, struct node *node)
 	for (unsigned i = 0; i < node->mta.roster_count; i++)
 		core_restore_relay(node->core, &node->mta.roster[i]);
 	load_settings(world, node);
+	node_poll_network(world, node);
 }
 
 static void node_kill(struct world *world, struct node *node)
@@ -488,6 +591,8 @@ static void node_kill(struct world *world, struct node *node)
 		return;
 	core_destroy(node->core);
 	node->core = NULL;
+	free(node->network);
+	node->network = NULL;
 	network_abort_all(world, node);
 }
 

@@ -18,6 +18,9 @@ struct node *node_at_vpn(struct world *world, const struct address *address);
 /* Returns true if each of the two operators has the other's key in the `friends` file. */
 bool nodes_are_friends(const struct node *a, const struct node *b);
 
+/* Returns the line for `other` as a former friend in the node's `friends` file, or NULL. */
+const struct former *node_former(const struct node *node, const struct node *other);
+
 /* Converts a time of the simulation to the node's wall clock, as that clock is set now. */
 int64_t node_wall_ms(const struct node *node, int64_t at_ms);
 
@@ -29,6 +32,15 @@ void node_start(struct world *world, struct node *node);
 
 /* Hands the operator's current configuration to the core, if it is running. Call it after each change. */
 void node_reload(struct world *world, struct node *node);
+
+/* Calls a function such as core_check() on the core, if it is running. */
+void node_call(struct world *world, struct node *node, void (*call)(struct core *core, struct timestamp now));
+
+/* Tells the core, if it is running, that its MTA or its ingress has begun or ceased to listen. */
+void node_hint_server(struct world *world, struct node *node, bool has_begun);
+
+/* Tells the core, if it is running, which addresses its agent observes, if they have changed. */
+void node_poll_network(struct world *world, struct node *node);
 
 /* Returns true if `fault` is in effect, or the machine is off. */
 bool node_has_fault(const struct world *world, const struct node *node, enum fault fault);

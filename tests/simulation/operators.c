@@ -7,6 +7,7 @@
 #include "proto/util/alloc.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/static_mx.h"
 
 enum {
 	FOUNDERS = 3, /* they always set up in the first minutes */
@@ -14,8 +15,7 @@ enum {
 	BACKUP = 50, /* MX preferences (SPEC 9.9) */
 };
 
-/* Schedules the next part of a task. People finish what they begin on the same evening. */
-static void schedule_soon(struct world *world, timer_fn *callback, void *subject, uint64_t argument)
+void operator_schedule_soon(struct world *world, timer_fn *callback, void *subject, uint64_t argument)
 {
 	int64_t delay_ms = random_up_to(world, random_chance(world, 50) ? 10 * MINUTE : 3 * HOUR);
 	int64_t latest_ms = max_ms(world->heal_ms, world->now_ms);
@@ -43,7 +43,7 @@ static void set_mx(struct world *world, struct domain *domain, const struct node
 	domain->mx_count = 0;
 	if (stage != MX_MESH_ONLY)
 		domain_add_mx(world, domain, stage == MX_MESH_PREFERRED ? BACKUP : PREFERRED, PROVIDER_MX);
-	for (unsigned pool = 0; pool < world->pool_count && stage != MX_PROVIDER_ONLY; pool++)
+	for (unsigned pool = 0; pool < dns_zone_count(world) && stage != MX_PROVIDER_ONLY; pool++)
 		domain_add_mx(world, domain, stage == MX_MESH_AS_BACKUP ? BACKUP : PREFERRED,
 		        member_host(world, pool, node->key).text);
 	trace(world, node, "sets the MX of %s to %s %s", domain->name, domain->mx[0].host,
@@ -101,6 +101,8 @@ static void create_mailboxes(struct world *world, struct node *node)
 /* Some owners switch at once; the others begin with the mesh as a backup MX. */
 static void publish_mx(struct world *world, struct node *node)
 {
+	if (world->pool_count == 0)
+		static_mx_publish(world, node);
 	set_all_mx(world, node, random_chance(world, 40) ? MX_MESH_ONLY : MX_MESH_AS_BACKUP);
 	schedule_in(world, random_duration(world), set_all_mx, node, MX_MESH_PREFERRED);
 	schedule_at(world, world->heal_ms, set_all_mx, node, MX_MESH_ONLY);
@@ -134,7 +136,7 @@ static void on_setup_step(struct world *world, void *subject, uint64_t step)
 
 /* --- Friends, blocks, draining --- */
 
-static void plan_friendship(struct node *a, struct node *b)
+void operator_plan_friendship(struct node *a, struct node *b)
 {
 	a->planned_friends[b->index] = true;
 	b->planned_friends[a->index] = true;
@@ -146,24 +148,28 @@ static void on_friend_request(struct world *world, void *subject, uint64_t unuse
 	add_planned_friends(world, subject);
 }
 
-/* Runs `meshctl friend add NAME`. The other operator sees the request in `meshctl status`, and accepts it. */
-static void request_friendship(struct world *world, struct node *node, struct node *other)
+void operator_request_friendship(struct world *world, struct node *node, struct node *other)
 {
 	trace(world, node, "adds the friend %s", other->name);
 	node->friends[other->index] = true;
 	node_reload(world, node);
-	plan_friendship(node, other);
-	schedule_soon(world, on_friend_request, other, 0);
+	operator_plan_friendship(node, other);
+	operator_schedule_soon(world, on_friend_request, other, 0);
 }
 
 static void add_friend(struct world *world, struct node *node)
 {
-	request_friendship(world, node, other_honest_node(world, node));
+	operator_request_friendship(world, node, other_honest_node(world, node));
 }
 
 static bool offers_to_relay(const struct node *node)
 {
 	return node->relays && node->public.length > 0;
+}
+
+bool operator_can_use(const struct world *world, const struct node *relay)
+{
+	return offers_to_relay(relay) && (world->pool_count > 0 || relay->line == LINE_FIXED);
 }
 
 /* Follows the advice of `meshctl status` not to depend on one friend: asks a second relay to be a friend. */
@@ -178,7 +184,7 @@ static void on_reading_status(struct world *world, void *subject, uint64_t unuse
 	if (relays > 1 || world->now_ms >= world->heal_ms)
 		return;
 	if (!node->friends[other->index] && other->setup_steps_left == 0 && offers_to_relay(other))
-		request_friendship(world, node, other);
+		operator_request_friendship(world, node, other);
 	else
 		schedule_in(world, HOUR, on_reading_status, node, unused);
 }
@@ -188,17 +194,21 @@ static void on_unblock(struct world *world, void *subject, uint64_t other)
 	struct node *node = subject;
 
 	trace(world, node, "no longer blocks %s", world->nodes[other].name);
-	node->blocks[other] = false;
+	node->blocks[other] = node->releases[other] = false;
 	node->unblocked_ms = world->now_ms;
 	node_reload(world, node);
+	/* As `unblock` says: only a friend can receive what was queued meanwhile. */
+	if (node->parted_ms[other] > 0 || world->nodes[other].parted_ms[node->index] > 0)
+		operator_request_friendship(world, node, &world->nodes[other]);
 }
 
-static void block_for_a_while(struct world *world, struct node *node)
+void operator_block_for_a_while(struct world *world, struct node *node)
 {
 	const struct node *other = other_honest_node(world, node);
 
 	trace(world, node, "blocks %s", other->name);
 	node->blocks[other->index] = true;
+	node->former[other->index] = (struct former){.removed_s = 0};
 	node_reload(world, node);
 	schedule_in(world, random_duration(world), on_unblock, node, other->index);
 }
@@ -219,7 +229,7 @@ static void set_draining(struct world *world, void *subject, uint64_t drains)
 {
 	struct node *node = subject;
 
-	node->drains = drains != 0;
+	node->drains = drains != 0 || node->has_left;
 	node_reload(world, node);
 }
 
@@ -282,7 +292,7 @@ static void schedule_move(struct world *world, struct move plan)
 	move->earlier = plan.domain->move;
 	plan.domain->move = move;
 	for (uint64_t step = 0; step < MOVE_STEPS; step++)
-		schedule_soon(world, on_move_step, move, step);
+		operator_schedule_soon(world, on_move_step, move, step);
 }
 
 static void on_move_back(struct world *world, void *subject, uint64_t unused)
@@ -296,14 +306,25 @@ static void on_move_back(struct world *world, void *subject, uint64_t unused)
 	        (struct move){.domain = move->domain, .from = move->to, .to = move->from, .is_return = true});
 }
 
+void operator_remove_route(struct world *world, struct node *node, struct domain *domain)
+{
+	if (!domain->has_static_route[node->index])
+		return;
+	trace(world, node, "removes its route for %s", domain->name);
+	domain->has_static_route[node->index] = false;
+	node_reload(world, node);
+}
+
 static void move_domain(struct world *world, struct node *to)
 {
 	struct domain *domain = random_domain(world);
 	struct node *from = domain->home;
 
 	if (domain->has_moved || from == to || from->is_byzantine || from->setup_steps_left > 0 ||
-	        node_has_fault(world, to, FAULT_POWER_OFF))
+	        !domain->is_claimed[from->index] || node_has_fault(world, to, FAULT_POWER_OFF))
 		return;
+	for (unsigned i = 0; i < world->node_count; i++)
+		operator_remove_route(world, &world->nodes[i], domain);
 	domain->has_moved = true;
 	schedule_move(world, (struct move){.domain = domain, .from = from, .to = to});
 }
@@ -345,7 +366,9 @@ void operator_assign_address(struct world *world, struct node *node)
 		        old, 0);
 	node->public = internet_address(++world->last_public);
 	world->internet[world->last_public].owner = node;
-	if (node->configured_public.length == 0)
+	if (node->has_undone_relay)
+		world->internet[world->last_public].foreign_since_ms = world->now_ms;
+	if (node->configured_public.length == 0 && node->line == LINE_FIXED)
 		node->configured_public = node->public;
 }
 
@@ -367,7 +390,8 @@ static void change_address(struct world *world, struct node *node)
 	if (node->public.length == 0 || world->last_public + 1 == INTERNET_SPARE_FIRST)
 		return;
 	operator_assign_address(world, node);
-	schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
+	if (node->line == LINE_FIXED)
+		schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
 }
 
 /* The machine is off, and its address vacated, long before it comes back at another. */
@@ -380,11 +404,11 @@ static void move_machine(struct world *world, struct node *node)
 static void change_tls_key(struct world *world, struct node *node)
 {
 	random_bytes(world, node->mta.pin, 1);
+	node->reset_ms = world->now_ms;
 	node_reload(world, node);
 }
 
-/* Gives the address to an unrelated MTA while a publisher cannot change its zone, or cannot probe. */
-static void lose_address_unseen(struct world *world, struct node *node)
+void operator_lose_address_unseen(struct world *world, struct node *node)
 {
 	static const enum fault kinds[] = {FAULT_AGENT_DOWN, FAULT_DISK_FULL, FAULT_SMTP_OUT_BLOCKED};
 	struct node *publisher = &world->nodes[random_index(world, WORLD_PUBLISHERS)];
@@ -411,7 +435,7 @@ static void mistype_mx(struct world *world, struct node *node)
 		host[0] = host[0] == 'x' ? 'y' : 'x';
 		domain->mx_changed_ms = world->now_ms;
 	}
-	schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
+	operator_schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
 }
 
 /* Adds an MX that names a member who does not claim the domain, before or beside the right one. */
@@ -425,18 +449,18 @@ static void add_wrong_mx(struct world *world, struct node *node)
 		if (domain->home == node && domain->mx_count < WORLD_MX_MAX)
 			domain_add_mx(world, domain, PREFERRED - 1 + random_index(world, 3), host.text);
 	}
-	schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
+	operator_schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
 }
 
 const struct incident operator_actions[] = {
         {"add-friend", 100, add_friend},
-        {"block", 50, block_for_a_while},
+        {"block", 50, operator_block_for_a_while},
         {"block-byzantine", 100, block_byzantine},
         {"drain", 100, drain_for_a_while},
         {"move-domain", 60, move_domain},
         {"change-address", 100, change_address},
         {"move-machine", 40, move_machine},
-        {"lose-address-unseen", 2, lose_address_unseen},
+        {"lose-address-unseen", 2, operator_lose_address_unseen},
         {"change-tls-key", 100, change_tls_key},
         {"mistype-mx", 100, mistype_mx},
         {"add-wrong-mx", 100, add_wrong_mx},
@@ -471,7 +495,6 @@ static void add_member(struct world *world, const char *name)
 	bool is_publisher = node->index < WORLD_PUBLISHERS;
 	unsigned friends = 1 + random_index(world, 4);
 
-	node->publishes = is_publisher;
 	node->relays = is_publisher || random_chance(world, 85);
 	if (random_chance(world, 30))
 		node->skew_ms = random_up_to(world, 10 * HOUR) - 5 * HOUR;
@@ -483,7 +506,7 @@ static void add_member(struct world *world, const char *name)
 	for (unsigned i = 0; node->index > 0 && (i < friends || !has_planned_relay(world, node)); i++) {
 		struct node *other = &world->nodes[random_index(world, node->index)];
 
-		plan_friendship(node, other);
+		operator_plan_friendship(node, other);
 		trace(world, node, "will be a friend of %s", other->name);
 	}
 	for (unsigned i = 0; i <= random_index(world, 2); i++)
@@ -501,6 +524,7 @@ static void add_pool(struct world *world, const char *name)
 		struct pool_server *server = &pool->servers[i];
 
 		server->node = &world->nodes[i];
+		server->node->publishes = true;
 		server->address = server->node->public;
 		snprintf(server->name, sizeof server->name, "%s.%s", server->node->name,
 		        i == 0 ? name : "example");
@@ -511,10 +535,10 @@ static void on_join(struct world *world, void *subject, uint64_t unused)
 {
 	(void)unused;
 	for (uint64_t step = 0; step < COUNT_OF(setup_steps); step++)
-		schedule_soon(world, on_setup_step, subject, step);
+		operator_schedule_soon(world, on_setup_step, subject, step);
 }
 
-void operators_init(struct world *world, unsigned count)
+void operators_init(struct world *world, unsigned count, bool has_pool)
 {
 	static const char *const names[WORLD_NODES_MAX] = {"ana", "rosa", "luz", "paz", "sol", "eva", "ines",
 	        "olga", "juana", "mar", "nora", "vera", "elsa", "irma", "lola", "zoe"};
@@ -522,8 +546,9 @@ void operators_init(struct world *world, unsigned count)
 	world->vpn_links_friends_only = random_chance(world, 50);
 	for (unsigned i = 0; i < count; i++)
 		add_member(world, names[i]);
-	add_pool(world, "mx.libre.example");
-	if (random_chance(world, 20))
+	if (has_pool)
+		add_pool(world, "mx.libre.example");
+	if (has_pool && random_chance(world, 20))
 		add_pool(world, "mx.otra.example");
 	for (unsigned i = 0; i < count; i++) {
 		struct node *node = &world->nodes[i];

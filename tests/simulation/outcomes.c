@@ -71,7 +71,12 @@ static const struct outcome_type {
 		FATE_FAILED, .excuse = EXCUSE_ZONE_FROZEN},
 	[OUTCOME_FOREIGN_UNPROBED] = {AT_FORMER_ADDRESS "the publisher could not probe it",
 		FATE_FAILED, .excuse = EXCUSE_PUBLISHER_CANNOT_PROBE},
+	[OUTCOME_FOREIGN_BY_HAND] = {AT_FORMER_ADDRESS "it was set by hand",
+		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
 	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
+
+	[OUTCOME_MISTYPED_MX] = {"bounced: the owner mistyped a static MX",
+		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
 
 	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_ASTRAY},
 	[OUTCOME_NO_ADDRESS] = {"bounced: the MX host has no address", .fate = FATE_FAILED},

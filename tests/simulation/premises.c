@@ -74,11 +74,12 @@ static bool has_all_mailboxes(const struct world *world, const struct node *memb
 bool can_relay(const struct world *world, const struct node *relay, const struct node *member)
 {
 	bool offers = relay->relays && !relay->drains && relay->public.length > 0 && has_its_address(relay);
+	bool is_allowed = !member->denies[relay->index];
 	bool is_set_up = relay->setup_steps_left == 0 &&
 	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
 
-	return offers && is_set_up && is_healthy(world, relay) && are_connected(world, relay, member) &&
-	       has_all_mailboxes(world, member);
+	return offers && is_allowed && is_set_up && is_healthy(world, relay) &&
+	       are_connected(world, relay, member) && has_all_mailboxes(world, member);
 }
 
 bool selects_all_offers(const struct world *world, const struct node *member)

@@ -14,13 +14,13 @@ struct description {
 
 /* clang-format off */
 static const struct description rules[RULE_COUNT] = {
-	[RULE_DIALS_FRIENDS] = {"dials-friends", "a member connects only to its friends"},
+	[RULE_DIALS_FRIENDS] = {"dials-friends", "a member connects only to friends, present or former"},
 	[RULE_FEW_SOCKETS] = {"few-sockets", "a member has a bounded number of connections"},
 	[RULE_WELL_FORMED] = {"well-formed", "an honest member's messages can be decoded"},
 	[RULE_FEW_LOG_LINES] = {"few-log-lines", "a member logs 1200 lines an hour at most"},
 	[RULE_NO_BUSY_LOOP] = {"no-busy-loop", "a core sleeps after a tick"},
 	[RULE_NO_LIVELOCK] = {"no-livelock", "the cores let time pass"},
-	[RULE_ROUTES_TO_FRIENDS] = {"routes-to-friends", "a route's next hop is a friend"},
+	[RULE_ROUTES_TO_FRIENDS] = {"routes-to-friends", "a route's next hop is or was a friend"},
 	[RULE_SMALL_ROSTER] = {"small-roster", "an ingress admits no more relays than exist"},
 	[RULE_KNOWN_POOL] = {"known-pool", "a core names only the configured pools"},
 	[RULE_RECORDS_IN_ZONE] = {"records-in-zone", "a zone has no record outside the pool"},
@@ -38,9 +38,15 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_DEAD_LEAVES] = {"dead-leaves", "a relay without power leaves DNS in 4 min"},
 	[RULE_FAILOVER] = {"failover", "and in 1 min if the member is heard"},
 	[RULE_BROKEN_LEAVES] = {"broken-leaves", "a relay that loses mail leaves DNS in 10 min"},
+	[RULE_LEAVER_LEAVES] = {"leaver-leaves", "after `leave`, a relay is out of DNS in 10 min"},
 
 	[RULE_OWNER_ALERTED] = {"owner-alerted", "a foreign address in DNS brings an alert in 30 min"},
 	[RULE_GREEN_IS_EARNED] = {"green-is-earned", "not green for 15 min while mail fails or is stuck"},
+
+	[RULE_FORMER_NOT_QUEUED] = {"former-not-queued", "a relay accepts no mail for a former friend"},
+	[RULE_NOTHING_STRANDED] = {"nothing-stranded", "link and ingress stay open to what it has queued"},
+	[RULE_LINK_ENDS] = {"link-ends", "then the link ends in 30 min; a publisher's in 4 h"},
+	[RULE_NO_PATH_IS_RED] = {"no-path-is-red", "without a path to a publisher, red in 15 min"},
 
 	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "only a relay gets a member's mail"},
 	[RULE_MAIL_ARRIVES] = {"mail-arrives", "no message bounces or is lost"},
@@ -73,13 +79,17 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_PUBLISHER_CANNOT_PROBE] = "the publisher cannot connect to port 25, or just could not",
 	[EXCUSE_NO_GOSSIP] = "no sure path of honest friends links member and publisher",
 
+	[EXCUSE_PARTING_UNSEEN] = "the member could not yet learn of the parting, or act on it",
+	[EXCUSE_RESET_APART] = "a TLS key has changed, or state was lost, since their last session",
+
 	[EXCUSE_FIRST_MINUTES] = "an unrelated MTA took a relay's address less than 4 min before",
+	[EXCUSE_SET_BY_HAND] = "without a pool only the owner can mend a record; see owner-alerted",
 	[EXCUSE_STALE_RESOLVER] = "the sender's resolver ignores TTLs",
 	[EXCUSE_MOVE_UNSEEN] = "the relay could not follow a move, and the old home still claims it",
 	[EXCUSE_DISK_LOST] = "the relay's disk was lost",
 	[EXCUSE_BROKEN_RELAY] = "the relay's own rules were broken; see broken-leaves",
 	[EXCUSE_BYZANTINE_RELAY] = "a Byzantine friend misuses its place as a relay",
-	[EXCUSE_ROUTE_HELD] = "the route was on hold, or the relay was restored from a backup",
+	[EXCUSE_ROUTE_HELD] = "the mail was held or forwarded, or the relay was restored from a backup",
 	[EXCUSE_QUEUE_UNSEEN] = "earlier mail waits at a relay that is cut off from the home",
 };
 /* clang-format on */

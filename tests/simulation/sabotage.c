@@ -118,6 +118,43 @@ static void route_to_byzantine(struct interception *caught)
 	}
 }
 
+static void keep_routes_open(struct interception *caught)
+{
+	unsigned count;
+	struct route_entry *routes = routes_of(caught, &count);
+
+	for (unsigned i = 0; i < count; i++)
+		routes[i].state = ROUTE_ACTIVE;
+}
+
+/* The ingress admits only those that are relays now. */
+static void shut_out_former_relays(struct interception *caught)
+{
+	struct roster_request *roster;
+
+	if (!is_job(caught, JOB_RELAY_ROSTER))
+		return;
+	roster = &caught->effect->request->roster;
+	for (unsigned i = roster->count; i-- > 0;) {
+		if (roster->relays[i].until_s != 0)
+			roster->relays[i] = roster->relays[--roster->count];
+	}
+}
+
+/* A queue that cannot be listed never counts as empty. */
+static void drop_queue_listings(struct interception *caught)
+{
+	if (has_begun(caught) && is_job(caught, JOB_QUEUE))
+		caught->times = 0;
+}
+
+/* The core never learns that the pool has name servers, and so misses no publisher. */
+static void hide_name_servers(struct interception *caught)
+{
+	if (is_job(caught, JOB_DELEGATION))
+		caught->times = 0;
+}
+
 static void inflate_roster(struct interception *caught)
 {
 	struct roster_request *roster;
@@ -286,9 +323,15 @@ static const struct saboteur {
         [RULE_DEAD_LEAVES] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
         [RULE_FAILOVER] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
         [RULE_BROKEN_LEAVES] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
+        [RULE_LEAVER_LEAVES] = {freeze_zone, "leave", FOUNDERS_ONLY},
 
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
         [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
+
+        [RULE_FORMER_NOT_QUEUED] = {keep_routes_open, "remove-friend", FOUNDERS_ONLY},
+        [RULE_NOTHING_STRANDED] = {shut_out_former_relays, "remove-absent-friend", FOUNDERS_ONLY},
+        [RULE_LINK_ENDS] = {drop_queue_listings, "remove-friend", FOUNDERS_ONLY},
+        [RULE_NO_PATH_IS_RED] = {hide_name_servers, "secede", FOUNDERS_ONLY},
 
         [RULE_ONLY_RELAYS_GET_MAIL] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_MAIL_ARRIVES] = {freeze_zone, "change-address", FOUNDERS_ONLY},

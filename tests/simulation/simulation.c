@@ -6,13 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/simulation/addresses.h"
 #include "tests/simulation/alert_checker.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/canaries.h"
 #include "tests/simulation/checker.h"
+#include "tests/simulation/commands.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/faults.h"
+#include "tests/simulation/incident_names.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/parting_checker.h"
+#include "tests/simulation/partings.h"
 #include "tests/simulation/status_checker.h"
 
 enum {
@@ -20,15 +25,40 @@ enum {
 	LIVENESS_PHASE_MS = 4 * HOUR,
 };
 
+/* Kinds of incidents are numbered: the operator actions, the faults, and then the commands. */
 struct swarm {
-	uint64_t enabled; /* a bit for each operator action, then for each fault */
-	bool is_dense;    /* only enabled incidents are drawn, and each that is drawn happens */
+	unsigned first, count; /* the kinds that it draws from */
+	uint64_t enabled;      /* a bit for each kind */
+	bool is_dense;         /* only enabled incidents are drawn, and each that is drawn happens */
 	int64_t mean_gap_ms;
 };
 
+static unsigned count_kinds(void)
+{
+	return operator_action_count + fault_count + command_count;
+}
+
 static const struct incident *incident_of(unsigned kind)
 {
-	return kind < operator_action_count ? &operator_actions[kind] : &faults[kind - operator_action_count];
+	if (kind < operator_action_count)
+		return &operator_actions[kind];
+	kind -= operator_action_count;
+	return kind < fault_count ? &faults[kind] : &commands[kind - fault_count];
+}
+
+/* Returns the kind that is called `name`, or count_kinds(). */
+static unsigned find_kind(struct bytes name)
+{
+	unsigned kind = 0;
+
+	while (kind < count_kinds() && !bytes_equal(text_bytes(incident_of(kind)->name), name))
+		kind++;
+	return kind;
+}
+
+bool simulation_has_incident(const char *name)
+{
+	return find_kind(text_bytes(name)) < count_kinds();
 }
 
 static bool is_enabled(const struct swarm *swarm, unsigned kind)
@@ -39,7 +69,7 @@ static bool is_enabled(const struct swarm *swarm, unsigned kind)
 static _Noreturn void exit_with_incidents(const char *wrong_name, size_t length)
 {
 	fprintf(stderr, "simulator: no incident is called %.*s. There are:", (int)length, wrong_name);
-	for (unsigned kind = 0; kind < operator_action_count + fault_count; kind++)
+	for (unsigned kind = 0; kind < count_kinds(); kind++)
 		fprintf(stderr, " %s", incident_of(kind)->name);
 	fputc('\n', stderr);
 	exit(EXIT_FAILURE);
@@ -52,12 +82,10 @@ static uint64_t parse_incidents(const char *names)
 
 	do {
 		size_t length = strcspn(names, ",");
-		unsigned kind = 0;
+		unsigned kind = find_kind(bytes_of(names, length));
 
-		while (!bytes_equal(text_bytes(incident_of(kind)->name), bytes_of(names, length))) {
-			if (++kind == operator_action_count + fault_count)
-				exit_with_incidents(names, length);
-		}
+		if (kind == count_kinds())
+			exit_with_incidents(names, length);
 		kinds |= UINT64_C(1) << kind;
 		names += length;
 	} while (*names++ == ',');
@@ -69,7 +97,7 @@ static unsigned draw_kind(struct world *world, const struct swarm *swarm)
 	unsigned kind;
 
 	do
-		kind = random_index(world, operator_action_count + fault_count);
+		kind = swarm->first + random_index(world, swarm->count);
 	while (swarm->is_dense && !is_enabled(swarm, kind));
 	return kind;
 }
@@ -91,6 +119,68 @@ static void on_incident(struct world *world, void *subject, uint64_t unused)
 			checker_on_power_off(world, node);
 	}
 	schedule_in(world, random_up_to(world, 2 * swarm->mean_gap_ms), on_incident, subject, unused);
+}
+
+/* Draws which kinds the swarm has, unless the options say so, and how often it strikes. */
+static void draw_swarm(struct world *world, const struct simulation_options *options, struct swarm *swarm)
+{
+	random_bytes(world, (uint8_t *)&swarm->enabled, sizeof swarm->enabled);
+	swarm->is_dense = options->only != NULL;
+	if (swarm->is_dense)
+		swarm->enabled = parse_incidents(options->only);
+	swarm->mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
+	if (world->is_mild)
+		swarm->mean_gap_ms = MILD_FAULT_MAX_MS;
+}
+
+static void start_swarm(struct world *world, struct swarm *swarm)
+{
+	uint64_t own_kinds = ((UINT64_C(1) << swarm->count) - 1) << swarm->first;
+
+	if ((swarm->enabled & own_kinds) != 0)
+		schedule_at(world, FIRST_INCIDENT_MS, on_incident, swarm, 0);
+}
+
+/*
+ * Only this incident keeps a stranger's address in a pool for long, so only it tests that owners are alerted.
+ * The swarm draws it about once in 200 days, since it bounces mail.
+ */
+static void on_address_loss(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = random_node(world);
+
+	(void)subject;
+	(void)unused;
+	if (node->is_byzantine || node->setup_steps_left > 0)
+		node = &world->nodes[WORLD_PUBLISHERS]; /* a founder */
+	trace(world, node, "incident: lose-address-unseen");
+	operator_lose_address_unseen(world, node);
+}
+
+/* Adds all that a plain world lacks. */
+static void start_commands(struct world *world, const struct simulation_options *options)
+{
+	static struct swarm swarm;
+
+	random_switch(world, STREAM_COMMANDS);
+	swarm = (struct swarm){.first = operator_action_count + fault_count, .count = command_count};
+	draw_swarm(world, options, &swarm);
+	start_swarm(world, &swarm);
+	if (!world->is_mild)
+		addresses_init(world);
+	if (world->pool_count == 0) /* a relay with a changing address is of no use then */
+		partings_plan_friends(world);
+	if (world->seed % 4 == 2 && !swarm.is_dense)
+		schedule_in(world, FIRST_INCIDENT_MS + random_up_to(world, world->heal_ms / 2),
+		        on_address_loss, NULL, 0);
+	random_switch(world, STREAM_STORY);
+}
+
+static bool has_pool(const struct simulation_options *options)
+{
+	bool is_by_seed = !options->plain && !options->mild && options->only == NULL;
+
+	return !options->no_pool && !(is_by_seed && options->seed % 4 == 1);
 }
 
 static void heal(struct world *world)
@@ -117,25 +207,23 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	world->wants_digest = options->digest;
 	world->heal_ms =
 	        options->days > 0 ? (int64_t)(options->days * DAY) : (2 + random_up_to(world, 1)) * DAY;
-	random_bytes(world, (uint8_t *)&swarm.enabled, sizeof swarm.enabled);
-	swarm.is_dense = options->only != NULL;
-	if (swarm.is_dense)
-		swarm.enabled = parse_incidents(options->only);
-	swarm.mean_gap_ms = (15 + random_up_to(world, 150)) * MINUTE;
-	if (world->is_mild)
-		swarm.mean_gap_ms = MILD_FAULT_MAX_MS;
+	swarm.count = operator_action_count + fault_count;
+	draw_swarm(world, options, &swarm);
 	dns_init(world);
 	nodes = options->nodes > 0 ? options->nodes : 6 + random_index(world, 5);
-	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes);
+	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes, has_pool(options));
 	if (has_byzantine)
 		byzantine_init(world);
 	if (!world->is_mild)
 		canaries_shut_ports(world);
 	mail_init(world);
-	schedule_at(world, FIRST_INCIDENT_MS, on_incident, &swarm, 0);
+	start_swarm(world, &swarm);
+	if (!options->plain)
+		start_commands(world, options);
 	checker_init(world);
 	alert_checker_init(world);
 	status_checker_init(world);
+	parting_checker_init(world);
 
 	world_run(world, world->heal_ms);
 	if (!world->has_failed)

@@ -2,7 +2,7 @@
  *
  * One run of the simulator. The seed draws a community, and which kinds of operator actions and faults it
  * will meet (swarm testing). These strike for some days; then everything heals, and all mail has to arrive.
- * Every third seed has Byzantine members, who never stop.
+ * Every third seed has Byzantine members, who never stop, and every fourth has no pool.
  */
 #pragma once
 
@@ -15,9 +15,12 @@ struct simulation_options {
 	const char *only; /* the only incidents that happen, with commas between; NULL: the seed decides */
 	/*
 	 * A world in which few checks are excused: all members are there from the start, none is Byzantine
-	 * unless asked for, no port 25 is shut, and faults are short. It also has more mail.
+	 * unless asked for, no port 25 is shut, addresses are fixed, and faults are short. It has more mail.
 	 */
 	bool mild;
+	/* A world with a pool and fixed addresses, and without the incidents of commands.h. */
+	bool plain;
+	bool no_pool;      /* whatever the seed */
 	bool byzantine;    /* add Byzantine members, whatever the seed */
 	bool trace;        /* print everything that happens */
 	bool digest;       /* print a hash of all effects, which a refactoring must not change */

@@ -24,6 +24,7 @@ enum trouble {
 	TROUBLE_UNPROVEN_RELAY,
 	TROUBLE_NO_ENTRANCE,
 	TROUBLE_QUEUED,
+	TROUBLE_HELD,
 	TROUBLE_COUNT
 };
 
@@ -35,13 +36,14 @@ static const char *const trouble_texts[TROUBLE_COUNT] = {
         [TROUBLE_UNPROVEN_RELAY] = "is sent in vain, by the name servers, to",
         [TROUBLE_NO_ENTRANCE] = "is accepted nowhere for",
         [TROUBLE_QUEUED] = "is stuck in the queue of",
+        [TROUBLE_HELD] = "is held, and no warning says so, by",
 };
 
 /* Where a trouble happens. */
 struct culprit {
 	const struct node *node;      /* NULL: there is no such trouble */
 	const struct node *publisher; /* whose name server leads there; NULL: does not apply */
-	struct address address;       /* set if `publisher` is */
+	struct address address;       /* length 0: does not apply */
 };
 
 /* What goes wrong with one domain's mail now, by the index of the node that causes it. */
@@ -70,7 +72,8 @@ static void note(struct prospect *prospect, enum trouble trouble, struct culprit
 /* Tests whether `node`'s card names the address: the publisher's copy, or without its meshd the home's. */
 static bool card_names_address(const struct domain *domain, const struct node *node, const struct culprit *at)
 {
-	const struct core *core = at->publisher->core != NULL ? at->publisher->core : domain->home->core;
+	const struct core *core = at->publisher != NULL && at->publisher->core != NULL ? at->publisher->core
+	                                                                               : domain->home->core;
 	const struct card *card = core_view_member(core, node->key).card;
 
 	return card != NULL && address_compare(&card->public4, &at->address) == 0;
@@ -132,26 +135,23 @@ static void note_unproven(
 	at.node = node_at_public(world, &at.address);
 	if (at.node != NULL && !at.node->is_byzantine &&
 	        (node_has_fault(world, at.node, FAULT_MTA_DOWN) ||
-	                !mta_reaches_ingress(world, at.node, domain->home)))
+	                !mta_passes_live_mail(world, at.node, domain->home)))
 		note(prospect, TROUBLE_UNPROVEN_RELAY, at);
 }
 
-/* Tries all addresses that the name server of publisher number `index` gives for an MX host. */
+/* Tries all addresses that the name server number `index` gives for an MX host. */
 static bool try_host(struct world *world, const struct domain *domain, const char *host, unsigned index,
         struct prospect *prospect)
 {
 	bool ends = strcmp(host, PROVIDER_MX) == 0;
 	bool is_own_name = strncmp(host, key16_text(domain->home->key).text, KEY_POOL_LENGTH) == 0;
 
-	for (unsigned pool = 0; pool < world->pool_count; pool++) {
-		const struct served_zone *zone =
-		        pool_server_zone(world, pool, &world->pools[pool].servers[index]);
+	for (unsigned zone = 0; zone < dns_zone_count(world); zone++) {
 		struct address_set addresses;
 
-		if (zone == NULL || served_zone_lookup(zone, host, &addresses) != DNS_OK)
-			continue;
+		dns_ask_server(world, zone, index, host, &addresses);
 		for (unsigned i = 0; i < addresses.count; i++) {
-			struct culprit at = {.publisher = zone->node, .address = addresses.list[i]};
+			struct culprit at = {.publisher = addresses.publisher, .address = addresses.list[i]};
 
 			ends |= try_address(world, domain, at, prospect);
 			if (is_own_name)
@@ -200,17 +200,23 @@ static struct prospect find_prospect(struct world *world, const struct domain *d
 
 		if (mail->domain == domain && mail->holder != NULL &&
 		        mail->accepted_ms < world->now_ms - MINUTE)
-			note(&prospect, TROUBLE_QUEUED, (struct culprit){.node = mail->holder});
+			note(&prospect, mail->is_held ? TROUBLE_HELD : TROUBLE_QUEUED,
+			        (struct culprit){.node = mail->holder});
 	}
 	return prospect;
 }
 
 /* --- The screen --- */
 
-static bool is_green(const struct domain *domain)
+/* Held mail is an operator's choice, and new mail arrives meanwhile. So it needs only a warning. */
+static bool is_green(const struct domain *domain, enum trouble trouble)
 {
 	struct node_view view = core_view_node(domain->home->core);
 
+	for (unsigned i = 0; i < view.warning_count && trouble == TROUBLE_HELD; i++) {
+		if (view.warnings[i].code == FINDING_MESSAGES_ON_HOLD)
+			return false;
+	}
 	for (unsigned i = 0; i < view.domain_count; i++) {
 		if (strcmp(view.domains[i].domain, domain->name) == 0)
 			return view.domains[i].state == EVIDENCE_PROVEN;
@@ -226,7 +232,7 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
 	find_heard(world, home, heard);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
 		hears_all &= heard[i] || node_has_fault(world, &world->nodes[i], FAULT_AGENT_DOWN);
-	return world->adversary != NULL && !hears_all;
+	return world->adversary != NULL && world->pool_count > 0 && !hears_all;
 }
 
 /* Returns true if `relay` may still hold the former home's mail, counted from when it could see the move. */
@@ -248,7 +254,7 @@ static enum excuse excuse_green(
 	if ((trouble == TROUBLE_FOREIGN_ADDRESS || trouble == TROUBLE_NO_ENTRANCE) &&
 	        may_hear_old_news(world, domain->home))
 		return EXCUSE_NO_GOSSIP;
-	if (trouble != TROUBLE_QUEUED)
+	if (trouble != TROUBLE_QUEUED && trouble != TROUBLE_HELD)
 		return EXCUSE_NONE;
 	if (is_following_move(world, domain, node))
 		return EXCUSE_DOMAIN_MOVED;
@@ -266,7 +272,7 @@ static void check_spell(struct world *world, const struct domain *domain, enum t
 	enum excuse excuse = excuse_green(world, domain, trouble, culprit->node);
 
 	spell->troubled_ms += MINUTE;
-	spell->green_ms = is_green(domain) ? spell->green_ms + MINUTE : 0;
+	spell->green_ms = is_green(domain, trouble) ? spell->green_ms + MINUTE : 0;
 	/* The first sample counts as a minute, but may have been a moment. */
 	if (spell->troubled_ms <= GREEN_MAX_MS + MINUTE || !rule_applies(world, RULE_GREEN_IS_EARNED, excuse))
 		return;

@@ -27,6 +27,7 @@ struct world *world_create(uint64_t seed, struct verdicts *verdicts)
 	world->seed = seed;
 	world->random_state[STREAM_STORY] = seed;
 	world->random_state[STREAM_REACTIONS] = ~seed;
+	world->random_state[STREAM_COMMANDS] = seed ^ UINT64_C(0x5555555555555555);
 	world->verdicts = verdicts;
 	return world;
 }

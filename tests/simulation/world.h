@@ -16,6 +16,9 @@
  *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
  *   premises.c    what the invariants assume    status_checker.c  green is earned
  *   rules.c       all rules, and their counts   sabotage.c    a fault on purpose for each rule
+ *   commands.c    further commands of meshctl   partings.c    friends who part
+ *   addresses.c   addresses that change         static_mx.c   a community without a pool
+ *   parting_checker.c  what must hold when friends part
  *   campaign.c    many seeds                    seeds.txt     those of dev/check
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.
@@ -36,7 +39,7 @@ enum {
 enum {
 	WORLD_NODES_MAX = 16,
 	WORLD_DOMAINS_MAX = 2 * WORLD_NODES_MAX, /* a member starts with one or two */
-	WORLD_PUBLISHERS = 2,                    /* the first nodes */
+	WORLD_PUBLISHERS = 2,                    /* the first nodes; without a pool they only relay */
 	WORLD_MX_MAX = 3,                        /* MX records of one domain */
 	WORLD_USERS = 5,                         /* local parts that senders use at each domain */
 	UNKNOWN_USER = WORLD_USERS - 1,          /* the one of them that has no mailbox */
@@ -73,6 +76,17 @@ enum fault {
 	FAULT_RELAY_SWALLOWS,   /* its MTA accepts friends' mail, and discards it */
 	FAULT_COUNT
 };
+
+/* How meshd knows a member's public address: the setting `public_address`. */
+enum line {
+	LINE_FIXED,      /* the operator enters it */
+	LINE_LOCAL,      /* "auto": an interface has it */
+	LINE_BY_NAME,    /* a host name follows it */
+	LINE_BEHIND_NAT, /* "auto": friends see it */
+};
+
+/* A pool that is not delegated, and has no publisher. */
+#define SPARE_POOL "mx.spare.example"
 
 /* What a core has saved with EFFECT_PERSIST. */
 struct disk {
@@ -136,11 +150,15 @@ struct node {
 	struct disk disk, backup;
 	bool has_port25_shut; /* for meshd's outgoing connections, all the time; its MTA has a smarthost */
 	bool has_lost_disk;   /* or its state, and has not been connected to a friend since */
+	int64_t reset_ms;     /* when it last changed its TLS key, or lost its disk or its state */
 	struct socket *sockets[NODE_SOCKETS_MAX];
 	unsigned socket_count;
 	struct address vpn;
 	struct address public; /* length 0: none */
-	int64_t log_hour;      /* the hour of the run in which it wrote `log_count` lines */
+	enum line line;
+	struct address named_public;  /* what its host name has, if LINE_BY_NAME */
+	struct network_view *network; /* what its core was told last; NULL: nothing */
+	int64_t log_hour;             /* the hour of the run in which it wrote `log_count` lines */
 	unsigned log_count;
 
 	/* The operator's configuration. */
@@ -148,12 +166,28 @@ struct node {
 	unsigned setup_steps_left;
 	int64_t setup_ms; /* of the latest setup step */
 	bool relays, publishes, drains;
+	bool has_left;         /* has typed `leave`; `relays` stays set while a static MX needs it */
+	bool has_relay_queue;  /* its relay's MTA exists, even if `relays` is false */
+	bool has_undone_relay; /* a server that knows no friend has port 25 */
+	unsigned departures;   /* counts the times that it has left */
+	bool has_spare_pool;
+	unsigned quota_messages; /* 0: the default */
 	bool friends[WORLD_NODES_MAX];
+	bool denies[WORLD_NODES_MAX];       /* that friend may not carry its mail */
+	int64_t parted_ms[WORLD_NODES_MAX]; /* when it last typed `friend remove`; 0: never */
+	struct former {
+		int64_t removed_s; /* as in struct former_friend; 0: `friends` has no such line */
+		bool is_forwarded;
+		bool has_link;                 /* the managed VPN still has that peer */
+	} former[WORLD_NODES_MAX];             /* counts only while that member is not a friend again */
 	bool planned_friends[WORLD_NODES_MAX]; /* keys that the two operators have agreed to exchange */
 	bool blocks[WORLD_NODES_MAX];
+	bool releases[WORLD_NODES_MAX];   /* the queued mail of that blocked member is not held */
 	int64_t unblocked_ms;             /* when a block was last lifted */
 	int64_t configured_ms;            /* of the latest change of the configuration, or start of meshd */
 	struct address configured_public; /* lags behind `public` after a change of address */
+	struct address static_addresses[CARD_SELECTED_MAX]; /* of its name, if there is no pool */
+	unsigned static_address_count;
 
 	/* What meshd has told the operator about each own domain. */
 	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert has come, and no all-clear yet */
@@ -182,6 +216,7 @@ struct domain {
 	bool is_claimed[WORLD_NODES_MAX];        /* it is in that operator's `domains` file */
 	bool has_mailbox[WORLD_NODES_MAX];       /* it is a local domain of that MTA */
 	bool was_named[WORLD_NODES_MAX];         /* its MX has named that member at some time */
+	bool has_static_route[WORLD_NODES_MAX];  /* that operator has assigned it to `home` */
 
 	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
@@ -214,10 +249,11 @@ struct internet_host {
 typedef void timer_fn(struct world *world, void *subject, uint64_t argument);
 
 /*
- * Random numbers come in two streams. What people and faults do is drawn from one, and what depends on the
- * cores from the other. So a seed tells the same story after a change to proto/, and stays useful as a case.
+ * Random numbers come in streams. What people and faults do is drawn from one, and what depends on the cores
+ * from another. So a seed tells the same story after a change to proto/, and stays useful as a case. The
+ * third is for all that a plain world lacks (simulation.h).
  */
-enum stream { STREAM_STORY, STREAM_REACTIONS, STREAM_COUNT };
+enum stream { STREAM_STORY, STREAM_REACTIONS, STREAM_COMMANDS, STREAM_COUNT };
 
 struct world {
 	uint64_t seed;
@@ -248,7 +284,7 @@ struct world {
 	struct domain domains[WORLD_DOMAINS_MAX];
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
-	unsigned pool_count;
+	unsigned pool_count; /* 0: see static_mx.h */
 	struct internet_host internet[INTERNET_SIZE];
 	unsigned last_public; /* last byte of the address that was assigned last */
 

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/addresses.h"
+
+#include <string.h>
+
+#include "tests/simulation/network.h"
+#include "tests/simulation/node.h"
+#include "tests/simulation/operators.h"
+#include "tests/simulation/premises.h"
+
+enum {
+	DYNAMIC_PERCENT = 25,
+	LEASE_MAX_MS = DAY,
+	REDIAL_MAX_MS = MINUTE,           /* until the VPN is back after a change */
+	NAME_UPDATE_MAX_MS = 10 * MINUTE, /* until the member's host name has the new address */
+	VOTES_MIN = 2,
+};
+
+void addresses_observe(const struct world *world, const struct node *node, struct network_view *view)
+{
+	unsigned count = 0;
+
+	if (node->line == LINE_LOCAL)
+		view->local4 = node->public;
+	for (const struct node *other = world->nodes; other < world->nodes + world->node_count; other++) {
+		if (other->line != LINE_BEHIND_NAT || other == node || !network_reaches(world, node, other))
+			continue;
+		memcpy(view->sightings[count].friend, other->key, KEY_SIZE);
+		view->sightings[count++].address = other->public;
+	}
+}
+
+/* Returns true if enough friends tell the node where they see it, and none can lie about it. */
+static bool has_witnesses(const struct world *world, const struct node *node)
+{
+	unsigned friends = 0, witnesses = 0;
+
+	for (const struct node *other = world->nodes; other < world->nodes + world->node_count; other++) {
+		friends += node->friends[other->index] && !node->blocks[other->index];
+		if (other != node && other->is_installed && are_connected(world, node, other))
+			witnesses += other->publishes ? VOTES_MIN : 1;
+	}
+	return count_byzantine_friends(world, node) == 0 && witnesses >= (friends == 1 ? 1 : VOTES_MIN);
+}
+
+static bool can_find_address(const struct world *world, const struct node *node)
+{
+	if (node->line == LINE_BY_NAME)
+		return address_compare(&node->named_public, &node->public) == 0;
+	return node->line == LINE_LOCAL || has_witnesses(world, node);
+}
+
+static void on_name_update(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+
+	(void)world;
+	(void)unused;
+	node->named_public = node->public;
+}
+
+/* From when meshd can find the address, the checkers treat it like one that the operator has just entered. */
+static void follow_address(struct world *world, struct node *node)
+{
+	if (node->core == NULL) { /* it may start without its last card */
+		node->configured_public = (struct address){.length = 0};
+	} else if (!has_its_address(node) && can_find_address(world, node)) {
+		trace(world, node, "can find its address %s", address_text(&node->public).text);
+		node->configured_public = node->public;
+		node->configured_ms = world->now_ms;
+		world->edited_ms = max_ms(world->edited_ms, world->now_ms);
+	}
+	if (node->line == LINE_BY_NAME && !can_find_address(world, node))
+		schedule_in(world, random_up_to(world, NAME_UPDATE_MAX_MS), on_name_update, node, 0);
+}
+
+static void on_poll(struct world *world, void *subject, uint64_t unused)
+{
+	for (struct node *node = world->nodes; node < world->nodes + world->node_count; node++) {
+		node_poll_network(world, node);
+		if (node->line != LINE_FIXED)
+			follow_address(world, node);
+	}
+	schedule_in(world, MINUTE, on_poll, subject, unused);
+}
+
+static void on_lease_end(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+
+	if (world->now_ms + REDIAL_MAX_MS >= world->heal_ms || world->last_public + 1 == INTERNET_SPARE_FIRST)
+		return;
+	operator_assign_address(world, node);
+	trace(world, node, "gets the address %s from its provider", address_text(&node->public).text);
+	node_inject_fault(world, node, FAULT_VPN_DOWN, 1 + random_up_to(world, REDIAL_MAX_MS));
+	schedule_in(world, random_up_to(world, LEASE_MAX_MS), on_lease_end, node, unused);
+}
+
+void addresses_init(struct world *world)
+{
+	static const enum line lines[] = {LINE_LOCAL, LINE_BY_NAME, LINE_BEHIND_NAT};
+	/* Only a managed VPN tells the agent where a friend's packets come from. */
+	unsigned choices = world->vpn_links_friends_only ? COUNT_OF(lines) : COUNT_OF(lines) - 1;
+
+	for (unsigned i = WORLD_PUBLISHERS; i < world->node_count; i++) {
+		struct node *node = &world->nodes[i];
+
+		if (node->is_byzantine || node->public.length == 0 || !random_chance(world, DYNAMIC_PERCENT))
+			continue;
+		node->line = lines[random_index(world, choices)];
+		trace(world, node, "has a changing address, of kind %d", (int)node->line);
+		schedule_in(world, HOUR + random_up_to(world, LEASE_MAX_MS / 2), on_lease_end, node, 0);
+	}
+	schedule_in(world, MINUTE, on_poll, NULL, 0);
+}

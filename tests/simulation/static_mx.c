@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/simulation/static_mx.h"
+
+#include <string.h>
+
+#include "proto/core_view.h"
+#include "tests/simulation/mta.h"
+#include "tests/simulation/operators.h"
+
+enum {
+	READING_GAP_MAX_MS = 4 * HOUR,
+	HEALED_GAP_MS = 10 * MINUTE, /* the last faults of a seed are those that people repair */
+};
+
+static bool asks_for_other_addresses(const struct node_view *view)
+{
+	bool asks = false;
+
+	for (unsigned i = 0; i < view->domain_count; i++)
+		asks |= view->domains[i].diagnosis.code == FINDING_MX_ADDRESSES_WRONG;
+	for (unsigned i = 0; i < view->warning_count; i++)
+		asks |= view->warnings[i].code == FINDING_MX_ADDRESSES_WRONG;
+	return asks;
+}
+
+static void follow_status(struct world *world, struct node *node)
+{
+	struct node_view view = core_view_node(node->core);
+
+	if (!asks_for_other_addresses(&view))
+		return;
+	node->static_address_count = view.mx_address_count;
+	memcpy(node->static_addresses, view.mx_addresses, sizeof node->static_addresses);
+	for (unsigned i = 0; i < view.mx_address_count; i++)
+		trace(world, node, "sets by hand: %s", address_text(&view.mx_addresses[i]).text);
+}
+
+static void on_reading_status(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+	int64_t next_ms = world->now_ms + random_up_to(world, READING_GAP_MAX_MS);
+
+	if (node->core != NULL)
+		follow_status(world, node);
+	schedule_at(world, min_ms(next_ms, max_ms(world->heal_ms, world->now_ms) + HEALED_GAP_MS),
+	        on_reading_status, node, unused);
+}
+
+void static_mx_publish(struct world *world, struct node *node)
+{
+	enum stream before = random_switch(world, STREAM_COMMANDS);
+
+	for (const struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
+		if ((relay == node || node->planned_friends[relay->index]) &&
+		        operator_can_use(world, relay) && node->static_address_count < CARD_SELECTED_MAX)
+			node->static_addresses[node->static_address_count++] = relay->public;
+	}
+	schedule_in(world, HOUR, on_reading_status, node, 0);
+	random_switch(world, before);
+}
+
+bool static_mx_leads_to(const struct world *world, const struct node *relay)
+{
+	for (const struct domain *domain = world->domains; domain < world->domains + world->domain_count;
+	        domain++) {
+		const struct node *home = domain->home;
+
+		if (home == relay || !mta_has_transport(relay, domain))
+			continue;
+		for (unsigned i = 0; i < home->static_address_count; i++) {
+			if (address_compare(&home->static_addresses[i], &relay->public) == 0)
+				return true;
+		}
+	}
+	return false;
+}
