@@ -54,9 +54,9 @@ static void write_lists(struct draft *draft, const struct settings *settings, co
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
 		const struct member *friend = members_find(members, settings->friends[i].key);
 		/* Its new card cannot reach us. With the old one, others would still see a path here. */
-		bool has_left = friend != NULL && friend->has_left;
+		bool is_unlisted = friend != NULL && friend->is_unlisted;
 
-		if (!has_left && settings_blocked(settings, settings->friends[i].key) == NULL)
+		if (!is_unlisted && settings_blocked(settings, settings->friends[i].key) == NULL)
 			buffer_append(&draft->friends, settings->friends[i].key, KEY_SIZE);
 	}
 	draft->domains = (struct buffer){.max = CARD_SIZE_MAX / 2};

@@ -64,8 +64,9 @@ struct member {
 	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
 
 	/* Set by parting.c */
-	bool has_parted; /* it is not our mutual friend, whatever its card says */
-	bool has_left;   /* it has ended the friendship, so our card no longer lists it */
+	bool has_parted;  /* it is not our mutual friend, whatever its card says */
+	bool has_left;    /* it has ended the friendship */
+	bool is_unlisted; /* our card leaves it out, although our operator lists it */
 
 	/* Set by documents.c */
 	struct raw_document card_raw;

@@ -119,6 +119,18 @@ static bool has_left(const struct parting *parting)
 	return parting->has_refused_us && parting->was_mutual && !parting->was_removed;
 }
 
+/*
+ * A new request goes into our card only once the other's card is known to have dropped us. Others may still
+ * hold its old one, and would take the two for friends.
+ */
+static bool is_unlisted(
+        const struct members *members, const struct member *member, const struct parting *parting)
+{
+	bool may_name_us = !member_has_card(member) || member_names(member, members->self->key);
+
+	return has_left(parting) || (parting->has_refused_us && parting->was_mutual && may_name_us);
+}
+
 /* A FAREWELL that we have said holds until the next session, also if the operator adds the friend again. */
 static void mark_members(const struct partings *partings, struct members *members)
 {
@@ -127,10 +139,13 @@ static void mark_members(const struct partings *partings, struct members *member
 		const struct parting *parting = find(partings, member->key);
 		bool has_parted = parting != NULL && (parting->has_refused_us || parting->is_told);
 		bool is_gone = parting != NULL && has_left(parting);
+		bool is_omitted = parting != NULL && is_unlisted(members, member, parting);
 
-		members->is_stale |= member->has_parted != has_parted || member->has_left != is_gone;
+		members->is_stale |= member->has_parted != has_parted || member->has_left != is_gone ||
+		                     member->is_unlisted != is_omitted;
 		member->has_parted = has_parted;
 		member->has_left = is_gone;
+		member->is_unlisted = is_omitted;
 	}
 }
 
