@@ -55,8 +55,9 @@ static struct finding judge_answer(const struct context *ctx, const struct healt
 	for (unsigned i = 0; i < server->own_address_count; i++) {
 		const struct member *relay = relay_at(inputs, &server->own_addresses[i]);
 
-		if (relay != NULL ? health_has_lost_address(ctx, inputs, relay)
-		                  : !gives_only_publishers(inputs, server)) {
+		if (relay != NULL
+		                ? health_has_lost_given_address(ctx, inputs, relay, &server->own_addresses[i])
+		                : !gives_only_publishers(inputs, server)) {
 			finding.code = FINDING_NS_MISLEADS;
 			finding.address = server->own_addresses[i];
 			return finding;

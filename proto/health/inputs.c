@@ -95,6 +95,14 @@ bool health_has_lost_address(
 	return reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_WRONG_HOST;
 }
 
+bool health_has_lost_given_address(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *relay, const struct address *address)
+{
+	if (address->length == ADDRESS_V4_BYTES)
+		return health_has_lost_address(ctx, inputs, relay);
+	return reachability_get(inputs->reachability, relay, FAMILY_IPV6)->reach == REACH_WRONG_HOST;
+}
+
 bool health_is_parted_by_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend)
 {

@@ -100,12 +100,16 @@ bool health_is_reached(
 bool health_has_address(const struct member *member, const struct address *address);
 
 /*
- * Tests whether `relay` has lost the address in its card: our probes find another server there, whatever
+ * Tests whether `relay` has lost the IPv4 address in its card: our probes find another server there, whatever
  * others say. We cannot probe our own relay. It has lost its address if this machine sends from another one,
  * and nobody reaches it at the old one.
  */
 bool health_has_lost_address(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
+
+/* Tests the same for `address`, which is one of the relay's public addresses, of either family. */
+bool health_has_lost_given_address(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *relay, const struct address *address);
 
 /*
  * Tests whether the managed VPN cannot link us with this friend because neither has a public address. A

@@ -409,7 +409,8 @@ static struct finding diagnose_entrance(const struct path *path, const struct re
 
 /*
  * Returns a diagnosis if senders can hand the mail to none of our relays. One working relay is enough,
- * because senders try all addresses of an MX (RFC 5321 5.1).
+ * because senders try all addresses of an MX (RFC 5321 5.1). But no sender goes on after a stranger's 5xx,
+ * and no publisher takes that address out of a static MX.
  */
 static struct finding diagnose_entrances(const struct path *path)
 {
@@ -418,9 +419,10 @@ static struct finding diagnose_entrances(const struct path *path)
 	for (unsigned i = 0; i < path->serving_count; i++) {
 		struct finding finding = diagnose_entrance(path, &path->serving[i]);
 
-		if (finding.code == FINDING_NONE)
+		if (finding.code == FINDING_RELAY_WRONG_HOST && path->uses_no_pool &&
+		        path->serving[i].is_in_dns)
 			return finding;
-		if (finding.code != FINDING_CANARY_PENDING)
+		if (finding.code != FINDING_CANARY_PENDING && diagnosis.code != FINDING_NONE)
 			diagnosis = finding;
 	}
 	return diagnosis;

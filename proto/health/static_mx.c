@@ -75,7 +75,8 @@ static struct finding diagnose_addresses(const struct comparison *with, const st
 		struct finding finding = wrong_addresses(relay != NULL ? "wrong_host" : NULL, relay);
 
 		finding.address = host->addresses[i];
-		if (relay == NULL || health_has_lost_address(with->ctx, with->inputs, relay->relay))
+		if (relay == NULL || health_has_lost_given_address(
+		                             with->ctx, with->inputs, relay->relay, &finding.address))
 			return finding;
 	}
 	return finding_make(FINDING_NONE, NULL, NULL);

@@ -183,6 +183,38 @@ static void no_beacon_hides_a_stranger_at_a_relays_address(void **state)
 	expect("ok");
 }
 
+static void a_stranger_stays_red_when_the_other_relay_says_that_it_drains(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ;
+	cluster.nodes[ANA].settings.drain = true;
+	cluster_configure(ANA);
+	expect("relay_wrong_host");
+}
+
+static void answer_ipv6_as_a_stranger(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_RELAY_PROBE && result->relay_probe.status == RELAY_PROBE_UNREACHABLE)
+		result->relay_probe.status = RELAY_PROBE_WRONG_HOST;
+}
+
+static void a_stranger_at_an_ipv6_address_of_the_mx_is_red(void **state)
+{
+	const struct address ipv6 = {ADDRESS_V6_BYTES, {0x26, 0x20, [15] = 1}};
+	struct audited_host *host = &cluster.world.static_host;
+
+	(void)state;
+	cluster.nodes[EVA].settings.public6 = ipv6; /* where the cluster answers no probe */
+	cluster_configure(EVA);
+	host->addresses[host->address_count++] = ipv6;
+	expect("ok");
+	cluster.tamper = answer_ipv6_as_a_stranger;
+	assert_int_equal(address_compare(&expect("mx_addresses_wrong/wrong_host")->address, &ipv6), 0);
+	host->address_count--;
+	expect("ok");
+}
+
 static void a_beacon_counts_only_where_our_own_probes_show_nothing(void **state)
 {
 	(void)state;
@@ -388,6 +420,8 @@ UNIT_MAIN(STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reach
         STATIC_TEST(a_relay_that_is_missing_or_drains_is_a_warning),
         STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe), STATIC_TEST(dane_and_mta_sts_need_a_pool),
         STATIC_TEST(no_beacon_hides_a_stranger_at_a_relays_address),
+        STATIC_TEST(a_stranger_stays_red_when_the_other_relay_says_that_it_drains),
+        STATIC_TEST(a_stranger_at_an_ipv6_address_of_the_mx_is_red),
         STATIC_TEST(a_beacon_counts_only_where_our_own_probes_show_nothing),
         STATIC_TEST(a_denied_friends_beacon_proves_no_relay),
         STATIC_TEST(the_move_to_a_pool_is_green_at_each_step))
