@@ -6,9 +6,10 @@ import pytest
 from tests.e2e.operator import DETECTION_SECONDS
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
+from tests.support import smtp
 from tests.support.community import RELAY, SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import RESOLVER
+from tests.support.world import EXTERNAL_SENDER, RESOLVER
 
 pytestmark = [pytest.mark.sandbox(seconds=620), pytest.mark.ordered]
 
@@ -33,9 +34,15 @@ def test_a_new_relay_that_refuses_all_never_enters_dns(community):
         seen.update(community.published_relays("luz"))
         return relay_path(community, "rosa")["standing"] == "canaries_fail"
 
+    def refuses():
+        """Until the reload has ended, an old smtpd could pass a canary."""
+        to = community["rosa"].public
+        return "Go away" in smtp.rcpt(f"marta@{LUZ}", EXTERNAL_SENDER, to=to, machine=community.external)
+
+    edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
+    wait_until("rosa refuses", refuses, interval=1)
     community.type("luz", "meshctl friend deny rosa")
     community.wait_for_relays("luz", ["ana"])
-    edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
     community.type("luz", "meshctl friend allow rosa")
     wait_until("the canaries through rosa have failed", has_failed, SECONDS, interval=1)
     assert seen == {"ana"}
