@@ -154,6 +154,7 @@ def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
         message = wait_for_message(community.external, result)
         assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {name} ")
         assert not re.search("secret|10[.]66|invalid", str(message))
+    community.external.sh("rm /var/home/nico/Maildir/new/*")  # it would count as a bounce of its own mail
 
 
 def test_a_probe_is_not_counted_and_carries_no_message(community):
@@ -254,6 +255,7 @@ def test_an_exit_of_version_1_carries_bounces_once_its_operator_agrees(community
     assert "20 recipients" in community.type("rosa", "meshctl setup exit")
     send(community, EXTERNAL_SENDER, "null", sender="", at="rosa")
     wait_for_message(community.external, "null")
+    community.external.sh("rm /var/home/nico/Maildir/new/*")
 
 
 def test_behind_nat_the_operators_server_sees_the_public_address(community):
@@ -263,6 +265,14 @@ def test_behind_nat_the_operators_server_sees_the_public_address(community):
     rosa.sh("postfix reload")
     send(community, f"pepe@{ROSA}", "operator", at="rosa")
     assert re.match(f"Pass.*client-ip={rosa.public};", wait_for_message(rosa, "operator")["Received-SPF"])
+
+
+def test_an_mx_that_the_resolver_has_at_loopback_is_no_loop(community):
+    """So systemd-resolved answers for the machine's own name, if /etc/hosts has it at 127.0.0.1."""
+    community.set_zone(ROSA, "@ MX 10 mail\nmail A 127.0.0.1")
+    community.registrar.sh("systemctl restart unbound")
+    send(community, f"pepe@{ROSA}", "loopback", at="rosa")
+    assert wait_for_message(community["rosa"], "loopback")["Received-SPF"].startswith("Pass")
 
 
 def test_undo_ends_the_exit_and_leaves_the_relay(community):

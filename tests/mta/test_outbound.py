@@ -177,6 +177,11 @@ class TestOutboundRelay:
         assert re.findall(r"^Received: (\w+ \w+)", text, re.M) == 2 * ["by friend"]
         assert not any(origin in text for origin in ("secret", "laptop", "192.0.2.7", VPN))
 
+    def test_a_forwarding_loop_ends(self, session):
+        """SPEC 8.15"""
+        hops = 45 * "Received: by friend with SMTP; Sun, 3 Jan\r\n"
+        assert self.submit(session, f"{hops}From: luz@luz.test") == 554
+
     def test_a_bounce_keeps_its_reason_and_the_message(self, session, home, sender_mx):
         home.route("active")
         sender_mx.replies = {"RCPT": "550 5.2.2 This mailbox is full"}

@@ -123,7 +123,8 @@ meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
 proxy_interfaces = $public4
 meshd_source_address = $(source_address)
-meshd_own_address = ${public4:-127.0.0.1}
+# Not 127.0.0.1, from which the service outbound would pass the mail to itself for ever.
+meshd_own_address = ${public4:-127.0.0.27}
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $(mx_key_maps)
