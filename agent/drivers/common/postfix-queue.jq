@@ -89,7 +89,8 @@ def recipient_bytes:
 # Returns the wanted domain of a message's sender if this recipient is elsewhere and deferred, or nothing.
 # Postfix forgets the reason while it tries again.
 def sending_domain($message):
-	select(.delay_reason != null or ($message.queue_name == "active" and now - $message.arrival_time > 60))
+	select(.delay_reason != null
+		or ($message.queue_name == "active" and now - $message.arrival_time > 60))
 	| select([counted_domain] | length == 0)
 	| $message.sender // ""
 	| domain_of

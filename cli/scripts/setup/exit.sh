@@ -8,7 +8,7 @@ set -eu
 DEFAULT_LIMIT=200
 LIMIT_MAX=100000 # as in store/config_settings.c
 
-[ $check = no ] || shift
+[ "$check" = no ] || shift
 [ "$outbound_limit" != 0 ] || outbound_limit=$DEFAULT_LIMIT
 outbound_limit=${1:-$outbound_limit}
 if [ $# -gt 1 ] || ! printf '%s\n' "$outbound_limit" | grep -qx '[1-9][0-9]\{0,5\}' ||
@@ -47,7 +47,7 @@ advise_firewall() {
 
 # set_up_exit: relay.sh calls this once the relay runs.
 set_up_exit() {
-	part=exit
+	part='exit'
 	ensure_setting outbound_limit "$outbound_limit"
 	ensure_setting outbound_bounces yes
 	part=relay
