@@ -128,7 +128,7 @@ enum exit_status command_service_stop(struct cli *cli);
 enum exit_status command_service_log(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
-enum exit_status command_outbound_pins(struct cli *cli);
+enum exit_status command_spf_line(struct cli *cli);
 enum exit_status command_alert(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_absence_notice(struct cli *cli);

@@ -157,7 +157,7 @@ const struct command command_table[] = {
 			"  home    say to which mail server your relayed mail goes\n"
 			"  relay   accept and queue mail for friends\n"
 			"  exit    relay, and send friends' own mail: to 200 recipients a day, or LIMIT\n"
-			"  out     send your own mail through friends\n"
+			"  out     send your own mail through friends: all that offer it, or NAME...\n"
 			"  dns     publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
 			"  web     serve the status page and the metrics at 127.0.0.1\n"
@@ -167,6 +167,7 @@ const struct command command_table[] = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},
 			{"--print", NULL, N_("print the shell script that would make the changes")},
+			{"--server", "NAME", N_("for out: print the lines for this mail server")},
 		},
 		.examples = {"setup relay", "setup relay --dry-run", "setup home mail.provider.example 25"},
 	},
@@ -358,9 +359,12 @@ const struct command command_table[] = {
 		.name = "explain", .run = command_explain, .group = GROUP_HIDDEN, .needs_no_net = true,
 		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
 	},
-	{.name = "outbound-pins", .run = command_outbound_pins, .group = GROUP_HIDDEN},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
 	{.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN},
+	{
+		.name = "spf-line", .run = command_spf_line, .group = GROUP_HIDDEN, .needs_no_net = true,
+		.synopsis = "DOMAIN RECORD", .min_arguments = 2, .max_arguments = 2,
+	},
 	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
 	{
 		.name = "alert", .run = command_alert, .group = GROUP_HIDDEN,

@@ -168,15 +168,9 @@ static bool write_script(FILE *out, const char *name)
 enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part)
 {
-	const char *mta = mta_names[config->mta];
 	char part_script[SCRIPT_NAME_SIZE];
 
-	snprintf(part_script, sizeof part_script, "setup/%s-%s.sh", mta, part);
-	if (!script_exists(part_script))
-		snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
-	if (!script_exists(part_script))
-		return fail("man meshd", _("meshctl cannot set up %s for this mail server (%s)"), part, mta);
-
+	snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
 	fputs("#!/bin/sh\n", out);
 	define_variables(out, cli, config);
 	fputs("{\n", out);

@@ -10,9 +10,8 @@
 #include "cli/cli.h"
 
 /*
- * Writes the self-contained script of `meshctl setup PART`: the variables, lib.sh, and then either
- * setup/MTA.sh and setup/MTA-PART.sh, or setup/PART.sh. The code is one compound command, so a shell runs
- * nothing of a truncated script.
+ * Writes the self-contained script of `meshctl setup PART`: the variables, lib.sh, and setup/PART.sh. The
+ * code is one compound command, so a shell runs nothing of a truncated script.
  */
 enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part);

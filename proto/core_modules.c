@@ -340,6 +340,13 @@ static void run_relay_roster(struct core *core)
 	relay_roster_run(&core->roster, &core->ctx, &core->peers.partings, &core->members);
 }
 
+static void run_exit_monitor(struct core *core)
+{
+	struct exit_monitor_inputs inputs = {&core->members, &core->peers, &core->relay_status};
+
+	exit_monitor_run(&core->exits, &core->ctx, &inputs);
+}
+
 static void run_zone(struct core *core)
 {
 	struct zone_view view = core_zone_view(core);
@@ -380,6 +387,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
 	        .exit_port = &core->outbound_policy.port,
+	        .exits = &core->exits,
 	        .delegation = &core->delegation,
 	        .reachability = &core->reachability,
 	        .canaries = &core->canaries,
@@ -492,6 +500,7 @@ static const struct module {
 
         /* Output to the operator */
         {run_relay_status, relay_status_due},
+        {run_exit_monitor, relay_status_due},
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},
         {run_alerts, warnings_due},

@@ -53,6 +53,7 @@ struct core {
 	struct exit_reporter exit_reporter;       /* what we report as an exit */
 	struct relay_roster roster;               /* the relays that our ingress admits */
 	struct ingress_monitor ingress;           /* what our ingress reports */
+	struct exit_monitor exits;                /* the friends through which our own mail leaves */
 	struct delegation delegation;             /* NS delegation of the pool zones */
 	struct dnssec_monitor dnssec;             /* DS records and signatures of the pool zones */
 	struct domain_auditor auditor;            /* name servers and other MX hosts of our domains */

@@ -247,6 +247,30 @@ static bool finish_home(struct core *core, const struct observation *seen, const
 	return home_monitor_on_result(&core->home_monitor, &core->ctx, seen->subject, result);
 }
 
+static bool prepare_exit_probe(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return exit_monitor_prepare_probe(&core->exits, &core->ctx, subject.data, request);
+}
+
+static bool finish_exit_probe(
+        struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	(void)seen;
+	return result->exit_probe.is_accepted;
+}
+
+static bool prepare_spf(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return exit_monitor_prepare_spf(&core->exits, &core->ctx, subject_text(subject), request);
+}
+
+static bool finish_spf(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	return seen->failures == 0 && result->spf.wanted[0] == '\0';
+}
+
 static bool prepare_quarantine_notice(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
@@ -365,6 +389,8 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_EXIT_NAMES] = {prepare_exit_names, NULL},
         [JOB_EXIT_PORT] = {prepare_exit_port, finish_exit_port},
         [JOB_HOME_PROBE] = {prepare_home, finish_home},
+        [JOB_EXIT_PROBE] = {prepare_exit_probe, finish_exit_probe},
+        [JOB_SPF_LOOKUP] = {prepare_spf, finish_spf},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
         [JOB_ABSENCE_NOTICE] = {prepare_absence_notice, finish_absence_notice},
 };

@@ -127,6 +127,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	if (member != NULL && member_has_card(member)) {
 		view.card = &member->card;
 		view.names_us = member_names(member, core->ctx.key);
+		view.offers_exit = member->card.offers_outbound && friend != NULL && friend->is_allowed;
 		view.serves_us = member_serves(member, core->members.self);
 		view.is_served = member->card.domains.length > 0 && member_is_friend(member) &&
 		                 member_serves(core->members.self, member);
@@ -402,6 +403,27 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 const struct queue_query *core_view_queue_query(const struct core *core, uint32_t id)
 {
 	return queue_queries_get(&core->queries, id);
+}
+
+struct way_out_view core_view_way_out(const struct core *core)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+	struct way_out_view view = {
+	        .is_set_up = way_out_is_set_up(&core->ctx, &inputs),
+	        .is_listening = way_out_is_listening(&inputs),
+	        .state = way_out_state(&core->ctx, &inputs),
+	};
+
+	for (unsigned i = 0; i < core->ctx.settings->exit_count; i++)
+		view.exits[i] = way_out_exit(&core->ctx, &inputs, i);
+	return view;
+}
+
+struct spf_health core_view_spf(const struct core *core, const char *domain)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	return way_out_spf(&core->ctx, &inputs, domain);
 }
 
 struct guard_view core_view_dnssec(const struct core *core, unsigned pool)

@@ -13,6 +13,7 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
+#include "proto/health/way_out.h"
 #include "proto/reports/queue_query.h"
 
 /* This server as a whole. */
@@ -58,10 +59,11 @@ struct member_view {
 	bool is_parted_by_nat; /* see health_is_parted_by_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */
 	bool requests_friendship;
-	bool names_us;                            /* its card lists us as a friend */
-	bool in_grace_period;                     /* no longer admitted; its name is still in our zone */
-	bool serves_us;                           /* its card says that it relays for us */
-	bool is_served;                           /* we relay for it, and it claims a domain */
+	bool names_us;        /* its card lists us as a friend */
+	bool in_grace_period; /* no longer admitted; its name is still in our zone */
+	bool offers_exit;     /* it is a friend who may carry our mail, and its card offers to send it out */
+	bool serves_us;       /* its card says that it relays for us */
+	bool is_served;       /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
 	/* It is in DNS as our relay, but real mail arrives only through other relays. */
@@ -104,6 +106,13 @@ struct mx_view {
 	uint32_t ttl_s; /* only of an own domain: the longest that a name server gives; 0: unknown */
 };
 
+/* The way out. See health/way_out.h. */
+struct way_out_view {
+	bool is_set_up, is_listening;
+	enum evidence_state state;
+	struct exit_health exits[EXITS_MAX]; /* one for each in the settings */
+};
+
 /* Returns the settings in force, with the current public addresses. */
 const struct settings *core_view_settings(const struct core *core);
 
@@ -144,6 +153,10 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 
 /* Returns the MX of an own or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
+
+/* Return the state of the way out, and that of an own domain's SPF record. */
+struct way_out_view core_view_way_out(const struct core *core);
+struct spf_health core_view_spf(const struct core *core, const char *domain);
 
 /*
  * Returns the DNSSEC state of one pool, as input for pool/ds_guard.h. `pool` is an index into settings.pools.

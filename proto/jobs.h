@@ -22,6 +22,7 @@
 #include "proto/jobs/exit_tests.h"
 #include "proto/jobs/ingress_status.h"
 #include "proto/jobs/schedule.h"
+#include "proto/jobs/way_out.h"
 #include "proto/types/domain_list.h"
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
@@ -43,6 +44,10 @@
 	X(CANARY, canary)                                                                                    \
 	/* `home_probe`: ask a next hop how its server is (SPEC 9.2) */                                      \
 	X(HOME_PROBE, home_probe)                                                                            \
+	/* `exit_probe`: begin a transaction at one of our exits (SPEC 8.15) */                              \
+	X(EXIT_PROBE, exit_probe)                                                                            \
+	/* `spf`: does an own domain's SPF record list our exits? */                                         \
+	X(SPF_LOOKUP, spf_lookup)                                                                            \
 	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
 	X(MTA_PROBE, mta_probe)                                                                              \
 	/* `exit_port`: connect to another machine's port 25 (SPEC 8.15) */                                  \
@@ -405,6 +410,8 @@ struct job_request {
 	struct canary_request canary;
 	struct home_probe_request home_probe;
 	struct exit_port_request exit_port;
+	struct exit_probe_request exit_probe;
+	struct spf_request spf;
 	struct delegation_request delegation;
 	struct recipient_lists recipients;
 	struct route_maps_request route_maps;
@@ -432,6 +439,8 @@ struct job_result {
 	struct relay_probe_result relay_probe;
 	struct canary_result canary;
 	struct home_probe_result home_probe;
+	struct exit_probe_result exit_probe;
+	struct spf_result spf;
 	struct mta_probe_result mta_probe;
 	struct exit_port_result exit_port;
 	struct exit_names_result exit_names;

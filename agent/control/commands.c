@@ -8,6 +8,7 @@
 #include "agent/control/json_dnssec.h"
 #include "agent/control/json_outage.h"
 #include "agent/control/json_parting.h"
+#include "agent/control/json_way_out.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
@@ -46,6 +47,7 @@ static json_t *run_status(struct agent *agent, const struct call *call)
 	json_object_set_new(status, "signed_pools", json_signed_pools(agent->core));
 	json_object_set_new(status, "waiting", json_waiting_mail(agent->core));
 	json_object_set_new(status, "kept", json_kept_mail(agent->core));
+	json_add_way_out(status, agent->core);
 	return success(status);
 }
 
@@ -182,12 +184,6 @@ static json_t *run_deferred(struct agent *agent, const struct call *call)
 	return success(json_object());
 }
 
-static json_t *run_outbound_pins(struct agent *agent, const struct call *call)
-{
-	(void)call;
-	return success(json_outbound_pins(agent->core));
-}
-
 static const struct command {
 	const char *name;
 	size_t arguments_min, arguments_max;
@@ -209,7 +205,6 @@ static const struct command {
         {"reload", 0, 0, run_reload},
         {"policy", 1, 3, run_policy},
         {"deferred", 1, 1, run_deferred},
-        {"outbound-pins", 0, 0, run_outbound_pins},
 };
 
 /* Fills `call` from a request. Returns NULL, or the code of the error. */

@@ -6,6 +6,7 @@
 
 #include "agent/control/json_exit.h"
 #include "agent/control/json_fields.h"
+#include "agent/control/json_way_out.h"
 #include "agent/log.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
@@ -73,6 +74,9 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "connected", member->is_connected || member->is_self);
 	set_flag(object, "is_behind_nat", member->is_parted_by_nat);
 	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
+	set_flag(object, "offers_exit", member->offers_exit);
+	if (member->offers_exit)
+		set(object, "exit_addresses", json_exit_addresses(member));
 	set_flag(object, "is_publisher", member->is_publisher);
 	set_flag(object, "names_us", member->names_us);
 	set_flag(object, "serves_us", member->serves_us);
@@ -103,26 +107,6 @@ json_t *json_members(const struct core *core, const char *word)
 
 	for (unsigned i = 0; i < count; i++)
 		append(list, member_object(&members[i]));
-	free(members);
-	return list;
-}
-
-json_t *json_outbound_pins(const struct core *core)
-{
-	struct member_view *members;
-	unsigned count = core_view_members(core, NULL, &members);
-	json_t *list = json_array();
-
-	for (unsigned i = 0; i < count; i++) {
-		const struct card *card = members[i].card;
-		char hex[2 * PIN_SIZE + 1];
-
-		if (!members[i].is_friend || card == NULL || !card->offers_outbound)
-			continue;
-		for (unsigned k = 0; k < card->home.pin_count; k++)
-			append(list,
-			        json_string(sodium_bin2hex(hex, sizeof hex, card->home.pins[k], PIN_SIZE)));
-	}
 	free(members);
 	return list;
 }

@@ -42,9 +42,6 @@ json_t *json_queue(const struct core *core);
 /* Describes the answers so far to a query of the queues. Returns NULL if there is no such query. */
 json_t *json_queue_query(const struct core *core, uint32_t id);
 
-/* Lists the SPKI pins of the friends who offer to relay our outgoing mail, in hexadecimal. */
-json_t *json_outbound_pins(const struct core *core);
-
 /* Describes an error in the configuration files. */
 json_t *json_config_error(const struct paths *paths, const struct config_error *error);
 

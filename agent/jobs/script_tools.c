@@ -50,24 +50,6 @@ static const struct field txt_result[] = {
         LIST_FIELD(struct call, records, record_count, UINT_MAX, &text_schema),
 };
 
-/* Joins the character-strings of a TXT record, as SPF reads them (RFC 7208 3.3). The caller frees it. */
-static char *join_strings(const ldns_rr *record)
-{
-	struct buffer text = {.max = SIZE_MAX};
-	size_t length;
-
-	for (size_t i = 0; i < ldns_rr_rd_count(record); i++) {
-		const ldns_rdf *string = ldns_rr_rdf(record, i);
-
-		for (size_t k = 1; k < ldns_rdf_size(string); k++) { /* byte 0 is the length */
-			const char *byte = (const char *)&ldns_rdf_data(string)[k];
-
-			buffer_append(&text, *byte >= ' ' && *byte <= '~' ? byte : "?", 1);
-		}
-	}
-	return (char *)buffer_take_text(&text, &length);
-}
-
 static int txt_lookup(const struct worker *worker, struct call *call)
 {
 	struct dns_client client;
@@ -82,7 +64,7 @@ static int txt_lookup(const struct worker *worker, struct call *call)
 
 		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT))
 			*(char **)array_add(&call->records, &call->record_count, sizeof(char *)) =
-			        join_strings(record);
+			        dns_record_text(record);
 	}
 	ldns_pkt_free(response);
 	return EXIT_SUCCESS;

@@ -13,6 +13,7 @@
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
+#include "cli/render/way_out.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -153,9 +154,14 @@ enum exit_status command_quarantine_notice(struct cli *cli)
 	return query_print(cli, render_quarantine_notice, view);
 }
 
-enum exit_status command_outbound_pins(struct cli *cli)
+/* Prints an SPF record as a line of a zone file, for `meshctl setup out`. */
+enum exit_status command_spf_line(struct cli *cli)
 {
-	return query(cli, "outbound-pins", render_outbound_pins);
+	json_t *line = spf_zone_line_new(cli->argv[0], cli->argv[1]);
+
+	print("%s\n", json_string_value(line));
+	json_decref(line);
+	return EXIT_OK;
 }
 
 /*

@@ -13,7 +13,7 @@
 enum {
 	SCRIPT_BAD_INPUT = 2,  /* exit status of a setup script whose arguments are wrong; see lib.sh */
 	SCRIPT_HAS_PLAN = 10,  /* exit status of a dry run that found something to change */
-	SCRIPT_WORDS_MAX = 17, /* enough for sh, its options, 11 arguments of `setup`, and NULL */
+	SCRIPT_WORDS_MAX = 19, /* enough for sh, its options, --server, 11 arguments of `setup`, and NULL */
 };
 
 const char *const setup_parts[] = {
@@ -51,6 +51,10 @@ static void make_argv(const struct cli *cli, bool is_dry_run, const char *argv[S
 	argv[count++] = "--";
 	if (is_dry_run)
 		argv[count++] = "--dry-run";
+	if (cli_option(cli, "--server") != NULL) {
+		argv[count++] = "--server";
+		argv[count++] = cli_option(cli, "--server");
+	}
 	for (unsigned i = 1; i < cli->argc; i++)
 		argv[count++] = cli->argv[i];
 	argv[count] = NULL;
@@ -67,7 +71,7 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	int status = run_for_status(argv, script);
 
 	signal(SIGINT, old_handler);
-	if (status == SCRIPT_BAD_INPUT && cli->argc > 1)
+	if (status == SCRIPT_BAD_INPUT && strcmp(cli->argv[0], "home") == 0 && cli->argc > 1)
 		return fail_as(ERROR_INVALID_VALUE, "", "%s",
 		        _("a home is: HOST PORT [pin HEX] [proxy] [container] [hidden]"));
 	if (status == 0 || status == SCRIPT_HAS_PLAN)
@@ -115,7 +119,7 @@ static enum exit_status use_script(const struct cli *cli, const char *script)
 
 static bool takes_arguments(const char *part)
 {
-	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0;
+	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0 || strcmp(part, "out") == 0;
 }
 
 enum exit_status command_setup(struct cli *cli)
@@ -129,6 +133,9 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_part(part);
 	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
+	if (cli_option(cli, "--server") != NULL &&
+	        (strcmp(part, "out") != 0 || cli_option(cli, "--print") != NULL))
+		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes exclude each other"));
 	FILE *out = open_memstream(&script, &size);

@@ -12,6 +12,7 @@
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
+#include "cli/render/way_out.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -185,6 +186,8 @@ static void set_conditions(json_t *values, const json_t *view)
 
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
 	json_object_set_new(values, "if foreign_vpn", json_boolean(has_foreign_vpn));
+	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "way_out") != NULL));
+	json_object_set_new(values, "if no_smarthost", json_boolean(field_object(view, "way_out") == NULL));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",
@@ -198,6 +201,7 @@ static json_t *placeholder_values(
 	static const char *const from_view[] = {"vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_word(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
+	const char *domain = field_text(finding, "domain");
 	const char *dot = strchr(pool, '.');
 	const json_t *config_error = field_object(view, "config_error");
 	json_t *values = json_object();
@@ -214,6 +218,7 @@ static json_t *placeholder_values(
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
+	json_object_set_new(values, "spf", spf_zone_line_new(domain, way_out_wanted_spf(view, domain)));
 	set_text(values, "pool", pool);
 	set_text(values, "parent", command_word(dot != NULL ? dot + 1 : ""));
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);

@@ -15,6 +15,7 @@
  *   {own_mx}       the MX record for the domain's own address, with a line feed, if that is our server's
  *   {backup}       a preference that puts our name after the MX {preference} {host}
  *   {ttl}          for how long senders may keep the domain's MX records
+ *   {spf}          the SPF record that the domain needs for its exits, as a line of a zone file
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
  *   {expired}      when a signature expired, as local time; {time} is the present
@@ -28,6 +29,7 @@
  * which this server would refuse:
  *
  *   known_vpn      `meshctl service` can start the VPN; foreign_vpn is the opposite
+ *   smarthost      the smarthost port is set up; no_smarthost is the opposite
  *   no_address     meshd knows no public address of this server
  *   no_relay       this server does not offer to relay
  *   auto_address   `public_address auto` would work: the VPN is managed, and this server is no publisher

@@ -21,7 +21,6 @@ void render_dnssec(FILE *out, const json_t *view);            /* dnssec.c */
 void render_log(FILE *out, const json_t *view);               /* lists.c */
 void render_trace(FILE *out, const json_t *view);             /* trace.c */
 void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
-void render_outbound_pins(FILE *out, const json_t *view);     /* outbound.c */
 
 /*
  * These add "text" and "remedy" to each finding in meshd's answer, for `--json --explain`. annotate_status()

@@ -18,6 +18,9 @@ static const struct code_text state_texts[] = {
         {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
+        {"sent", N_("Sent: your server handed it over, and the exit %s accepted it.")},
+        {"send-deferred", N_("Not sent yet: your server was told to try again later.")},
+        {"send-refused", N_("Not sent: it was refused, so your server returns it to its sender.")},
         {"queued", N_("Queued at %s.")},
         {"queued_outbound", N_("On its way out: the exit %s has it, and tries for five days.")},
         {"on_hold", N_("On hold at %s.")},
@@ -53,6 +56,9 @@ static void print_message(FILE *out, const json_t *message)
 		fprintf(out, _("  Its queue ID there: %s\n"), id);
 	if (client[0] != '\0')
 		fprintf(out, _("  The client was %s.\n"), client);
+	if (field_equals(message, "cause", "rewritten"))
+		fprintf(out, "%*s%s\n", INDENT, "",
+		        _("Its sender is in none of your domains, so postmaster took that place."));
 	if (field_integer(message, "attempts") > 1)
 		fprintf(out, _("  This was the last of %lld attempts.\n"),
 		        field_integer(message, "attempts"));

@@ -75,8 +75,88 @@ const struct message_template warning_templates[] = {
                 .text = N_("Your mail server can't hand mail from {domain} to the friends who send it out. "
                            "Messages in its queue: {count}. After some days they bounce."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("ask those friends to type: meshctl doctor\nThey need a running relay, and an "
-                             "outbound_limit that is not used up.\nThen type: sendmail -q; meshctl check"),
+                .remedy =
+                        N_("{if no_smarthost}ask those friends to type: meshctl doctor\n"
+                           "{if no_smarthost}They need a running relay, and an outbound_limit that is not "
+                           "used up.\n"
+                           "{if smarthost}give your server the settings that this prints: meshctl setup out\n"
+                           "Then type: sendmail -q; meshctl check"),
+        },
+        {
+                .code = "way_out_incomplete",
+                .detail = "no_friend",
+                .text = N_("Your exit {host} is not used. No friend of that name may carry your mail. "
+                           "While its address is in your SPF record, it can still send in your name."),
+        },
+        {
+                .code = "way_out_incomplete",
+                .detail = "no_password",
+                .text = N_(
+                        "Your mail server can't send through your exits. Port 925 is closed, because it has "
+                        "no password."),
+        },
+        {
+                .code = "way_out_incomplete",
+                .text = N_("The mail that your server sends to port 925 can't leave: no exit is named."),
+                .remedy = "meshctl setup out",
+        },
+        {
+                .code = "smarthost_down",
+                .text = N_("Your mail server can't send through your exits. The ingress can't listen at port "
+                           "925."),
+                .quote = N_("The error:"),
+                .remedy = N_("see whether another program has the port: ss -lntp 'sport = :925'\n"
+                             "Stop that program. Then type: meshctl service restart ingress"),
+        },
+        {
+                .code = "exit_fails",
+                .detail = "no_offer",
+                .text = N_("{member} no longer offers to be your exit. Mail that no exit takes waits at your "
+                           "server, and bounces after some days."),
+        },
+        {
+                .code = "exit_fails",
+                .detail = "port_blocked",
+                .text = N_(
+                        "Your exit {member} reports that its outgoing port 25 is blocked. Mail that no exit "
+                        "takes waits at your server, and bounces after some days."),
+        },
+        {
+                .code = "exit_fails",
+                .detail = "at_limit",
+                .text = N_(
+                        "Your exit {member} reports that you have used up its daily limit. Mail that no exit "
+                        "takes waits at your server until tomorrow. To raise the limit, {ask}meshctl setup "
+                        "exit NUMBER"),
+        },
+        {
+                .code = "exit_fails",
+                .text = N_(
+                        "Your exit {member} takes none of your mail. Mail that no exit takes waits at your "
+                        "server, and bounces after some days."),
+                .quote = N_("The probe ended with:"),
+                .remedy = N_("{ask}meshctl setup exit; meshctl status\nOr choose your exits anew, and type: "
+                             "meshctl setup out NAME"),
+        },
+        {
+                .code = "exit_needs_attention",
+                .detail = "stuck",
+                .text = N_("Your exit {member} reports that your mail has been stuck there for more than an "
+                           "hour. "
+                           "Recipients: {count}. After five days it bounces."),
+                .quote = N_("The last attempt ended with:"),
+        },
+        {
+                .code = "exit_needs_attention",
+                .text = N_("Your exit {member} reports that its PTR record or its HELO name is wrong. Many "
+                           "receivers refuse such mail."),
+                .remedy = N_("{ask}meshctl status\nThat says what to do there."),
+        },
+        {
+                .code = "spf_lacks_exit",
+                .text = N_("The SPF record of {domain} doesn't list {address}, from which your exit {member} "
+                           "sends. Receivers may refuse your mail, or take it for spam."),
+                .remedy = N_("make this the domain's only SPF record in DNS:\n{spf}"),
         },
         {
                 .code = "exit_port_blocked",

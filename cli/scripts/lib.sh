@@ -458,16 +458,6 @@ name_server_addresses() {
 
 # --- Keys and certificates ---
 
-# ensure_tls_key FILE [GROUP]: copies the member's TLS key and certificate to where its MTA can read them.
-ensure_tls_key() {
-	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
-	! cmp -s "$etc/tls.pem" "$1" || return 0
-	plan_change "%s: the TLS key by which friends identify this server." "$1" || return 0
-	journal file "$1"
-	install -g "${2:-root}" -m 640 "$etc/tls.pem" "$1.new"
-	replace_file "$1.new" "$1"
-}
-
 # self_signed OPTION...: runs `openssl req` for a certificate that outlives any server. DANE checks only the
 # key, but some senders look at the dates all the same.
 self_signed() {
@@ -553,18 +543,13 @@ member_name() {
 	printf '%.16s.%s\n' "$key" "${pools%% *}"
 }
 
-# outbound_pins: prints the pins of the friends that relay this server's outbound mail, one per line. They
-# come from meshd, which root does not trust, so all other lines are dropped.
-outbound_pins() {
-	[ -n "$pools" ] || die "The pool zone leads to the friends that relay outbound mail. With its name, \
-		type: meshctl config set pool mx.libre.example"
-	[ -n "$domains" ] || die "Claim your domain first. Type: meshctl domain add DOMAIN"
-	meshctl --net "$net" outbound-pins | grep -x '[0-9a-f]\{64\}' ||
-		die "No friend relays your outbound mail yet. Ask one to type: \
-			meshctl config set outbound_limit 200; meshctl setup relay"
+# --- The way out ---
+
+named_exits() {
+	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
 }
 
-advise_spf() {
-	[ "$check" = yes ] || info "Receivers have to know that friends may send your mail. If your domain \
-		has an SPF record (\"v=spf1 ...\"), add to it: include:_spf.%s" "$(member_name)"
+# without_exits FILE: prints that meshd.conf without its settings `exit`.
+without_exits() {
+	grep -v '^[[:blank:]]*exit[[:blank:]]' "$1"
 }

@@ -100,6 +100,36 @@ remove_relay() {
 	info "The relay is removed. Port 25 is closed now."
 }
 
+# --- The way out ---
+
+# warn_of_closing: the server's own settings are the operator's to change. At a terminal, asks.
+warn_of_closing() {
+	info "This closes port 925. First remove that smarthost from the settings of your mail server. \
+		Otherwise the mail that it sends waits in its queue, and bounces after some days."
+	[ -t 0 ] || return 0
+	printf '%s ' "$(info "Close the port now? [y/N]")"
+	read -r answer || answer=''
+	case $answer in [yYsS]*) ;; *) die "Nothing was changed." ;; esac
+}
+
+# close_smarthost_port DIRECTORY: the ingress and meshd notice by themselves.
+close_smarthost_port() {
+	rm -f "$1/smarthost-password"
+	[ ! -e "$1/meshd.conf" ] || write_lines "$1/meshd.conf" "$(without_exits "$1/meshd.conf")"
+}
+
+# has_smarthost_port: succeeds if this net has any part of it. A restored backup comes without a journal.
+has_smarthost_port() {
+	[ -n "${etc:-}" ] && { [ -e "$etc/smarthost-password" ] || [ -n "$(named_exits)" ]; }
+}
+
+undo_smarthost_port() {
+	warn_of_closing
+	close_smarthost_port "$etc"
+	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
+	info "%s: the settings are as they were before." out
+}
+
 # --- The journal ---
 
 # revert_entry KIND FIELD...: reverts one line of a journal.
@@ -126,6 +156,7 @@ revert_entry() {
 		;;
 	notice) [ ! -e "$2" ] || { cat "$2" && rm "$2"; } ;;          # FILE
 	instance) remove_relay "$2" ;;                                # NET
+	smarthost) close_smarthost_port "$2" ;;                       # DIRECTORY
 	mask) systemctl unmask --quiet "$2" ;;                        # UNIT
 	unit) systemctl disable --now "$2" 2>/dev/null || : ;;        # UNIT
 	file) rm -f "$2" ;;                                           # FILE
@@ -180,12 +211,19 @@ stop_vpn() {
 
 # --- Main ---
 
+# The edits that version 1.0 has made in the server go first, and alone: its operator may be moving to the port.
+if [ "${1:-}" = out ] && [ ! -e "$journal_dir/out" ] && has_smarthost_port; then
+	undo_smarthost_port
+	exit
+fi
+
 case ${1:-} in
 '') parts=$(list_parts) vpns=$(list_managed_vpns) ;;
 vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
 *) parts=$1 vpns='' ;;
 esac
 [ -n "$parts$vpns" ] || info "There is nothing to undo."
+! printf '%s\n' "$parts" | grep -qx smarthost || warn_of_closing
 
 relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay" 2>/dev/null || :)
 if [ -n "$relay_net" ] && printf '%s\n' "$parts" | grep -qx relay; then

@@ -20,6 +20,7 @@ enum subject {
 	DIAGNOSIS, /* why mail for an own domain is not proven to arrive */
 	WARNING,
 	RELAY, /* one of our relays */
+	EXIT,  /* one of our exits */
 	QUEUE, /* the mail for one domain at one server */
 	ROUTE, /* our route to a friend's domain */
 	POOL,  /* a pool zone that has a DS record */
@@ -89,6 +90,16 @@ static const struct metric {
         {RELAY, "relay_failure_state", "failure.outcome", current_state_only,
                 "How its last canary has failed."},
         {RELAY, "relay_failure_age_seconds", "failure.age_s", NULL, "Time since that failure."},
+
+        {SERVER, "way_out_state", "way_out.state", evidence_states,
+                "Whether the mail that we send can leave."},
+        {SERVER, "way_out_sent_age_seconds", "way_out.sent_age_s", NULL,
+                "Time since an exit took a message of our server."},
+        {EXIT, "exit_state", "state", evidence_states, "Whether one of our exits takes our mail."},
+        {EXIT, "exit_used_recipients", "report.used", NULL, "What we have used of the exit's daily limit."},
+        {EXIT, "exit_limit_recipients", "report.limit", NULL, "The exit's daily limit."},
+        {EXIT, "exit_stuck_recipients", "report.stuck.count", NULL,
+                "Recipients of our mail that the exit has tried in vain."},
 
         {QUEUE, "queue_messages", "count", NULL,
                 "Messages queued for a domain: at one of our relays, or here if relay is empty."},
@@ -173,6 +184,8 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 		add_finding(series[WARNING], entry);
 	json_array_foreach(json_object_get(status, "relay_paths"), i, entry)
 		add_series(series[RELAY], entry, LABELS("relay", field_text(entry, "name")));
+	json_array_foreach(json_object_get(field_object(status, "way_out"), "exits"), i, entry)
+		add_series(series[EXIT], entry, LABELS("exit", field_text(entry, "name")));
 	json_array_foreach(json_object_get(answers, "queue"), i, entry)
 		add_series(series[QUEUE], entry,
 		        LABELS("domain", field_text(entry, "domain"), "relay",

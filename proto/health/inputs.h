@@ -14,6 +14,7 @@
 #include "proto/announce/relay_list.h"
 #include "proto/health/dane_monitor.h"
 #include "proto/health/domain_auditor.h"
+#include "proto/health/exit_monitor.h"
 #include "proto/health/former_friends.h"
 #include "proto/health/host_status.h"
 #include "proto/health/unclaimed_domains.h"
@@ -57,6 +58,7 @@ struct health_inputs {
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
 	const struct exit_port_test *exit_port;
+	const struct exit_monitor *exits;
 	const struct delegation *delegation;
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;

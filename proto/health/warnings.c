@@ -12,6 +12,7 @@
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
+#include "proto/health/way_out.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/assert.h"
 
@@ -111,19 +112,6 @@ static void check_mailboxes(struct survey *survey)
 		finding_set_name(finding->domain, queued->domain);
 		finding->count = queued->count;
 	}
-}
-
-/* Warns of mail that our server cannot hand to the friends who send it out (SPEC 8.15). */
-static void check_outbound(struct survey *survey)
-{
-	const struct queue_stats *queued = &survey->inputs->own_queue->outbound;
-	struct finding *finding;
-
-	if (queued->count == 0)
-		return;
-	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, &queued->reason);
-	finding_set_name(finding->domain, queued->domain);
-	finding->count = queued->count;
 }
 
 static void check_alerts(struct survey *survey)
@@ -549,7 +537,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_ingress(&survey);
 	check_relay_mta(&survey);
 	check_mailboxes(&survey);
-	check_outbound(&survey);
+	way_out_warnings_add(&survey);
 	check_daemon(&survey);
 	check_alerts(&survey);
 	if (!check_dynamic_address(&survey))

@@ -276,11 +276,12 @@ def impersonate_meshd(machine, replies):
 
 
 def test_replies_of_meshd_inject_nothing(rosa, key):
-    """Not into the terminal, the files in /etc/meshd, the shell, or Postfix's configuration."""
+    """Not into the terminal, the files in /etc/meshd, or the shell."""
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
-    pins = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", f"{PIN} smtp/inet/smtpd_relay_restrictions=permit"]
+    names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "ana\nrelay no"]
+    exits = [{"name": name, "offers_exit": True, "exit_addresses": []} for name in names]
     member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
-    impersonate_meshd(rosa, {"status": {"name": escapes}, "outbound-pins": [*pins, PIN], "find": [member]})
+    impersonate_meshd(rosa, {"status": {"name": escapes}, "members": exits, "find": [member]})
 
     screen = rosa.sh("meshctl status", check=False)
     assert "HOSTILE" in screen
@@ -290,10 +291,12 @@ def test_replies_of_meshd_inject_nothing(rosa, key):
     (line,) = [line for line in rosa.read(f"{ETC}/blocked").splitlines() if not line.startswith("#")]
     assert re.fullmatch(key + r" [\w-]+ \d{4}-\d\d-\d\d", line)
 
-    rosa.sh("meshctl setup out --yes", check=False)
+    domains = rosa.read(f"{ETC}/domains")
+    rosa.write(f"{ETC}/domains", "rosa.example\n")
+    plan = rosa.sh("meshctl setup out --dry-run", check=False)
+    rosa.write(f"{ETC}/domains", domains)
     assert not os.path.exists(rosa.path("/tmp/owned"))
-    assert rosa.sh("postconf -Ph '*/unix/smtp_tls_fingerprint_cert_match'").split() == [":".join(["AB"] * 32)]
-    assert "relay_restrictions" not in rosa.sh("postconf -P 'smtp/inet/*'", check=False)
+    assert re.search(r"^exit ana in ", plan, re.M), plan
 
 
 def test_purging_follows_no_link(rosa, target_stays_unchanged):

@@ -27,10 +27,11 @@ def test_a_truncated_script_does_nothing(server):
     assert run_script(script[: script.index("echo second")]) == ""
 
 
-def test_a_part_can_have_a_script_for_each_mta(server):
-    server.stub_script("setup/postfix-out.sh", "echo 1\n")
-    assert run_script(server.ok("setup", "out", "--print")) == "1\n"
-    assert "set up relay" in server.fails("setup", "relay")
+def test_out_gets_the_server_and_the_exits(server):
+    server.stub_script("setup/out.sh", 'echo "$*"\n')
+    assert server.ok("setup", "out", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
+    assert "--server" in server.fails("setup", "relay", "--server", "mox", status=2)
+    assert "setup/relay.sh" in server.fails("setup", "relay")
 
 
 def test_doctor_and_undo_get_the_settings_and_their_argument(server):

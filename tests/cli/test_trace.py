@@ -12,6 +12,7 @@ NOW = int(time.time())
 HOUR = 3600
 ANA = {"name": "ana", "key": "a" * 58, "is_self": False, "is_friend": True}
 QUEUED = {"id": "Q1", "time": NOW - 60, "age_s": 60, "sender": "", "recipient": "marta@luz.example"}
+SENDING = ["send-deferred", "send-deferred", "send-refused", "sent"]
 
 
 def record(number, hours_ago, outcome, recipient="marta@luz.example"):
@@ -34,6 +35,7 @@ def trace(server, daemon):
         record(5, 2, "canary"),
         record(6, 1, "delivered", "martanna@luz.example"),
         {**record(7, 1, "refused", "pepe@luz.example"), "cause": "refused", "reply": "554 5.7.1 Listed"},
+        *({**record(8, 1, each, "nico@far.example"), "sender": "eva@luz.example"} for each in SENDING),
     ]
     lines = [json.dumps(each) + "\n" for each in records]
     directory = server.prefix / "var/lib/meshd-ingress" / NET
@@ -94,3 +96,7 @@ def test_why_does_not_advise_to_claim_the_domain_of_an_address(server, daemon):
     daemon.reply = b'{"error": {"code": "unknown_domain"}}'
     output = server.refuses("why", "marta@eva.example")
     assert "meshctl trace marta@eva.example" in output and "domain add" not in output
+
+
+def test_mail_that_the_server_has_sent_is_listed_too(trace):
+    assert [state for state in trace("eva@luz.example") if state != "queued"] == SENDING[1:]

@@ -16,6 +16,7 @@ import re
 
 from tests.e2e.homes import add_policyd_spf
 from tests.e2e.operator import doctor_findings
+from tests.e2e import way_out
 from tests.support import dnssec, smtp
 from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
 from tests.support.sandbox import wait_until
@@ -146,14 +147,9 @@ def the_community_turns_dane_on(community):
 def eva_sends_through_rosa(community):
     """Many servers refuse mail from a residential address. rosa offers to be her friends' smarthost. The
     message does not reveal eva's address."""
-    community.type("rosa", f"echo 'outbound_limit 200' >>{CONF}; meshctl setup relay --yes")
+    community.type("rosa", "meshctl setup exit")
     eva = community["eva"]
-    wait_until("eva learns of rosa's offer", lambda: eva.sh("meshctl outbound-pins"), SECONDS)
-    name = community.mx("eva")
-    for publisher in ("ana", "rosa"):
-        server = community[publisher].public
-        wait_until(f"{publisher} publishes the exit", lambda: community.dig(name, "MX", server), SECONDS)
-    community.type("eva", "meshctl setup out --yes")
+    way_out.set_up(community, "eva")
     text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
     eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)
 

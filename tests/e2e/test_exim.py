@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from tests.e2e import scenario
+from tests.e2e import scenario, way_out
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS, UNITS, Community
@@ -108,11 +108,10 @@ def test_the_relay_queues_while_the_home_is_down(community):
     community.mail.wait(numbers)
 
 
-def test_exim_sends_through_the_relay_and_stuck_mail_is_noticed(community):
+def test_an_exim_that_version_1_0_has_edited_sends_and_stuck_mail_is_noticed(community):
     luz = community["luz"]
     community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
-    wait_until("luz learns of ana's offer", lambda: luz.sh("meshctl outbound-pins"), SECONDS)
-    community.type("luz", "meshctl setup out")
+    way_out.set_up_as_version_1_0(community, "luz", "ana", "exim")
     text = f"From: marta@{LUZ}\nSubject: from luz\n\nHello!\n"
     luz.run(
         "nft", "table ip shut { chain out { type filter hook output priority 0; tcp dport 2587 reject; }; }"
@@ -129,6 +128,14 @@ def test_exim_sends_through_the_relay_and_stuck_mail_is_noticed(community):
     (message,) = wait_until("luz's message arrives", received, SECONDS, interval=3)
     assert community["ana"].public in message and luz.vpn not in message and luz.public not in message
     wait_until("its note is gone", lambda: not luz.sh(f"ls {NOTES}"))
+
+
+def test_it_moves_to_the_smarthost_port(community):
+    luz = community["luz"]
+    assert "  meshctl undo out\n" in way_out.set_up(community, "luz")
+    assert not luz.sh("find /etc/exim4 -name '*meshd*'")
+    luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: by the port\n\n")
+    wait_until("it arrives", lambda: any("by the port" in text for text in community.mail.inbox()), SECONDS)
 
 
 @pytest.mark.remedy("mta_down")

@@ -383,8 +383,7 @@ static void run_step(struct scenario *scenario, struct bytes step)
 
 static void fuzz_scenario(struct bytes input)
 {
-	static const char *const views[] = {
-	        "status", "members", "routes", "queue", "dnssec", "outbound-pins"};
+	static const char *const views[] = {"status", "members", "routes", "queue", "dnssec"};
 	static const uint8_t instance[KEY_SIZE] = {1};
 	struct scenario *scenario = allocate(1, sizeof *scenario);
 	uint8_t friend_secret[SECRET_KEY_SIZE];

@@ -42,7 +42,6 @@ static const struct query {
         {"log", command_log, NULL},
         {"dnssec", command_dnssec, NULL},
         {"metrics", command_metrics, NULL},
-        {"outbound-pins", command_outbound_pins, NULL},
         {"quarantine-notice", command_quarantine_notice, NULL},
         {"alert", command_alert, "resolved"},
 };

@@ -109,9 +109,7 @@ class Mta:
             shutil.copy(program, "/usr/local/bin")
         shutil.copy(self._build.meshd, "/usr/local/bin/meshd")
         stub = f"""#!/bin/sh
-            [ "$3" != relay-config ] || MESHD_SHARE={self.share} exec {self._build.meshctl} "$@"
-            shift 2
-            cat "{SCRATCH}/meshctl.$1"\n"""
+            [ "$3" = relay-config ] && MESHD_SHARE={self.share} exec {self._build.meshctl} "$@"\n"""
         write("/usr/local/bin/meshctl", stub, mode=0o755)
 
     @staticmethod
@@ -121,11 +119,6 @@ class Mta:
         run("mount", "--bind", f"{SCRATCH}/service", "/usr/sbin/service")
 
     # --- meshctl ---
-
-    @staticmethod
-    def stub_meshctl(command, output):
-        """Sets what `meshctl COMMAND` prints when a script asks it."""
-        write(f"{SCRATCH}/meshctl.{command}", output + "\n")
 
     def setup(self, part, *arguments, fails=False, **variables):
         """Runs the script of `meshctl setup PART`, with some variables replaced. Returns the output."""
@@ -182,12 +175,6 @@ class Mta:
         remove it, and Postfix may list it twice or not at all.
         """
         wait_until("no delivery is in progress", self._is_idle)
-
-    def wait_for_logged_deferral(self, recipient):
-        """Fails if the message bounces."""
-        deferral = rf"== {recipient} .* defer|to=<{recipient}>.* status=deferred"
-        wait_until(f"mail to {recipient} is deferred", lambda: re.search(deferral, read(self.log)))
-        self.wait_until_idle()
 
     @staticmethod
     def sendmail(sender, recipient, text="Subject: x\n\nx\n"):
@@ -279,10 +266,6 @@ class Postfix(Mta):
         return _has_only_deferred_mail("/var/spool/postfix")
 
     @staticmethod
-    def force_queue_run():
-        run("postqueue", "-f")
-
-    @staticmethod
     def empty_queue():
         run("postsuper", "-d", "ALL")
 
@@ -342,10 +325,6 @@ class Exim(Mta):
     def _is_idle(self):
         """Only the daemon is left. Zombies don't count."""
         return int(run("pgrep", "-cx", "--runstates", "R,S,D", "exim4|sendmail", check=False).stdout) <= 1
-
-    @staticmethod
-    def force_queue_run():
-        run("exim4", "-qf")
 
     @staticmethod
     def empty_queue():

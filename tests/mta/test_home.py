@@ -91,6 +91,9 @@ class TestPostfix(HomeSuite):
         mta.sendmail("x@sender.example", "x@far.example")
         wait_until("all are deferred", lambda: run("postqueue", "-j").stdout.count("delay_reason") >= 3)
         assert outbound() == []
+        mta.configure(relayhost="[127.0.0.25]:925")
+        assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
+        mta.configure(relayhost="")
         mta.configure(sender_dependent_default_transport_maps="inline:{@rosa.test=mesh-outbound:x:2587}")
         assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
 

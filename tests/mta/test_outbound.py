@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Both ends of the outbound relay (SPEC 8.15): a member that sends through friends, and such a friend."""
+"""The relay of an exit (SPEC 8.15), which sends the mail of its friends."""
 
 import re
 import smtplib
@@ -7,86 +7,11 @@ import ssl
 
 import pytest
 
-from tests.mta import fake_smtp, servers
+from tests.mta import servers
 from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
 from tests.support.control import ControlSocket
-from tests.support.sandbox import run, write
-
-
-class SenderSuite:
-    """After `meshctl setup out`."""
-
-    @pytest.fixture(scope="class")
-    def sender(self, mta, certificate):
-        mta.stub_meshctl("outbound-pins", f"{UNKNOWN_PIN}\n{certificate.pin}")
-        mta.start()
-        assert f"include:_spf.{servers.KEY}.pool.test" in mta.setup("out")
-        return mta
-
-    @pytest.fixture
-    def friend(self, sender, certificate):
-        with fake_smtp.Server(FRIEND, OUTBOUND_PORT, certificate) as server:
-            yield server
-        sender.empty_queue()
-
-    def test_setup_changes_nothing_the_second_time(self, sender):
-        assert sender.setup("out", "--dry-run") == "Nothing is missing.\n"
-
-    def test_sends_its_own_domains_mail_through_a_friend(self, sender, friend):
-        sender.sendmail("ana@rosa.test", "x@example.com")
-        assert friend.wait_for_message().is_encrypted
-
-    @pytest.mark.parametrize("address", ["<>", "x@foreign.example"])
-    def test_sends_all_other_mail_directly(self, sender, friend, sender_mx, address):
-        sender.sendmail(address, smtp.SENDER)
-        sender_mx.wait_for_message()
-
-    @pytest.mark.parametrize(
-        "replies",
-        [{"greeting": "550 no"}, {"EHLO": "550 no", "HELO": "550 no"}, {"MAIL": "550 no"}],
-        ids=["greeting", "helo", "mail"],
-    )
-    def test_nothing_said_without_the_pinned_key_is_final(self, sender, friend, certificate, replies):
-        friend.certificate = fake_smtp.Certificate("impostor").append_malformed_certificate()
-        friend.replies = replies
-        recipient = f"{next(iter(replies)).lower()}@example.com"
-        sender.sendmail("ana@rosa.test", recipient)
-        sender.wait_for_logged_deferral(recipient)
-        friend.certificate, friend.replies = certificate, {}
-        sender.force_queue_run()
-        friend.wait_for_message()
-
-
-@pytest.mark.sandbox(seconds=10)
-class TestPostfixAsSender(SenderSuite):
-    mta_class = servers.Postfix
-
-    def test_setup_refuses_a_wildcard_transport(self, sender):
-        sender.configure(transport_maps="inline:{ {* = relay:[smarthost.test]:587} }")
-        output = sender.setup("out", fails=True)
-        sender.configure(transport_maps="")
-        assert "send all mail to relay:[smarthost.test]:587" in output
-
-
-@pytest.mark.sandbox(seconds=10)
-class TestEximAsSender(SenderSuite):
-    mta_class = servers.Exim
-
-    def test_the_driver_counts_mail_that_has_waited_until_it_is_removed(self, sender):
-        def counts():
-            return [
-                each["count"] for each in sender.driver("list-home-queue", "rosa.test").get("outbound", [])
-            ]
-
-        sender.sendmail("ana@Rosa.test", "stuck@example.com")
-        sender.wait_for_logged_deferral("stuck@example.com")
-        assert counts() == []
-        run("sh", "-c", "touch -h -d '6 minutes ago' /var/spool/meshd-exim/*")
-        sender.force_queue_run()
-        assert counts() == [1]
-        sender.empty_queue()
-        assert counts() == []
+from tests.support.sandbox import write
 
 
 @pytest.mark.sandbox(seconds=15)

@@ -99,6 +99,23 @@ bool dns_record_address(const ldns_rr *record, struct address *out)
 	return address_of_rdf(ldns_rr_rdf(record, 0), out);
 }
 
+char *dns_record_text(const ldns_rr *record)
+{
+	struct buffer text = {.max = SIZE_MAX};
+	size_t length;
+
+	for (size_t i = 0; i < ldns_rr_rd_count(record); i++) {
+		const ldns_rdf *string = ldns_rr_rdf(record, i);
+
+		for (size_t k = 1; k < ldns_rdf_size(string); k++) { /* byte 0 is the length */
+			const char *byte = (const char *)&ldns_rdf_data(string)[k];
+
+			buffer_append(&text, *byte >= ' ' && *byte <= '~' ? byte : "?", 1);
+		}
+	}
+	return (char *)buffer_take_text(&text, &length);
+}
+
 bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial)
 {
 	const ldns_rr *soa;

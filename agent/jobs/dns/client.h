@@ -116,6 +116,12 @@ bool dns_name_is_host(const char *name);
 /* Reads the address of an A or AAAA record. Returns false for any other record. */
 bool dns_record_address(const ldns_rr *record, struct address *out);
 
+/*
+ * Joins the character-strings of a TXT record, as SPF reads them (RFC 7208 3.3). Bytes that are not printable
+ * ASCII become "?". The caller frees the result.
+ */
+char *dns_record_text(const ldns_rr *record);
+
 /* Reads the serial from the authoritative answer to an SOA query for `zone`. `response` may be NULL. */
 bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial);
 

@@ -382,6 +382,11 @@ static ldns_pkt *ask_through_aliases(
 	return final;
 }
 
+ldns_pkt *dns_ask_uncached(struct dns_client *client, const char *name, ldns_rr_type type)
+{
+	return ask_through_aliases(client, name, type, ALIASES_MAX);
+}
+
 ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *local, *public;

@@ -65,6 +65,9 @@ struct dns_server dns_find_host(struct dns_client *client, const char *name);
  */
 ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type);
 
+/* Asks the name's own servers, and follows aliases; returns like dns_ask_resolver(). */
+ldns_pkt *dns_ask_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
+
 /* Asks the server with this index in `parent` whether `name` is a zone. Sets `child` if DNS_CUT_FOUND. */
 enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, unsigned index, const char *name,
         struct dns_zone *child);

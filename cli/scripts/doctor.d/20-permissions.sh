@@ -13,7 +13,8 @@ run_check() {
 	writable=$(shell_word "$writable")
 	[ -z "$writable" ] || report writable "$writable" "chown root $writable; chmod go-w $writable"
 	[ -z "$(find "$etc/key" -perm /007)" ] || report key "$etc/key" "chmod o= $etc/key"
-	pem=$etc/tls.pem
-	[ ! -e "$pem" ] || [ "$(stat -Lc '%G %a' "$pem")" = "meshd-ingress 640" ] ||
-		report tls_key "$pem" "chgrp meshd-ingress $pem; chmod 640 $pem"
+	for secret in "$etc/tls.pem" "$etc/smarthost-password"; do
+		[ ! -e "$secret" ] || [ "$(stat -Lc '%G %a' "$secret")" = "meshd-ingress 640" ] ||
+			report tls_key "$secret" "chgrp meshd-ingress $secret; chmod 640 $secret"
+	done
 }

@@ -3,6 +3,7 @@
 
 import pytest
 
+from tests.e2e import way_out
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, type_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
@@ -69,9 +70,10 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
 
 @pytest.mark.remedy("outbound_stuck")
 def test_the_friend_who_sends_our_mail_out_has_stopped(community, luz):
+    """Version 1.0 has edited luz's Postfix."""
     community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay --yes")
-    wait_until("luz learns of ana's offer", lambda: luz.sh("meshctl outbound-pins"), SECONDS)
-    community.type("luz", "meshctl setup out --yes")
+    before = luz.sh("postconf -n; postconf -M")
+    way_out.set_up_as_version_1_0(community, "luz", "ana", "postfix")
     community["ana"].run(
         "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
     )
@@ -89,6 +91,7 @@ def test_the_friend_who_sends_our_mail_out_has_stopped(community, luz):
     wait_until("the message arrives", has_arrived, SECONDS, interval=3)
     community.type("luz", "meshctl undo out; meshctl check")
     assert "outbound_stuck" not in luz.sh("meshctl --json status", check=False)
+    assert luz.sh("postconf -n; postconf -M") == before
 
 
 @pytest.mark.remedy("mta_rejects_messages")

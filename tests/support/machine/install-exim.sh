@@ -9,6 +9,7 @@ rm -r /etc/postfix
 echo 'Debian-exim:x:64400:' >>/etc/group
 echo 'Debian-exim:x:64400:64400::/var/spool/exim4:/usr/sbin/nologin' >>/etc/passwd
 install -d -o Debian-exim -g Debian-exim -m 750 /var/spool/exim4 /var/log/exim4
+chgrp Debian-exim /etc/exim4/passwd.client
 mkdir -p /var/lib/exim4
 cat >/etc/exim4/update-exim4.conf.conf <<END
 dc_eximconfig_configtype='internet'

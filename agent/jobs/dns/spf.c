@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * JOB_SPF_LOOKUP: whether an own domain's SPF record (RFC 7208) lists the addresses of our exits, and which
+ * record would.
+ *
+ * This is no verifier. It asks for a pass that does not depend on the message or on the day. So "ptr",
+ * "exists" and macros match nothing, and neither does "mx": an exit still sends while it is left out of our
+ * MX. An error on this side costs the operator one needless "ip4:".
+ */
+#include <stdlib.h>
+#include <strings.h>
+
+#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/job.h"
+#include "proto/util/assert.h"
+#include "store/lines.h"
+
+enum {
+	LOOKUP_TIMEOUT_MS = 40000,
+	LOOKUPS_MAX = 10, /* RFC 7208 4.6.4 */
+	TERM_SIZE = DNS_NAME_SIZE + sizeof "+redirect=/32//128",
+};
+
+#define VERSION "v=spf1"
+
+/* The SPF records of one name. */
+struct policy {
+	unsigned count; /* more than one is an error (RFC 7208 4.5) */
+	uint32_t ttl_s;
+	char terms[SPF_RECORD_MAX + 1]; /* of all of them, each after a blank, without the version */
+};
+
+enum outcome {
+	NO_MATCH,
+	PASS,
+	NO_PASS,  /* a term matches that has another qualifier than "+" */
+	INVALID,  /* "permerror" */
+	NO_ANSWER /* "temperror" */
+};
+
+/* The evaluation for one address. */
+struct evaluation {
+	struct dns_client *client;
+	const struct address *address;
+	unsigned lookups;
+};
+
+/* --- Reading --- */
+
+/* Adds the SPF records of `response`. Returns false if they are too long. */
+static bool read_policy(const ldns_pkt *response, struct policy *policy)
+{
+	const ldns_rr_list *records = ldns_pkt_answer(response);
+	bool fits = true;
+
+	*policy = (struct policy){.count = 0};
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(records, i);
+		char *text = dns_record_is(record, NULL, LDNS_RR_TYPE_TXT) ? dns_record_text(record) : NULL;
+		size_t used = strlen(policy->terms), room = sizeof policy->terms - used;
+
+		if (text != NULL && strcspn(text, " ") == strlen(VERSION) &&
+		        strncasecmp(text, VERSION, strlen(VERSION)) == 0) {
+			policy->count++;
+			policy->ttl_s = ldns_rr_ttl(record);
+			fits &= (size_t)snprintf(policy->terms + used, room, "%s", text + strlen(VERSION)) <
+			        room;
+		}
+		free(text);
+	}
+	return fits;
+}
+
+/* Copies the next term into `term`, and advances `*rest`. Returns false at the end. */
+static bool next_term(const char **rest, char term[TERM_SIZE])
+{
+	size_t length;
+
+	*rest += strspn(*rest, " ");
+	length = strcspn(*rest, " ");
+	snprintf(term, TERM_SIZE, "%.*s", (int)length, *rest);
+	*rest += length;
+	return length > 0;
+}
+
+static const char *without_qualifier(const char *term)
+{
+	return term + (strchr("+-~?", term[0]) != NULL);
+}
+
+/* If `term` is the mechanism or modifier `name`, returns what follows that name. Else returns NULL. */
+static const char *argument_of(const char *term, const char *name)
+{
+	const char *word = without_qualifier(term);
+	size_t length = strcspn(word, ":/=");
+
+	return length == strlen(name) && strncasecmp(word, name, length) == 0 ? word + length : NULL;
+}
+
+/* Copies the name that begins an argument, such as ":host.example/24", or else `domain`. False: a macro. */
+static bool read_name(const char *argument, const char *domain, char name[DNS_NAME_SIZE])
+{
+	size_t length;
+
+	if (argument[0] == ':' || argument[0] == '=')
+		snprintf(name, DNS_NAME_SIZE, "%.*s", (int)strcspn(argument + 1, "/"), argument + 1);
+	else
+		snprintf(name, DNS_NAME_SIZE, "%s", domain);
+	length = strlen(name);
+	if (length > 0 && name[length - 1] == '.')
+		name[length - 1] = '\0';
+	for (char *letter = name; *letter != '\0'; letter++)
+		*letter = (char)(*letter >= 'A' && *letter <= 'Z' ? *letter - 'A' + 'a' : *letter);
+	return dns_name_is_host(name);
+}
+
+/* --- Evaluating --- */
+
+/* Tests whether `address` is in `network`, with the length that follows a "/" in `argument`, if any. */
+static bool is_in_network(const struct address *address, const struct address *network, const char *argument)
+{
+	const char *slash = strchr(argument, '/');
+	uint64_t bits = 8U * network->length;
+
+	if (address->length != network->length ||
+	        (slash != NULL && !field_number(bytes_of(slash + 1, strcspn(slash + 1, "/")), bits, &bits)))
+		return false;
+	for (unsigned bit = 0; bit < bits; bit++) {
+		if (((address->bytes[bit / 8] ^ network->bytes[bit / 8]) & (0x80 >> bit % 8)) != 0)
+			return false;
+	}
+	return true;
+}
+
+static enum outcome match_ip(const struct evaluation *evaluation, const char *argument)
+{
+	struct address network;
+
+	if (argument[0] != ':' ||
+	        address_parse(argument + 1, strcspn(argument + 1, "/"), &network) != RESULT_OK)
+		return INVALID;
+	return is_in_network(evaluation->address, &network, argument) ? PASS : NO_MATCH;
+}
+
+/* A length is disregarded, so only the host's own addresses match. */
+static enum outcome match_host(const struct evaluation *evaluation, const char *host)
+{
+	struct dns_server server = {.address_count = 0};
+
+	dns_resolve_cached(evaluation->client, host, &server);
+	for (unsigned i = 0; i < server.address_count; i++) {
+		if (address_compare(&server.addresses[i], evaluation->address) == 0)
+			return PASS;
+	}
+	return NO_MATCH;
+}
+
+/* NOLINTBEGIN(misc-no-recursion): LOOKUPS_MAX bounds it */
+
+static enum outcome evaluate(struct evaluation *evaluation, const char *domain, const struct policy *policy);
+
+static enum outcome evaluate_name(struct evaluation *evaluation, const char *name)
+{
+	ldns_pkt *response = dns_ask_public(evaluation->client, name, LDNS_RR_TYPE_TXT);
+	struct policy policy;
+	bool is_read;
+
+	if (response == NULL)
+		return NO_ANSWER;
+	is_read = read_policy(response, &policy);
+	ldns_pkt_free(response);
+	return is_read ? evaluate(evaluation, name, &policy) : INVALID;
+}
+
+static bool needs_lookup(const char *term)
+{
+	static const char *const names[] = {"a", "mx", "ptr", "exists", "include"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+		if (argument_of(term, names[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Returns PASS if the mechanism matches, whatever its qualifier. */
+static enum outcome match(struct evaluation *evaluation, const char *domain, const char *term)
+{
+	const char *ip4 = argument_of(term, "ip4"), *ip6 = argument_of(term, "ip6");
+	const char *host = argument_of(term, "a"), *include = argument_of(term, "include");
+	char name[DNS_NAME_SIZE];
+
+	if (needs_lookup(term) && ++evaluation->lookups > LOOKUPS_MAX)
+		return INVALID;
+	if (argument_of(term, "all") != NULL)
+		return PASS;
+	if (ip4 != NULL || ip6 != NULL)
+		return match_ip(evaluation, ip4 != NULL ? ip4 : ip6);
+	if (host != NULL && read_name(host, domain, name))
+		return match_host(evaluation, name);
+	if (include != NULL && read_name(include, domain, name)) {
+		enum outcome outcome = evaluate_name(evaluation, name);
+
+		return outcome == NO_PASS ? NO_MATCH : outcome;
+	}
+	return NO_MATCH;
+}
+
+static enum outcome evaluate(struct evaluation *evaluation, const char *domain, const struct policy *policy)
+{
+	char term[TERM_SIZE], name[DNS_NAME_SIZE], redirect[DNS_NAME_SIZE] = "";
+
+	if (policy->count != 1)
+		return INVALID;
+	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		const char *target = argument_of(term, "redirect");
+		enum outcome outcome = match(evaluation, domain, term);
+
+		if (outcome != NO_MATCH)
+			return outcome == PASS && strchr("-~?", term[0]) != NULL ? NO_PASS : outcome;
+		if (target != NULL && read_name(target, domain, name))
+			memcpy(redirect, name, sizeof redirect);
+	}
+	if (redirect[0] == '\0')
+		return NO_MATCH;
+	return ++evaluation->lookups > LOOKUPS_MAX ? INVALID : evaluate_name(evaluation, redirect);
+}
+
+/* NOLINTEND(misc-no-recursion) */
+
+/* --- The record that is wanted --- */
+
+/* Appends " TERM" unless `record` has it. */
+static void add_term(struct buffer *record, const char *prefix, const char *rest)
+{
+	char term[TERM_SIZE + sizeof " include: "];
+	size_t length = (size_t)snprintf(term, sizeof term, "%s%s ", prefix, rest);
+
+	for (size_t at = 1; at + length <= record->length; at++) {
+		if (record->data[at - 1] == ' ' && memcmp(record->data + at, term, length) == 0)
+			return;
+	}
+	buffer_append_texts(record, term);
+}
+
+/*
+ * Appends the terms of the present records. Several become one, which has one "all" at its end. A domain
+ * without a record may have other senders than its operator remembers, so it gets "~all" and not "-all".
+ */
+static void add_present_terms(struct buffer *record, const struct policy *policy)
+{
+	char term[TERM_SIZE], last[TERM_SIZE] = "~all";
+
+	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		const char *target = argument_of(term, "redirect");
+
+		if (policy->count > 1 && argument_of(term, "all") != NULL)
+			memcpy(last, term, sizeof last);
+		else if (policy->count > 1 && target != NULL && target[0] == '=')
+			add_term(record, "include:", target + 1);
+		else
+			add_term(record, "", term);
+	}
+	if (policy->count != 1)
+		add_term(record, "", last);
+}
+
+/* To include a name that has no record yet would make the whole record an error. */
+static bool is_listed_by_pool(
+        const struct dns_client *client, const struct spf_request *request, const struct address *address)
+{
+	struct dns_client own_budget = *client;
+	struct evaluation evaluation = {&own_budget, address, 0};
+
+	return request->include[0] != '\0' && evaluate_name(&evaluation, request->include) == PASS;
+}
+
+/* Puts the missing senders first, where no other term can fail before them. False: it gets too long. */
+static bool merge(const struct dns_client *client, const struct spf_request *request,
+        const struct policy *policy, struct spf_result *found)
+{
+	struct buffer record = {.max = SPF_RECORD_MAX};
+	bool fits;
+
+	buffer_append_texts(&record, VERSION " ");
+	for (unsigned i = 0; i < found->count; i++) {
+		const struct spf_sender *sender = &found->senders[i];
+
+		if (sender->is_listed)
+			continue;
+		if (sender->is_dynamic && is_listed_by_pool(client, request, &sender->address))
+			add_term(&record, "include:", request->include);
+		else
+			add_term(&record, sender->address.length == ADDRESS_V4_BYTES ? "ip4:" : "ip6:",
+			        address_text(&sender->address).text);
+	}
+	add_present_terms(&record, policy);
+	fits = record.error == RESULT_OK;
+	if (fits)
+		snprintf(found->wanted, sizeof found->wanted, "%.*s", (int)record.length - 1, record.data);
+	buffer_fini(&record);
+	return fits;
+}
+
+/* --- The job --- */
+
+/* Asks the domain's own servers, since the operator may be waiting for a change that a cache would hide. */
+static bool fetch_own_policy(
+        struct dns_client *client, const char *domain, struct policy *policy, struct job_result *result)
+{
+	ldns_pkt *response = dns_ask_uncached(client, domain, LDNS_RR_TYPE_TXT);
+
+	if (response == NULL)
+		response = dns_ask_public(client, domain, LDNS_RR_TYPE_TXT);
+	if (response == NULL)
+		job_result_fail(result, JOB_ERROR_FAILED, client->error);
+	else if (!read_policy(response, policy))
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason("the SPF record is too long"));
+	ldns_pkt_free(response);
+	return result->error == JOB_OK;
+}
+
+void job_spf_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct spf_request *wanted = &request->spf;
+	struct spf_result *found = &result->spf;
+	struct policy policy = {.count = 0};
+	struct dns_client client;
+	bool lacks_sender = false;
+
+	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result) ||
+	        !fetch_own_policy(&client, wanted->domain, &policy, result))
+		return;
+	found->has_record = policy.count > 0;
+	found->ttl_s = policy.ttl_s;
+	for (; found->count < wanted->count; found->count++) {
+		struct spf_sender *sender = &found->senders[found->count];
+		struct dns_client own_budget = client;
+		struct evaluation evaluation = {&own_budget, &wanted->senders[found->count].address, 0};
+		enum outcome outcome = evaluate(&evaluation, wanted->domain, &policy);
+
+		if (outcome == NO_ANSWER) {
+			job_result_fail(result, JOB_ERROR_FAILED, own_budget.error);
+			return;
+		}
+		*sender = wanted->senders[found->count];
+		sender->is_listed = outcome == PASS;
+		lacks_sender |= !sender->is_listed;
+	}
+	if (lacks_sender && !merge(&client, wanted, &policy, found))
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason("the SPF record is too long"));
+}

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/way_out.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/age.h"
+#include "cli/render/failure_text.h"
+#include "cli/render/text.h"
+#include "proto/util/assert.h"
+
+enum {
+	TITLE_INDENT = 2,
+	LINE_INDENT = 4,
+	TXT_STRING_MAX = 255, /* RFC 1035 3.3 */
+};
+
+/* Appends a paragraph, and returns its lines. Takes the reference to `title`. */
+static json_t *add_paragraph(json_t *paragraphs, json_t *title, const char *state)
+{
+	json_t *lines = json_array();
+
+	json_array_append_new(
+	        paragraphs, json_pack("{s:o?, s:s, s:O}", "title", title, "state", state, "lines", lines));
+	return lines;
+}
+
+/* Appends a line, which quotes the reason of `quoted` unless that is NULL. Takes the reference to `text`. */
+static void add_line(json_t *lines, json_t *text, const json_t *quoted)
+{
+	json_array_append_new(
+	        lines, json_pack("{s:o?, s:s}", "text", text, "quotation", reason_label(quoted).text));
+}
+
+static void add_sentence(json_t *lines, const char *text)
+{
+	add_line(lines, json_string(text), NULL);
+}
+
+static struct label ago(const json_t *object, const char *name)
+{
+	return ago_label(field_integer(object, name));
+}
+
+/* --- The server --- */
+
+static void add_last_message(json_t *lines, const json_t *way_out)
+{
+	if (json_object_get(way_out, "sent_age_s") != NULL)
+		add_line(lines,
+		        json_sprintf(_("An exit took its last message %s."), ago(way_out, "sent_age_s").text),
+		        NULL);
+	else if (json_object_get(way_out, "login_age_s") != NULL)
+		add_line(lines,
+		        json_sprintf(_("It logged in %s. No message has left yet."),
+		                ago(way_out, "login_age_s").text),
+		        NULL);
+	else
+		add_sentence(
+		        lines, _("It has sent nothing yet. To see its settings, type: meshctl setup out"));
+}
+
+static void add_server(json_t *paragraphs, const json_t *way_out)
+{
+	const json_t *deferrals = field_object(way_out, "deferrals");
+	const json_t *failed = field_object(way_out, "failed_logins");
+	json_t *lines = add_paragraph(paragraphs, json_string(_("Your mail server")), "");
+
+	if (!field_flag(way_out, "is_listening"))
+		add_sentence(lines, _("It can't hand over mail: port 925 is closed."));
+	add_last_message(lines, way_out);
+	if (field_integer(deferrals, "count") > 0)
+		add_line(lines,
+		        json_sprintf(_("Deferrals since then: %lld. The last was %s:"),
+		                field_integer(deferrals, "count"), ago(deferrals, "age_s").text),
+		        deferrals);
+	if (field_integer(failed, "count") > 0)
+		add_line(lines,
+		        json_sprintf(_("Failed logins: %lld. The last was %s, from %s."),
+		                field_integer(failed, "count"), ago(failed, "age_s").text,
+		                field_word(failed, "address")),
+		        NULL);
+	json_decref(lines);
+}
+
+/* --- An exit --- */
+
+static void add_answers(json_t *lines, const json_t *exit)
+{
+	const json_t *probe = field_object(exit, "probe"), *message = field_object(exit, "last_message");
+
+	if (probe == NULL)
+		add_sentence(lines, _("It has not been probed."));
+	else if (field_flag(probe, "is_accepted"))
+		add_line(lines, json_sprintf(_("It accepted a probe %s."), ago(probe, "age_s").text), NULL);
+	else
+		add_line(lines, json_sprintf(_("A probe failed %s:"), ago(probe, "age_s").text), probe);
+	if (message != NULL)
+		add_line(lines,
+		        json_sprintf(_("Its last answer to your mail, %s:"), ago(message, "age_s").text),
+		        message);
+}
+
+static void add_names(json_t *lines, const json_t *report)
+{
+	const char *address = field_word(report, "address"), *ptr = field_word(report, "ptr");
+	json_t *text;
+
+	if (field_equals(report, "names", "ok"))
+		text = json_sprintf(_("It sends from %s. PTR and HELO name are right."), address);
+	else if (field_equals(report, "names", "no_ptr"))
+		text = json_sprintf(
+		        _("Its address %s has no PTR record. Many receivers refuse such mail."), address);
+	else if (field_equals(report, "names", "ptr_elsewhere"))
+		text = json_sprintf(
+		        _("Its PTR name %s doesn't lead back to %s. Many receivers refuse such mail."), ptr,
+		        address);
+	else if (field_equals(report, "names", "helo_elsewhere"))
+		text = json_sprintf(
+		        _("Its HELO name doesn't lead to %s. Many receivers refuse such mail."), address);
+	else
+		text = json_string(_("Its PTR and HELO name are not tested yet."));
+	add_line(lines, text, NULL);
+}
+
+static void add_report(json_t *lines, const json_t *report)
+{
+	const json_t *stuck = field_object(report, "stuck");
+
+	if (field_equals(report, "port", "blocked"))
+		add_sentence(lines, _("Its outgoing port 25 is blocked."));
+	else if (!field_equals(report, "port", "open"))
+		add_sentence(
+		        lines, _("Its outgoing port 25 is not tested yet. Your first message does that."));
+	add_names(lines, report);
+	add_line(lines,
+	        json_sprintf(_("You have used %lld of your %lld recipients a day."),
+	                field_integer(report, "used"), field_integer(report, "limit")),
+	        NULL);
+	if (!field_flag(report, "carries_bounces"))
+		add_sentence(lines, _("It carries none of your server's bounces."));
+	if (field_integer(stuck, "count") > 0)
+		add_line(lines,
+		        json_sprintf(_("Your mail is stuck there. Recipients: %lld, the oldest for %s:"),
+		                field_integer(stuck, "count"), age_text(field_integer(stuck, "age_s")).text),
+		        stuck);
+}
+
+static void add_exit(json_t *paragraphs, const json_t *exit)
+{
+	const json_t *report = field_object(exit, "report");
+	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("The exit %s"), field_word(exit, "name")),
+	        field_text(exit, "state"));
+
+	add_answers(lines, exit);
+	if (report != NULL)
+		add_report(lines, report);
+	else if (field_flag(field_object(exit, "probe"), "is_accepted"))
+		add_sentence(
+		        lines, _("It reports nothing, like version 1.0. So mail that is stuck there can't be "
+		                 "seen, and it carries no bounces."));
+	json_decref(lines);
+}
+
+/* --- SPF --- */
+
+static void add_spf(json_t *paragraphs, const json_t *records)
+{
+	json_t *faults = json_array(), *lines;
+	const char *state = "proven";
+
+	for (size_t i = 0; i < json_array_size(records); i++) {
+		const json_t *record = json_array_get(records, i);
+		const char *domain = field_word(record, "domain");
+
+		if (field_equals(record, "state", "broken")) {
+			state = "broken";
+			add_line(faults, json_sprintf(_("The record of %s lacks an exit."), domain), NULL);
+		} else if (!field_equals(record, "state", "proven")) {
+			state = strcmp(state, "broken") == 0 ? state : "untested";
+			add_line(faults, json_sprintf(_("The record of %s is not tested."), domain), record);
+		}
+	}
+	lines = add_paragraph(paragraphs, json_string("SPF"), state);
+	json_array_extend(lines, faults);
+	if (json_array_size(faults) == 0)
+		add_sentence(lines, _("Each of your domains lists each exit."));
+	json_decref(faults);
+	json_decref(lines);
+}
+
+json_t *spf_zone_line_new(const char *domain, const char *wanted)
+{
+	char *text = NULL;
+	size_t length = 0;
+	FILE *out = open_memstream(&text, &length);
+	json_t *line;
+
+	MEMORY(out != NULL);
+	fprintf(out, "%s. TXT \"", command_word(domain));
+	for (size_t i = 0; wanted[i] != '\0'; i++) {
+		bool is_plain = wanted[i] >= ' ' && wanted[i] <= '~' && strchr("\"\\$`!;", wanted[i]) == NULL;
+
+		if (i > 0 && i % TXT_STRING_MAX == 0)
+			fputs("\" \"", out);
+		fputc(is_plain ? wanted[i] : '?', out);
+	}
+	fputc('"', out);
+	MEMORY(fclose(out) == 0);
+	line = json_string(text);
+	free(text);
+	return line;
+}
+
+const char *way_out_wanted_spf(const json_t *view, const char *domain)
+{
+	const json_t *records = json_object_get(field_object(view, "way_out"), "spf");
+
+	for (size_t i = 0; i < json_array_size(records); i++) {
+		if (field_equals(json_array_get(records, i), "domain", domain))
+			return field_text(json_array_get(records, i), "wanted");
+	}
+	return "";
+}
+
+/* --- All of it --- */
+
+json_t *way_out_paragraphs_new(const json_t *view)
+{
+	const json_t *way_out = field_object(view, "way_out");
+	const json_t *exits = json_object_get(way_out, "exits");
+	json_t *paragraphs = json_array();
+
+	if (way_out == NULL)
+		return paragraphs;
+	add_server(paragraphs, way_out);
+	for (size_t i = 0; i < json_array_size(exits); i++)
+		add_exit(paragraphs, json_array_get(exits, i));
+	add_spf(paragraphs, json_object_get(way_out, "spf"));
+	return paragraphs;
+}
+
+static void print_paragraph(FILE *out, const json_t *paragraph)
+{
+	const json_t *lines = json_object_get(paragraph, "lines");
+	const char *state = field_text(paragraph, "state");
+
+	fprintf(out, "%*s%s%s%s\n", TITLE_INDENT, "", field_text(paragraph, "title"),
+	        state[0] != '\0' ? ": " : "", evidence_word(state));
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		fprintf(out, "%*s", LINE_INDENT, "");
+		print_wrapped(out, LINE_INDENT, field_text(json_array_get(lines, i), "text"));
+		print_quotation(out, LINE_INDENT, field_text(json_array_get(lines, i), "quotation"));
+	}
+}
+
+void print_way_out(FILE *out, const json_t *view)
+{
+	json_t *paragraphs = way_out_paragraphs_new(view);
+
+	if (json_array_size(paragraphs) > 0)
+		fprintf(out, _("The way out: %s\n"),
+		        evidence_word(field_text(field_object(view, "way_out"), "state")));
+	for (size_t i = 0; i < json_array_size(paragraphs); i++)
+		print_paragraph(out, json_array_get(paragraphs, i));
+	json_decref(paragraphs);
+}

@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
+#
+# Sets up the way out (SPEC 9.11), and changes nothing in any mail server:
+#
+#   meshctl setup out [EXIT...] [--server NAME]
+#
+# The order keeps mail from bouncing. SPF comes first, since an exit is used as soon as it is named. The lines
+# for the server come last, once an exit works. At a terminal each step waits for what it needs.
+set -eu
+export LC_ALL=C
+part=smarthost # the journal "out" is that of version 1.0, which edited the server
+# shellcheck source=cli/scripts/firewall.sh
+. "$share/firewall.sh"
+# shellcheck source=cli/scripts/setup/own-server.sh
+. "$share/setup/own-server.sh"
+# shellcheck source=cli/scripts/setup/smarthost-lines.sh
+. "$share/setup/smarthost-lines.sh"
+
+OFFER_WAIT_S=20
+EXIT_WAIT_S=90
+SPF_INTERVAL_S=10
+EXITS_MAX=8
+conf=$etc/meshd.conf
+password_file=$etc/smarthost-password
+
+# ask_meshd COMMAND: prints its JSON. For root, meshctl would also examine the machine.
+ask_meshd() {
+	as_meshd meshctl --net "$net" --json "$1"
+}
+
+# retry SECONDS COMMAND...: repeats COMMAND until it succeeds. Fails after that time.
+retry() {
+	deadline=$(($(date +%s) + $1))
+	shift
+	until "$@"; do
+		[ "$(date +%s)" -lt $deadline ] || return 1
+		sleep 2
+	done
+}
+
+has_word() {
+	case " $1 " in *" $2 "*) ;; *) return 1 ;; esac
+}
+
+# --- The exits ---
+
+# find_offers: sets $members, and $offers to the names of the friends who offer to be exits and may carry our
+# mail. Fails if there is none, or if one of $chosen is not among them. Root does not trust meshd's names.
+find_offers() {
+	members=$(ask_meshd members) || die "meshd doesn't answer. Type: meshctl doctor"
+	offers=$(printf %s "$members" | jq -r '.[] | select(.offers_exit) | .name' |
+		grep -xE '[a-zA-Z0-9][a-zA-Z0-9_.-]*' | xargs)
+	for exit in $chosen; do
+		has_word "$offers" "$exit" || return
+	done
+	[ -n "$offers" ]
+}
+
+# choose_exits: sets $exits to those that the operator has typed, or else has named before, or else to all.
+choose_exits() {
+	retry $OFFER_WAIT_S find_offers || explain_missing_offer
+	exits=$chosen
+	for exit in $(named_exits); do
+		[ -n "$chosen" ] || ! has_word "$offers" "$exit" || exits="${exits:+$exits }$exit"
+	done
+	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
+	for exit in $offers; do
+		[ -n "$chosen" ] || has_word "$exits" "$exit" ||
+			announce "%s offers to be an exit, too. To add it, type: meshctl setup out %s" \
+				"$exit" "$exits $exit"
+	done
+}
+
+explain_missing_offer() {
+	[ -z "$offers" ] || info "These friends offer to be your exit: %s" "$offers" >&2
+	info "An exit is a friend who may carry your mail (meshctl friend allow NAME), and who offers that." >&2
+	die "Ask %s to type: meshctl setup exit" "${exit:-$(translate "a friend")}"
+}
+
+# --- SPF ---
+
+# spf_request DOMAIN: prints the request of the job spf-lookup for $exits.
+spf_request() {
+	printf %s "$members" | jq --arg domain "$1" --arg exits "$exits" \
+		--arg pool_record "${pools:+_spf.$(member_name)}" '{$domain, "include": $pool_record, senders: [.[]
+			| select(.offers_exit and IN(.name; $exits | split(" ")[]))
+			| {address: .exit_addresses[], is_dynamic: .has_dynamic_address}]}'
+}
+
+# spf_changes: prints what to change in DNS. Prints nothing if each domain lists each exit.
+spf_changes() {
+	for domain in $domains; do
+		if ! found=$(spf_request "$domain" | meshd_job spf-lookup 2>&1); then
+			info "The SPF record of %s could not be tested: %s" "$domain" "$(explain "$found")"
+			continue
+		fi
+		wanted=$(printf %s "$found" | jq -r .wanted)
+		[ -n "$wanted" ] || continue
+		if [ "$(printf %s "$found" | jq .has_record)" = true ]; then
+			info "Receivers have to know that your exits send your mail. In DNS, replace the SPF \
+				record (\"v=spf1 ...\") by this one. Their caches may keep the old one for %s \
+				more seconds:" "$(printf %s "$found" | jq .ttl_s)"
+		else
+			info "Receivers have to know that your exits send your mail. In DNS, add this record:"
+		fi
+		echo "  $(meshctl spf-line -- "$domain" "$wanted")"
+	done
+}
+
+require_spf() {
+	shown=''
+	while changes=$(spf_changes) && [ -n "$changes" ]; do
+		if [ "$changes" != "$shown" ]; then
+			printf '%s\n' "$changes"
+			[ -t 1 ] || die "Nothing was changed. Then type again: %s" "$this_command"
+			info "Setup waits for that. You can also press Ctrl-C, and type this command again later."
+		fi
+		shown=$changes
+		sleep $SPF_INTERVAL_S
+	done
+}
+
+warn_of_dynamic_addresses() {
+	[ -z "$pools" ] && spf_request "${domains%% *}" | jq -e 'any(.senders[]; .is_dynamic)' >/dev/null ||
+		return 0
+	announce "The address of an exit can change. Your mail then fails SPF, until you have changed the \
+		record. With a pool, the record would follow by itself."
+}
+
+# --- The settings ---
+
+ensure_exits() {
+	[ "$exits" != "$(named_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
+	plan_change "%s in %s: your mail leaves through these friends. They can read it, and send mail in \
+		your name." "exit $exits" "$conf" || return 0
+	write_lines "$conf" "$(without_exits "$conf" && echo "$exits" | tr ' ' '\n' | sed 's/^/exit /')"
+}
+
+ensure_password() {
+	[ ! -e "$password_file" ] || return 0
+	plan_change "%s: the password with which your mail server logs in at port 925 of this machine." \
+		"$password_file" || return 0
+	(umask 077 && openssl rand -hex 16 >"$password_file.new")
+	chgrp meshd-ingress "$password_file.new"
+	chmod 640 "$password_file.new"
+	replace_file "$password_file.new" "$password_file"
+}
+
+# --- The test ---
+
+way_out_works() {
+	ask_meshd check | jq -e '.way_out
+		| .is_listening and any(.exits[]?; .probe.is_accepted and .state != "broken")' >/dev/null
+}
+
+require_working_exit() {
+	info "Now meshd tests the way out. That takes some seconds."
+	# Without systemd, meshd notices the change within seconds.
+	[ $missing = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
+	! retry $EXIT_WAIT_S way_out_works || return 0
+	meshctl --net "$net" status || :
+	die "Mail can't leave this way yet, so leave your mail server as it is. Do what is said above. \
+		Then type again: %s" "$this_command"
+}
+
+# --- Main ---
+
+[ "$check" = no ] || shift
+this_command="$meshctl setup out${1:+ $*}"
+if [ "${1:-}" = --server ]; then
+	named_server=$(echo "$SMARTHOST_SERVERS" | tr ' ' '\n' | grep -iFx -e "$2") ||
+		die "The option --server takes one of: %s" "$SMARTHOST_SERVERS"
+	shift 2
+fi
+set -f
+chosen=$*
+[ -n "$domains" ] || die "Claim your domain first. Type: meshctl domain add DOMAIN"
+find_sending_server
+choose_exits
+set +f
+warn_of_dynamic_addresses
+if [ "$check" = no ]; then
+	require_spf
+	has_line "$journal_dir/$part" "smarthost$tab$etc" || journal smarthost "$etc"
+fi
+ensure_exits
+ensure_password
+if [ "$check" = yes ]; then
+	finish
+else
+	require_working_exit
+	print_smarthost_lines "$(head -n 1 "$password_file")"
+fi

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/web/page_way_out.h"
+
+#include "cli/i18n.h"
+#include "cli/render/text.h"
+#include "cli/render/way_out.h"
+#include "cli/web/html.h"
+#include "cli/web/tone.h"
+
+static void write_state(FILE *out, const char *state)
+{
+	if (state[0] != '\0')
+		html(out, " <span class='state %s'>%s</span>", tone_of_evidence(state), evidence_word(state));
+}
+
+static void write_paragraph(FILE *out, const json_t *paragraph)
+{
+	const json_t *lines = json_object_get(paragraph, "lines");
+
+	html(out, "<div><p><b>%s</b>", field_text(paragraph, "title"));
+	write_state(out, field_text(paragraph, "state"));
+	html(out, "</p><ul>\n");
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		html(out, "<li>%s", field_text(json_array_get(lines, i), "text"));
+		html_quotation(out, field_text(json_array_get(lines, i), "quotation"));
+		html(out, "</li>\n");
+	}
+	html(out, "</ul></div>\n");
+}
+
+void page_write_way_out(FILE *out, const json_t *status)
+{
+	json_t *paragraphs = way_out_paragraphs_new(status);
+
+	if (json_array_size(paragraphs) > 0) {
+		html(out, "<section id='way-out'><h2>%s", _("The way out"));
+		write_state(out, field_text(field_object(status, "way_out"), "state"));
+		html(out, "</h2><div class='columns'>\n");
+		for (size_t i = 0; i < json_array_size(paragraphs); i++)
+			write_paragraph(out, json_array_get(paragraphs, i));
+		html(out, "</div></section>\n");
+	}
+	json_decref(paragraphs);
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/way_out.h"
+
+enum { STUCK_WARNED_S = 3600 }; /* longer than greylisting takes */
+
+static const struct smarthost_status *port_of(const struct health_inputs *inputs)
+{
+	return &inputs->ingress->status.smarthost;
+}
+
+bool way_out_is_set_up(const struct context *ctx, const struct health_inputs *inputs)
+{
+	return ctx->settings->domain_count > 0 && (ctx->settings->exit_count > 0 || port_of(inputs)->is_open);
+}
+
+bool way_out_is_listening(const struct health_inputs *inputs)
+{
+	const struct smarthost_status *port = port_of(inputs);
+
+	return inputs->ingress->is_running && port->is_open && !reason_is_set(&port->listen_reason);
+}
+
+/* --- An exit --- */
+
+/* Returns the problem of struct exit_health, or NULL. `probe` may be NULL. */
+static const char *problem_of(const struct exit_target *target, const struct exit_probe_result *probe)
+{
+	if (!target->has_offer)
+		return "no_offer";
+	if (target->is_port_blocked)
+		return "port_blocked";
+	if (target->is_at_limit)
+		return "at_limit";
+	return probe != NULL && !probe->is_accepted ? "probe" : NULL;
+}
+
+static bool reports_wrong_names(const struct exit_report *report)
+{
+	return report->names != EXIT_NAMES_UNTESTED && report->names != EXIT_NAMES_OK;
+}
+
+/* Tests whether mail that the exit accepts may not get any further. `report` may be NULL. */
+static bool is_doubtful(const struct exit_report *report)
+{
+	return report != NULL &&
+	       (report->port != EXIT_PORT_OPEN || report->stuck > 0 || reports_wrong_names(report));
+}
+
+struct exit_health way_out_exit(const struct context *ctx, const struct health_inputs *inputs, unsigned index)
+{
+	const struct friend *friend = settings_exit(ctx->settings, index);
+	struct exit_health health = {.name = ctx->settings->exits[index].text, .state = EVIDENCE_UNTESTED};
+	const struct exit_target *target;
+	const struct observation *seen;
+
+	if (friend == NULL) {
+		health.state = EVIDENCE_BROKEN;
+		health.problem = "no_friend";
+		return health;
+	}
+	health.key = friend->key;
+	target = exit_monitor_get(inputs->exits, friend->key);
+	if (target == NULL)
+		return health;
+	seen = task_get(ctx, JOB_EXIT_PROBE, bytes_of(friend->key, KEY_SIZE));
+	if (seen->failures == 0 && target->has_offer) {
+		health.probe = seen->value;
+		health.probed_ms = seen->value_ms;
+	}
+	health.report = relay_status_exit(inputs->relay_status, friend->key);
+	health.problem = problem_of(target, health.probe);
+	if (health.problem != NULL)
+		health.state = EVIDENCE_BROKEN;
+	else if (health.probe != NULL && !is_doubtful(health.report))
+		health.state = EVIDENCE_PROVEN;
+	return health;
+}
+
+/* --- An SPF record --- */
+
+static enum evidence_state sender_state(const struct spf_result *found, const struct address *address)
+{
+	for (unsigned i = 0; i < found->count; i++) {
+		if (address_compare(&found->senders[i].address, address) == 0)
+			return found->senders[i].is_listed ? EVIDENCE_PROVEN : EVIDENCE_BROKEN;
+	}
+	return EVIDENCE_UNTESTED;
+}
+
+struct spf_health way_out_spf(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct observation *seen = task_get(ctx, JOB_SPF_LOOKUP, text_bytes(domain));
+	struct spf_health health = {.state = EVIDENCE_UNTESTED, .reason = seen->reason};
+	unsigned senders = 0, listed = 0;
+
+	if (seen->value == NULL || seen->failures > 0)
+		return health;
+	for (unsigned i = 0; i < inputs->exits->count; i++) {
+		const struct exit_target *target = &inputs->exits->targets[i];
+
+		for (unsigned k = 0; k < target->address_count; k++) {
+			enum evidence_state state = sender_state(seen->value, &target->addresses[k]);
+
+			if (state == EVIDENCE_BROKEN)
+				return (struct spf_health){
+				        state, seen->value, target, target->addresses[k], seen->reason};
+			senders++;
+			listed += state == EVIDENCE_PROVEN;
+		}
+	}
+	if (senders > 0 && listed == senders)
+		health.state = EVIDENCE_PROVEN;
+	return health;
+}
+
+/* --- The whole --- */
+
+static enum evidence_state best_exit_state(const struct context *ctx, const struct health_inputs *inputs)
+{
+	enum evidence_state best = EVIDENCE_BROKEN;
+
+	for (unsigned i = 0; i < ctx->settings->exit_count && best != EVIDENCE_PROVEN; i++) {
+		enum evidence_state state = way_out_exit(ctx, inputs, i).state;
+
+		best = state != EVIDENCE_BROKEN ? state : best;
+	}
+	return best;
+}
+
+static enum evidence_state port_state(const struct health_inputs *inputs)
+{
+	const struct smarthost_status *port = port_of(inputs);
+
+	if (!way_out_is_listening(inputs))
+		return inputs->ingress->is_known ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
+	if (inputs->own_queue->outbound.count > 0)
+		return EVIDENCE_BROKEN;
+	return port->sent_s != 0 && port->deferrals == 0 ? EVIDENCE_PROVEN : EVIDENCE_UNTESTED;
+}
+
+static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
+{
+	return a == EVIDENCE_BROKEN || b == EVIDENCE_PROVEN ? a : b;
+}
+
+enum evidence_state way_out_state(const struct context *ctx, const struct health_inputs *inputs)
+{
+	enum evidence_state state = worse(port_state(inputs), best_exit_state(ctx, inputs));
+
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
+		state = worse(state, way_out_spf(ctx, inputs, ctx->settings->domains[i].text).state);
+	return state;
+}
+
+/* --- Warnings --- */
+
+static void check_port(struct survey *survey)
+{
+	const struct smarthost_status *port = port_of(survey->inputs);
+
+	if (survey->settings->exit_count == 0)
+		survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL)->detail = "no_exit";
+	if (!survey->inputs->ingress->is_running)
+		return; /* that is the diagnosis of each domain */
+	if (!port->is_open)
+		survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL)->detail = "no_password";
+	else if (reason_is_set(&port->listen_reason))
+		survey_add(survey, FINDING_SMARTHOST_DOWN, NULL, &port->listen_reason);
+}
+
+static void check_report(struct survey *survey, const uint8_t key[KEY_SIZE], const struct exit_report *report)
+{
+	int64_t waited_s = survey->ctx->now.wall_ms / 1000 - report->stuck_oldest_s;
+
+	if (reports_wrong_names(report)) {
+		survey_add(survey, FINDING_EXIT_NEEDS_ATTENTION, key, NULL)->detail = "names";
+	} else if (report->stuck > 0 && waited_s >= STUCK_WARNED_S) {
+		struct finding *finding =
+		        survey_add(survey, FINDING_EXIT_NEEDS_ATTENTION, key, &report->stuck_reason);
+
+		finding->detail = "stuck";
+		finding->count = report->stuck;
+	}
+}
+
+static void check_exit(struct survey *survey, unsigned index)
+{
+	const struct exit_health health = way_out_exit(survey->ctx, survey->inputs, index);
+	const bool is_refused = health.probe != NULL && !health.probe->is_accepted;
+
+	if (health.key == NULL) {
+		struct finding *finding = survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL);
+
+		finding->detail = health.problem;
+		finding_set_name(finding->host, health.name);
+	} else if (health.state == EVIDENCE_BROKEN) {
+		survey_add(survey, FINDING_EXIT_FAILS, health.key, is_refused ? &health.probe->reply : NULL)
+		        ->detail = health.problem;
+	} else if (health.report != NULL) {
+		check_report(survey, health.key, health.report);
+	}
+}
+
+static void check_spf(struct survey *survey, const char *domain)
+{
+	const struct spf_health health = way_out_spf(survey->ctx, survey->inputs, domain);
+	struct finding *finding;
+
+	if (health.state != EVIDENCE_BROKEN)
+		return;
+	finding = survey_add(survey, FINDING_SPF_LACKS_EXIT, health.lacked->key, NULL);
+	finding_set_name(finding->domain, domain);
+	finding->address = health.address;
+}
+
+static void check_own_queue(struct survey *survey)
+{
+	const struct queue_stats *queued = &survey->inputs->own_queue->outbound;
+	struct finding *finding;
+
+	if (queued->count == 0)
+		return;
+	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, &queued->reason);
+	finding_set_name(finding->domain, queued->domain);
+	finding->count = queued->count;
+}
+
+void way_out_warnings_add(struct survey *survey)
+{
+	check_own_queue(survey);
+	if (!way_out_is_set_up(survey->ctx, survey->inputs))
+		return;
+	check_port(survey);
+	for (unsigned i = 0; i < survey->settings->exit_count; i++)
+		check_exit(survey, i);
+	for (unsigned i = 0; i < survey->settings->domain_count; i++)
+		check_spf(survey, survey->settings->domains[i].text);
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The way out: whether the mail that the home's server sends can leave through our exits (SPEC 9.11).
+ *
+ * No single test proves that. An exit accepts a message before it knows that the receiver will, and a
+ * message to ourselves never leaves the exit. So the parts are judged and shown separately: the smarthost
+ * port, each exit, and each domain's SPF record. None of them decides anything.
+ *
+ * No I/O, clock or global state.
+ */
+#pragma once
+
+#include "proto/health/survey.h"
+
+/* One line `exit` of the settings. Pointers are borrowed from the core. */
+struct exit_health {
+	const char *name;
+	const uint8_t *key;        /* NULL: it names no friend who may carry our mail */
+	enum evidence_state state; /* proven: it accepts a probe, and reports nothing that is in doubt */
+	/* If it is broken: "no_friend", "no_offer", "port_blocked", "at_limit" or "probe". Else NULL. */
+	const char *problem;
+	const struct exit_probe_result *probe; /* NULL: none has ended */
+	int64_t probed_ms;                     /* monotonic */
+	const struct exit_report *report;      /* the exit's own word; NULL: none */
+};
+
+struct spf_health {
+	enum evidence_state state;
+	const struct spf_result *found;   /* if it is broken */
+	const struct exit_target *lacked; /* if it is broken: the first exit that it lacks */
+	struct address address;           /* and that exit's address */
+	const struct reason *reason;      /* why the last lookup failed; else empty */
+};
+
+/* Tests whether the operator has named an exit or opened the smarthost port. */
+bool way_out_is_set_up(const struct context *ctx, const struct health_inputs *inputs);
+
+/* Judges the exit with this index in the settings. */
+struct exit_health way_out_exit(
+        const struct context *ctx, const struct health_inputs *inputs, unsigned index);
+
+/* Judges the SPF record of an own domain. */
+struct spf_health way_out_spf(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
+/* Tests whether the ingress runs, and listens at the smarthost port. */
+bool way_out_is_listening(const struct health_inputs *inputs);
+
+/*
+ * Judges the whole. It is broken if the port, all exits or an SPF record is. It is proven only once an exit
+ * has taken a message of the server, and none has been deferred since.
+ */
+enum evidence_state way_out_state(const struct context *ctx, const struct health_inputs *inputs);
+
+/* Adds the warnings about the way out, also about that which version 1.0 has set up. */
+void way_out_warnings_add(struct survey *survey);

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs/way_out.h"
+
+static const struct field probe_request_fields[] = {
+        RECORD_FIELD(struct exit_probe_request, next_hop, &next_hop_schema),
+        DOMAIN_FIELD(struct exit_probe_request, domain),
+        FLAG_FIELD(struct exit_probe_request, names_recipient),
+};
+const struct schema exit_probe_request_schema = {SCHEMA(struct exit_probe_request, probe_request_fields)};
+
+static const struct field probe_result_fields[] = {
+        FLAG_FIELD(struct exit_probe_result, is_accepted),
+        REASON_FIELD(struct exit_probe_result, reply),
+};
+const struct schema exit_probe_result_schema = {SCHEMA(struct exit_probe_result, probe_result_fields)};
+
+static const struct field sender_fields[] = {
+        FIELD(FIELD_ADDRESS, struct spf_sender, address, 0),
+        FIELD(FIELD_FLAG, struct spf_sender, is_dynamic, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_listed, 0, .is_optional = true),
+};
+static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
+
+static const struct field spf_request_fields[] = {
+        DOMAIN_FIELD(struct spf_request, domain),
+        FIELD(FIELD_STRING, struct spf_request, include, 0, .is_optional = true),
+        ARRAY_FIELD(struct spf_request, senders, count, SPF_SENDERS_MAX, &sender_schema),
+};
+const struct schema spf_request_schema = {SCHEMA(struct spf_request, spf_request_fields)};
+
+static const struct field spf_result_fields[] = {
+        ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &sender_schema),
+        FLAG_FIELD(struct spf_result, has_record),
+        FIELD(FIELD_UINT, struct spf_result, ttl_s, UINT32_MAX),
+        FREE_TEXT_FIELD(struct spf_result, wanted),
+};
+const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};

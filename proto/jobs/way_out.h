@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The requests and results of the jobs that test the way out (health/way_out.h). Pure.
+ */
+#pragma once
+
+#include "proto/util/reason.h"
+#include "proto/wire/card.h"
+
+/* --- JOB_EXIT_PROBE --- */
+
+struct exit_probe_request {
+	struct next_hop next_hop; /* its address in the VPN, and its pins. The port is RELAY_OUTBOUND_PORT */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the sender */
+	/* The probe goes on to RCPT. An exit of version 1.0 would count that against our limit. */
+	bool names_recipient;
+};
+
+struct exit_probe_result {
+	bool is_accepted;    /* the exit showed a pinned key, and accepted each command */
+	struct reason reply; /* its last reply, or why there is none */
+};
+
+extern const struct schema exit_probe_request_schema, exit_probe_result_schema;
+
+/* --- JOB_SPF_LOOKUP --- */
+
+enum {
+	SPF_SENDERS_MAX = 32,
+	SPF_RECORD_MAX = 2000, /* bytes. RFC 7208 3.4 advises 450 */
+};
+
+/* An address from which an exit sends. */
+struct spf_sender {
+	struct address address;
+	bool is_dynamic; /* it may change */
+	bool is_listed;  /* only in a result: the SPF record lets it send */
+};
+
+struct spf_request {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	/* The name in the pool whose SPF record follows dynamic addresses (SPEC 10.5); "": we have no pool.
+	 */
+	char include[DOMAIN_LENGTH_MAX + 1];
+	struct spf_sender senders[SPF_SENDERS_MAX];
+	unsigned count;
+};
+
+struct spf_result {
+	struct spf_sender senders[SPF_SENDERS_MAX]; /* those of the request */
+	unsigned count;
+	bool has_record;
+	uint32_t ttl_s; /* of that record */
+	/* If a sender is not listed: the record that lists all, and all that the present one does. Else "".
+	 */
+	char wanted[SPF_RECORD_MAX + 1];
+};
+
+extern const struct schema spf_request_schema, spf_result_schema;

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whether an SPF record lists our exits, and which record would, at scripted name servers."""
+
+import pytest
+
+from tests.agent.dns_rig import DOMAIN, configure, host
+from tests.agent.scripted_dns import ONE
+
+pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
+
+EXIT, EXIT6 = "203.0.113.77", "2001:db8::77"
+OTHERS = f"""vps A {EXIT}
+far A 203.0.113.78
+yes TXT "v=spf1 ip4:{EXIT} -all"
+no TXT "v=spf1 -all"
+loop TXT "v=spf1 include:loop.{DOMAIN}"
+"""
+
+
+@pytest.fixture
+def look_up(net, job):
+    def run(*records, senders=({"address": EXIT},), **request):
+        configure()
+        host(net, {ONE: OTHERS + "".join(f'@ 77 TXT "{record}"\n' for record in records)})
+        return job("spf-lookup", domain=DOMAIN, senders=list(senders), **request)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "terms",
+    [
+        f"ip4:{EXIT} -all",
+        f"  +IP4:{EXIT}/32",
+        "ip6:2001:db8::/32 ip4:203.0.113.64/28 -all",
+        f"a:VPS.{DOMAIN}./24 -all",
+        f"-include:no.{DOMAIN} include:yes.{DOMAIN} -all",
+        f"redirect=yes.{DOMAIN} exp=why.{DOMAIN}",
+        "mx " * 9 + f"a:vps.{DOMAIN}",
+        'ip4:203.0." "113.77 ip4:192.0.2.1',
+        "+all",
+    ],
+)
+def test_a_record_that_lists_the_exit_stays(look_up, terms):
+    found = look_up(f"v=spf1 {terms}", "v=spf10 -all", "site-verification")
+    assert found["senders"][0]["is_listed"] and found["wanted"] == ""
+    assert found["has_record"] and found["ttl_s"] == 77
+
+
+@pytest.mark.parametrize(
+    "terms",
+    [
+        "mx -all",
+        f"a a:far.{DOMAIN} ptr exists:%{{i}}.{DOMAIN} ~all",
+        "ip4:203.0.113.64/29 ip4:203.0.113.76 ip6:cb00:714d::/32 ?all",
+        f"~ip4:{EXIT} +all",
+        f"ip4:nonsense a:vps.{DOMAIN}",
+        f"-all include:yes.{DOMAIN}",
+        f"include:vps.{DOMAIN} include:yes.{DOMAIN}",
+        f"include:loop.{DOMAIN} +all",
+        f"redirect=no.{DOMAIN}",
+        " ".join(f"mx:{number}.{DOMAIN}" for number in range(10)) + f" a:vps.{DOMAIN}",
+    ],
+)
+def test_another_gets_the_exit_first_and_keeps_the_rest(look_up, terms):
+    found = look_up(f"v=spf1 {terms}")
+    assert not found["senders"][0].get("is_listed")
+    assert found["wanted"] == f"v=spf1 ip4:{EXIT} {terms}"
+
+
+def test_a_domain_without_a_record_gets_one_that_refuses_nobody(look_up):
+    found = look_up(senders=[{"address": EXIT}, {"address": EXIT6}])
+    assert not found["has_record"] and found["wanted"] == f"v=spf1 ip4:{EXIT} ip6:{EXIT6} ~all"
+
+
+def test_two_records_become_one(look_up):
+    wanted = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")["wanted"].split()
+    assert wanted[:2] == ["v=spf1", f"ip4:{EXIT}"] and wanted[-1] == "-all"
+    assert sorted(wanted[2:-1]) == [f"include:no.{DOMAIN}", "mx"]
+
+
+@pytest.mark.parametrize(
+    "include, term",
+    [(f"yes.{DOMAIN}", f"include:yes.{DOMAIN}"), (f"_spf.none.{DOMAIN}", f"ip4:{EXIT}"), ("", f"ip4:{EXIT}")],
+)
+def test_a_pool_that_lists_a_dynamic_address_stands_for_it(look_up, include, term):
+    senders = [{"address": EXIT, "is_dynamic": True}, {"address": "203.0.113.9"}, {"address": "203.0.113.8"}]
+    found = look_up("v=spf1 ip4:203.0.113.9 -all", senders=senders, include=include)
+    assert found["wanted"] == f"v=spf1 {term} ip4:203.0.113.8 ip4:203.0.113.9 -all"

@@ -1,0 +1,247 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The script of `meshctl setup out`, with saved answers of meshd, and stubs for the machine's programs.
+
+tests/e2e/test_way_out.py applies the printed lines to real servers.
+"""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+
+SPF_IS_RIGHT = {"wanted": "", "has_record": True, "ttl_s": 300}
+WORKS = {"way_out": {"is_listening": True, "exits": [{"state": "untested", "probe": {"is_accepted": True}}]}}
+STUBS = {
+    "id": "echo 0",
+    "chgrp": ":",
+    "systemctl": ":",
+    "docker": "exit 1",
+    "podman": "exit 1",
+    "ss": "cat ss",
+    "nft": "cat nft",
+    "ip": "cat ip",
+    "postconf": 'cat "postconf.$2"',
+    "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # each wait ends at once
+    "meshd": "cat >>requests; cat spf",
+    "meshctl": 'case $1 in spf-line) exec "$real_meshctl" "$@" ;; esac; cat "answer.$4"',
+}
+
+
+def offer(name, **more):
+    return {"name": name, "offers_exit": True, "exit_addresses": [f"address-of-{name}"], **more}
+
+
+class Setup:
+    def __init__(self, build, directory):
+        self.build, self.directory = build, directory
+        self.etc = directory / "libre"
+        for each in (self.etc, directory / "bin"):
+            each.mkdir()
+        for program, code in STUBS.items():
+            (directory / "bin" / program).write_text(f"#!/bin/sh\n{code}\n")
+            (directory / "bin" / program).chmod(0o755)
+        self.conf = self.etc / "meshd.conf"
+        self.conf.write_text("name luz\n")
+        self.write(clock="0", ss="", nft="", ip="[]", spf=SPF_IS_RIGHT)
+        self.write(**{"answer.check": WORKS, "answer.members": [offer("ana"), offer("eva"), {"name": "paz"}]})
+
+    def write(self, **files):
+        for name, content in files.items():
+            (self.directory / name).write_text(content if isinstance(content, str) else json.dumps(content))
+
+    def run(self, *arguments, script="setup/out.sh", **variables):
+        """Returns the output, and then the exit status. The files of mail servers are in our directory."""
+        share = Path(self.build.share)
+        environment = {
+            **dict.fromkeys(("pools", "home_host", "public4", "key"), ""),
+            **{"net": "libre", "meshctl": "meshctl", "mta": "other", "domains": "luz.example"},
+            **{"share": str(share), "etc": str(self.etc), "home_port": "0"},
+            **{"PATH": f"{self.directory}/bin:/usr/bin:/bin", "real_meshctl": str(self.build.meshctl)},
+            **variables,
+        }
+        lines = (share / "setup/smarthost-lines.sh").read_text()
+        self.write(lines=re.sub(r"/etc/(?=exim4|smtpd)", "./", lines))
+        text = (share / script).read_text().replace('"$share/setup/smarthost-lines.sh"', "./lines")
+        code = f'. {share}/lib.sh\nas_meshd() {{ "$@"; }}\n{text}'
+        done = subprocess.run(
+            ["sh", "-c", code, "sh", *arguments],
+            **{"env": environment, "cwd": self.directory, "text": True, "stdin": subprocess.DEVNULL},
+            **{"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT},
+        )
+        return f"{done.stdout}status {done.returncode}"
+
+    def password(self):
+        return (self.etc / "smarthost-password").read_text().strip()
+
+    def server_file(self, path, text):
+        (self.directory / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.directory / path).write_text(text)
+
+
+@pytest.fixture
+def setup(build, tmp_path):
+    return Setup(build, tmp_path)
+
+
+def test_a_dry_run_names_all_that_offer_and_changes_nothing(setup):
+    output = setup.run("--dry-run")
+    assert "exit ana eva in " in output and "smarthost-password" in output and output.endswith("status 10")
+    assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
+
+
+def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
+    setup.conf.write_text("name luz\nexit paz\n exit eva\n")
+    assert "To add it, type: meshctl setup out eva ana" in setup.run()
+    assert setup.conf.read_text() == "name luz\nexit eva\n"
+    password = setup.password()
+    assert setup.run("eva", "ana").endswith("status 0")
+    assert setup.conf.read_text() == "name luz\nexit ana\nexit eva\n" and setup.password() == password
+    assert (setup.etc / "smarthost-password").stat().st_mode & 0o777 == 0o640
+    assert setup.run("--dry-run") == "Nothing is missing.\nstatus 0"
+
+
+@pytest.mark.parametrize(
+    "arguments, variables, message",
+    [
+        (["ana", "paz"], {}, "Ask paz to type: meshctl setup exit"),
+        (["--server", "sendmail"], {}, "takes one of: Postfix"),
+        ([], {"domains": ""}, "Claim your domain first"),
+        ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
+    ],
+)
+def test_it_refuses_before_any_change(setup, arguments, variables, message):
+    output = setup.run(*arguments, **variables)
+    assert message in output and output.endswith("status 1") and len(list(setup.etc.iterdir())) == 1
+
+
+@pytest.mark.parametrize(
+    "spf, message",
+    [
+        ({"wanted": "v=spf1 x", "has_record": False}, 'add this record:\n  luz.example. TXT "v=spf1 x"\n'),
+        ({**SPF_IS_RIGHT, "wanted": "v=spf1 x"}, '300 more seconds:\n  luz.example. TXT "v=spf1 x"\n'),
+    ],
+)
+def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
+    setup.write(spf=spf)
+    output = setup.run("eva", pools="pool.example", key="k" * 58)
+    assert message in output and output.endswith("type again: meshctl setup out eva\nstatus 1")
+    assert setup.conf.read_text() == "name luz\n"
+    request = json.loads((setup.directory / "requests").read_text())
+    assert [each["address"] for each in request["senders"]] == ["address-of-eva"]
+    assert request["include"] == f"_spf.{'k' * 16}.pool.example"
+
+
+def test_a_failed_lookup_is_no_pass(setup):
+    (setup.directory / "spf").unlink()
+    assert "could not be tested" in setup.run() and setup.conf.read_text() == "name luz\n"
+
+
+def test_a_dynamic_address_without_a_pool_is_named(setup):
+    assert "can change" not in setup.run("--dry-run")
+    setup.write(**{"answer.members": [offer("ana", has_dynamic_address=True)]})
+    assert "can change" in setup.run("--dry-run")
+    assert "can change" not in setup.run("--dry-run", pools="pool.example")
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"is_listening": False},
+        {"exits": [{"state": "untested"}]},
+        {"exits": [{"state": "broken", "probe": {"is_accepted": True}}]},
+    ],
+)
+def test_no_lines_are_printed_until_an_exit_works(setup, fault):
+    setup.write(**{"answer.check": {"way_out": {**WORKS["way_out"], **fault}}})
+    output = setup.run()
+    assert "leave your mail server as it is" in output and setup.password() not in output
+
+
+@pytest.mark.parametrize(
+    "server, line",
+    [
+        ("postfix", "echo '[127.0.0.25]:925 mesh:{}' >"),
+        ("opensmtpd", "echo 'mesh mesh:{}' >"),
+        ("mox", "\n  \t\t\t\tPassword: {}\n"),
+        (
+            "docker-mailserver",
+            "DEFAULT_RELAY_HOST=[169.254.25.25]:925\n  RELAY_USER=mesh\n  RELAY_PASSWORD={}\n",
+        ),
+        ("mailu", "RELAYHOST=[169.254.25.25]:925\n  RELAYUSER=mesh\n  RELAYPASSWORD={}\n"),
+        ("mailcow", "inline:{{[169.254.25.25]:925=mesh:{}}}, proxy:mysql:"),
+        ("container", "address 169.254.25.25, port 925"),
+        ("exim", "address 127.0.0.25, port 925"),  # it lacks Debian's configuration
+    ],
+)
+def test_each_server_gets_its_lines(setup, server, line):
+    output = setup.run("--server", server)
+    assert line.format(setup.password()) in output and output.endswith("status 0")
+
+
+def test_the_server_is_found_except_in_the_image(setup):
+    setup.write(ss='LISTEN 0 9 *:25 *:* users:(("smtpd",pid=7,fd=3))\n')
+    assert "restart opensmtpd" in setup.run()
+    assert "--server NAME" in setup.run(MESHD_IN_IMAGE="yes")
+    output = setup.run("--server", "exim", MESHD_IN_IMAGE="yes")
+    assert "/^  multi_domain/G' exim4.conf.template" in output
+
+
+def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
+    assert "postconf -X" not in setup.run("--server", "postfix") and "undo" not in setup.run()
+    setup.server_file("undo/out", "postfix\tx\n")
+    setup.write(
+        **{"postconf.smtp_sasl_password_maps": "texthash:/etc/postfix/smarthost, hash:/etc/old\n"},
+        **{"postconf.smtp_tls_wrappermode": "yes\n", "postconf.default_transport": "error\n"},
+    )
+    output = setup.run("--server", "postfix")
+    assert "type:\n  meshctl undo out\n" in output
+    assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
+    assert "-X smtp_tls_wrappermode" in output and "-X default_transport" in output
+
+
+def test_exim_gets_only_what_it_lacks(setup):
+    setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='true'\n")
+    output = setup.run("--server", "exim")
+    assert "HOSTS = !127.0.0.25 : *' >>conf.d/main/" in output and "_smarthost_dkim" in output
+    setup.server_file("undo/out", "change\tx\tdc_use_split_config='false'\n")
+    setup.server_file("exim4/exim4.conf.template", "remote_smtp_smarthost:\n  dkim_domain = x\n")
+    setup.server_file("exim4/exim4.conf.localmacros", "REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *\n")
+    output = setup.run("--server", "exim")
+    assert "HOSTS == !127.0.0.25 : *' >>exim4.conf.localmacros" in output and "DKIM" not in output
+
+
+def test_containers_get_a_rule_if_the_firewall_needs_one(setup):
+    assert "firewall" not in setup.run("--server", "mailu")
+    chain = "table ip filter {{\n\tchain INPUT {{\n\t\ttype filter hook input priority 0; policy drop;\n\t}}\n{}}}\n"
+    setup.write(nft=chain.format(""))
+    assert "--dport 925 -j ACCEPT" in setup.run("--server", "mailu")
+    assert "firewall" not in setup.run("--server", "mox")
+    setup.write(nft=chain.format("\tchain ufw-user-input {\n\t}\n"))
+    assert "  ufw allow from 172.16.0.0/12 to 169.254.25.25 port 925 proto tcp\n" in setup.run(
+        "--server", "mailu"
+    )
+    setup.write(
+        ip=[{"dst": "172.22.1.0/24", "dev": "br-mailcow"}, {"dst": "192.168.1.0/24", "dev": "br-lan"}]
+    )
+    assert re.findall(r"allow from (\S+)", setup.run("--server", "mailcow")) == ["172.22.1.0/24"]
+
+
+def test_undo_reverts_the_edits_of_version_1_0_first_and_then_warns(setup):
+    setup.run()
+    setup.server_file("undo/out", f"file\t{setup.directory}/edit\n")
+    setup.write(edit="")
+    assert "925" not in setup.run("out", script="undo.sh")
+    assert setup.password() and not (setup.directory / "edit").exists()
+    assert "This closes port 925" in setup.run("out", script="undo.sh")
+    assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
+    assert "nothing to undo" in setup.run("out", script="undo.sh") and "nothing" in setup.run(
+        script="undo.sh"
+    )
+
+
+def test_undo_of_all_parts_closes_the_port_too(setup):
+    setup.run()
+    assert "This closes port 925" in setup.run(script="undo.sh")
+    assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"

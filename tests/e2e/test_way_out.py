@@ -1,0 +1,347 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A home without a pool, whose port 25 is blocked, sends through its exits (SPEC 9.11).
+
+Its mail server is Postfix, then Exim, OpenSMTPD, and a Postfix in a container. Each gets exactly the lines that
+`meshctl setup out` prints. The receiver insists on PTR, HELO name and SPF, and each signature is verified.
+"""
+
+import re
+import smtplib
+import sys
+
+import dkim
+import pytest
+
+from tests.e2e import homes, way_out
+from tests.e2e.way_out import SETUP
+from tests.support import schema
+from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, hoster_name
+
+pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
+
+LUZ = "luz.example"
+MARTA = f"marta@{LUZ}"
+PASSWORD = f"/etc/meshd/{NET}/smarthost-password"
+DKIM_KEY = "/etc/dkim.pem"
+BLOCK_PORT_25 = """table inet provider {
+    chain output { type filter hook output priority 0; oifname wan tcp dport 25 reject; }
+    chain forward { type filter hook forward priority 0; oifname wan tcp dport 25 reject; }
+}
+"""
+
+
+def join(community, name, number, *options):
+    machine = community.add_machine(name, number, "bridge")
+    machine.install(community.build)
+    community.type(
+        name,
+        f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} "
+        f"--test-networks {PUBLIC_NETWORK} {' '.join(options)}",
+    )
+    return machine
+
+
+def add_vps(community, name, number):
+    join(community, name, number, f"--public-address 203.0.113.{number}").unconfigure_postfix()
+    community.befriend("luz", name)
+    community.setup_relay(name)
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    community.require_spf()
+    luz = join(community, "luz", 21, "--public-address ''")
+    luz.run("nft", "-f", "-", input=BLOCK_PORT_25)
+    community.add_mailboxes("luz", LUZ, system_users=True)
+    add_vps(community, "vps", 22)
+    host = f"{community.status('luz')['mx_label']}.{LUZ}"
+    luz.sh(f"openssl genrsa -traditional -out {DKIM_KEY} 1024; chmod 644 {DKIM_KEY}")
+    community.set_zone(
+        LUZ, f'@ MX 10 {host}.\n{host}. A {community["vps"].public}\n@ TXT "v=spf1 ip4:192.0.2.7 -all"\n'
+    )
+    community.type("luz", f"meshctl domain add {LUZ}")
+    return community
+
+
+@pytest.fixture
+def luz(community):
+    return community["luz"]
+
+
+def message(subject):
+    return f"From: {MARTA}\nTo: {EXTERNAL_SENDER}\nSubject: {subject}\n\nHello!\n.and a dot\n"
+
+
+def signed_message(luz, subject):
+    """For a server that would leave signing to a filter."""
+    text = message(subject)
+    signature = dkim.sign(text.encode(), b"mail", LUZ.encode(), luz.read(DKIM_KEY).encode(), linesep=b"\n")
+    return signature.decode() + text
+
+
+def wait_for_message(community, subject):
+    """Checks that it arrives once, passes SPF and DKIM, and has no address of the home."""
+    luz = community["luz"]
+
+    def received():
+        return [text for text in community.mail.inbox() if f"\nSubject: {subject}\n" in text]
+
+    (text,) = wait_until(f"{subject!r} arrives", received, SECONDS, interval=0.5)
+    key = "".join(luz.sh(f"openssl pkey -in {DKIM_KEY} -pubout").splitlines()[1:-1])
+    assert dkim.verify(text.encode(), dnsfunc=lambda name, timeout=0: f"v=DKIM1; p={key}".encode()), text
+    assert "Received-SPF: pass" in text and luz.vpn not in text and luz.public not in text
+    return text
+
+
+def send_by_postfix(community, machine, subject):
+    machine.run(
+        "sendmail", "-i", "-f", MARTA, EXTERNAL_SENDER, input=signed_message(community["luz"], subject)
+    )
+
+
+def findings(community):
+    status = community.check("luz")
+    return {name: each for each in status["warnings"] for name in finding_names(each)}
+
+
+def check_for(community, code):
+    return wait_until(f"luz finds {code}", lambda: findings(community).get(code), SECONDS, interval=2)
+
+
+def check_until_gone(community, code):
+    wait_until(f"{code} is gone", lambda: code not in findings(community), SECONDS, interval=2)
+
+
+def test_without_an_offer_it_says_what_to_ask_for(community, luz):
+    output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
+    assert "takes one of: Postfix" in output
+    community.type("vps", re.search(r"Ask a friend to type: (.*)", output)[1])
+
+
+def test_spf_comes_before_any_change(community, luz):
+    before = luz.read(CONF)
+    output = luz.sh(f"{SETUP}; echo status $?")
+    assert way_out.spf_records(output) == [
+        f'{LUZ}. TXT "v=spf1 ip4:{community["vps"].public} ip4:192.0.2.7 -all"'
+    ]
+    assert "status 1" in output and "relayhost" not in output
+    assert luz.read(CONF) == before and not luz.sh(f"ls {PASSWORD} 2>/dev/null", check=False)
+
+
+def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
+    before = luz.sh("cat /etc/postfix/*.cf")
+    with luz.terminal("meshctl", "setup", "out") as terminal:
+        assert "exit vps in" in terminal.read_until("Make these changes?")
+        terminal.type("y\n")
+        way_out.publish_spf(community, terminal.read_until("Setup waits"))
+        output = terminal.read_until("To see how it left")
+    assert luz.sh("cat /etc/postfix/*.cf") == before
+    assert community.status("luz")["way_out"]["state"] == "untested"
+    way_out.type_commands(luz, output)
+    send_by_postfix(community, luz, "by Postfix")
+    wait_for_message(community, "by Postfix")
+
+
+def test_the_screens_show_the_way_out(community, luz):
+    wait_until("it is proven", lambda: community.check("luz")["way_out"]["state"] == "proven", SECONDS, 2)
+    schema.check("status", luz.sh("meshctl --json status"))
+    schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
+    screen = luz.sh("meshctl status")
+    assert "An exit took its last message" in screen and "PTR and HELO name are right" in screen
+    assert "the exit vps accepted it" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
+    community.wait_for_status("luz", "You have used 1 of your 200 recipients")  # and the probes none
+    assert luz.sh("meshctl setup out --dry-run") == "Nothing is missing.\n"
+
+
+def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    send_by_postfix(community, luz, "stuck")
+    wait_until("the exit has tried", lambda: "delay_reason" in community.queue("vps"), SECONDS, interval=1)
+    community["vps"].sh("meshctl check")
+    assert "Try again later" in community.wait_for_status("luz", "Your mail is stuck there. Recipients: 1")
+    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community["vps"].sh(f"postqueue -c /etc/meshd-relay/{NET} -f")
+    wait_for_message(community, "stuck")
+
+
+@pytest.mark.remedy("outbound_stuck")
+def test_a_wrong_password_keeps_the_mail(community, luz):
+    luz.sh("sed -i s/mesh:/mesh:x/ /etc/postfix/smarthost; systemctl reload postfix")
+    send_by_postfix(community, luz, "wrong password")
+    remedy = check_for(community, "outbound_stuck")["remedy"]
+    community.wait_for_status("luz", "Failed logins: 1.")
+    way_out.type_commands(luz, community.type("luz", re.search(r"prints: (.*)", remedy)[1]))
+    community.type("luz", re.search(r"Then type: (.*)", remedy)[1])
+    wait_for_message(community, "wrong password")
+
+
+@pytest.mark.remedy("exit_fails")
+def test_an_exit_that_has_ended(community, luz):
+    community.type("vps", "meshctl undo exit")
+    remedy = check_for(community, "exit_fails/no_offer")["remedy"]
+    assert community.status("luz")["way_out"]["state"] == "broken"
+    community.type("vps", re.search(r"ask vps to type: (.*)", remedy)[1])
+    check_until_gone(community, "exit_fails")
+
+
+def test_an_exit_that_does_not_answer(community):
+    community["vps"].sh(f"systemctl stop {RELAY}")
+    remedy = check_for(community, "exit_fails/probe")["remedy"]
+    community.type("vps", re.search(r"ask vps to type: (.*)", remedy)[1])
+    check_until_gone(community, "exit_fails")
+
+
+@pytest.mark.remedy("exit_needs_attention")
+def test_an_exit_with_a_wrong_helo_name(community):
+    vps = community["vps"]
+    vps.sh(f"meshctl config set helo_name {community.external.host}; meshctl check")
+    remedy = check_for(community, "exit_needs_attention/names")["remedy"]
+    assert "helo_name NAME" in " ".join(vps.sh(re.search(r"ask vps to type: (.*)", remedy)[1]).split())
+    vps.sh(f"meshctl config set helo_name {hoster_name(vps.public)}; meshctl check")
+    check_until_gone(community, "exit_needs_attention")
+
+
+@pytest.mark.remedy("spf_lacks_exit")
+def test_an_spf_record_that_has_lost_the_exit(community):
+    way_out.publish_spf(community, f'{LUZ}. TXT "v=spf1 mx -all"')
+    way_out.publish_spf(community, check_for(community, "spf_lacks_exit")["remedy"])
+    check_until_gone(community, "spf_lacks_exit")
+
+
+@pytest.mark.remedy("way_out_incomplete")
+def test_a_name_that_is_no_friend(community, luz):
+    community.type("luz", "meshctl config add exit nobody")
+    community.type("luz", check_for(community, "way_out_incomplete/no_friend")["remedy"])
+    check_until_gone(community, "way_out_incomplete")
+
+
+@pytest.mark.remedy("smarthost_down")
+def test_another_program_has_the_port(community, luz):
+    luz.sh(f"systemctl stop {INGRESS}")
+    other = luz.start(sys.executable, "-m", "http.server", "925")
+    wait_until("it listens", lambda: luz.sh("ss -Hlnt 'sport = :925'"))
+    luz.sh(f"systemctl start {INGRESS}")
+    look, restart = re.findall(r": (.*)", check_for(community, "smarthost_down")["remedy"])
+    assert f"pid={other.pid}," in luz.sh(look)
+    other.kill()
+    other.wait()
+    community.type("luz", restart)
+    check_until_gone(community, "smarthost_down")
+
+
+def send_by_exim(community, subject):
+    community["luz"].run("exim4", "-odi", "-i", "-f", MARTA, EXTERNAL_SENDER, input=message(subject))
+    wait_for_message(community, subject)
+
+
+@pytest.mark.parametrize("is_split", ["false", "true"])
+def test_exim_sends_and_still_signs(community, luz, is_split):
+    luz.sh("systemctl stop postfix exim4; mkdir -p /etc/postfix; rm -rf /etc/exim4")
+    luz.install_exim(LUZ)
+    macros = "conf.d/main/00_dkim" if is_split == "true" else "exim4.conf.localmacros"
+    luz.write(
+        f"/etc/exim4/{macros}", f"DKIM_DOMAIN = {LUZ}\nDKIM_SELECTOR = mail\nDKIM_PRIVATE_KEY = {DKIM_KEY}\n"
+    )
+    luz.sh(f"sed -i \"/^dc_use_split/s/=.*/='{is_split}'/\" /etc/exim4/update-exim4.conf.conf")
+    luz.sh("meshctl config set mta exim; systemctl start exim4")
+    way_out.set_up(community, "luz")
+    way_out.set_up(community, "luz")  # the lines do no harm the second time
+    send_by_exim(community, f"by Exim, {is_split}")
+
+
+def test_opensmtpd_sends(community, luz):
+    luz.sh("systemctl stop exim4; meshctl config set mta other")
+    luz.add_packages("opensmtpd")
+    luz.sh("useradd -r opensmtpd; useradd -r opensmtpq; install -d -m 711 /var/lib/opensmtpd/empty")
+    luz.sh("systemctl start opensmtpd")
+    assert "OpenSMTPD" in way_out.set_up(community, "luz")
+    text = signed_message(luz, "by OpenSMTPD")
+    with luz.network():
+        client = smtplib.SMTP("127.0.0.1", local_hostname="localhost", timeout=SECONDS)
+    with client:
+        client.sendmail(MARTA, EXTERNAL_SENDER, text)
+    wait_for_message(community, "by OpenSMTPD")
+    luz.sh("systemctl stop opensmtpd")
+
+
+@pytest.fixture(scope="module")
+def container(community):
+    """Behind ufw, which keeps it from the host's ports."""
+    luz = community["luz"]
+    luz.sh("mkdir /etc/postfix")
+    container = homes.postfix_in_a_container(luz, LUZ)
+    luz.add_packages("ufw")
+    luz.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
+    luz.sh(f"ufw allow in on {NET}; ufw --force enable")
+    container.sh("cp /etc/postfix/main.cf /tmp")
+    return container
+
+
+# How each suite's Postfix differs from a stock one. The suites turn their variables into these settings.
+_LOGIN = ["smtp_sasl_auth_enable=yes", "smtp_sasl_password_maps=inline:{{{host}={user}:{password}}}"]
+SUITES = {
+    "docker-mailserver": (
+        {"host": "DEFAULT_RELAY_HOST", "user": "RELAY_USER", "password": "RELAY_PASSWORD"},
+        [
+            *_LOGIN,
+            "relayhost={host}",
+            "smtp_sasl_security_options=noanonymous",
+            "smtp_tls_security_level=encrypt",
+        ],
+    ),
+    "mailu": (
+        {"host": "RELAYHOST", "user": "RELAYUSER", "password": "RELAYPASSWORD"},
+        [
+            *_LOGIN,
+            "relayhost={host}",
+            "smtp_sasl_tls_security_options=noanonymous",
+            "smtp_tls_security_level=dane",
+        ],
+    ),
+    "mailcow": (
+        {},
+        [
+            "smtp_sasl_auth_enable=yes",
+            "smtp_sender_dependent_authentication=yes",
+            "smtp_sasl_security_options=",
+            "smtp_sasl_mechanism_filter=plain,login",
+            "smtp_sasl_auth_soft_bounce=no",
+            "smtp_tls_security_level=dane",
+            "sender_dependent_default_transport_maps=static:smtp:",
+        ],
+    ),
+}
+
+
+@pytest.mark.parametrize("suite", SUITES)
+def test_a_containers_postfix_sends(community, luz, container, suite):
+    names, parameters = SUITES[suite]
+    *firewall, (_, settings), _ = way_out.printed_blocks(luz.sh(f"{SETUP} --server {suite}"))
+    assert bool(firewall) == (suite == "docker-mailserver"), "the first rule serves the others too"
+    for _, commands in firewall:
+        luz.run("sh", "-ec", "\n".join(commands))
+    variables = dict(line.split("=", 1) for line in settings)
+    values = {role: variables[name] for role, name in names.items()}
+    container.sh("cp /tmp/main.cf /etc/postfix")
+    container.run("postconf", "-e", *(each.format(**values) for each in parameters))
+    if suite == "mailcow":  # it appends extra.cf. An empty table stands in for its database
+        extra = re.sub(r"proxy:mysql:\S+", "texthash:/dev/null", "\n".join(settings))
+        container.write("/etc/postfix/main.cf", f"{container.read('/etc/postfix/main.cf')}{extra}\n")
+    container.sh("systemctl restart postfix")
+    send_by_postfix(community, container, f"by {suite}")
+    wait_for_message(community, f"by {suite}")
+
+
+def test_undo_asks_before_it_closes_the_port(community, luz):
+    with luz.terminal("meshctl", "undo", "out") as terminal:
+        assert "First remove that smarthost" in terminal.read_until("[y/N]")
+        terminal.type("\n")
+        terminal.read_until("Nothing was changed")
+    assert luz.sh("ss -Hlnt 'sport = :925'")
+    assert "First remove that smarthost" in luz.sh("meshctl undo out </dev/null")
+    wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
+    wait_until("status has no way out", lambda: "way_out" not in community.check("luz"), SECONDS, 2)
+    assert "nothing to undo" in luz.sh("meshctl undo out", check=False)
