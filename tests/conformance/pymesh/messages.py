@@ -157,6 +157,10 @@ class QueueLoss(NamedTuple):
     messages: Number()
 
 
+class Farewell(NamedTuple):
+    pass
+
+
 class ExitStatus(NamedTuple):
     port: Number(255)
     names: Number(255)
@@ -188,6 +192,7 @@ TYPES = {
     19: QueueList,
     20: Error,
     21: QueueLoss,
+    22: Farewell,
     23: ExitStatus,
 }
 NUMBERS = {kind: number for number, kind in TYPES.items()}
