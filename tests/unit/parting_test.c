@@ -187,6 +187,25 @@ static void one_who_has_carried_no_mail_is_gone_at_once(void **state)
 	assert_true(is_over(LUZ, PAZ));
 }
 
+static void a_former_friend_is_no_stranger_for_having_dialled_too_early(void **state)
+{
+	(void)state;
+	cluster_add_friend(PAZ, LUZ);
+	cluster_configure(PAZ);
+	cluster_wait(5);
+	cluster_add_friend(LUZ, PAZ);
+	cluster_configure(LUZ);
+	cluster_wait(5);
+	remove_friend(PAZ, LUZ);
+	remove_friend(ANA, PAZ);
+	cluster_wait(5);
+	remove_friend(LUZ, PAZ);
+	cluster.nodes[LUZ].settings.former_count = 0; /* no mail needs the line */
+	cluster_configure(LUZ);
+	cluster_wait(20);
+	assert_null(cluster_warning(LUZ, FINDING_UNKNOWN_PEER));
+}
+
 static void they_become_friends_again(void **state)
 {
 	(void)state;
@@ -276,7 +295,8 @@ static void the_publisher_removes_the_only_link(void **state)
 	expect_lost_path(ANA, EVA);
 }
 
-UNIT_MAIN(CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
+UNIT_MAIN(PAIR_TEST(a_former_friend_is_no_stranger_for_having_dialled_too_early),
+        CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
         PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(the_home_alone_ends_it),
         PAIR_TEST(the_relay_alone_ends_it), PAIR_TEST(the_relay_keeps_the_link_until_the_home_has_heard_it),
         PAIR_TEST(silence_is_no_farewell_but_16_days_are),
