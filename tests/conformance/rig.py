@@ -331,6 +331,8 @@ class Meshd:
         """Returns a Peer whose session meshd has accepted."""
         peer = self.call(member, credentials, **hello)
         first = peer.receive()
+        if type(first) is messages.Farewell:  # after we have refused it (SPEC 7.6)
+            first = peer.receive()
         assert type(first) is messages.Ping, first
         return peer
 
