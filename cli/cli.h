@@ -98,6 +98,7 @@ enum exit_status command_quarantine_list(struct cli *cli);
 enum exit_status command_quarantine_show(struct cli *cli);
 enum exit_status command_quarantine_release(struct cli *cli);
 enum exit_status command_quarantine_delete(struct cli *cli);
+enum exit_status command_rescue(struct cli *cli);
 enum exit_status command_init(struct cli *cli);
 enum exit_status command_key(struct cli *cli);
 enum exit_status command_setup(struct cli *cli);

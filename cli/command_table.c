@@ -127,6 +127,18 @@ const struct command command_table[] = {
 		.summary = N_("delete a quarantined message"),
 		.examples = {"quarantine delete ID"},
 	},
+	{
+		.name = "rescue", .run = command_rescue, .group = GROUP_MAIL, .needs_no_net = true,
+		.synopsis = N_("[FILE] DIRECTORY"), .min_arguments = 1, .max_arguments = 2,
+		.summary = N_("copy your queued mail, while your server is down"),
+		.details = N_("It writes unfiltered copies into a Maildir. The originals stay queued. If the "
+			"machine is dead, type it on another, with the file of meshctl backup, or - for a "
+			"pipe."),
+		.options = {{"--to", N_("ADDRESS"), N_("copy only the mail for this recipient")},
+			{"--minutes", N_("NUMBER"), N_("end after so many minutes, not after 10")}},
+		.examples = {"rescue Maildir", "rescue luz.tar Maildir",
+			"rescue --to luz@luz.example luz.tar Maildir"},
+	},
 
 	/* --- Set up --- */
 	{
@@ -209,15 +221,16 @@ const struct command command_table[] = {
 		.name = "backup", .run = command_backup, .group = GROUP_SET_UP,
 		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("save the keys and the configuration"),
-		.details = N_("Whoever has the file can receive your mail. It does not hold your mailboxes."),
-		.examples = {"backup /root/luz.tar"},
+		.details = N_("A leaked backup is a stolen server: whoever has it can copy your mail. With - "
+			"it goes to a pipe, for age or gpg. It does not hold your mailboxes."),
+		.examples = {"backup /root/luz.tar", "backup - | age -p >luz.tar.age"},
 	},
 	{
 		.name = "restore", .run = command_restore, .group = GROUP_SET_UP, .needs_no_net = true,
 		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("make this machine the server of a backup"),
 		.details = N_("It installs the packages of the VPN, and replaces nothing. Never run two "
-			"servers with the same key."),
+			"servers with the same key. With - it reads the backup from a pipe."),
 		.examples = {"restore /root/luz.tar"},
 	},
 	{

@@ -232,6 +232,23 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 	return run_program(argv, input) ? EXIT_OK : EXIT_FAILED;
 }
 
+pid_t script_attach(const struct cli *cli, const struct config *config, const char *name,
+        const char *const *arguments, int *socket)
+{
+	struct path path = script_path(name);
+	const char *argv[2 + SCRIPT_ARGUMENTS_MAX + 1] = {"sh", path.text};
+	pid_t pid = 0;
+
+	for (unsigned i = 0; arguments[i] != NULL; i++) {
+		INVARIANT(i < SCRIPT_ARGUMENTS_MAX);
+		argv[2 + i] = arguments[i];
+	}
+	define_variables(NULL, cli, config);
+	if (!script_exists(name) || (pid = process_attach(argv, true, socket)) == 0)
+		fail_file(path.text);
+	return pid;
+}
+
 char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input)
 {
 	struct path path = script_path(name);

@@ -38,6 +38,10 @@ char *script_output(const struct cli *cli, const struct config *config, const ch
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, const char *input);
 
+/* Starts a script as script_run() would, but like process_attach(). Prints the error if it returns 0. */
+pid_t script_attach(const struct cli *cli, const struct config *config, const char *name,
+        const char *const *arguments, int *socket);
+
 /* Runs the relay's driver with this verb (doc/dev/new-mail-server.md), and `input` as its standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 

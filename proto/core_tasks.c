@@ -4,6 +4,7 @@
  * task that only looks something up needs no entry: its readers call task_get().
  */
 #include "proto/core_state.h"
+#include "proto/ingress/stand_in.h"
 
 static bool prepare_mta(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -38,15 +39,37 @@ void core_request_retry(struct core *core)
 	}
 }
 
+/*
+ * Asks each relay to retry whose mail was last deferred by `meshctl rescue`. If that ran beside this server,
+ * the relay may have seen no outage.
+ */
+static void request_rescued_mail(struct core *core)
+{
+	for (unsigned i = 0; i < core->peers.count; i++) {
+		struct peer *peer = core->peers.list[i];
+		const struct relay_report *report = relay_status_get(&core->relay_status, peer->key);
+		bool has_any = false;
+
+		for (unsigned k = 0; report != NULL && k < report->queued_count; k++)
+			has_any |= stand_in_has_deferred(&report->queued[k]);
+		if (has_any && peer->is_up)
+			peer_send(peer, &core->ctx, &(struct message){.type = MESSAGE_REFRESH});
+	}
+}
+
 static bool finish_ingress(struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	bool was_rejecting = ingress_monitor_server_rejects(&core->ingress);
+	bool was_yielding = ingress_monitor_yields_to_rescue(&core->ingress);
 	bool is_well = ingress_monitor_on_result(&core->ingress, &core->ctx, result);
 
 	(void)seen;
-	/* The relays' probes name no recipient, so they cannot see this recovery. */
-	if (was_rejecting && !ingress_monitor_server_rejects(&core->ingress))
+	/* The relays' probes name no recipient, and a stand-in passes them. So they miss these recoveries. */
+	if ((was_rejecting && !ingress_monitor_server_rejects(&core->ingress)) ||
+	        (was_yielding && !ingress_monitor_yields_to_rescue(&core->ingress)))
 		core_request_retry(core);
+	else if (is_well)
+		request_rescued_mail(core);
 	return is_well;
 }
 

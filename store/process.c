@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -252,4 +253,27 @@ bool process_run(const struct process_options *options, struct process_result *r
 	uv_run(&loop, UV_RUN_DEFAULT);
 	uv_loop_close(&loop);
 	return process_succeeded(result);
+}
+
+pid_t process_attach(const char *const *argv, bool may_complain, int *socket)
+{
+	struct process process = {.leads_group = true};
+	int ends[2], error;
+
+	fill_standard_files();
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return 0;
+	process.files[STDIN_FILENO] = process.files[STDOUT_FILENO] = ends[1];
+	process.files[STDERR_FILENO] = may_complain ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
+	error = spawn(&process, &(struct process_options){.argv = argv});
+	if (process.files[STDERR_FILENO] >= 0)
+		close(process.files[STDERR_FILENO]);
+	close(ends[1]);
+	if (error != 0) {
+		close(ends[0]);
+		errno = -error;
+		return 0;
+	}
+	*socket = ends[0];
+	return process.pid;
 }

@@ -71,6 +71,13 @@ void process_abandon(struct process *process);
 /* Runs a program to its end, blocking. Returns true if it exited with 0. The caller frees result->output. */
 bool process_run(const struct process_options *options, struct process_result *result);
 
+/*
+ * Starts a program in a session of its own, whose standard input and output are the other end of `*socket`.
+ * Its standard error is ours if `may_complain`, and else /dev/null. Returns its id, for waitpid(); or 0, with
+ * errno.
+ */
+pid_t process_attach(const char *const *argv, bool may_complain, int *socket);
+
 /* Returns true if the program exited with 0. */
 static inline bool process_succeeded(const struct process_result *result)
 {

@@ -18,6 +18,7 @@
 #include "agent/ingress/listen.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/release.h"
+#include "agent/ingress/rescue.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/server_test.h"
 #include "agent/ingress/smarthost.h"
@@ -30,6 +31,7 @@
 #include "store/config_files.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
+#include "store/rescue.h"
 
 enum {
 	EXIT_USAGE = 2,
@@ -177,15 +179,16 @@ static void free_handle(uv_handle_t *handle)
 	free(handle);
 }
 
-static void set_listen_status(struct ingress *ingress, const struct address *address, const char *failure)
+static void set_listen_status(struct ingress *ingress, const struct address *address, struct reason reason)
 {
 	struct ingress_status *status = &ingress->status;
-	bool is_listening = failure[0] == '\0';
+	bool is_listening = !reason_is_set(&reason);
 
-	if (status->is_listening == is_listening && strcmp(status->listen_reason.text, failure) == 0)
+	if (status->is_listening == is_listening && status->listen_reason.failure == reason.failure &&
+	        strcmp(status->listen_reason.text, reason.text) == 0)
 		return;
 	status->is_listening = is_listening;
-	status->listen_reason = text_reason(failure);
+	status->listen_reason = reason;
 	ingress->is_status_dirty = true;
 	ingress_log(ingress,
 	        &(struct event){.code = is_listening ? EVENT_INGRESS_LISTENING : EVENT_INGRESS_LISTEN_FAILED,
@@ -239,7 +242,17 @@ static void update_listeners(struct service *service)
 		address = &loopback_address;
 		failure = strerror(errno);
 	}
-	set_listen_status(ingress, address, failure);
+	set_listen_status(ingress, address, text_reason(failure));
+}
+
+/* Leaves the port to `meshctl rescue` (store/rescue.h). */
+static void yield_listeners(struct service *service)
+{
+	struct ingress *ingress = &service->ingress;
+
+	close_listener(&service->for_friends);
+	close_listener(&service->for_own_relay);
+	set_listen_status(ingress, &ingress->settings->vpn.address, failure_reason(FAILURE_RESCUE_RUNS));
 }
 
 /* --- The loop --- */
@@ -294,7 +307,10 @@ static void on_tick(uv_timer_t *timer)
 
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
-	update_listeners(service);
+	if (rescue_lock_is_taken(&ingress->paths))
+		yield_listeners(service);
+	else
+		update_listeners(service);
 	smarthost_update(ingress);
 	restart_if_rule_is_lost(service);
 	if (!ingress->is_monitor_busy &&
@@ -404,6 +420,7 @@ int main(int argc, char **argv)
 	        {"prefix", required_argument, NULL, 'p'},
 	        {"server-port", no_argument, NULL, 's'},       /* for ingress-rules.sh */
 	        {"release", required_argument, NULL, 'r'},     /* for meshctl */
+	        {"rescue", required_argument, NULL, 'c'},      /* for meshctl */
 	        {"test-server", required_argument, NULL, 't'}, /* for lib.sh */
 	        {"helo", required_argument, NULL, 'e'}, /* with that, since root reads no file of meshd */
 	        {"version", no_argument, NULL, 'v'},
@@ -411,7 +428,7 @@ int main(int argc, char **argv)
 	        {NULL, 0, NULL, 0},
 	};
 	static struct service service;
-	const char *net = NULL, *prefix = "", *release_id = NULL, *test_port = NULL;
+	const char *net = NULL, *prefix = "", *release_id = NULL, *test_port = NULL, *rescue_place = NULL;
 	bool wants_port = false;
 	int option;
 
@@ -424,6 +441,8 @@ int main(int argc, char **argv)
 			wants_port = true;
 		else if (option == 'r')
 			release_id = optarg;
+		else if (option == 'c')
+			rescue_place = optarg;
 		else if (option == 't')
 			test_port = optarg;
 		else if (option == 'e')
@@ -434,7 +453,8 @@ int main(int argc, char **argv)
 		else
 			return usage(option == 'h' ? stdout : stderr);
 	}
-	if (net == NULL || (optind != argc && test_port == NULL) || !net_name_is_valid(net))
+	if (net == NULL || (argc - optind != (rescue_place != NULL ? 2 : 0) && test_port == NULL) ||
+	        !net_name_is_valid(net))
 		return usage(stderr);
 	if (!confine_forbid_raw_sockets()) {
 		perror("meshd-ingress: seccomp");
@@ -444,6 +464,8 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	signal(SIGPIPE, SIG_IGN);
 	paths_init(&service.ingress.paths, prefix, net);
+	if (rescue_place != NULL && test_port == NULL)
+		return rescue_main(&service.ingress.paths, rescue_place, argv[optind], argv[optind + 1]);
 	load_config(&service, wants_port || test_port != NULL ? CONFIG_FOR_ROOT : CONFIG_FOR_INGRESS);
 	if (service.ingress.settings == NULL)
 		return EXIT_FAILURE;

@@ -25,6 +25,10 @@ static void print_notice(enum notice_kind kind, const char *relay, const char *f
 		        "The oldest message goes back to its sender in %s.\n"),
 		        relay, duration);
 	}
+	print("%s", _("\nYou can read the queued mail now. Log in to that server. There, type: meshctl "
+	              "rescue Maildir\n"
+	              "If it is dead, take its backup to any machine. There, type: meshctl rescue FILE "
+	              "Maildir\n"));
 	print(_("\nAt the server of %s, type: meshctl status\n\n"
 	        "You get this mail because that server has your address as alert_to.\n"),
 	        friend);

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/autodetect.h"
+#include "cli/backup_file.h"
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "proto/util/alloc.h"
@@ -49,37 +49,58 @@ static bool exists_below(const char *root, const char *name)
 	return lstat(path_join(root, name).text, &status) == 0;
 }
 
-/* Runs a program without showing its output. */
-static bool run_quietly(const char *const *argv)
+/* Runs tar, which reads `input`, or ours if that has no data. */
+static bool run_tar(const char *const *argv, struct bytes input)
 {
+	const struct process_options options = {.argv = argv, .input = input, .is_interactive = true};
 	struct process_result result;
-	bool has_succeeded = process_run(&(struct process_options){.argv = argv}, &result);
+	bool has_succeeded = process_run(&options, &result);
 
 	free(result.output);
 	return has_succeeded;
 }
 
-/* Runs tar, and syncs the file system of `written`, so that a power cut leaves no empty files. */
-static bool run_tar(const char *const *argv, const char *written)
+/* Syncs the file system of `written`, so that a power cut leaves no empty files. */
+static bool sync_disk(const char *written)
 {
-	return run_program(argv, NULL) &&
-	       run_program((const char *[]){"sync", "--file-system", "--", written, NULL}, NULL);
+	return run_program((const char *[]){"sync", "--file-system", "--", written, NULL}, NULL);
 }
 
 /* --- backup --- */
 
+static void print_warning(FILE *out, bool has_vpn)
+{
+	fputs(_("A leaked backup is a stolen server: it holds the secret keys. Whoever has it can copy your\n"
+	        "mail from anywhere, also while this server is up. Encrypt it, and store it elsewhere.\n"
+	        "It does not hold your mailboxes or the configuration of your mail server.\n"),
+	        out);
+	if (!has_vpn)
+		fputs(_("It does not hold the keys of your VPN either. Back them up too.\n"), out);
+}
+
 static void print_instructions(const char *archive, bool has_vpn)
 {
-	print(_("%s holds this server's secret key. Store it elsewhere, where nobody else can read it.\n"
-	        "It does not hold your mailboxes or the configuration of your mail server.\n"
-	        "To restore: install meshd on a new server, and configure its mail server. "
+	if (!output_is_json())
+		print_warning(stdout, has_vpn);
+	print(_("To restore: install meshd on a new server, and configure its mail server. "
 	        "There, type as root:\n"
 	        "  meshctl restore %s\n"
 	        "  meshctl doctor\n"
 	        "Never run two servers with the same key.\n"),
-	        archive, archive);
-	if (!has_vpn)
-		print("%s", _("It does not hold the keys of your VPN either. Back them up too.\n"));
+	        archive);
+}
+
+/* Runs `tar`, which writes the archive to standard output. */
+static enum exit_status write_to_pipe(const char *const *tar, bool has_vpn)
+{
+	if (output_is_json())
+		return fail_as(ERROR_USAGE, "", "%s", _("with --json, the backup needs a file"));
+	if (isatty(STDOUT_FILENO))
+		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
+	if (!run_tar(tar, bytes_of(NULL, 0)))
+		return fail("", _("%s could not be written"), _("the output"));
+	print_warning(stderr, has_vpn);
+	return EXIT_OK;
 }
 
 /* Creates the archive as an empty file of mode 0600. Fails if a file or symbolic link has that name. */
@@ -98,7 +119,7 @@ static enum exit_status create_archive(const char *archive)
 enum exit_status command_backup(struct cli *cli)
 {
 	enum { FIRST_NAME = 6 };
-	const char *archive = strcmp(cli->argv[0], "-") == 0 ? "./-" : cli->argv[0];
+	const char *archive = cli->argv[0];
 	struct path key = path_join(cli->paths.etc, IDENTITY_FILE), root = path_join(cli->paths.prefix, "");
 	struct path names[LOCATION_COUNT];
 	const char *tar[FIRST_NAME + LOCATION_COUNT + 1] = {
@@ -112,9 +133,11 @@ enum exit_status command_backup(struct cli *cli)
 		if (exists_below(cli->paths.prefix, names[i].text))
 			tar[FIRST_NAME + count++] = names[i].text;
 	}
+	if (strcmp(archive, "-") == 0)
+		return write_to_pipe(tar, count > 1);
 	if (create_archive(archive) != EXIT_OK)
 		return EXIT_USAGE;
-	if (!run_tar(tar, archive)) {
+	if (!run_tar(tar, bytes_of(NULL, 0)) || !sync_disk(archive)) {
 		unlink(archive);
 		return fail("", _("%s could not be written"), archive);
 	}
@@ -123,28 +146,6 @@ enum exit_status command_backup(struct cli *cli)
 }
 
 /* --- restore --- */
-
-/*
- * Unpacks the archive into `scratch`, and checks that it has the valid configuration and key of exactly one
- * net. Points `paths` at the unpacked files. Release `config` with config_fini(), also after a failure.
- */
-static bool unpack_member(
-        const char *archive, const char *scratch, struct paths *paths, struct config *config)
-{
-	const char *const tar[] = {"tar", "--force-local", "-C", scratch, "-xf", archive, NULL};
-	struct config_error error;
-	uint8_t key[KEY_SIZE];
-
-	if (!run_quietly(tar))
-		return false;
-	struct net_list nets = autodetect_nets(scratch, "meshd");
-
-	if (nets.count != 1)
-		return false;
-	paths_init(paths, scratch, nets.names);
-	return config_load(paths->etc, config, &error) == RESULT_OK &&
-	       identity_load(paths, key, NULL) == RESULT_OK;
-}
 
 static bool start_unit(const struct location *location, const char *net)
 {
@@ -158,19 +159,16 @@ static bool start_unit(const struct location *location, const char *net)
 	return false;
 }
 
-/*
- * Extracts each entry of locations[] that the archive has and this machine lacks, and starts its unit. `copy`
- * points at the archive's unpacked files.
- */
-static enum exit_status install_member(const struct cli *cli, const char *archive, const struct paths *copy)
+/* Extracts each entry of locations[] that the archive has and this machine lacks, and starts its unit. */
+static enum exit_status install_member(const struct cli *cli, const struct backup_file *backup)
 {
+	const struct paths *copy = &backup->paths;
 	struct path root = path_join(cli->paths.prefix, "");
 	bool is_restored[LOCATION_COUNT] = {false}, is_running = true;
 
 	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
 		struct path name = location_name(&locations[i], copy->net);
-		const char *const tar[] = {
-		        "tar", "--force-local", "-C", root.text, "-xpf", archive, name.text, NULL};
+		const char *const tar[] = {"tar", "-C", root.text, "-xpf", "-", name.text, NULL};
 
 		if (!exists_below(copy->prefix, name.text))
 			continue;
@@ -178,7 +176,8 @@ static enum exit_status install_member(const struct cli *cli, const char *archiv
 			print(_("/%s exists already, and stays as it is.\n"), name.text);
 			continue;
 		}
-		if (!run_tar(tar, path_join(cli->paths.prefix, name.text).text))
+		if (!run_tar(tar, buffer_bytes(&backup->archive)) ||
+		        !sync_disk(path_join(cli->paths.prefix, name.text).text))
 			return fail("", _("%s could not be written"), name.text);
 		is_restored[i] = true;
 	}
@@ -206,56 +205,31 @@ static bool install_vpn(const struct cli *target, const struct paths *copy, cons
 }
 
 /* Restores a valid archive. Packages come first, so that the command can be repeated if apt fails. */
-static enum exit_status restore_member(
-        const struct cli *cli, const char *archive, const struct paths *copy, const struct config *config)
+static enum exit_status restore_member(const struct cli *cli, const struct backup_file *backup)
 {
 	struct cli target = *cli;
 
-	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, copy->net) != 0)
-		return fail_as(
-		        ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), archive, copy->net);
-	paths_init(&target.paths, cli->paths.prefix, copy->net);
+	paths_init(&target.paths, cli->paths.prefix, backup->paths.net);
 	if (access(target.paths.etc, F_OK) == 0)
 		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
 		        _("this server is a member already. Its files are in %s"), target.paths.etc);
-	return install_vpn(&target, copy, config) ? install_member(cli, archive, copy) : EXIT_FAILED;
-}
-
-/* Validates the archive by unpacking it into the directory `scratch`, and then restores it. */
-static enum exit_status restore_by_way_of(const struct cli *cli, const char *archive, const char *scratch)
-{
-	struct paths copy;
-	struct config config = {0};
-	enum exit_status status =
-	        unpack_member(archive, scratch, &copy, &config)
-	                ? restore_member(cli, archive, &copy, &config)
-	                : fail_as(ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"),
-	                          archive);
-
-	config_fini(&config);
-	return status;
+	return install_vpn(&target, &backup->paths, &backup->config) ? install_member(cli, backup)
+	                                                             : EXIT_FAILED;
 }
 
 enum exit_status command_restore(struct cli *cli)
 {
-	const char *archive = strcmp(cli->argv[0], "-") == 0 ? "./-" : cli->argv[0];
-	char scratch[] = "/tmp/meshctl-restore-XXXXXX";
+	struct backup_file backup;
+	enum exit_status status;
 
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
 		return fail_as(
 		        ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"), "/etc");
-	if (access(archive, R_OK) != 0)
-		return fail_as(ERROR_NOT_FOUND, "", "%s: %s", archive, strerror(errno));
-	if (mkdtemp(scratch) == NULL)
-		return fail("", "%s: %s", scratch, strerror(errno));
-	/*
-	 * Unpack into a subdirectory, so that `scratch` stays private: an archive can change the mode of the
-	 * directory that it is unpacked into, but not that of the parent.
-	 */
-	struct path inner = path_join(scratch, "root");
-	enum exit_status status = mkdir(inner.text, 0700) == 0 ? restore_by_way_of(cli, archive, inner.text)
-	                                                       : fail("", "%s: %s", scratch, strerror(errno));
-
-	run_quietly((const char *[]){"rm", "-rf", scratch, NULL});
+	status = backup_file_read(&backup, cli->argv[0]);
+	if (status == EXIT_OK)
+		status = backup_file_unpack(&backup, cli);
+	if (status == EXIT_OK)
+		status = restore_member(cli, &backup);
+	backup_file_close(&backup);
 	return status;
 }

@@ -129,7 +129,7 @@ static enum exit_status offer_argument(const struct completion *completion, cons
 {
 	unsigned index = completion->operand_count - (strchr(command->name, ' ') != NULL ? 2 : 1);
 
-	if (takes(command, index, "FILE"))
+	if (takes(command, index, "FILE") || takes(command, index, "DIRECTORY"))
 		return EXIT_FAILED;
 	if (takes(command, index, "off"))
 		offer(completion, "off");

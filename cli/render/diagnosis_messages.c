@@ -193,6 +193,14 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "ingress_down",
+                .failure = "rescue-runs",
+                .headline = N_("YOUR MAIL IS BEING COPIED, NOT DELIVERED"),
+                .text = N_("On this server, meshctl rescue stands in for the ingress. Relays keep your mail "
+                           "queued. When that command ends, the ingress comes back by itself."),
+                .remedy = N_("wait, or press Ctrl-C where that command runs"),
+        },
+        {
+                .code = "ingress_down",
                 .headline = N_("YOUR INGRESS DOESN'T RUN"),
                 .text = N_("The ingress receives your mail from your relays, on port {port}. It doesn't run, "
                            "or doesn't report. Relays queue your mail meanwhile."),

@@ -19,6 +19,7 @@ static const struct code_text failure_texts[] = {
         {"port-shared", N_("another program listens at port 25, beside the relay")},
         {"port-diverted", N_("a NAT rule leads port 25 to another server")},
         {"own-relay", N_("the setting home names your relay, so mail would loop")},
+        {"rescue-runs", N_("its port is lent to meshctl rescue")},
         {"not-smtp", N_("its reply is not SMTP")},
         {"bad-command", N_("our SMTP command was too long, or had a control character")},
         {"no-starttls", N_("it offers no STARTTLS")},

@@ -58,13 +58,32 @@ struct outage_sentence kept_sentence(const json_t *view)
 	return sentence;
 }
 
+struct outage_sentence rescue_sentence(const json_t *view)
+{
+	const json_t *domains = json_object_get(view, "domains");
+	bool is_useful = field_integer(field_object(view, "waiting"), "messages") > 0;
+	struct outage_sentence sentence = {""};
+
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		is_useful |= field_equals(
+		        field_object(json_array_get(domains, i), "diagnosis"), "code", "mta_down");
+	if (is_useful)
+		snprintf(sentence.text, sizeof sentence.text, "%s",
+		        _("To read copies of your queued mail, type: meshctl rescue Maildir"));
+	return sentence;
+}
+
 bool print_outage(FILE *out, const json_t *view)
 {
-	const struct outage_sentence waiting = waiting_sentence(view), kept = kept_sentence(view);
+	const struct outage_sentence sentences[] = {
+	        waiting_sentence(view), rescue_sentence(view), kept_sentence(view)};
+	bool has_any = false;
 
-	if (waiting.text[0] != '\0')
-		print_wrapped(out, 0, waiting.text);
-	if (kept.text[0] != '\0')
-		print_wrapped(out, 0, kept.text);
-	return waiting.text[0] != '\0' || kept.text[0] != '\0';
+	for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {
+		if (sentences[i].text[0] != '\0') {
+			print_wrapped(out, 0, sentences[i].text);
+			has_any = true;
+		}
+	}
+	return has_any;
 }

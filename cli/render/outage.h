@@ -20,5 +20,8 @@ struct outage_sentence waiting_sentence(const json_t *view);
 /* Returns a sentence such as "ana and rosa kept 12 messages for you.", and when the last one came. */
 struct outage_sentence kept_sentence(const json_t *view);
 
-/* Prints each of the two that applies, on a line of its own. Returns false if neither does. */
+/* Returns the sentence that names `meshctl rescue`, if mail waits or the home's server is down. */
+struct outage_sentence rescue_sentence(const json_t *view);
+
+/* Prints each of the three that applies, on a line of its own. Returns false if none does. */
 bool print_outage(FILE *out, const json_t *view);

@@ -58,9 +58,11 @@ static void write_header(FILE *out, const json_t *status)
 static void write_outage(FILE *out, const json_t *status)
 {
 	const struct outage_sentence waiting = waiting_sentence(status), kept = kept_sentence(status);
+	const struct outage_sentence rescue = rescue_sentence(status);
 
-	if (waiting.text[0] != '\0' || kept.text[0] != '\0')
-		html(out, "<section id='outage'><p>%s</p><p>%s</p></section>\n", waiting.text, kept.text);
+	if (rescue.text[0] != '\0' || kept.text[0] != '\0')
+		html(out, "<section id='outage'><p>%s</p><p>%s</p><p>%s</p></section>\n", waiting.text,
+		        rescue.text, kept.text);
 }
 
 static void write_footer(FILE *out)

@@ -13,6 +13,7 @@
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
 #include "proto/health/way_out.h"
+#include "proto/ingress/stand_in.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/assert.h"
 
@@ -259,6 +260,11 @@ static void check_reported_loss(struct survey *survey, const struct member *rela
 		add_loss(survey, FINDING_QUEUED_MAIL_LOST, relay->key, report->lost_s, report->lost_messages);
 }
 
+static bool is_deferred_by_server(const struct queue_stats *stats)
+{
+	return stats->deferral == DEFERRAL_REPLY && !stand_in_has_deferred(stats);
+}
+
 /* Adds the warning that our server defers the messages that `relay` has queued. */
 static struct finding *add_deferral(
         struct survey *survey, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
@@ -275,7 +281,7 @@ static void check_own_relay_queue(struct survey *survey)
 	for (unsigned i = 0; i < inputs->queue->count; i++) {
 		const struct queue_stats *stats = &inputs->queue->list[i];
 
-		if (stats->deferral != DEFERRAL_REPLY ||
+		if (!is_deferred_by_server(stats) ||
 		        routes_find_owned(inputs->routes, stats->domain, survey->ctx->key) == NULL)
 			continue;
 		finding_set_name(add_deferral(survey, survey->ctx->key, stats)->domain, stats->domain);
@@ -296,7 +302,7 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 			continue;
 		if (stats->deferral == DEFERRAL_HELD)
 			finding = survey_add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
-		else if (stats->deferral == DEFERRAL_REPLY)
+		else if (is_deferred_by_server(stats))
 			finding = add_deferral(survey, relay->key, stats);
 		else
 			continue;

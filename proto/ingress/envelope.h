@@ -18,6 +18,7 @@
 enum {
 	MAILBOX_SIZE = 512, /* twice the 256 of RFC 5321 4.5.3.1.3, which mailing lists exceed */
 	HELO_SIZE = 256,
+	QUEUE_IDENT_SIZE = 64,
 	RECIPIENTS_MAX = 100, /* of one transaction (RFC 5321 4.5.3.1.8) */
 };
 
@@ -27,6 +28,7 @@ struct origin {
 	char helo[HELO_SIZE];   /* the client's HELO name, if it passed helo_is_safe(); otherwise "" */
 	bool is_live;      /* the client waits for our reply; otherwise the relay has queued the message */
 	bool has_used_tls; /* known only if `is_live` */
+	char queue_id[QUEUE_IDENT_SIZE]; /* at the relay, which tells only the stand-in; "": unknown */
 };
 
 /* An address without brackets or source route. */

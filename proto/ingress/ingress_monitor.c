@@ -101,6 +101,11 @@ bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
 	       server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN;
 }
 
+bool ingress_monitor_yields_to_rescue(const struct ingress_monitor *monitor)
+{
+	return monitor->reason.failure == FAILURE_RESCUE_RUNS;
+}
+
 bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor)
 {
 	const struct ingress_status *status = &monitor->status;

@@ -58,3 +58,6 @@ uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint
  * `last_known` while the ingress or the server is not working.
  */
 bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known);
+
+/* Returns true if the ingress has left its port to `meshctl rescue`. */
+bool ingress_monitor_yields_to_rescue(const struct ingress_monitor *monitor);

@@ -17,6 +17,13 @@ static const char reply_bad_command[] = "451 4.5.1 Command not understood here\r
 static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
 static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
+/* No SIZE: relays keep the one that the home's server has last announced. */
+static const char reply_stand_in_ehlo[] = "250-ingress.invalid\r\n"
+                                          "250-PIPELINING\r\n"
+                                          "250-8BITMIME\r\n"
+                                          "250-SMTPUTF8\r\n"
+                                          "250-ENHANCEDSTATUSCODES\r\n"
+                                          "250 XFORWARD ADDR HELO IDENT\r\n";
 static const char *const answer_replies[ANSWERS] = {
         [ANSWER_OK] = reply_ok,
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
@@ -54,6 +61,14 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	out[length] = '\0';
 }
 
+/* Keeps the id as it is written, if it is safe. */
+static void set_queue_id(char out[QUEUE_IDENT_SIZE], struct bytes xtext)
+{
+	memset(out, 0, QUEUE_IDENT_SIZE);
+	if (xtext.length < QUEUE_IDENT_SIZE && helo_is_safe(xtext) && !command_is(xtext, "[UNAVAILABLE]"))
+		memcpy(out, xtext.data, xtext.length);
+}
+
 /* Reads the attributes of SPEC 9.3. Other attributes are ignored. */
 static void parse_attributes(struct origin *origin, struct bytes text)
 {
@@ -67,6 +82,8 @@ static void parse_attributes(struct origin *origin, struct bytes text)
 				origin->address = (struct address){.length = 0};
 		} else if (command_skip(&value, "HELO=")) {
 			set_helo(origin->helo, value);
+		} else if (command_skip(&value, "IDENT=")) {
+			set_queue_id(origin->queue_id, value);
 		} else if (command_skip(&value, "SOURCE=")) {
 			origin->is_live = command_is(value, "LIVE");
 		} else if (command_skip(&value, "PROTO=")) {
@@ -104,7 +121,7 @@ static bool on_ehlo(struct relay_session *session, const struct settings *settin
 	        "250-ENHANCEDSTATUSCODES\r\n"
 	        "250 XFORWARD ADDR HELO\r\n",
 	        has_limit ? session->size_limit : INGRESS_MESSAGE_MAX);
-	session->output = session->reply;
+	session->output = session->is_stand_in ? reply_stand_in_ehlo : session->reply;
 	return true;
 }
 

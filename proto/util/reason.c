@@ -22,6 +22,7 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_PORT_SHARED] = "port-shared",
         [FAILURE_PORT_DIVERTED] = "port-diverted",
         [FAILURE_OWN_RELAY] = "own-relay",
+        [FAILURE_RESCUE_RUNS] = "rescue-runs",
         [FAILURE_NOT_SMTP] = "not-smtp",
         [FAILURE_BAD_COMMAND] = "bad-command",
         [FAILURE_NO_STARTTLS] = "no-starttls",

@@ -182,6 +182,38 @@ def test_a_backup_restores_the_member(server, build):
     assert "a member already" in restored.refuses("restore", archive)
 
 
+def test_a_backup_goes_through_a_pipe(server, build):
+    new = Server(build, server.prefix / "new")
+    new.prefix.mkdir()
+    line = f'"$0" --prefix {server.prefix} backup - | "$0" --prefix {new.prefix} restore -'
+    done = subprocess.run(["sh", "-c", line, build.meshctl], capture_output=True, text=True, check=True)
+    assert "stolen server" in done.stderr and "is restored" in done.stdout
+    assert new.key_line() == server.key_line()
+    assert server.json("backup -") == {"error": {"code": "usage"}}
+    assert "the input is not a complete file" in new.refuses("restore", "-", stdin="")
+
+
+@pytest.mark.parametrize("command", ["backup -", "restore -", "rescue - Maildir"])
+def test_a_terminal_is_no_pipe(server, command):
+    with Terminal([server.meshctl, "--prefix", server.prefix, *command.split()]) as terminal:
+        terminal.read_until("this is a terminal")
+
+
+def test_rescue_says_why_a_backup_is_of_no_use(server, build):
+    archive, laptop = server.prefix / "backup.tar", Server(build, server.prefix / "laptop")
+    laptop.prefix.mkdir()
+    server.ok("backup", archive)
+    maildir = laptop.prefix / "Maildir"
+    assert "is a backup of this server" in server.refuses("rescue", archive, maildir)
+    assert "was not made by meshctl init" in laptop.refuses("rescue", archive, maildir)
+    assert "a backup of the net libre" in laptop.refuses("--net", "other", "rescue", archive, maildir)
+    assert "name a backup" in laptop.run("rescue", maildir)[1]
+    assert "has claimed no domain" in server.refuses("rescue", maildir)
+    archive.write_bytes(archive.read_bytes()[:2000])
+    assert "not a complete file" in laptop.refuses("rescue", archive, maildir)
+    assert not list(laptop.prefix.iterdir())
+
+
 def test_restore_writes_nothing_from_another_file(server, build):
     archive, empty = server.prefix / "backup.tar", Server(build, server.prefix / "new")
     empty.prefix.mkdir()

@@ -3,7 +3,7 @@
  * What all fuzz targets share. There is one target for each side from which foreign bytes come:
  *
  *   peer_fuzz.c     other members: documents, the handshake, frames, messages, the ingress, the milter;
- *                   and the clients of the smarthost port
+ *                   the stand-in of meshctl rescue; and the clients of the smarthost port
  *   core_fuzz.c     all inputs of a whole core, in any order: messages, jobs, control socket, state DB
  *   server_fuzz.c   name servers, resolvers, the SMTP servers that jobs probe, clients of the hidden primary
  *   local_fuzz.c    this machine: workers, drivers, files, meshd's answers to meshctl, browsers, pasted text

@@ -129,6 +129,10 @@ class Member(System):
             self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # after the echo of a paste
         return output
 
+    def press_ctrl_c(self):
+        """For a command that another thread has typed."""
+        os.write(self._terminal, b"\x03")
+
     def type_until(self, line, *expected):
         return wait_until(
             f"`{line}` prints {expected}", lambda: self.type(line, *expected), SECONDS, interval=4

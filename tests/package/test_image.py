@@ -6,7 +6,9 @@ options, and the image under podman.
 """
 
 import re
+import shutil
 import tarfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -148,6 +150,29 @@ class InFront:
     def test_the_user_of_the_status_page_reads_no_key(self, eva):
         as_web = "setpriv --reuid meshd-web --regid meshd-web --init-groups"
         assert eva.beside_meshd(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
+
+    def test_one_podman_run_copies_the_mail_of_a_dead_home(self, world, paz, pytestconfig, image):
+        (line,) = re.findall(r"^    (podman run .*\\\n.*)$", sandbox.read(SOURCE / "doc/outage.md"), re.M)
+        laptop = ImageMember(world, "laptop", 13, pytestconfig.getoption("--debian")[-1], image, "podman")
+        laptop.log_in()
+        laptop.type("podman load -i correomesh-*.tar; install -d -o 4242 /srv/desk; cd /srv/desk")
+        paz.sh("meshctl backup /var/tmp/paz.tar")
+        shutil.copy(paz.path("/var/tmp/paz.tar"), laptop.path("/srv/desk/luz.tar"))
+        world.router.run("ip", "link", "set", "wan", "down")
+        (number,) = world.mail.send("marta@paz.example")
+        world.mail.wait_until_relayed()
+
+        typing = ThreadPoolExecutor(1).submit(laptop.type, line.replace("\\\n", ""))
+        wait_until("it is copied", lambda: typing.done() or f"message {number}" in laptop.transcript, SECONDS)
+        assert not typing.done(), typing.result()
+        laptop.press_ctrl_c()
+        assert "Relays that have answered: eva." in typing.result()
+        assert laptop.sh("cd /srv/desk; stat -c '%u %a' Maildir Maildir/new/*") == "4242 700\n4242 600\n"
+        assert "correomesh" not in laptop.sh("podman ps --all")
+
+        world.router.run("ip", "link", "set", "wan", "up")
+        world.mail.wait([number], SECONDS)
+        assert world.mail.delivered()[number] == ["paz/marta"]
 
     def test_a_stop_leaves_nothing_on_the_host(self, world, eva, paz):
         paz.sh("systemctl stop postfix")

@@ -29,6 +29,7 @@ static const struct use {
         {"quarantine show", .reason = ONLY_READS},
         {"quarantine release", .reason = NO_QUARANTINE},
         {"quarantine delete", .reason = NO_QUARANTINE},
+        {"rescue", .reason = "its stand-in has no core, signs nothing, and defers all that it is offered"},
 
         {"init", .reason = "it is no incident: each member types it once, among the setup steps"},
         {"key", .reason = ONLY_READS},

@@ -43,6 +43,56 @@ static void another_program_at_the_port_is_no_ingress(void **state)
 	assert_string_equal(expect("ingress_down")->reason.text, "Address already in use");
 }
 
+static unsigned flushes;
+
+static void count_flushes(enum node_index node, struct job_result *result)
+{
+	flushes += node == EVA && result->type == JOB_FLUSH;
+}
+
+/* Returns true if eva flushes her queue within that time. */
+static bool is_flushed_within(unsigned seconds)
+{
+	flushes = 0;
+	cluster.tamper = count_flushes;
+	cluster_wait(seconds);
+	return flushes > 0;
+}
+
+/* SPEC 9.12 */
+static void relays_retry_when_the_ingress_is_back_from_a_rescue(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queued.count = 1;
+	report->is_listening = false;
+	report->listen_reason = failure_reason(FAILURE_RESCUE_RUNS);
+	assert_int_equal(expect("ingress_down")->reason.failure, FAILURE_RESCUE_RUNS);
+	cluster_wait(120);
+	assert_false(is_flushed_within(60));
+	report->is_listening = true;
+	report->listen_reason = NO_REASON;
+	assert_true(is_flushed_within(10));
+	assert_false(is_flushed_within(120));
+}
+
+/* SPEC 9.12 */
+static void mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning(void **state)
+{
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	queued->count = 1;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 451;
+	queued->reason = text_reason("451 4.3.2 Kept in the queue during meshctl rescue");
+	assert_true(is_flushed_within(120));
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	queued->reason = text_reason("451 4.3.2 Greylisted");
+	cluster_wait(120);
+	assert_false(is_flushed_within(120));
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
 static void only_a_server_that_accepts_postmaster_is_green(void **state)
 {
 	(void)state;
@@ -166,6 +216,8 @@ static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void *
 
 UNIT_MAIN(CLUSTER_TEST(the_last_report_of_a_killed_ingress_is_not_believed),
         CLUSTER_TEST(another_program_at_the_port_is_no_ingress),
+        CLUSTER_TEST(relays_retry_when_the_ingress_is_back_from_a_rescue),
+        CLUSTER_TEST(mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning),
         CLUSTER_TEST(only_a_server_that_accepts_postmaster_is_green),
         CLUSTER_TEST(a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does),
         CLUSTER_TEST(a_server_that_does_not_see_the_client_is_a_warning),

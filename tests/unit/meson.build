@@ -54,6 +54,7 @@ foreach name : [
   'occupancy',
   'msgpack',
   'path_check',
+  'stand_in',
   'static_mx',
   'peers',
   'parting',

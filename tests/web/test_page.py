@@ -67,6 +67,7 @@ def test_it_says_what_waits_and_what_was_kept(site, browser):
     browser.open(site.url)
     assert browser.each("#outage p") == [
         "2 messages wait at paz.",
+        "To read copies of your queued mail, type: meshctl rescue Maildir",
         "ana and rosa kept 12 messages for you. The last came 3 h 03 ago.",
     ]
 

@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/rescue.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "agent/ingress/listen.h"
+#include "agent/ingress/stream.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "proto/ingress/admission.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "store/config_files.h"
+#include "store/ingress_relays.h"
+#include "store/lines.h"
+#include "store/rescue.h"
+
+enum {
+	MESHCTL = STDIN_FILENO,
+	GRACE_S = 10,     /* after its minutes, for meshctl to end it */
+	BIND_TRIES = 100, /* the ingress looks at the lock once a second */
+	BIND_PAUSE_US = 100 * 1000,
+	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay empties its queue over seven; live ones end at RCPT */
+	SILENCE_MAX_MS = 120 * 1000,
+	INPUT_SIZE = 16 * 1024, /* a TLS record */
+	STEPS_PER_TURN = 64,    /* before other connections get their turn */
+};
+
+struct rescue {
+	uv_loop_t loop;
+	uv_poll_t meshctl, for_friends, for_own_relay;
+	bool is_at_home;
+	SSL_CTX *tls;
+	uint8_t own_pin[PIN_SIZE];
+	struct roster_request roster; /* only at the home */
+	struct stand_in stand_in;
+	struct link *links;
+};
+
+/* One connection of a relay. */
+struct link {
+	struct link *next;
+	struct rescue *rescue;
+	struct stream *stream;
+	struct address source;
+	uint8_t relay[KEY_SIZE];
+	struct stand_in_session *session; /* NULL during the handshake */
+	bool is_heard, is_closed;
+	struct bytes input, output; /* input not yet consumed; output not yet sent */
+	uint8_t buffer[INPUT_SIZE];
+};
+
+/* Tells meshctl, and ends if that has gone. */
+static void report(const struct rescue_report *report)
+{
+	if (!rescue_send_report(MESHCTL, report))
+		_exit(EXIT_SUCCESS);
+}
+
+static int give_up(enum rescue_report_kind kind)
+{
+	report(&(struct rescue_report){.kind = kind, .error = errno});
+	return EXIT_FAILURE;
+}
+
+/* --- A connection --- */
+
+/* Returns the key of the relay that has shown `pin`, or NULL if it is not admitted. */
+static const uint8_t *admit(const struct link *link, const uint8_t pin[PIN_SIZE])
+{
+	const struct rescue *rescue = link->rescue;
+	const struct settings *settings = rescue->stand_in.settings;
+	const struct admitted_relay *relay = admission_find_own(rescue->own_pin, pin, &link->source);
+
+	if (!rescue->is_at_home) {
+		const struct friend *friend = stand_in_find_friend(settings, &link->source);
+
+		return friend != NULL ? friend->key : NULL;
+	}
+	if (relay == NULL)
+		relay = admission_find(rescue->roster.relays, rescue->roster.count, settings, pin,
+		        &link->source, time(NULL));
+	return relay != NULL ? relay->key : NULL;
+}
+
+/* Like each step, returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED. */
+static int step_handshake(struct link *link)
+{
+	int result = stream_handshake(link->stream);
+	uint8_t pin[PIN_SIZE];
+	const uint8_t *relay;
+
+	if (result != 0)
+		return result;
+	if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(link->stream)), pin) ||
+	        (relay = admit(link, pin)) == NULL)
+		return STREAM_FAILED;
+	memcpy(link->relay, relay, KEY_SIZE);
+	link->session = stand_in_open(&link->rescue->stand_in, relay);
+	link->output = text_bytes(stand_in_step(link->session, 0, &link->input).reply);
+	return 0;
+}
+
+/* A relay that does not know our key hangs up without a word. */
+static void note_heard(struct link *link)
+{
+	struct rescue_report heard = {.kind = RESCUE_HEARD};
+
+	memcpy(heard.copy.relay, link->relay, KEY_SIZE);
+	report(&heard);
+	link->is_heard = true;
+}
+
+static int step_read(struct link *link)
+{
+	int count = stream_read(link->stream, link->buffer, sizeof link->buffer);
+
+	if (count < 0)
+		return count;
+	link->input = bytes_of(link->buffer, (size_t)count);
+	stream_set_timeout(link->stream, SILENCE_MAX_MS);
+	if (!link->is_heard)
+		note_heard(link);
+	return 0;
+}
+
+/*
+ * Sends the reply before it hands a copy over, which may block. A relay that has sent all of a message waits
+ * for ten minutes, if the home returns before the reply has left.
+ */
+static int step_session(struct link *link)
+{
+	struct stand_in_step step =
+	        stand_in_step(link->session, (int64_t)uv_now(&link->rescue->loop), &link->input);
+	int result;
+
+	link->is_closed = step.is_closed;
+	link->output = text_bytes(step.reply != NULL ? step.reply : "");
+	result = stream_write(link->stream, &link->output);
+	if (step.copy != NULL)
+		report(&(struct rescue_report){.kind = RESCUE_COPY, .copy = *step.copy});
+	return result;
+}
+
+static int step(struct link *link)
+{
+	if (link->session == NULL)
+		return step_handshake(link);
+	if (link->output.length > 0)
+		return stream_write(link->stream, &link->output);
+	if (link->is_closed)
+		return STREAM_FAILED;
+	return link->input.length == 0 ? step_read(link) : step_session(link);
+}
+
+static void close_link(struct link *link)
+{
+	struct link **at = &link->rescue->links;
+
+	while (*at != link)
+		at = &(*at)->next;
+	*at = link->next;
+	stand_in_close(link->session);
+	stream_close(link->stream);
+	free(link);
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct link *link = owner;
+	int result = has_timed_out ? STREAM_FAILED : 0;
+
+	for (unsigned i = 0; i < STEPS_PER_TURN && result == 0; i++)
+		result = step(link);
+	if (result == STREAM_FAILED)
+		close_link(link);
+	else if (result == 0)
+		stream_wait_writable(link->stream);
+}
+
+static bool has_room_for(const struct rescue *rescue, const struct address *source)
+{
+	unsigned count = 0;
+
+	for (const struct link *link = rescue->links; link != NULL; link = link->next)
+		count += address_compare(&link->source, source) == 0;
+	return count < CONNECTIONS_PER_SOURCE_MAX;
+}
+
+static void open_link(struct rescue *rescue, int fd, const struct address *source)
+{
+	struct link *link = allocate(1, sizeof *link);
+
+	link->next = rescue->links;
+	rescue->links = link;
+	link->rescue = rescue;
+	link->source = *source;
+	link->stream = stream_open(&rescue->loop, fd, on_stream, link);
+	stream_start_tls(link->stream, SSL_new(rescue->tls));
+	SSL_set_accept_state(stream_tls(link->stream));
+	stream_set_timeout(link->stream, SILENCE_MAX_MS);
+	stream_wait_writable(link->stream);
+}
+
+static void on_listener(uv_poll_t *poll, int status, int events)
+{
+	struct sockaddr_storage peer;
+	socklen_t length = sizeof peer;
+	struct address source;
+	uint16_t port;
+	int listener, fd;
+
+	(void)status;
+	(void)events;
+	INVARIANT(uv_fileno((uv_handle_t *)poll, &listener) == 0);
+	fd = accept4(listener, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd < 0)
+		return;
+	if (sockaddr_address(&peer, &source, &port) == RESULT_OK && has_room_for(poll->data, &source))
+		open_link(poll->data, fd, &source);
+	else
+		close(fd);
+}
+
+/* --- The start --- */
+
+/* Returns false, with errno, if the port stays taken. */
+static bool listen_for_relays(struct rescue *rescue, uv_poll_t *poll, const struct endpoint *endpoint)
+{
+	int fd = listen_at(endpoint);
+
+	for (unsigned i = 0; fd < 0 && errno == EADDRINUSE && i < BIND_TRIES; i++) {
+		usleep(BIND_PAUSE_US);
+		fd = listen_at(endpoint);
+	}
+	if (fd < 0)
+		return false;
+	INVARIANT(uv_poll_init_socket(&rescue->loop, poll, fd) == 0);
+	poll->data = rescue;
+	uv_poll_start(poll, UV_READABLE, on_listener);
+	return true;
+}
+
+static bool open_listeners(struct rescue *rescue, uint16_t port)
+{
+	const struct settings *settings = rescue->stand_in.settings;
+
+	if (!listen_for_relays(rescue, &rescue->for_friends, &(struct endpoint){settings->vpn.address, port}))
+		return false;
+	return !rescue->is_at_home || !settings_has_relay_mta(settings) ||
+	       listen_for_relays(rescue, &rescue->for_own_relay, &(struct endpoint){loopback_address, port});
+}
+
+/* Loads the settings and the TLS key. Returns the ingress' port, or 0 if it cannot. */
+static uint16_t load(struct rescue *rescue, const struct paths *paths)
+{
+	struct config config;
+	struct config_error error;
+	uint16_t port = 0;
+
+	rescue->tls = listen_tls_new(paths, rescue->own_pin);
+	if (config_load_in_force(paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
+	        rescue->tls != NULL) {
+		config.settings.has_relay_queue = config_has_relay_queue(paths);
+		rescue->stand_in.settings = settings_copy(&config.settings);
+		port = config.ingress_port;
+	}
+	config_fini(&config);
+	return port;
+}
+
+/* Returns the user to become. An installation from the sources may lack that of the ingress. */
+static const struct passwd *find_user(void)
+{
+	const struct passwd *user = getpwnam("meshd-ingress");
+
+	if (user == NULL && (user = getpwnam("nobody")) == NULL)
+		errno = ENOENT;
+	return user;
+}
+
+static bool become(uid_t user, gid_t group)
+{
+	if (geteuid() == 0 && (setgroups(0, NULL) != 0 || setgid(group) != 0 || setuid(user) != 0))
+		return false;
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && chdir("/") == 0;
+}
+
+/* meshctl sends nothing after the marks, so it has closed the socket. */
+static void on_meshctl(uv_poll_t *poll, int status, int events)
+{
+	(void)status;
+	(void)events;
+	uv_stop(poll->loop);
+}
+
+static int serve(struct rescue *rescue)
+{
+	INVARIANT(uv_poll_init(&rescue->loop, &rescue->meshctl, MESHCTL) == 0);
+	/* libuv has made the socket non-blocking. But if the disk is slow, the relays are to wait. */
+	fcntl(MESHCTL, F_SETFL, fcntl(MESHCTL, F_GETFL) & ~O_NONBLOCK);
+	uv_poll_start(&rescue->meshctl, UV_READABLE, on_meshctl);
+	report(&(struct rescue_report){.kind = RESCUE_LISTENING});
+	uv_run(&rescue->loop, UV_RUN_DEFAULT);
+	return EXIT_SUCCESS;
+}
+
+int rescue_main(const struct paths *paths, const char *place, const char *minutes, const char *recipient)
+{
+	static struct rescue rescue;
+	uid_t uid = geteuid();
+	gid_t gid = getegid();
+	uint64_t limit;
+	uint16_t port;
+
+	if (!field_number(text_bytes(minutes), RESCUE_MINUTES_MAX, &limit) ||
+	        uv_loop_init(&rescue.loop) != 0 || !rescue_receive_marks(MESHCTL, &rescue.stand_in))
+		return EXIT_FAILURE;
+	alarm((unsigned)limit * 60 + GRACE_S);
+	rescue.is_at_home = strcmp(place, "home") == 0;
+	rescue.stand_in.only_recipient = recipient[0] != '\0' ? recipient : NULL;
+	if (uid == 0) {
+		const struct passwd *user = find_user();
+
+		if (user == NULL)
+			return give_up(RESCUE_FAILED);
+		uid = user->pw_uid;
+		gid = user->pw_gid;
+	}
+	if ((port = load(&rescue, paths)) == 0)
+		return give_up(RESCUE_NO_KEY);
+	if (rescue.is_at_home && !rescue_lock_take(paths, gid))
+		return give_up(errno == EAGAIN ? RESCUE_RUNNING : RESCUE_FAILED);
+	if (!open_listeners(&rescue, port) || !become(uid, gid))
+		return give_up(RESCUE_FAILED);
+	if (rescue.is_at_home)
+		ingress_relays_read(paths, &rescue.roster); /* meshd writes it, so root must not read it */
+	return serve(&rescue);
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/backup_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/autodetect.h"
+#include "store/identity.h"
+#include "store/process.h"
+
+enum { ARCHIVE_SIZE_MAX = 256 * 1024 * 1024 }; /* one with a long list of recipients has a few MiB */
+
+/* Runs a program without showing its output. */
+static bool run_quietly(const char *const *argv, struct bytes input)
+{
+	struct process_result result;
+	bool has_succeeded = process_run(&(struct process_options){.argv = argv, .input = input}, &result);
+
+	free(result.output);
+	return has_succeeded;
+}
+
+static bool read_all(int fd, struct buffer *out)
+{
+	char piece[16 * 1024];
+	ssize_t count;
+
+	while ((count = read(fd, piece, sizeof piece)) > 0 && out->error == RESULT_OK)
+		buffer_append(out, piece, (size_t)count);
+	return count >= 0;
+}
+
+enum exit_status backup_file_read(struct backup_file *backup, const char *name)
+{
+	bool is_pipe = strcmp(name, "-") == 0;
+	int fd = is_pipe ? dup(STDIN_FILENO) : open(name, O_RDONLY | O_CLOEXEC);
+	enum exit_status status = EXIT_OK;
+
+	*backup = (struct backup_file){
+	        .name = is_pipe ? _("the input") : name, .archive.max = ARCHIVE_SIZE_MAX};
+	if (is_pipe && isatty(STDIN_FILENO))
+		status = fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
+	else if (fd < 0 || !read_all(fd, &backup->archive))
+		status = fail_as(ERROR_NOT_FOUND, "", "%s: %s", backup->name, strerror(errno));
+	else if (backup->archive.error != RESULT_OK)
+		status = backup_file_fail(backup);
+	if (fd >= 0)
+		close(fd);
+	return status;
+}
+
+enum exit_status backup_file_fail(const struct backup_file *backup)
+{
+	return fail_as(
+	        ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"), backup->name);
+}
+
+static bool unpack_member(struct backup_file *backup, const char *root)
+{
+	const char *const tar[] = {"tar", "-C", root, "-xf", "-", NULL};
+	struct config_error error;
+	uint8_t key[KEY_SIZE];
+
+	if (!run_quietly(tar, buffer_bytes(&backup->archive)))
+		return false;
+	struct net_list nets = autodetect_nets(root, "meshd");
+
+	if (nets.count != 1)
+		return false;
+	paths_init(&backup->paths, root, nets.names);
+	return config_load(backup->paths.etc, &backup->config, &error) == RESULT_OK &&
+	       identity_load(&backup->paths, key, NULL) == RESULT_OK;
+}
+
+enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli *cli)
+{
+	struct path scratch =
+	        path_join(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", "meshctl-XXXXXX");
+
+	if (mkdtemp(scratch.text) == NULL)
+		return fail_file(scratch.text);
+	backup->scratch = scratch;
+	/*
+	 * Unpack into a subdirectory, so that `scratch` stays private: an archive can change the mode of the
+	 * directory that it is unpacked into, but not that of the parent.
+	 */
+	struct path root = path_join(scratch.text, "root");
+
+	if (mkdir(root.text, 0700) != 0)
+		return fail_file(root.text);
+	if (!unpack_member(backup, root.text))
+		return backup_file_fail(backup);
+	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, backup->paths.net) != 0)
+		return fail_as(ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), backup->name,
+		        backup->paths.net);
+	return EXIT_OK;
+}
+
+void backup_file_close(struct backup_file *backup)
+{
+	if (backup->scratch.text[0] != '\0')
+		run_quietly((const char *[]){"rm", "-rf", backup->scratch.text, NULL}, bytes_of(NULL, 0));
+	buffer_fini(&backup->archive);
+	config_fini(&backup->config);
+}

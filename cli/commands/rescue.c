@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl rescue`: writes copies of the mail that waits at the relays into a Maildir (SPEC 9.12).
+ *
+ * It starts the helpers of cli/rescue/helpers.h as root, and then goes on as the owner of the copies. With a
+ * backup it restores nothing and starts no meshd, so nothing is signed, and DNS stays as it is.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "cli/autodetect.h"
+#include "cli/backup_file.h"
+#include "cli/control_client.h"
+#include "cli/rescue/helpers.h"
+#include "cli/rescue/maildir.h"
+#include "cli/rescue/owner.h"
+#include "cli/rescue/progress.h"
+#include "proto/util/alloc.h"
+#include "store/lines.h"
+#include "store/rescue.h"
+#include "store/vpn_config.h"
+
+enum {
+	MINUTES_DEFAULT = 10,
+	/* A relay probes each home at least once a minute, and a probe on the old path can take 30 s. */
+	SILENCE_MAX_S = 120,
+};
+
+struct run {
+	struct cli cli; /* its paths are those of the unpacked backup, if there is one */
+	const struct config *config;
+	struct backup_file *backup; /* NULL: at the home */
+	unsigned minutes;
+	const char *recipient; /* "": all */
+	int signals;           /* a signalfd */
+	struct maildir maildir;
+	struct helper stand_in, vpn;
+	struct progress progress;
+	enum rescue_end end;
+};
+
+static int64_t monotonic_s(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
+/* --- While it runs --- */
+
+static enum exit_status fail_unheard(const struct run *run)
+{
+	if (run->backup == NULL)
+		return fail("meshctl status", "%s", _("no relay has answered"));
+	return fail(_("see that this machine is online. If you have a newer backup, take that"), "%s",
+	        _("no relay has answered. An old backup may lack their addresses, or the key that they "
+	          "know"));
+}
+
+static enum exit_status store(struct run *run, const struct copy *copy)
+{
+	time_t time_s = message_arrival_s(copy->content, time(NULL));
+
+	if (!maildir_store(&run->maildir, copy, time_s))
+		return fail(_("make room, or name a directory on another disk. Then type this again"),
+		        _("a copy could not be written to %s (%s). All mail stays queued"), run->maildir.path,
+		        strerror(errno));
+	progress_copied(&run->progress, copy, time_s);
+	return EXIT_OK;
+}
+
+static enum exit_status act_on(struct run *run, const struct rescue_report *report)
+{
+	switch (report->kind) {
+	case RESCUE_LISTENING:
+		return EXIT_OK;
+	case RESCUE_HEARD:
+		progress_heard(&run->progress, report->copy.relay);
+		return EXIT_OK;
+	case RESCUE_COPY:
+		return store(run, &report->copy);
+	case RESCUE_NO_KEY:
+		if (run->backup != NULL)
+			return backup_file_fail(run->backup);
+		return fail("meshctl doctor", _("%s/tls.pem cannot be read"), run->cli.paths.etc);
+	case RESCUE_RUNNING:
+		return fail_as(ERROR_CONFLICT, "", "%s", _("another rescue is running already"));
+	case RESCUE_FAILED:
+	case RESCUE_REPORT_KINDS:
+		break;
+	}
+	return fail("", _("the ingress' port %u cannot be served: %s"), run->config->ingress_port,
+	        strerror(report->error));
+}
+
+static enum exit_status take_report(struct run *run)
+{
+	static struct rescue_report report; /* it is large */
+	enum exit_status status;
+
+	if (!rescue_receive_report(run->stand_in.socket, &report))
+		return fail("", "%s", _("meshd-ingress has ended early. All mail stays queued"));
+	status = act_on(run, &report);
+	free(unconst(report.copy.content.data));
+	return status;
+}
+
+static enum exit_status on_vpn_end(struct run *run)
+{
+	int status = helper_stop(&run->vpn);
+
+	run->end = RESCUE_END_LINK_LOST;
+	if (status == VPN_END_LINK_LOST)
+		return EXIT_OK;
+	return status == VPN_END_NO_LINK ? fail_unheard(run) : EXIT_FAILED;
+}
+
+/* Stores what the stand-in reports, and sets `run->end`. */
+static enum exit_status copy_until_end(struct run *run)
+{
+	enum { SIGNALS, VPN, STAND_IN };
+	struct pollfd inputs[] = {[SIGNALS] = {run->signals, POLLIN, 0},
+	        [VPN] = {run->vpn.pid != 0 ? run->vpn.socket : -1, POLLIN, 0},
+	        [STAND_IN] = {run->stand_in.socket, POLLIN, 0}};
+	int64_t started_s = monotonic_s();
+
+	for (;;) {
+		int64_t limit_s = (int64_t)run->minutes * 60;
+		bool is_unheard = run->progress.heard_count == 0;
+
+		if (is_unheard && limit_s > SILENCE_MAX_S)
+			limit_s = SILENCE_MAX_S;
+		int64_t left_s = started_s + limit_s - monotonic_s();
+
+		if (left_s <= 0) {
+			run->end = RESCUE_END_TIME;
+			return is_unheard ? fail_unheard(run) : EXIT_OK;
+		}
+		if (poll(inputs, ARRAY_COUNT(inputs), (int)left_s * 1000) <= 0)
+			continue;
+		if (inputs[SIGNALS].revents != 0) {
+			run->end = RESCUE_END_INTERRUPTED;
+			return EXIT_OK;
+		}
+		if (inputs[VPN].revents != 0)
+			return on_vpn_end(run);
+		if (take_report(run) != EXIT_OK)
+			return EXIT_FAILED;
+	}
+}
+
+/* --- The start --- */
+
+/* Has meshd ask the relays to probe this home now. Without meshd they do within a minute. */
+static void call_relays(const struct run *run)
+{
+	struct cli impatient = run->cli;
+	json_t *answer = NULL;
+
+	impatient.timeout_s = 1;
+	client_call(&impatient, "check", 0, NULL, &answer);
+	json_decref(answer);
+}
+
+static enum exit_status start_helpers(struct run *run)
+{
+	const struct stand_in_options options = {
+	        &run->cli.paths, run->backup == NULL, run->minutes, run->recipient};
+	bool is_isolated;
+
+	if (helper_start_stand_in(&run->stand_in, &options, &is_isolated) != EXIT_OK)
+		return EXIT_FAILED;
+	/* If that fails, no report comes either. The first says that it listens. */
+	rescue_send_marks(run->stand_in.socket, run->maildir.marks, run->maildir.mark_count);
+	if (take_report(run) != EXIT_OK)
+		return EXIT_FAILED;
+	if (run->backup == NULL) {
+		call_relays(run);
+		return EXIT_OK;
+	}
+	if (helper_start_vpn(&run->vpn, &run->cli, run->config, run->backup->scratch.text,
+	            is_isolated ? run->stand_in.pid : 0) != EXIT_OK)
+		return EXIT_FAILED;
+	run->backup->scratch.text[0] = '\0'; /* the script removes it */
+
+	/* The script writes one byte once the tunnel is there, or else has printed why not. */
+	return read(run->vpn.socket, &(char){0}, 1) == 1 ? EXIT_OK : EXIT_FAILED;
+}
+
+static enum exit_status fail_owner(void)
+{
+	return fail("", _("the rights of the user who is to get the copies cannot be taken: %s"),
+	        strerror(errno));
+}
+
+/* Turns the signals that would end meshctl into input, so that it can clean up and print its summary. */
+static int catch_signals(void)
+{
+	sigset_t endings;
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGTSTP, SIG_IGN); /* a suspended meshctl would keep the home's address */
+	sigemptyset(&endings);
+	sigaddset(&endings, SIGINT);
+	sigaddset(&endings, SIGTERM);
+	sigaddset(&endings, SIGHUP);
+	sigprocmask(SIG_BLOCK, &endings, NULL);
+	return signalfd(-1, &endings, SFD_CLOEXEC);
+}
+
+static enum exit_status rescue_into(struct run *run, const char *directory)
+{
+	const struct owner owner = owner_find();
+	enum exit_status status;
+
+	run->progress = (struct progress){
+	        .settings = &run->config->settings, .maildir = directory, .is_at_home = run->backup == NULL};
+	if (!owner_enter(&owner))
+		return fail_owner();
+	status = maildir_open(&run->maildir, directory);
+	if (!owner_leave())
+		status = fail_owner();
+	if (status == EXIT_OK)
+		status = start_helpers(run);
+	if (status == EXIT_OK && !owner_become(&owner))
+		status = fail_owner();
+	if (status == EXIT_OK) {
+		progress_begin(&run->progress, run->recipient, run->minutes);
+		status = copy_until_end(run);
+	}
+	helper_stop(&run->stand_in); /* first, so that the relays hear their connections close */
+	helper_stop(&run->vpn);
+	if (status == EXIT_OK)
+		progress_end(&run->progress, run->end);
+	progress_fini(&run->progress);
+	if (owner_enter(&owner))
+		maildir_close(&run->maildir);
+	return owner_leave() ? status : fail_owner();
+}
+
+/* --- The arguments --- */
+
+static enum exit_status check_recipient(const struct run *run)
+{
+	const struct settings *settings = &run->config->settings;
+	const char *at = strrchr(run->recipient, '@');
+	char domain[DOMAIN_LENGTH_MAX + 1];
+
+	if (settings->domain_count == 0)
+		return fail_as(ERROR_NOT_FOUND, "",
+		        _("%s has claimed no domain, so no relay has mail for it"), settings->name);
+	if (cli_option(&run->cli, "--to") == NULL)
+		return EXIT_OK;
+	if (at == NULL || at == run->recipient)
+		return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a mail address"), run->recipient);
+	if (!read_domain(at + 1, domain))
+		return EXIT_USAGE;
+	if (!config_claims(settings, domain))
+		return fail_as(ERROR_NOT_FOUND, "", _("%s is not a domain of %s"), domain, settings->name);
+	return EXIT_OK;
+}
+
+static enum exit_status rescue_with(struct run *run, const struct config *config, const char *directory)
+{
+	run->config = config;
+	return check_recipient(run) == EXIT_OK ? rescue_into(run, directory) : EXIT_FAILED;
+}
+
+static enum exit_status rescue_at_home(struct run *run, const char *directory)
+{
+	struct paths *paths = &run->cli.paths;
+	struct net_list nets = autodetect_nets(paths->prefix, "meshd");
+	enum exit_status status = EXIT_FAILED;
+	struct config config;
+
+	if (nets.count == 0)
+		return fail_as(ERROR_NO_NET, _("name a backup of your server: meshctl rescue FILE DIRECTORY"),
+		        "%s", _("this server is not in a mesh yet"));
+	if (paths->net[0] == '\0' && nets.count > 1)
+		return fail_as(ERROR_USAGE, "meshctl --net NET ...",
+		        _("this server is in several nets. Choose one of: %s"), nets.names);
+	if (paths->net[0] == '\0')
+		paths_init(paths, paths->prefix, nets.names);
+	run->signals = catch_signals();
+	if (load_config(&run->cli, &config))
+		status = rescue_with(run, &config, directory);
+	run->config = NULL;
+	config_fini(&config);
+	return status;
+}
+
+/* Returns true if this machine is the member of the backup. Its own VPN would fight for the address. */
+static bool is_backup_of_this_machine(const struct run *run, const struct backup_file *backup)
+{
+	struct config own;
+	struct config_error error;
+	struct paths paths;
+	bool is_same;
+
+	paths_init(&paths, run->cli.paths.prefix, backup->paths.net);
+	is_same = config_load(paths.etc, &own, &error) == RESULT_OK &&
+	          address_compare(&own.settings.vpn.address, &backup->config.settings.vpn.address) == 0;
+	config_fini(&own);
+	return is_same;
+}
+
+static enum exit_status rescue_by_backup(struct run *run, struct backup_file *backup, const char *directory)
+{
+	run->signals = catch_signals();
+	if (backup_file_unpack(backup, &run->cli) != EXIT_OK)
+		return EXIT_FAILED;
+	if (is_backup_of_this_machine(run, backup))
+		return fail_as(ERROR_CONFLICT, _("leave the file out: meshctl rescue DIRECTORY"),
+		        _("%s is a backup of this server"), backup->name);
+	if (vpn_config_kind(&backup->paths) == VPN_OWN)
+		return fail_as(ERROR_CONFLICT,
+		        _("restore it on the machine that replaces your server. There, type: "
+		          "meshctl rescue Maildir"),
+		        _("the VPN of %s was not made by meshctl init, so it cannot be started from a "
+		          "backup"),
+		        backup->config.settings.name);
+	run->backup = backup;
+	run->cli.paths = backup->paths;
+	return rescue_with(run, &backup->config, directory);
+}
+
+enum exit_status command_rescue(struct cli *cli)
+{
+	const char *minutes = cli_option(cli, "--minutes"), *recipient = cli_option(cli, "--to");
+	const char *directory = cli->argv[cli->argc - 1];
+	struct run run = {.cli = *cli, .recipient = recipient != NULL ? recipient : ""};
+	uint64_t number = MINUTES_DEFAULT;
+	struct backup_file backup;
+	enum exit_status status;
+
+	if (minutes != NULL &&
+	        (!field_number(text_bytes(minutes), RESCUE_MINUTES_MAX, &number) || number == 0))
+		return fail_as(ERROR_INVALID_VALUE, "", _("--minutes takes a number from 1 to %u"),
+		        RESCUE_MINUTES_MAX);
+	if (strcmp(directory, "-") == 0)
+		return fail_as(ERROR_USAGE, "", "%s", _("an argument is missing"));
+	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
+		return fail_as(ERROR_NO_PERMISSION, _("type it with sudo"), "%s",
+		        _("only root can take the place of the ingress"));
+	run.minutes = (unsigned)number;
+	if (cli->argc == 1)
+		return rescue_at_home(&run, directory);
+	status = backup_file_read(&backup, cli->argv[0]);
+	if (status == EXIT_OK)
+		status = rescue_by_backup(&run, &backup, directory);
+	backup_file_close(&backup);
+	return status;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/rescue/helpers.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/script.h"
+#include "proto/util/assert.h"
+#include "proto/util/buffer.h"
+#include "store/process.h"
+
+/* Moves this process into a new network namespace. Returns the old one, or -1 if it cannot. */
+static int leave_network(void)
+{
+	int own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+
+	/* The first call tests that there is a way back. */
+	if (own < 0 || (setns(own, CLONE_NEWNET) == 0 && unshare(CLONE_NEWNET) == 0))
+		return own;
+	close(own);
+	return -1;
+}
+
+enum exit_status helper_start_stand_in(
+        struct helper *helper, const struct stand_in_options *options, bool *is_isolated)
+{
+	char minutes[sizeof "4294967295"];
+	const char *const argv[] = {"meshd-ingress", "--net", options->paths->net, "--prefix",
+	        options->paths->prefix, "--rescue", options->is_at_home ? "home" : "backup", "--", minutes,
+	        options->recipient, NULL};
+	int own_network = options->is_at_home ? -1 : leave_network();
+
+	snprintf(minutes, sizeof minutes, "%u", options->minutes);
+	helper->pid = process_attach(argv, false, &helper->socket);
+	int error = errno;
+
+	*is_isolated = own_network >= 0;
+	if (*is_isolated) {
+		INVARIANT(setns(own_network, CLONE_NEWNET) == 0);
+		close(own_network);
+	}
+	return helper->pid > 0 ? EXIT_OK : fail("", "%s: %s", argv[0], strerror(error));
+}
+
+/* Returns a line "VPN_ADDRESS HOST..." for each friend that is not blocked. The caller frees it. */
+static char *list_friends(const struct config *config)
+{
+	struct settings *settings = settings_copy(&config->settings);
+	struct buffer lines = {.max = SIZE_MAX};
+	size_t length;
+
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+
+		if (settings_blocked(settings, friend->key) != NULL)
+			continue;
+		buffer_append_texts(&lines, address_text(&friend->endpoint.address).text);
+		for (unsigned k = 0; k < friend->vpn_hosts.count; k++)
+			buffer_append_texts(&lines, " ", friend->vpn_hosts.list[k].text);
+		buffer_append_texts(&lines, "\n");
+	}
+	settings_destroy(settings);
+	return (char *)buffer_take_text(&lines, &length);
+}
+
+enum exit_status helper_start_vpn(struct helper *helper, const struct cli *unpacked,
+        const struct config *config, const char *scratch, pid_t network)
+{
+	char pid[sizeof "-2147483648"];
+	char *friends = list_friends(config);
+
+	snprintf(pid, sizeof pid, "%d", (int)network);
+	helper->pid = script_attach(unpacked, config, "rescue.sh",
+	        (const char *const[]){scratch, pid, friends, NULL}, &helper->socket);
+	free(friends);
+	return helper->pid > 0 ? EXIT_OK : EXIT_FAILED;
+}
+
+int helper_stop(struct helper *helper)
+{
+	pid_t pid = helper->pid;
+	int status;
+
+	if (pid == 0)
+		return -1;
+	helper->pid = 0;
+	close(helper->socket);
+	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/rescue/maildir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "cli/i18n.h"
+#include "proto/util/alloc.h"
+#include "proto/util/buffer.h"
+#include "store/file.h"
+
+#define INDEX_FILE "rescued"
+
+enum { RECEIVED_MAX = 2048 }; /* bytes of that header */
+
+static const char *const folders[] = {"cur", "new", "tmp"};
+
+struct mark_text {
+	char text[2 * MARK_SIZE + 1];
+};
+
+static struct mark_text mark_text(const struct mark *mark)
+{
+	struct mark_text hex;
+
+	sodium_bin2hex(hex.text, sizeof hex.text, mark->bytes, MARK_SIZE);
+	return hex;
+}
+
+/* --- Opening --- */
+
+/* Returns the number of entries in a directory, or -1. */
+static int count_entries(int parent, const char *name)
+{
+	struct dirent **entries;
+	int count = scandirat(parent, name, &entries, NULL, NULL);
+
+	if (count < 0)
+		return -1;
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free((void *)entries);
+	return count - 2; /* "." and ".." */
+}
+
+/* Returns true if the directory has nothing, or only empty folders of a Maildir. */
+static bool is_empty(int directory)
+{
+	int others = count_entries(directory, ".");
+
+	for (size_t i = 0; i < ARRAY_COUNT(folders); i++)
+		others -= count_entries(directory, folders[i]) == 0;
+	return others == 0;
+}
+
+/* A line that a full disk has cut is skipped. */
+static bool read_marks(struct maildir *maildir)
+{
+	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
+	struct mark mark;
+	size_t length;
+
+	if (text == NULL)
+		return false;
+	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
+		if (sodium_hex2bin(mark.bytes, MARK_SIZE, line, strlen(line), NULL, &length, NULL) == 0 &&
+		        length == MARK_SIZE)
+			*(struct mark *)array_add(&maildir->marks, &maildir->mark_count, sizeof mark) = mark;
+	}
+	free(text);
+	return true;
+}
+
+static bool prepare(struct maildir *maildir)
+{
+	if (fchmod(maildir->directory, 0700) != 0)
+		return false;
+	for (size_t i = 0; i < ARRAY_COUNT(folders); i++) {
+		if (mkdirat(maildir->directory, folders[i], 0700) != 0 && errno != EEXIST)
+			return false;
+	}
+	maildir->index = openat(
+	        maildir->directory, INDEX_FILE, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	return maildir->index >= 0 && read_marks(maildir);
+}
+
+enum exit_status maildir_open(struct maildir *maildir, const char *path)
+{
+	const char *remedy = _("name a directory that does not exist yet");
+	struct stat status;
+
+	*maildir = (struct maildir){.path = path, .directory = -1, .index = -1};
+	maildir->is_new = mkdir(path, 0700) == 0;
+	if (!maildir->is_new && errno != EEXIST)
+		return fail(_("name another directory"), "%s: %s", path, strerror(errno));
+	maildir->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (maildir->directory < 0 || fstat(maildir->directory, &status) != 0)
+		return fail_as(ERROR_CONFLICT, remedy, "%s: %s", path, strerror(errno));
+	if (status.st_uid != geteuid())
+		return fail_as(ERROR_CONFLICT, remedy, _("%s belongs to another user"), path);
+	if (faccessat(maildir->directory, INDEX_FILE, F_OK, AT_EACCESS) != 0 && !is_empty(maildir->directory))
+		return fail_as(
+		        ERROR_CONFLICT, remedy, _("%s has files that are not from meshctl rescue"), path);
+	return prepare(maildir) ? EXIT_OK
+	                        : fail(_("name another directory"), "%s: %s", path, strerror(errno));
+}
+
+void maildir_close(struct maildir *maildir)
+{
+	if (maildir->is_new) {
+		unlinkat(maildir->directory, INDEX_FILE, 0);
+		for (size_t i = 0; i < ARRAY_COUNT(folders); i++)
+			unlinkat(maildir->directory, folders[i], AT_REMOVEDIR);
+		rmdir(maildir->path);
+	}
+	if (maildir->index >= 0)
+		close(maildir->index);
+	if (maildir->directory >= 0)
+		close(maildir->directory);
+	free(maildir->marks);
+}
+
+/* --- Storing --- */
+
+static bool write_all(int fd, struct bytes data)
+{
+	for (size_t done = 0; done < data.length;) {
+		ssize_t count = write(fd, data.data + done, data.length - done);
+
+		if (count < 0)
+			return false;
+		done += (size_t)count;
+	}
+	return true;
+}
+
+/* Writes the envelope as a mail server would, and the message. */
+static bool write_message(int fd, const struct copy *copy, time_t time_s)
+{
+	const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = time_s}};
+	struct buffer envelope = {.max = SIZE_MAX};
+	bool is_written;
+
+	buffer_append_texts(&envelope, "Return-Path: <", copy->sender.text, ">\n");
+	for (unsigned i = 0; i < copy->recipient_count; i++)
+		buffer_append_texts(&envelope, "X-Original-To: ", copy->recipients[i].text, "\n");
+	is_written = write_all(fd, buffer_bytes(&envelope)) && write_all(fd, copy->content);
+	buffer_fini(&envelope);
+	return is_written && futimens(fd, times) == 0;
+}
+
+static bool append_marks(const struct maildir *maildir, const struct copy *copy)
+{
+	struct buffer lines = {.max = SIZE_MAX};
+	bool is_written;
+
+	/* The line feed comes first, since a full disk may have cut the last line. */
+	for (unsigned i = 0; i < copy->mark_count; i++)
+		buffer_append_texts(&lines, "\n", mark_text(&copy->marks[i]).text);
+	is_written = write_all(maildir->index, buffer_bytes(&lines));
+	buffer_fini(&lines);
+	return is_written;
+}
+
+bool maildir_store(struct maildir *maildir, const struct copy *copy, time_t time_s)
+{
+	/* One name for all, so that the next run replaces what a killed one has left. */
+	static const char unfinished[] = "tmp/rescue";
+	int fd = openat(maildir->directory, unfinished, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	char name[sizeof "new/-9223372036854775808..rescue" + sizeof(struct mark_text)];
+	bool is_stored = fd >= 0 && write_message(fd, copy, time_s);
+	int error;
+
+	snprintf(name, sizeof name, "new/%lld.%.32s.rescue", (long long)time_s,
+	        mark_text(&copy->marks[0]).text);
+	if (fd >= 0 && close(fd) != 0)
+		is_stored = false;
+	if (is_stored && renameat(maildir->directory, unfinished, maildir->directory, name) == 0) {
+		maildir->is_new = false;
+		return append_marks(maildir, copy);
+	}
+	error = errno;
+	unlinkat(maildir->directory, unfinished, 0);
+	errno = error;
+	return false;
+}
+
+time_t message_arrival_s(struct bytes content, time_t otherwise)
+{
+	char header[RECEIVED_MAX] = "";
+	struct tm date = {.tm_gmtoff = 0};
+	size_t end = 0;
+
+	memcpy(header, content.data, content.length < sizeof header ? content.length : sizeof header - 1);
+	while (header[end] != '\0' &&
+	        (header[end] != '\n' || header[end + 1] == '\t' || header[end + 1] == ' '))
+		end++;
+	header[end] = '\0';
+	const char *semicolon = strrchr(header, ';');
+
+	if (strncmp(header, "Received:", strlen("Received:")) != 0 || semicolon == NULL ||
+	        strptime(semicolon + 1, " %a, %d %b %Y %H:%M:%S %z", &date) == NULL)
+		return otherwise;
+	long offset_s = date.tm_gmtoff; /* timegm() clears it */
+
+	return timegm(&date) - offset_s;
+}

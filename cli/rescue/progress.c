@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/rescue/progress.h"
+
+#include <stdlib.h>
+
+#include "proto/jobs/admitted_relay.h"
+#include "proto/util/buffer.h"
+#include "proto/util/sorted.h"
+#include "store/subject.h"
+
+static const char *name_of(const struct progress *progress, const uint8_t relay[KEY_SIZE])
+{
+	const struct friend *friend = friend_by_key(progress->settings, relay);
+
+	if (memcmp(relay, own_relay_key, KEY_SIZE) == 0)
+		return progress->settings->name;
+	return friend != NULL ? friend->name : _("a former friend");
+}
+
+static bool was_heard(const struct progress *progress, const uint8_t relay[KEY_SIZE])
+{
+	return sorted_find(progress->heard, progress->heard_count, KEY_SIZE, relay, by_key) != NULL;
+}
+
+static void print_how_to_read(const char *maildir)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
+	bool is_plain = maildir[strspn(maildir, plain)] == '\0';
+	struct buffer word = {.max = SIZE_MAX};
+	size_t length;
+
+	for (const char *at = maildir; *at != '\0'; at++)
+		buffer_append_texts(&word, *at == '\'' ? "'\\''" : (char[]){*at, '\0'});
+	char *text = (char *)buffer_take_text(&word, &length);
+
+	print(_("To read them, type: mutt -f %s%s%s\n"), is_plain ? "" : "'", text, is_plain ? "" : "'");
+	free(text);
+}
+
+void progress_begin(const struct progress *progress, const char *recipient, unsigned minutes)
+{
+	if (recipient[0] != '\0')
+		print(_("This copies the queued mail for %s. The originals stay queued.\n"), recipient);
+	else
+		print(_("This copies the queued mail of all users of %s. The originals stay queued.\n"),
+		        progress->settings->name);
+	print("%s", _("The copies are unfiltered: spam, forgeries and viruses are among them.\n"));
+	print_how_to_read(progress->maildir);
+	if (progress->is_at_home)
+		print("%s", _("Meanwhile your mail server gets no mail from your relays.\n"));
+	print(ngettext("It ends after %u minute, or with Ctrl-C. A relay can take a minute to answer.\n",
+	              "It ends after %u minutes, or with Ctrl-C. A relay can take a minute to answer.\n",
+	              minutes),
+	        minutes);
+	fflush(stdout);
+}
+
+void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE])
+{
+	if (was_heard(progress, relay))
+		return;
+	sorted_get_or_insert(&progress->heard, &progress->heard_count, KEY_SIZE, relay);
+	print(_("The relay %s answers.\n"), name_of(progress, relay));
+	fflush(stdout);
+}
+
+static void append_message(
+        struct progress *progress, const struct copy *copy, time_t time_s, const char *subject)
+{
+	json_t *recipients = json_array();
+
+	for (unsigned i = 0; i < copy->recipient_count; i++)
+		json_array_append_new(recipients, json_string(copy->recipients[i].text));
+	if (progress->messages == NULL)
+		progress->messages = json_array();
+	json_array_append_new(
+	        progress->messages, json_pack("{s:I, s:s, s:s, s:o, s:s}", "time", (json_int_t)time_s,
+	                                    "relay", name_of(progress, copy->relay), "sender",
+	                                    copy->sender.text, "recipients", recipients, "subject", subject));
+}
+
+void progress_copied(struct progress *progress, const struct copy *copy, time_t time_s)
+{
+	char subject[SUBJECT_SIZE], when[sizeof "2026-12-31 23:59"] = "?";
+	struct tm local;
+
+	progress->copy_count++;
+	subject_extract(copy->content, subject);
+	if (localtime_r(&time_s, &local) == NULL || strftime(when, sizeof when, "%F %R", &local) == 0)
+		snprintf(when, sizeof when, "?");
+	print("%s  <%s> ->", when, copy->sender.text);
+	for (unsigned i = 0; i < copy->recipient_count; i++)
+		print(" <%s>", copy->recipients[i].text);
+	print("  %s\n", subject);
+	fflush(stdout);
+	if (output_is_json())
+		append_message(progress, copy, time_s, subject);
+}
+
+static json_t *heard_names_new(const struct progress *progress)
+{
+	json_t *names = json_array();
+
+	for (unsigned i = 0; i < progress->heard_count; i++)
+		json_array_append_new(names, json_string(name_of(progress, progress->heard[i])));
+	return names;
+}
+
+/* Only a friend that is allowed can be a relay. The files do not say whether it is one. */
+static json_t *silent_names_new(const struct progress *progress)
+{
+	json_t *names = json_array();
+
+	for (unsigned i = 0; i < progress->settings->friend_count; i++) {
+		const struct friend *friend = &progress->settings->friends[i];
+
+		if (friend->is_allowed && !was_heard(progress, friend->key))
+			json_array_append_new(names, json_string(friend->name));
+	}
+	return names;
+}
+
+/* Prints `label` and the names, if there are any, and then `rest`. */
+static void print_names(const char *label, const json_t *names, const char *rest)
+{
+	for (size_t i = 0; i < json_array_size(names); i++)
+		print("%s %s", i == 0 ? label : ",", json_string_value(json_array_get(names, i)));
+	if (json_array_size(names) > 0)
+		print(".%s%s\n", rest[0] != '\0' ? " " : "", rest);
+}
+
+void progress_end(const struct progress *progress, enum rescue_end end)
+{
+	static const char *const end_names[RESCUE_ENDS] = {[RESCUE_END_TIME] = "time",
+	        [RESCUE_END_INTERRUPTED] = "interrupted",
+	        [RESCUE_END_LINK_LOST] = "link_lost"};
+	json_t *heard = heard_names_new(progress), *silent = silent_names_new(progress);
+
+	print("\n");
+	if (end == RESCUE_END_LINK_LOST)
+		print("%s",
+		        _("The link to a friend is lost. That happens when your server is back, and takes "
+		          "its VPN address.\nIf it is still down, type this again.\n"));
+	else if (end == RESCUE_END_TIME)
+		print("%s", _("The time is up. For newer mail, type this again.\n"));
+	print_names(_("Relays that have answered:"), heard, "");
+	print_names(
+	        _("Friends that have not:"), silent, _("If they relay for you, more mail may wait there."));
+	if (!progress->is_at_home)
+		print("%s", _("Friends that are newer than the backup were not asked.\n"));
+	print(ngettext(
+	              "%u new message was copied.\n", "%u new messages were copied.\n", progress->copy_count),
+	        progress->copy_count);
+	if (progress->copy_count > 0)
+		print_how_to_read(progress->maildir);
+	print_json(json_pack("{s:s, s:o, s:o, s:o}", "end", end_names[end], "heard", heard, "not_heard",
+	        silent, "messages",
+	        progress->messages != NULL ? json_incref(progress->messages) : json_array()));
+}
+
+void progress_fini(struct progress *progress)
+{
+	free((void *)progress->heard);
+	json_decref(progress->messages);
+}

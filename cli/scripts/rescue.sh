@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets
+#
+# rescue.sh SCRATCH PID FRIENDS: runs the managed VPN of a backup for `meshctl rescue` (cli/rescue/helpers.h).
+# Of the backup it takes only keys and addresses, and runs no hook.
+#
+#	SCRATCH	the private directory in which the backup is unpacked. It is removed at the end
+#	PID	the process into whose network namespace the tunnel goes; 0: it stays here, behind a firewall
+#	FRIENDS	a line "VPN_ADDRESS HOST..." for each
+#
+# It writes one byte once the tunnel is there, and ends when its input does. Two machines with one VPN address
+# take each other's links. So it also ends when a link is lost: the home may be back.
+#
+# rescue/KIND.sh has require_programs, start_tunnel, which creates $tunnel, and watch_links, which is called
+# once a second. That sets has_link, and exits with LINK_LOST.
+set -eu
+scratch=$1 namespace_pid=$2 friends=$3
+tunnel=rescue$$ children='' has_link=no
+
+LINK_LOST=10 NO_LINK=11 # enum vpn_end
+LINK_WAIT_S=40
+
+clean_up() {
+	set +e
+	trap '' TERM USR1 USR2
+	# shellcheck disable=SC2086 # one argument for each
+	kill $children
+	wait
+	inside ip link delete "$tunnel" || ip link delete "$tunnel"
+	[ "$namespace_pid" != 0 ] || nft delete table inet "meshd_$tunnel"
+	rm -rf "$scratch"
+} >/dev/null 2>&1
+
+# inside COMMAND...: runs a command in the tunnel's network.
+inside() {
+	$enter env "$@"
+}
+
+# start COMMAND...: runs a program until the end. It gets none of our sockets, which meshctl waits for.
+start() {
+	"$@" </dev/null >>"$scratch/log" 2>&1 3<&- &
+	children="$children $!"
+}
+
+# require_program PROGRAM PACKAGE: installs nothing, since nothing is to stay behind.
+require_program() {
+	command -v "$1" >/dev/null || packages="${packages:+$packages }$2"
+}
+
+require_tun() {
+	(: </dev/net/tun) 2>/dev/null ||
+		die "The VPN needs the device /dev/net/tun. Give a container --device /dev/net/tun. \
+			Elsewhere, type: modprobe tun"
+}
+
+fail_to_start() {
+	die "The VPN of the backup does not start: %s" "$(grep . "$scratch/log" | tail -n 2)"
+}
+
+wait_for_tunnel() {
+	tries=100
+	until ip link show dev "$tunnel" >/dev/null 2>&1; do
+		[ $((tries -= 1)) -gt 0 ] || fail_to_start
+		kill -0 "${children##* }" 2>/dev/null || fail_to_start
+		sleep 0.1
+	done
+}
+
+load_firewall() {
+	nft -f - <<-END
+		table inet meshd_$tunnel {
+			chain input {
+				type filter hook input priority filter; policy accept;
+				iifname "$tunnel" tcp dport $ingress_port accept
+				iifname "$tunnel" icmpv6 type { echo-reply, packet-too-big } accept
+				iifname "$tunnel" drop
+			}
+			chain forward {
+				type filter hook forward priority filter; policy accept;
+				iifname "$tunnel" drop
+			}
+		}
+	END
+}
+
+configure_tunnel() {
+	if [ "$namespace_pid" = 0 ]; then
+		load_firewall || return
+	else
+		ip link set dev "$tunnel" netns "$namespace_pid" && inside ip link set dev lo up || return
+	fi
+	inside ip link set dev "$tunnel" mtu 1280 up && inside sh -c "$(address_command "$tunnel")"
+} >>"$scratch/log" 2>&1
+
+enter=''
+trap clean_up EXIT
+trap '' PIPE
+trap 'sleep 0.3; exit 0' TERM # the end of the stand-in's connections is still on its way
+if [ "$namespace_pid" != 0 ]; then
+	exec 4<"/proc/$namespace_pid/ns/net" # it has to outlive the stand-in
+	enter="nsenter --net=/proc/$$/fd/4"
+fi
+# shellcheck source=/dev/null
+. "$share/lib.sh"
+# shellcheck source=/dev/null
+. "$share/vpn/ipv6.sh"
+# shellcheck source=/dev/null
+. "$share/rescue/$vpn.sh"
+umask 077
+
+packages=''
+[ "$namespace_pid" != 0 ] || require_program nft nftables
+require_programs
+[ -z "$packages" ] || die "Install these packages first: %s" "$packages"
+# In a namespace of our own, IPv6 can be switched on if the kernel has it.
+if [ "$namespace_pid" = 0 ] || [ ! -d "$ipv6_conf" ]; then require_ipv6; fi
+start_tunnel
+printf .
+
+exec 3<&0
+{ read -r _ || kill $$; } <&3 >/dev/null 2>&1 &
+children="$children $!"
+
+seconds=0
+while :; do
+	watch_links
+	[ $has_link = yes ] || [ $((seconds += 1)) -le $LINK_WAIT_S ] || exit $NO_LINK
+	sleep 1 >/dev/null &
+	wait $! || : # a signal ends the wait
+done

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2154,SC2034 # sourced by rescue.sh, and shares its variables
+#
+# tinc for rescue.sh. A friend closes our link when the home connects. tinc would dial again, and so throw the
+# home out; its hook host-down ends us first.
+
+require_programs() {
+	require_program tincd tinc
+}
+
+# copy_host VPN_ADDRESS: copies that host's file, if the backup has one, and prints its name.
+copy_host() {
+	host_name=$(printf '%s' "$1" | tr : _)
+	cat "$tinc/hosts/$host_name" 2>>"$scratch/log" >"$directory/hosts/$host_name" && echo "$host_name"
+}
+
+# Port 0 is any free one: this machine may have a tinc of its own.
+write_configuration() {
+	mkdir -p "$directory/hosts"
+	cat "$tinc/rsa_key.priv" 2>>"$scratch/log" >"$directory/rsa_key.priv" || fail_to_start
+	own=$(copy_host "$vpn_address") || fail_to_start
+	cat >"$directory/tinc.conf" <<-END
+		Name = $own
+		Interface = $tunnel
+		Port = 0
+		Mode = router
+		MaxTimeout = 10
+		TunnelServer = yes
+		Forwarding = off
+		Broadcast = no
+	END
+	printf '%s' "$friends" | while read -r peer _; do
+		peer=$(copy_host "$peer") || continue
+		! grep -q ^Address "$directory/hosts/$peer" || echo "ConnectTo = $peer"
+	done >>"$directory/tinc.conf"
+	# Links, since nothing in /dev/shm may be executable.
+	ln -s "$share/rescue/tinc-hook" "$directory/host-up"
+	ln -s "$share/rescue/tinc-hook" "$directory/host-down"
+}
+
+start_tunnel() {
+	directory=$scratch/tinc
+	require_tun
+	write_configuration
+	trap 'has_link=yes' USR1
+	trap 'exit $LINK_LOST' USR2
+	start env RESCUE_PID=$$ tincd --config="$directory" --pidfile="$directory/pid" --no-detach
+	tincd_pid=$!
+	wait_for_tunnel
+	configure_tunnel || fail_to_start
+}
+
+watch_links() {
+	kill -0 "$tincd_pid" 2>/dev/null || fail_to_start
+}

@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/ingress/stand_in.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include <sodium.h>
+
+#include "proto/ingress/relay_session.h"
+#include "proto/util/buffer.h"
+#include "proto/util/sorted.h"
+
+enum { PIECE_SIZE = 4096, INVITATIONS_MAX = 2 };
+
+_Static_assert((int)MARK_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
+
+/* Relays quote it in their reports, where stand_in_has_deferred() finds it. So it must never change. */
+static const char deferral[] = "451 4.3.2 Kept in the queue during meshctl rescue";
+
+struct stand_in_relay {
+	uint8_t key[KEY_SIZE];
+	unsigned invitations;     /* that have begun */
+	bool is_invited;          /* the latest has not been ended by a 421 */
+	int64_t invited_until_ms; /* when that one is over */
+	size_t spooled_bytes;     /* of all its sessions */
+};
+
+struct stand_in_session {
+	struct stand_in *stand_in;
+	struct relay_session smtp;
+	struct copy copy;    /* of the current transaction */
+	struct buffer spool; /* its content */
+	bool is_too_large;   /* a part of that content was dropped */
+};
+
+/* --- Marks --- */
+
+static bool has_mark(const struct stand_in *stand_in, const struct mark *mark)
+{
+	return sorted_find(stand_in->marks, stand_in->mark_count, sizeof *mark, mark, by_key) != NULL;
+}
+
+void stand_in_add_mark(struct stand_in *stand_in, const struct mark *mark)
+{
+	sorted_get_or_insert(&stand_in->marks, &stand_in->mark_count, sizeof *mark, mark->bytes);
+}
+
+/* Hashes `text` with its NUL, which separates it from the next. */
+static void hash_text(crypto_generichash_state *state, const char *text)
+{
+	crypto_generichash_update(state, (const uint8_t *)text, strlen(text) + 1);
+}
+
+static void begin_mark(
+        crypto_generichash_state *state, const struct stand_in_session *session, const char *kind)
+{
+	crypto_generichash_init(state, NULL, 0, MARK_SIZE);
+	hash_text(state, kind);
+	crypto_generichash_update(state, session->copy.relay, KEY_SIZE);
+	hash_text(state, session->smtp.envelope.sender);
+}
+
+/* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
+static struct mark mark_of_recipient(const struct stand_in_session *session)
+{
+	const struct envelope *envelope = &session->smtp.envelope;
+	crypto_generichash_state state;
+	struct mark mark;
+
+	begin_mark(&state, session, "recipient");
+	hash_text(&state, envelope->origin.queue_id);
+	hash_text(&state, envelope->recipient);
+	crypto_generichash_update(&state, envelope->origin.address.bytes, envelope->origin.address.length);
+	crypto_generichash_final(&state, mark.bytes, MARK_SIZE);
+	return mark;
+}
+
+static struct mark mark_of_message(const struct stand_in_session *session)
+{
+	const struct copy *copy = &session->copy;
+	crypto_generichash_state state;
+	struct mark mark;
+
+	begin_mark(&state, session, "message");
+	for (unsigned i = 0; i < copy->recipient_count; i++)
+		hash_text(&state, copy->recipients[i].text);
+	hash_text(&state, "");
+	crypto_generichash_update(&state, copy->content.data, copy->content.length);
+	crypto_generichash_final(&state, mark.bytes, MARK_SIZE);
+	return mark;
+}
+
+/* --- The spool --- */
+
+static struct stand_in_relay *relay_of(const struct stand_in_session *session)
+{
+	struct stand_in *stand_in = session->stand_in;
+
+	return sorted_get_or_insert(
+	        &stand_in->relays, &stand_in->relay_count, sizeof *stand_in->relays, session->copy.relay);
+}
+
+static void clear_spool(struct stand_in_session *session)
+{
+	relay_of(session)->spooled_bytes -= session->spool.length;
+	buffer_fini(&session->spool);
+	session->spool = (struct buffer){.max = SIZE_MAX};
+	session->is_too_large = false;
+}
+
+static void spool(struct stand_in_session *session, struct bytes data)
+{
+	struct stand_in_relay *relay = relay_of(session);
+
+	session->is_too_large |= session->spool.length + data.length > COPY_SIZE_MAX ||
+	                         relay->spooled_bytes + data.length > STAND_IN_SPOOL_MAX;
+	if (session->is_too_large)
+		return;
+	buffer_append(&session->spool, data.data, data.length);
+	relay->spooled_bytes += data.length;
+}
+
+/* --- Decisions --- */
+
+/* What a command before the message can get. A message itself has no such choice, and nothing means 5xx. */
+enum decision {
+	GO_ON,   /* 250, or 354 to DATA */
+	DEFER,   /* 451 */
+	BE_AWAY, /* 421: the relay queues a live message, and then offers it at once */
+};
+
+/*
+ * Answers a relay's probe. A relay flushes its queue when it sees the home recover, so it is invited by 250.
+ * One that believed the home up sees no recovery in that; so one 421 and a second invitation follow. After
+ * that the home is away, as it really is, and the relay will flush again when it returns.
+ */
+static enum decision decide_on_probe(struct stand_in_relay *relay, int64_t now_ms)
+{
+	if (relay->is_invited) {
+		relay->is_invited = now_ms < relay->invited_until_ms;
+	} else if (relay->invitations < INVITATIONS_MAX) {
+		relay->invitations++;
+		relay->is_invited = true;
+		relay->invited_until_ms = now_ms + INVITATION_MS;
+	}
+	return relay->is_invited ? GO_ON : BE_AWAY;
+}
+
+/* Returns true if `recipient` is `wanted`, or that address with an extension. Ignores case. */
+static bool is_wanted(const char *wanted, const char *recipient)
+{
+	const char *domain = strrchr(wanted, '@');
+	size_t length = domain != NULL ? (size_t)(domain - wanted) : 0;
+
+	if (domain == NULL || strncasecmp(wanted, recipient, length) != 0)
+		return false;
+	return (recipient[length] == '@' || recipient[length] == '+') &&
+	       strcasecmp(strrchr(recipient, '@'), domain) == 0;
+}
+
+static enum decision decide_on_recipient(struct stand_in_session *session)
+{
+	const struct envelope *envelope = &session->smtp.envelope;
+	const char *wanted = session->stand_in->only_recipient;
+	struct mark mark = mark_of_recipient(session);
+	struct copy *copy = &session->copy;
+
+	/* A relay pipelines DATA after recipients that are deferred. That is no reason to hang up. */
+	session->smtp.errors = 0;
+	if (envelope->origin.is_live)
+		return BE_AWAY;
+	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) || has_mark(session->stand_in, &mark))
+		return DEFER;
+	if (session->smtp.recipient_count == 0) {
+		copy->recipient_count = 0;
+		copy->mark_count = 1;
+	}
+	memcpy(copy->recipients[copy->recipient_count++].text, envelope->recipient, MAILBOX_SIZE);
+	if (envelope->origin.queue_id[0] != '\0')
+		copy->marks[copy->mark_count++] = mark;
+	return GO_ON;
+}
+
+static enum decision decide_on_data(const struct stand_in_session *session)
+{
+	if (session->smtp.envelope.origin.is_live)
+		return BE_AWAY;
+	return session->smtp.is_canary ? DEFER : GO_ON;
+}
+
+static void answer_command(struct relay_session *smtp, enum decision decision)
+{
+	INVARIANT(smtp->request != REQUEST_DELIVERY);
+	if (decision == DEFER)
+		relay_session_quote(smtp, deferral);
+	else
+		relay_session_answer(smtp, decision == GO_ON ? ANSWER_OK : ANSWER_SERVER_DOWN);
+}
+
+/* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
+static const struct copy *finish_copy(struct stand_in_session *session)
+{
+	struct copy *copy = &session->copy;
+	bool is_new;
+
+	if (session->is_too_large)
+		return NULL;
+	memcpy(copy->sender.text, session->smtp.envelope.sender, MAILBOX_SIZE);
+	copy->content = buffer_bytes(&session->spool);
+	copy->marks[0] = mark_of_message(session);
+	is_new = !has_mark(session->stand_in, &copy->marks[0]);
+	for (unsigned i = 0; i < copy->mark_count; i++)
+		stand_in_add_mark(session->stand_in, &copy->marks[i]);
+	return is_new ? copy : NULL;
+}
+
+/* --- Sessions --- */
+
+static void feed(struct stand_in_session *session, struct bytes *input)
+{
+	size_t offered = input->length < PIECE_SIZE ? input->length : PIECE_SIZE;
+	struct bytes piece = bytes_of(input->data, offered);
+	uint8_t data[PIECE_SIZE + 1];
+	size_t length = relay_session_feed(&session->smtp, session->stand_in->settings, &piece, data);
+
+	*input = bytes_of(piece.data, input->length - (offered - piece.length));
+	spool(session, bytes_of(data, length));
+}
+
+struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now_ms, struct bytes *input)
+{
+	struct relay_session *smtp = &session->smtp;
+	struct stand_in_step step = {.reply = NULL};
+
+	if (smtp->state != RELAY_IN_DATA)
+		clear_spool(session);
+	if (smtp->output == NULL)
+		feed(session, input);
+	switch (smtp->request) {
+	case REQUEST_HEALTH:
+		answer_command(smtp, decide_on_probe(relay_of(session), now_ms));
+		break;
+	case REQUEST_RECIPIENT:
+		answer_command(smtp, decide_on_recipient(session));
+		break;
+	case REQUEST_SPOOL:
+		answer_command(smtp, decide_on_data(session));
+		break;
+	case REQUEST_DELIVERY:
+		step.copy = finish_copy(session);
+		relay_session_quote(smtp, deferral);
+		break;
+	case REQUEST_NONE:
+		break;
+	}
+	step.reply = smtp->output;
+	step.is_closed = smtp->state == RELAY_CLOSED;
+	smtp->output = NULL;
+	return step;
+}
+
+struct stand_in_session *stand_in_open(struct stand_in *stand_in, const uint8_t relay[KEY_SIZE])
+{
+	struct stand_in_session *session = allocate(1, sizeof *session);
+
+	session->stand_in = stand_in;
+	memcpy(session->copy.relay, relay, KEY_SIZE);
+	relay_session_init(&session->smtp);
+	session->smtp.is_stand_in = true;
+	return session;
+}
+
+void stand_in_close(struct stand_in_session *session)
+{
+	if (session != NULL)
+		clear_spool(session);
+	free(session);
+}
+
+void stand_in_fini(struct stand_in *stand_in)
+{
+	free(stand_in->marks);
+	free(stand_in->relays);
+	*stand_in = (struct stand_in){.settings = NULL};
+}
+
+const struct friend *stand_in_find_friend(const struct settings *settings, const struct address *source)
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+
+		if (address_compare(&friend->endpoint.address, source) == 0 &&
+		        settings_blocked(settings, friend->key) == NULL)
+			return friend;
+	}
+	return NULL;
+}
+
+bool stand_in_has_deferred(const struct queue_stats *queued)
+{
+	return queued->deferral == DEFERRAL_REPLY && strcmp(queued->reason.text, deferral) == 0;
+}

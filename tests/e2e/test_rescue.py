@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl rescue` with real relays, tinc and WireGuard (SPEC 9.12).
+
+luz is a home that relays too, and ana is her friend's relay. The laptop is behind NAT, and its firewall lets
+nothing in. tests/ingress/test_rescue.py has the replies and the bad input.
+"""
+
+import base64
+import hashlib
+import os
+import re
+import signal
+import smtplib
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, UNITS, Community
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
+
+MARTA, PEPE = "marta@luz.example", "pepe@luz.example"
+READER = 4242  # the user who calls sudo
+DESK = "/var/desk"
+FIREWALL = """table inet own { chain input { type filter hook input priority 0; policy drop;
+    ct state established,related accept; }; }"""
+TRACES = """ip -o link | cut -d : -f 2; nft list tables; ls -A /etc /etc/tinc /etc/wireguard /var/lib /tmp
+find /run ! -type d"""
+LARGE_BODY = base64.encodebytes(hashlib.shake_128().digest(3_000_000)).decode() + ".\n..dots\nthe end\n"
+
+
+class Rescue:
+    """A running `sudo meshctl rescue`, whose output goes to a file."""
+
+    def __init__(self, machine, line, prefix=""):
+        self._machine = machine
+        machine.sh(f"install -d -o {READER} {DESK}; : >{DESK}/output")
+        command = f"cd {DESK}; SUDO_UID={READER} SUDO_GID={READER} exec {prefix} {line} >output 2>&1"
+        self.process = machine.start("sh", "-c", command)
+
+    def output(self):
+        return self._machine.read(f"{DESK}/output")
+
+    def wait_for(self, *texts):
+        def has_all():
+            output = self.output()
+            if self.process.poll() is not None:
+                raise subprocess.SubprocessError(f"it has ended: {self.output()}")
+            assert all(text in output for text in texts), output
+            return True
+
+        wait_until(f"rescue prints {texts}", has_all, SECONDS)
+
+    def wait_for_copies(self, numbers):
+        self.wait_for(*(f"  message {number}\n" for number in numbers))
+
+    def end(self, number=None):
+        """Sends it a signal, if one is given. Returns the output, once it has ended well."""
+        if number:
+            self.process.send_signal(number)
+        assert self.process.wait(SECONDS) == 0, self.output()
+        return self.output()
+
+
+def copies(machine):
+    return [path.read_text() for path in Path(machine.path(f"{DESK}/Maildir")).glob("[cn]??/*")]
+
+
+def numbers_in(texts):
+    return sorted(int(re.search(r"^Subject: message (\d+)$", text, re.M)[1]) for text in texts)
+
+
+def processes_of(machine):
+    """Returns the names of the processes that see this machine's files."""
+    own, names = os.readlink(f"/proc/{machine.pid}/ns/mnt"), []
+    for path in Path("/proc").glob("[0-9]*"):
+        try:
+            if os.readlink(path / "ns/mnt") == own and int(path.name) != machine.pid:
+                names.append((path / "comm").read_text().strip())
+        except OSError:
+            continue
+    return names
+
+
+def hand_to(community, relay, *recipients, body="Hello!\n"):
+    """Brings a message for each recipient to this relay, whichever the MX would choose."""
+    numbers = []
+    with community.external.network(), smtplib.SMTP(
+        community[relay].public, 25, "mail.outside.example"
+    ) as smtp:
+        for recipient in recipients:
+            numbers.append(len(community.mail.sent) + 1)
+            community.mail.sent[numbers[-1]] = recipient
+            smtp.sendmail(EXTERNAL_SENDER, recipient, f"Subject: message {numbers[-1]}\n\n{body}")
+    return numbers
+
+
+def assert_all_arrive_once(community):
+    community.mail.wait(community.mail.sent)
+    wait_until("the queues are empty", lambda: MARTA not in community.queue("ana") + community.queue("luz"))
+    assert all(len(boxes) == 1 for boxes in community.mail.delivered().values())
+
+
+class Scenario:
+    """The steps for either kind of VPN. A subclass names it, and its unit."""
+
+    @pytest.fixture(scope="class")
+    def community(self, build):
+        community = Community(build, vpn="none")
+        for number, name in enumerate(("ana", "luz"), 11):
+            machine = community.add_machine(name, number, "none")
+            machine.install(build)
+            options = f"--vpn {self.kind} --public-address {machine.public} --test-networks {PUBLIC_NETWORK}"
+            community.type(name, f"meshctl --net {NET} init --yes --name {name} {options}")
+        community.befriend("luz", "ana")
+        community["ana"].unconfigure_postfix()
+        community.host_domains("luz", "luz.example")
+        community.type("luz", "meshctl domain add luz.example")
+        host = f"{community.status('luz')['mx_label']}.luz.example."
+        addresses = "".join(f"{host} A {community[name].public}\n" for name in ("ana", "luz"))
+        community.set_zone("luz.example", f"{addresses}@ MX 50 {host}")
+        for name in ("ana", "luz"):
+            community.setup_relay(name)
+        community.wait_for_output("luz", "meshctl check", "MAIL ARRIVES")
+        return community
+
+    @pytest.fixture(scope="class")
+    def laptop(self, community):
+        laptop = community.add_machine("laptop", 13, "none")
+        del community.members["laptop"]
+        laptop.router = Router(laptop)
+        laptop.install(community.build)
+        laptop.sh(f"mount -t tmpfs shm /dev/shm -o noexec; install -d -o {READER} {DESK}")
+        laptop.run("nft", "-f", "-", input=FIREWALL)
+        Path(laptop.path(f"{DESK}/luz.tar")).write_bytes(community.backup("luz").data)
+        laptop.traces = laptop.sh(TRACES)
+        return laptop
+
+    def assert_nothing_is_left(self, laptop):
+        wait_until("its processes have ended", lambda: not processes_of(laptop))
+        assert laptop.sh(TRACES) == laptop.traces and laptop.sh("ls -A /dev/shm") == ""
+
+    def test_the_home_copies_while_only_its_mail_server_is_down(self, community):
+        luz = community["luz"]
+        luz.sh("systemctl stop postfix")
+        numbers = hand_to(community, "ana", MARTA, PEPE) + hand_to(community, "luz", MARTA)
+        status = community.wait_for_status("luz", "meshctl rescue")
+        community.rescue = rescue = Rescue(luz, re.search("meshctl rescue .*", status)[0])
+        rescue.wait_for_copies(numbers)
+        rescue.wait_for("The relay ana answers", "The relay luz answers", "unfiltered")
+        community.wait_for_status("luz", "BEING COPIED")
+        assert not re.search("ingress_port|greylist", luz.sh("meshctl doctor; meshctl status"))
+        assert numbers_in(copies(luz)) == numbers
+
+    def test_the_ingress_is_back_after_a_kill_and_the_originals_follow(self, community):
+        community["luz"].sh("systemctl start postfix")
+        community.rescue.process.kill()
+        community.wait_for_status("luz", "ana")
+        assert "greylist" not in community["luz"].sh("meshctl status")
+        assert_all_arrive_once(community)
+
+    def test_a_laptop_copies_old_and_new_mail_of_a_dead_home(self, community, laptop):
+        luz = community["luz"]
+        luz.sh(f"ip link set wan down; systemctl stop {RELAY} {UNITS} {self.unit}")
+        old = hand_to(community, "ana", MARTA, PEPE, MARTA)
+        rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
+        rescue.wait_for_copies(old)
+        new = hand_to(community, "ana", PEPE, body=LARGE_BODY)
+        rescue.wait_for_copies(new)
+        assert "meshd" not in processes_of(laptop)
+        output = rescue.end(signal.SIGINT)
+        assert "Relays that have answered: ana." in output and "4 new messages were copied" in output
+        assert numbers_in(copies(laptop)) == old + new
+        assert sum(text.endswith(f"\n\n{LARGE_BODY}") for text in copies(laptop)) == 1
+        assert laptop.sh(f"find {DESK}/Maildir ! -uid {READER} -o -perm /077") == ""
+        self.assert_nothing_is_left(laptop)
+
+    def test_a_second_run_transfers_nothing_twice(self, community, laptop):
+        """It reads the backup from a pipe, and has the rights of a container: it can make no namespace."""
+
+        def received_bytes():
+            return int(laptop.sh("ip -json -stats link show lan | jq '.[0].stats64.rx.bytes'"))
+
+        laptop.sh("nft delete table inet own")
+        laptop.traces, before, had = laptop.sh(TRACES), received_bytes(), numbers_in(copies(laptop))
+        number = hand_to(community, "ana", MARTA)
+        rescue = Rescue(
+            laptop, "meshctl rescue - Maildir <luz.tar", "setpriv --bounding-set=-sys_admin,-sys_ptrace"
+        )
+        rescue.wait_for_copies(number)
+        assert "meshd_rescue" in laptop.sh("nft list tables")
+        community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
+        wait_until(
+            "ana has offered all", lambda: community.queue("ana").count("in reply to RCPT") >= len(had)
+        )
+        assert numbers_in(copies(laptop)) == had + number and received_bytes() - before < len(LARGE_BODY)
+        rescue.process.kill()
+        self.assert_nothing_is_left(laptop)
+
+    def test_it_ends_when_the_home_returns_in_the_middle_of_a_message(self, community, laptop):
+        """SPEC 9.12"""
+        rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
+        rescue.wait_for_copies(hand_to(community, "ana", MARTA))
+        had = numbers_in(copies(laptop))
+        laptop.router.run("tc", *"qdisc add dev lan root tbf rate 200kbit burst 20k latency 200ms".split())
+        hand_to(community, "ana", PEPE, body=LARGE_BODY)
+        wait_until(
+            "the message is on its way",
+            lambda: re.search(r"^ESTAB +\d+ +\d{5}", community["ana"].sh("ss -Hnt 'dport = :2525'"), re.M),
+        )
+        community["luz"].sh(f"ip link set wan up; systemctl start {self.unit} {UNITS} {RELAY}")
+        assert "your server is back" in rescue.end()
+        assert numbers_in(copies(laptop)) == had and laptop.sh(f"ls {DESK}/Maildir/tmp") == ""
+        self.assert_nothing_is_left(laptop)
+        assert_all_arrive_once(community)
+        assert sum(each.text.endswith(LARGE_BODY) for each in mailbox_messages(community["luz"])) == 2
+        assert not re.search("greylist|COPY OF THIS", community["luz"].sh("meshctl status"))
+
+
+@pytest.mark.sandbox(seconds=150)
+@pytest.mark.ordered
+class TestTinc(Scenario):
+    kind, unit = "tinc", f"tinc@{NET}"
+
+
+@pytest.mark.sandbox(seconds=150)
+@pytest.mark.ordered
+class TestWireGuard(Scenario):
+    kind, unit = "wireguard", f"wg-quick@{NET}"

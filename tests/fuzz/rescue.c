@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/fuzz/rescue.h"
+
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "cli/rescue/maildir.h"
+#include "store/rescue.h"
+#include "tests/fuzz/fuzz.h"
+
+enum { PIECE_SIZE = 7, PIECE_MS = 1000 }; /* small, so that lines are split everywhere */
+
+static const struct domain_name claimed = {"luz.test"};
+static const struct settings settings = {.domains = &claimed, .domain_count = 1};
+
+/* Judges by the replies alone, as a relay does: the one after 354 is the reply to a message. */
+static void check_step(const struct stand_in_step *step, bool *is_in_message)
+{
+	const struct copy *copy = step->copy;
+
+	if (copy != NULL) {
+		INVARIANT(*is_in_message && step->reply != NULL);
+		INVARIANT(copy->recipient_count >= 1 && copy->recipient_count <= RECIPIENTS_MAX);
+		INVARIANT(copy->mark_count >= 1 && copy->mark_count <= 1 + copy->recipient_count);
+		if (copy->content.length > 0)
+			message_arrival_s(copy->content, 0);
+	}
+	if (step->reply == NULL)
+		return;
+	INVARIANT(step->reply[0] >= '2' && step->reply[0] <= '4' && strstr(step->reply, "\n5") == NULL);
+	INVARIANT(!*is_in_message || strncmp(step->reply, "451 ", strlen("451 ")) == 0);
+	*is_in_message = step->reply[0] == '3';
+}
+
+static void run_connection(struct stand_in *stand_in, struct bytes commands, int64_t *now_ms)
+{
+	struct stand_in_session *session = stand_in_open(stand_in, (uint8_t[KEY_SIZE]){1});
+	struct stand_in_step step = {.is_closed = false};
+	struct bytes piece = bytes_of(commands.data, 0);
+	bool is_in_message = false;
+
+	while (!step.is_closed &&
+	        (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0)) {
+		step = stand_in_step(session, *now_ms += PIECE_MS, &piece);
+		check_step(&step, &is_in_message);
+	}
+	stand_in_close(session);
+}
+
+void fuzz_stand_in(struct bytes input)
+{
+	char *recipient = fuzz_string(fuzz_take_section(&input));
+	struct stand_in stand_in = {
+	        .settings = &settings, .only_recipient = recipient[0] != '\0' ? recipient : NULL};
+	int64_t now_ms = 0;
+
+	while (input.length > 0)
+		run_connection(&stand_in, fuzz_take_section(&input), &now_ms);
+	stand_in_fini(&stand_in);
+	free(recipient);
+}
+
+void fuzz_rescue_report(struct bytes input)
+{
+	static struct rescue_report report;
+	int file = memfd_create("report", MFD_CLOEXEC);
+
+	INVARIANT(file >= 0 && pwrite(file, input.data, input.length, 0) == (ssize_t)input.length);
+	if (rescue_receive_report(file, &report)) {
+		INVARIANT(
+		        report.kind < RESCUE_REPORT_KINDS && fuzz_is_printable(report.copy.sender.text, ""));
+		for (unsigned i = 0; i < report.copy.recipient_count; i++)
+			INVARIANT(fuzz_is_printable(report.copy.recipients[i].text, ""));
+		message_arrival_s(report.copy.content, 0);
+	}
+	free(unconst(report.copy.content.data));
+	close(file);
+}

@@ -1,0 +1,209 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl rescue` at the home, with the real ingress and a scripted relay (SPEC 9.12).
+
+tests/e2e/test_rescue.py has real relays, and the VPN of a backup.
+"""
+
+import os
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox, schema
+
+pytestmark = pytest.mark.namespaces(seconds=25)
+
+DESK = Path("/var/lib/desk")
+MAILDIR = DESK / "Maildir"
+DEFERRAL = "451 4.3.2 Kept in the queue during meshctl rescue"
+RECEIVED = b"Received: from a (b; c)\r\n\tby ana id 1;\r\n\tTue, 29 Dec 2026 09:30:00 -0300 (-03)\r\n"
+
+
+class Rescue:
+    """The sandbox may have no user but root. So meshctl runs as another one, in a namespace of its own."""
+
+    def __init__(self, build, *arguments):
+        self._log = DESK / "output"
+        command = ["unshare", "--map-user=7", "--map-group=7", build.meshctl, "--prefix=/.", "rescue"]
+        path = f"{os.path.dirname(build.ingress)}:{os.environ['PATH']}"
+        with open(self._log, "w") as log:
+            self.process = subprocess.Popen(
+                [*command, *arguments], cwd=DESK, stdout=log, stderr=log, env={"PATH": path, "TZ": "UTC"}
+            )
+
+    def output(self):
+        return self._log.read_text()
+
+    def wait_for(self, text):
+        sandbox.wait_until(f"it prints {text!r}", lambda: text in self.output(), interval=0.02)
+
+    def end(self, number=None, status=0):
+        if number:
+            self.process.send_signal(number)
+        assert self.process.wait(60) == status, self.output()
+        return self.output()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def own_run(installed):
+    sandbox.tmpfs("/run")
+
+
+@pytest.fixture
+def start(home, build):
+    """Returns a function that starts the command, and by default waits until it has the port."""
+    started = []
+
+    def run(*arguments, waits=True):
+        started.append(Rescue(build, *arguments))
+        if waits:
+            started[-1].wait_for("Ctrl-C")
+        return started[-1]
+
+    DESK.mkdir()
+    sandbox.run("mount", "-t", "tmpfs", "-o", "size=1m", "desk", DESK)
+    yield run
+    for rescue in started:
+        rescue.process.kill()
+        rescue.process.wait()
+    sandbox.run("umount", "--lazy", DESK)
+    shutil.rmtree(DESK)
+
+
+def offer(relay, queue_id, *users, body=b"Subject: x\r\n\r\nx"):
+    """Offers a queued message, as Postfix does. Returns the replies to RCPT and, if it is sent, to itself."""
+    relay.command("RSET")
+    relay.command(f"XFORWARD ADDR={rig.CLIENT} IDENT={queue_id}")
+    relay.command("MAIL FROM:<x@out.test>")
+    replies = [relay.command(f"RCPT TO:<{user}@luz.test>") for user in users]
+    if relay.command("DATA").startswith("354"):
+        replies.append(relay.command(body + b"\r\n."))
+    return [reply if reply.startswith("4") else "ok" for reply in replies]
+
+
+def copies():
+    return sorted(path.read_bytes() for path in MAILDIR.glob("[cn]??/*"))
+
+
+def test_a_message_is_copied_and_deferred(home, server, start):
+    """SPEC 9.12"""
+    rescue = start("Maildir")
+    body = RECEIVED + b"Subject: =?utf-8?q?a=1B[2Jb=0Ac?=\r\n\r\n..dot\r\n\xff"
+    assert offer(home.connect(), "A1", "luz", "pepe", body=body) == ["ok", "ok", DEFERRAL]
+    rescue.wait_for("2026-12-29 12:30  <x@out.test> -> <luz@luz.test> <pepe@luz.test>  a?[2Jb?c\n")
+    envelope = b"Return-Path: <x@out.test>\nX-Original-To: luz@luz.test\nX-Original-To: pepe@luz.test\n"
+    assert copies() == [envelope + body.replace(b"\r", b"").replace(b"..", b".") + b"\n"]
+    output = rescue.end(signal.SIGINT)
+    for text in (
+        "all users of luz",
+        "unfiltered",
+        "have answered: ana.",
+        "1 new message ",
+        "mutt -f Maildir",
+    ):
+        assert text in output
+    assert "rosa" not in output and not server.deliveries and not home.quarantine()
+    assert not any(path.stat().st_mode & 0o077 for path in (MAILDIR, *MAILDIR.rglob("*")))
+
+
+def test_a_second_run_transfers_nothing_twice_although_the_copy_is_deleted(home, start):
+    rescue = start("Maildir")
+    offer(home.connect(), "A1", "luz")
+    offer(home.connect(), "[UNAVAILABLE]", "luz", body=b"Subject: no id")
+    rescue.wait_for("no id")
+    rescue.end(signal.SIGTERM)
+    for path in MAILDIR.glob("new/*"):
+        path.unlink()
+
+    rescue, relay = start("Maildir"), home.connect()
+    for _ in range(25):  # more than the errors at which the ingress hangs up
+        assert offer(relay, "A1", "luz") == [DEFERRAL]
+    assert offer(relay, "[UNAVAILABLE]", "luz", body=b"Subject: no id") == ["ok", DEFERRAL]
+    assert offer(relay, "A1", "luz", "pepe", body=b"Subject: last") == [DEFERRAL, "ok", DEFERRAL]
+    rescue.wait_for("-> <pepe@luz.test>  last")
+    assert len(copies()) == 1
+
+
+def test_it_can_be_limited_to_one_recipient(home, start):
+    rescue = start("--json", "--to", "Luz@luz.test", "Maildir", waits=False)
+    home.wait_for(is_listening=False)
+    sandbox.wait_until("it listens", lambda: sandbox.run("ss", "-Hlnt", "sport = :2525").stdout)
+    relay = home.connect()
+    assert offer(relay, "A1", "luzia", "luz+shop", "lu") == [DEFERRAL, "ok", DEFERRAL, DEFERRAL]
+    sandbox.wait_until("there is a copy", copies, interval=0.02)
+    result = schema.check("rescue", rescue.end(signal.SIGINT))
+    assert (result["end"], result["heard"], result["not_heard"]) == ("interrupted", ["ana"], [])
+    assert [message["recipients"] for message in result["messages"]] == [["luz+shop@luz.test"]]
+
+
+def test_only_relays_are_admitted_and_a_silent_one_is_named(home, start):
+    rescue = start("Maildir")
+    assert rig.Relay(home.rosa, source=rig.ROSA_VPN).greeting == ""
+    assert rig.Relay(home.rosa).greeting == ""
+    assert "Friends that have not: ana." in rescue.end(signal.SIGHUP)
+    assert not MAILDIR.exists()
+
+
+def test_the_own_relay_is_heard_at_loopback(home, start):
+    home.configure("relay yes\npublic_address 198.51.100.1\nhome localhost 26")
+    rescue = start("Maildir")
+    assert offer(home.connect_as_own_relay(), "A1", "luz") == ["ok", DEFERRAL]
+    rescue.wait_for("The relay luz answers")
+
+
+def test_the_ingress_is_back_after_a_kill_and_half_a_message_leaves_no_file(home, server, start):
+    rescue, relay = start("Maildir"), home.connect()
+    assert rig.evidence()["listen_reason"]["failure"] == "rescue-runs"
+    assert "running already" in start("Second", waits=False).end(status=2)
+    assert relay.begin().startswith("354")
+    relay.socket.sendall(b"Subject: half\r\n")
+    rescue.end(signal.SIGKILL, -signal.SIGKILL)
+    home.wait_for(is_listening=True)
+    assert home.connect().send().startswith("250") and server.deliveries
+    assert not list(MAILDIR.glob("*/*"))
+
+
+def test_a_full_disk_ends_it_and_the_message_is_copied_next_time(home, start):
+    rescue, large = start("Maildir"), b"Subject: large\r\n" + b"x" * 70 * 1024
+    offer(home.connect(), "A1", "luz")
+    rescue.wait_for("  x\n")
+    sandbox.run("fallocate", "-l", str(shutil.disk_usage(DESK).free - 16384), DESK / "ballast")
+    assert offer(home.connect(), "A2", "luz", body=large) == ["ok", DEFERRAL]
+    assert "No space left on device" in rescue.end(status=1)
+    assert len(list(MAILDIR.glob("*/*"))) == 1
+    (DESK / "ballast").unlink()
+    rescue = start("Maildir")
+    offer(home.connect(), "A2", "luz", body=large)
+    rescue.wait_for("  large\n")
+
+
+@pytest.mark.parametrize(
+    "prepare, arguments, sentence",
+    [
+        ("touch Maildir", "Maildir", "Not a directory"),
+        ("mkdir Maildir; touch Maildir/notes", "Maildir", "has files that are not from"),
+        ("mkdir -p Maildir/cur Maildir/new; touch Maildir/cur/1", "Maildir", "has files that are not from"),
+        (":", "--to luz Maildir", "is not a mail address"),
+        (":", "--to @luz.test Maildir", "is not a mail address"),
+        (":", "--to luz@ana.test Maildir", "ana.test is not a domain of luz"),
+        (":", "--minutes 0 Maildir", "from 1 to 60"),
+        (":", "--minutes 61 Maildir", "from 1 to 60"),
+        ("echo x >luz.tar", "luz.tar Maildir", "not a complete file of meshctl backup"),
+    ],
+)
+def test_bad_input_gets_one_sentence_and_changes_nothing(start, prepare, arguments, sentence):
+    sandbox.run("sh", "-c", f"touch output; {prepare}", cwd=DESK)
+    before = {path: path.stat().st_mode for path in DESK.rglob("*")}
+    assert sentence in start(*arguments.split(), waits=False).end(status=2).splitlines()[0]
+    assert {path: path.stat().st_mode for path in DESK.rglob("*")} == before
+    assert rig.evidence()["is_listening"]
+
+
+def test_an_empty_maildir_is_taken_and_closed_to_others(start):
+    sandbox.run("mkdir", "-p", "My mail/cur", "My mail/new", "My mail/tmp", cwd=DESK)
+    assert "mutt -f 'My mail'" in start("My mail").end(signal.SIGINT)
+    assert (DESK / "My mail").stat().st_mode & 0o777 == 0o700
