@@ -211,7 +211,8 @@ stop_vpn() {
 
 # --- Main ---
 
-# The edits that version 1.0 has made in the server go first, and alone: its operator may be moving to the port.
+# The edits that version 1.0 has made in the server go first, and alone: its operator may be moving to
+# the smarthost port.
 if [ "${1:-}" = out ] && [ ! -e "$journal_dir/out" ] && has_smarthost_port; then
 	undo_smarthost_port
 	exit

@@ -214,7 +214,8 @@ def test_exim_gets_only_what_it_lacks(setup):
 
 def test_containers_get_a_rule_if_the_firewall_needs_one(setup):
     assert "firewall" not in setup.run("--server", "mailu")
-    chain = "table ip filter {{\n\tchain INPUT {{\n\t\ttype filter hook input priority 0; policy drop;\n\t}}\n{}}}\n"
+    hook = "type filter hook input priority 0; policy drop;"
+    chain = "table ip filter {{\n\tchain INPUT {{\n\t\t" + hook + "\n\t}}\n{}}}\n"
     setup.write(nft=chain.format(""))
     assert "--dport 925 -j ACCEPT" in setup.run("--server", "mailu")
     assert "firewall" not in setup.run("--server", "mox")

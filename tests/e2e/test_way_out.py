@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A home without a pool, whose port 25 is blocked, sends through its exits (SPEC 9.11).
 
-Its mail server is Postfix, then Exim, OpenSMTPD, and a Postfix in a container. Each gets exactly the lines that
-`meshctl setup out` prints. The receiver insists on PTR, HELO name and SPF, and each signature is verified.
+Its mail server is Postfix, then Exim, OpenSMTPD, and a Postfix in a container. Each gets exactly the lines
+that `meshctl setup out` prints. The receiver insists on PTR, HELO name and SPF. Each signature is verified.
 """
 
 import re

@@ -74,7 +74,8 @@ choose_exits() {
 
 explain_missing_offer() {
 	[ -z "$offers" ] || info "These friends offer to be your exit: %s" "$offers" >&2
-	info "An exit is a friend who may carry your mail (meshctl friend allow NAME), and who offers that." >&2
+	info "An exit is a friend who may carry your mail (meshctl friend allow NAME), and who offers \
+		that." >&2
 	die "Ask %s to type: meshctl setup exit" "${exit:-$(translate "a friend")}"
 }
 
@@ -83,8 +84,8 @@ explain_missing_offer() {
 # spf_request DOMAIN: prints the request of the job spf-lookup for $exits.
 spf_request() {
 	printf %s "$members" | jq --arg domain "$1" --arg exits "$exits" \
-		--arg pool_record "${pools:+_spf.$(member_name)}" '{$domain, "include": $pool_record, senders: [.[]
-			| select(.offers_exit and IN(.name; $exits | split(" ")[]))
+		--arg pool_record "${pools:+_spf.$(member_name)}" '{$domain, "include": $pool_record,
+			senders: [.[] | select(.offers_exit and IN(.name; $exits | split(" ")[]))
 			| {address: .exit_addresses[], is_dynamic: .has_dynamic_address}]}'
 }
 
@@ -99,8 +100,8 @@ spf_changes() {
 		[ -n "$wanted" ] || continue
 		if [ "$(printf %s "$found" | jq .has_record)" = true ]; then
 			info "Receivers have to know that your exits send your mail. In DNS, replace the SPF \
-				record (\"v=spf1 ...\") by this one. Their caches may keep the old one for %s \
-				more seconds:" "$(printf %s "$found" | jq .ttl_s)"
+				record (\"v=spf1 ...\") by this one. Their caches may keep the old one \
+				for %s more seconds:" "$(printf %s "$found" | jq .ttl_s)"
 		else
 			info "Receivers have to know that your exits send your mail. In DNS, add this record:"
 		fi
@@ -114,7 +115,8 @@ require_spf() {
 		if [ "$changes" != "$shown" ]; then
 			printf '%s\n' "$changes"
 			[ -t 1 ] || die "Nothing was changed. Then type again: %s" "$this_command"
-			info "Setup waits for that. You can also press Ctrl-C, and type this command again later."
+			info "Setup waits for that. You can also press Ctrl-C, and type this command \
+				again later."
 		fi
 		shown=$changes
 		sleep $SPF_INTERVAL_S
@@ -149,16 +151,18 @@ ensure_password() {
 
 # --- The test ---
 
+# way_out_works status|check
 way_out_works() {
-	ask_meshd check | jq -e '.way_out
+	ask_meshd "$1" | jq -e '.way_out
 		| .is_listening and any(.exits[]?; .probe.is_accepted and .state != "broken")' >/dev/null
 }
 
 require_working_exit() {
+	if [ "$missing" = no ] && way_out_works status; then return 0; fi
 	info "Now meshd tests the way out. That takes some seconds."
 	# Without systemd, meshd notices the change within seconds.
-	[ $missing = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
-	! retry $EXIT_WAIT_S way_out_works || return 0
+	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
+	! retry $EXIT_WAIT_S way_out_works check || return 0
 	meshctl --net "$net" status || :
 	die "Mail can't leave this way yet, so leave your mail server as it is. Do what is said above. \
 		Then type again: %s" "$this_command"

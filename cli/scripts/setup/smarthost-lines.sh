@@ -21,7 +21,8 @@ find_sending_server() {
 	elif home_options | grep -qw container; then
 		server=container
 	elif [ -n "$home_host" ] && ! is_own_address "$home_host"; then
-		die "Your mail server is at %s. Only one on this machine can send through the exits." "$home_host"
+		die "Your mail server is at %s. Only one on this machine can send through the exits." \
+			"$home_host"
 	elif in_image; then
 		server=other
 	else
@@ -174,7 +175,8 @@ print_other() {
 
 print_docker_mailserver() {
 	info "In mailserver.env, set:"
-	printf '  %s\n' "DEFAULT_RELAY_HOST=[$CONTAINER_ADDRESS]:925" RELAY_USER=mesh "RELAY_PASSWORD=$password"
+	printf '  %s\n' "DEFAULT_RELAY_HOST=[$CONTAINER_ADDRESS]:925" RELAY_USER=mesh \
+		"RELAY_PASSWORD=$password"
 	info "Then type:"
 	echo "  docker compose up -d"
 }
@@ -201,7 +203,8 @@ END
 # container_networks: prints those of Docker's and podman's bridges, or else Docker's usual range.
 container_networks() {
 	bridges='^(docker0|br-mailcow|br-[0-9a-f]{12}|(cni-)?podman[0-9]+)$'
-	ip -json -4 route | jq -r --arg bridges "$bridges" '.[] | select(.dev // "" | test($bridges)) | .dst' |
+	ip -json -4 route |
+		jq -r --arg bridges "$bridges" '.[] | select(.dev // "" | test($bridges)) | .dst' |
 		grep / || echo 172.16.0.0/12
 }
 
