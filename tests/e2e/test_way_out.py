@@ -343,5 +343,5 @@ def test_undo_asks_before_it_closes_the_port(community, luz):
     assert luz.sh("ss -Hlnt 'sport = :925'")
     assert "First remove that smarthost" in luz.sh("meshctl undo out </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
-    wait_until("status has no way out", lambda: "way_out" not in community.check("luz"), SECONDS, 2)
+    wait_until("status has no way out", lambda: "way_out" not in community.status("luz"), SECONDS, 2)
     assert "nothing to undo" in luz.sh("meshctl undo out", check=False)
