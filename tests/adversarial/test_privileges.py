@@ -264,6 +264,7 @@ def impersonate_meshd(machine, replies):
     machine.sh(f"rm -f {RUN}/control.sock")
     server = socket.socket(socket.AF_UNIX)
     server.bind(machine.path(f"{RUN}/control.sock"))
+    os.chmod(machine.path(f"{RUN}/control.sock"), 0o666)  # scripts ask with the rights of meshd
     server.listen()
 
     def serve():
@@ -278,7 +279,7 @@ def impersonate_meshd(machine, replies):
 def test_replies_of_meshd_inject_nothing(rosa, key):
     """Not into the terminal, the files in /etc/meshd, or the shell."""
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
-    names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "ana\nrelay no"]
+    names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "x\nrelay no", "ana"]
     exits = [{"name": name, "offers_exit": True, "exit_addresses": []} for name in names]
     member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
     impersonate_meshd(rosa, {"status": {"name": escapes}, "members": exits, "find": [member]})
