@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/core_state.h"
+#include "proto/health/domain_findings.h"
 #include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
@@ -384,6 +385,7 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 {
 	const struct mx_status *status = mx_monitor_get(&core->mx_monitor, domain);
 	const struct audited_domain *audited = domain_auditor_get(&core->auditor, domain);
+	struct health_inputs inputs = core_health_inputs(core);
 	struct mx_view view = {
 	        .record = health_mx_record(status), .error = status != NULL ? status->reason : &no_reason};
 
@@ -394,8 +396,10 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 	for (unsigned i = 0; status != NULL && i < status->preferred_count; i++) {
 		size_t length = strlen(view.preferred_hosts);
 
+		if (domain_host_is_a_relay(&inputs, domain, status->preferred[i]))
+			continue; /* mail takes the same path there */
 		snprintf(view.preferred_hosts + length, sizeof view.preferred_hosts - length, "%s%s",
-		        i > 0 ? ", " : "", status->preferred[i]);
+		        length > 0 ? ", " : "", status->preferred[i]);
 	}
 	return view;
 }

@@ -375,6 +375,7 @@ static json_t *relay_path_object(
 	json_t *object = key_reference(core, relay->relay->key);
 
 	add_relay_host(object, node->settings, relay->relay);
+	set_address(object, "public_address", &relay->relay->public[FAMILY_IPV4]);
 	set_flag(object, "in_dns", relay->is_in_dns);
 	set_integer(object, "name_servers", relay->name_servers);
 	set_text(object, "standing", standing_names[relay->decision.standing]);

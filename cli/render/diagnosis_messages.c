@@ -568,14 +568,6 @@ const struct message_template diagnosis_templates[] = {
                              "mx.libre.example.\nWith that name, type: meshctl config set pool NAME"),
         },
         {
-                .code = "pool_not_configured",
-                .detail = "mta_sts",
-                .headline = N_("{domain} NEEDS A POOL"),
-                .text = N_("{domain} has an MTA-STS policy. Senders such as Gmail deliver only to hosts with "
-                           "a certificate. Your relays can get one only in a pool: a zone that two of you "
-                           "publish. Your mail arrives as before."),
-        },
-        {
                 .code = "mx_would_lose_dane",
                 .headline = N_("DON'T CHANGE THE MX OF {domain} YET"),
                 .text = N_("DANE protects the mail for {domain} today. {pool} has no DS record, so an MX in "

@@ -281,6 +281,9 @@ static void print_services(FILE *out, const json_t *view)
 		fputs(_("You relay for "), out);
 		print_members(out, serves);
 		fputs(".\n", out);
+	} else if (field_equals(view, "state", "relaying")) {
+		fprintf(out, "%s\n",
+		        _("This relay is ready. It takes a friend's mail once the MX names that friend."));
 	} else if (field_flag(view, "offers_relay")) {
 		fprintf(out, "%s\n", _("You offer to relay. Nobody needs it yet."));
 	}

@@ -18,7 +18,7 @@ enum { STAGE_COLUMN = 11 }; /* where the text begins after the state */
 
 static const struct code_text stage_texts[] = {
         {"mta", N_("your mail server accepts this domain")},
-        {"relays", N_("friends relay for you")},
+        {"relays", N_("you have a relay")},
         {"dns", N_("the name servers answer")},
         {"mx", N_("the MX names your relays")},
         {"reachability", N_("your relays are reachable from the Internet")},

@@ -34,7 +34,9 @@ bool domain_auditor_lists(
 		if (domain != NULL && strcmp(entry->domain, domain) != 0)
 			continue;
 		for (unsigned k = 0; k < entry->audit.host_count; k++) {
-			if (audited_host_has(&entry->audit.hosts[k], address))
+			const struct audited_host *host = &entry->audit.hosts[k];
+
+			if (audited_host_is_static(host) && audited_host_has(host, address))
 				return true;
 		}
 	}

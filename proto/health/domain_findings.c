@@ -237,12 +237,49 @@ static struct finding about_proxied(enum finding_code code, const struct audited
 	return finding;
 }
 
-static struct finding diagnose_host(const struct audited_host *host, uint16_t our_preference)
+static bool is_relays_address(const struct health_inputs *inputs, const struct address *address)
+{
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = health_selected_relays(inputs, relays);
+
+	for (unsigned i = 0; i < count; i++) {
+		if (health_is_served_by(inputs, relays[i]) && health_has_address(relays[i], address))
+			return true;
+	}
+	return false;
+}
+
+/* Tests whether `host` is another name of our relays, such as the one in a relay's certificate. */
+static bool leads_to_relays(const struct health_inputs *inputs, const struct audited_host *host)
+{
+	for (unsigned i = 0; i < host->address_count; i++) {
+		if (!is_relays_address(inputs, &host->addresses[i]))
+			return false;
+	}
+	return host->address_count > 0;
+}
+
+bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		if (strcmp(audit->hosts[i].name, name) == 0)
+			return audit->hosts[i].status != MX_HOST_OURS &&
+			       leads_to_relays(inputs, &audit->hosts[i]);
+	}
+	return false;
+}
+
+static struct finding diagnose_host(
+        const struct health_inputs *inputs, const struct audited_host *host, uint16_t our_preference)
 {
 	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
 		return plain(FINDING_NONE);
 	if (host->status == MX_HOST_REFUSES)
 		return about_host(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
+	if (leads_to_relays(inputs, host))
+		return plain(FINDING_NONE); /* canaries test those */
 	if (host->status == MX_HOST_UNREACHABLE && is_proxied(host))
 		return about_proxied(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
@@ -311,7 +348,7 @@ struct finding domain_diagnose_hosts(
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
-		struct finding finding = diagnose_host(host, preference);
+		struct finding finding = diagnose_host(inputs, host, preference);
 
 		finding.preference = host->preference;
 		if (finding.code != FINDING_NONE)

@@ -51,3 +51,7 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
  */
 struct finding domain_fit_invitation(
         const struct health_inputs *inputs, const char *domain, struct finding invitation);
+
+/* Tests whether the MX host `name` of an own domain is not this server, and has only our relays' addresses.
+ */
+bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);

@@ -29,18 +29,14 @@ struct finding mx_guard_before(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx)
 {
 	const struct dane_answer *dane = dane_monitor_get(inputs->dane, mx->domain);
-	enum finding_code code = FINDING_NONE;
 
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
 		return finding_pending("mx", NULL);
 	if (has_dane(dane) && !pool_is_signed(ctx, inputs))
-		code = FINDING_MX_WOULD_LOSE_DANE;
-	else if (mx->sts == STS_RECORD_PRESENT)
-		code = FINDING_MX_STS_POLICY;
-	if (code != FINDING_NONE && ctx->settings->pool_count == 0)
-		return finding_with_detail(finding_make(FINDING_POOL_NOT_CONFIGURED, NULL, NULL),
-		        code == FINDING_MX_STS_POLICY ? "mta_sts" : NULL);
-	return finding_make(code, NULL, NULL);
+		return finding_make(ctx->settings->pool_count > 0 ? FINDING_MX_WOULD_LOSE_DANE
+		                                                  : FINDING_POOL_NOT_CONFIGURED,
+		        NULL, NULL);
+	return finding_make(mx->sts == STS_RECORD_PRESENT ? FINDING_MX_STS_POLICY : FINDING_NONE, NULL, NULL);
 }
 
 /* Tests whether the first label of `host` ends as a host name of `key` does: with "-" and KEY8 (SPEC 3.4). */

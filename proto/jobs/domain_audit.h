@@ -53,7 +53,7 @@ struct audited_host {
 	bool is_member_alias; /* a CNAME of a member's name, which proves no ownership (SPEC 8.2) */
 	bool has_other_ipv4;  /* it has a public IPv4 address that is not our server's */
 	struct reason reason; /* its reply, or why there is none */
-	struct address addresses[AUDIT_ADDRESSES_MAX]; /* only if MX_HOST_STATIC */
+	struct address addresses[AUDIT_ADDRESSES_MAX]; /* complete only if MX_HOST_STATIC */
 	unsigned address_count;
 };
 

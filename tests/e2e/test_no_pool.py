@@ -171,20 +171,11 @@ def test_a_relay_does_not_leave_while_its_address_is_set(community):
     community.type("ana", "meshctl drain off")
 
 
-@pytest.mark.remedy("pool_not_configured")
-def test_a_domain_with_mta_sts_needs_a_pool(community):
-    zone = community.zones["ana.example"]
-    set_records(community, "ana", '_mta-sts TXT "v=STSv1; id=1"', has_old_mx=True)
-    remedy = check_for(community, "ana", "pool_not_configured/mta_sts")["remedy"]
-    community.type("ana", remedy.rpartition("type: ")[2].replace("NAME", POOL))
-    check_for(community, "ana", "pool_not_delegated")
-    community.set_zone("ana.example", zone)
-
-
 def test_the_move_to_a_pool_loses_no_mail(community):
     sent = community.mail.send(f"marta@{LUZ}", "marta@ana.example")
     community.wait_for_status("luz", "meshctl config set pool NAME")
-    community.type("luz", f"meshctl config set pool {POOL}")
+    for name in NAMES:
+        community.type(name, f"meshctl config set pool {POOL}")
     community.wait_for_status("luz", f"{POOL} is not ready yet")
     community.setup_publisher("ana", "nsd")
     community.delegate("ana")

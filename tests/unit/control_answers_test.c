@@ -107,6 +107,7 @@ static void status_of_a_home_whose_mail_arrives(void **state)
 	        "'-'}],"
 	        " 'relays': [{'name': 'ana'}, {'name': 'eva'}],"
 	        " 'relay_paths': [{'name': 'ana', 'host': '*', 'vpn_address': '10.66.0.1', 'in_dns': true,"
+	        " 'public_address': '198.51.100.1', 'outside_mail_age_s': '-',"
 	        "  'name_servers': 2, 'standing': '*', 'is_left_out': false, 'state': 'proven', "
 	        "'canary_age_s': '*',"
 	        "  'messages': '*', 'brings_no_mail': false, 'failure': '-',"

@@ -355,12 +355,34 @@ static void a_relay_without_a_domain_is_in_order_before_its_first_route(void **s
 	assert_int_equal(cluster_view(ANA).health.state, HEALTH_RELAYING);
 }
 
-static void dane_and_mta_sts_need_a_pool(void **state)
+static void an_mx_host_that_has_only_addresses_of_our_relays_is_not_foreign(void **state)
+{
+	struct audited_host *host = &cluster.world.mx_host;
+
+	(void)state;
+	*host = (struct audited_host){
+	        .name = "mail.luz.test", .preference = 10, .status = MX_HOST_UNREACHABLE};
+	expect("mx_host_untested");
+	assert_string_equal(core_view_mx(cluster.nodes[LUZ].core, "luz.test").preferred_hosts, host->name);
+	host->addresses[host->address_count++] = cluster.nodes[EVA].settings.public4;
+	expect("ok");
+	assert_string_equal(core_view_mx(cluster.nodes[LUZ].core, "luz.test").preferred_hosts, "");
+	set_addresses(1 << ANA);
+	expect_warning("mx_addresses_wrong/missing", EVA);
+	assert_int_equal(cluster_view(LUZ).relays[0].is_in_dns + cluster_view(LUZ).relays[1].is_in_dns, 1);
+	host->addresses[host->address_count++] = cluster.nodes[PAZ].settings.public4;
+	expect("mx_host_untested");
+	host->address_count--;
+	host->status = MX_HOST_REFUSES;
+	expect("mx_host_harmful");
+}
+
+static void dane_needs_a_pool_and_mta_sts_does_not(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
 	cluster.world.sts = STS_RECORD_PRESENT;
-	expect("pool_not_configured/mta_sts");
+	expect("mx_sts_policy");
 	cluster.world.dane = (struct dane_answer){
 	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
 	assert_null(expect("pool_not_configured")->detail);
@@ -405,7 +427,8 @@ static void a_pool_that_is_unset_is_forgotten(void **state)
 
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
-UNIT_MAIN(STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reached),
+UNIT_MAIN(STATIC_TEST(an_mx_host_that_has_only_addresses_of_our_relays_is_not_foreign),
+        STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reached),
         STATIC_TEST(mail_from_before_our_probes_began_to_fail_shows_nothing),
         STATIC_TEST(mail_does_not_outweigh_another_server_that_we_find_there),
         STATIC_TEST(our_own_relay_will_do_while_no_friend_relays),
@@ -418,7 +441,8 @@ UNIT_MAIN(STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reach
         STATIC_TEST(a_relay_whose_canaries_wait_behind_other_mail_is_not_removable),
         STATIC_TEST(a_relay_that_bounces_is_red_while_the_mx_has_its_address),
         STATIC_TEST(a_relay_that_is_missing_or_drains_is_a_warning),
-        STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe), STATIC_TEST(dane_and_mta_sts_need_a_pool),
+        STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe),
+        STATIC_TEST(dane_needs_a_pool_and_mta_sts_does_not),
         STATIC_TEST(no_beacon_hides_a_stranger_at_a_relays_address),
         STATIC_TEST(a_stranger_stays_red_when_the_other_relay_says_that_it_drains),
         STATIC_TEST(a_stranger_at_an_ipv6_address_of_the_mx_is_red),

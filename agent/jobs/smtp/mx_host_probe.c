@@ -11,6 +11,8 @@
 
 enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };
 
+_Static_assert(2 * DNS_SERVER_ADDRESSES_MAX <= AUDIT_ADDRESSES_MAX, "the result has each address");
+
 /* The test of one host. Each address has a thread and a result of its own. */
 struct host_probe {
 	const struct settings *settings;
@@ -151,6 +153,7 @@ void mx_host_probe(struct dns_client client, const char *helo_name, const char *
 	for (unsigned i = 0; i < probe.host.address_count; i++) {
 		const struct address *address = &probe.host.addresses[i];
 
+		host->addresses[host->address_count++] = *address;
 		host->has_other_ipv4 |= address->length == ADDRESS_V4_BYTES &&
 		                        settings_is_public(client.settings, address) &&
 		                        !is_our_server(client.settings, address);

@@ -6,11 +6,17 @@
 # No CA can certify KEY16.POOL, since that name leads to many servers. So policy and MX name each relay that
 # has a certificate for its own host name. One step is printed at a time, and none costs mail: the policy
 # permits a host before the MX names it. With --mta-sts, a domain without a policy is offered one.
-is_slow=yes
+#
+# Without a pool, a relay's host name is one of its own, which its certificate has.
+
+# `status` has the steps too, if they are all that a member without a pool still needs for its first MX.
+[ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \
+	>/dev/null || is_slow=yes
 
 HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # after the old MX, and before KEY16.POOL as `status` prints it
 MAX_AGE=604800                          # a week
 RELAYS_MIN=2                            # for a new policy: one relay alone could take all that mail
+NAMES_MAX=8                             # of one certificate, that are looked up
 
 # Lists are strings with one item a line. Patterns and host names come from others; globbing is off.
 
@@ -26,13 +32,20 @@ sorted() {
 
 # --- Certificates ---
 
-# handshake ADDRESS HOST [OPTION...]: succeeds if STARTTLS does, with HOST as the server name.
-handshake() (
-	address=$1 server_name=$2
-	shift 2
+# start_tls ADDRESS [OPTION...]: succeeds if STARTTLS does, and prints what it has seen.
+start_tls() (
+	address=$1
+	shift
 	case $address in *:*) address=[$address] ;; esac
 	as_meshd timeout 15 openssl s_client -starttls smtp -name "$(helo_name)" -connect "$address:25" \
-		-servername "$server_name" "$@" >/dev/null 2>&1
+		"$@" 2>/dev/null
+)
+
+# handshake ADDRESS HOST [OPTION...]: succeeds if STARTTLS does, with HOST as the server name.
+handshake() (
+	address=$1
+	shift
+	start_tls "$address" -servername "$@" >/dev/null
 )
 
 # certificate_state HOST [VPN_ADDRESS]: prints "valid", "invalid", or "unknown" if HOST cannot be reached.
@@ -48,14 +61,48 @@ certificate_state() {
 	echo unknown
 }
 
+# leads_to HOST ADDRESS: succeeds if public DNS gives HOST that IPv4 address.
+leads_to() {
+	printf '{"domains": ["%s"]}' "$1" | meshd_job host-lookup 2>/dev/null |
+		jq -e --arg address "$2" '.address4 == $address' >/dev/null
+}
+
+# test_own_names NAME VPN_ADDRESS PUBLIC_ADDRESS: prints "valid HOST" if the relay shows a CA's certificate
+# for a host name that leads to it. Otherwise prints "invalid NAME", or "unknown NAME" without a session.
+test_own_names() {
+	if ! session=$(start_tls "$2" -noservername); then
+		echo "unknown $1"
+		return
+	fi
+	for own_name in $(printf '%s\n' "$session" | as_meshd openssl x509 -noout -ext subjectAltName \
+		2>/dev/null | tr -s ', ' '\n' | sed -n 's/^DNS:\([[:alnum:]][[:alnum:].-]*\)$/\L\1/p' |
+		head -n $NAMES_MAX); do
+		leads_to "$own_name" "$3" &&
+			handshake "$2" "$own_name" -verify_hostname "$own_name" -verify_return_error &&
+			echo "valid $own_name" && return
+	done
+	echo "invalid $1"
+}
+
+# test_relay HOST VPN_ADDRESS PUBLIC_ADDRESS: prints "STATE HOST". Without a pool, HOST is only its name.
+test_relay() {
+	if [ -n "$pools" ]; then
+		echo "$(certificate_state "$1" "$2") $1"
+	else
+		test_own_names "$@"
+	fi
+}
+
 # test_relays: prints "STATE HOST" for each of our relays that is not broken. An MX record for a host name
 # stays when the relay leaves KEY16.POOL, so a broken relay must not have one.
 test_relays() {
 	printf '%s' "$status" |
-		jq -r '.relay_paths[] | select(.state != "broken") | "\(.host) \(.vpn_address)"' |
-		grep -x '[a-z0-9][a-z0-9.-]* [0-9a-f.:]*' | while read -r relay_host relay_address; do
-		echo "$(certificate_state "$relay_host" "$relay_address" </dev/null) $relay_host" &
-	done
+		jq -r '.relay_paths[] | select(.state != "broken")
+			| "\(.host // .name) \(.vpn_address) \(.public_address)"' |
+		grep -x '[[:alnum:]][[:alnum:]_.-]* [0-9a-f.:]* [0-9.]*' |
+		while read -r relay_host relay_address public_address; do
+			test_relay "$relay_host" "$relay_address" "$public_address" </dev/null &
+		done
 }
 
 # relays_with STATE: prints their host names.
@@ -85,6 +132,16 @@ wanted_relays() {
 	done
 }
 
+# own_mx_host: prints our name, as the MX of $domain has it or will have it.
+own_mx_host() {
+	if [ -n "$pools" ]; then
+		member_name
+	else
+		printf '%s\n' "$hosts" | grep -m 1 "^$(printf %.16s "$key")\." ||
+			printf '%.16s.%s\n' "$key" "$domain"
+	fi
+}
+
 # is_in_pool NAME
 is_in_pool() {
 	for pool in $pools; do
@@ -112,13 +169,22 @@ print_txt_record() {
 
 # print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
 print_mx_records() {
+	if [ -z "$pools" ] && [ "$is_named" = no ]; then
+		translate "add in the DNS of %s:" "$domain"
+		printf '%s' "$status" | jq -r '.mx_addresses[]' | grep -x '[0-9.]*' |
+			while read -r address; do echo "$(own_mx_host). A $address"; done
+	fi
 	translate "give %s these MX records, and no others:" "$domain"
 	printf '%s\n' "$records" | while read -r preference mx_host; do
 		case $mx_host in '' | .) continue ;; esac # no MX, or a null MX
-		is_in_pool "$mx_host" || echo "$domain. MX $preference $mx_host."
+		is_in_pool "$mx_host" || [ "$mx_host" = "$(own_mx_host)" ] ||
+			echo "$domain. MX $preference $mx_host."
 	done
-	for mx_host; do echo "$domain. MX $HOST_PREFERENCE $mx_host."; done
-	echo "$domain. MX $MEMBER_PREFERENCE $(member_name)."
+	for mx_host; do
+		! is_in_pool "$mx_host" && is_listed "$mx_host" "$hosts" ||
+			echo "$domain. MX $HOST_PREFERENCE $mx_host."
+	done
+	echo "$domain. MX $MEMBER_PREFERENCE $(own_mx_host)."
 }
 
 # --- The steps ---
@@ -140,7 +206,11 @@ report_few_certificates() {
 	fi
 	detail=$1
 	shift
-	report "$detail" "$(translate "ask your friends who relay to type: meshctl setup certificate")" "$@"
+	remedy=$(translate "ask your friends who relay to type: meshctl setup certificate")
+	[ -n "$pools" ] || remedy=$(translate "at a relay, get a certificate for a host name that has its \
+		address, for example with certbot. Then type there: meshctl config set certificate KEY_FILE \
+		CHAIN_FILE")
+	report "$detail" "$remedy" "$@"
 }
 
 # shellcheck disable=SC2046,SC2086 # one host a word
@@ -155,7 +225,7 @@ offer_policy() {
 	done)
 	remedy=$(
 		print_mx_records $relays
-		translate "Then %s" "$(print_policy enforce $own_hosts $relays)"
+		translate "Then %s" "$(print_policy enforce $(sorted $own_hosts $relays))"
 		translate "When the TTL of the old MX records is over, add:"
 		print_txt_record
 	)
@@ -184,7 +254,7 @@ check_policy() {
 # check_records HOST...: reports unless the MX hosts in a pool are exactly these and our own name.
 # shellcheck disable=SC2046,SC2086 # one host a word
 check_records() {
-	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_name)")" != "$hosts" ] || return 0
+	[ "$(sorted $(outside_pool $hosts) "$@" "$(own_mx_host)")" != "$hosts" ] || return 0
 	report mx "$(print_mx_records "$@" && translate "Then type: meshctl check")"
 }
 
@@ -237,7 +307,7 @@ run_check() {
 
 		records=$(printf %s "$answer" | jq -r '.records[] | "\(.preference) \(.host)"')
 		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
-		! is_listed "$(member_name)" "$hosts" || is_named=yes
+		! is_listed "$(own_mx_host)" "$hosts" || is_named=yes
 		if ! may_print_records; then
 			not_run "MTA-STS for %s was not tested. First mend what this shows: meshctl status" \
 				"$domain"

@@ -14,13 +14,13 @@ from tests.e2e.operator import doctor_findings
 from tests.e2e.scenario import LUZ
 from tests.support import acme, dnssec
 from tests.support.community import Community
+from tests.support.mta_sts import POLICY, make_sender_follow_policies, policy_in, start_policy_server
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
 
 pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
 
 ETC = f"/etc/meshd/{NET}"
-POLICY = "/etc/sts/.well-known/mta-sts.txt"
 STS_RECORD = '_mta-sts.luz.example. TXT "v=STSv1; id=1"'
 FIELDS = "-noout -issuer -serial"  # of a certificate
 OLD_MX = f"{LUZ}. MX 10 mail.{LUZ}."
@@ -33,27 +33,6 @@ def set_records(community, kind, *records):
     community.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
 
 
-def start_policy_server(community):
-    luz = community["luz"]
-    certificate = acme.create_web_certificate(luz, "/etc/sts", f"mta-sts.{LUZ}")
-    for machine in (luz, community.external):
-        acme.trust(machine, certificate)
-    luz.sh("cd /etc/sts; setsid openssl s_server -accept 443 -cert cert -key key -WWW >/dev/null 2>&1 &")
-    community.add_records(LUZ, f"mta-sts A {luz.public}", STS_RECORD)
-
-
-def make_sender_follow_policies(external):
-    # By default the daemon gives up after 4 s, and answers that there is no policy.
-    external.write("/etc/mta-sts-daemon.yml", "cache_grace: 0\ndefault_zone:\n  timeout: 30\n")
-    external.sh("setsid mta-sts-daemon >/var/log/mta-sts.log 2>&1 &")
-    wait_until("the policy daemon listens", lambda: external.sh("ss -Hlnt 'sport = :8461'"))
-    external.sh(
-        f"postconf -e smtp_tls_CAfile={acme.TRUSTED} smtp_tls_loglevel=1 smtp_tls_session_cache_database= "
-        "smtp_tls_security_level=may smtp_tls_policy_maps=socketmap:inet:127.0.0.1:8461:postfix; "
-        "systemctl restart postfix"
-    )
-
-
 @pytest.fixture(scope="module")
 def community(build):
     community = Community(build, vpn="bridge")
@@ -62,7 +41,8 @@ def community(build):
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ)
     acme.start(community)
-    start_policy_server(community)
+    start_policy_server(community["luz"], LUZ, community["luz"], community.external)
+    community.add_records(LUZ, f"mta-sts A {community['luz'].public}", STS_RECORD)
     dnssec.sign_world(community)
     community.add_records(LUZ, f"_25._tcp.mail TLSA 3 1 1 {64 * '0'}")
     community.befriend("luz", "ana", "paz")
@@ -89,8 +69,8 @@ def wait_for_doctor(community, name, code):
 def follow(community, remedy):
     """Publishes the policy and the records that a remedy has."""
     remedy = re.sub(r"^ +", "", remedy, flags=re.M)
-    if policy := re.search(r"^version: .*\n(\w+: .*\n)+", remedy, re.M):
-        community["luz"].write(POLICY, policy[0])
+    if policy := policy_in(remedy):
+        community["luz"].write(POLICY, policy)
     for kind in ("MX", "TXT"):
         if records := re.findall(rf"^\S+\. {kind} .*", remedy, re.M):
             set_records(community, kind, *records)
@@ -111,6 +91,14 @@ def deliver_verified(community, relay):
     external.sh("nft flush ruleset")
     verified = f"Verified TLS connection established to {host_name(community, relay)}[{address}]"
     wait_until(f"the sender logs {verified!r}", lambda: verified in external.read("/var/log/mail.log"))
+
+
+@pytest.mark.remedy("pool_not_configured")
+def test_a_domain_with_dane_needs_a_pool(community):
+    community.type("luz", "meshctl config unset pool")
+    remedy = community.wait_for_finding("luz", "pool_not_configured")["remedy"]
+    assert_no_mx_is_offered(community)
+    community.type("luz", remedy.rpartition("type: ")[2].replace("NAME", POOL))
 
 
 @pytest.mark.remedy("mx_would_lose_dane")
