@@ -9,6 +9,7 @@ import subprocess
 
 from tests.package.system import System
 from tests.support import container, sandbox
+from tests.support.build import SOURCE
 from tests.support.dnssec import ROOT_KEY
 from tests.support.sandbox import wait_until
 from tests.support.world import LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
@@ -17,6 +18,19 @@ SECONDS = 360
 _PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
 _OFFERS_DEFAULT = r"(\[Y/n\]|(?<!Progress)[?:] \[[^]\n]*\]| \[[^]\n]*\]:) \Z"  # but not apt's progress bar
 _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
+
+
+def commands_in(text):
+    """Returns (who, command) for each line with a prompt. A command goes on after a backslash."""
+    return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
+
+
+def step(title):
+    """Returns the commands of the README's section or paragraph that begins with `title`."""
+    end = r"^(##|\*\*)" if title.startswith("**") else "^##"
+    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / "README.md"), re.M | re.S)[0]
+    assert commands_in(text), title
+    return commands_in(text)
 
 
 def records_in(output):
@@ -28,8 +42,9 @@ class Member(System):
 
     sendmail = "sendmail"  # of its mail server
 
-    def __init__(self, world, name, number, root):
-        super().__init__(name, f"mail.{name}.example", root)
+    def __init__(self, world, name, number, root, host=None, **options):
+        """`options` are those of System."""
+        super().__init__(name, host or f"mail.{name}.example", root, **options)
         world.members[name] = self
         self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
         self.commands, self.transcript, self.key_line = set(), "", None
@@ -40,7 +55,8 @@ class Member(System):
             "May this friend carry": "y",
             "Make these changes?": "y",
         }
-        self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        if not os.path.islink(self.path("/etc/resolv.conf")):  # to the stub of systemd-resolved
+            self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
         for path, text in {ROOT_KEY: world.signer.ds("."), ROOT_HINTS: LAB_HINTS}.items():
             self.sh(f"dpkg-divert --local --no-rename {path}")
             self.write(path, text)

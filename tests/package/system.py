@@ -48,6 +48,18 @@ def forget_the_host(root):
     os.makedirs(f"{root}/var/home", exist_ok=True)
 
 
+def add_resolved(root):
+    """Adds systemd-resolved as Debian ships it, with the World's resolver as if from DHCP."""
+    for directory in ("etc", "usr", "lib"):
+        sandbox.run(
+            "cp", "-a", f"{SOURCE}/build/beside/systemd-resolved/{directory}/.", f"{root}/{directory}/"
+        )
+    sandbox.write(f"{root}/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
+    sandbox.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", f"{root}/etc/resolv.conf")
+    sandbox.run("systemd-sysusers", f"--root={root}")
+    sandbox.run("systemctl", f"--root={root}", "enable", "systemd-resolved")
+
+
 class System(Machine):
     """Starts booting `root` up to `target`. Call wait_until_booted() next, and shut_down() at the end.
 

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.package.member import SECONDS, ContainerMember, Member, records_in
+from tests.package.member import SECONDS, ContainerMember, Member, commands_in, records_in, step
 from tests.support import container, dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
@@ -40,19 +40,6 @@ SUCCESS = {  # by the beginning of a command: what it prints if it has worked
     "meshctl backup": "secret key",
     "meshctl restore": "is restored",
 }
-
-
-def commands_in(text):
-    """Returns (who, command) for each line with a prompt. A command goes on after a backslash."""
-    return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
-
-
-def step(title):
-    """Returns the commands of the README's section or paragraph that begins with `title`."""
-    end = r"^(##|\*\*)" if title.startswith("**") else "^##"
-    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / "README.md"), re.M | re.S)[0]
-    assert commands_in(text), title
-    return commands_in(text)
 
 
 class Friends(World):
@@ -335,8 +322,9 @@ def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
 
 
 def test_these_were_all_commands_of_both_readmes(friends):
+    """tests/systemd/test_home_and_vps.py types those of the other story."""
     english, spanish = (sandbox.read(SOURCE / name) for name in ("README.md", "README.es.md"))
-    assert friends.typed == set(commands_in(english))
+    assert friends.typed == set(commands_in(english)) - set(step("## One person and a VPS"))
     assert commands_in(spanish) == commands_in(english)
 
 

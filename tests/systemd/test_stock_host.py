@@ -6,12 +6,11 @@ ana's relay stands in front of her own Postfix, so each message needs her WireGu
 
 import pytest
 
-from tests.package.system import System, forget_the_host
+from tests.package.system import System, add_resolved, forget_the_host
 from tests.support import sandbox
-from tests.support.build import SOURCE
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, RESOLVER, attach
+from tests.support.world import NET, attach
 
 pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
 
@@ -33,15 +32,9 @@ WantedBy=sysinit.target
 
 def prepare(root):
     forget_the_host(root)
-    for directory in ("etc", "usr", "lib"):
-        sandbox.run(
-            "cp", "-a", f"{SOURCE}/build/beside/systemd-resolved/{directory}/.", f"{root}/{directory}/"
-        )
-    sandbox.write(f"{root}/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
+    add_resolved(root)
     sandbox.write(f"{root}/etc/systemd/system/ipv6-off.service", UNIT)
-    sandbox.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", f"{root}/etc/resolv.conf")
-    sandbox.run("systemd-sysusers", f"--root={root}")
-    sandbox.run("systemctl", f"--root={root}", "enable", "ipv6-off", "systemd-resolved")
+    sandbox.run("systemctl", f"--root={root}", "enable", "ipv6-off")
 
 
 def connect(ana):

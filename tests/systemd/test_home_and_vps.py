@@ -1,0 +1,265 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The README's "One person and a VPS": its commands are read from it, and typed at terminals.
+
+home  has Debian's Postfix, behind a router with NAT. Its provider blocks port 25 in both directions
+vps   has systemd-resolved, a host name without a domain, and no mail server
+rosa  is a friend who joins at the end
+
+Only what meshctl prints goes into DNS and into the mail server. The outside account is at a strict receiver.
+In place of `apt install`, the build is installed; tests/package types that command.
+"""
+
+import os
+import re
+
+import pytest
+
+from tests.package.member import SECONDS, Member, records_in, step
+from tests.package.system import add_resolved, forget_the_host
+from tests.support import acme, dnssec, mta_sts, sandbox, smtp
+from tests.support.router import Router
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+
+STORY = "## One person and a VPS"
+COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
+DOMAIN = "luz.example"
+MARTA = f"marta@{DOMAIN}"
+OLD_SPF = '@ TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
+PROVIDER = """add chain ip router provider { type filter hook forward priority filter; }
+add rule ip router provider tcp dport 25 drop"""
+
+
+def prepare(root):
+    """The clock is the host's, and may have no NTP. Without this service nobody can ask."""
+    forget_the_host(root)
+    os.symlink("/dev/null", f"{root}/etc/systemd/system/systemd-timedated.service")
+
+
+def with_resolved(root):
+    prepare(root)
+    add_resolved(root)
+
+
+class Vps(Member):
+    def __init__(self, world):
+        super().__init__(world, "vps", 22, "/", host="vps", prepare=with_resolved)
+        self.answers["May this friend carry"] = "n"
+
+    def log_in(self):
+        self.wait_until_booted()
+        self.sh("rm -f /etc/postfix/main.cf")  # as setup would install it
+        self.connect()
+        self.open_terminal()
+
+
+class Home(Member):
+    def __init__(self, world):
+        super().__init__(world, "home", 21, "/", host=f"mail.{DOMAIN}", prepare=prepare)
+        self.domain, self._world = DOMAIN, world
+        self.answers["Its public IP address"] = ""
+
+    def log_in(self):
+        super().log_in()
+        self.sh("sed -i '/^postmaster:/d' /etc/aliases; echo 'postmaster: marta' >>/etc/aliases; newaliases")
+
+    def connect(self):
+        super().connect()
+        Router(self).run("nft", "-f", "-", input=PROVIDER)
+
+    def _answer_to(self, output):
+        """Sets the SPF record, for which `setup out` waits."""
+        record, zone = re.search(r"^ +(\S+\. TXT .*)\n", output, re.M), self._world.zones[DOMAIN]
+        if record and OLD_SPF in zone:
+            self._world.set_zone(DOMAIN, zone.replace(OLD_SPF, "") + record[1])
+        return super()._answer_to(output)
+
+
+class Story(World):
+    def __init__(self, build):
+        super().__init__()
+        self._build, self.typed = build, []
+        dnssec.sign_world(self)
+        self.set_zone(DOMAIN, OLD_SPF)
+        self.require_spf()
+        self.add_records("outside.example", f'@ TXT "v=spf1 ip4:{EXTERNAL} -all"')
+
+    def __getitem__(self, name):
+        return self.members[name]
+
+    def type(self, commands):
+        """Types commands of the README, and pastes the key lines. Returns what the last one prints."""
+        for name, line in commands:
+            self.typed.append((name, line))
+            other = self["home" if name == "vps" else "vps"]
+            self[name].answers |= dict.fromkeys(("Has a friend sent you", "Paste"), other.key_line or "")
+            output = self[name].install(self._build) if "apt install" in line else self[name].type(line)
+        return output
+
+    def wait_until_green(self, name, headline, command="meshctl status"):
+        output = self[name].type_until(f"{command}; echo exit=$?", headline, "To do: nothing", "exit=0")
+        assert "each of you" not in output
+        return output
+
+    def wait_for_message(self, text):
+        """Returns the message with this text in the outside account. It has to come from the VPS."""
+        what = f"the outside account gets {text!r}"
+        (message,) = wait_until(what, lambda: [each for each in self.mail.inbox() if text in each], SECONDS)
+        vps = self["vps"].public
+        assert f"Received: from {hoster_name(vps)} ({hoster_name(vps)} [{vps}])" in message
+        return message
+
+
+@pytest.fixture(scope="module")
+def story(build):
+    story = Story(build)
+    sandbox.on_failure(lambda: "".join(member.diagnostics() for member in story.members.values()))
+    try:
+        for member in (Vps(story), Home(story)):
+            member.log_in()
+        yield story
+    finally:
+        for member in story.members.values():
+            print(f"=== {member.name}\n{member.transcript}")
+            member.shut_down()
+
+
+def test_make_the_vps_a_relay_and_an_exit(story):
+    assert "Done." in story.type(step("**Make the VPS"))
+
+
+def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
+    assert "home is your friend now" in story.type(step("**Join the home."))
+    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
+
+
+def test_status_prints_the_records_and_then_asks_for_a_message(story):
+    claim, status, check = step("**Receive.")
+    story.type([claim, status])
+    story.add_records(DOMAIN, *records_in(story["home"].type_until(status[1], ". MX 50 ")))
+    story.type([check])
+
+    output = story["home"].type_until(status[1], "UNTESTED", "send a message from an outside account")
+    story.mail.deliver(re.search(r"outside account to (\S+)", output)[1])
+    story.wait_until_green("home", "MAIL ARRIVES")
+
+
+def test_a_message_leaves(story):
+    home = story["home"]
+    lines = re.findall(r"^  (\S.*)$", story.type(step("**Send.")).rpartition("type:\n")[2], re.M)
+    assert "ip4:198.51.100.7" in story.zones[DOMAIN] and lines
+    for line in lines:
+        home.sh(line)
+    home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: from marta\n\n")
+    assert "Received-SPF: pass" in story.wait_for_message("from marta")
+
+
+def test_both_are_green_after_few_commands(story):
+    story.wait_until_green("home", "MAIL ARRIVES")
+    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
+    assert story.typed == step(STORY) and len(story.typed) <= COMMANDS_MAX
+
+
+def test_the_doctor_finds_nothing(story):
+    for member in story.members.values():
+        member.type("meshctl doctor", "Nothing is wrong")
+
+
+def write(story, recipient, subject):
+    headers = f"From: {EXTERNAL_SENDER}\nSubject: {subject}\n\n"
+    story.external.run("sendmail", "-f", EXTERNAL_SENDER, recipient, input=headers)
+
+
+def test_a_forward_leaves(story):
+    story["home"].sh(f"echo 'away: {EXTERNAL_SENDER}' >>/etc/aliases && newaliases")
+    write(story, f"away@{DOMAIN}", "to be forwarded")
+    assert "Received-SPF: pass" in story.wait_for_message("to be forwarded")
+
+
+def test_a_bounce_leaves(story):
+    """The home's server accepts the message, and then finds that the alias leads nowhere."""
+    story["home"].sh("echo 'gone: nadie' >>/etc/aliases && newaliases")
+    write(story, f"gone@{DOMAIN}", "to bounce")
+    assert story.wait_for_message("to bounce").startswith("Return-Path: <>")
+
+
+def test_an_alert_leaves_while_the_server_is_down(story):
+    home = story["home"]
+    home.sh("systemctl stop postfix postfix@-")
+    home.type(f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    assert "Received-SPF: pass" in story.wait_for_message("alert_to")
+    home.type("meshctl config unset alert_to")
+    home.start_server()
+
+
+def test_it_is_still_green_after_a_restart(story):
+    story["home"].type("meshctl service restart meshd ingress")
+    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
+
+
+def test_a_domain_with_mta_sts_begins_without_a_pool(story):
+    """The domain is back at its old MX, which the policy names alone."""
+    home, vps, external, host = story["home"], story["vps"], story.external, f"vps.{DOMAIN}"
+    kept = re.sub(r".* (A|MX) .*\n", "", story.zones[DOMAIN])
+    kept += f'mta-sts A {EXTERNAL}\n_mta-sts TXT "v=STSv1; id=1"\n{host}. A {vps.public}\n'
+    mta_sts.start_policy_server(external, DOMAIN, home, external)
+    external.write(mta_sts.POLICY, f"version: STSv1\nmode: enforce\nmx: mail.{DOMAIN}\nmax_age: 86400\n")
+    story.set_zone(DOMAIN, f"{kept}@ MX 10 mail\nmail A {home.public}")
+    output = home.type_until("meshctl check", "none of your relays shows a valid certificate")
+    assert not records_in(output)
+
+    certificate = acme.create_web_certificate(vps, "/etc/vps", host)
+    for machine in (home, external):
+        acme.trust(machine, certificate)
+    command = re.search("meshctl config set certificate .*", output)[0]
+    vps.type(command.replace("KEY_FILE CHAIN_FILE", "/etc/vps/key /etc/vps/cert"))
+    output = home.type_until("meshctl status", f"mx: {host}")
+    assert not records_in(output)
+    external.write(mta_sts.POLICY, mta_sts.policy_in(output))
+
+    records = records_in(home.type_until("meshctl status", f"{DOMAIN}. MX 40 {host}."))
+    story.set_zone(DOMAIN, kept + "\n".join(each for each in records if " MX 10 mail." not in each))
+    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
+    home.type("meshctl doctor", "Nothing is wrong")
+    story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+    mta_sts.make_sender_follow_policies(external)
+    write(story, MARTA, "verified")
+    verified = f"Verified TLS connection established to {host}[{vps.public}]"
+    wait_until("the sender verifies the VPS", lambda: verified in external.read("/var/log/mail.log"), SECONDS)
+    wait_until("it arrives", lambda: any("verified" in each.text for each in mailbox_messages(home)))
+
+
+def write_through(story, relay, recipient):
+    def is_accepted():
+        smtp.send(recipient, sender=EXTERNAL_SENDER, to=story[relay].public, machine=story.external)
+        return True
+
+    wait_until(f"{relay} accepts mail for {recipient}", is_accepted, SECONDS, interval=2)
+
+
+def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build):
+    """The home cannot relay for her."""
+    home, rosa = story["home"], Member(story, "rosa", 13, "/", prepare=prepare)
+    story.set_zone(rosa.domain, f"@ MX 10 mail\nmail A {rosa.public}")
+    rosa.log_in()
+    rosa.install(build)
+    rosa.answers["Has a friend sent you"] = home.key_line
+    rosa.type("meshctl init")
+    home.answers["Paste"] = rosa.key_line
+    home.type("meshctl friend add")
+    rosa.type(f"meshctl domain add {rosa.domain}")
+    rosa.type("meshctl setup relay", "Done.")
+
+    story.add_records(rosa.domain, *records_in(rosa.type_until("meshctl status", ". MX 50 ")))
+    write_through(story, "rosa", f"marta@{rosa.domain}")
+    assert "You have no backup MX" in story.wait_until_green("rosa", "MAIL ARRIVES", "meshctl check")
+    assert list(mailbox_messages(rosa))
+
+
+def test_she_becomes_the_homes_second_relay(story):
+    printed = records_in(story["home"].type_until("meshctl status", f" A {story['rosa'].public}"))
+    story.add_records(DOMAIN, *printed)
+    write_through(story, "rosa", MARTA)
+    story["home"].type_until("meshctl check", "MAIL ARRIVES", "To do: nothing")
