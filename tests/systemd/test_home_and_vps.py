@@ -63,7 +63,8 @@ class Home(Member):
 
     def log_in(self):
         super().log_in()
-        self.sh("sed -i '/^postmaster:/d' /etc/aliases; echo 'postmaster: marta' >>/etc/aliases; newaliases")
+        self.write("/etc/aliases", f"postmaster: marta\naway: {EXTERNAL_SENDER}\ngone: nadie\n")
+        self.sh("newaliases && postfix reload")
 
     def connect(self):
         super().connect()
@@ -173,14 +174,12 @@ def write(story, recipient, subject):
 
 
 def test_a_forward_leaves(story):
-    story["home"].sh(f"echo 'away: {EXTERNAL_SENDER}' >>/etc/aliases && newaliases")
     write(story, f"away@{DOMAIN}", "to be forwarded")
     assert "Received-SPF: pass" in story.wait_for_message("to be forwarded")
 
 
 def test_a_bounce_leaves(story):
     """The home's server accepts the message, and then finds that the alias leads nowhere."""
-    story["home"].sh("echo 'gone: nadie' >>/etc/aliases && newaliases")
     write(story, f"gone@{DOMAIN}", "to bounce")
     assert story.wait_for_message("to bounce").startswith("Return-Path: <>")
 
