@@ -83,6 +83,8 @@ static const struct metric {
         {RELAY, "relay_left_out", "is_left_out", NULL, "1 if our card leaves the relay out of DNS."},
         {RELAY, "relay_canary_age_seconds", "canary_age_s", NULL,
                 "Time since a canary arrived through the relay."},
+        {RELAY, "relay_outside_mail_age_seconds", "outside_mail_age_s", NULL,
+                "Time since mail from outside came through a relay that no probe reaches."},
         {RELAY, "relay_messages", "messages", NULL,
                 "Real messages that the relay has brought in the last 30 days."},
         {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL,
