@@ -71,6 +71,8 @@ static void restore_roster(struct agent *agent)
 		return;
 	for (unsigned i = 0; i < roster.count; i++)
 		core_restore_relay(agent->core, &roster.relays[i]);
+	for (unsigned i = 0; i < roster.moved_count; i++)
+		core_restore_moved_domain(agent->core, roster.moved[i].domain);
 	record_fini(&roster_schema, &roster);
 }
 

@@ -56,6 +56,7 @@ void core_destroy(struct core *core)
 	home_monitor_fini(&core->home_monitor);
 	relay_status_fini(&core->relay_status);
 	relay_roster_fini(&core->roster);
+	moved_domains_fini(&core->moved_domains);
 	ingress_monitor_fini(&core->ingress);
 	reachability_fini(&core->reachability);
 	delegation_fini(&core->delegation);
@@ -114,6 +115,11 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 void core_restore_relay(struct core *core, const struct admitted_relay *relay)
 {
 	relay_roster_restore(&core->roster, relay);
+}
+
+void core_restore_moved_domain(struct core *core, const char *domain)
+{
+	moved_domains_restore(&core->moved_domains, domain);
 }
 
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings)

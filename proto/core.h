@@ -32,8 +32,9 @@ void core_destroy(struct core *core);
 /* Restores a value that an EFFECT_PERSIST has stored. A malformed or outdated value is ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
-/* Restores one entry of the list that JOB_RELAY_ROSTER wrote last. */
+/* Each restores one entry of what JOB_RELAY_ROSTER wrote last. */
 void core_restore_relay(struct core *core, const struct admitted_relay *relay);
+void core_restore_moved_domain(struct core *core, const char *domain);
 
 /* Replaces the settings with a copy of `settings`. The first call starts the node. */
 void core_settings(struct core *core, struct timestamp now, const struct settings *settings);

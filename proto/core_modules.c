@@ -338,6 +338,7 @@ static int64_t relay_status_due(const struct core *core)
 static void run_relay_roster(struct core *core)
 {
 	relay_roster_run(&core->roster, &core->ctx, &core->peers.partings, &core->members);
+	moved_domains_run(&core->moved_domains, &core->ctx, &core->members, &core->roster, &core->mx_monitor);
 }
 
 static void run_exit_monitor(struct core *core)

@@ -11,7 +11,7 @@
 #include "proto/health/check_round.h"
 #include "proto/health/quarantine_notice.h"
 #include "proto/health/warnings.h"
-#include "proto/ingress/relay_roster.h"
+#include "proto/ingress/moved_domains.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/outbound_policy.h"
@@ -52,6 +52,7 @@ struct core {
 	struct outbound_policy outbound_policy;   /* which outbound mail friends may send through us */
 	struct exit_reporter exit_reporter;       /* what we report as an exit */
 	struct relay_roster roster;               /* the relays that our ingress admits */
+	struct moved_domains moved_domains;       /* those whose mail it defers */
 	struct ingress_monitor ingress;           /* what our ingress reports */
 	struct exit_monitor exits;                /* the friends through which our own mail leaves */
 	struct delegation delegation;             /* NS delegation of the pool zones */

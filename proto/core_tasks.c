@@ -76,6 +76,7 @@ static bool finish_ingress(struct core *core, const struct observation *seen, co
 static bool prepare_roster(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
+	moved_domains_prepare(&core->moved_domains, &request->roster);
 	return relay_roster_prepare(&core->roster, request);
 }
 

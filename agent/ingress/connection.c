@@ -237,6 +237,16 @@ static bool turn_away(struct connection *connection)
 	return connection->session.request == REQUEST_NONE;
 }
 
+static void add_recipient(struct connection *connection)
+{
+	const char *domain = connection->session.envelope.domain;
+
+	if (admission_has_moved(&connection->ingress->roster, connection->relay.key, domain))
+		answer(connection, ANSWER_MOVED);
+	else
+		transaction_add_recipient(get_transaction(connection));
+}
+
 /*
  * Starts work on the session's pending request. Until on_answered() no timeout runs and nothing is read, so
  * the connection cannot be freed while an exchange with the home's server still points to it.
@@ -252,7 +262,7 @@ static void handle_request(struct connection *connection)
 		report_health(connection);
 		break;
 	case REQUEST_RECIPIENT:
-		transaction_add_recipient(get_transaction(connection));
+		add_recipient(connection);
 		break;
 	case REQUEST_SPOOL:
 		transaction_open_spool(get_transaction(connection));

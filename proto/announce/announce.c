@@ -42,6 +42,7 @@ struct draft {
 	struct card card;
 	struct buffer friends;
 	struct buffer domains;
+	struct buffer static_routes;
 	struct pools_text pools;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
 	uint8_t left_out[CARD_SELECTED_MAX][KEY16_SIZE];
@@ -66,6 +67,22 @@ static void write_lists(struct draft *draft, const struct settings *settings, co
 		if (!draft->is_truncated)
 			buffer_append_texts(&draft->domains, settings->domains[i].text, "\n");
 	}
+}
+
+/* Names our static routes in the card, unless there are too many. */
+static void write_static_routes(struct draft *draft, const struct settings *settings)
+{
+	size_t length = 0;
+
+	draft->static_routes = (struct buffer){.max = CARD_STATIC_ROUTES_MAX};
+	for (unsigned i = 0; i < settings->static_route_count; i++)
+		length += strlen(settings->static_routes[i].domain.text) + 1;
+	if (length > CARD_STATIC_ROUTES_MAX)
+		return;
+	for (unsigned i = 0; i < settings->static_route_count; i++)
+		buffer_append_texts(&draft->static_routes, settings->static_routes[i].domain.text, "\n");
+	draft->card.lists_static_routes = true;
+	draft->card.static_routes = buffer_bytes(&draft->static_routes);
 }
 
 /* Returns those of `selected` that we leave out of DNS, stored in `out`. */
@@ -119,6 +136,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
 	card->left_out = choose_left_out(inputs, card->selected, draft->left_out);
+	write_static_routes(draft, settings);
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
 	/*
@@ -132,6 +150,7 @@ static void draft_fini(struct draft *draft)
 {
 	buffer_fini(&draft->friends);
 	buffer_fini(&draft->domains);
+	buffer_fini(&draft->static_routes);
 }
 
 /*

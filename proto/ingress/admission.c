@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "proto/util/sorted.h"
+
 const struct admitted_relay *admission_find(const struct admitted_relay *relays, unsigned count,
         const struct settings *settings, const uint8_t pin[PIN_SIZE], const struct address *source,
         int64_t now_s)
@@ -39,6 +41,20 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
 	if (settings_former(settings, relay->key) != NULL)
 		return true;
 	return friend != NULL && !friend->is_allowed; /* the own relay is no friend */
+}
+
+bool admission_has_moved(const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain)
+{
+	const struct moved_domain *moved =
+	        sorted_find(roster->moved, roster->moved_count, sizeof *moved, domain, by_name_at);
+
+	if (moved == NULL || memcmp(key, own_relay_key, KEY_SIZE) == 0)
+		return false;
+	for (unsigned i = 0; i < moved->exempt_count; i++) {
+		if (memcmp(moved->exempt[i], key, KEY_SIZE) == 0)
+			return false;
+	}
+	return true;
 }
 
 /* Returns true if `address` is that of a host in the Internet. */

@@ -31,6 +31,13 @@ const struct admitted_relay *admission_find_own(
  */
 bool admission_is_denied(const struct settings *settings, const struct admitted_relay *relay);
 
+/*
+ * Returns true if mail for `domain` from the relay with `key` is deferred, because the domain's MX names
+ * another member (SPEC 9.2). That of the own relay never is: meshd has closed its route, if need be.
+ */
+bool admission_has_moved(
+        const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain);
+
 /* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
 struct local_networks {
 	const struct prefix *prefixes;

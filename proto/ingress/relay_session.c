@@ -29,6 +29,7 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
         [ANSWER_NO_CLIENT] = "451 4.4.4 The recipient's server cannot be reached from this address\r\n",
         [ANSWER_DENIED] = "451 4.3.2 The recipient takes no new mail through this relay\r\n",
+        [ANSWER_MOVED] = "451 4.1.6 The domain's MX names another server now\r\n",
         [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
         [ANSWER_ODD_ADDRESS] = "451 4.1.3 The sender's or the recipient's address cannot be passed on\r\n",
         [ANSWER_LOOP] = "451 4.4.6 The message has come to this home for the third time\r\n",

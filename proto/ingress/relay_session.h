@@ -24,6 +24,7 @@ enum answer {
 	ANSWER_DEFERRED,        /* 451: the home's server has given no reply that can be passed on */
 	ANSWER_NO_CLIENT,       /* 451: the server cannot be shown this client */
 	ANSWER_DENIED,          /* 451: this relay may bring no live mail */
+	ANSWER_MOVED,           /* 451: the domain's MX names another member */
 	ANSWER_NO_SPACE,        /* 452: the message can't be spooled or quarantined */
 	ANSWER_ODD_ADDRESS,     /* 451: the sender or the recipient is not passed on */
 	ANSWER_LOOP,            /* 451 */

@@ -18,9 +18,20 @@ static const struct field exit_pin_fields[] = {
 };
 static const struct schema exit_pin_schema = {SCHEMA(struct exit_pin, exit_pin_fields)};
 
+static const struct field key_fields[] = {{.type = FIELD_KEY, .size = KEY_SIZE}};
+static const struct schema key_schema = {SCHEMA(uint8_t[KEY_SIZE], key_fields)};
+
+static const struct field moved_domain_fields[] = {
+        FIELD(FIELD_TEXT, struct moved_domain, domain, DOMAIN_LENGTH_MAX, .check = domain_check),
+        LIST_FIELD(struct moved_domain, exempt, exempt_count, UINT_MAX, &key_schema),
+};
+const struct schema moved_domain_schema = {SCHEMA(struct moved_domain, moved_domain_fields)};
+
 static const struct field roster_fields[] = {
         LIST_FIELD(struct roster_request, relays, count, UINT_MAX, &admitted_relay_schema),
         ARRAY_FIELD(
                 struct roster_request, exits, exit_count, EXITS_MAX, &exit_pin_schema, .is_appended = true),
+        LIST_FIELD(struct roster_request, moved, moved_count, UINT_MAX, &moved_domain_schema,
+                .is_appended = true),
 };
 const struct schema roster_schema = {SCHEMA(struct roster_request, roster_fields)};

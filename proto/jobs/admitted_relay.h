@@ -26,12 +26,21 @@ struct exit_pin {
 	uint8_t pin[PIN_SIZE]; /* from its card */
 };
 
+/* One of our domains whose MX names another member (moved_domains.h). */
+struct moved_domain {
+	char *domain;                /* owned */
+	uint8_t (*exempt)[KEY_SIZE]; /* owned: the relays that may have a static route for it */
+	unsigned exempt_count;
+};
+
 /* The request of JOB_RELAY_ROSTER, and the file that it writes. */
 struct roster_request {
 	struct admitted_relay *relays; /* owned */
 	unsigned count;
 	struct exit_pin exits[EXITS_MAX];
 	unsigned exit_count;
+	struct moved_domain *moved; /* owned; sorted by domain */
+	unsigned moved_count;
 };
 
-extern const struct schema roster_schema;
+extern const struct schema moved_domain_schema, roster_schema;

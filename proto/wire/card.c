@@ -58,6 +58,8 @@ static const struct field card_fields[] = {
         FIELD(FIELD_STRING, struct card, software, 0),
         FIELD(FIELD_FLAG, struct card, has_dynamic_address, 0),
         FIELD(FIELD_STR, struct card, pools, POOLS_TEXT_MAX),
+        FIELD(FIELD_FLAG, struct card, lists_static_routes, 0, .is_appended = true),
+        FIELD(FIELD_STR, struct card, static_routes, CARD_STATIC_ROUTES_MAX, .is_appended = true),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)
@@ -90,7 +92,7 @@ static bool has_valid_sets(const struct card *card)
 	       sorted_set_is_valid(card->selected, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->left_out, KEY16_SIZE) &&
 	       sorted_set_is_valid(card->serves, KEY16_SIZE) && domains_are_valid(card->domains) &&
-	       domains_are_valid(card->pools);
+	       domains_are_valid(card->pools) && domains_are_valid(card->static_routes);
 }
 
 static bool is_valid_card(const void *record)

@@ -15,9 +15,10 @@ enum {
 	CARD_FRIENDS_MAX = 256,
 	CARD_SELECTED_MAX = 8, /* relays per member; bounds the address records of KEY16.POOL */
 	CARD_SERVES_MAX = 1024,
-	PINS_MAX = 3,        /* a member has one key; the format leaves space for a rollover */
-	PIN_SIZE = 32,       /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
-	TINC_KEY_SIZE = 270, /* a 2048-bit RSA public key: PKCS #1 in DER */
+	CARD_STATIC_ROUTES_MAX = 16 * 1024, /* bytes */
+	PINS_MAX = 3,                       /* a member has one key; the format leaves space for a rollover */
+	PIN_SIZE = 32,                      /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
+	TINC_KEY_SIZE = 270,                /* a 2048-bit RSA public key: PKCS #1 in DER */
 	WIREGUARD_KEY_SIZE = 32,
 	DNSKEY_SIZE = 64,   /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
 	SOFTWARE_SIZE = 32, /* with the NUL */
@@ -77,6 +78,8 @@ struct card {
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.6) */
 	struct bytes pools;           /* names of its pool zones, encoded like `domains`; empty: none yet */
+	bool lists_static_routes;     /* false: any of its routes may be static (SPEC 9.2) */
+	struct bytes static_routes;   /* their domains, encoded like `domains` */
 };
 
 /* Parts of other records. They add no framing of their own. */

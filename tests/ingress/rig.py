@@ -292,9 +292,9 @@ class Home:
         ana = f"ana {key_text('ana')} {ANA_VPN}" + is_allowed * " allowed"
         (ETC / "friends").write_text(f"{ana}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
 
-    def admit(self, until):
+    def admit(self, until, **more):
         ana = {"key": key_text("ana"), "pin": self.ana.pin, "public4": ANA_PUBLIC, "public6": None}
-        (VAR / "new").write_text(json.dumps({"relays": [{**ana, "until_s": until}]}))
+        (VAR / "new").write_text(json.dumps({"relays": [{**ana, "until_s": until}], **more}))
         (VAR / "new").rename(VAR / "ingress-relays.json")
 
     def add_rules(self, *port):

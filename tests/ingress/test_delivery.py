@@ -158,6 +158,20 @@ def test_a_denied_relay_brings_its_queue_but_no_live_mail(home, server):
     assert session.send().startswith("250") and session.command("NOOP").startswith("250")
 
 
+def test_a_domain_that_has_moved_is_deferred_unless_the_relay_has_a_static_route(home, server):
+    """SPEC 9.2"""
+
+    def move(domain, exempt):
+        home.admit(until=0, moved=[{"domain": domain, "exempt": [rig.key_text(exempt)]}])
+        return home.connect()
+
+    session = move("luz.test", exempt="rosa")
+    assert session.send().startswith("451 4.1.6") and session.send(live=True).startswith("451 4.1.6")
+    assert not server.deliveries and not home.quarantine()
+    assert move("luz.test", exempt="ana").send().startswith("250")
+    assert move("other.test", exempt="rosa").send().startswith("250")
+
+
 def test_a_denied_relay_has_few_connections(home, server):
     """SPEC 9.1"""
     earlier = [home.connect() for _ in range(10)]

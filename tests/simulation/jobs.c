@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/ingress/admission.h"
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "tests/simulation/canaries.h"
@@ -457,6 +458,15 @@ static void run_relay_roster(const struct job_call *call)
 	}
 	memcpy(mta->roster, roster->relays, roster->count * sizeof *roster->relays);
 	mta->roster_count = roster->count;
+	for (unsigned i = 0; i < call->world->domain_count; i++) {
+		for (unsigned j = 0; j < call->world->node_count; j++) {
+			const struct node *relay = &call->world->nodes[j];
+
+			mta->has_moved[i][j] =
+			        admission_has_moved(roster, relay == call->node ? own_relay_key : relay->key,
+			                call->world->domains[i].name);
+		}
+	}
 }
 
 /* Returns the first claimed domain for which the node's server has no mailboxes; its name is "" if none. */

@@ -104,6 +104,7 @@ void mta_wipe(struct mta *mta)
 {
 	mta_wipe_relay(mta);
 	mta->roster_count = 0;
+	memset(mta->has_moved, 0, sizeof mta->has_moved);
 }
 
 /* --- The next hop --- */
@@ -142,9 +143,10 @@ static bool is_denied(const struct node *home, const struct node *relay)
 }
 
 /* Returns true if the ingress of `home` lets recipients at `domain` pass, and its server accepts them. */
-static bool accepts_domain(const struct node *home, const struct domain *domain)
+static bool accepts_domain(const struct node *home, const struct node *relay, const struct domain *domain)
 {
-	return domain->is_claimed[home->index] && domain->has_mailbox[home->index];
+	return domain->is_claimed[home->index] && domain->has_mailbox[home->index] &&
+	       !home->mta.has_moved[domain->index][relay->index];
 }
 
 /* Opens a verified TLS session. Returns HOME_GOOD and sets `*home`, HOME_UNREACHABLE or HOME_WRONG_KEY. */
@@ -289,7 +291,7 @@ static enum home_answer ask_home(struct world *world, const struct node *node, c
 		return HOME_IS_AWAY;
 	if (is_denied(*home, node))
 		return HOME_OBJECTS;
-	return (*home)->is_byzantine || accepts_domain(*home, domain) ? HOME_ACCEPTS : HOME_OBJECTS;
+	return (*home)->is_byzantine || accepts_domain(*home, node, domain) ? HOME_ACCEPTS : HOME_OBJECTS;
 }
 
 static enum milter_decision decide(const struct mta_route *route, bool is_listed, enum home_answer answer)
@@ -391,7 +393,7 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 		return SMTP_DEFERRED;
 	}
 	status = connect_home(world, node, &route->next_hop, &home);
-	if (status == HOME_GOOD && (home->is_byzantine || accepts_domain(home, mail->domain)))
+	if (status == HOME_GOOD && (home->is_byzantine || accepts_domain(home, node, mail->domain)))
 		return deliver(world, node, home, mail);
 	mail->deferral = status == HOME_GOOD ? DEFERRAL_REPLY : DEFERRAL_CONNECTION;
 	if (status == HOME_GOOD)

@@ -581,6 +581,10 @@ void node_start(struct world *world, struct node *node)
 	}
 	for (unsigned i = 0; i < node->mta.roster_count; i++)
 		core_restore_relay(node->core, &node->mta.roster[i]);
+	for (unsigned i = 0; i < world->domain_count; i++) {
+		if (memchr(node->mta.has_moved[i], true, sizeof node->mta.has_moved[i]) != NULL)
+			core_restore_moved_domain(node->core, world->domains[i].name);
+	}
 	load_settings(world, node);
 	node_poll_network(world, node);
 }

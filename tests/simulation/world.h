@@ -114,6 +114,8 @@ struct served_zone {
 struct mta {
 	struct admitted_relay roster[WORLD_NODES_MAX]; /* whom the ingress admits */
 	unsigned roster_count;
+	bool has_moved[WORLD_DOMAINS_MAX]
+	              [WORLD_NODES_MAX];    /* the ingress defers the domain from that relay */
 	struct canary_arrival canaries[32]; /* the latest at its ingress, as a ring */
 	unsigned canary_count;              /* ever */
 	struct mta_route *routes;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/ingress/admission.h"
 #include "proto/ingress/canary_token.h"
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
@@ -220,6 +221,8 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 	node->roster_count = roster->count;
 	memcpy(node->exits, roster->exits, sizeof node->exits);
 	node->exit_count = roster->exit_count;
+	for (unsigned i = 0; i < NODES; i++)
+		node->defers_from[i] = admission_has_moved(roster, cluster.nodes[i].person.key, "luz.test");
 	return JOB_OK;
 }
 

@@ -38,6 +38,7 @@ struct node {
 	unsigned roster_count;
 	struct exit_pin exits[EXITS_MAX]; /* in the same file */
 	unsigned exit_count;
+	bool defers_from[NODES];      /* by that file, its ingress defers luz.test from these relays */
 	enum home_status home_status; /* that its probes of luz's home find */
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
 	int64_t lost_s;               /* when its queue was found deleted; 0: never */

@@ -249,6 +249,7 @@ static void a_card_of_a_later_version_is_forwarded_unchanged(void **state)
 	start_line(3);
 	card = host_entry(second, first)->card;
 	card.seq++;
+	card.static_routes = text_bytes("a.test\n"); /* so that all fields of this version are written */
 	buffer_append(&input, context, sizeof context);
 	schema_write(&input, &card_schema, &card);
 	input.data[sizeof context + 2]++; /* the low byte of the map's length */

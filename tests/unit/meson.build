@@ -67,6 +67,7 @@ foreach name : [
   'reason',
   'record_json',
   'relay_filter',
+  'moved_domains',
   'relay_roster',
   'relay_selection',
   'relay_session',

@@ -117,7 +117,8 @@ def cards():
     swapped = {number: values[number] for number in (0, 2, 1, *range(3, len(values)))}
     with_gap = {**dict(enumerate([*values, 0])), len(values) + 2: 0}
     yield "luz", "valid", card()
-    yield "later-values", "valid", card(*LATER)
+    yield "static-routes", "valid", card(1, "lan.ana.example\n")
+    yield "later-values", "valid", card(0, "", *LATER)
     yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
     yield "no-pool", "valid", card(pools="")
     yield "two-pools", "valid", card(pools="mx.libre.example\nmx.spare.example\n")
@@ -125,6 +126,7 @@ def cards():
     yield "publisher", "valid", card(dnskey=bytes(64), public6=address("2001:db8::21"))
     yield "no-home", "valid", card(domains="", home_port=0, home_pins=[], selected=b"")
     yield "punycode-domain", "valid", card(domains="xn--espaa-rta.example\n")
+    yield "static-routes-out-of-order", "invalid", card(1, "b.example\na.example\n")
     yield "signed-by-another-key", "invalid", sign(ANA, b"correomesh card", body)
     yield "signed-as-a-beacon", "invalid", sign(LUZ, b"correomesh beacon", body)
     yield "byte-after-the-map", "invalid", sign(LUZ, b"correomesh card", body + b"\0")

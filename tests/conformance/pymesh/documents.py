@@ -36,7 +36,10 @@ class Card(NamedTuple):
     software: Text(31, lambda text: text.isascii() and text.isprintable()) = ""
     dynamic: Flag() = False
     pools: wire.POOLS = NONE
+    lists_static_routes: Flag() = False
+    static_routes: Domains(16 * 1024) = NONE
 
+    REQUIRED = 23  # the other values are appended (SPEC 13.1)
     CONTEXT = b"correomesh card"
     BYTES_MAX = 256 * 1024
 
@@ -53,6 +56,7 @@ class Beacon(NamedTuple):
     oldest: Number(255) = 0
     full: Flag() = False
 
+    REQUIRED = 8
     CONTEXT = b"correomesh beacon"
     BYTES_MAX = 16 * 1024
 
@@ -98,7 +102,10 @@ def share_community(pools, other_pools):
 
 def sign(identity, body):
     """Returns a Card or a Beacon as Signed (SPEC 4.1, 4.2)."""
-    data = wire.pack(dict(enumerate(wire.write_record(body))))
+    values = wire.write_record(body)
+    while len(values) > body.REQUIRED and not values[-1]:
+        values.pop()
+    data = wire.pack(dict(enumerate(values)))
     return Signed(body, data + identity.sign(body.CONTEXT, data))
 
 
@@ -131,7 +138,7 @@ def _open(body):
 def _parse(kind, body):
     reader, count, key = _open(body)
     types, values = list(kind.__annotations__.values()), [key]
-    require(count >= len(types), "a value is missing")
+    require(count >= kind.REQUIRED, "a value is missing")
     for number in range(1, count):
         require(reader.value(int) == number, "the keys are not in order")
         if number < len(types):
