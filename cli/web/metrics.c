@@ -19,11 +19,12 @@ enum subject {
 	STAGE,     /* a stage of the mail path of an own domain */
 	DIAGNOSIS, /* why mail for an own domain is not proven to arrive */
 	WARNING,
-	RELAY, /* one of our relays */
-	EXIT,  /* one of our exits */
-	QUEUE, /* the mail for one domain at one server */
-	ROUTE, /* our route to a friend's domain */
-	POOL,  /* a pool zone that has a DS record */
+	RELAY,  /* one of our relays */
+	EXIT,   /* one of our exits */
+	SENDER, /* a friend for which we are an exit */
+	QUEUE,  /* the mail for one domain at one server */
+	ROUTE,  /* our route to a friend's domain */
+	POOL,   /* a pool zone that has a DS record */
 	SUBJECTS
 };
 
@@ -123,6 +124,15 @@ static const struct metric {
                 "Recipients of our mail that the exit has tried in vain."},
         {EXIT, "exit_stuck_oldest_age_seconds", "report.stuck.age_s", NULL, "Age of the oldest of these."},
 
+        {SERVER, "outbound_limit_recipients", "exit.limit", NULL, "As an exit: each friend's daily limit."},
+        {SERVER, "outbound_carries_bounces", "exit.carries_bounces", NULL,
+                "As an exit: 1 if we take the null sender."},
+        {SENDER, "outbound_used_recipients", "used", NULL, "What a friend has used of its daily limit here."},
+        {SENDER, "outbound_stuck_recipients", "stuck", NULL,
+                "Recipients of a friend's mail that we have tried in vain."},
+        {SENDER, "outbound_stuck_oldest_age_seconds", "stuck_oldest_age_s", NULL,
+                "Age of the oldest of these."},
+
         {QUEUE, "queue_messages", "count", NULL,
                 "Messages queued for a domain: at one of our relays, or here if relay is empty."},
         {QUEUE, "queue_oldest_age_seconds", "oldest_age_s", NULL, "Age of the oldest of these messages."},
@@ -208,6 +218,9 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 		add_series(series[RELAY], entry, LABELS("relay", field_text(entry, "name")));
 	json_array_foreach(json_object_get(field_object(status, "way_out"), "exits"), i, entry)
 		add_series(series[EXIT], entry, LABELS("exit", field_text(entry, "name")));
+	json_array_foreach(json_object_get(field_object(status, "exit"), "senders"), i, entry)
+		add_series(series[SENDER], entry,
+		        LABELS("friend", field_text(field_object(entry, "member"), "name")));
 	json_array_foreach(json_object_get(answers, "queue"), i, entry)
 		add_series(series[QUEUE], entry,
 		        LABELS("domain", field_text(entry, "domain"), "relay",
