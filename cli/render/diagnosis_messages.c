@@ -707,6 +707,14 @@ const struct message_template diagnosis_templates[] = {
                            "this can take a minute."),
         },
         {
+                .code = "pending",
+                .detail = "hold",
+                .headline = N_("EARLIER MAIL FOR {domain} IS STILL ON HOLD"),
+                .text = N_(
+                        "{member} has queued mail for the former server of {domain}. It comes to you four "
+                        "hours after {member} has seen your MX. New mail takes your other relays, or waits."),
+        },
+        {
                 .code = "pool_relays_missing",
                 .headline = N_("A NAME SERVER LEAVES OUT YOUR RELAYS"),
                 .text = N_("The name server {host} gives fewer than half of your relays for {mx}, or a "

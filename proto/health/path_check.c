@@ -481,6 +481,21 @@ static struct finding diagnose_reachability(const struct path *path)
 	return *path->answers;
 }
 
+/* Adds to diagnose_home() that a relay may hold mail from before the domain was ours (SPEC 8.6). */
+static struct finding diagnose_arrival(const struct path *path)
+{
+	for (unsigned i = 0; i < path->serving_count && mx_names_us(path); i++) {
+		const struct member *relay = path->serving[i].relay;
+		bool is_heard = member_is_self(relay) || health_is_heard(path->ctx, path->inputs, relay);
+
+		if (is_heard && relay_status_accepts(path->inputs->relay_status, relay->key, path->domain) ==
+		                        ACCEPT_ON_HOLD)
+			return finding_worse(diagnose_home(path),
+			        finding_with_detail(finding_make(FINDING_PENDING, relay->key, NULL), "hold"));
+	}
+	return diagnose_home(path);
+}
+
 /* --- All stages --- */
 
 /* Returns when our own server was last tested. */
@@ -532,7 +547,7 @@ static const struct {
         [STAGE_DNS] = {diagnose_dns, dns_tested_ms},
         [STAGE_MX] = {diagnose_mx, dns_tested_ms},
         [STAGE_REACHABILITY] = {diagnose_reachability, relays_tested_ms},
-        [STAGE_HOME] = {diagnose_home, relays_heard_ms},
+        [STAGE_HOME] = {diagnose_arrival, relays_heard_ms},
 };
 
 /*

@@ -440,7 +440,28 @@ static void a_diagnosis_is_logged_once_and_keeps_its_age(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_FAILED], logged + 1);
 }
 
-UNIT_MAIN(CLUSTER_TEST(no_friend_is_a_relay_without_consent),
+static void a_new_home_is_not_green_while_its_relay_holds_earlier_mail(void **state)
+{
+	struct settings *former_home = &cluster.nodes[PAZ].settings;
+
+	(void)state;
+	former_home->domains = cluster.nodes[LUZ].settings.domains;
+	former_home->domain_count = 1;
+	cluster_configure(PAZ);
+	cluster.world.mx[0] = cluster_mx(10, PAZ, "");
+	cluster_run(200);
+	cluster.nodes[ANA].queued.count = 3;
+	cluster_run(200);
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	cluster_run(900);
+	assert_diagnosis("pending/hold ana luz.test");
+	cluster.nodes[ANA].queued.count = 0;
+	cluster_run(900);
+	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_PROVEN);
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_new_home_is_not_green_while_its_relay_holds_earlier_mail),
+        CLUSTER_TEST(no_friend_is_a_relay_without_consent),
         CLUSTER_TEST(an_ns_record_is_removable_only_while_another_server_answers_right),
         CLUSTER_TEST(an_mx_that_is_a_cname_of_a_member_is_wrong),
         CLUSTER_TEST(a_server_cannot_hide_by_changing_the_foreign_address),
