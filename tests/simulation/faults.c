@@ -155,8 +155,6 @@ static void restore_backup(struct world *world, struct node *node)
 	node->has_lost_disk = true;
 	node->reset_ms = world->now_ms;
 	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_AGENT_DOWN]);
-	for (unsigned i = 0; i < world->domain_count; i++) /* it has to follow each move anew */
-		world->domains[i].undisturbed_ms[node->index] = 0;
 	/* The core may have forgotten whose a route is. Its mail then waits for the MTA's own retry. */
 	for (unsigned i = 0; i < log->pending_count; i++)
 		log->pending[i]->was_held |= log->pending[i]->holder == node;

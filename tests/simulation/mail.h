@@ -24,8 +24,6 @@ enum outcome {
 	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
-	OUTCOME_OLD_HOME_FROZEN,    /* the relay could not change its routes */
-	OUTCOME_OLD_HOME_NO_LOOKUP, /* the relay could not look up the MX */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
 	OUTCOME_OLD_HOME_STALE_MX,  /* the sender's resolver ignores TTLs */
 	OUTCOME_OLD_HOME_OTHER,

@@ -227,27 +227,18 @@ enum home_status mta_probe_home(struct world *world, struct node *node, const st
 /* --- Local delivery --- */
 
 /* Classifies a delivery at the home that a domain has left, but which still has the mailboxes. */
-static enum outcome explain_old_home(
-        const struct world *world, const struct node *relay, const struct mail *mail)
+static enum outcome explain_old_home(const struct world *world, const struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
 
 	if (mail->written_ms < domain->moved_ms + 2 * domain->ttl_ms)
 		return OUTCOME_DELIVERED;
-	if (relay != NULL && time_to_follow_move_ms(world, domain, relay) < MX_POLL_MS + RECOVERY_MS) {
-		if (frozen_until_ms(relay) > world->now_ms - RECOVERY_MS)
-			return OUTCOME_OLD_HOME_FROZEN;
-		if (domain->outage_until_ms > world->now_ms - MX_POLL_MS)
-			return OUTCOME_OLD_HOME_NO_LOOKUP;
-	}
 	if (!domain->is_claimed[domain->home->index])
 		return OUTCOME_OLD_HOME_UNCLAIMED;
 	return mail_has_stale_dns(world, mail) ? OUTCOME_OLD_HOME_STALE_MX : OUTCOME_OLD_HOME_OTHER;
 }
 
-/* Delivers at `node`. `relay` has brought the message; NULL: the sender itself. */
-static enum smtp_reply deliver(
-        struct world *world, const struct node *relay, struct node *node, struct mail *mail)
+static enum smtp_reply deliver(struct world *world, struct node *node, struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
 
@@ -258,7 +249,7 @@ static enum smtp_reply deliver(
 	if (node == domain->home || node == domain->new_home)
 		mail_finish(world, mail, node, OUTCOME_DELIVERED);
 	else if (node == domain->old_home)
-		mail_finish(world, mail, node, explain_old_home(world, relay, mail));
+		mail_finish(world, mail, node, explain_old_home(world, mail));
 	else
 		mail_finish(world, mail, node, OUTCOME_MISROUTED);
 	return SMTP_ACCEPTED;
@@ -323,7 +314,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 	answer = ask_home(world, node, route, domain, &home);
 	decision = decide(route, !node->mta.is_unlisted[domain->index][mail->user], answer);
 	if (decision == MILTER_PASS_ON && answer == HOME_ACCEPTS)
-		return deliver(world, node, home, mail);
+		return deliver(world, home, mail);
 	if (decision != MILTER_QUEUE) {
 		mail_record(world, mail, node,
 		        answer == HOME_OBJECTS ? "4xx: the home does not accept the domain, or this relay"
@@ -354,7 +345,7 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 		return SMTP_NO_ANSWER;
 	/* Without a relay, its own server has port 25. */
 	if (!node->relays && !node->has_relay_queue && mail->domain->has_mailbox[node->index])
-		return deliver(world, NULL, node, mail);
+		return deliver(world, node, mail);
 	return receive_as_relay(world, node, mail);
 }
 
@@ -394,7 +385,7 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 	}
 	status = connect_home(world, node, &route->next_hop, &home);
 	if (status == HOME_GOOD && (home->is_byzantine || accepts_domain(home, node, mail->domain)))
-		return deliver(world, node, home, mail);
+		return deliver(world, home, mail);
 	mail->deferral = status == HOME_GOOD ? DEFERRAL_REPLY : DEFERRAL_CONNECTION;
 	if (status == HOME_GOOD)
 		mail_record(world, mail, node, "deferred: the next hop does not accept the domain");

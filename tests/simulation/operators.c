@@ -277,7 +277,6 @@ static void on_move_step(struct world *world, void *subject, uint64_t step)
 		domain->old_home = move->from;
 		domain->new_home = NULL;
 		domain->moved_ms = world->now_ms;
-		memset(domain->undisturbed_ms, 0, sizeof domain->undisturbed_ms);
 		set_mx(world, domain, move->to, MX_MESH_ONLY);
 	}
 	move->steps_done++;

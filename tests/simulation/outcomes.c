@@ -49,10 +49,6 @@ static const struct outcome_type {
 	[OUTCOME_DISCARDED_LATE] = {"lost at a broken relay, later",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 
-	[OUTCOME_OLD_HOME_FROZEN] = {"delivered at the old home: the relay's routes were frozen",
-		FATE_ASTRAY, .excuse = EXCUSE_MOVE_UNSEEN},
-	[OUTCOME_OLD_HOME_NO_LOOKUP] = {"delivered at the old home: the domain's name servers were down",
-		FATE_ASTRAY, .excuse = EXCUSE_MOVE_UNSEEN},
 	[OUTCOME_OLD_HOME_UNCLAIMED] = {"delivered at the old home: the new one had no claim yet",
 		.fate = FATE_ASTRAY},
 	[OUTCOME_OLD_HOME_STALE_MX] = {"delivered at the old home: the sender ignores TTLs",

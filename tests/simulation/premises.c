@@ -17,27 +17,6 @@ int64_t frozen_until_ms(const struct node *node)
 	        until_ms[FAULT_POWER_OFF], max_ms(until_ms[FAULT_AGENT_DOWN], until_ms[FAULT_DISK_FULL]));
 }
 
-int64_t time_to_follow_move_ms(
-        const struct world *world, const struct domain *domain, const struct node *relay)
-{
-	int64_t changed_ms = max_ms(domain->moved_ms, max_ms(domain->mistyped_ms, domain->forged_until_ms));
-	int64_t since_ms = max_ms(changed_ms, max_ms(frozen_until_ms(relay), domain->outage_until_ms));
-
-	return max_ms(domain->undisturbed_ms[relay->index], world->now_ms - since_ms);
-}
-
-void record_undisturbed_spells(struct world *world)
-{
-	for (unsigned i = 0; i < world->domain_count; i++) {
-		struct domain *domain = &world->domains[i];
-
-		if (domain->old_home != NULL && !domain_names_node(world, domain, domain->home))
-			domain->mistyped_ms = world->now_ms;
-		for (unsigned j = 0; j < world->node_count; j++)
-			domain->undisturbed_ms[j] = time_to_follow_move_ms(world, domain, &world->nodes[j]);
-	}
-}
-
 bool is_home_healthy_since(const struct node *node, int64_t since_ms)
 {
 	for (unsigned fault = 0; fault < FAULT_COUNT; fault++) {

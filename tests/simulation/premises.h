@@ -19,15 +19,6 @@ bool is_healthy(const struct world *world, const struct node *node);
 /* Returns until when a fault keeps or last kept the node from writing its tables and its zone; 0: never. */
 int64_t frozen_until_ms(const struct node *node);
 
-/*
- * Returns the longest spell since the domain's move in which the MX named the home, and the relay could look
- * it up and change its routes. Spells that have ended count as far as record_undisturbed_spells() saw them,
- * once a minute.
- */
-int64_t time_to_follow_move_ms(
-        const struct world *world, const struct domain *domain, const struct node *relay);
-void record_undisturbed_spells(struct world *world);
-
 /* Returns true if the node has had no fault since `since_ms`, except in its relay's rules. */
 bool is_home_healthy_since(const struct node *node, int64_t since_ms);
 

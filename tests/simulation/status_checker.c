@@ -235,13 +235,6 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
 	return world->adversary != NULL && world->pool_count > 0 && !hears_all;
 }
 
-/* Returns true if `relay` may still hold the former home's mail, counted from when it could see the move. */
-static bool is_following_move(
-        const struct world *world, const struct domain *domain, const struct node *relay)
-{
-	return domain->old_home != NULL && time_to_follow_move_ms(world, domain, relay) < MOVE_MS;
-}
-
 /*
  * "Mail arrives" speaks of the way that a new message takes. It does not say that all earlier ones have
  * arrived: a home cannot know what waits at a relay that it cannot reach, or at the former home's relays.
@@ -256,7 +249,7 @@ static enum excuse excuse_green(
 		return EXCUSE_NO_GOSSIP;
 	if (trouble != TROUBLE_QUEUED && trouble != TROUBLE_HELD)
 		return EXCUSE_NONE;
-	if (is_following_move(world, domain, node))
+	if (domain->old_home != NULL && world->now_ms < domain->moved_ms + MOVE_MS)
 		return EXCUSE_DOMAIN_MOVED;
 	if (node == domain->home)
 		return EXCUSE_NONE;
@@ -303,7 +296,6 @@ static void check_domain(struct world *world, const struct domain *domain, struc
 
 static void on_check(struct world *world, void *subject, uint64_t unused)
 {
-	record_undisturbed_spells(world);
 	for (unsigned i = 0; i < world->domain_count; i++)
 		check_domain(world, &world->domains[i], subject);
 	schedule_in(world, MINUTE, on_check, subject, unused);

@@ -212,18 +212,16 @@ struct domain {
 	struct node *old_home; /* where the owner wanted it until `moved_ms`; NULL: nowhere else */
 	struct node *new_home; /* has the mailboxes ahead of a move; NULL: none */
 	int64_t moved_ms;
-	int64_t undisturbed_ms[WORLD_NODES_MAX]; /* of earlier spells; see time_to_follow_move_ms() */
-	struct move *move;                       /* private to operators.c; NULL: none has begun */
-	bool has_moved;                          /* a move has begun */
-	bool is_claimed[WORLD_NODES_MAX];        /* it is in that operator's `domains` file */
-	bool has_mailbox[WORLD_NODES_MAX];       /* it is a local domain of that MTA */
-	bool was_named[WORLD_NODES_MAX];         /* its MX has named that member at some time */
-	bool has_static_route[WORLD_NODES_MAX];  /* that operator has assigned it to `home` */
+	struct move *move;                      /* private to operators.c; NULL: none has begun */
+	bool has_moved;                         /* a move has begun */
+	bool is_claimed[WORLD_NODES_MAX];       /* it is in that operator's `domains` file */
+	bool has_mailbox[WORLD_NODES_MAX];      /* it is a local domain of that MTA */
+	bool was_named[WORLD_NODES_MAX];        /* its MX has named that member at some time */
+	bool has_static_route[WORLD_NODES_MAX]; /* that operator has assigned it to `home` */
 
 	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
 	int64_t mx_changed_ms;
-	int64_t mistyped_ms; /* when the MX, after a move, was last seen not to name the home */
 	int64_t ttl_ms;
 	int64_t outage_until_ms; /* its name servers do not answer */
 	int64_t forged_until_ms; /* members' lookups return `forged_mx` */
