@@ -24,6 +24,7 @@ enum outcome {
 	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
+	OUTCOME_OLD_HOME_BLIND,     /* it could not look up the MX, or not tell its ingress */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
 	OUTCOME_OLD_HOME_STALE_MX,  /* the sender's resolver ignores TTLs */
 	OUTCOME_OLD_HOME_OTHER,

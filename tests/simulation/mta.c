@@ -233,6 +233,8 @@ static enum outcome explain_old_home(const struct world *world, const struct mai
 
 	if (mail->written_ms < domain->moved_ms + 2 * domain->ttl_ms)
 		return OUTCOME_DELIVERED;
+	if (max_ms(frozen_until_ms(domain->old_home), domain->outage_until_ms) > world->now_ms - SETUP_MS)
+		return OUTCOME_OLD_HOME_BLIND;
 	if (!domain->is_claimed[domain->home->index])
 		return OUTCOME_OLD_HOME_UNCLAIMED;
 	return mail_has_stale_dns(world, mail) ? OUTCOME_OLD_HOME_STALE_MX : OUTCOME_OLD_HOME_OTHER;

@@ -49,6 +49,8 @@ static const struct outcome_type {
 	[OUTCOME_DISCARDED_LATE] = {"lost at a broken relay, later",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 
+	[OUTCOME_OLD_HOME_BLIND] = {"delivered at the old home: it could not follow the move itself",
+		FATE_ASTRAY, .excuse = EXCUSE_OLD_HOME_BLIND},
 	[OUTCOME_OLD_HOME_UNCLAIMED] = {"delivered at the old home: the new one had no claim yet",
 		.fate = FATE_ASTRAY},
 	[OUTCOME_OLD_HOME_STALE_MX] = {"delivered at the old home: the sender ignores TTLs",

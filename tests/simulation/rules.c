@@ -85,6 +85,7 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_FIRST_MINUTES] = "an unrelated MTA took a relay's address less than 4 min before",
 	[EXCUSE_SET_BY_HAND] = "without a pool only the owner can mend a record; see owner-alerted",
 	[EXCUSE_STALE_RESOLVER] = "the sender's resolver ignores TTLs",
+	[EXCUSE_OLD_HOME_BLIND] = "the old home itself could not follow the move",
 	[EXCUSE_DISK_LOST] = "the relay's disk was lost",
 	[EXCUSE_BROKEN_RELAY] = "the relay's own rules were broken; see broken-leaves",
 	[EXCUSE_BYZANTINE_RELAY] = "a Byzantine friend misuses its place as a relay",
