@@ -19,6 +19,7 @@ struct flush_state {
 	int64_t next_missed_ms;  /* earliest time of a flush for an outage that the probes missed */
 	int64_t backoff_ms;      /* between such flushes; each recovery resets it */
 	unsigned recoveries;     /* of the home, as last seen */
+	unsigned resumptions;    /* of its routes, as last seen */
 	enum home_status status; /* of the home, as last seen */
 };
 
@@ -142,11 +143,14 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 
 	for (unsigned i = 0; i < flush->count; i++) {
 		struct flush_state *state = &flush->list[i];
-		const struct route_owner *owner;
+		const struct route_owner *owner = routes_find_owner(routes, state->member);
 
+		if (owner != NULL && owner->resumptions != state->resumptions) {
+			state->resumptions = owner->resumptions;
+			state->is_wanted = true;
+		}
 		if (!state->is_wanted || listed_ms < state->wanted_ms)
 			continue;
-		owner = routes_find_owner(routes, state->member);
 		/*
 		 * Wait until this member's route changes are written to the MTA's tables. Do not wait for the
 		 * whole table: another friend could keep that changing forever.

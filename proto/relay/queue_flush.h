@@ -3,9 +3,10 @@
  * Queue flush: makes the MTA retry a member's queued mail as soon as its home
  * is back (SPEC 8.11), instead of after the MTA's own back-off.
  *
- * A flush is wanted when the home monitor counts a recovery. It is also wanted, with a back-off up to 5 min,
- * when the MTA could not connect to a home that passes its probes: an outage can be shorter than the probe
- * interval, and a flush misses the deliveries that are still waiting for their timeout.
+ * A flush is wanted when the home monitor counts a recovery, and when a hold ends. It is also wanted, with a
+ * back-off up to 5 min, when the MTA could not connect to a home that passes its probes: an outage can be
+ * shorter than the probe interval, and a flush misses the deliveries that are still waiting for their
+ * timeout.
  *
  * A wanted flush waits for a new queue listing, so that only domains with mail are flushed. It also waits
  * until the MTA's lookup tables have the member's current next hop.

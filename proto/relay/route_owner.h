@@ -25,7 +25,8 @@ struct route_owner {
 	uint32_t size_limit;         /* in bytes: larger messages are not queued (SPEC 8.9); 0: unknown */
 	struct token_bucket changes; /* limits how often these two change */
 	unsigned route_count;
-	uint64_t generation; /* of the route table, when its next hop or one of its routes last changed */
+	uint64_t generation;  /* of the route table, when its next hop or one of its routes last changed */
+	unsigned resumptions; /* how often a hold of one of its routes has ended */
 
 	uint64_t queued_messages, queued_kib; /* for all its domains together */
 	struct queue_quota quota;

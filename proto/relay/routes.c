@@ -42,6 +42,7 @@ static void mark_changed(struct routes *routes, struct route *route)
 /* Sets the state. `cause` goes to the log, if the change is one that is logged. */
 static void set_state(struct pass *pass, struct route *route, enum route_state state, const char *cause)
 {
+	struct route_owner *owner = route_table_owner_of(pass->routes, route);
 	enum route_state previous = route->state;
 
 	if (route_state_is_leased(state))
@@ -53,6 +54,8 @@ static void set_state(struct pass *pass, struct route *route, enum route_state s
 
 	route->state = state;
 	mark_changed(pass->routes, route);
+	if (previous == ROUTE_ON_HOLD && route_state_delivers(state) && owner != NULL)
+		owner->resumptions++;
 	if (!route_state_delivers(previous) || !route_state_delivers(state))
 		route_persist(pass->ctx, route);
 

@@ -307,6 +307,21 @@ static void a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most(void *
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
+/* paz has a route already, so her home does not recover then. */
+static void mail_is_flushed_once_when_its_hold_ends(void **state)
+{
+	unsigned flushes;
+
+	(void)state;
+	rig_send_card(&paz, "luz.test\npaz.test\n");
+	move_with_queued_mail(&paz);
+	rig_pass_hours(3);
+	flushes = rig.record.jobs[JOB_FLUSH];
+	rig_pass(70 * MINUTE_MS);
+	assert_true(rig_is_routed_to("luz.test", &paz));
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], flushes + 1);
+}
+
 static void setting_the_clock_ends_no_hold(void **state)
 {
 	(void)state;
@@ -507,7 +522,8 @@ UNIT_MAIN(RIG_TEST(a_route_in_the_tables_is_known_as_a_former_friends),
         RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
         RIG_TEST(a_restart_does_not_begin_the_hold_anew),
         RIG_TEST(a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most),
-        RIG_TEST(setting_the_clock_ends_no_hold), RIG_TEST(a_hold_that_has_ended_is_not_restored),
+        RIG_TEST(setting_the_clock_ends_no_hold), RIG_TEST(mail_is_flushed_once_when_its_hold_ends),
+        RIG_TEST(a_hold_that_has_ended_is_not_restored),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
         RIG_TEST(accept_overrides_the_mx), RIG_TEST(reports_under_a_domain_that_the_card_still_claims),
