@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/ingress/moved_domains.h"
+#include "proto/relay/moved_domains.h"
 
 #include <stdlib.h>
 
