@@ -201,6 +201,15 @@ def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
     assert "-X smtp_tls_wrappermode" in output and "-X default_transport" in output
 
 
+@pytest.mark.parametrize("before, after", [("", "may"), ("dane", "dane"), ("secure", "may")])
+def test_postfix_keeps_a_tls_level_that_works(setup, before, after):
+    setup.write(
+        **{"postconf.smtp_tls_security_level": before, "postconf.smtp_sasl_mechanism_filter": "login"}
+    )
+    output = setup.run("--server", "postfix")
+    assert f"'smtp_tls_security_level = {after}'" in output and "-X smtp_sasl_mechanism_filter" in output
+
+
 def test_exim_gets_only_what_it_lacks(setup):
     setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='true'\n")
     output = setup.run("--server", "exim")

@@ -22,7 +22,8 @@ print_what_is_lent() {
 		You lend them the reputation of your address, also for what their servers forward,
 		and for their bounces. A stranger can cause both, with spam or a forged sender.
 		If that gets your address on a blocklist, your own mail suffers too.
-		You can read their mail. To stop, type: meshctl undo exit" "$outbound_limit"
+		You can read their mail. To stop, type: meshctl config set outbound_limit no" \
+		"$outbound_limit"
 }
 
 wait_for_outbound_port() {

@@ -56,17 +56,21 @@ has_sasl_plain() {
 
 print_postfix() {
 	table=texthash:/etc/postfix/smarthost
+	level=$(postfix_value smtp_tls_security_level)
+	has_word 'encrypt dane' "${level:-none}" || level=may # the others want no TLS, or a CA's certificate
 	other_tables=$(postfix_value smtp_sasl_password_maps | sed "s|$table,* *||; s/'/'\\\\''/g")
 	begin_commands
 	has_sasl_plain || echo "  apt install libsasl2-modules"
 	cat <<END
   (umask 077; echo '[$HOST_ADDRESS]:925 mesh:$password' >/etc/postfix/smarthost)
-  postconf -e 'relayhost = [$HOST_ADDRESS]:925' 'smtp_tls_security_level = may'
+  postconf -e 'relayhost = [$HOST_ADDRESS]:925' 'smtp_tls_security_level = $level'
   postconf -e 'smtp_sasl_auth_enable = yes' 'smtp_sasl_security_options = noanonymous'
   postconf -e 'smtp_sasl_password_maps = $table${other_tables:+, $other_tables}'
 END
 	# An earlier smarthost may have left these.
 	[ "$(postfix_value smtp_tls_wrappermode)" != yes ] || echo "  postconf -X smtp_tls_wrappermode"
+	[ -z "$(postfix_value smtp_sasl_mechanism_filter)" ] ||
+		echo "  postconf -X smtp_sasl_mechanism_filter"
 	case $(postfix_value default_transport) in
 	error* | *:?*) echo "  postconf -X default_transport" ;;
 	esac
@@ -90,7 +94,8 @@ print_exim_dkim() {
 	transport=conf.d/transport/30_exim4-config_remote_smtp
 	if ! exim_is_split; then
 		exim_smarthost_signs /etc/exim4/exim4.conf.template ||
-			echo "  sed -i '${dkim_lines}H; /^  multi_domain/G' exim4.conf.template"
+			echo "  grep -A3 '^  multi_domain' exim4.conf.template | grep -q DKIM_ ||" \
+				"sed -i '${dkim_lines}H; /^  multi_domain/G' exim4.conf.template"
 	elif ! exim_smarthost_signs /etc/exim4/"$transport"_smarthost*; then
 		echo "  sed -n '${dkim_lines}p' $transport >${transport}_smarthost_dkim"
 	fi
@@ -100,10 +105,14 @@ print_exim_dkim() {
 print_exim_macro() {
 	macro=REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS file=exim4.conf.localmacros
 	! exim_is_split || file=conf.d/main/00_smarthost
-	definitions=$(grep -hs "^$macro *=" "/etc/exim4/$file" || :)
+	set -- "/etc/exim4/$file"
+	# Exim reads these in order, and refuses a second plain definition.
+	! exim_is_split || set -- /etc/exim4/conf.d/main/00*
+	definitions=$(grep -hs "^$macro *=" "$@" || :)
 	case $definitions in
 	*"!$HOST_ADDRESS"*) ;;
-	*) echo "  echo '$macro ${definitions:+=}= !$HOST_ADDRESS : *' >>$file" ;;
+	*) echo "  grep -qs $HOST_ADDRESS $file ||" \
+		"echo '$macro ${definitions:+=}= !$HOST_ADDRESS : *' >>$file" ;;
 	esac
 }
 
@@ -132,7 +141,8 @@ print_opensmtpd() {
 		begin_commands
 	elif grep -qs "$plain_relay" /etc/smtpd.conf; then
 		begin_commands
-		echo "  sed -i -e '1i $table' -e 's|$plain_relay|& $relay_host|' /etc/smtpd.conf"
+		echo "  sed -i -e '1i $table' -e '/^table mesh /d'" \
+			"-e 's|$plain_relay|& $relay_host|' /etc/smtpd.conf"
 	else
 		info "In smtpd.conf, put these lines in place of the action that relays your mail:"
 		printf '  %s\n' "$table" "action \"relay\" relay $relay_host"
