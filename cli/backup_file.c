@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -58,13 +59,22 @@ enum exit_status backup_file_fail(const struct backup_file *backup)
 	        ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"), backup->name);
 }
 
+/* A tar archive ends with two blocks of zeroes. tar itself accepts one that is cut between two files. */
+static bool has_end(struct bytes archive)
+{
+	enum { END_SIZE = 2 * 512 };
+
+	return archive.length >= END_SIZE &&
+	       sodium_is_zero(archive.data + archive.length - END_SIZE, END_SIZE);
+}
+
 static bool unpack_member(struct backup_file *backup, const char *root)
 {
 	const char *const tar[] = {"tar", "-C", root, "-xf", "-", NULL};
 	struct config_error error;
 	uint8_t key[KEY_SIZE];
 
-	if (!run_quietly(tar, buffer_bytes(&backup->archive)))
+	if (!has_end(buffer_bytes(&backup->archive)) || !run_quietly(tar, buffer_bytes(&backup->archive)))
 		return false;
 	struct net_list nets = autodetect_nets(root, "meshd");
 

@@ -156,17 +156,19 @@ static void list_friends_domains(
 }
 
 /* Returns true, and says why, if a static MX of `domain` may still lead here. `answer` is of JOB_MX_HERE. */
-static bool may_lead_here(const struct settings *settings, const char *domain, const struct mx_answer *answer)
+static bool may_lead_here(const struct settings *settings, const char *domain, const struct mx_answer *answer,
+        enum mx_hosts hosts)
 {
 	if (answer == NULL || answer->status != MX_LOOKUP_OK) {
 		print(_("The MX of %s can't be looked up now.\n"), domain);
-		return settings->pool_count == 0;
+		return hosts == MX_HOSTS_ALL || settings->pool_count == 0;
 	}
 	for (unsigned i = 0; i < answer->record_count; i++) {
 		const char *host = answer->records[i].host;
 		uint8_t key[KEY16_SIZE];
 
-		if (key16_parse_label(host, key) && !settings_member_name(settings, host, key)) {
+		if ((hosts == MX_HOSTS_ALL || key16_parse_label(host, key)) &&
+		        !settings_member_name(settings, host, key)) {
 			print(_("%s, an MX of %s, still has the address of this server.\n"), host, domain);
 			return true;
 		}
@@ -174,8 +176,8 @@ static bool may_lead_here(const struct settings *settings, const char *domain, c
 	return false;
 }
 
-bool static_mx_leads_here(
-        const struct cli *cli, const struct config *config, const struct domain_list *domains)
+bool static_mx_leads_here(const struct cli *cli, const struct config *config,
+        const struct domain_list *domains, enum mx_hosts hosts)
 {
 	struct job_request request = {.type = JOB_MX_HERE, .domains = *domains}; /* borrowed */
 	struct job_result result = {.type = JOB_MX_HERE};
@@ -192,7 +194,8 @@ bool static_mx_leads_here(
 	for (unsigned i = 0; i < domains->count; i++) {
 		const char *domain = domains->names[i];
 
-		is_listed |= may_lead_here(&config->settings, domain, mx_result_find(&result.mx, domain));
+		is_listed |=
+		        may_lead_here(&config->settings, domain, mx_result_find(&result.mx, domain), hosts);
 	}
 	job_result_fini(&result);
 	return is_listed;
@@ -207,7 +210,7 @@ static bool is_in_a_static_mx(const struct cli *cli, const struct config *config
 	struct domain_list domains = {.count = 0};
 
 	list_friends_domains(cli, &config->settings, &domains);
-	bool is_listed = static_mx_leads_here(cli, config, &domains);
+	bool is_listed = static_mx_leads_here(cli, config, &domains, MX_HOSTS_OF_MEMBERS);
 
 	domain_list_fini(&domains);
 	return is_listed;

@@ -289,7 +289,7 @@ static enum exit_status forward(
 	if (domains->count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd reports no route to %s"), name);
 	/* An MTA that finds itself behind an MX tries none of the others with that preference. */
-	if (static_mx_leads_here(edit->cli, &edit->config, domains))
+	if (static_mx_leads_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
 		return fail(_("ask its owner to delete this server's address. Then type this command again"),
 		        "%s", _("the mail would come back here"));
 	former.is_forwarded = true;

@@ -209,6 +209,7 @@ static int catch_signals(void)
 	sigaddset(&endings, SIGINT);
 	sigaddset(&endings, SIGTERM);
 	sigaddset(&endings, SIGHUP);
+	sigaddset(&endings, SIGQUIT);
 	sigprocmask(SIG_BLOCK, &endings, NULL);
 	return signalfd(-1, &endings, SFD_CLOEXEC);
 }

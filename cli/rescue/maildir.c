@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -90,6 +91,21 @@ static bool prepare(struct maildir *maildir)
 	return maildir->index >= 0 && read_marks(maildir);
 }
 
+/* Reports `error` of mkdir(). After `sudo -i`, the owner cannot write to the working directory. */
+static enum exit_status fail_to_create(const char *path, int error)
+{
+	const struct passwd *owner = error == EACCES && geteuid() != getuid() ? getpwuid(geteuid()) : NULL;
+	char remedy[256];
+
+	if (owner == NULL)
+		return fail(_("name another directory"), "%s: %s", path, strerror(error));
+	snprintf(remedy, sizeof remedy,
+	        _("the copies are for the user who called sudo. Name a directory of that user, such as "
+	          "~%s/Maildir"),
+	        owner->pw_name);
+	return fail(remedy, "%s: %s", path, strerror(error));
+}
+
 enum exit_status maildir_open(struct maildir *maildir, const char *path)
 {
 	const char *remedy = _("name a directory that does not exist yet");
@@ -98,7 +114,7 @@ enum exit_status maildir_open(struct maildir *maildir, const char *path)
 	*maildir = (struct maildir){.path = path, .directory = -1, .index = -1};
 	maildir->is_new = mkdir(path, 0700) == 0;
 	if (!maildir->is_new && errno != EEXIST)
-		return fail(_("name another directory"), "%s: %s", path, strerror(errno));
+		return fail_to_create(path, errno);
 	maildir->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (maildir->directory < 0 || fstat(maildir->directory, &status) != 0)
 		return fail_as(ERROR_CONFLICT, remedy, "%s: %s", path, strerror(errno));

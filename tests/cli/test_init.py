@@ -7,6 +7,7 @@ import re
 import ssl
 import stat
 import subprocess
+import tarfile
 
 import pytest
 
@@ -180,6 +181,16 @@ def test_a_backup_restores_the_member(server, build):
     restored.ok("restore", archive)
     assert restored.key_line() == server.key_line()
     assert "a member already" in restored.refuses("restore", archive)
+
+
+def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
+    archive, new = server.prefix / "backup.tar", Server(build, server.prefix / "new")
+    new.prefix.mkdir()
+    server.ok("backup", archive)
+    with tarfile.open(archive) as files:
+        last = files.getmembers()[-1].offset
+    archive.write_bytes(archive.read_bytes()[:last])
+    assert "not a complete file" in new.refuses("restore", archive)
 
 
 def test_a_backup_goes_through_a_pipe(server, build):

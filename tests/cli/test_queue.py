@@ -147,6 +147,18 @@ def test_only_a_former_friends_mail_is_forwarded(server, daemon, key_line_of):
     assert "forwarded" not in server.read("friends")
 
 
+@pytest.mark.parametrize("hosts", [["mail.ana.example"], None], ids=["any name", "a failed lookup"])
+def test_no_mail_is_forwarded_that_may_come_back(server, daemon, key_line_of, hosts):
+    line, records = key_line_of("ana"), [{"preference": 1, "host": host} for host in hosts or []]
+    answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)
+    server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not hosts)}\n")
+    server.ok("friend", "add", line)
+    server.ok("friend", "remove", "ana")
+    server.append("meshd.conf", "pool mx.libre.example\n")
+    daemon.answer_to("routes", [{"domain": "ana.example", "member": {"key": line.split()[2]}}])
+    assert "would come back here" in server.fails("queue", "forward", "ana")
+
+
 def test_a_member_who_is_no_friend_is_blocked_by_the_key_that_meshd_knows(server, daemon, key_line_of):
     keys = [key_line_of(name).split()[2] for name in ("eva", "teo", "paz")]
     matches = [{"key": key, "card_name": name} for key, name in zip(keys, ("eva", "eva", "no name\n"))]
