@@ -108,6 +108,8 @@ void addresses_init(struct world *world)
 		if (node->is_byzantine || node->public.length == 0 || !random_chance(world, DYNAMIC_PERCENT))
 			continue;
 		node->line = lines[random_index(world, choices)];
+		if (node->line == LINE_BEHIND_NAT) /* until it has witnesses */
+			node->configured_public = (struct address){.length = 0};
 		trace(world, node, "has a changing address, of kind %d", (int)node->line);
 		schedule_in(world, HOUR + random_up_to(world, LEASE_MAX_MS / 2), on_lease_end, node, 0);
 	}
