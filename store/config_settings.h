@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "store/config_parser.h"
+#include "store/config_values.h"
 
 /* Applies the parser's current line, which comes from meshd.conf. Returns false if the line has an error. */
 bool parse_setting_line(struct parser *p);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "store/config_parser.h"
+#include "store/config_values.h"
 
 #include <stdio.h>
 

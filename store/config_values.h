@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The state of config_parse(), and the parsers of single values. Private to config_*.c.
+ * The parsers of single values, and the state that they share with config_parse(). Private to config_*.c.
  *
  * A function that finds an error stores it in `p->error` and returns false. The first error ends the parse.
  */
