@@ -34,7 +34,7 @@ struct agent {
 
 	struct state_db *state_db;
 	struct transport *transport;
-	struct job_pool *jobs;
+	struct job_runner *jobs;
 	struct xfr_server *xfr_server; /* NULL until the core publishes a zone */
 };
 

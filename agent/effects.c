@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "agent/jobs/pool.h"
+#include "agent/jobs/runner.h"
 #include "agent/net/path_watch.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
@@ -109,7 +109,7 @@ static void carry_out(struct effects *effects, struct effect *effect)
 		break;
 	case EFFECT_JOB:
 		current_address_save(&agent->paths, core_view_settings(agent->core));
-		job_pool_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
+		job_runner_start(agent->jobs, effect->request, effect->id, on_job_done, effects);
 		break;
 	case EFFECT_LOG:
 		agent_write_log(agent, (const void *)effect->data);
@@ -223,7 +223,7 @@ void effects_start(struct effects *effects, struct agent *agent)
 	const struct transport_callbacks callbacks = {on_opened, on_received, on_closed, effects};
 
 	*effects = (struct effects){.agent = agent};
-	agent->jobs = job_pool_create(&agent->loop, &agent->paths);
+	agent->jobs = job_runner_create(&agent->loop, &agent->paths);
 	agent->transport = transport_create(&agent->loop, &callbacks, SEND_QUEUE_BYTES);
 	effects->path_watch = path_watch_create(&agent->loop, on_path_back, effects);
 	uv_timer_init(&agent->loop, &effects->deadline_timer);
@@ -249,7 +249,7 @@ void effects_stop(struct effects *effects)
 	xfr_server_destroy(agent->xfr_server);
 	transport_destroy(agent->transport);
 	path_watch_destroy(effects->path_watch);
-	job_pool_destroy(agent->jobs);
+	job_runner_destroy(agent->jobs);
 	agent->xfr_server = NULL;
 	agent->transport = NULL;
 	agent->jobs = NULL;

@@ -19,11 +19,11 @@ struct effects {
 	bool is_failing[JOBS]; /* the last job of this type failed, and that is in the log */
 };
 
-/* Creates the agent's transport and job pool, and begins to serve its core. */
+/* Creates the agent's transport and job runner, and begins to serve its core. */
 void effects_start(struct effects *effects, struct agent *agent);
 
 /*
- * Carries out the queued effects that send, save or log. Destroys the transport, the job pool and the XFR
+ * Carries out the queued effects that send, save or log. Destroys the transport, the job runner and the XFR
  * server. The loop must run again before `effects` is freed.
  */
 void effects_stop(struct effects *effects);

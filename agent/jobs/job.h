@@ -9,7 +9,7 @@
 #include "proto/jobs.h"
 #include "store/config_files.h"
 
-/* The job pool kills a worker after this time. The timeouts within each job must add up to less. */
+/* The job runner kills a worker after this time. The timeouts within each job must add up to less. */
 enum { WORKER_TIMEOUT_MS = 60000 };
 
 /* What every job may read. */

@@ -55,7 +55,7 @@ struct connection {
 };
 
 struct xfr_server {
-	struct job_pool *jobs;
+	struct job_runner *jobs;
 	const struct settings *settings;
 	struct xfr_callbacks callbacks;
 	uv_udp_t udp;
@@ -329,7 +329,7 @@ static void start_signing(struct served_zone *zone)
 
 	memcpy(request.zone, zone->name, sizeof request.zone);
 	zone->is_signing = true;
-	job_pool_start(zone->server->jobs, &request, ++zone->version, on_signed, zone);
+	job_runner_start(zone->server->jobs, &request, ++zone->version, on_signed, zone);
 }
 
 /*
@@ -359,7 +359,7 @@ static void poll_serial(struct served_zone *zone)
 
 	memcpy(request.zone, zone->name, sizeof request.zone);
 	zone->is_polling = true;
-	job_pool_start(zone->server->jobs, &request, 0, on_polled_serial, zone);
+	job_runner_start(zone->server->jobs, &request, 0, on_polled_serial, zone);
 }
 
 static bool is_poll_due(const struct served_zone *zone)
@@ -455,8 +455,8 @@ static int start_listening(struct xfr_server *server)
 	return status;
 }
 
-struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_pool *jobs, const struct settings *settings,
-        const struct xfr_callbacks *callbacks, char error[REASON_SIZE])
+struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_runner *jobs,
+        const struct settings *settings, const struct xfr_callbacks *callbacks, char error[REASON_SIZE])
 {
 	struct xfr_server *server = allocate(1, sizeof *server);
 	int status;

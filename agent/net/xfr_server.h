@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "agent/jobs/pool.h"
+#include "agent/jobs/runner.h"
 #include "proto/effect.h"
 
 /* A privileged port, so that no other local user can bind it and serve a false zone while meshd is down. */
@@ -33,10 +33,10 @@ struct xfr_server;
  * Starts listening. `loop`, `jobs` and `settings` are borrowed for the server's life. Returns NULL on
  * failure, with an English message in `error`.
  */
-struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_pool *jobs, const struct settings *settings,
-        const struct xfr_callbacks *callbacks, char error[REASON_SIZE]);
+struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_runner *jobs,
+        const struct settings *settings, const struct xfr_callbacks *callbacks, char error[REASON_SIZE]);
 
-/* Closes all sockets; NULL is allowed. Destroy the job pool too, before the loop runs again. */
+/* Closes all sockets; NULL is allowed. Destroy the job runner too, before the loop runs again. */
 void xfr_server_destroy(struct xfr_server *server);
 
 /* Replaces the records of one of the settings' pools by those of an EFFECT_ZONE. They are copied. */

@@ -47,6 +47,6 @@ def test_each_refusal_makes_the_initiator_back_off(stopped):
         stopped.answer(listeners[member], member.credentials)
         return time.monotonic() - refused
 
-    with ThreadPoolExecutor() as pool:
-        pauses = list(pool.map(last_pause, ways))
+    with ThreadPoolExecutor() as threads:
+        pauses = list(threads.map(last_pause, ways))
     assert min(pauses) > 3, pauses  # 8 s, less what meshd may take off at random

@@ -180,8 +180,8 @@ def same_reply(community, name, label, kind):
 
 def at_each_home(function):
     """Returns {name: function(name)}. The calls run side by side, since some homes make a client wait."""
-    with concurrent.futures.ThreadPoolExecutor(len(HOMES)) as pool:
-        return dict(zip(HOMES, pool.map(function, HOMES)))
+    with concurrent.futures.ThreadPoolExecutor(len(HOMES)) as threads:
+        return dict(zip(HOMES, threads.map(function, HOMES)))
 
 
 def configuration_of(server):

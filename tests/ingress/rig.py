@@ -180,8 +180,8 @@ def server_in_a_container():
         assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
         return Server(), threading.get_native_id()
 
-    with ThreadPoolExecutor(1) as pool:
-        server, thread = pool.submit(start).result()
+    with ThreadPoolExecutor(1) as threads:
+        server, thread = threads.submit(start).result()
         sandbox.run("sh", "-ec", CONTAINER.format(thread=thread))
     return server
 

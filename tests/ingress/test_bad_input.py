@@ -131,8 +131,8 @@ def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
 def test_a_slow_server_holds_up_no_other_message(home, server):
     is_released = threading.Event()
     server.replies = {"RCPT TO:<slow@": lambda: is_released.wait() and "250 Ok"}
-    with ThreadPoolExecutor() as pool:
-        slow = pool.submit(home.connect().send, to="<slow@luz.test>")
+    with ThreadPoolExecutor() as threads:
+        slow = threads.submit(home.connect().send, to="<slow@luz.test>")
         assert home.connect().send().startswith("250")
         assert not slow.done()
         is_released.set()
@@ -170,8 +170,8 @@ def test_a_flood_displaces_only_itself(home, server):
     home.configure("quarantine 30 1")
     server.replies = {"MAIL FROM:<x@": "554 Spam"}
     home.connect().send(b"Subject: honest", client="198.51.100.99")
-    with ThreadPoolExecutor() as pool:
-        assert set().union(*pool.map(flood, range(1, 5))) == {"250 2.0.0 Ok"}
+    with ThreadPoolExecutor() as threads:
+        assert set().union(*threads.map(flood, range(1, 5))) == {"250 2.0.0 Ok"}
     entries = home.quarantine()
     assert len(entries) == 10_001
     assert sum(len(entry["content"] or "") for entry in entries) < MIB

@@ -65,6 +65,6 @@ def test_clang_tidy(build, chosen):
         return done.stdout if done.returncode != 0 else ""
 
     files = [file for file in chosen(sources.c_files(sources.PRODUCT)) if file.endswith(".c")]
-    with ThreadPoolExecutor(CORES) as pool:
-        objections = "".join(pool.map(tidy, files))
+    with ThreadPoolExecutor(CORES) as threads:
+        objections = "".join(threads.map(tidy, files))
     assert not objections, objections

@@ -63,8 +63,8 @@ class Friends(World):
 
     def add(self, *names):
         """Adds machines whose mail servers get their mail directly."""
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda member: member.log_in(), [self.boot(name) for name in names]))
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(lambda member: member.log_in(), [self.boot(name) for name in names]))
         for name in names:
             self.set_zone(self[name].domain, f"@ MX 10 mail\nmail A {self[name].public}")
             wait_until("senders see the domain", lambda: self.dig(self[name].domain, "MX"))

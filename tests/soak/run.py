@@ -190,8 +190,8 @@ class Soak:
 
     def _send_junk_wave(self):
         first = len(self._record.junk)
-        with concurrent.futures.ThreadPoolExecutor(JUNK_CONNECTIONS) as pool:
-            list(pool.map(self._send_junk, range(first, first + JUNK_MESSAGES)))
+        with concurrent.futures.ThreadPoolExecutor(JUNK_CONNECTIONS) as threads:
+            list(threads.map(self._send_junk, range(first, first + JUNK_MESSAGES)))
 
     def _flood(self, plan_thread):
         """Afterwards eva refuses what it has deferred, which would otherwise stay queued for a day."""

@@ -156,23 +156,23 @@ void path_watch_stop(struct path_watch *watch, uint32_t dial_id)
 	called("unwatch");
 }
 
-struct job_pool *job_pool_create(uv_loop_t *on, const struct paths *paths)
+struct job_runner *job_runner_create(uv_loop_t *on, const struct paths *paths)
 {
 	return NULL;
 }
 
-void job_pool_destroy(struct job_pool *pool)
+void job_runner_destroy(struct job_runner *runner)
 {
 }
 
-void job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id, job_done_fn *done,
-        void *context)
+void job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
+        job_done_fn *done, void *context)
 {
 	called("job");
 	job_done = done;
 }
 
-struct xfr_server *xfr_server_create(uv_loop_t *on, struct job_pool *jobs, const struct settings *settings,
+struct xfr_server *xfr_server_create(uv_loop_t *on, struct job_runner *jobs, const struct settings *settings,
         const struct xfr_callbacks *callbacks, char error[REASON_SIZE])
 {
 	called("listen");

@@ -119,7 +119,7 @@ test('validator', executable('validator_test', 'validator_test.c', link_with: ag
   link_args: ['-Wl,--wrap=blocking_connect,--wrap=blocking_send',
     '-Wl,--wrap=ub_ctx_set_fwd,--wrap=ub_ctx_set_option'],
   dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
-foreach name, wrapped : {'transport': [], 'xfr_server': ['-Wl,--wrap=sockaddr_of,--wrap=job_pool_start']}
+foreach name, wrapped : {'transport': [], 'xfr_server': ['-Wl,--wrap=sockaddr_of,--wrap=job_runner_start']}
   test(name, executable(name + '_test', name + '_test.c', 'loop.c', link_with: agent_lib, link_args: wrapped,
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach

@@ -45,7 +45,7 @@ static struct sockaddr_in name_of(int fd)
 
 void __real_sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 void __wrap_sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
-void __wrap_job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id,
+void __wrap_job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
         job_done_fn *done, void *context);
 
 void __wrap_sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
@@ -57,7 +57,7 @@ void __wrap_sockaddr_of(const struct address *address, uint16_t port, struct soc
 	        address, port == XFR_PORT ? rig.primary_port : ntohs(name_of(secondary_fd).sin_port), out);
 }
 
-void __wrap_job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id,
+void __wrap_job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
         job_done_fn *done, void *context)
 {
 	(void)pool;

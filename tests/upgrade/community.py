@@ -36,8 +36,8 @@ class Member(System):
 
 def for_each(names, function):
     """Calls the function for all names at once."""
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(function, names))
+    with ThreadPoolExecutor() as threads:
+        list(threads.map(function, names))
 
 
 class PackagedCommunity(Community):

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/jobs/pool.h"
+#include "agent/jobs/runner.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -19,35 +19,35 @@ struct running_job {
 	void *context;
 };
 
-struct job_pool {
+struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
 	LIST_HEAD(, running_job) running;
 };
 
-struct job_pool *job_pool_create(uv_loop_t *loop, const struct paths *paths)
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
 {
-	struct job_pool *pool = allocate(1, sizeof *pool);
+	struct job_runner *runner = allocate(1, sizeof *runner);
 
-	pool->loop = loop;
-	pool->paths = paths;
-	LIST_INIT(&pool->running);
-	return pool;
+	runner->loop = loop;
+	runner->paths = paths;
+	LIST_INIT(&runner->running);
+	return runner;
 }
 
-void job_pool_destroy(struct job_pool *pool)
+void job_runner_destroy(struct job_runner *runner)
 {
 	struct running_job *next;
 
-	if (pool == NULL)
+	if (runner == NULL)
 		return;
-	for (struct running_job *job = LIST_FIRST(&pool->running); job != NULL; job = next) {
+	for (struct running_job *job = LIST_FIRST(&runner->running); job != NULL; job = next) {
 		next = LIST_NEXT(job, link);
 		process_abandon(job->process);
 		free(job->input);
 		free(job);
 	}
-	free(pool);
+	free(runner);
 }
 
 static enum job_error error_of(enum process_outcome outcome)
@@ -75,9 +75,9 @@ static void on_worker_done(void *context, const struct process_result *worker)
 	free(job);
 }
 
-static void start_worker(const struct job_pool *pool, struct running_job *job)
+static void start_worker(const struct job_runner *runner, struct running_job *job)
 {
-	const char *const argv[] = {"meshd", "--net", pool->paths->net, "--prefix", pool->paths->prefix,
+	const char *const argv[] = {"meshd", "--net", runner->paths->net, "--prefix", runner->paths->prefix,
 	        "--job", job_types[job->type].name, NULL};
 	const struct process_options options = {
 	        .argv = argv,
@@ -87,11 +87,11 @@ static void start_worker(const struct job_pool *pool, struct running_job *job)
 	        .timeout_ms = WORKER_TIMEOUT_MS,
 	};
 
-	job->process = process_start(pool->loop, &options, on_worker_done, job);
+	job->process = process_start(runner->loop, &options, on_worker_done, job);
 }
 
-void job_pool_start(struct job_pool *pool, const struct job_request *request, uint64_t id, job_done_fn *done,
-        void *context)
+void job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
+        job_done_fn *done, void *context)
 {
 	struct running_job *job = allocate(1, sizeof *job);
 
@@ -102,6 +102,6 @@ void job_pool_start(struct job_pool *pool, const struct job_request *request, ui
 	        .done = done,
 	        .context = context,
 	};
-	LIST_INSERT_HEAD(&pool->running, job, link);
-	start_worker(pool, job);
+	LIST_INSERT_HEAD(&runner->running, job, link);
+	start_worker(runner, job);
 }
