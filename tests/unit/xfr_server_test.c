@@ -60,7 +60,7 @@ void __wrap_sockaddr_of(const struct address *address, uint16_t port, struct soc
 void __wrap_job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
         job_done_fn *done, void *context)
 {
-	(void)pool;
+	(void)runner;
 	assert_true(rig.job_count < JOBS_KEPT);
 	rig.jobs[rig.job_count] = (struct started_job){.id = id, .done = done, .context = context};
 	job_request_copy(&rig.jobs[rig.job_count++].request, request);
