@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The documents' links lead to files and headings that exist."""
+"""The documents' links lead to files and headings that exist, and their translations have the same steps."""
 
 import re
 
@@ -19,3 +19,11 @@ def test_no_link_is_broken():
             if not target.exists() or (anchor and anchor not in anchors_of(target)):
                 broken.append(f"{page.relative_to(SOURCE)}: {file}#{anchor}")
     assert not broken
+
+
+def test_the_spanish_pages_have_the_commands_that_the_tests_type():
+    def commands(name):
+        return re.findall(r"^```console\n(.*?)^```", (SOURCE / name).read_text("utf-8"), re.M | re.S)
+
+    for english, spanish in (("README.md", "README.es.md"), ("doc/pool.md", "doc/es/pool.md")):
+        assert commands(english) and commands(spanish) == commands(english)

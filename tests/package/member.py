@@ -25,10 +25,10 @@ def commands_in(text):
     return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
 
 
-def step(title):
-    """Returns the commands of the README's section or paragraph that begins with `title`."""
+def step(title, page="README.md"):
+    """Returns the commands of the page's section or paragraph that begins with `title`."""
     end = r"^(##|\*\*)" if title.startswith("**") else "^##"
-    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / "README.md"), re.M | re.S)[0]
+    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / page), re.M | re.S)[0]
     assert commands_in(text), title
     return commands_in(text)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The README's walk-through: its commands are read from it, and typed into real shells on fresh systems.
+"""The steps of the README and of doc/pool.md are read from them, and typed into shells on fresh systems.
 
 ana and rosa have the package under systemd. luz has the image under podman, in front of a Postfix in another
 container. Only records that meshctl prints go into DNS. A sender who checks DANE writes to all of them from
@@ -26,6 +26,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, POOL, POOL_PARENT, Wo
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=900), pytest.mark.ordered]
 
 NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
+POOL_PAGE = "doc/pool.md"
 PUBLISHERS = ("ana", "rosa")
 COMMANDS_MAX = 7  # different ones, besides the change to one's own mail server that setup prints
 SEND_INTERVAL_SECONDS = 10
@@ -184,9 +185,6 @@ def test_ana_is_the_backup_mx_while_the_container_is_replaced(friends):
     luz.sh("podman healthcheck run correomesh")
 
 
-# --- The pool ---
-
-
 def test_a_third_friend_joins(friends):
     friends.add("rosa")
     friends.type(step("### 5."), pasted=["rosa", "rosa", "luz"])
@@ -194,22 +192,25 @@ def test_a_third_friend_joins(friends):
     friends.wait_for_all_mail()
 
 
+# --- The pool ---
+
+
 def test_publish_the_pool(friends):
-    output = friends.type([command for command in step("### 6.") if "dnssec" not in command[1]])
+    output = friends.type([command for command in step("### 1.", POOL_PAGE) if "dnssec" not in command[1]])
     friends.add_records(POOL_PARENT, *records_in(output))
     for name in PUBLISHERS:
         friends[name].type_until("meshctl status", f"You publish {POOL}")
 
 
 def test_sign_the_pool(friends):
-    commands = [command for command in step("### 6.") if "dnssec" in command[1]]
+    commands = [command for command in step("### 1.", POOL_PAGE) if "dnssec" in command[1]]
     output = "".join(friends.type_until(command, f"{POOL}. DS ") for command in commands)
     friends.add_records(POOL_PARENT, *dnssec.printed_ds(output))
     friends.wait_for_all_mail()
 
 
 def test_move_the_mx(friends):
-    for command in step("### 7."):
+    for command in step("### 2.", POOL_PAGE):
         domain = friends[command[0]].domain
 
         def printed_mx():
@@ -294,7 +295,7 @@ def test_a_bare_machine_replaces_a_dead_one(friends):
     new.log_in()
     assert not new.sh("which meshd tincd nft nsd", check=False)
     *commands, doctor = step("**Replace a dead machine.")
-    friends.type(commands)
+    friends.type(commands + step("**The server died.", POOL_PAGE))
     friends.type_until(doctor, "Nothing is wrong")
     friends.wait_until_green()
 
@@ -321,11 +322,10 @@ def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
             assert f"[{EXTERNAL}]" in re.search(r"^Received: .*", message.text, re.M)[0]
 
 
-def test_these_were_all_commands_of_both_readmes(friends):
+def test_these_were_all_commands_of_both_pages(friends):
     """tests/systemd/test_home_and_vps.py types those of the other story."""
-    english, spanish = (sandbox.read(SOURCE / name) for name in ("README.md", "README.es.md"))
-    assert friends.typed == set(commands_in(english)) - set(step("## One person and a VPS"))
-    assert commands_in(spanish) == commands_in(english)
+    commands = commands_in(sandbox.read(SOURCE / "README.md") + sandbox.read(SOURCE / POOL_PAGE))
+    assert friends.typed == set(commands) - set(step("## One person and a VPS"))
 
 
 def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):
