@@ -94,26 +94,34 @@ bool zone_copy_has_key(const struct zone_copy *copy, const uint8_t dnskey[DNSKEY
 
 /* --- Persistence --- */
 
+enum { BEFORE_THE_START_MS = 1 }; /* the earliest time that does not mean "never" */
+
 struct stored_keys {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	struct bytes dnskeys; /* DNSKEY_SIZE bytes each */
+	uint32_t used;        /* a bit for each of them: a delegated name server has signed with it */
 };
+_Static_assert(POOL_KEYS_MAX <= 32, "each key needs a bit of stored_keys.used");
 
 static const struct field stored_keys_fields[] = {
         FIELD(FIELD_STRING, struct stored_keys, pool, 0),
         FIELD(FIELD_BIN, struct stored_keys, dnskeys, (uint64_t)POOL_KEYS_MAX *DNSKEY_SIZE),
+        FIELD(FIELD_UINT, struct stored_keys, used, UINT32_MAX, .is_appended = true),
 };
 static const struct schema stored_keys_schema = {SCHEMA(struct stored_keys, stored_keys_fields)};
 
 static void persist_keys(const struct pool_dnssec *pool, struct context *ctx)
 {
 	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE];
-	struct stored_keys stored;
+	struct stored_keys stored = {.used = 0};
 	size_t count = 0;
 
 	for (unsigned i = 0; i < pool->key_count; i++) {
-		if (pool->keys[i].is_known)
-			memcpy(dnskeys[count++], pool->keys[i].dnskey, DNSKEY_SIZE);
+		if (!pool->keys[i].is_known)
+			continue;
+		if (pool->keys[i].used_ms != 0)
+			stored.used |= 1U << count;
+		memcpy(dnskeys[count++], pool->keys[i].dnskey, DNSKEY_SIZE);
 	}
 	memcpy(stored.pool, pool->pool, sizeof stored.pool);
 	stored.dnskeys = bytes_of(dnskeys, count * DNSKEY_SIZE);
@@ -137,10 +145,12 @@ void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value)
 	pool = &monitor->pools[index];
 	memcpy(pool->pool, stored.pool, sizeof pool->pool);
 	for (size_t offset = 0; offset < stored.dnskeys.length; offset += DNSKEY_SIZE) {
+		bool was_used = (stored.used & 1U << pool->key_count) != 0;
 		struct pool_key *key = &pool->keys[pool->key_count++];
 
-		*key = (struct pool_key){
-		        .ds = ds_record_of(pool->pool, stored.dnskeys.data + offset), .is_known = true};
+		*key = (struct pool_key){.ds = ds_record_of(pool->pool, stored.dnskeys.data + offset),
+		        .is_known = true,
+		        .used_ms = was_used ? BEFORE_THE_START_MS : 0};
 		memcpy(key->dnskey, stored.dnskeys.data + offset, DNSKEY_SIZE);
 	}
 }
@@ -333,8 +343,14 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 	}
 	search_keys(pool, ctx, members);
 	for (unsigned k = 0; k < pool->key_count; k++) {
-		if (pool->keys[k].is_known)
-			follow_copies(pool, delegation, &pool->keys[k]);
+		struct pool_key *key = &pool->keys[k];
+		bool was_used = key->used_ms != 0;
+
+		if (key->is_known)
+			follow_copies(pool, delegation, key);
+		/* Otherwise a publisher that was removed would seem to be joining after our next start. */
+		if (!was_used && key->used_ms != 0)
+			persist_keys(pool, ctx);
 	}
 	task_schedule(ctx, JOB_POOL_DNSSEC, text_bytes(name), pool->checked_ms + poll_interval_ms(pool, ctx));
 }

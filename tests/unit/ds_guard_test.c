@@ -147,13 +147,11 @@ static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
 	assert_string_equal(keys_in_zone(), "a");
 }
 
-static void the_keys_are_remembered_across_a_restart(void **state)
+/* Starts the monitor anew from the last record that it has stored. */
+static void restart(void)
 {
 	struct effect effect, last = {.type = EFFECT_PERSIST};
 
-	(void)state;
-	count_events(&ctx, EVENT_DS_ADDED);
-	look_up(0, DS_VALIDATED, "ab");
 	while (context_effect_next(&ctx, &effect)) {
 		effect_fini(effect.type == EFFECT_PERSIST ? &last : &effect);
 		if (effect.type == EFFECT_PERSIST)
@@ -163,9 +161,34 @@ static void the_keys_are_remembered_across_a_restart(void **state)
 	dnssec_monitor_restore(&monitor, bytes_of(last.data, last.length - 1));
 	assert_string_equal(keys_in_zone(), "");
 	dnssec_monitor_restore(&monitor, bytes_of(last.data, last.length));
+	effect_fini(&last);
+}
+
+static void the_keys_are_remembered_across_a_restart(void **state)
+{
+	(void)state;
+	look_up(0, DS_VALIDATED, "ab");
+	restart();
 	look_up(0, DS_UNKNOWN, "");
 	assert_string_equal(keys_in_zone(), "ab");
-	effect_fini(&last);
+}
+
+/* bea has been a publisher, and cas has never been one. Both are running. */
+static void a_removed_publisher_is_told_from_a_joining_one_after_a_restart(void **state)
+{
+	struct guard_view view = {&ctx, &members, &delegation, &monitor.pools[0]};
+
+	(void)state;
+	person_send_beacon(&bea, 1, &(struct beacon){.draining = false}, &members, &ctx);
+	person_send_beacon(&cas, 1, &(struct beacon){.draining = false}, &members, &ctx);
+	serve_keys("abc");
+	look_up(0, DS_VALIDATED, "abc");
+	delegate_to("a");
+	restart();
+	look_up(0, DS_VALIDATED, "abc");
+	assert_int_equal(ds_guard_role(&view, pool_find_key(view.pool, dnskeys[1])), DS_UNUSED);
+	assert_int_equal(ds_guard_role(&view, pool_find_key(view.pool, dnskeys[2])), DS_JOINING);
+	assert_advice(STEP_WAIT_TO_REMOVE_DS, 0, false);
 }
 
 /* SPEC 10.9. The answers of bea's name server are forged, and the card of cas has the forger's key. */
@@ -253,7 +276,8 @@ static void an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_dow
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(only_a_validated_ds_lets_a_key_in_or_takes_it_out),
-        CASE(the_keys_are_remembered_across_a_restart), CASE(only_our_own_ds_is_ever_offered),
-        CASE(no_ds_is_advised_unless_every_copy_is_good),
+        CASE(the_keys_are_remembered_across_a_restart),
+        CASE(a_removed_publisher_is_told_from_a_joining_one_after_a_restart),
+        CASE(only_our_own_ds_is_ever_offered), CASE(no_ds_is_advised_unless_every_copy_is_good),
         CASE(a_new_ns_waits_for_the_other_servers_and_for_cached_ds_sets),
         CASE(an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_down))
