@@ -30,14 +30,19 @@ static bool owner_has_address(
 /* Takes `candidate`, unless its address and port have a choice that is as good. */
 static void consider(struct pin_conflicts *conflicts, const struct chosen_hop *candidate)
 {
-	unsigned index = sorted_lower_bound(
-	        conflicts->list, conflicts->count, sizeof *candidate, candidate, by_address_and_port);
+	size_t size = sizeof *candidate;
+	struct chosen_hop *chosen =
+	        sorted_find(conflicts->list, conflicts->count, size, candidate, by_address_and_port);
 
-	if (index == conflicts->count || by_address_and_port(&conflicts->list[index], candidate) != 0)
-		array_insert(&conflicts->list, &conflicts->count, index, sizeof *candidate);
-	else if (conflicts->list[index].is_current || !candidate->is_current)
-		return;
-	conflicts->list[index] = *candidate;
+	if (chosen == NULL) {
+		unsigned index = sorted_lower_bound(
+		        conflicts->list, conflicts->count, size, candidate, by_address_and_port);
+
+		chosen = array_insert(&conflicts->list, &conflicts->count, index, size);
+		*chosen = *candidate;
+	} else if (candidate->is_current && !chosen->is_current) {
+		*chosen = *candidate;
+	}
 }
 
 void pin_conflicts_init(
