@@ -107,7 +107,10 @@ def test_a_user_who_locks_all_that_can_be_opened_stops_nothing(rosa):
 
 
 def test_no_user_can_write_to_our_directories(rosa):
-    assert rosa.sh(f"find {OUR_PATHS} ! -type s ! -type l -exec {AS_USER} test -w {{}} ';' -print") == ""
+    find = f"find {OUR_PATHS} ! -type s ! -type l -exec {AS_USER} test -w {{}} ';' -print 2>&1"
+    lines = rosa.sh(find, check=False).splitlines()
+    # meshd removes the directories in which it builds its tables, also while find is on its way there.
+    assert [line for line in lines if not re.search(r"/work\b.*No such file or directory", line)] == []
 
 
 def test_a_user_at_the_port_for_outbound_mail_does_not_close_port_25(rosa):
