@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/autodetect.h"
+#include "proto/util/alloc.h"
 #include "store/identity.h"
 #include "store/process.h"
 
@@ -85,11 +86,24 @@ static bool unpack_member(struct backup_file *backup, const char *root)
 	       identity_load(&backup->paths, key, NULL) == RESULT_OK;
 }
 
+/* Holds back the signals that would end meshctl with the keys left behind. Children still get Ctrl-C. */
+static void hold_signals(struct backup_file *backup)
+{
+	static const int endings[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
+	sigset_t held;
+
+	sigemptyset(&held);
+	for (size_t i = 0; i < ARRAY_COUNT(endings); i++)
+		sigaddset(&held, endings[i]);
+	backup->holds_signals = sigprocmask(SIG_BLOCK, &held, &backup->old_signal_mask) == 0;
+}
+
 enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli *cli)
 {
 	struct path scratch =
 	        path_join(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", "meshctl-XXXXXX");
 
+	hold_signals(backup);
 	if (mkdtemp(scratch.text) == NULL)
 		return fail_file(scratch.text);
 	backup->scratch = scratch;
@@ -115,4 +129,6 @@ void backup_file_close(struct backup_file *backup)
 		run_quietly((const char *[]){"rm", "-rf", backup->scratch.text, NULL}, bytes_of(NULL, 0));
 	buffer_fini(&backup->archive);
 	config_fini(&backup->config);
+	if (backup->holds_signals)
+		sigprocmask(SIG_SETMASK, &backup->old_signal_mask, NULL);
 }

@@ -7,6 +7,8 @@
  */
 #pragma once
 
+#include <signal.h>
+
 #include "cli/cli.h"
 #include "proto/util/buffer.h"
 
@@ -16,12 +18,17 @@ struct backup_file {
 	struct path scratch;   /* the private directory; "": there is none */
 	struct paths paths;    /* of the unpacked files */
 	struct config config;
+	bool holds_signals;
+	sigset_t old_signal_mask; /* valid if `holds_signals` */
 };
 
 /* Reads the file `name`, or standard input if that is "-". Call backup_file_close() in either case. */
 enum exit_status backup_file_read(struct backup_file *backup, const char *name);
 
-/* Unpacks it, and checks that it has the valid configuration and key of one net: that of --net, if given. */
+/*
+ * Unpacks it, and checks that it has the valid configuration and key of one net: that of --net, if given.
+ * From now on Ctrl-C and its like end meshctl only in backup_file_close().
+ */
 enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli *cli);
 
 /* Prints that the file is damaged, or is no backup. */

@@ -4,6 +4,8 @@
 import os
 import pty
 import re
+import shutil
+import signal
 import ssl
 import stat
 import subprocess
@@ -191,6 +193,27 @@ def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
         last = files.getmembers()[-1].offset
     archive.write_bytes(archive.read_bytes()[:last])
     assert "not a complete file" in new.refuses("restore", archive)
+
+
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGHUP])
+def test_an_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch, ending):
+    """The first tar unpacks into the private directory. This one notes where that is, and interrupts."""
+    archive, tar, new = (
+        server.prefix / "backup.tar",
+        server.prefix / "tar",
+        Server(build, server.prefix / "new"),
+    )
+    new.prefix.mkdir()
+    server.ok("backup", archive)
+    tar.write_text(f'#!/bin/sh\necho "$2" >>$0.log\n{shutil.which("tar")} "$@"\nkill -{ending:d} $PPID\n')
+    tar.chmod(0o755)
+    monkeypatch.setenv("PATH", str(server.prefix), prepend=":")
+
+    handler = signal.signal(ending, signal.SIG_DFL)  # a job in the background inherits "ignore"
+    status, _ = new.run("restore", archive)
+    signal.signal(ending, handler)
+    unpacked = (server.prefix / "tar.log").read_text().splitlines()[0]
+    assert status == -ending and not os.path.exists(os.path.dirname(unpacked))
 
 
 def test_a_backup_goes_through_a_pipe(server, build):
