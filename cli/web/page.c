@@ -191,7 +191,7 @@ void page_write(FILE *out, const json_t *answers)
 		write_quarantine(out, status);
 	html(out, "</div>\n");
 	page_write_dns(out, status);
-	page_write_events(out, json_object_get(answers, "log"));
+	page_write_events(out, json_object_get(answers, "log"), status);
 	write_footer(out);
 }
 

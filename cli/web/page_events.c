@@ -77,54 +77,81 @@ static const struct wording *wording_of(const json_t *event)
 	return NULL;
 }
 
-/* Tests whether `event` has a text for each placeholder of `template`. */
-static bool can_fill(const char *template, const json_t *event)
+static bool is_own_domain(const json_t *status, const char *name)
 {
-	for (const char *at = strchr(template, '{'); at != NULL; at = strchr(at + 1, '{')) {
+	const json_t *domains = json_object_get(status, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		if (field_equals(json_array_get(domains, i), "domain", name))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns a new object with a text for each placeholder of `title`. An event has fewer fields than the
+ * finding that it tells of: its "domain" is the finding's host if that has no domain, and only a friend has a
+ * name.
+ */
+static json_t *title_values_new(const char *title, const json_t *event, const json_t *status)
+{
+	const char *domain = field_text(event, "domain"), *pool = field_text(status, "pool");
+	const char *dot = strchr(pool, '.');
+	json_t *values = json_deep_copy(event);
+
+	json_object_set_new(values, "pool", json_string(pool));
+	json_object_set_new(values, "parent", json_string(dot != NULL ? dot + 1 : ""));
+	if (!is_own_domain(status, domain))
+		json_object_set_new(values, "host", json_string(domain));
+	if (field_equals(event, "member", ""))
+		json_object_set_new(values, "member", json_string(_("another member")));
+	for (const char *at = strchr(title, '{'); at != NULL; at = strchr(at + 1, '{')) {
 		char name[32];
 
 		snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "}"), at + 1);
-		if (field_equals(event, name, ""))
-			return false;
+		if (field_equals(values, name, ""))
+			json_object_set_new(values, name, json_string("..."));
 	}
-	return true;
+	return values;
 }
 
-/* Writes the finding's headline, or its first clause; or its code, if the event lacks a name for those. */
-static void write_cause(FILE *out, const json_t *event)
+/* Writes the finding's headline, or its first clause; or its code, if this version does not know that. */
+static void write_cause(FILE *out, const json_t *event, const json_t *status)
 {
 	struct message_template template = message_template_find(
 	        field_text(event, "cause"), field_text(event, "detail"), field_text(event, "failure"));
-	char title[512] = "";
+	char title[512];
 
-	if (template.code != NULL)
-		snprintf(title, sizeof title, "%s",
-		        _(template.headline != NULL ? template.headline : template.text));
-	title[strcspn(title, ".:")] = '\0';
-	if (title[0] != '\0' && can_fill(title, event)) {
-		char *text = fill_template(title, event);
-
-		html(out, " <small>%s</small>", text);
-		free(text);
-	} else {
+	if (template.code == NULL) {
 		html(out, " <code>%s %s</code>", field_text(event, "cause"), field_text(event, "domain"));
+		return;
 	}
+	snprintf(title, sizeof title, "%s", _(template.headline != NULL ? template.headline : template.text));
+	title[strcspn(title, ".:")] = '\0';
+
+	json_t *values = title_values_new(title, event, status);
+	char *text = fill_template(title, values);
+
+	html(out, " <small>%s</small>", text);
+	free(text);
+	json_decref(values);
 }
 
-static void write_sentence(FILE *out, const json_t *event, const struct wording *wording)
+static void write_sentence(
+        FILE *out, const json_t *event, const struct wording *wording, const json_t *status)
 {
 	char *text = fill_template(wording->text, event);
 
 	html(out, "<p class='%s' title='%s'>%s", wording->tone, field_text(event, "line"), text);
 	if (wording->shows_cause)
-		write_cause(out, event);
+		write_cause(out, event, status);
 	if (field_equals(event, "priority", "error") || field_equals(event, "priority", "warning"))
 		html_quotation(out, reason_label(event).text);
 	html(out, "</p>");
 	free(text);
 }
 
-void page_write_events(FILE *out, const json_t *log)
+void page_write_events(FILE *out, const json_t *log, const json_t *status)
 {
 	unsigned shown = 0;
 
@@ -137,7 +164,7 @@ void page_write_events(FILE *out, const json_t *log)
 			continue;
 		html(out, "<li><time>%s</time>", time_label(field_integer(event, "time"), true).text);
 		if (wording != NULL)
-			write_sentence(out, event, wording);
+			write_sentence(out, event, wording, status);
 		else
 			html(out, "<p class='%s' lang='en'><code>%s</code></p>", TONE_BAD,
 			        field_text(event, "line"));

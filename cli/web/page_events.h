@@ -7,5 +7,5 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Writes the section with the latest events, newest first. `log` is meshd's answer to that command. */
-void page_write_events(FILE *out, const json_t *log);
+/* Writes the section with the latest events, newest first. `log` and `status` are meshd's answers. */
+void page_write_events(FILE *out, const json_t *log, const json_t *status);

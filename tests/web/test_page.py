@@ -118,7 +118,22 @@ def test_an_event_words_the_case_of_its_finding(site, browser):
     browser.open(site.url)
     assert browser.each("#events p") == [
         "Warning: ana is draining, or wants to leave",
-        "Warning: mx_addresses_wrong luz.example",
+        "Warning: another member is draining, or wants to leave",
+    ]
+
+
+def test_an_event_that_lacks_a_name_shows_no_code(site, browser):
+    site.status["pool"] = "mx.libre.example"
+    site.answers["log"] = [
+        {"event": "warning_raised", "cause": "mx_without_tlsa", "domain": "luz.example"},
+        {"event": "warning_raised", "cause": "ns_stale", "domain": "ns.example"},
+        {"event": "warning_raised", "cause": "ds_wrong", "detail": "unknown_key"},
+    ]
+    browser.open(site.url)
+    assert browser.each("#events p") == [
+        "Warning: libre.example has a DS record for mx.libre.example whose key no publisher has",
+        "Warning: The name server ns.example has an old copy of mx.libre.example",
+        "Warning: ..., an MX of luz.example, has no TLSA record that senders can validate",
     ]
 
 
