@@ -10,7 +10,7 @@ import textwrap
 import time
 import traceback
 
-from tests.e2e import scenario
+from tests.e2e import scenario, way_out
 from tests.support import sandbox
 from tests.support.browser import Browser
 from tests.support.build import SOURCE, Build
@@ -24,15 +24,25 @@ SHOWN_WITH_OUTPUT = (
     "meshctl queue",
     "meshctl quarantine list",
     "meshctl setup relay",
+    "meshctl setup exit",
     "meshctl dnssec",
+    way_out.SETUP,
+    scenario.RESCUE,
     scenario.FORGERY,
     scenario.RELAYED,
     scenario.VERIFIED,
 )
-LONG_WORD = 60  # such as a key line; its middle is left out
+INTRODUCTION = """\
+Five people will carry each other's mail. ana, rosa and paz become relays. luz and eva have mail servers at
+home. "external" is somebody else's server, which writes to them. A prompt says who types a command.
+
+Building a small Internet..."""
+LONG_WORD = 60  # such as a key; its middle is left out
 
 
 def show_command(name, line, output):
+    # An operator pastes a key line when meshctl asks. At the shell's prompt it could run commands.
+    line = re.sub(r"--allow 'correomesh1 (\S+) .*", r"(pastes the key line of \1, and says yes)", line)
     words = line.partition(" --test-networks ")[0].split()
     line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
@@ -61,6 +71,7 @@ def take_pictures(luz):
     with luz.network(), Browser() as browser:
         for language, directory in (("en", "doc"), ("es", "doc/es")):
             browser.open("http://127.0.0.1:10656/", language=language)
+            browser.evaluate("document.querySelector('footer').remove()")  # its version would grow stale
             browser.screenshot(SOURCE / directory / "status-page.png")
 
 
@@ -86,7 +97,7 @@ def main():
 
     sandbox_pid = sandbox.enter()
     began = time.monotonic()
-    print("Building a small Internet...")
+    print(INTRODUCTION)
     community = Community(Build(options.build), "bridge" if options.bridge else "tinc", show_command)
     for step in scenario.DEMO_STEPS:
         print(f"\n{BOLD}{GREEN}{textwrap.fill(inspect.getdoc(step), 100)}{PLAIN}")
@@ -103,6 +114,7 @@ def main():
         take_pictures(community["luz"])
     if options.play:
         play(community, sandbox_pid)
+    print("README.md has the steps for your own server. To type commands here yourself: sudo dev/demo --play")
     return 0
 
 

@@ -13,10 +13,12 @@ the demo's narration. After the first six steps:
 """
 
 import re
+import signal
 
+from tests.e2e import way_out
 from tests.e2e.homes import add_policyd_spf
 from tests.e2e.operator import doctor_findings
-from tests.e2e import way_out
+from tests.e2e.rescue import Rescue
 from tests.support import dnssec, smtp
 from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
 from tests.support.sandbox import wait_until
@@ -25,6 +27,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
 RELAYED = f"meshctl trace marta@{ROSA}"
 VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
+RESCUE = "meshctl rescue Maildir"
 BANK, FORGER = "service@bank.example", "203.0.113.66"
 FORGERY = (
     f"curl -sv --interface {FORGER} smtp://203.0.113.11 --mail-from {BANK} --mail-rcpt marta@{LUZ} "
@@ -145,19 +148,20 @@ def the_community_turns_dane_on(community):
 
 
 def eva_sends_through_rosa(community):
-    """Many servers refuse mail from a residential address. rosa offers to be her friends' smarthost. The
-    message does not reveal eva's address."""
+    """Many servers refuse mail from a residential address. So rosa becomes an exit: her friends' smarthost.
+    eva sets the SPF records that setup prints, and types its lines for Postfix. Her next message leaves from
+    rosa's address, and does not reveal her own."""
     community.type("rosa", "meshctl setup exit")
-    eva = community["eva"]
     way_out.set_up(community, "eva")
-    text = f"From: marta@{EVA}\nSubject: from eva\n\nHello!\n"
-    eva.run("sendmail", "-f", f"marta@{EVA}", EXTERNAL_SENDER, input=text)
+    community.type("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
 
     def received():
         return [message for message in community.mail.inbox() if "\nSubject: from eva\n" in message]
 
     (message,) = wait_until("eva's message arrives", received, SECONDS)
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
+    community.wait_for_status("eva", "The way out: proven")
+    community.type("eva", "meshctl status")
 
 
 def paz_relay_crashes(community):
@@ -167,7 +171,7 @@ def paz_relay_crashes(community):
 
 
 def luz_has_a_power_cut(community):
-    """luz's house is without power. Her friends queue her mail."""
+    """luz's house is without power. Her friends queue her mail. The forger tries again, too."""
     wait_until_dequeued(community, "ana", "rosa")
     wait_until("luz has no mail queued", lambda: EXTERNAL_SENDER not in community["luz"].sh("postqueue -j"))
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
@@ -180,45 +184,64 @@ def luz_has_a_power_cut(community):
     community.type("ana", "meshctl status")
 
 
-def luz_is_back(community):
-    """The power returns, but luz's Postfix does not start. She sees where her mail waits. She starts
-    Postfix, and her friends deliver at once."""
-    luz, numbers = community["luz"], list(community.mail.sent)[-8:]
-    queued = len(numbers) + 1  # with the forgery
+def messages_of_the_outage(community):
+    return list(community.mail.sent)[-8:]
 
-    def page(path=""):
-        return luz.sh(f"curl -s -w '%{{http_code}}' http://127.0.0.1:10656/{path}", check=False)
 
-    def shows(field, alert, sentence):
+def page(luz, path=""):
+    return luz.sh(f"curl -s -w '%{{http_code}}' http://127.0.0.1:10656/{path}", check=False)
+
+
+def wait_until_luz_reads(community, field, alert, sentence):
+    """Waits until status, the alert and the page have the sentence, with the count and the relays' names."""
+    luz, queued = community["luz"], len(messages_of_the_outage(community)) + 1  # with the forgery
+
+    def is_shown():
         """A canary may be in a queue too, and an earlier message may have passed through one."""
         mail = community.status("luz")[field]
         assert queued <= mail["messages"] < 2 * queued, mail
         names = " and ".join(relay["name"] for relay in mail["relays"])
-        sentence = sentence.format(mail["messages"], names)
-        for text in (luz.sh("meshctl status"), luz.sh(f"meshctl alert {alert} {LUZ}"), page()):
-            assert "ana" in names and sentence in text, text
+        for text in (luz.sh("meshctl status"), luz.sh(f"meshctl alert {alert} {LUZ}"), page(luz)):
+            assert "ana" in names and sentence.format(mail["messages"], names) in text, text
         return True
 
+    wait_until(f"luz reads {sentence!r}", is_shown, SECONDS)
+
+
+def luz_sees_where_her_mail_waits(community):
+    """The power returns, but luz's Postfix does not start. She sees where her mail waits."""
+    luz = community["luz"]
     luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
-    wait_until(
-        "luz sees what waits", lambda: shows("waiting", "firing", "{0} messages wait at {1}."), SECONDS
-    )
-    wait_until("/health says that mail is down", lambda: page("health") == "critical\n503", SECONDS)
+    wait_until_luz_reads(community, "waiting", "firing", "{0} messages wait at {1}.")
+    wait_until("/health says that mail is down", lambda: page(luz, "health") == "critical\n503", SECONDS)
     community.type("luz", "meshctl status")
+
+
+def luz_reads_her_mail_meanwhile(community):
+    """She needs one of those messages now. So she fetches copies, and presses Ctrl-C when she has them. They
+    have passed no filter, so the forger's is among them. With a backup, this works on a laptop too."""
+    numbers = messages_of_the_outage(community)
+    rescue = Rescue(community["luz"], RESCUE)
+    rescue.wait_for_copies(numbers)
+    rescue.wait_for(BANK)
+    community.on_command("luz", RESCUE, rescue.end(signal.SIGINT))
     assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
 
-    luz.sh("systemctl start postfix; meshctl check", check=False)
-    community.mail.wait(numbers)  # sooner than Postfix would retry by itself, after five minutes
-    wait_until(
-        "luz sees what was kept", lambda: shows("kept", "resolved", "{1} kept {0} messages for you."), SECONDS
-    )
+
+def luz_is_back(community):
+    """She starts Postfix, and her friends deliver the originals at once."""
+    luz = community["luz"]
+    community.type("luz", "systemctl start postfix")
+    luz.sh("meshctl check", check=False)
+    community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
+    wait_until_luz_reads(community, "kept", "resolved", "{1} kept {0} messages for you.")
     assert "stopped" in luz.sh("meshctl log"), "the log has lost the time before the power cut"
     community.type("luz", "meshctl status")
 
 
 def a_forgery_ends_in_quarantine(community):
-    """The forger has tried again during the power cut, and ana has queued his message. Now luz's Postfix
-    refuses it. A bounce would go to the bank, so the message goes into luz's quarantine."""
+    """ana has queued the forger's message during the power cut. Now luz's Postfix refuses it. A bounce would
+    go to the bank, so the message goes into luz's quarantine."""
     luz = community["luz"]
     (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
     assert envelope["client"] == FORGER and "SPF" in community.type("luz", "meshctl quarantine list")
@@ -345,6 +368,8 @@ DEMO_STEPS = FOUNDING_STEPS + (
     eva_sends_through_rosa,
     paz_relay_crashes,
     luz_has_a_power_cut,
+    luz_sees_where_her_mail_waits,
+    luz_reads_her_mail_meanwhile,
     luz_is_back,
     a_forgery_ends_in_quarantine,
     a_domain_moves,

@@ -44,6 +44,7 @@ def set_up(community, name):
     """Types `meshctl setup out`, and does what it says."""
     output = community[name].sh(SETUP, check=False)
     if spf_records(output):
+        community.on_command(name, SETUP, output)
         publish_spf(community, output)
     output = community.type(name, SETUP)
     type_commands(community[name], output)

@@ -53,7 +53,7 @@ class Community(World):
 
     def __init__(self, build, vpn="tinc", on_command=lambda name, line, output: None):
         super().__init__()
-        self.build, self._vpn, self._on_command = build, vpn, on_command
+        self.build, self._vpn, self.on_command = build, vpn, on_command
         sandbox.on_failure(self.diagnostics)
 
     def __getitem__(self, name):
@@ -65,7 +65,7 @@ class Community(World):
     def type(self, name, line):
         """Runs a command line as a member's operator; the demo shows it. Returns the output."""
         output = self[name].sh(agreed(line))
-        self._on_command(name, line, output)
+        self.on_command(name, line, output)
         return output
 
     def join(self, name, number, *options):
@@ -105,7 +105,7 @@ class Community(World):
         if not self.query(name, "domain list") and Path(machine.path(_MAIN_CF)).exists():
             machine.sh("postconf -e inet_interfaces=loopback-only; systemctl try-restart postfix")
         output = machine.sh("meshctl setup relay --yes", check=False)
-        self._on_command(name, "meshctl setup relay", output)
+        self.on_command(name, "meshctl setup relay", output)
         if "Then type again" in output:
             for line in re.findall(r"^  (.*)$", output, re.M):
                 self.type(name, line)
