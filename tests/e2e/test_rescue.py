@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.rescue import DESK, READER, Rescue, copies
-from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, UNITS, Community
+from tests.support.community import RELAY, RELAY_CONFIG, UNITS, Community
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
