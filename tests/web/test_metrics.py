@@ -31,6 +31,7 @@ def measurements(value):
             yield value, key
 
 
+@pytest.mark.slow
 def test_promtool_accepts_the_metrics_whatever_meshd_says(site):
     site.status["relay_paths"][0]["name"] = 'a"} 1\nevil{x="\\'
     site.status["warnings"] *= 2
@@ -82,6 +83,7 @@ def test_every_number_and_flag_of_status_is_in_a_metric(site):
     assert not missing
 
 
+@pytest.mark.slow
 def test_the_rules_fire_when_they_should():
     sandbox.run("promtool", "test", "rules", RULE_TESTS)
     tested = set(re.findall(r"alertname: (\w+)", sandbox.read(RULE_TESTS)))

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Shows how far the running stages of dev/check are, from the counters that their tools write to the logs.
+
+On a terminal that is one line, which is rewritten each second. A file gets a new line twice a minute.
+"""
+
+import contextlib
+import re
+import shutil
+import sys
+import threading
+import time
+
+TERMINAL_SECONDS, FILE_SECONDS = 1, 30
+CLEAR_LINE = "\r\x1b[K"
+
+_COUNTER = re.compile(r"^\[? *(\d+)/(\d+)\]? ", re.M)  # of ninja and of meson test
+_PERCENT = re.compile(r"\[ *(\d+)%\]$", re.M)  # of pytest
+_FAILURE = re.compile(r"::.* (?:FAILED|ERROR) +\[ *\d+%\]$|^ *\d+/\d+ .* (?:FAIL|ERROR|TIMEOUT) ", re.M)
+
+
+def describe(stage, log):
+    """Returns a text such as "servers 41 % (2 failed)". `log` is what the stage has written so far."""
+    words = [stage]
+    if percents := _PERCENT.findall(log):
+        words.append(f"{percents[-1]} %")
+    elif counters := _COUNTER.findall(log):
+        words.append("/".join(counters[-1]))
+    if failures := _FAILURE.findall(log):
+        words.append(f"({len(failures)} failed)")
+    return " ".join(words)
+
+
+class Progress:
+    """Owns the standard output while stages run. Any thread may call its methods."""
+
+    def __init__(self):
+        self._logs, self._lock = {}, threading.Lock()  # the path of each running stage's log
+        self._began, self._is_terminal = time.monotonic(), sys.stdout.isatty()
+        threading.Thread(target=self._show_all_the_time, daemon=True).start()
+
+    def say(self, line):
+        """Prints a line that stays."""
+        with self._lock:
+            print(f"{CLEAR_LINE if self._is_terminal else ''}{line}", flush=True)
+
+    @contextlib.contextmanager
+    def watching(self, stage, log_path):
+        """Shows a stage during the block, and then how long it took."""
+        began = time.monotonic()
+        with self._lock:
+            self._logs[stage] = log_path
+        try:
+            yield
+        finally:
+            with self._lock:
+                del self._logs[stage]
+        self.say(f"{time.monotonic() - began:5.0f} s  {stage}")
+
+    def _show_all_the_time(self):
+        while True:
+            time.sleep(TERMINAL_SECONDS if self._is_terminal else FILE_SECONDS)
+            with self._lock:
+                if self._logs:
+                    self._show()
+
+    def _show(self):
+        stages = [describe(stage, path.read_text(errors="replace")) for stage, path in self._logs.items()]
+        minutes, seconds = divmod(int(time.monotonic() - self._began), 60)
+        line = f"[{minutes:2}:{seconds:02}]  {', '.join(stages)}"
+        if self._is_terminal:
+            print(CLEAR_LINE + line[: shutil.get_terminal_size().columns - 1], end="", flush=True)
+        else:
+            print(line, flush=True)

@@ -1,0 +1,280 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds everything without a warning, and runs every test and linter.
+
+There are two builds: gcc's, and clang's with ASan and UBSan. meson runs the C tests, pytest all others.
+Their output is in build/check/*.log. A skipped test counts as failed. The last line is "N passed, N failed",
+counted over single tests; the exit status is 0 if nothing failed.
+
+--unit builds with gcc, and runs the quick tests. Where no namespaces can be created, it leaves out those that
+need a network of their own, and says so.
+
+With --changed it builds with gcc, lints the changed files, and runs the quick tests that contain or use them.
+"""
+
+import argparse
+import collections
+import json
+import os
+import re
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from xml.etree import ElementTree
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.check.progress import Progress  # noqa: E402
+from tests.support import changes, touched  # noqa: E402
+from tests.support.build import CORES, SOURCE  # noqa: E402
+
+OUTPUT = Path("build/check")
+GCC, SANITIZE = OUTPUT / "gcc", OUTPUT / "sanitize"
+GCC_OPTIONS = ("-Ddebug=false",)
+SANITIZE_OPTIONS = (
+    "-Db_sanitize=address,undefined",
+    "-Db_lundef=false",
+    "-Doptimization=1",
+    "-Ddebug=false",
+    "-Dfuzz=true",
+    "-Dc_args=-fno-sanitize=pointer-overflow"  # allows NULL + 0
+    " -gline-tables-only"  # all that a report needs, and faster than -g
+    " -fno-sanitize-coverage=trace-cmp",  # slow, and of use only in the search for new inputs
+)
+SANDBOXES_AT_ONCE = 5 * CORES  # they mostly wait; more would only slow each other
+QUICK = "not (sandbox or slow or package)"  # markers of pytest
+ENTER_SANDBOX = "from tests.support import sandbox; sandbox.enter()"
+PYTEST_FOUND_NO_TEST = 5  # its exit status
+MESSAGE_LINES, MESSAGE_COLUMNS = 6, 600  # of a failed test's message, in the summary
+
+
+def indented(lines):
+    return "".join(f"\n    {line[:MESSAGE_COLUMNS]}" for line in lines)
+
+
+def describe(problem):
+    """Returns the kind of a JUnit problem and the start of its message: a CI may keep no other log."""
+    lines = problem.get("message", "").splitlines()[:MESSAGE_LINES] if problem.tag != "skipped" else []
+    return f" ({problem.tag}){indented(lines)}"
+
+
+class Check:
+    def __init__(self):
+        self.passes, self.failures, self.seconds = [], [], collections.Counter()
+        self.progress = Progress()
+
+    def count(self, name, has_passed):
+        if has_passed:
+            self.passes.append(name)
+        else:
+            self.failures.append(name)
+            self.progress.say("FAILED " + name.partition("\n")[0])
+
+    def run(self, stage, *argv, **environment):
+        """Runs a command with its output in STAGE.log. Returns its exit status."""
+        path, environment = OUTPUT / f"{stage}.log", {**os.environ, **environment}
+        with open(path, "w", encoding="utf-8") as log, self.progress.watching(stage, path):
+            return subprocess.call(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+
+    def install(self):
+        """Installs all missing packages. Returns whether it succeeded."""
+        if self.run("install", "dev/install-packages") == 0:
+            return True
+        lines = (OUTPUT / "install.log").read_text(errors="replace").splitlines()[-MESSAGE_LINES:]
+        self.count(f"install, see {OUTPUT}/install.log{indented(lines)}", False)
+        return False
+
+    def build(self, directory, *options, **tools):
+        """Builds with warnings as errors. `tools` are variables such as CC. Returns whether it succeeded."""
+        stage = f"build-{directory.name}"
+        setup = ("meson", "setup", directory, "--werror", *options)
+        is_set_up = (directory / "build.ninja").exists() or self.run(stage, *setup, **tools) == 0
+        is_built = is_set_up and self.run(stage, "ninja", "-k0", "-C", directory) == 0
+        log = re.sub(r"\x1b\[[\d;]*[mK]", "", (OUTPUT / f"{stage}.log").read_text(errors="replace"))
+        errors = re.findall(r".*: (?:error:|fatal error:|ERROR:|undefined reference).*", log)[:MESSAGE_LINES]
+        self.count(f"{stage}, see {OUTPUT}/{stage}.log{indented(errors)}", is_built)
+        return is_built
+
+    def meson_test(self, stage, directory, *selection):
+        """Runs test programs. Counts each of their TAP lines, or a program without any as one test."""
+        record = directory / "meson-logs" / f"{stage}.json"
+        record.unlink(missing_ok=True)
+        options = ("--no-rebuild", "--print-errorlogs", f"--logbase={stage}", "--timeout-multiplier=5")
+        self.run(stage, "meson", "test", "-C", directory, *options, *selection)
+        if not record.exists() or not record.read_text():
+            self.count(f"{stage}: no test has run, see {OUTPUT}/{stage}.log", False)
+            return
+        for program in map(json.loads, record.read_text().splitlines()):
+            title = f"{stage}: {program['name'].rpartition(':')[2].strip()}"
+            self.seconds[title] += program["duration"]
+            results = re.findall(r"^(ok|not ok)\b[ \d-]*(.*)", program.get("stdout", ""), re.MULTILINE)
+            for result, name in results:
+                self.count(f"{title}: {name}", result == "ok" and "# SKIP" not in name)
+            is_ok = program["result"] == "OK"
+            if not results or (not is_ok and all(result == "ok" for result, _ in results)):
+                self.count(f"{title}: {program['result']}", is_ok)
+
+    def pytest(self, stage, markers, *selection):
+        """Runs the Python tests that match an expression of markers, against gcc's build.
+
+        Only a `selection` of modules may have no such test.
+        """
+        record = OUTPUT / f"{stage}.xml"
+        record.unlink(missing_ok=True)
+        options = (f"--build={GCC}", f"--jobs={SANDBOXES_AT_ONCE}", f"--junit-xml={record}", "--verbose")
+        status = self.run(stage, sys.executable, "-B", "-m", "pytest", *options, "-m", markers, *selection)
+        is_ok = status == 0 or (status == PYTEST_FOUND_NO_TEST and bool(selection))
+        has_problems = False
+        for case in ElementTree.parse(record).iter("testcase") if record.exists() else ():
+            title = f"{stage}: {case.get('classname')}"
+            self.seconds[title] += float(case.get("time", 0))
+            problems = [child for child in case if child.tag in ("failure", "error", "skipped")]
+            self.count(f"{title}: {case.get('name')}{''.join(map(describe, problems))}", not problems)
+            has_problems |= bool(problems)
+        if not is_ok and not has_problems:
+            self.count(f"{stage}: pytest has failed, see {OUTPUT}/{stage}.log", False)
+
+    def print_slowest(self):
+        print("\nThe slowest:")
+        for title, seconds in self.seconds.most_common(8):
+            print(f"{seconds:5.0f} s  {title}")
+
+    def summarize(self):
+        """Prints the result. Returns the exit status."""
+        if self.failures:
+            print(f"\nFailed (details are in {OUTPUT}/*.log):", *self.failures, sep="\n")
+        print(f"\n{len(self.passes)} passed, {len(self.failures)} failed")
+        return 1 if self.failures or not self.passes else 0
+
+
+def run_cpu_bound_stages(check):
+    """Runs while the tests with servers are waiting. Stages with time limits come last."""
+    is_built = check.build(SANITIZE, *SANITIZE_OPTIONS, CC="clang-19", CC_LD="lld")
+    check.pytest("slow", "slow and not sandbox")
+    if is_built:
+        check.meson_test("sanitize", SANITIZE, "--suite=unit")
+
+
+def quick_markers():
+    """Returns the markers of the quick tests that can run on this machine. Says so if that is not all."""
+    probe = subprocess.run((sys.executable, "-B", "-c", ENTER_SANDBOX), capture_output=True, text=True)
+    if probe.returncode == 0:
+        return QUICK
+    print(
+        "The quick tests of meshd, the ingress and the milter as processes are left out: they need",
+        "namespaces. Allow user namespaces, or start the container with --privileged. All others run.",
+        f"({probe.stderr.strip().splitlines()[-1]})",
+        sep="\n",
+        flush=True,
+    )
+    return f"{QUICK} and not namespaces"
+
+
+def check_unit(check, markers):
+    check.meson_test("unit", GCC, "--suite=unit")
+    check.pytest("python", markers)
+    check.print_slowest()
+
+
+def check_all(check, installation):
+    """`installation` is the future of Check.install(). The simulation needs none of its packages."""
+    # One stage at a time. On Linux, nice() affects only that thread and its children.
+    with ThreadPoolExecutor(1, initializer=os.nice, initargs=[10]) as background:
+        simulation = background.submit(check.meson_test, "simulation", GCC, "--suite=simulation")
+        if not installation.result():
+            return
+        check.meson_test("unit", GCC, "--suite=unit")
+        others = background.submit(run_cpu_bound_stages, check)
+        check.pytest("python", QUICK)
+        check.pytest("servers", "sandbox and not package")
+        simulation.result()
+        others.result()
+    check.print_slowest()
+
+
+def print_left_out(changed, c_tests, modules):
+    """Names the tests that the change touches too, and that only the whole check runs."""
+    marked = [name for name in modules if re.search(r"mark\.(sandbox|slow|package)", Path(name).read_text())]
+    if len(marked) > 3:
+        marked = sorted({"/".join(Path(name).parts[:2]) for name in marked})
+    print("\nLeft out; sudo dev/check runs them:")
+    if touched.c_sources(changed):
+        print("  the build with sanitizers")
+    if any(file.startswith(("proto/", "store/")) for file in changed):
+        print("  tests of meshctl, which links a part of proto/ and store/; dev/check --unit has them too")
+    if c_tests:
+        print(" ", *c_tests)
+    print("  all tests with servers, and the slow ones" + (". The nearest:" if marked else ""))
+    if marked:
+        print(f"    sudo pytest --build={GCC} --jobs={SANDBOXES_AT_ONCE}", *marked)
+
+
+def check_changed(check, markers, changed):
+    quick, others = touched.c_tests(changed, GCC)
+    modules = touched.python_tests(changed)
+    # clang-tidy reads a header as a part of the .c file beside it.
+    linted = [f"--lint={name}" for file in changed for name in {file, re.sub(r"\.h$", ".c", file)}]
+    with ThreadPoolExecutor(CORES) as threads:
+        stages = [threads.submit(check.pytest, "lint", "not sandbox", "tests/lint", *linted)]
+        for core in range(min(CORES, len(modules))):
+            stages.append(threads.submit(check.pytest, f"python-{core + 1}", markers, *modules[core::CORES]))
+        if quick:
+            stages.append(threads.submit(check.meson_test, "unit", GCC, *quick))
+        for stage in stages:
+            stage.result()
+    print_left_out(changed, others, modules)
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(prog="dev/check", description=__doc__, allow_abbrev=False)
+    scope = parser.add_mutually_exclusive_group()
+    scope.add_argument("--unit", action="store_true", help="only the quick tests, which need no root")
+    scope.add_argument("--changed", nargs="*", metavar="FILE", help="only what these files touch; no root")
+    parser.add_argument("--since", metavar="REV", help=f"what --changed compares with ({changes.SINCE_HELP})")
+    arguments = parser.parse_args()
+    if arguments.since and arguments.changed != []:
+        parser.error("--since goes with --changed, without files. Type: dev/check --changed --since REV")
+    for file in map(Path, arguments.changed or ()):
+        if not file.is_file() or not file.resolve().is_relative_to(SOURCE):
+            parser.error(f"{file} is not a file of this project")
+    return arguments
+
+
+def find_changed(arguments):
+    """Returns the files that --changed stands for, by their paths from the root."""
+    if arguments.changed:
+        return [str(Path(file).resolve().relative_to(SOURCE)) for file in arguments.changed]
+    since = arguments.since or changes.default_revision()
+    files = changes.files(since)
+    if not files:
+        sys.exit(f"Nothing has changed since {since}. Type: dev/check --changed --since REV")
+    print(f"Changed since {since}:", *files[:5], *([f"and {len(files) - 5} more"] if files[5:] else []))
+    return files
+
+
+def main():
+    arguments = parse_arguments()
+    changed = find_changed(arguments) if arguments.changed is not None else None
+    os.chdir(SOURCE)
+    os.umask(0o022)
+    if OUTPUT.exists() and not os.access(OUTPUT, os.W_OK):
+        sys.exit(f"{OUTPUT} belongs to another user. Type: sudo chown -R {os.getuid()} {OUTPUT}")
+    OUTPUT.mkdir(parents=True, exist_ok=True)
+    os.environ.update(LC_ALL="C.UTF-8", LANGUAGE="", TZ="UTC")
+    is_whole = not arguments.unit and not changed
+    markers = QUICK if is_whole else quick_markers()
+    check = Check()
+    with ThreadPoolExecutor(1) as apt:  # it uses one core, so it runs during the build
+        installation = apt.submit(check.install) if is_whole else None
+        if check.build(GCC, *GCC_OPTIONS, CC="gcc"):
+            if is_whole:
+                check_all(check, installation)
+            elif changed:
+                check_changed(check, markers, changed)
+            else:
+                check_unit(check, markers)
+    return check.summarize()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
