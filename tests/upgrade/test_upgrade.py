@@ -3,6 +3,7 @@
 
 It starts from that release's package, backups and state. Nobody edits a setting or a DNS record afterwards,
 and a sender who insists on DANE writes all the time. The new package is --deb, or else is built here.
+The old one is built from its commit. dev/platforms runs this; dev/check has test_state.py.
 """
 
 import json
@@ -23,9 +24,9 @@ from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
 from tests.upgrade import community
 from tests.upgrade.community import DOMAINS, NUMBERS, RELAYS, STATE_DB
-from tests.upgrade.release import RELEASES, package_of, schema_of
+from tests.upgrade.release import RELEASES, build_package, package_of, schema_of
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 RELEASE = RELEASES[0]
 RECIPIENTS = [f"marta@{domain}" for domain in DOMAINS.values()]
@@ -45,19 +46,16 @@ EXIT_STATUSES = {
 }
 
 
-def build_package():
+def build_this_tree():
     """Builds without optimisation, which is faster. Returns the package's path."""
     tree = Path(sandbox.SCRATCH, "package/tree")
     shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns("build", "build-*", ".git", "tests"))
-    argv = ("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", "-Zgzip")
-    options = {"DEB_BUILD_OPTIONS": "noopt noautodbgsym", "DEB_CFLAGS_APPEND": "-g0"}
-    sandbox.run(*argv, cwd=tree, env={**os.environ, **options}, timeout=None)
-    return next(tree.parent.glob("meshd_*.deb"))
+    return build_package(tree, "noopt")
 
 
 @pytest.fixture(scope="module")
 def new_package(pytestconfig):
-    return pytestconfig.getoption("--deb") or build_package()
+    return pytestconfig.getoption("--deb") or build_this_tree()
 
 
 @pytest.fixture(scope="module")
