@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The tests of the package and of the image, with the README's commands and the upgrade from 1.0.
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env: # git refuses a tree that belongs to the runner's user, and the jobs run as root
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
+
+jobs:
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: buildpack-deps:bookworm-scm # Debian with git
+      options: --privileged # for namespaces and /dev/net/tun
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # 1.0 is built from its commit
+      - run: dev/platforms --package
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: build/platforms/*.log
