@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the benchmarks, each in a sandbox of its own. dev/bench builds the programs, and calls this."""
+"""Runs the benchmarks, each suite in a sandbox of its own. dev/bench builds the programs, and calls this."""
 
 import argparse
 import multiprocessing
@@ -10,58 +10,77 @@ import sys
 import time
 from pathlib import Path
 
-from tests.bench import core, gossip, growth, idle, mail, report
+from tests.bench import cgroups, core, gossip, growth, idle, mail, page, relay, report
 from tests.bench.usage import wait_until_idle
 from tests.support import sandbox
-from tests.support.build import SOURCE, Build
+from tests.support.build import Build
 
-SUITES = {"core": core, "gossip": gossip, "growth": growth, "idle": idle, "mail": mail}
-PAGE, PLOT = SOURCE / "doc/performance.md", SOURCE / "doc/performance.svg"
+SUITES = {"relay": relay, "idle": idle, "mail": mail, "gossip": gossip, "growth": growth, "core": core}
+SILENCE_SECONDS = 480  # a suite that yields no figure for so long is ended
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="dev/bench")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"{', '.join(SUITES)}; default: all")
-    parser.add_argument("--only", action="append", default=[], choices=mail.ROWS, help="one row of `mail`")
-    parser.add_argument("--record", action="store_true", help="write the figures into doc/performance.md")
+    rows = [*relay.ROWS, *mail.ROWS]
+    parser.add_argument("--only", action="append", default=[], choices=rows, help="a row of relay or mail")
+    parser.add_argument("--quick", action="store_true", help="small sizes, to try the benchmark itself")
+    parser.add_argument("--record", action="store_true", help="write the figures into the documents")
     parser.add_argument("--build", required=True, type=Build, help=argparse.SUPPRESS)
-    arguments = parser.parse_args()
-    if unknown := set(arguments.suites) - set(SUITES):
+    options = parser.parse_args()
+    if unknown := set(options.suites) - set(SUITES):
         parser.error(f"no such suite: {', '.join(unknown)}")
-    if arguments.only and (arguments.suites != ["mail"] or arguments.record):
-        parser.error("--only needs the suite mail, and excludes --record")
-    return arguments
+    if options.record and (options.only or options.quick):
+        parser.error("--record excludes --only and --quick")
+    if options.only:
+        options.suites = [name for name in ("relay", "mail") if set(options.only) & set(SUITES[name].ROWS)]
+    return options
 
 
-def run_suite(suite, arguments, pipe):
+def run_suite(name, options, pipe):
     sandbox.enter()
-    try:
-        for figure in suite.run(arguments.build, *([arguments.only] if suite is mail else [])):
-            pipe.send(figure)
-    except Exception:
-        print(sandbox.diagnostics(), file=sys.stderr)
-        raise
+    has_failed = False
+    for figure in report.isolated(name, SUITES[name].run(options)):
+        pipe.send(figure)
+        has_failed |= isinstance(figure, report.Failure)
+    if has_failed:
+        Path(options.build.directory, f"{name}-failure.log").write_text(sandbox.diagnostics())
+        print(f"The machines' logs are in {options.build.directory}/{name}-failure.log.", flush=True)
+    os._exit(0)  # without waiting for the threads of a row that has failed
 
 
-def measure(name, arguments):
-    """Prints each figure as it comes. Returns them all, and whether the suite has run to its end."""
+def receive(reader):
+    """Yields what a suite sends, until it ends or hangs."""
+    while reader.poll(SILENCE_SECONDS):
+        try:
+            yield reader.recv()
+        except EOFError:
+            return
+
+
+def measure(name, options):
+    """Prints each figure as it comes. Returns them all, and the names of the rows that have failed."""
     reader, writer = multiprocessing.Pipe(duplex=False)
-    process = multiprocessing.get_context("fork").Process(
-        target=run_suite, args=(SUITES[name], arguments, writer)
-    )
-    began, figures = time.monotonic(), []
+    process = multiprocessing.get_context("fork").Process(target=run_suite, args=(name, options, writer))
+    began, figures, failed = time.monotonic(), [], []
     print(f"{name}:", flush=True)
     process.start()
     writer.close()
-    while True:
-        try:
-            figures.append(reader.recv())
-        except EOFError:
-            break
-        print(f"{time.monotonic() - began:3.0f} s", report.row(figures[-1]), flush=True)
-    process.join()
+    try:
+        for figure in receive(reader):
+            if isinstance(figure, report.Failure):
+                failed.append(figure.name)
+                continue
+            figures.append(figure)
+            print(f"{time.monotonic() - began:3.0f} s", report.row(figure), flush=True)
+            if figure.profile:
+                print(f"        {figure.profile}", flush=True)
+        process.join(10)
+    finally:
+        process.kill()
+        cgroups.remove_all()
     print(f"({time.monotonic() - began:.0f} s)\n", flush=True)
-    return figures, process.exitcode == 0
+    return figures, failed if process.exitcode == 0 else [name]
 
 
 def describe_machine():
@@ -74,37 +93,25 @@ def describe_machine():
     )
 
 
-def record(results):
-    """Replaces what stands between <!-- NAME --> and <!-- end --> in the page."""
-    page = PAGE.read_text()
-    for name, figures in results.items():
-        text = f"{report.table(figures)}\n\n{describe_machine()}"
-        page = re.sub(
-            f"(<!-- {name} -->\n).*?(<!-- end -->)", rf"\1\n{text}\n\n\2", page, count=1, flags=re.S
-        )
-    PAGE.write_text(page)
-    if "mail" in results:
-        PLOT.write_text(report.plot(results["mail"]))
-
-
 def main():
-    arguments = parse_arguments()
-    results, failures = {}, []
-    for name in arguments.suites or SUITES:
-        was_idle = wait_until_idle()
-        figures, is_complete = measure(name, arguments)
-        if any(figure.is_timed for figure in figures) and not (was_idle and wait_until_idle()):
-            failures.append(f"{name}: the machine was busy, so the figures timed by the clock do not count")
-            figures = [each._replace(value=None, note="") if each.is_timed else each for each in figures]
-        failures += [f"missed: {figure.name}" for figure in figures if figure.is_missed]
-        if is_complete:
-            results[name] = figures
-        else:
-            failures.append(f"{name}: did not run to its end")
-    if arguments.record:
-        record(results)
-    print("\n".join(failures) or "All figures are within their limits.")
-    return bool(failures)
+    options = parse_arguments()
+    results, problems = {}, []
+    for name in options.suites or SUITES:
+        was_idle = options.quick or wait_until_idle()
+        figures, failed = measure(name, options)
+        if any(each.is_timed for each in figures) and not (options.quick or was_idle and wait_until_idle()):
+            problems.append(f"{name}: the machine was busy, so the figures timed by the clock do not count")
+            figures = [each._replace(is_void=each.is_timed) for each in figures]
+        problems += [f"missed: {figure.name}" for figure in figures if figure.is_missed]
+        problems += [f"did not run to its end: {row}" for row in failed]
+        results[name] = page.Result(figures, failed, describe_machine())
+        page.save(results, Path(options.build.directory, page.RECORD.name))
+        if options.record:
+            page.save({**page.load(), **results})
+    print("\n".join(problems) or "All figures are within their limits.")
+    if options.record:
+        page.write()
+    return bool(problems)
 
 
 if __name__ == "__main__":

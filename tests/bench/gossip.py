@@ -19,29 +19,34 @@ import subprocess
 import threading
 import time
 from pathlib import Path
+from typing import NamedTuple
 
 from tests.bench import report
 from tests.bench.report import Figure
-from tests.bench.usage import cpu_seconds, memory_mib
+from tests.bench.usage import cpu_seconds, own_cpu_seconds, private_mib
 from tests.support import sandbox
 
 COUNT = 100
 SETTLE_SECONDS = 5
 IDLE_SECONDS = 120  # the interval of meshd's beacons
+SERF_IDLE_SECONDS = 30  # it probes each second, and its agents take turns in what is rarer
+QUICK_COUNT, QUICK_IDLE_SECONDS = 10, 5
 CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
 ETH_P_IP, ETHERNET_HEADER_BYTES = 0x0800, 14
 TYPE_A, TYPE_NS = b"\0\1", b"\0\2"
 
-# In the order in which measure() returns their values.
-FIGURES = (
-    Figure("one change reaches all, median", None, "ms", at_most=30, is_timed=True),
-    Figure("one change reaches all, slowest", None, "ms", is_timed=True),
-    Figure("idle, traffic of each", None, "B/s", at_most=250),
-    Figure("idle, CPU of each, with its jobs", None, "%", at_most=0.03),
-    Figure("resident memory of each", None, "MiB", at_most=3),
-)
+
+class Costs(NamedTuple):
+    """The idle costs are those of one process."""
+
+    median_spread_ms: float
+    slowest_spread_ms: float
+    idle_bytes_per_second: float
+    idle_cpu_percent: float
+    own_cpu_percent: float  # of that, without children
+    memory_mib: float
 
 
 class Capture:
@@ -117,8 +122,8 @@ def spread_ms(capture, count, sizes, change):
     return float("inf")
 
 
-def measure(capture, pids, sizes, change):
-    """Returns the values of FIGURES. It first waits until a change reaches all processes."""
+def measure(capture, pids, sizes, change, idle_seconds):
+    """Returns their Costs. It first waits until a change reaches all processes."""
     count = len(pids)
     for _ in range(30):
         if spread_ms(capture, count, sizes, change) != float("inf"):
@@ -126,17 +131,20 @@ def measure(capture, pids, sizes, change):
     time.sleep(SETTLE_SECONDS)
 
     capture.read()
-    cpu_before = cpu_seconds(*pids)
-    time.sleep(IDLE_SECONDS)
-    idle_load = (cpu_seconds(*pids) - cpu_before) / IDLE_SECONDS / count
-    idle_traffic = sum(size for _, _, size in capture.read()) / IDLE_SECONDS / count
+    cpu_before, own_before = cpu_seconds(*pids), sum(map(own_cpu_seconds, pids))
+    time.sleep(idle_seconds)
+    idle_load = (cpu_seconds(*pids) - cpu_before) / idle_seconds / count
+    own_load = (sum(map(own_cpu_seconds, pids)) - own_before) / idle_seconds / count
+    idle_traffic = sum(size for _, _, size in capture.read()) / idle_seconds / count
 
     spreads = []
     for _ in range(CHANGES):
         spreads.append(spread_ms(capture, count, sizes, change))
         time.sleep(0.5)
-    memory = statistics.mean(map(memory_mib, pids))
-    return statistics.median(spreads), max(spreads), idle_traffic, 100 * idle_load, memory
+    memory = statistics.mean(map(private_mib, pids))
+    return Costs(
+        statistics.median(spreads), max(spreads), idle_traffic, 100 * idle_load, 100 * own_load, memory
+    )
 
 
 @contextlib.contextmanager
@@ -184,7 +192,7 @@ def friendships(count):
     return pairs
 
 
-def measure_meshd(build, count, capture, directory):
+def measure_meshd(build, count, capture, directory, idle_seconds):
     threading.Thread(target=serve_smtp, daemon=True).start()
     threading.Thread(target=serve_dns, daemon=True).start()
     environment = {"MESHD_SHARE": str(build.share), "PATH": "/usr/bin:/bin"}
@@ -207,7 +215,7 @@ def measure_meshd(build, count, capture, directory):
     with running(commands(build.ingress), environment), running(commands(build.meshd), environment) as pids:
         sockets = [prefix / "run/meshd/bench/control.sock" for prefix in prefixes]
         sandbox.wait_until("all have started", lambda: all(path.exists() for path in sockets))
-        return measure(capture, pids, range(1500, 3000), change)
+        return measure(capture, pids, range(1500, 3000), change, idle_seconds)
 
 
 def serf_command(number):
@@ -218,7 +226,7 @@ def serf_command(number):
     return command
 
 
-def measure_serf(count, capture):
+def measure_serf(count, capture, idle_seconds):
     serials = itertools.count()
 
     def change():
@@ -233,13 +241,31 @@ def measure_serf(count, capture):
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     with running(map(serf_command, range(count))) as pids:
-        return measure(capture, pids, range(400, 65535), change)
+        return measure(capture, pids, range(400, 65535), change, idle_seconds)
 
 
-def run(build):
-    sandbox.add_addresses(*(address(number) + "/16" for number in range(COUNT)))
+def run(options):
+    count, our_seconds, their_seconds = COUNT, IDLE_SECONDS, SERF_IDLE_SECONDS
+    if options.quick:
+        count, our_seconds, their_seconds = QUICK_COUNT, QUICK_IDLE_SECONDS, QUICK_IDLE_SECONDS
+    sandbox.add_addresses(*(address(number) + "/16" for number in range(count)))
     capture = Capture()
-    ours = measure_meshd(build, COUNT, capture, Path(sandbox.SCRATCH))
-    theirs = measure_serf(COUNT, capture)
-    for figure, our, their in zip(FIGURES, ours, theirs):
-        yield figure._replace(value=our, note=f"serf: {report.number(their)} {figure.unit}")
+    ours = measure_meshd(options.build, count, capture, Path(sandbox.SCRATCH), our_seconds)
+    serf = measure_serf(count, capture, their_seconds)
+
+    def figure(name, field, unit, **more):
+        note = f"serf: {report.number(getattr(serf, field))} {unit}"
+        return Figure(name, getattr(ours, field), unit, note=note, **more)
+
+    def against_serf(name, field, unit, **more):
+        our, their = getattr(ours, field), getattr(serf, field)
+        note = f"{report.number(our)} {unit} against {report.number(their)} {unit}"
+        return Figure(f"gossip: {name}, against serf", our / their, "times", at_most=1, note=note, **more)
+
+    yield figure("one change reaches all, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
+    yield figure("one change reaches all, slowest", "slowest_spread_ms", "ms", is_timed=True)
+    yield figure("idle traffic of each", "idle_bytes_per_second", "B/s", at_most=250)
+    own, jobs = map(report.number, (ours.own_cpu_percent, ours.idle_cpu_percent - ours.own_cpu_percent))
+    parts = f"% of a processor: meshd {own}; its jobs {jobs}"
+    yield against_serf("idle CPU time of each", "idle_cpu_percent", "%", profile=parts)
+    yield against_serf("private memory of each", "memory_mib", "MiB")

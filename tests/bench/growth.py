@@ -17,7 +17,7 @@ import dns.query
 
 from tests.bench.lab import MESHD, seconds_until
 from tests.bench.report import Figure, number
-from tests.bench.usage import memory_mib
+from tests.bench.usage import private_mib
 from tests.support import sandbox
 from tests.support.community import Community
 from tests.support.world import NET, POOL
@@ -84,17 +84,17 @@ class Publisher:
         self.load(size)
         signed_ms, served_ms = map(statistics.median, zip(*(self.time_a_change() for _ in range(3))))
         return {
-            "resident memory of meshd, MiB": memory_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
+            "private memory of meshd, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
             "records in the zone": self.count_records(),
             SIGNING: signed_ms,
             TRANSFER: served_ms,
         }
 
 
-def run(build):
+def run(options):
     """Each figure is the growth from 100 to 1,000 members. Its note has the values."""
-    publisher = Publisher(build)
-    costs = [{**publisher.costs(size), **idle_costs(build, size)} for size in SIZES]
+    publisher = Publisher(options.build)
+    costs = [{**publisher.costs(size), **idle_costs(options.build, size)} for size in SIZES]
     for name in costs[0]:
         values = [cost[name] for cost in costs]
         note, is_timed = " / ".join(map(number, values)), name in (SIGNING, TRANSFER)

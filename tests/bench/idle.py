@@ -1,48 +1,201 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What members pay while no mail comes: a home with four relays, and the relay that also publishes."""
+"""What members pay while no mail comes: paz, a home with four relays, and rosa, a relay for four homes.
 
+Tests are frequent after the setup, and then become rare. So the machines run on a fast clock: for an hour
+in which they settle, and for another that is counted.
+"""
+
+import collections
+import contextlib
+import re
+import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from tests.bench.lab import MESHD, Lab
-from tests.bench.report import Figure, number
-from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib
-from tests.support.community import INGRESS, RELAY
+import dns.message
+import dns.rdatatype
 
-SETTLE_SECONDS = 60
-MEASURED_SECONDS = 300  # the longest interval of the frequent jobs
-HOUR_SECONDS = 3600
-HOME_LIMIT_SECONDS = 0.0003 * HOUR_SECONDS  # 0.03 % of a processor
+from tests.bench.cgroups import CpuMeter
+from tests.bench.disk import Disk, changed_paths
+from tests.bench.fast_clock import FastClock
+from tests.bench.lab import Lab
+from tests.bench.report import Figure, profile
+from tests.bench.usage import private_mib_by_program
+from tests.support.build import SOURCE
+from tests.support.community import RELAY_LOG
+from tests.support.world import NET
 
-# Member: its role, and its units by their names in the table.
-MEMBERS = {
-    "paz": ("a home", {"meshd and its jobs": MESHD, "ingress": INGRESS}),
-    "rosa": ("a relay", {"meshd and its jobs": MESHD, "ingress": INGRESS, "Postfix": RELAY}),
-    "ana": ("a publisher", {"meshd and its jobs": MESHD, "ingress": INGRESS, "Postfix": RELAY}),
-}
+RELAYS_OF = {"paz": ["ana", "rosa", "sol", "teo"], "luz": ["rosa"], "ivo": ["rosa"], "eva": ["rosa"]}
+MINUTE, HOUR, DAY = 60, 3600, 86400
+SPEED, SETTLING_SECONDS, COUNTED_SECONDS = 24, 65 * MINUTE, HOUR
+QUICK = 10, 17 * MINUTE, 15 * MINUTE  # the same for --quick, which counts the rarest jobs wrongly
+COMMIT_SECONDS, WRITE_BACK_SECONDS = 5, 30  # the kernel's timers, which the fast clock does not reach
+JOB_SAMPLE_SECONDS = 0.002  # true ones
+
+ETH_P_ALL, ETH_P_IP, SO_RCVBUFFORCE = 0x0003, 0x0800, 33
+DNS_PORT, DNS_HEADER_BYTES, UDP_HEADER_BYTES = 53, 12, 8
 
 
-def used_seconds(lab, name):
-    """Returns the CPU time so far of a member's whole machine, and then of each of its units."""
-    units = MEMBERS[name][1].values()
-    return [machine_cpu_seconds(lab[name]), *(cpu_seconds(lab.pid(name, unit)) for unit in units)]
+def start_relay_timer(machine, clock, meter):
+    """Stands in for meshd-relay-config@.timer."""
+    timer, service = (
+        (SOURCE / f"agent/systemd/meshd-relay-config@.{kind}.in").read_text() for kind in ("timer", "service")
+    )
+    seconds = MINUTE * int(re.search(r"^OnUnitActiveSec=(\d+)min$", timer, re.M)[1]) / clock.speed
+    command = re.search(r"^ExecStart=@bindir@/(.*)$", service, re.M)[1].replace("%i", NET)
+    once = f"{meter.groups['relay-config'].shell_entry}; exec {command}"
+    machine.start("sh", "-c", f"while :; do sh -c '{once}' & sleep {seconds}; wait; done")
 
 
-def run(build):
-    lab = Lab(build, {"paz", "rosa", "sol", "teo"})
-    for name in lab.relays:  # the lab has no timers; this is meshd-relay-config@.timer
-        lab[name].sh("while sleep 60; do meshctl relay-config; done >/dev/null 2>&1 &")
-    time.sleep(SETTLE_SECONDS)
-    began, before = time.monotonic(), {name: used_seconds(lab, name) for name in MEMBERS}
-    time.sleep(MEASURED_SECONDS)
-    hours = (time.monotonic() - began) / HOUR_SECONDS
-    after = {name: used_seconds(lab, name) for name in MEMBERS}
+def dns_queries_in(packet):
+    """Yields the DNS queries in an IPv4 packet. Over TCP each follows its length."""
+    protocol, segment = packet[9], packet[4 * (packet[0] & 0xF) :]
+    if int.from_bytes(segment[2:4], "big") != DNS_PORT:
+        return
+    if protocol == socket.IPPROTO_UDP:
+        yield "UDP", dns.message.from_wire(segment[UDP_HEADER_BYTES:])
+    elif protocol == socket.IPPROTO_TCP:
+        stream = segment[4 * (segment[12] >> 4) :]
+        while len(stream) > DNS_HEADER_BYTES:
+            end = 2 + int.from_bytes(stream[:2], "big")
+            yield "TCP", dns.message.from_wire(stream[2:end])
+            stream = stream[end:]
 
-    for name, (role, units) in MEMBERS.items():
-        total, *parts = ((end - start) / hours for start, end in zip(before[name], after[name]))
-        note = ", ".join(f"{unit} {number(part)}" for unit, part in zip(units, parts))
-        limit = HOME_LIMIT_SECONDS if name == "paz" else None
-        yield Figure(f"{role}: CPU time of the whole machine", total, "s an hour", at_most=limit, note=note)
-    for name, (role, _) in MEMBERS.items():
-        meshd_mib, ingress_mib = (memory_mib(lab.pid(name, unit)) for unit in (MESHD, INGRESS))
-        note = f"meshd {number(meshd_mib)}, ingress {number(ingress_mib)}"
-        yield Figure(f"{role}: resident memory of our daemons", meshd_mib + ingress_mib, "MiB", note=note)
+
+class Observer:
+    """Counts what one machine does, from its creation until stop(). The results are Counters."""
+
+    def __init__(self, machine, clock, meter, disk):
+        self._machine, self._clock, self._meter, self._disk = machine, clock, meter, disk
+        with machine.network():
+            self._capture = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL))
+        self._capture.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
+        self._capture.setblocking(False)
+        disk.write_back()
+        self._before = meter.read(), disk.written_bytes(), len(self._mail_log())
+        self._began, self._is_running, self._threads = clock.now(), True, ThreadPoolExecutor(2)
+        self._watchers = self._threads.submit(self._watch_jobs), self._threads.submit(self._watch_disk)
+
+    def stop(self):
+        self._is_running, self.seconds = False, self._clock.now() - self._began
+        cpu_before, written_before, lines_before = self._before
+        self.cpu_seconds = self._meter.read() - cpu_before
+        self.log_lines = collections.Counter(
+            re.search(r"(\S+)\[\d+\]:", line)[1] for line in self._mail_log()[lines_before:]
+        )
+        self._packets = self._read_packets()
+        jobs, self.changes = (watcher.result() for watcher in self._watchers)
+        self.cpu_seconds["meshd"] -= jobs.total()
+        self.cpu_seconds.update(jobs)
+        self._disk.write_back()
+        self.written_bytes = self._disk.written_bytes() - written_before
+        self.memory_mib = private_mib_by_program(self._machine)
+
+    def _mail_log(self):
+        """A relay without a mail server of the operator's has none."""
+        log = Path(self._machine.path("/var/log/mail.log"))
+        return log.read_text().splitlines() if log.exists() else []
+
+    def _read_packets(self):
+        packets = []
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                packet, (_, protocol, direction, *_) = self._capture.recvfrom(65535)
+                if protocol == ETH_P_IP and direction == socket.PACKET_OUTGOING:
+                    packets.append(packet)
+        return packets
+
+    def count_queries(self):
+        return collections.Counter(
+            f"{dns.rdatatype.to_text(query.question[0].rdtype)} by {transport}"
+            for packet in self._packets
+            for transport, query in dns_queries_in(packet)
+        )
+
+    def _running_jobs(self):
+        jobs = set()
+        for pid in self._meter.groups["meshd"].pids():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                jobs.update(re.findall(r"\0--job\0([\w-]+)", Path(f"/proc/{pid}/cmdline").read_text()))
+        return jobs
+
+    def _watch_jobs(self):
+        """Shares the CPU time of meshd's unit among the jobs that are seen running meanwhile."""
+        group, seconds = self._meter.groups["meshd"], collections.Counter()
+        used, jobs = group.cpu_seconds(), set()
+        while self._is_running:
+            time.sleep(JOB_SAMPLE_SECONDS)
+            used_before, jobs_before = used, jobs
+            used, jobs = group.cpu_seconds(), self._running_jobs()
+            for job in jobs | jobs_before:
+                seconds[job] += (used - used_before) / len(jobs | jobs_before)
+        return seconds
+
+    def _watch_disk(self):
+        """Does the work of the kernel's timers. Returns how often each file was found changed."""
+        changes, times, elapsed = collections.Counter(), self._disk.change_times(), 0
+        while self._is_running:
+            elapsed += COMMIT_SECONDS
+            self._clock.sleep(max(self._began + elapsed - self._clock.now(), 0))
+            self._disk.commit()
+            if elapsed % WRITE_BACK_SECONDS == 0:
+                self._disk.write_back()
+            before, times = times, self._disk.change_times()
+            changes += changed_paths(before, times)
+        return changes
+
+
+def figures(role, key, observer, limits):
+    """`limits` has the limit for each kind of figure that has one."""
+    per_day, per_hour = DAY / observer.seconds, HOUR / observer.seconds
+
+    def figure(kind, name, value, unit, parts):
+        limit = limits.get(kind)
+        key_if_aim = f"{key}_{kind}" if limit else ""
+        return Figure(f"{role}: {name}", value, unit, at_most=limit, key=key_if_aim, profile=parts)
+
+    def sum_of(kind, name, counter, factor, unit):
+        return figure(kind, name, counter.total() * factor, unit, profile(counter, factor))
+
+    changes = f"changes a day: {profile(observer.changes, per_day)}"
+    yield figure("writes", "disk writes", observer.written_bytes * per_day / 1e6, "MB a day", changes)
+    if "lines" in limits:
+        yield sum_of("lines", "lines in the operator's mail log", observer.log_lines, per_day, "a day")
+    yield sum_of("queries", "DNS queries", observer.count_queries(), per_day, "a day")
+    yield sum_of("cpu", "CPU time", observer.cpu_seconds, per_hour, "s an hour")
+    yield sum_of("memory", "private memory", observer.memory_mib, 1, "MiB")
+
+
+def run(options):
+    speed, settling_seconds, counted_seconds = (
+        QUICK if options.quick else (SPEED, SETTLING_SECONDS, COUNTED_SECONDS)
+    )
+    clock, disks = FastClock(options.build), {}
+
+    def prepare(machine):
+        clock.install(machine)
+        if machine.name in ("paz", "rosa"):
+            disks[machine.name] = Disk(machine, options.build)
+            machine.sh(f"ln -s /run/relay.log {RELAY_LOG}")  # its journal is in memory
+
+    lab = Lab(options.build, RELAYS_OF, prepare)
+    meters = {name: CpuMeter(lab[name]) for name in disks}
+    clock.speed_up(speed)
+    start_relay_timer(lab["rosa"], clock, meters["rosa"])
+    clock.sleep(settling_seconds)
+
+    home, relay = (Observer(lab[name], clock, meters[name], disks[name]) for name in ("paz", "rosa"))
+    clock.sleep(counted_seconds)
+    home.stop()
+    relay.stop()
+
+    limits = {"writes": 60, "lines": 2500, "queries": 20_000, "cpu": 9}
+    yield from figures("an idle home with four relays", "home", home, limits)
+    limits = {"writes": 88, "queries": 29_333}  # a third of what version 1.0 had
+    yield from figures("an idle relay for four homes", "relay", relay, limits)
+
+    # A community that has stopped working would be cheap too.
+    lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)
+    for name in RELAYS_OF:
+        lab.wait_for_status(name, "MAIL ARRIVES", seconds=5)

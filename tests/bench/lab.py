@@ -1,17 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The community in which the mail is measured, and the instruments.
 
-    member           role                                             friends
-    ana              relay in front of its own Postfix; publisher     all
-    luz              home, with the same Postfix as ana's             ana
-    ivo              home                                             ana
-    eva              home that stalls after each message              ana
-    paz              home                                             eight relays
-    rosa, sol, teo   relays                                           all relays, paz
-    r1 to r16        relays that join for the last rows               those four; r1 to r4 also paz
+    member               role                                                  friends
+    ana                  relay in front of its own Postfix; publisher          all relays, its homes
+    rosa, sol, teo       relays without a mail server                          all relays, their homes
+    luz, ivo, eva, paz   homes, with the same Postfix as ana's                 the relays that a suite names
+    r1 to r16            relays that join for the last rows of mail.py         those four; r1 to r4 also paz
 
-Each is a machine that is set up by the commands of the README. The VPN is a bridge, and all files are in
-memory. So only the processors limit the mail.
+Each is a machine that is set up by the commands of the README. The VPN is a bridge. All files are in memory,
+unless a suite gives a machine a disk.
 """
 
 import collections
@@ -61,6 +58,11 @@ def seconds_until(predicate, limit_seconds, interval=0.05):
     return time.monotonic() - began
 
 
+def text_of(size_bytes):
+    """Returns a message of about this size."""
+    return "Subject: x\r\n\r\n" + f"{'x' * 98}\r\n" * (size_bytes // 100)
+
+
 def enable_tls(machine):
     """Gives Postfix a certificate and TLS settings, as its package does."""
     machine.sh("make-ssl-cert generate-default-snakeoil")
@@ -68,13 +70,17 @@ def enable_tls(machine):
 
 
 class Lab(Community):
-    """Has ana, and the members in `names`. Returns when each home gets mail through all its relays."""
+    """Has ana, and the members in `relays_of`, which lists the relays of each home.
 
-    def __init__(self, build, names):
+    Calls `prepare` with each new machine. Returns when each home gets mail through all its relays.
+    """
+
+    def __init__(self, build, relays_of, prepare=lambda machine: None, is_quick=False):
         super().__init__(build, vpn="bridge")
+        self._prepare, self.is_quick = prepare, is_quick
         self.set_reverse_names({EXTERNAL: self.external.host})
-        self.relays = [name for name in RELAYS if name in names or name == "ana"]
-        homes = [name for name in HOMES if name in names]
+        self.relays = sorted({"ana"}.union(*relays_of.values()))
+        homes = list(relays_of)
         for name in self.relays:
             self._join_relay(name, RELAYS[name])
         for name in homes:
@@ -87,14 +93,21 @@ class Lab(Community):
         self.setup_publisher("ana", "nsd")
         wait_until("ana serves the pool", lambda: self.dig(POOL, "SOA", self["ana"].public))
         self.delegate("ana")
-        pairs = [(home, relay) for home in homes for relay in self.relays_of(home)]
+        pairs = [(home, relay) for home in homes for relay in relays_of[home]]
         self._befriend_at_once([*itertools.combinations(self.relays, 2), *pairs])
         for name in homes:
             self._add_home(name)
         self.seconds_until_accepted("marta@ana.example", ["ana"])
         for name in homes:
-            self.wait_for_relays(name, self.relays_of(name))
-            self.seconds_until_accepted(f"marta@{name}.example", self.relays_of(name))
+            self.wait_for_relays(name, relays_of[name])
+            self.seconds_until_accepted(f"marta@{name}.example", relays_of[name])
+
+    def add_machine(self, name, number, vpn):
+        machine = super().add_machine(name, number, vpn)
+        # The host's file may prefer a slow curve. Postfix would drop the variable OPENSSL_CONF.
+        machine.sh("mount --bind /dev/null /usr/lib/ssl/openssl.cnf")
+        self._prepare(machine)
+        return machine
 
     def _befriend_at_once(self, pairs):
         """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.3)."""
@@ -129,9 +142,6 @@ class Lab(Community):
         self.set_mx(f"{name}.example", f"10 {self.mx(name)}.")
         self.type(name, f"meshctl domain add {name}.example")
         self.type(name, "meshctl setup home --yes")
-
-    def relays_of(self, home):
-        return self.relays if home == "paz" else ["ana"]
 
     # --- instruments ---
 
@@ -178,10 +188,14 @@ class Lab(Community):
         if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.1) == math.inf:
             return math.inf
         messages = self._mailbox(home)
-        last_arrival = max(message.stat().st_ctime for message in messages)
+        last_arrival = max((message.stat().st_ctime for message in messages), default=0)
         for message in messages:
             message.unlink()
         return last_arrival
+
+    def expect_mail(self, home, count):
+        """Like take_mail(), but fails if they do not arrive."""
+        assert math.isfinite(self.take_mail(home, count)), f"{self.count_mail(home)} of {count} have arrived"
 
     def count_queued(self, relay, home, queue=""):
         """Counts a relay's messages for a home: all, or those in one of Postfix's queues."""

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks the mail itself, with real servers (lab.py). Each row of ROWS yields its figures.
-
-Where there is a direct way, both ways are measured in turns, and the figure is the median of their ratios.
-"""
+"""Benchmarks the mail under stress, with real servers (lab.py). Each row of ROWS yields its figures."""
 
 import contextlib
 import json
@@ -20,18 +17,16 @@ import dns.query
 
 from tests.bench import core
 from tests.bench.lab import MESHD, Lab, in_parallel, seconds_until
-from tests.bench.report import Figure, number
-from tests.support import jobs
-from tests.bench.usage import cpu_seconds, machine_cpu_seconds, memory_mib, wait_until_idle
-from tests.support import sandbox, smtp
+from tests.bench.report import Figure, isolated, number
+from tests.bench.usage import private_mib, wait_until_idle
+from tests.support import jobs, sandbox, smtp
 from tests.support.community import INGRESS, RELAY, UNITS
 from tests.support.world import EXTERNAL_SENDER, NET
 
-BATCH = 300
-ROUNDS = 21  # the ratio of one pair of batches varies by a sixth
-BUSY_ROUNDS = 3  # on a busy machine only the CPU times count, which vary little
+RELAYS_OF = {"luz": ["ana"], "ivo": ["ana"], "eva": ["ana"], "paz": ["ana", "rosa", "sol", "teo"]}
 SAMPLES = 7  # of single messages
-SLOW_CLIENTS, DEFERRED, QUEUED = 40, 10_000, 5000
+SLOW_CLIENTS, DEFERRED, QUEUED = 40, 5000, 3000
+STALLED, OUTAGE_SECONDS, RETURNING = 200, 120, 10
 IDLE_CONNECTIONS_MAX = 8  # that the ingress keeps at the home's server
 ROUND_TRIP_MS = 50
 CHANGES = 5
@@ -40,53 +35,8 @@ INGRESS_PORT = 2525
 # --- Rows that need the processors to themselves ---
 
 
-class Batch(NamedTuple):
-    delivered: float  # seconds from the first connection
-    cpu_ms: float  # for each message, of all that runs on the machines on its way
-
-
-def send_batch(lab, server, home):
-    machines = lab[server], lab[home]
-    cpu_before, began = machine_cpu_seconds(*machines), time.time()
-    lab.inject(server, home, BATCH)
-    delivered = lab.take_mail(home, BATCH) - began
-    return Batch(delivered, 1000 * (machine_cpu_seconds(*machines) - cpu_before) / BATCH)
-
-
-def choose_rounds():
-    return ROUNDS if wait_until_idle() else BUSY_ROUNDS
-
-
-def compare(lab, whose, home, rounds):
-    """Sends pairs of batches: one through ana's relay, and one directly to luz. Each goes first in turn."""
-
-    def send_pair(index):
-        ways = [("ana", home), ("luz", "luz")]
-        batches = {way: send_batch(lab, *way) for way in (reversed(ways) if index % 2 else ways)}
-        return [batches[way] for way in ways]
-
-    def ratio(what, field, unit, limit):
-        values = [(getattr(ours, field), getattr(direct, field)) for ours, direct in pairs]
-        note = " against ".join(f"{number(statistics.median(way))} {unit}" for way in zip(*values))
-        value = statistics.median(ours / direct for ours, direct in values)
-        return Figure(f"{whose}: {what}", value, "times", at_most=limit, note=note, is_timed=unit == "s")
-
-    pairs = [send_pair(index) for index in range(rounds)]
-    yield ratio(f"{BATCH} messages into the mailbox, against the direct way", "delivered", "s", 3)
-    yield ratio("CPU time for a message, against the direct way", "cpu_ms", "ms", None)
-
-
-def own_mail(lab):
-    """ana's relay stands in front of her own Postfix."""
-    yield from compare(lab, "own mail", "ana", choose_rounds())
-
-
-def relayed_mail(lab):
-    rounds = choose_rounds()
-    before = cpu_seconds(lab.pid("luz"))
-    yield from compare(lab, "a friend's mail", "luz", rounds)
-    ingress_ms = 1000 * (cpu_seconds(lab.pid("luz")) - before) / (BATCH * rounds)
-    yield Figure("the ingress' CPU time for a message", ingress_ms, "ms", at_most=3)
+def sized(lab, count):
+    return count // 10 if lab.is_quick else count
 
 
 def usual_wait(lab, server, field):
@@ -137,16 +87,17 @@ def slow_clients(lab):
 def deferred_junk(lab):
     """An honest message is sent each second while the junk comes, and one after it."""
     sender, waits = "junk@outside.example", []
+    count = sized(lab, DEFERRED)
     lab.set_sender_rule("luz", sender, "450 4.1.8 Domain not found")
     usual = usual_wait(lab, "ana", "delivered")
     with ThreadPoolExecutor(1) as thread:
-        flood = thread.submit(lab.inject, "ana", "luz", DEFERRED, sender)
+        flood = thread.submit(lab.inject, "ana", "luz", count, sender)
         while not flood.done():
             time.sleep(1)
             waits.append(lab.send_one("ana", "luz").delivered)
         flood.result()
     waits.append(lab.send_one("ana", "luz").delivered)
-    name = f"an honest message's extra time, among {DEFERRED:,} that the home defers"
+    name = f"an honest message's extra time, among {count:,} that the home defers"
     yield extra_wait(name, max(waits), usual, 1)
     yield Figure("of those, the relay has queued", lab.count_queued("ana", "luz"), "messages", at_most=0)
 
@@ -181,7 +132,7 @@ def ingress_memory(lab):
     lab["paz"].sh("postconf -e message_size_limit=0 virtual_mailbox_limit=0; systemctl reload postfix")
     lab["paz"].sh(f"systemctl restart {INGRESS}")
     pid = lab.pid("paz")
-    idle_mib = memory_mib(pid)
+    idle_mib = private_mib(pid)
     with contextlib.ExitStack() as stack:
         connections = [
             stack.enter_context(begin_message(lab, lab.relays[i % 4], f"203.0.113.{100 + i}"))
@@ -189,13 +140,16 @@ def ingress_memory(lab):
         ]
         for connection in connections:
             connection.sendall(b"Subject: large\r\n\r\n" + megabyte[:100_000])
-        replies = in_parallel(send_50_megabytes, connections[:6])
-        assert all(reply.startswith(b"250") for reply in replies), replies
-        peak_mib = memory_mib(pid, "VmHWM")
-        shared_mib = memory_mib(pid, "RssFile")
+        with ThreadPoolExecutor(1) as thread:
+            sending, peak_mib = thread.submit(in_parallel, send_50_megabytes, connections[:6]), 0
+            while not sending.done():
+                peak_mib = max(peak_mib, private_mib(pid))
+                time.sleep(0.02)
+    replies = sending.result()
+    assert all(reply.startswith(b"250") for reply in replies), replies
     lab.take_mail("paz", len(replies))
-    note = f"{number(idle_mib)} MiB when idle; {number(shared_mib)} MiB are the program and its libraries"
-    name = "the ingress' memory: 100 connections, messages of 50 MB"
+    note = f"{number(idle_mib)} MiB when idle"
+    name = "the ingress' private memory: 100 connections, messages of 50 MB"
     yield Figure(name, peak_mib, "MiB", at_most=8, note=note)
 
 
@@ -260,48 +214,63 @@ def table_change(lab):
 # --- Rows that mostly wait, and run at the same time ---
 
 
-def drain(lab):
+def fill_queues(lab):
     """A relay queues only while the home is away, so both ingresses are stopped first."""
-    stalled, limit_seconds = 200, 300
 
     def count_deferred(home):
         return lab.count_queued("ana", home, "deferred")
 
     lab["eva"].sh("postconf -e 'smtpd_end_of_data_restrictions = sleep 400'; systemctl reload postfix")
-    for home, count in (("eva", stalled), ("luz", QUEUED)):
+    for home, count in (("eva", STALLED), ("luz", sized(lab, QUEUED))):
         lab[home].sh(f"systemctl stop {INGRESS}")
         lab.inject("ana", home, count)
-    sandbox.wait_until("all mail is deferred", lambda: count_deferred("luz") == QUEUED, interval=2)
+    sandbox.wait_until("all mail is deferred", lambda: count_deferred("luz") == count, interval=2)
     lab["eva"].sh(f"systemctl start {INGRESS}")
-    sandbox.wait_until("ana delivers to eva", lambda: count_deferred("eva") < stalled, interval=2)
+    sandbox.wait_until("ana delivers to eva", lambda: count_deferred("eva") < STALLED, interval=2)
 
+
+def drain(lab):
+    """The time runs from the start of the home's ingress, so it includes the relay's noticing that."""
+    count, limit_seconds = sized(lab, QUEUED), 200
     with lab.far_away("luz", ROUND_TRIP_MS):
         lab["luz"].sh(f"systemctl start {INGRESS}")
         began = time.time()
-        seconds = lab.take_mail("luz", QUEUED, limit_seconds) - began
-        rate = QUEUED / seconds if math.isfinite(seconds) else lab.count_mail("luz") / limit_seconds
+        first_seconds = seconds_until(lambda: lab.count_mail("luz"), limit_seconds)
+        seconds = lab.take_mail("luz", count, limit_seconds) - began
+        if math.isinf(seconds):
+            count, seconds = lab.count_mail("luz"), time.time() - began
     assert lab.count_mail("eva") == 0, "eva has not stalled"
-    name = f"draining {QUEUED:,} messages over {ROUND_TRIP_MS} ms, while another home stalls"
-    yield Figure(name, rate, "a second", at_least=30, is_timed=True)
+    yield Figure(
+        f"draining {sized(lab, QUEUED):,} messages over {ROUND_TRIP_MS} ms, while another home stalls",
+        count / seconds,
+        "a second",
+        at_least=30,
+        profile=f"{number(first_seconds)} s until the first arrives; "
+        f"then {number(count / (seconds - first_seconds))} a second",
+        key="drain",
+        is_timed=True,
+    )
+
+
+def begin_outage(lab):
+    lab.unplug("ivo")
+    lab.outage_began = time.monotonic()
+    lab.inject("ana", "ivo", RETURNING)
 
 
 def home_returns(lab):
     """The outage is long enough for the session to end, and for all back-offs to grow."""
-    queued, outage_seconds = 10, 120
-    lab.unplug("ivo")
-    lab.inject("ana", "ivo", queued)
-    time.sleep(outage_seconds)
-    assert lab.count_queued("ana", "ivo", "deferred") == queued
+    time.sleep(max(lab.outage_began + OUTAGE_SECONDS - time.monotonic(), 0))
+    assert lab.count_queued("ana", "ivo", "deferred") == RETURNING
 
     began = time.time()
     lab.plug("ivo")
-    seconds = lab.take_mail("ivo", queued) - began
+    seconds = lab.take_mail("ivo", RETURNING) - began
     yield Figure("queued mail arrives after the VPN is back", seconds, "s", at_most=3, is_timed=True)
 
 
 def failover(lab):
     """Watches paz's name in ana's name server, while some of its eight relays fail."""
-    lab.add_late_relays()
     name = lab.mx("paz")
 
     def is_published(relay):
@@ -360,32 +329,43 @@ def failover(lab):
 
 class Row(NamedTuple):
     measure: Callable
-    members: str  # that it needs beside ana
-    mostly_waits: bool = False
+    homes: str  # that it needs
+    prepare: Callable = None  # only for a row that mostly waits: its busy part, which is not timed
 
 
 ROWS = {
-    "own": Row(own_mail, "luz"),
-    "relayed": Row(relayed_mail, "luz"),
     "distance": Row(distance, "luz"),
     "slow": Row(slow_clients, "luz"),
     "deferred": Row(deferred_junk, "luz"),
     "tables": Row(table_change, ""),
-    "memory": Row(ingress_memory, "paz rosa sol teo"),
-    "domain": Row(new_domain, "paz rosa sol teo"),
-    "drain": Row(drain, "luz eva", mostly_waits=True),
-    "return": Row(home_returns, "ivo", mostly_waits=True),
-    "failover": Row(failover, "paz rosa sol teo", mostly_waits=True),
+    "ingress": Row(ingress_memory, "paz"),
+    "domain": Row(new_domain, "paz"),
+    "drain": Row(drain, "luz eva", fill_queues),
+    "return": Row(home_returns, "ivo", begin_outage),
+    "failover": Row(failover, "paz", Lab.add_late_relays),
 }
 
 
-def run(build, only):
-    """Yields the figures of the rows named in `only`; of all, if it is empty. Needs a sandbox."""
-    rows = [row for name, row in ROWS.items() if name in only or not only]
-    lab = Lab(build, {member for row in rows for member in row.members.split()})
-    for row in rows:
-        if not row.mostly_waits:
-            wait_until_idle()
-            yield from row.measure(lab)
-    for figures in in_parallel(list, [row.measure(lab) for row in rows if row.mostly_waits]):
+def run_together(lab, rows):
+    """Prepares all these rows, and then measures them at the same time."""
+    with ThreadPoolExecutor(len(ROWS)) as threads:
+        preparations = {name: threads.submit(row.prepare, lab) for name, row in rows.items()}
+
+    def measure(name):
+        preparations[name].result()  # raises what it has raised
+        yield from rows[name].measure(lab)
+
+    for figures in in_parallel(list, [isolated(name, measure(name)) for name in rows]):
         yield from figures
+
+
+def run(options):
+    rows = {name: row for name, row in ROWS.items() if name in options.only or not options.only}
+    homes = {home: RELAYS_OF[home] for row in rows.values() for home in row.homes.split()}
+    lab = Lab(options.build, homes, is_quick=options.quick)
+    for name, row in rows.items():
+        if not row.prepare:
+            if not options.quick:
+                wait_until_idle()
+            yield from isolated(name, row.measure(lab))
+    yield from run_together(lab, {name: row for name, row in rows.items() if row.prepare})

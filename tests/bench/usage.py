@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What processes cost, as the kernel has counted it."""
 
+import collections
 import contextlib
 import os
+import re
 import time
 from pathlib import Path
 from typing import NamedTuple
@@ -11,15 +13,21 @@ _TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 
 
 class Process(NamedTuple):
+    name: str
     parent: int
     cpu_seconds: float  # its own, and that of the children that have ended
 
 
+def own_cpu_seconds(pid):
+    return time.clock_gettime(~pid << 3 | 2)  # the id of clock_getcpuclockid(3); finer than ticks
+
+
 def _read_process(pid):
     # proc(5) numbers the fields from 1. The first two end with the name's closing parenthesis.
-    field = dict(enumerate(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split(), 3))
-    own_seconds = time.clock_gettime(~pid << 3 | 2)  # the id of clock_getcpuclockid(3); finer than ticks
-    return Process(int(field[4]), own_seconds + (int(field[16]) + int(field[17])) / _TICKS_PER_SECOND)
+    head, _, rest = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
+    field = dict(enumerate(rest.split(), 3))
+    ended_seconds = (int(field[16]) + int(field[17])) / _TICKS_PER_SECOND
+    return Process(head.partition("(")[2], int(field[4]), own_cpu_seconds(pid) + ended_seconds)
 
 
 def _pids():
@@ -48,23 +56,33 @@ def cpu_seconds(*pids):
     return total
 
 
-def machine_cpu_seconds(*machines):
-    """Returns the CPU time of all that runs on these test machines, with the children that have ended."""
+def processes_of(machine):
+    """Returns the processes of a test machine by id, without the one that only holds its namespaces."""
+    namespace, processes = os.readlink(f"/proc/{machine.pid}/ns/uts"), {}
+    for pid in _pids() - {machine.pid}:
+        with contextlib.suppress(OSError):  # it has ended
+            if os.readlink(f"/proc/{pid}/ns/uts") == namespace:
+                processes[pid] = _read_process(pid)
+    return processes
 
-    def host_namespace(pid):
+
+def private_mib(pid):
+    """Returns the memory that a process costs: its share of anonymous pages, and its page tables.
+
+    Resident memory would count each library again in every process. The whole proportional share (PSS)
+    would depend on how many test machines use the same libraries.
+    """
+    text = Path(f"/proc/{pid}/smaps_rollup").read_text() + Path(f"/proc/{pid}/status").read_text()
+    return sum(map(int, re.findall(r"^(?:Pss_Anon|VmPTE):\s*(\d+)", text, re.M))) / 1024
+
+
+def private_mib_by_program(machine):
+    """Returns a Counter with the private memory of a machine's processes, by their names."""
+    memory = collections.Counter()
+    for pid, process in processes_of(machine).items():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            return os.readlink(f"/proc/{pid}/ns/uts")
-
-    namespaces = {host_namespace(machine.pid) for machine in machines}
-    return sum(
-        process.cpu_seconds for pid, process in _processes().items() if host_namespace(pid) in namespaces
-    )
-
-
-def memory_mib(pid, field="VmRSS"):
-    """Returns a field of /proc/PID/status. VmRSS is the resident memory, with the libraries."""
-    lines = Path(f"/proc/{pid}/status").read_text().splitlines()
-    return next(int(line.split()[1]) for line in lines if line.startswith(f"{field}:")) / 1024
+            memory[process.name] += private_mib(pid)
+    return memory
 
 
 def wait_until_idle(limit_seconds=15):

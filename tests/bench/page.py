@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Writes the recorded figures into doc/performance.md, its plot and the READMEs.
+
+In each document it replaces what stands between <!-- NAME --> and <!-- end -->. To do that without a run:
+python3 -m tests.bench.page
+"""
+
+import json
+import re
+from typing import NamedTuple
+
+from tests.bench import plot, report
+from tests.bench.report import Figure, number
+from tests.support.build import SOURCE
+
+RECORD = SOURCE / "tests/bench/figures.json"
+
+# The keys of the figures with which the page begins.
+COMPARISON = """
+    cpu_plain_postfix cpu_starttls_postfix cpu_plain_exim cpu_starttls_exim wait drain memory
+    flood after_flood home_writes home_lines home_queries home_cpu relay_writes relay_queries
+""".split()
+
+# README: its paragraph, and its separators for thousands and for decimals.
+_SUMMARIES = {
+    "README.md": (
+        "A message from a sender with STARTTLS costs {cpu_starttls_postfix} times the CPU time that it costs "
+        "with a plain Postfix relay. A relay with 96 open sessions needs {memory} MiB. An idle mail server "
+        "with four relays writes {home_writes} MB a day to its disk. "
+        "[doc/performance.md](doc/performance.md) has the measurements.",
+        ",.",
+    ),
+    "README.es.md": (
+        "Un mensaje de un remitente con STARTTLS cuesta {cpu_starttls_postfix} veces el tiempo de CPU que "
+        "cuesta con un relay Postfix común. Un relay con 96 sesiones abiertas necesita {memory} MiB. Un "
+        "servidor de correo en reposo, con cuatro relays, escribe {home_writes} MB al día en su disco. "
+        "[doc/performance.md](doc/performance.md) tiene las mediciones (en inglés).",
+        ".,",
+    ),
+}
+
+
+class Result(NamedTuple):
+    """Of one suite."""
+
+    figures: list
+    failed: list  # the names of the rows that have not run to their end
+    machine: str  # a sentence that says when and where
+
+
+def save(results, path=RECORD):
+    def encode(result):
+        defaults = Figure._field_defaults.items()
+        figures = [
+            dict(item for item in each._asdict().items() if item not in defaults) for each in result.figures
+        ]
+        return result._replace(figures=figures)._asdict()
+
+    path.write_text(json.dumps({name: encode(result) for name, result in results.items()}, indent=1) + "\n")
+
+
+def load():
+    """Returns the recorded Result of each suite, by its name."""
+    return {
+        name: Result([Figure(**each) for each in result["figures"]], result["failed"], result["machine"])
+        for name, result in json.loads(RECORD.read_text()).items()
+    }
+
+
+def _suite(result):
+    """The figures that have a key stand in the first table."""
+    others = [figure for figure in result.figures if not figure.key]
+    return f"{report.table(others)}\n\n{result.machine}" if others else result.machine
+
+
+def _misses(results, figures):
+    lines = [
+        f"- **{each.name}**: {each.measured}, and the limit is {each.limit or 'that it happens'}. "
+        + (f"Profile: {each.profile}." if each.profile else each.note)
+        for each in figures
+        if each.is_missed
+    ]
+    lines += [f"- `{row}` did not run to its end." for result in results.values() for row in result.failed]
+    return "\n".join(line.strip() for line in lines) or "None."
+
+
+def _profiles(figures):
+    rows = [f"| {each.name} | {each.measured} | {each.profile} |" for each in figures if each.profile]
+    return "\n".join(["| | measured | of which |", "|---|---|---|", *rows])
+
+
+def _fill(path, blocks):
+    """Returns the document with these blocks. One that has no figures stays empty."""
+
+    def replace(match):
+        text = f"\n{blocks[match[2]]}\n\n" if match[2] in blocks else ""
+        return f"{match[1]}{text}{match[3]}"
+
+    return re.sub(r"(<!-- (\w+) -->\n).*?(<!-- end -->)", replace, path.read_text("utf-8"), flags=re.S)
+
+
+def documents(results):
+    """Returns the text that each document should have, by its path."""
+    figures = [figure for result in results.values() for figure in result.figures]
+    by_key = {figure.key: figure for figure in figures if figure.key}
+    blocks = {name: _suite(result) for name, result in results.items()}
+    if by_key:
+        blocks["comparison"] = report.table(by_key[key] for key in COMPARISON if key in by_key)
+        blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
+    page = SOURCE / "doc/performance.md"
+    texts = {page: _fill(page, blocks), page.with_suffix(".svg"): plot.draw(by_key)}
+
+    for name, (summary, separators) in _SUMMARIES.items():
+        local = str.maketrans(",.", separators)
+        values = {key: number(figure.value).translate(local) for key, figure in by_key.items()}
+        is_complete = set(re.findall(r"{(\w+)}", summary)) <= set(values)
+        texts[SOURCE / name] = _fill(
+            SOURCE / name, {"figures": summary.format(**values)} if is_complete else {}
+        )
+    return texts
+
+
+def write():
+    for path, text in documents(load()).items():
+        path.write_text(text, "utf-8")
+
+
+if __name__ == "__main__":
+    write()

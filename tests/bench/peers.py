@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The relays with which ours is compared. Each forwards one domain to its home's own server, with TLS."""
+
+from tests.bench.lab import enable_tls
+
+# Exim passes each recipient and the message on while the sender waits, and returns the server's verdict.
+_EXIM_CONF = """primary_hostname = {host}
+daemon_smtp_ports = 25
+smtp_accept_max = 200
+smtp_connect_backlog = 100
+tls_advertise_hosts = *
+tls_certificate = /etc/ssl/certs/ssl-cert-snakeoil.pem
+tls_privatekey = /etc/exim4/key.pem
+keep_environment =
+acl_smtp_rcpt = rcpt
+
+begin acl
+rcpt:
+  accept domains = {domain}
+         control = cutthrough_delivery
+  defer
+
+begin routers
+home:
+  driver = manualroute
+  route_list = {domain} {server}
+  transport = home
+
+begin transports
+home:
+  driver = smtp
+  hosts_require_tls = *
+"""
+
+
+def start_postfix(machine, domain, server):
+    """As Debian's package sets it up, and as a backup MX usually is: it queues each message."""
+    enable_tls(machine)
+    machine.sh(
+        f"postconf -e relay_domains={domain} 'transport_maps = inline:{{{domain}=relay:[{server}]}}' "
+        "smtp_tls_security_level=encrypt && systemctl start postfix"
+    )
+
+
+def start_exim(machine, domain, server):
+    """Needs install_exim() first."""
+    machine.sh(
+        "make-ssl-cert generate-default-snakeoil && "
+        "install -o Debian-exim -m 400 /etc/ssl/private/ssl-cert-snakeoil.key /etc/exim4/key.pem && "
+        "install -d -o Debian-exim -g Debian-exim /var/log/exim4"
+    )
+    machine.write("/etc/exim4/exim4.conf", _EXIM_CONF.format(host=machine.host, domain=domain, server=server))
+    machine.sh("systemctl start exim4")
+
+
+def has_only_cut_through(machine):
+    """Exim silently queues a message if it cannot cut through. Its log then has => instead of >>."""
+    log = machine.read("/var/log/exim4/mainlog")
+    return " >> " in log and " => " not in log

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compares our relay with a plain Postfix relay and with Exim (peers.py). All forward to the same home.
+
+Each of the four machines has a disk that syncs. Each row of ROWS yields its figures.
+"""
+
+import collections
+import contextlib
+import itertools
+import statistics
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.bench import peers
+from tests.bench.cgroups import CpuMeter, MemoryLimit
+from tests.bench.disk import Disk
+from tests.bench.lab import MESHD, MESSAGE_BYTES, SESSIONS, Lab, in_parallel, text_of
+from tests.bench.plot import OURS
+from tests.bench.report import Figure, isolated, number, profile
+from tests.bench.usage import private_mib_by_program
+from tests.support import smtp
+from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, RELAY_LOG
+from tests.support.world import EXTERNAL_SENDER
+
+POSTFIX, EXIM, DIRECT = "plain Postfix relay", "Exim with cutthrough", "no relay"
+SERVERS = {OURS: "rosa", POSTFIX: "plain", EXIM: "exim", DIRECT: "luz"}
+RECIPIENT, UNKNOWN = "marta@luz.example", "marta@unknown.example"
+
+BATCH, ROUNDS = 200, 7  # each round has a batch for each server and each kind of sender
+WAITS = 51
+OPEN_SESSIONS, LARGE_BYTES = 96, 1_000_000
+FLOOD_CLIENTS, FLOOD_SECONDS, FLOOD_LIMIT_BYTES = 200, 15, 400_000_000
+CLIENT_ADDRESSES = [f"203.0.113.{number}" for number in range(200, 240)]
+
+
+def build_lab(options):
+    def prepare(machine):
+        if machine.name == "exim":
+            machine.install_exim()
+            machine.sh("mkdir /etc/postfix")  # for Disk
+        if machine.name in SERVERS.values():
+            Disk(machine, options.build)
+            machine.sh(f"ln -s /run/relay.log {RELAY_LOG}")  # its journal is in memory
+
+    lab = Lab(options.build, {"luz": ["rosa"]}, prepare, options.quick)
+    peers.start_postfix(lab.add_machine("plain", 61, "none"), "luz.example", lab["luz"].public)
+    peers.start_exim(lab.add_machine("exim", 62, "none"), "luz.example", lab["luz"].public)
+    # Exim has a connection to the home for each of its own sessions.
+    lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
+    lab["luz"].sh("systemctl reload postfix")
+    lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in CLIENT_ADDRESSES))
+    return lab
+
+
+def open_session(lab, way, uses_tls=True, source=None):
+    """Returns a session after EHLO. It resumes no TLS session."""
+    session = smtp.Session(lab[SERVERS[way]].public, source, machine=lab.external)
+    session.command(f"EHLO {lab.external.host}")
+    if uses_tls:
+        session.start_tls()
+        session.command(f"EHLO {lab.external.host}")
+    return session
+
+
+def expect(session, code, *commands):
+    """Sends the commands. The reply to the last one has to begin with `code`."""
+    reply = [session.command(command) for command in commands][-1]
+    assert reply.startswith(code), reply
+
+
+def send_message(lab, way, uses_tls):
+    """Sends a message in a session of its own. Returns the seconds from connecting until it is accepted."""
+    began = time.perf_counter()
+    with open_session(lab, way, uses_tls) as session:
+        reply = session.submit_text(EXTERNAL_SENDER, RECIPIENT, text_of(MESSAGE_BYTES))
+        seconds = time.perf_counter() - began
+        assert reply.startswith("250"), reply
+        session.command("QUIT")
+    return seconds
+
+
+def list_sides(sides, unit):
+    return "; ".join(f"{way} {number(value)} {unit}" for way, value in sides.items())
+
+
+def cpu_time(lab):
+    """A ratio is the median of those within each round."""
+    batch, rounds = (20, 2) if lab.is_quick else (BATCH, ROUNDS)
+    meters = {name: CpuMeter(lab[name]) for name in SERVERS.values()}
+
+    def read_meters(way):
+        parts = collections.Counter({f"{part} at home": s for part, s in meters["luz"].read().items()})
+        return parts if way == DIRECT else parts + meters[SERVERS[way]].read()
+
+    def send_batch(way, uses_tls, count=batch):
+        """Returns the ms for a message, by the parts of relay and home."""
+        before = read_meters(way)
+        with ThreadPoolExecutor(SESSIONS) as threads:
+            list(threads.map(lambda _: send_message(lab, way, uses_tls), range(count)))
+        lab.expect_mail("luz", count)
+        used = read_meters(way) - before
+        return collections.Counter({part: 1000 * seconds / count for part, seconds in used.items()})
+
+    batches = {(way, uses_tls): [] for uses_tls in (False, True) for way in SERVERS}
+    for way in SERVERS:
+        send_batch(way, True, 2 * SESSIONS)  # so that its processes are there
+    for index in range(rounds):
+        for kind in reversed(batches) if index % 2 else batches:
+            batches[kind].append(send_batch(*kind))
+    assert peers.has_only_cut_through(lab["exim"])
+
+    for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.35)):
+        totals = {way: [each.total() for each in batches[way, uses_tls]] for way in SERVERS}
+        sides = {way: statistics.median(values) for way, values in totals.items()}
+        parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
+        for peer, key, at_most in ((POSTFIX, "postfix", limit), (EXIM, "exim", 1)):
+            ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
+            yield Figure(
+                f"CPU time for a message {'with' if uses_tls else 'without'} STARTTLS, against {peer}",
+                statistics.median(ratios),
+                "times",
+                at_most=at_most,
+                note=f"{number(sides[OURS])} ms against {number(sides[peer])} ms; "
+                f"rounds from {number(min(ratios))} to {number(max(ratios))} times",
+                profile=f"mean ms: {parts}",
+                key=f"cpu_{sender}_{key}",
+                sides=sides,
+            )
+
+
+def wait(lab):
+    """One delayed acknowledgement, which takes 40 ms, would exceed the limit."""
+    count, sides = 5 if lab.is_quick else WAITS, {}
+    for way in SERVERS:
+        sides[way] = 1000 * statistics.median(send_message(lab, way, True) for _ in range(count))
+        lab.expect_mail("luz", count)
+    note = list_sides({way: ms for way, ms in sides.items() if way != OURS}, "ms")
+    name = "a STARTTLS sender's median wait, relay and home side by side"
+    yield Figure(name, sides[OURS], "ms", at_most=40, note=note, key="wait", sides=sides, is_timed=True)
+
+
+def most_memory(lab, way):
+    """Returns the most private memory, by program, that a relay has while all sessions do the same."""
+    sender, recipient = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
+    large = text_of(LARGE_BYTES)
+    steps = (
+        lambda session: expect(session, "250", sender, recipient),
+        lambda session: expect(session, "4", "RSET", sender, f"RCPT TO:<{UNKNOWN}>"),
+        lambda session: expect(session, "354", recipient, "DATA"),
+        lambda session: expect(session, "250", f"{large}."),
+        lambda session: expect(session, "354", sender, recipient, "DATA"),
+    )
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor(SESSIONS) as threads:
+        sources = itertools.islice(itertools.cycle(CLIENT_ADDRESSES), OPEN_SESSIONS)
+        sessions = [stack.enter_context(open_session(lab, way, source=source)) for source in sources]
+        samples = []
+        for step in steps:
+            list(threads.map(step, sessions))
+            samples.append(private_mib_by_program(lab[SERVERS[way]]))
+    lab.expect_mail("luz", OPEN_SESSIONS)
+    return max(samples, key=collections.Counter.total)
+
+
+def memory(lab):
+    ours = most_memory(lab, OURS)
+    others = {way: most_memory(lab, way).total() for way in (POSTFIX, EXIM)}
+    yield Figure(
+        f"private memory of a relay with {OPEN_SESSIONS} sessions",
+        ours.total(),
+        "MiB",
+        at_most=350,
+        note=list_sides(others, "MiB"),
+        profile=profile(ours),
+        key="memory",
+        sides={OURS: ours.total(), **others},
+    )
+
+
+def flood(lab):
+    """All of rosa's services start anew within the limit. Each client holds its session for a while."""
+    rosa, limit, large = lab["rosa"], MemoryLimit(FLOOD_LIMIT_BYTES), text_of(LARGE_BYTES)
+    rosa.sh(f"systemctl stop {RELAY} {MESHD} {INGRESS}")
+    rosa.sh(f"{limit.shell_entry} && systemctl start {RELAY} {MESHD}")
+    lab.seconds_until_accepted(RECIPIENT, ["rosa"])
+    sessions = rosa.sh(f"postconf -c {RELAY_CONFIG} -h default_process_limit 2>/dev/null").strip()
+    deadline = time.monotonic() + FLOOD_SECONDS
+
+    def offer_mail(source):
+        """Returns how many of its messages were accepted."""
+        accepted = 0
+        while time.monotonic() < deadline:
+            with contextlib.suppress(OSError, AssertionError), open_session(lab, OURS, source=source) as one:
+                expect(one, "4", f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{UNKNOWN}>")
+                expect(one, "354", f"RCPT TO:<{RECIPIENT}>", "DATA")
+                time.sleep(max(min(deadline - time.monotonic(), 3), 0))
+                expect(one, "250", f"{large}.")
+                accepted += 1
+        return accepted
+
+    sources, samples = list(itertools.islice(itertools.cycle(CLIENT_ADDRESSES), FLOOD_CLIENTS)), []
+    with ThreadPoolExecutor(1) as thread:
+        clients = thread.submit(in_parallel, offer_mail, sources)
+        while not clients.done():
+            samples.append(private_mib_by_program(rosa))
+            time.sleep(1)
+    accepted, most = sum(clients.result()), max(samples, key=collections.Counter.total)
+    yield Figure(
+        f"a flood of {FLOOD_CLIENTS} clients at a relay with {FLOOD_LIMIT_BYTES // 10**6} MB kills",
+        limit.count_kills(),
+        "processes",
+        at_most=0,
+        note=f"{sessions} sessions at once; {number(most.total())} MiB private; {accepted} messages accepted",
+        profile=f"MiB: {profile(most)}",
+        key="flood",
+    )
+    lab.expect_mail("luz", accepted)
+    seconds = lab.send_one("rosa", "luz").delivered
+    yield Figure("after that flood, a message arrives in", seconds, "s", key="after_flood", is_timed=True)
+
+
+ROWS = {"cpu": cpu_time, "wait": wait, "memory": memory, "flood": flood}
+
+
+def run(options):
+    lab = build_lab(options)
+    for name, row in ROWS.items():
+        if name in options.only or not options.only:
+            lab.take_mail("luz", 0)  # what a row that has failed may have left
+            yield from isolated(name, row(lab))

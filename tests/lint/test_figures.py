@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The documents have the figures that dev/bench has recorded."""
+
+import math
+
+from tests.bench import page
+from tests.bench.report import Figure
+from tests.support.build import SOURCE
+
+
+def test_no_figure_was_edited_by_hand():
+    stale = [path for path, text in page.documents(page.load()).items() if path.read_text("utf-8") != text]
+    assert not stale, "type: python3 -m tests.bench.page"
+
+
+def test_each_readme_gets_three_figures():
+    sides = {"correomesh": 1}
+    figures = [
+        Figure("CPU", 1.25, "times", key="cpu_starttls_postfix", sides=sides),
+        Figure("memory", 1234, "MiB", key="memory", sides=sides),
+        Figure("writes", 56.7, "MB a day", key="home_writes"),
+    ]
+    texts = page.documents({"relay": page.Result(figures, [], "")})
+    assert all(text in texts[SOURCE / "README.md"] for text in ("1.25 ", "1,234 MiB", "56.7 MB"))
+    assert all(text in texts[SOURCE / "README.es.md"] for text in ("1,25 ", "1.234 MiB", "56,7 MB"))
+
+
+def test_the_page_names_each_miss_with_its_profile():
+    figures = [
+        Figure("writes", 70, "MB", at_most=60, profile="state.db 9", key="home_writes"),
+        Figure("lines", 60, "a day", at_most=60, key="home_lines"),
+        Figure("failover", math.inf, "s"),
+    ]
+    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[SOURCE / "doc/performance.md"]
+    misses = text.partition("<!-- misses -->")[2].partition("<!-- end -->")[0]
+    assert "**writes**: 70 MB, and the limit is at most 60. Profile: state.db 9." in misses
+    assert "**failover**: never" in misses and "`flood` did not run" in misses and "lines" not in misses
