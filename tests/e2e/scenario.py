@@ -160,7 +160,7 @@ def eva_sends_through_rosa(community):
 
     (message,) = wait_until("eva's message arrives", received, SECONDS)
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
-    community.wait_for_status("eva", "The way out: proven")
+    wait_until("it is proven", lambda: community.check("eva")["way_out"]["state"] == "proven", SECONDS, 2)
     community.type("eva", "meshctl status")
 
 
