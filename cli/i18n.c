@@ -45,7 +45,9 @@ void i18n_init(const char *language)
 
 	/* Switching to "C" and back makes gettext forget the translations that it has cached. */
 	setlocale(LC_MESSAGES, "C");
-	if (setlocale(LC_MESSAGES, FALLBACK_LOCALE) == NULL)
+	/* musl ignores LANGUAGE, but takes any name for a locale. glibc has no locale of two letters. */
+	if (setlocale(LC_MESSAGES, selected_language) == NULL &&
+	        setlocale(LC_MESSAGES, FALLBACK_LOCALE) == NULL)
 		setlocale(LC_MESSAGES, "");
 	setlocale(LC_CTYPE, "C.UTF-8");
 

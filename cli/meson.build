@@ -1,5 +1,6 @@
 # meshctl edits the configuration itself, and queries meshd for all state. Tests link the library.
-cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73')]
+cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73'),
+  dependency('intl')]
 
 # The bytes of the style sheet, as the initializer of a C array.
 page_style = custom_target('page_style', input: 'web/page.css', output: 'page.css.inc', capture: true,

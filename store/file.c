@@ -16,6 +16,7 @@
 
 enum {
 	READ_SIZE = 65536,
+	STAT_BLOCK_BYTES = 512,                         /* the unit of st_blocks */
 	READ_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK, /* a FIFO must not block us */
 };
 
@@ -117,7 +118,7 @@ bool file_overwrite(int directory, const char *name, const char *text)
 
 	if (fd < 0)
 		return false;
-	bool is_done = fstat(fd, &status) == 0 && (off_t)length <= status.st_blocks * S_BLKSIZE &&
+	bool is_done = fstat(fd, &status) == 0 && (off_t)length <= status.st_blocks * STAT_BLOCK_BYTES &&
 	               write_all(fd, text, length) && ftruncate(fd, (off_t)length) == 0;
 
 	close(fd);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -23,7 +22,7 @@ enum {
 };
 
 struct client {
-	LIST_ENTRY(client) link;
+	struct client *next;
 	struct control *control; /* NULL once the client is closing */
 	uv_pipe_t pipe;
 	uv_timer_t timer;
@@ -37,7 +36,7 @@ struct client {
 struct control {
 	struct agent *agent;
 	uv_pipe_t listener;
-	LIST_HEAD(, client) clients;
+	struct client *clients; /* a list */
 	unsigned client_count;
 };
 
@@ -51,11 +50,20 @@ static void on_client_handle_closed(uv_handle_t *handle)
 	free(client);
 }
 
+static void unlink_client(const struct client *client)
+{
+	struct client **link = &client->control->clients;
+
+	while (*link != client)
+		link = &(*link)->next;
+	*link = client->next;
+}
+
 static void client_close(struct client *client)
 {
 	if (client->control == NULL)
 		return;
-	LIST_REMOVE(client, link);
+	unlink_client(client);
 	client->control->client_count--;
 	client->control = NULL;
 	uv_close((uv_handle_t *)&client->pipe, on_client_handle_closed);
@@ -129,7 +137,8 @@ static void on_connection(uv_stream_t *listener, int status)
 		return;
 	client = allocate(1, sizeof *client);
 	client->control = control;
-	LIST_INSERT_HEAD(&control->clients, client, link);
+	client->next = control->clients;
+	control->clients = client;
 	control->client_count++;
 	uv_pipe_init(listener->loop, &client->pipe, 0);
 	uv_timer_init(listener->loop, &client->timer);
@@ -181,7 +190,6 @@ struct control *control_create(uv_loop_t *loop, const char *path, struct agent *
 	}
 	control = allocate(1, sizeof *control);
 	control->agent = agent;
-	LIST_INIT(&control->clients);
 	uv_pipe_init(loop, &control->listener, 0);
 	control->listener.data = control;
 	status = listen_at(&control->listener, path);
@@ -204,7 +212,7 @@ void control_destroy(struct control *control)
 {
 	if (control == NULL)
 		return;
-	while (!LIST_EMPTY(&control->clients))
-		client_close(LIST_FIRST(&control->clients));
+	while (control->clients != NULL)
+		client_close(control->clients);
 	uv_close((uv_handle_t *)&control->listener, on_listener_closed);
 }

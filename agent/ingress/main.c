@@ -318,7 +318,9 @@ static void on_tick(uv_timer_t *timer)
 		ingress->wants_survey |= service->probed_ms == 0;
 		service->probed_ms = now_ms;
 		server_monitor_run(ingress);
-		malloc_trim(0); /* glibc would keep for good what a burst of connections has needed */
+#ifdef __GLIBC__ /* it would keep for good what a burst of connections has needed; musl gives that back */
+		malloc_trim(0);
+#endif
 	}
 	connections_note_occupant(ingress);
 	records_maintain(ingress);

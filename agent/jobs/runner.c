@@ -2,7 +2,6 @@
 #include "agent/jobs/runner.h"
 
 #include <stdlib.h>
-#include <sys/queue.h>
 
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
@@ -10,7 +9,8 @@
 #include "store/process.h"
 
 struct running_job {
-	LIST_ENTRY(running_job) link;
+	struct running_job *next;
+	struct job_runner *runner;
 	enum job type;
 	uint64_t id;
 	char *input; /* the encoded request */
@@ -22,7 +22,7 @@ struct running_job {
 struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
-	LIST_HEAD(, running_job) running;
+	struct running_job *running; /* a list */
 };
 
 struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
@@ -31,7 +31,6 @@ struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
 
 	runner->loop = loop;
 	runner->paths = paths;
-	LIST_INIT(&runner->running);
 	return runner;
 }
 
@@ -41,8 +40,8 @@ void job_runner_destroy(struct job_runner *runner)
 
 	if (runner == NULL)
 		return;
-	for (struct running_job *job = LIST_FIRST(&runner->running); job != NULL; job = next) {
-		next = LIST_NEXT(job, link);
+	for (struct running_job *job = runner->running; job != NULL; job = next) {
+		next = job->next;
 		process_abandon(job->process);
 		free(job->input);
 		free(job);
@@ -57,12 +56,21 @@ static enum job_error error_of(enum process_outcome outcome)
 	return outcome == PROCESS_NOT_STARTED ? JOB_ERROR_SPAWN : JOB_ERROR_FAILED;
 }
 
+static void unlink_job(const struct running_job *job)
+{
+	struct running_job **link = &job->runner->running;
+
+	while (*link != job)
+		link = &(*link)->next;
+	*link = job->next;
+}
+
 static void on_worker_done(void *context, const struct process_result *worker)
 {
 	struct running_job *job = context;
 	struct job_result result = {.type = job->type, .id = job->id};
 
-	LIST_REMOVE(job, link);
+	unlink_job(job);
 	if (process_succeeded(worker))
 		codec_decode_result(bytes_of(worker->output, worker->output_length), &result);
 	else
@@ -96,12 +104,14 @@ void job_runner_start(struct job_runner *runner, const struct job_request *reque
 	struct running_job *job = allocate(1, sizeof *job);
 
 	*job = (struct running_job){
+	        .next = runner->running,
+	        .runner = runner,
 	        .type = request->type,
 	        .id = id,
 	        .input = codec_encode_request(request),
 	        .done = done,
 	        .context = context,
 	};
-	LIST_INSERT_HEAD(&runner->running, job, link);
+	runner->running = job;
 	start_worker(runner, job);
 }

@@ -2,8 +2,11 @@
 #include "agent/jobs/worker.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/select.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "agent/jobs/mta_driver.h"
@@ -116,14 +119,23 @@ static int run_job(const struct worker *worker, const char *name)
 	return status;
 }
 
+/* LMDB opens the daemon's state DB without O_CLOEXEC. */
+static void close_inherited_descriptors(void)
+{
+	if (syscall(SYS_close_range, STDERR_FILENO + 1, UINT_MAX, 0) == 0)
+		return;
+	/* Linux before 5.9. The daemon opens that DB at its start, so the number is low. */
+	for (int fd = STDERR_FILENO + 1; fd < FD_SETSIZE; fd++)
+		close(fd);
+}
+
 int worker_main(const struct paths *paths, const char *name)
 {
 	struct config config;
 	struct config_error error;
 	int status;
 
-	/* Close inherited descriptors: LMDB opens the daemon's state DB without O_CLOEXEC. */
-	closefrom(STDERR_FILENO + 1);
+	close_inherited_descriptors();
 	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);
 	if (config_load_in_force(paths, CONFIG_FOR_WORKER, &config, &error) == CONFIG_FROM_NOWHERE) {

@@ -74,8 +74,6 @@ struct address sockaddr_behind_nat(const struct address *public)
 
 struct reason sockaddr_error(int error)
 {
-	const char *description;
-
 	switch (error) {
 	case ECONNREFUSED:
 		return failure_reason(FAILURE_CONNECTION_REFUSED);
@@ -87,7 +85,6 @@ struct reason sockaddr_error(int error)
 	case EADDRNOTAVAIL:
 		return failure_reason(FAILURE_NO_VPN_ADDRESS);
 	default:
-		description = strerrordesc_np(error);
-		return text_reason(description != NULL ? description : "unknown error");
+		return text_reason(strerror(error));
 	}
 }

@@ -13,6 +13,7 @@
 
 #include "cli/i18n.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"
 
@@ -39,14 +40,17 @@ static struct mark_text mark_text(const struct mark *mark)
 /* Returns the number of entries in a directory, or -1. */
 static int count_entries(int parent, const char *name)
 {
-	struct dirent **entries;
-	int count = scandirat(parent, name, &entries, NULL, NULL);
+	int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int count = 0;
 
-	if (count < 0)
+	if (fd < 0)
 		return -1;
-	for (int i = 0; i < count; i++)
-		free(entries[i]);
-	free((void *)entries);
+	DIR *directory = fdopendir(fd);
+
+	MEMORY(directory != NULL);
+	while (readdir(directory) != NULL)
+		count++;
+	closedir(directory);
 	return count - 2; /* "." and ".." */
 }
 
@@ -210,7 +214,7 @@ bool maildir_store(struct maildir *maildir, const struct copy *copy, time_t time
 time_t message_arrival_s(struct bytes content, time_t otherwise)
 {
 	char header[RECEIVED_MAX] = "";
-	struct tm date = {.tm_gmtoff = 0};
+	struct tm date = {.tm_sec = 0};
 	size_t end = 0;
 
 	memcpy(header, content.data, content.length < sizeof header ? content.length : sizeof header - 1);
@@ -220,10 +224,14 @@ time_t message_arrival_s(struct bytes content, time_t otherwise)
 	header[end] = '\0';
 	const char *semicolon = strrchr(header, ';');
 
-	if (strncmp(header, "Received:", strlen("Received:")) != 0 || semicolon == NULL ||
-	        strptime(semicolon + 1, " %a, %d %b %Y %H:%M:%S %z", &date) == NULL)
+	if (strncmp(header, "Received:", strlen("Received:")) != 0 || semicolon == NULL)
 		return otherwise;
-	long offset_s = date.tm_gmtoff; /* timegm() clears it */
+	/* The zone is +HHMM or -HHMM. musl's strptime() cannot read it. */
+	const char *zone = strptime(semicolon + 1, " %a, %d %b %Y %H:%M:%S ", &date);
 
-	return timegm(&date) - offset_s;
+	if (zone == NULL || (zone[0] != '+' && zone[0] != '-') || strspn(zone + 1, "0123456789") != 4)
+		return otherwise;
+	long hhmm = strtol(zone, NULL, 10);
+
+	return timegm(&date) - (hhmm / 100 * 3600 + hhmm % 100 * 60);
 }

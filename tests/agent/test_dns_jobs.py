@@ -347,6 +347,14 @@ def test_resolv_conf_may_have_any_option_and_a_link_local_resolver(net, job):
     assert net.queries[-1] == ("fe80::53", "udp", f"{DOMAIN}. TXT")
 
 
+def test_resolv_conf_may_have_comments_and_lines_without_an_address(net, job):
+    configure(resolvers=None)
+    skipped = f"#nameserver {NOBODY}\nnameservers {NOBODY}\nnameserver\nnameserver localhost\n\n" * 3
+    sandbox.write("/etc/resolv.conf", f"{skipped}nameserver\t {RESOLVER} # and no line feed")
+    job("txt-lookup", domain=DOMAIN)
+    assert net.queries[-1] == (RESOLVER, "udp", f"{DOMAIN}. TXT")
+
+
 def _with_authority(response, is_tcp):
     response.flags |= dns.flags.AA
 

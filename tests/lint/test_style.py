@@ -12,13 +12,6 @@ from tests.support.build import CORES, SOURCE
 COLUMNS_MAX, TAB_COLUMNS = 110, 8  # as in .clang-format
 
 
-@pytest.fixture
-def chosen(pytestconfig):
-    """A function that returns those of some files that --lint names; without that option, all."""
-    names = pytestconfig.getoption("--lint")
-    return lambda files: [file for file in files if names is None or file in names]
-
-
 def lint(*argv, files):
     if files:
         sources.lint(*argv, *files)

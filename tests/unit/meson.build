@@ -123,6 +123,8 @@ foreach name, wrapped : {'transport': [], 'xfr_server': ['-Wl,--wrap=sockaddr_of
   test(name, executable(name + '_test', name + '_test.c', 'loop.c', link_with: agent_lib, link_args: wrapped,
     dependencies: [agent_deps, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
+test('maildir', executable('maildir_test', 'maildir_test.c', dependencies: [cli_dep, cmocka]),
+  suite: 'unit', protocol: 'tap', env: unit_env)
 
 # These play the surroundings of one module of the agent. Their stand-ins ignore most arguments.
 surroundings = static_library('surroundings', 'loop.c', 'scratch.c', dependencies: agent_deps)

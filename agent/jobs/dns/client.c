@@ -3,10 +3,11 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <netdb.h>
 #include <poll.h>
-#include <resolv.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "agent/jobs/blocking_io.h"
@@ -15,6 +16,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
+#include "store/file.h"
 #include "store/local_addresses.h"
 
 enum {
@@ -338,23 +340,35 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 
 /* --- Resolvers --- */
 
-/* Uses the C library's parser, so that we ask the same resolvers as the machine's other programs. */
+/* Adds the resolver at a numeric address, which may name an interface: fe80::1%eth0. Skips other text. */
+static void add_resolver(struct dns_client *client, const char *text)
+{
+	struct addrinfo *found;
+	struct sockaddr_in6 v6 = {.sin6_scope_id = 0};
+
+	if (getaddrinfo(text, NULL, &(struct addrinfo){.ai_flags = AI_NUMERICHOST}, &found) != 0)
+		return;
+	if (found->ai_family == AF_INET6)
+		memcpy(&v6, found->ai_addr, sizeof v6);
+	client->resolvers[client->resolver_count++] =
+	        (struct dns_resolver){local_address_of(found->ai_addr), v6.sin6_scope_id};
+	freeaddrinfo(found);
+}
+
+/* Takes the same resolvers as the C library does: its own parser is not available everywhere. */
 static void read_resolv_conf(struct dns_client *client)
 {
-	struct __res_state parsed = {.nscount = 0};
+	char *text = file_read("/etc/resolv.conf"), *rest = text;
 
-	if (res_ninit(&parsed) != 0)
-		return;
-	for (int i = 0; i < parsed.nscount && i < DNS_RESOLVERS_MAX; i++) {
-		const struct sockaddr_in6 *v6 = parsed._u._ext.nsaddrs[i];
-		struct dns_resolver resolver = {.address = local_address_of(&parsed.nsaddr_list[i])};
+	while (rest != NULL && client->resolver_count < DNS_RESOLVERS_MAX) {
+		char *line = strsep(&rest, "\n");
 
-		if (resolver.address.length == 0 && v6 != NULL)
-			resolver = (struct dns_resolver){local_address_of(v6), v6->sin6_scope_id};
-		if (resolver.address.length != 0)
-			client->resolvers[client->resolver_count++] = resolver;
+		if (strcmp(strsep(&line, " \t"), "nameserver") != 0 || line == NULL)
+			continue;
+		line += strspn(line, " \t");
+		add_resolver(client, strsep(&line, " \t\r"));
 	}
-	res_nclose(&parsed);
+	free(text);
 }
 
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms)

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The product compiles against musl's headers, which declare only what musl has."""
+
+import json
+import shlex
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from tests.lint import sources
+from tests.support import sandbox
+from tests.support.build import CORES, SOURCE
+
+# The headers of the kernel and of the libraries come from this host, and nothing of glibc's beside them.
+HOST_HEADERS = """asm asm-generic linux jansson*.h ldns lmdb.h microhttpd.h msgpack* openssl seccomp*.h
+    sodium* unbound.h uv uv.h""".split()
+
+
+@pytest.fixture(scope="module")
+def musl_errors(build, tmp_path_factory):
+    """A function that compiles a file, and returns the compiler's errors."""
+    multiarch = sandbox.run("gcc", "-print-multiarch").stdout.strip()
+    argv = ["musl-gcc", "-fsyntax-only", "-std=gnu11", "-Werror=implicit-function-declaration"]
+    for directory in (Path("/usr/include"), Path("/usr/include", multiarch)):
+        links = tmp_path_factory.mktemp("include")
+        argv += ["-isystem", links]
+        for header in (path for pattern in HOST_HEADERS for path in directory.glob(pattern)):
+            (links / header.name).symlink_to(header)
+    commands = json.loads(sandbox.read(build.path("compile_commands.json")))
+    by_file = {Path(build.directory, entry["file"]).resolve(): entry["command"] for entry in commands}
+
+    def errors(file):
+        options = [word for word in shlex.split(by_file.get(file, "")) if word.startswith(("-D", "-I"))]
+        done = sandbox.run(*argv, *options, file, cwd=build.directory, check=False, timeout=None)
+        return done.stdout if done.returncode != 0 else ""
+
+    return errors
+
+
+@pytest.mark.slow
+def test_the_product_needs_nothing_that_musl_lacks(musl_errors, chosen):
+    files = [SOURCE / file for file in chosen(sources.c_files(sources.PRODUCT)) if file.endswith(".c")]
+    with ThreadPoolExecutor(CORES) as threads:
+        errors = "".join(threads.map(musl_errors, files))
+    assert not errors, errors
+
+
+@pytest.mark.parametrize(
+    "text, name",
+    [
+        ("#include <unistd.h>\nvoid f(void) { closefrom(3); }", "closefrom"),
+        ("#include <sys/queue.h>", "queue"),
+    ],
+)
+def test_what_only_glibc_has_would_be_found(musl_errors, tmp_path, text, name):
+    (tmp_path / "a.c").write_text(text)
+    assert name in musl_errors(tmp_path / "a.c")
