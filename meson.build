@@ -34,6 +34,17 @@ msgpack = dependency('msgpack-c', 'msgpack')
 jansson = dependency('jansson', version: '>=2.11')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
+# The paths that differ between systems. C gets those that it needs by -D, and the scripts get paths.sh.
+paths = {}
+foreach name : ['bindir', 'sbindir', 'datadir', 'localedir']
+  paths += {name: get_option('prefix') / get_option(name)}
+endforeach
+foreach name : ['root_hints', 'root_key', 'postfix_config_dir', 'postfix_command_dir', 'sasl_plugin_dir',
+    'exim_program', 'smtpd_conf', 'nsd_config_dir', 'nsd_zone_dir', 'knot_config_dir', 'bind_config_file',
+    'bind_zone_dir', 'powerdns_config_dir', 'powerdns_zone_dir']
+  paths += {name: get_option(name)}
+endforeach
+
 subdir('proto')
 subdir('store')
 subdir('agent')
@@ -46,7 +57,7 @@ share_dir = meson.project_build_root() / 'share'
 custom_target('share', output: 'share.stamp', build_by_default: true, build_always_stale: true,
   depends: catalogues,
   command: ['sh', '-ec', 'rm -rf "$1"; mkdir -p "$1/locale"; cp -R po/*/ "$1/locale"; ' +
-      'cp -R "$0"/agent/drivers/. "$0"/cli/scripts/. "$1"; touch "$2"',
+      'cp -R "$0"/agent/drivers/. "$0"/cli/scripts/. cli/paths.sh "$1"; touch "$2"',
     meson.project_source_root(), share_dir, '@OUTPUT@'])
 
 if get_option('tests') and import('fs').exists('tests/meson.build')

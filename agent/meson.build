@@ -69,7 +69,11 @@ agent_lib = static_library('agent',
   'sd_notify.c',
   'state_restore.c',
   include_directories: root_inc,
-  c_args: '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
+  c_args: [
+    '-DMESHD_SHARE="@0@"'.format(paths['datadir'] / 'meshd'),
+    '-DDNS_ROOT_HINTS_PATH="@0@"'.format(paths['root_hints']),
+    '-DDNS_ROOT_KEY_PATH="@0@"'.format(paths['root_key']),
+  ],
   dependencies: agent_deps)
 meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib,
   dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
@@ -108,12 +112,7 @@ meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c',
 foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',
     'meshd-certificate@.service', 'meshd-certificate@.timer', 'meshd-relay@.service',
     'meshd-relay-config@.service', 'meshd-relay-config@.timer', 'meshd-relay-guard@.service']
-  configure_file(input: 'systemd' / unit + '.in', output: unit,
-    configuration: {
-      'bindir': get_option('prefix') / get_option('bindir'),
-      'sbindir': get_option('prefix') / get_option('sbindir'),
-      'datadir': get_option('prefix') / get_option('datadir'),
-    },
+  configure_file(input: 'systemd' / unit + '.in', output: unit, configuration: paths,
     install: true, install_dir: get_option('prefix') / 'lib/systemd/system')
 endforeach
 install_data('systemd/journald-relay.conf', rename: '10-memory.conf',

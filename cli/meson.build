@@ -82,8 +82,12 @@ cli_lib = static_library('cli',
   page_style,
   include_directories: root_inc,
   c_args: [
-    '-DMESHD_SHARE="@0@"'.format(get_option('prefix') / get_option('datadir') / 'meshd'),
-    '-DMESHD_LOCALEDIR="@0@"'.format(get_option('prefix') / get_option('localedir')),
+    '-DMESHD_SHARE="@0@"'.format(paths['datadir'] / 'meshd'),
+    '-DMESHD_LOCALEDIR="@0@"'.format(paths['localedir']),
+    '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
+    '-DPOSTFIX_COMMAND_DIR="@0@"'.format(paths['postfix_command_dir']),
+    '-DEXIM_PROGRAM="@0@"'.format(paths['exim_program']),
+    '-DEXIM_UNIT="@0@"'.format(import('fs').name(paths['exim_program'])),
   ],
   dependencies: cli_deps)
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: cli_deps)
@@ -94,4 +98,6 @@ install_data('completion.zsh', rename: '_meshctl',
   install_dir: get_option('datadir') / 'zsh/vendor-completions')
 
 # The scripts that root runs.
+configure_file(input: 'paths.sh.in', output: 'paths.sh', configuration: paths,
+  install: true, install_dir: get_option('datadir') / 'meshd')
 install_subdir('scripts', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

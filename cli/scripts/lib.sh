@@ -25,7 +25,11 @@
 #   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
 #   certificate          that setting: "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty: not set
 #
-# After the package is removed, undo.sh runs without them, with a copy of this file.
+# paths.sh adds the paths that differ between systems. After the package is removed, undo.sh runs without all
+# these, with a copy of this file.
+
+# shellcheck source=/dev/null
+[ -z "${share:-}" ] || . "$share/paths.sh"
 
 tab=$(printf '\t')
 newline='

@@ -16,7 +16,8 @@ export LC_ALL=C
 
 # Each postconf waits until the files are 2 seconds old.
 backdate_config() {
-	touch -d '-9 seconds' /etc/postfix/main.cf /etc/postfix/master.cf
+	config_directory=$(postconf -dh config_directory)
+	touch -d '-9 seconds' "$config_directory/main.cf" "$config_directory/master.cf"
 }
 
 # without_item LIST ITEM: prints LIST, which is separated by commas or spaces, without one whole ITEM.

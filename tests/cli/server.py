@@ -87,11 +87,11 @@ class Server:
         return {path.name: path.read_bytes() for path in self.etc.glob("*")}
 
     def stub_script(self, name, text):
-        """Switches to a share directory with only lib.sh, the catalogues and the stubs, and adds one."""
+        """Switches to a share directory with only the library, the catalogues and the stubs, and adds one."""
         stubs = self.prefix / "share"
         if self.share != stubs:
             stubs.mkdir()
-            for shared in ("lib.sh", "locale"):
+            for shared in ("lib.sh", "paths.sh", "locale"):
                 (stubs / shared).symlink_to(self.share / shared)
             self.share = stubs
         (stubs / name).parent.mkdir(exist_ok=True)

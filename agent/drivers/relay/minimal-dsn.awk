@@ -3,7 +3,7 @@
 # Replaces a delivery status notification (RFC 3464) by one that carries nothing of the original message, and
 # submits that. The relay's Postfix pipes into it every notification that it generates.
 #
-#	awk -f minimal-dsn.awk [-v submit=COMMAND] <notification
+#	awk -v sendmail=PROGRAM | -v submit=COMMAND -f minimal-dsn.awk <notification
 #
 # The sender of relayed mail may be forged, so a bounce must be useless for spam. Postfix's own settings fall
 # short: it always returns the headers. So the notification is written anew. Of what the sender chose, only
@@ -16,7 +16,7 @@
 
 BEGIN {
 	if (submit == "")
-		submit = "/usr/sbin/sendmail -t -i -f '<>'"
+		submit = sendmail " -t -i -f '<>'"
 	EX_TEMPFAIL = 75
 	RECIPIENTS_MAX = 10
 	LOCAL_PART_LENGTH_MAX = 64

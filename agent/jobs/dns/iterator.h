@@ -19,9 +19,6 @@
 
 #include "agent/jobs/dns/client.h"
 
-/* The root's name servers, from Debian's dns-root-data. */
-#define DNS_ROOT_HINTS_PATH "/usr/share/dns/root.hints"
-
 enum {
 	DNS_ZONE_SERVERS_MAX = 13,    /* as many as the largest zones have; further ones are ignored */
 	DNS_SERVER_ADDRESSES_MAX = 4, /* of each family */

@@ -10,8 +10,6 @@
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 
-static const char trust_anchor_path[] = "/usr/share/dns/root.key";
-
 /* Returns true if the resolvers' answer, or their denial, comes with a signature. */
 static bool is_answered_with_signature(struct dns_client client, const char *name, ldns_rr_type type)
 {
@@ -74,7 +72,7 @@ void dns_validator_init(struct dns_validator *validator, struct dns_client *clie
 	ub_ctx_debugout(validator->unbound, NULL);
 	/* Resolve in a thread, because libunbound's blocking call has no time limit. */
 	ub_ctx_async(validator->unbound, true);
-	ub_ctx_add_ta_file(validator->unbound, trust_anchor_path);
+	ub_ctx_add_ta_file(validator->unbound, DNS_ROOT_KEY_PATH);
 	ub_ctx_set_option(validator->unbound, "trust-anchor-signaling:", "no");
 	ub_ctx_set_option(validator->unbound, "root-hints:", DNS_ROOT_HINTS_PATH);
 	if (resolvers_pass_signatures(client)) {
@@ -153,7 +151,7 @@ enum dns_security dns_validate(
 	struct lookup lookup;
 
 	*response = NULL;
-	if (access(trust_anchor_path, R_OK) != 0)
+	if (access(DNS_ROOT_KEY_PATH, R_OK) != 0)
 		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_NO_ROOT_KEY));
 	lookup = resolve(validator, name, type);
 	if (lookup.error != UB_NOERROR)

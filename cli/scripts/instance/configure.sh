@@ -141,6 +141,7 @@ master_cf() {
 	milter=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd-milter)
 	meshd=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd)
 	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@" |
+		sed "s|@SENDMAIL@|$postfix_command_dir/sendmail|" |
 		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
 			!is_left_out'
 }

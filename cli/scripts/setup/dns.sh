@@ -109,45 +109,47 @@ for_each_pool() {
 	done
 }
 
-nsd_file=/etc/nsd/nsd.conf.d/meshd.conf
+nsd_conf=$nsd_config_dir/nsd.conf
+nsd_file=$nsd_conf.d/meshd.conf
 
 # nsd_has_setting PATTERN: succeeds if the operator's files have a setting that matches.
 nsd_has_setting() {
-	grep -qsE --exclude=meshd.conf "^[[:blank:]]*($1):" /etc/nsd/nsd.conf /etc/nsd/nsd.conf.d/*.conf
+	grep -qsE --exclude=meshd.conf "^[[:blank:]]*($1):" "$nsd_conf" "$nsd_conf".d/*.conf
 }
 
 # nsd_control: keeps the port for nsd-control off ::1 if the machine lacks that address. NSD would not start.
 nsd_control() {
 	! nsd_has_setting control-interface || return 0
-	[ -z "$(ip -o address show to ::1 2>/dev/null)" ] || has_line $nsd_file remote-control: || return 0
+	[ -z "$(ip -o address show to ::1 2>/dev/null)" ] || has_line "$nsd_file" remote-control: || return 0
 	printf '\nremote-control:\n\tcontrol-interface: 127.0.0.1'
 }
 
 configure_nsd() {
 	listen=
-	nsd_has_setting 'ip-address|interface' || choose_addresses $nsd_file
+	nsd_has_setting 'ip-address|interface' || choose_addresses "$nsd_file"
 	# shellcheck disable=SC2086 # one line for each. At boot, the addresses may come after NSD
 	[ -z "$addresses" ] || listen="$newline$shared_port_note
 	ip-freebind: yes$(printf '\n\tip-address: %s' $addresses)"
 	zones=$(for_each_pool "zone:
 	name: POOL
-	zonefile: /var/lib/nsd/POOL.zone
+	zonefile: $nsd_zone_dir/POOL.zone
 	request-xfr: AXFR 127.0.0.1@42 NOKEY
 	allow-notify: 127.0.0.1 NOKEY
 	allow-notify: $public4 NOKEY")
-	ensure_config_file $nsd_file nsd-checkconf /etc/nsd/nsd.conf <<END
+	ensure_config_file "$nsd_file" nsd-checkconf "$nsd_conf" <<END
 server:
 	zonefiles-write: 5$listen$(nsd_control)
 $zones
 END
-	grep -qs '^include:.*/etc/nsd/nsd.conf.d/' /etc/nsd/nsd.conf ||
-		ensure_include /etc/nsd/nsd.conf 'include: "/etc/nsd/nsd.conf.d/*.conf"'
+	grep -qs "^include:.*$nsd_conf.d/" "$nsd_conf" ||
+		ensure_include "$nsd_conf" "include: \"$nsd_conf.d/*.conf\""
 }
 
 configure_knot() {
+	knot_conf=$knot_config_dir/knot.conf knot_file=$knot_config_dir/meshd.conf
 	listen=
-	if ! grep -qs '^[[:blank:]]*listen:' /etc/knot/knot.conf; then
-		choose_addresses /etc/knot/meshd.conf
+	if ! grep -qs '^[[:blank:]]*listen:' "$knot_conf"; then
+		choose_addresses "$knot_file"
 		listen='server:
     listen: [0.0.0.0@53, "::@53"]'
 		# shellcheck disable=SC2086 # one line for each
@@ -157,7 +159,7 @@ server:$(printf '\n    listen: "%s@53"' $addresses)"
 	zones=$(for_each_pool '  - domain: POOL
     master: meshd
     acl: meshd')
-	ensure_config_file /etc/knot/meshd.conf knotc -c /etc/knot/meshd.conf conf-check <<END
+	ensure_config_file "$knot_file" knotc -c "$knot_file" conf-check <<END
 $listen
 remote:
   - id: meshd
@@ -169,45 +171,49 @@ acl:
 zone:
 $zones
 END
-	ensure_include /etc/knot/knot.conf 'include: "/etc/knot/meshd.conf"'
+	ensure_include "$knot_conf" "include: \"$knot_file\""
 }
 
 # BIND binds each address by itself, and does without those that are taken.
 configure_bind() {
-	grep -qs '^[[:blank:]]*listen-on[[:blank:]]' /etc/bind/named.conf* || require_port_53
+	bind_dir=${bind_config_file%/*}
+	bind_file=$bind_dir/meshd.conf
+	grep -qs '^[[:blank:]]*listen-on[[:blank:]]' "$bind_dir"/named.conf* || require_port_53
 	zones=$(for_each_pool "zone \"POOL\" {
 	type secondary;
 	primaries port 42 { 127.0.0.1; };
 	allow-notify { 127.0.0.1; $public4; };
-	file \"/var/cache/bind/POOL.zone\";
+	file \"$bind_zone_dir/POOL.zone\";
 };")
-	ensure_config_file /etc/bind/meshd.conf named-checkconf /etc/bind/meshd.conf <<END
+	ensure_config_file "$bind_file" named-checkconf "$bind_file" <<END
 $zones
 END
-	ensure_include /etc/bind/named.conf.local 'include "/etc/bind/meshd.conf";'
+	ensure_include "$bind_config_file" "include \"$bind_file\";"
 }
 
-powerdns_dnssec_db=/var/lib/powerdns/meshd-dnssec.sqlite3
+powerdns_file=$powerdns_config_dir/pdns.d/meshd.conf
+powerdns_zones=$powerdns_config_dir/meshd.zones
+powerdns_dnssec_db=$powerdns_zone_dir/meshd-dnssec.sqlite3
 
 # powerdns_setting PATTERN: prints each value that the operator's files give to the settings that match the
 # regular expression.
 powerdns_setting() {
-	for file in /etc/powerdns/pdns.conf /etc/powerdns/pdns.d/*.conf; do
+	for file in "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir"/pdns.d/*.conf; do
 		[ "${file##*/}" = meshd.conf ] || sed -n "s/^$1=//p" "$file" 2>/dev/null || :
 	done
 }
 
 # Configures the BIND backend, Debian's default, to which pdnsutil cannot add a zone.
 configure_powerdns_files() {
-	zones=$(for_each_pool 'zone "POOL" {
+	zones=$(for_each_pool "zone \"POOL\" {
 	type slave;
 	masters { 127.0.0.1:42; };
-	file "/var/lib/powerdns/POOL.zone";
-};')
-	ensure_config_file /etc/powerdns/meshd.zones true <<END
+	file \"$powerdns_zone_dir/POOL.zone\";
+};")
+	ensure_config_file "$powerdns_zones" true <<END
 $zones
 END
-	ensure_include "$(powerdns_setting bind-config | tail -n 1)" 'include "/etc/powerdns/meshd.zones";'
+	ensure_include "$(powerdns_setting bind-config | tail -n 1)" "include \"$powerdns_zones\";"
 }
 
 configure_powerdns_database() {
@@ -250,7 +256,7 @@ create_powerdns_dnssec_db() {
 
 configure_powerdns() {
 	[ -n "$(powerdns_setting 'local-\(address\|port\)')" ] ||
-		choose_addresses /etc/powerdns/pdns.d/meshd.conf
+		choose_addresses "$powerdns_file"
 	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
 	'') die "PowerDNS has no backend. Type: apt install pdns-backend-bind. Then type this again." ;;
 	bind) configure_powerdns_files ;;
@@ -262,7 +268,7 @@ $shared_port_note
 non-local-bind=yes
 local-address=$(printf %s "$addresses" | paste -sd ,)"
 	case $settings in *bind-dnssec-db=*) create_powerdns_dnssec_db ;; esac
-	ensure_config_file /etc/powerdns/pdns.d/meshd.conf true <<END
+	ensure_config_file "$powerdns_file" true <<END
 $settings
 END
 }

@@ -17,9 +17,9 @@ named_server=''
 
 # --- Finding it ---
 
-# has_own_postfix: succeeds if Debian's Postfix is configured. One that setup has installed is not.
+# has_own_postfix: succeeds if the system's Postfix is configured. One that setup has installed is not.
 has_own_postfix() {
-	[ "$mta" = postfix ] && [ -e /etc/postfix/main.cf ]
+	[ "$mta" = postfix ] && [ -e "$postfix_config_dir/main.cf" ]
 }
 
 # postfix_services PORT: prints the services of that Postfix at PORT, but for those at a loopback address.

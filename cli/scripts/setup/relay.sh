@@ -21,7 +21,7 @@ part=relay
 . "$share/setup/ports.sh"
 
 PORT_IS_CLOSED=3 # exit status of main: the relay runs, and mail does not arrive all the same
-IMAGE_MANUAL=/usr/share/doc/meshd/doc/image.md
+IMAGE_MANUAL=$datadir/doc/meshd/doc/image.md
 
 # --- Programs ---
 
@@ -45,7 +45,7 @@ install_postfix() {
 		die "The relay needs the package postfix, and apt would remove %s for it. Setup never \
 			removes a mail server, so this machine can relay only with the container image: see \
 			%s. With the package it can be a home: meshctl setup home" \
-			"$present_mta" $IMAGE_MANUAL
+			"$present_mta" "$IMAGE_MANUAL"
 	if [ -n "$present_mta" ]; then
 		plan_change "apt-get install postfix-lmdb" || return 0
 	else
@@ -176,7 +176,7 @@ choose_certificate() {
 	fi
 	answer=''
 	if in_image; then
-		info "This container sees only the host's files that you have mounted: see %s" $IMAGE_MANUAL
+		info "This container sees only the host's files that you have mounted: see %s" "$IMAGE_MANUAL"
 	else
 		answer=$(likely_certificate)
 	fi

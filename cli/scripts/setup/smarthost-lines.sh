@@ -50,19 +50,20 @@ postfix_value() {
 }
 
 has_sasl_plain() {
-	set -- /usr/lib/*/sasl2/libplain.so
+	# shellcheck disable=SC2086 # a pattern
+	set -- $sasl_plugin_dir/libplain.so
 	! in_image && [ -e "$1" ]
 }
 
 print_postfix() {
-	table=texthash:/etc/postfix/smarthost
+	table=texthash:$postfix_config_dir/smarthost
 	level=$(postfix_value smtp_tls_security_level)
 	has_word 'encrypt dane' "${level:-none}" || level=may # the others want no TLS, or a CA's certificate
 	other_tables=$(postfix_value smtp_sasl_password_maps | sed "s|$table,* *||; s/'/'\\\\''/g")
 	begin_commands
 	has_sasl_plain || echo "  apt install libsasl2-modules"
 	cat <<END
-  (umask 077; echo '[$HOST_ADDRESS]:925 mesh:$password' >/etc/postfix/smarthost)
+  (umask 077; echo '[$HOST_ADDRESS]:925 mesh:$password' >$postfix_config_dir/smarthost)
   postconf -e 'relayhost = [$HOST_ADDRESS]:925' 'smtp_tls_security_level = $level'
   postconf -e 'smtp_sasl_auth_enable = yes' 'smtp_sasl_security_options = noanonymous'
   postconf -e 'smtp_sasl_password_maps = $table${other_tables:+, $other_tables}'
@@ -134,21 +135,22 @@ END
 }
 
 print_opensmtpd() {
-	table='table mesh file:/etc/smtpd.smarthost'
+	secrets=${smtpd_conf%.conf}.smarthost
+	table="table mesh file:$secrets"
 	relay_host="host smtp+tls://mesh@$HOST_ADDRESS:925 auth <mesh> tls no-verify"
 	plain_relay='^action [^ ]* relay$'
-	if grep -qsF "$relay_host" /etc/smtpd.conf; then
+	if grep -qsF "$relay_host" "$smtpd_conf"; then
 		begin_commands
-	elif grep -qs "$plain_relay" /etc/smtpd.conf; then
+	elif grep -qs "$plain_relay" "$smtpd_conf"; then
 		begin_commands
 		echo "  sed -i -e '1i $table' -e '/^table mesh /d'" \
-			"-e 's|$plain_relay|& $relay_host|' /etc/smtpd.conf"
+			"-e 's|$plain_relay|& $relay_host|' $smtpd_conf"
 	else
 		info "In smtpd.conf, put these lines in place of the action that relays your mail:"
 		printf '  %s\n' "$table" "action \"relay\" relay $relay_host"
 		info "Then type:"
 	fi
-	echo "  (umask 077; echo 'mesh mesh:$password' >/etc/smtpd.smarthost)"
+	echo "  (umask 077; echo 'mesh mesh:$password' >$secrets)"
 	echo "  systemctl restart opensmtpd"
 }
 
