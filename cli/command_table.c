@@ -163,8 +163,8 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "setup", .run = command_setup, .group = GROUP_SET_UP,
-		.synopsis = N_("PART [HOST PORT...]"), .min_arguments = 1, .max_arguments = 12,
-		.summary = N_("configure this machine as a home, relay or publisher"),
+		.synopsis = N_("PART [ARGUMENT...]"), .min_arguments = 1, .max_arguments = 12,
+		.summary = N_("configure this machine as a home, relay, exit or publisher"),
 		.details = N_("It shows what it would change, and asks. The parts:\n"
 			"  home    say to which mail server your relayed mail goes\n"
 			"  relay   accept and queue mail for friends\n"
@@ -179,9 +179,10 @@ const struct command command_table[] = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},
 			{"--print", NULL, N_("print the shell script that would make the changes")},
-			{"--server", "NAME", N_("for out: print the lines for this mail server")},
+			{"--server", N_("NAME"), N_("for out: print the lines for this mail server")},
 		},
-		.examples = {"setup relay", "setup relay --dry-run", "setup home mail.provider.example 25"},
+		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
+			"setup exit 500", "setup out --server mailcow ana rosa"},
 	},
 	{
 		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,

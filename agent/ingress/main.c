@@ -393,8 +393,8 @@ static int run(struct service *service)
 
 static int usage(FILE *out)
 {
-	fputs("usage: meshd-ingress --net NET [--server-port | --release ID | --test-server PORT "
-	      "[DOMAIN...]]\n"
+	fputs("usage: meshd-ingress --net NET [--server-port | --release ID]\n"
+	      "       meshd-ingress --net NET [--helo NAME] --test-server PORT [DOMAIN...]\n"
 	      "Receives the mail that relays bring, and passes it to this home's mail server.\n",
 	        out);
 	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;

@@ -477,8 +477,10 @@ static void start_daemon(const struct cli *cli)
 	const char *const restart[] = {"systemctl", "restart", unit, NULL};
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
-	if (is_test(cli) || access("/run/systemd/system", F_OK) != 0)
+	if (is_test(cli))
 		print(_("To start meshd, type: meshd --net %s\n"), cli->paths.net);
+	else if (access("/run/systemd/system", F_OK) != 0)
+		print("%s", _("Without systemd, start meshd and the ingress yourself: see meshd(8).\n"));
 	else if (run_program(enable, NULL) && run_program(restart, NULL))
 		print("%s", _("meshd is running, and will start at every boot.\n"));
 	else

@@ -41,6 +41,11 @@ in_image() {
 	[ -n "${MESHD_IN_IMAGE:-}" ]
 }
 
+# has_systemd: fails where the operator starts the services, as meshd(8) says. The image imitates systemd.
+has_systemd() {
+	[ -d /run/systemd/system ]
+}
+
 # --- Messages ---
 #
 # A message is an English printf format and its arguments. dev/translations extracts it from the calls of

@@ -101,7 +101,11 @@ with_lock() (
 )
 
 start_vpn() {
-	[ -d /run/systemd/system ] || die "Without systemd, start the VPN yourself: %s" "$start_command"
+	if ! has_systemd; then
+		[ -n "$(ip -o address show to "$vpn_address")" ] ||
+			info "Without systemd, start the VPN yourself: %s" "$start_command"
+		return 0
+	fi
 	systemctl enable "$vpn_unit" 2>/dev/null
 	update_hooks
 	systemctl start "$vpn_unit"

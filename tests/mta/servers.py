@@ -356,6 +356,7 @@ class Relay(Mta):
     def __init__(self, build):
         super().__init__(build)
         shutil.copy(SOURCE / "tests/support/machine/systemctl", "/usr/local/bin")
+        os.makedirs("/run/systemd/system", exist_ok=True)
         # The scripted servers have port 25 in the same network, and the guard would take it from them.
         run("ln", "-s", "/dev/null", "/etc/systemd/system/meshd-relay-guard@.service")
         write(f"{ETC}/domains", "")

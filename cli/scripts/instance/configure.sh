@@ -338,5 +338,11 @@ fi
 
 exec 9<&-
 if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then
-	systemctl "$action" --no-block "$relay_unit"
+	if has_systemd; then
+		systemctl "$action" --no-block "$relay_unit"
+	elif [ $action = reload ]; then
+		kill -HUP "$(relay_pid)"
+	else
+		kill "$(relay_pid)" # its supervisor starts it again
+	fi
 fi

@@ -30,6 +30,7 @@ installed_packages() {
 }
 
 install_packages() {
+	command -v apt-get >/dev/null || die "Install these packages first: %s" "$*"
 	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
 		install "$@" 2>&1) ||
 		die "apt-get has failed. Type: apt update. Then type this again. It said:
@@ -38,6 +39,10 @@ install_packages() {
 
 # install_postfix: installs what is missing. If that is Postfix itself, Debian's instance must never start.
 install_postfix() {
+	if ! command -v dpkg-query >/dev/null; then
+		command -v postmap >/dev/null || die "Install these packages first: %s" "postfix postfix-lmdb"
+		return 0
+	fi
 	packages=$(installed_packages)
 	! printf '%s\n' "$packages" | grep -q '^postfix-lmdb ' || return 0
 	present_mta=$(printf '%s\n' "$packages" | awk '/ mail-transport-agent/ { print $1; exit }')
@@ -314,6 +319,7 @@ start_relay() {
 		friends." || return 0
 	relay_is_set_up || journal instance "$net"
 	meshctl --net "$net" relay-config
+	has_systemd || die "Without systemd, start the relay yourself: see meshd(8). Then type this again."
 	systemctl enable --quiet "$relay_unit"
 	systemctl restart "$relay_unit" || :
 	wait_for_greeting

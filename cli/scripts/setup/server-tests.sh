@@ -274,9 +274,10 @@ test_way_to_friends() {
 	! is_behind_nat || nft list table ip "$HAIRPIN_TABLE" >/dev/null 2>&1 ||
 		die "This machine is behind NAT, and nftables does not take the rules that lead its own mail \
 			for your friends to the relay. To see why, type: meshctl relay-config"
-	if ! postfix_meets_itself; then
-		has_own_postfix || untested "The test that your mail server can write to your friends. Send \
-			one a message, once you relay for that friend."
+	! has_own_postfix || postfix_meets_itself || return 0
+	if ! postfix_meets_itself || ! has_systemd; then # the probe is looked for in the journal
+		untested "The test that your mail server can write to your friends. Send one a message, once \
+			you relay for that friend."
 		return 0
 	fi
 	probed_domain=$(probe_domain)

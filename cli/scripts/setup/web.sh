@@ -18,6 +18,7 @@ wait_for_page() {
 	die "The status page did not start. To see why, type: meshctl service log web"
 }
 
+has_systemd || die "Without systemd, start the status page yourself: see meshd(8)."
 if ! systemctl is-active --quiet "$web_unit" &&
 	plan_change "The status page and the metrics, at http://127.0.0.1:10656/"; then
 	has_line "$journal_dir/$part" "unit$tab$web_unit" || journal unit "$web_unit"
