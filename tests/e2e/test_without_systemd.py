@@ -119,6 +119,6 @@ class TestRecipe:
 
     def test_the_other_services_run(self, community):
         luz = community["luz"]
-        assert "meshd_up 1" in luz.sh("curl -s http://127.0.0.1:10656/metrics")
+        assert 'meshd_up{net="mesh"} 1' in luz.sh("curl -s http://127.0.0.1:10656/metrics")
         for name in ("monitor", "guard", "config"):
             assert not re.search("not found|usage|denied", luz.read(f"/var/log/run-{name}"))
