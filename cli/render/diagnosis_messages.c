@@ -711,8 +711,9 @@ const struct message_template diagnosis_templates[] = {
                 .detail = "hold",
                 .headline = N_("EARLIER MAIL FOR {domain} IS STILL ON HOLD"),
                 .text = N_(
-                        "{member} has queued mail for the former server of {domain}. It comes to you four "
-                        "hours after {member} has seen your MX. New mail takes your other relays, or waits."),
+                        "{member} has queued mail for the former server of {domain}, or cannot list its "
+                        "queue. That mail comes to you four hours after {member} has seen your MX. New mail "
+                        "takes your other relays, or waits."),
         },
         {
                 .code = "pool_relays_missing",
