@@ -72,7 +72,8 @@ static const char *start_mta(const json_t *view)
 {
 	if (field_equals(view, "mta", "postfix"))
 		return "systemctl restart postfix";
-	return field_equals(view, "mta", "exim") ? "systemctl restart " EXIM_UNIT : _("start your mail server");
+	return field_equals(view, "mta", "exim") ? "systemctl restart " EXIM_UNIT
+	                                         : _("start your mail server");
 }
 
 /* Tests whether root's own checks have made `finding`. meshd can't add one: query_fetch() drops the list. */
