@@ -19,7 +19,7 @@ import dns.rdatatype
 from tests.bench.cgroups import CpuMeter
 from tests.bench.disk import Disk, changed_paths
 from tests.bench.fast_clock import FastClock
-from tests.bench.lab import Lab
+from tests.bench.lab import MESHD, Lab
 from tests.bench.report import Figure, profile
 from tests.bench.usage import private_mib_by_program
 from tests.support.build import SOURCE
@@ -27,9 +27,10 @@ from tests.support.community import RELAY_LOG
 from tests.support.world import NET
 
 RELAYS_OF = {"paz": ["ana", "rosa", "sol", "teo"], "luz": ["rosa"], "ivo": ["rosa"], "eva": ["rosa"]}
+MAIL_LOG, MESHD_LOG = "/var/log/mail.log", f"/var/log/{MESHD}.log"
 MINUTE, HOUR, DAY = 60, 3600, 86400
 SPEED, SETTLING_SECONDS, COUNTED_SECONDS = 24, 65 * MINUTE, HOUR
-QUICK = 10, 17 * MINUTE, 15 * MINUTE  # the same for --quick, which counts the rarest jobs wrongly
+QUICK = 10, 5 * MINUTE, 10 * MINUTE  # the same for --quick, in which nothing settles
 COMMIT_SECONDS, WRITE_BACK_SECONDS = 5, 30  # the kernel's timers, which the fast clock does not reach
 JOB_SAMPLE_SECONDS = 0.002  # true ones
 
@@ -73,7 +74,8 @@ class Observer:
         self._capture.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
         self._capture.setblocking(False)
         disk.write_back()
-        self._before = meter.read(), disk.written_bytes(), len(self._mail_log())
+        self._before = meter.read(), disk.written_bytes(), len(self._read_log(MAIL_LOG))
+        self._events_before = len(self._read_log(MESHD_LOG))
         self._began, self._is_running, self._threads = clock.now(), True, ThreadPoolExecutor(2)
         self._watchers = self._threads.submit(self._watch_jobs), self._threads.submit(self._watch_disk)
 
@@ -82,8 +84,9 @@ class Observer:
         cpu_before, written_before, lines_before = self._before
         self.cpu_seconds = self._meter.read() - cpu_before
         self.log_lines = collections.Counter(
-            re.search(r"(\S+)\[\d+\]:", line)[1] for line in self._mail_log()[lines_before:]
+            line.partition("[")[0].split()[-1] for line in self._read_log(MAIL_LOG)[lines_before:]
         )
+        self.events = self._read_log(MESHD_LOG)[self._events_before :]
         self._packets = self._read_packets()
         jobs, self.changes = (watcher.result() for watcher in self._watchers)
         self.cpu_seconds["meshd"] -= jobs.total()
@@ -92,9 +95,9 @@ class Observer:
         self.written_bytes = self._disk.written_bytes() - written_before
         self.memory_mib = private_mib_by_program(self._machine)
 
-    def _mail_log(self):
-        """A relay without a mail server of the operator's has none."""
-        log = Path(self._machine.path("/var/log/mail.log"))
+    def _read_log(self, path):
+        """A relay without a mail server of the operator's has no mail log."""
+        log = Path(self._machine.path(path))
         return log.read_text().splitlines() if log.exists() else []
 
     def _read_packets(self):
@@ -165,6 +168,9 @@ def figures(role, key, observer, limits):
     yield sum_of("queries", "DNS queries", observer.count_queries(), per_day, "a day")
     yield sum_of("cpu", "CPU time", observer.cpu_seconds, per_hour, "s an hour")
     yield sum_of("memory", "private memory", observer.memory_mib, 1, "MiB")
+    # After an event, tests are frequent again. The other figures would not be those of the settled state.
+    events = "; ".join(observer.events[:3])
+    yield Figure(f"{role}: lines in meshd's log while counting", len(observer.events), "lines", note=events)
 
 
 def run(options):

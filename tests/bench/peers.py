@@ -34,11 +34,14 @@ home:
 
 
 def start_postfix(machine, domain, server):
-    """As Debian's package sets it up, and as a backup MX usually is: it queues each message."""
+    """As Debian's package sets it up, and as a backup MX usually is: it queues each message.
+
+    It does not pause in a burst, just as our relay does not.
+    """
     enable_tls(machine)
     machine.sh(
         f"postconf -e relay_domains={domain} 'transport_maps = inline:{{{domain}=relay:[{server}]}}' "
-        "smtp_tls_security_level=encrypt && systemctl start postfix"
+        "smtp_tls_security_level=encrypt in_flow_delay=0 && systemctl start postfix"
     )
 
 

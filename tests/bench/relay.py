@@ -24,7 +24,9 @@ from tests.support.world import EXTERNAL_SENDER
 
 POSTFIX, EXIM, DIRECT = "plain Postfix relay", "Exim with cutthrough", "no relay"
 SERVERS = {OURS: "rosa", POSTFIX: "plain", EXIM: "exim", DIRECT: "luz"}
-RECIPIENT, UNKNOWN = "marta@luz.example", "marta@unknown.example"
+RECIPIENT = "marta@luz.example"
+MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
+RCPT_TO_UNKNOWN = "RCPT TO:<marta@unknown.example>"
 
 BATCH, ROUNDS = 200, 7  # each round has a batch for each server and each kind of sender
 WAITS = 51
@@ -47,7 +49,7 @@ def build_lab(options):
     peers.start_exim(lab.add_machine("exim", 62, "none"), "luz.example", lab["luz"].public)
     # Exim has a connection to the home for each of its own sessions.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
-    lab["luz"].sh("systemctl reload postfix")
+    lab["luz"].sh("postconf -e in_flow_delay=0; systemctl reload postfix")
     lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in CLIENT_ADDRESSES))
     return lab
 
@@ -69,14 +71,20 @@ def expect(session, code, *commands):
 
 
 def send_message(lab, way, uses_tls):
-    """Sends a message in a session of its own. Returns the seconds from connecting until it is accepted."""
-    began = time.perf_counter()
+    """Sends a message in a session of its own. Returns a Counter with the ms that each step has taken."""
+    steps, began = collections.Counter(), time.perf_counter()
+
+    def end_step(name):
+        steps[name] = 1000 * (time.perf_counter() - began) - steps.total()
+
     with open_session(lab, way, uses_tls) as session:
-        reply = session.submit_text(EXTERNAL_SENDER, RECIPIENT, text_of(MESSAGE_BYTES))
-        seconds = time.perf_counter() - began
-        assert reply.startswith("250"), reply
+        end_step("greeting and TLS")
+        expect(session, "250", MAIL_FROM, RCPT_TO)
+        end_step("MAIL and RCPT")
+        expect(session, "250", "DATA", f"{text_of(MESSAGE_BYTES)}.")
+        end_step("the message")
         session.command("QUIT")
-    return seconds
+    return steps
 
 
 def list_sides(sides, unit):
@@ -130,29 +138,39 @@ def cpu_time(lab):
 
 def wait(lab):
     """One delayed acknowledgement, which takes 40 ms, would exceed the limit."""
-    count, sides = 5 if lab.is_quick else WAITS, {}
+    count, waits = 5 if lab.is_quick else WAITS, {}
     for way in SERVERS:
-        sides[way] = 1000 * statistics.median(send_message(lab, way, True) for _ in range(count))
+        waits[way] = [send_message(lab, way, True) for _ in range(count)]
         lab.expect_mail("luz", count)
-    note = list_sides({way: ms for way, ms in sides.items() if way != OURS}, "ms")
-    name = "a STARTTLS sender's median wait, relay and home side by side"
-    yield Figure(name, sides[OURS], "ms", at_most=40, note=note, key="wait", sides=sides, is_timed=True)
+    sides = {way: statistics.median(steps.total() for steps in waits[way]) for way in SERVERS}
+    medians = {name: statistics.median(steps[name] for steps in waits[OURS]) for name in waits[OURS][0]}
+    yield Figure(
+        "a STARTTLS sender's median wait, relay and home side by side",
+        sides[OURS],
+        "ms",
+        at_most=40,
+        note=list_sides({way: ms for way, ms in sides.items() if way != OURS}, "ms"),
+        profile=profile(collections.Counter(medians)),
+        key="wait",
+        sides=sides,
+        is_timed=True,
+    )
 
 
 def most_memory(lab, way):
     """Returns the most private memory, by program, that a relay has while all sessions do the same."""
-    sender, recipient = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
     large = text_of(LARGE_BYTES)
     steps = (
-        lambda session: expect(session, "250", sender, recipient),
-        lambda session: expect(session, "4", "RSET", sender, f"RCPT TO:<{UNKNOWN}>"),
-        lambda session: expect(session, "354", recipient, "DATA"),
+        lambda session: expect(session, "250", MAIL_FROM, RCPT_TO),
+        lambda session: expect(session, "4", "RSET", MAIL_FROM, RCPT_TO_UNKNOWN),
+        lambda session: expect(session, "354", RCPT_TO, "DATA"),
         lambda session: expect(session, "250", f"{large}."),
-        lambda session: expect(session, "354", sender, recipient, "DATA"),
+        lambda session: expect(session, "354", MAIL_FROM, RCPT_TO, "DATA"),
     )
     with contextlib.ExitStack() as stack, ThreadPoolExecutor(SESSIONS) as threads:
         sources = itertools.islice(itertools.cycle(CLIENT_ADDRESSES), OPEN_SESSIONS)
-        sessions = [stack.enter_context(open_session(lab, way, source=source)) for source in sources]
+        opened = threads.map(lambda source: open_session(lab, way, source=source), sources)
+        sessions = [stack.enter_context(session) for session in opened]
         samples = []
         for step in steps:
             list(threads.map(step, sessions))
@@ -190,8 +208,8 @@ def flood(lab):
         accepted = 0
         while time.monotonic() < deadline:
             with contextlib.suppress(OSError, AssertionError), open_session(lab, OURS, source=source) as one:
-                expect(one, "4", f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{UNKNOWN}>")
-                expect(one, "354", f"RCPT TO:<{RECIPIENT}>", "DATA")
+                expect(one, "4", MAIL_FROM, RCPT_TO_UNKNOWN)
+                expect(one, "354", RCPT_TO, "DATA")
                 time.sleep(max(min(deadline - time.monotonic(), 3), 0))
                 expect(one, "250", f"{large}.")
                 accepted += 1
