@@ -26,7 +26,8 @@ from tests.support.build import SOURCE
 from tests.support.community import RELAY_LOG
 from tests.support.world import NET
 
-RELAYS_OF = {"paz": ["ana", "rosa", "sol", "teo"], "luz": ["rosa"], "ivo": ["rosa"], "eva": ["rosa"]}
+# A member that has a warning never settles. So each home has two relays or more, and two members publish.
+RELAYS_OF = {"paz": ["ana", "rosa", "sol", "teo"], **dict.fromkeys(("luz", "ivo", "eva"), ["ana", "rosa"])}
 MAIL_LOG, MESHD_LOG = "/var/log/mail.log", f"/var/log/{MESHD}.log"
 MINUTE, HOUR, DAY = 60, 3600, 86400
 SPEED, SETTLING_SECONDS, COUNTED_SECONDS = 24, 65 * MINUTE, HOUR
@@ -186,6 +187,7 @@ def run(options):
             machine.sh(f"ln -s /run/relay.log {RELAY_LOG}")  # its journal is in memory
 
     lab = Lab(options.build, RELAYS_OF, prepare)
+    lab.add_publisher("teo")
     meters = {name: CpuMeter(lab[name]) for name in disks}
     clock.speed_up(speed)
     start_relay_timer(lab["rosa"], clock, meters["rosa"])
@@ -205,3 +207,5 @@ def run(options):
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)
     for name in RELAYS_OF:
         lab.wait_for_status(name, "MAIL ARRIVES", seconds=5)
+    for name in lab.members:
+        assert "NEEDS YOU" not in (status := lab[name].sh("meshctl status")), status

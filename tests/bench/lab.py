@@ -2,9 +2,9 @@
 """The community in which the mail is measured, and the instruments.
 
     member               role                                                  friends
-    ana                  relay in front of its own Postfix; publisher          all relays, its homes
+    ana                  relay without a mail server; publisher                all relays, its homes
     rosa, sol, teo       relays without a mail server                          all relays, their homes
-    luz, ivo, eva, paz   homes, with the same Postfix as ana's                 the relays that a suite names
+    luz, ivo, eva, paz   homes, with Debian's Postfix                          the relays that a suite names
     r1 to r16            relays that join for the last rows of mail.py         those four; r1 to r4 also paz
 
 Each is a machine that is set up by the commands of the README. The VPN is a bridge. All files are in memory,
@@ -77,7 +77,7 @@ class Lab(Community):
 
     def __init__(self, build, relays_of, prepare=lambda machine: None, is_quick=False):
         super().__init__(build, vpn="bridge")
-        self._prepare, self.is_quick = prepare, is_quick
+        self._prepare, self.is_quick, self._publishers = prepare, is_quick, []
         self.set_reverse_names({EXTERNAL: self.external.host})
         self.relays = sorted({"ana"}.union(*relays_of.values()))
         homes = list(relays_of)
@@ -85,19 +85,14 @@ class Lab(Community):
             self._join_relay(name, RELAYS[name])
         for name in homes:
             self.join(name, HOMES[name], "--relay no --publish no")
-        for name in ("ana", *homes):
             enable_tls(self[name])
             self.host_domains(name, f"{name}.example")
-        self.type("ana", "meshctl domain add ana.example")
         in_parallel(self.setup_relay, self.relays)
-        self.setup_publisher("ana", "nsd")
-        wait_until("ana serves the pool", lambda: self.dig(POOL, "SOA", self["ana"].public))
-        self.delegate("ana")
+        self.add_publisher("ana")
         pairs = [(home, relay) for home in homes for relay in relays_of[home]]
         self._befriend_at_once([*itertools.combinations(self.relays, 2), *pairs])
         for name in homes:
             self._add_home(name)
-        self.seconds_until_accepted("marta@ana.example", ["ana"])
         for name in homes:
             self.wait_for_relays(name, relays_of[name])
             self.seconds_until_accepted(f"marta@{name}.example", relays_of[name])
@@ -108,6 +103,12 @@ class Lab(Community):
         machine.sh("mount --bind /dev/null /usr/lib/ssl/openssl.cnf")
         self._prepare(machine)
         return machine
+
+    def add_publisher(self, name):
+        self.setup_publisher(name, "nsd")
+        wait_until(f"{name} serves the pool", lambda: self.dig(POOL, "SOA", self[name].public))
+        self._publishers.append(name)
+        self.delegate(*self._publishers)
 
     def _befriend_at_once(self, pairs):
         """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.3)."""
