@@ -62,7 +62,7 @@ class Setup:
             **variables,
         }
         lines = (share / "setup/smarthost-lines.sh").read_text()
-        self.write(lines="smtpd_conf=./smtpd.conf\n" + lines.replace("/etc/exim4", "./exim4"))
+        self.write(lines="smtpd_conf=./smtpd.conf exim_config_dir=./exim4\n" + lines)
         text = (share / script).read_text().replace('"$share/setup/smarthost-lines.sh"', "./lines")
         code = f'. {share}/lib.sh\nas_meshd() {{ "$@"; }}\n{text}'
         done = subprocess.run(

@@ -80,7 +80,7 @@ END
 
 # exim_is_split: succeeds if Exim reads conf.d, and will do so after `undo out`.
 exim_is_split() {
-	grep -qs "^dc_use_split_config='true'" /etc/exim4/update-exim4.conf.conf &&
+	grep -qs "^dc_use_split_config='true'" "$exim_config_dir/update-exim4.conf.conf" &&
 		! grep -qs dc_use_split_config "$journal_dir/out"
 }
 
@@ -94,10 +94,10 @@ print_exim_dkim() {
 	dkim_lines='/^[.]ifdef DKIM_/,/^[.]endif/'
 	transport=conf.d/transport/30_exim4-config_remote_smtp
 	if ! exim_is_split; then
-		exim_smarthost_signs /etc/exim4/exim4.conf.template ||
+		exim_smarthost_signs "$exim_config_dir/exim4.conf.template" ||
 			echo "  grep -A3 '^  multi_domain' exim4.conf.template | grep -q DKIM_ ||" \
 				"sed -i '${dkim_lines}H; /^  multi_domain/G' exim4.conf.template"
-	elif ! exim_smarthost_signs /etc/exim4/"$transport"_smarthost*; then
+	elif ! exim_smarthost_signs "$exim_config_dir/$transport"_smarthost*; then
 		echo "  sed -n '${dkim_lines}p' $transport >${transport}_smarthost_dkim"
 	fi
 }
@@ -106,9 +106,9 @@ print_exim_dkim() {
 print_exim_macro() {
 	macro=REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS file=exim4.conf.localmacros
 	! exim_is_split || file=conf.d/main/00_smarthost
-	set -- "/etc/exim4/$file"
+	set -- "$exim_config_dir/$file"
 	# Exim reads these in order, and refuses a second plain definition.
-	! exim_is_split || set -- /etc/exim4/conf.d/main/00*
+	! exim_is_split || set -- "$exim_config_dir"/conf.d/main/00*
 	definitions=$(grep -hs "^$macro *=" "$@" || :)
 	case $definitions in
 	*"!$HOST_ADDRESS"*) ;;
@@ -118,13 +118,14 @@ print_exim_macro() {
 }
 
 print_exim() {
-	if [ -e /etc/exim4/exim4.conf ] || { ! in_image && [ ! -e /etc/exim4/update-exim4.conf.conf ]; }; then
+	if [ -e "$exim_config_dir/exim4.conf" ] ||
+		{ ! in_image && [ ! -e "$exim_config_dir/update-exim4.conf.conf" ]; }; then
 		print_other $HOST_ADDRESS # it does not have Debian's configuration
 		return
 	fi
 	begin_commands
 	cat <<END
-  cd /etc/exim4
+  cd $exim_config_dir
   sed -i "/^dc_eximconfig_configtype=/s/=.*/='smarthost'/" update-exim4.conf.conf
   sed -i "/^dc_smarthost=/s/=.*/='$HOST_ADDRESS::925'/" update-exim4.conf.conf
   sed -i '1i $HOST_ADDRESS:mesh:$password' passwd.client
