@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "agent/control/server.h"
+#include "agent/deferred_socket.h"
 #include "agent/effects.h"
 #include "agent/host_monitor.h"
 #include "agent/net/zone_signer.h"
@@ -27,6 +28,7 @@ struct daemon {
 	struct effects effects;
 	struct host_monitor host_monitor;
 	struct control *control;
+	struct deferred_socket deferred_socket;
 	struct sd_notify service_manager;
 	uv_timer_t poll_timer;
 	uv_signal_t signals[ARRAY_COUNT(handled_signals)];
@@ -84,6 +86,7 @@ static void daemon_fini(struct daemon *daemon)
 {
 	struct agent *agent = &daemon->agent;
 
+	deferred_socket_close(&daemon->deferred_socket);
 	control_destroy(daemon->control);
 	effects_stop(&daemon->effects);
 	/* Don't write the state DB after a failed start: it may belong to another meshd that is running. */
@@ -117,6 +120,7 @@ static int serve(struct daemon *daemon)
 	agent_reload(agent);
 	if (!agent->has_config)
 		return EXIT_MISCONFIGURED;
+	deferred_socket_open(&daemon->deferred_socket, agent);
 
 	agent_log_now(agent, &(struct event){.code = EVENT_STARTED});
 	host_monitor_poll(&daemon->host_monitor, agent);

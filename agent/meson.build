@@ -17,6 +17,7 @@ agent_lib = static_library('agent',
   'control/json_way_out.c',
   'control/server.c',
   'daemon.c',
+  'deferred_socket.c',
   'effects.c',
   'guard/guard.c',
   'guard/steering.c',
@@ -55,6 +56,7 @@ agent_lib = static_library('agent',
   'jobs/worker.c',
   'log.c',
   'milter/route_file.c',
+  'milter/workers.c',
   'net/accept_limit.c',
   'net/path_watch.c',
   'net/sockaddr.c',
@@ -104,9 +106,12 @@ ingress_lib = static_library('ingress',
 meshd_ingress = executable('meshd-ingress', 'ingress/main.c', link_with: [ingress_lib, agent_lib],
   dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
-# The relay's Postfix starts one for each session, so it links no more than it needs.
-meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c',
-  link_with: agent_lib, dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
+# The relay has a process of it for each session, so it links no more than it needs. Lazy binding would save
+# registers, which may hold mail, on a stack that a worker has just wiped.
+meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c', 'milter/serve.c',
+  'milter/tls_client.c', c_args: '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
+  link_with: agent_lib, link_args: '-Wl,-z,now', dependencies: agent_deps,
+  install: true, install_dir: get_option('sbindir'))
 
 # systemd searches /usr and /usr/local for these files. Without systemd they are unused.
 foreach unit : ['meshd@.service', 'meshd-ingress@.service', 'meshd-vpn@.service', 'meshd-web@.service',

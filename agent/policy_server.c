@@ -15,7 +15,6 @@ enum {
 	OUTBOUND_TIMEOUT_S = 60,
 	TESTING_POLL_MS = 100,
 	TESTING_POLLS_MAX = 50, /* a little longer than a recipient waits for one test (exit_port.h) */
-	DEFERRED_TIMEOUT_S = 1, /* a daemon that hangs delays the next answer by so long */
 };
 
 /* The attributes that we use. One that is missing or too long is empty. */
@@ -135,32 +134,16 @@ static void serve_outbound(const struct paths *paths, struct request *request, s
 	answer(outcome->is_permitted ? join_transaction(last, request, outcome->action) : outcome->action);
 }
 
-static void serve_deferred(const struct paths *paths, struct request *request)
-{
-	char *at = strrchr(request->recipient, '@');
-
-	answer("DUNNO");
-	if (at == NULL)
-		return;
-	normalize(at, '@');
-	json_decref(control_socket_call(paths, DEFERRED_TIMEOUT_S, "deferred", 1, &at));
-}
-
 int policy_server_main(const struct paths *paths, const char *name)
 {
-	bool is_outbound = strcmp(name, "outbound") == 0;
 	struct transaction last = {.action = NULL};
 	struct request request;
 
-	if (!is_outbound && strcmp(name, "deferred") != 0) {
+	if (strcmp(name, "outbound") != 0) {
 		fputs("no such policy\n", stderr);
 		return EXIT_FAILURE;
 	}
-	while (read_request(&request)) {
-		if (is_outbound)
-			serve_outbound(paths, &request, &last);
-		else
-			serve_deferred(paths, &request);
-	}
+	while (read_request(&request))
+		serve_outbound(paths, &request, &last);
 	return EXIT_SUCCESS;
 }

@@ -174,16 +174,6 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	return success(json_pack("{s:s}", "verdict", verdict_names[verdict]));
 }
 
-static json_t *run_deferred(struct agent *agent, const struct call *call)
-{
-	const char *domain = call->arguments[0];
-
-	if (domain_check(domain, strlen(domain)) != RESULT_OK)
-		return failure("bad_arguments");
-	core_report_deferred(agent->core, call->now, domain);
-	return success(json_object());
-}
-
 static const struct command {
 	const char *name;
 	size_t arguments_min, arguments_max;
@@ -204,7 +194,6 @@ static const struct command {
         {"log", 0, 2, run_log},
         {"reload", 0, 0, run_reload},
         {"policy", 1, 3, run_policy},
-        {"deferred", 1, 1, run_deferred},
 };
 
 /* Fills `call` from a request. Returns NULL, or the code of the error. */

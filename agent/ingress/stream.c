@@ -100,8 +100,14 @@ void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms)
 	setsockopt(stream->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 }
 
+/*
+ * Before it waits for input, it has the kernel acknowledge what has come. Otherwise a peer with Nagle's
+ * algorithm holds its next reply back for the 40 ms of a delayed ACK, as Postfix does after its TLS ticket.
+ */
 static int wait_for(struct stream *stream, int events)
 {
+	if (events == UV_READABLE)
+		setsockopt(stream->fd, IPPROTO_TCP, TCP_QUICKACK, &(int){1}, sizeof(int));
 	if (stream->polled_events != events)
 		uv_poll_start(&stream->poll, events, on_poll);
 	stream->polled_events = events;

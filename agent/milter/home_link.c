@@ -33,24 +33,26 @@ static enum link_result wait_for_tls(const struct home_link *link, int status)
 
 bool home_link_connect(struct home_link *link, const struct next_hop *next_hop)
 {
-	const struct endpoint endpoint = {next_hop->address, next_hop->home.port};
 	uint8_t pin[PIN_SIZE];
 	int status;
 
+	link->ingress = (struct endpoint){next_hop->address, next_hop->home.port};
+	link->is_pinned = false;
 	link->socket_fd =
-	        blocking_connect(SOCK_STREAM, NULL, &endpoint, blocking_now_ms() + CONNECT_TIMEOUT_MS);
+	        blocking_connect(SOCK_STREAM, NULL, &link->ingress, blocking_now_ms() + CONNECT_TIMEOUT_MS);
 	if (link->socket_fd < 0)
 		return false;
 	setsockopt(link->socket_fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	link->tls = SSL_new(link->context);
-	MEMORY(link->tls != NULL && SSL_set_fd(link->tls, link->socket_fd) == 1);
+	link->tls = tls_client_open(link->client, &link->ingress, link->socket_fd);
 	link->output_length = link->input_length = 0;
 	home_link_set_timeout(link, HANDSHAKE_TIMEOUT_MS);
 	while ((status = SSL_connect(link->tls)) != 1) {
 		if (wait_for_tls(link, status) != LINK_OK)
 			return false;
 	}
-	return tls_pin_of(SSL_get0_peer_certificate(link->tls), pin) && home_has_pin(&next_hop->home, pin);
+	link->is_pinned =
+	        tls_pin_of(SSL_get0_peer_certificate(link->tls), pin) && home_has_pin(&next_hop->home, pin);
+	return link->is_pinned;
 }
 
 void home_link_set_timeout(struct home_link *link, int64_t timeout_ms)
@@ -129,6 +131,8 @@ void home_link_disconnect(struct home_link *link)
 {
 	if (link->tls == NULL)
 		return;
+	if (link->is_pinned)
+		tls_client_save(link->client, &link->ingress, link->tls);
 	SSL_free(link->tls);
 	close(link->socket_fd);
 	link->tls = NULL;

@@ -5,15 +5,16 @@
  */
 #pragma once
 
-#include <openssl/types.h>
-
+#include "agent/milter/tls_client.h"
 #include "proto/milter/session.h"
 
 enum { LINK_BUFFER_SIZE = 16384 }; /* one TLS record */
 
 struct home_link {
-	SSL_CTX *context; /* has this member's certificate; set by the caller */
-	SSL *tls;         /* NULL: the link is closed */
+	struct tls_client *client; /* set by the caller, who loads its key before each connect */
+	SSL *tls;                  /* NULL: the link is closed */
+	struct endpoint ingress;
+	bool is_pinned; /* the ingress has shown a pinned key */
 	int socket_fd;
 	int64_t deadline_ms;
 	uint8_t output[LINK_BUFFER_SIZE], input[SMTP_REPLY_TEXT_SIZE];

@@ -173,6 +173,19 @@ static bool copy_text(struct bytes text, char *out, size_t size)
 	return length == text.length;
 }
 
+/*
+ * For a refused recipient, the mailer is "error" and the host is the status code (Postfix's MILTER_README).
+ * Only the last restriction in cli/scripts/instance/main.cf gives 4.3.2.
+ */
+static enum postfix_verdict verdict_of(struct bytes macros)
+{
+	if (!bytes_equal(milter_find_macro(macros, "{rcpt_mailer}"), text_bytes("error")))
+		return POSTFIX_ACCEPTS;
+	if (bytes_equal(milter_find_macro(macros, "{rcpt_host}"), text_bytes("4.3.2")))
+		return POSTFIX_HAS_NO_ROUTE;
+	return POSTFIX_REFUSES;
+}
+
 static void on_macros(struct milter_session *session, struct bytes data)
 {
 	enum milter_command next = data.length > 0 ? data.data[0] : MILTER_QUIT;
@@ -187,6 +200,7 @@ static void on_macros(struct milter_session *session, struct bytes data)
 		copy_text(milter_find_macro(data, "{rcpt_addr}"), recipient, sizeof recipient);
 		recipient_trim(recipient);
 		session->transaction.domain = mail_address_domain(recipient);
+		session->transaction.verdict = verdict_of(data);
 	}
 }
 
@@ -341,6 +355,17 @@ static enum milter_decision decide_recipient(
 	return decision;
 }
 
+/* Takes note of a recipient that is no part of the transaction. Postfix ignores the reply. */
+static struct milter_reply on_refused_rcpt(const struct milter_session *session, struct bytes data)
+{
+	char recipient[MAILBOX_SIZE];
+
+	if (session->transaction.verdict == POSTFIX_HAS_NO_ROUTE &&
+	        parse_recipient(milter_take_text(&data), recipient))
+		session->io->report_deferred(session->io->context, mail_address_domain(recipient).text);
+	return milter_reply_smtp(reply_no_route);
+}
+
 static struct milter_reply on_rcpt(struct milter_session *session, struct bytes data)
 {
 	struct milter_transaction *transaction = &session->transaction;
@@ -348,6 +373,8 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 	struct milter_route route;
 	enum milter_decision decision;
 
+	if (transaction->verdict != POSTFIX_ACCEPTS)
+		return on_refused_rcpt(session, data);
 	if (transaction->mail[0] == '\0' || transaction->state == MILTER_SENDING)
 		return milter_reply_smtp(reply_bad_sender);
 	if (!parse_recipient(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))

@@ -31,6 +31,8 @@ struct milter_io {
 	/* Returns false if `domain` has no open route. `local_part` is in lower case. */
 	bool (*find_route)(
 	        void *context, const char *local_part, const char *domain, struct milter_route *out);
+	/* Tells meshd that Postfix has deferred a recipient at `domain`, for lack of a route. Unchecked. */
+	void (*report_deferred)(void *context, const char *domain);
 	/* Returns true if the client is on the relay's own machine, or in one of its containers. */
 	bool (*is_own_host)(void *context, const struct address *client);
 	/* Opens the link. Returns true once the ingress has shown a pinned key. */
@@ -51,10 +53,18 @@ enum milter_state {
 	MILTER_ENDED,   /* the link is closed; `answer` holds for the rest of the transaction */
 };
 
+/* What Postfix's own restrictions have made of a recipient. It shows us those that they refuse too. */
+enum postfix_verdict {
+	POSTFIX_ACCEPTS,
+	POSTFIX_HAS_NO_ROUTE,
+	POSTFIX_REFUSES, /* for another reason; so it answers a probe */
+};
+
 /* What Postfix has told us of the transaction, and how far it has come. */
 struct milter_transaction {
 	char mail[MAILBOX_SIZE + 64]; /* path and parameters, for the ingress; "": they can't be passed on */
 	struct domain_name domain;    /* of the next recipient, as Postfix has parsed it */
+	enum postfix_verdict verdict; /* on that recipient */
 	enum milter_state state;
 	struct milter_route route;    /* of the first accepted recipient; until then, of the last */
 	enum home_answer answer;      /* the last one */

@@ -81,6 +81,15 @@ def test_a_second_daemon_does_not_start(meshd, build):
     assert second.returncode == 1 and "control.sock" in second.stdout
 
 
+def test_any_user_may_report_a_deferred_domain(meshd):
+    path = f"{sandbox.SCRATCH}/run/meshd/test/deferred.sock"
+    assert os.stat(path).st_mode & 0o777 == 0o666
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as milter:
+        for domain in (b"", b"no domain", b"x" * 300, b"shop.test"):
+            milter.sendto(domain, path)
+    wait_for_log("job=mx-here")
+
+
 def test_sighup_without_a_change_is_no_event_and_sigterm_stops(meshd):
     meshd.send_signal(signal.SIGHUP)
     meshd.send_signal(signal.SIGTERM)

@@ -64,11 +64,5 @@ def test_any_other_verdict_defers(ask, meshd, verdict, words):
     assert action.startswith("DEFER ") and words in action
 
 
-def test_without_meshd_outbound_mail_is_deferred_and_other_mail_is_left_alone(ask):
+def test_without_meshd_outbound_mail_is_deferred(ask):
     assert ask("outbound", "sender=a@luz.test") == ["DEFER meshd does not answer"]
-    assert ask("deferred", "recipient=a@luz.test") == ["DUNNO"]
-
-
-def test_meshd_is_told_the_domain_of_a_deferred_recipient(ask, meshd):
-    assert ask("deferred", 'recipient="a@b"@Shop.test', "recipient=postmaster") == ["DUNNO", "DUNNO"]
-    assert meshd.calls() == [["deferred", "shop.test"]]

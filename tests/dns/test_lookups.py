@@ -16,6 +16,13 @@ pytestmark = pytest.mark.sandbox(seconds=30)
 DAY = 86400
 TRUE_MX, FORGED_MX = "mail.true.example", "mail.thief.example"
 
+# As the milter does it.
+REPORT_DEFERRED = f"""
+import socket, sys
+milter = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+milter.sendto(sys.argv[1].encode(), "/run/meshd/{NET}/deferred.sock")
+"""
+
 
 @pytest.fixture(scope="module")
 def world(build):
@@ -163,15 +170,11 @@ def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
     zone = "".join(f"{name} {data}\n" for name, data in records.items())
     serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
     delegate(world, "shop.example", ns=hoster.public)
-    recipients = ["x@--help", "x@", *(f"x@{name}.Shop.example" for name in reversed(records))]
-    requests = "".join(f"request=smtpd_access_policy\nrecipient={each}\n\n" for each in recipients)
-    policy = ("meshd", "--net", NET, "--policy", "deferred")
-    assert ana.run(*policy, input=requests).split() == ["action=DUNNO"] * len(recipients)
+    for domain in ("--help", "", "x" * 300, *(f"{name}.shop.example" for name in reversed(records))):
+        ana.run("runuser", "-u", "meshd-milter", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, domain)
 
     def reported():
         warnings = json.loads(ana.sh("meshctl --json status", check=False))["warnings"]
         return {each["domain"] for each in warnings if each["code"] == "domain_unclaimed"}
 
     assert wait_until("ana reports them", reported) == {"named.shop.example", "implicit.shop.example"}
-    ana.sh(f"systemctl stop meshd@{NET}")
-    assert ana.run(*policy, input=requests).split() == ["action=DUNNO"] * len(recipients)

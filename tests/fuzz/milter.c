@@ -35,6 +35,12 @@ static bool find_route(void *context, const char *local_part, const char *domain
 	return route_file_parse(((struct ingress *)context)->table, local_part, domain, out);
 }
 
+static void report_deferred(void *context, const char *domain)
+{
+	(void)context;
+	INVARIANT(strlen(domain) <= DOMAIN_LENGTH_MAX);
+}
+
 static bool is_own_host(void *context, const struct address *client)
 {
 	(void)context;
@@ -144,8 +150,8 @@ static void check_smtp_reply(const struct milter_reply *reply)
 void fuzz_milter(struct bytes input)
 {
 	struct ingress ingress = {.replies = fuzz_take_section(&input)};
-	const struct milter_io io = {&ingress, find_route, is_own_host, connect_home, set_timeout,
-	        send_to_home, receive_from_home, disconnect_home};
+	const struct milter_io io = {&ingress, find_route, report_deferred, is_own_host, connect_home,
+	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 	struct milter_session session;
 
 	ingress.table = fuzz_take_section(&input);

@@ -3,7 +3,9 @@
 
 import contextlib
 import os
+import re
 import shutil
+import signal
 import socket
 import ssl
 import struct
@@ -12,41 +14,78 @@ import threading
 
 import pytest
 
-from tests.ingress.rig import ANA_PUBLIC, ANA_VPN, CLIENT, HOME_VPN, VAR
+from tests.ingress.rig import ANA_PUBLIC, ANA_VPN, CLIENT, ETC, HOME_VPN, VAR, Certificate, key_text
 from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=5)
 
 KEY_FILE = "/etc/postfix/tls.pem"
+SOCKET = "\0milter"
 CONTINUE, DISCARD, RETRY = "c", "d", "y451 4.4.2 The recipient's server has not answered"
+
+
+class Milter:
+    """The milter's parent process."""
+
+    def __init__(self, build):
+        # The sanitizer would move the stack's frames to where the milter cannot wipe them.
+        options = os.environ.get("ASAN_OPTIONS", "") + ":detect_stack_use_after_return=0"
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(SOCKET)
+            listener.listen()
+            environment = {**os.environ, "ASAN_OPTIONS": options}
+            self.process = subprocess.Popen([build.milter, "test"], stdin=listener, env=environment)
+
+    def workers(self):
+        listing = sandbox.run("pgrep", "--parent", str(self.process.pid), check=False).stdout
+        return [int(pid) for pid in listing.split()]
+
+    def wait_until_idle(self):
+        """Waits until the parent knows that the only worker is idle. Returns that worker."""
+
+        def is_asleep(pid):
+            return sandbox.read(f"/proc/{pid}/stat").split()[2] == "S"
+
+        def is_idle():
+            (worker,) = self.workers()
+            return is_asleep(worker) and is_asleep(self.process.pid) and worker
+
+        return sandbox.wait_until("the worker is idle", is_idle, interval=0.01)
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
 
 
 class Postfix:
     """One SMTP session of the relay, up to MAIL. A reply is its letter, and then its text."""
 
-    def __init__(self, build, client=CLIENT):
-        self.process = subprocess.Popen([build.milter, "test"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    def __init__(self, client=CLIENT, connection=None):
+        self.socket = connection or socket.socket(socket.AF_UNIX)
+        if not connection:
+            self.socket.connect(SOCKET)
         self.send("D", "C{daemon_name}\0mail.ana.test\0")
         self.send("C", f"unknown\x004..{client}\0")
         self.send("H", "mx.out.test\0")
         self.send("M", "<x@out.test>\0")
 
     def send(self, letter, text=""):
-        self.process.stdin.write(struct.pack(">I", 1 + len(text)) + (letter + text).encode())
-        self.process.stdin.flush()
+        self.socket.sendall(struct.pack(">I", 1 + len(text)) + (letter + text).encode())
 
     def ask(self, letter, text=""):
         self.send(letter, text)
-        length = int.from_bytes(self.process.stdout.read(4), "big")
-        return self.process.stdout.read(length).decode().rstrip("\0")
+        length = int.from_bytes(self.socket.recv(4, socket.MSG_WAITALL), "big")
+        return self.socket.recv(length, socket.MSG_WAITALL).decode().rstrip("\0") if length else ""
 
     def rcpt(self, recipient="luz@luz.test"):
         self.send("D", f"R{{rcpt_addr}}\0{recipient}\0")
         return self.ask("R", f"<{recipient}>\0")
 
     def close(self):
-        self.process.communicate(timeout=30)
-        return self.process.returncode
+        """Returns when the milter has closed its end too."""
+        with self.socket:
+            self.socket.shutdown(socket.SHUT_WR)
+            assert self.socket.recv(1) == b""
 
 
 def set_route(pin, port=2525):
@@ -54,15 +93,22 @@ def set_route(pin, port=2525):
 
 
 @pytest.fixture
-def postfix(home, build):
+def milter(home, build):
     route = ("local", HOME_VPN, "dev", "lo", "src", ANA_VPN, "table", "local")
     sandbox.run("ip", "route", "replace", *route)  # the milter connects from ana's address
     os.makedirs(os.path.dirname(KEY_FILE), exist_ok=True)
     shutil.copy(home.ana.path, KEY_FILE)
     set_route(home.own.pin)
-    postfix = Postfix(build)
+    milter = Milter(build)
+    yield milter
+    milter.stop()
+
+
+@pytest.fixture
+def postfix(milter):
+    postfix = Postfix()
     yield postfix
-    postfix.process.kill()
+    postfix.socket.close()
 
 
 @contextlib.contextmanager
@@ -97,29 +143,31 @@ def test_the_client_hears_the_home_and_a_long_message_arrives_whole(server, post
         assert server.deliveries[-1].client == CLIENT
         assert server.deliveries[-1].messages[-1].endswith(f"\r\n\r\n{body}".encode())
         postfix.send("M", "<x@out.test>\0")
-    assert postfix.close() == 0
 
 
-def test_the_relay_tells_its_containers_from_strangers(server, postfix, build):
+def test_the_relay_tells_its_containers_from_strangers(server, milter):
     """SPEC 9.3"""
     for link, address in (("br-mailcow", "172.22.1.1/24"), ("lan", "192.168.1.1/24")):
         sandbox.run("ip", "link", "add", link, "type", "veth")
         sandbox.run("ip", "address", "add", address, "dev", link)
     own, strangers = ["172.22.1.253", "192.168.1.1", "127.0.0.1"], ["172.22.2.1", "192.168.1.9", "10.66.0.77"]
     for client in own + strangers:
-        session = Postfix(build, client)
-        assert (session.rcpt(), session.ask("E"), session.close()) == (CONTINUE, DISCARD, 0)
+        session = Postfix(client)
+        assert (session.rcpt(), session.ask("E")) == (CONTINUE, DISCARD)
+        session.close()
     assert [seen.client for seen in server.deliveries] == [ANA_PUBLIC] * 3 + ["192.0.0.8"] * 3
 
 
-def test_the_relay_queues_if_the_home_is_away_or_lacks_the_pinned_key(home, server, postfix):
+def test_the_relay_queues_if_the_home_is_away_or_lacks_the_pinned_key(home, server, milter, postfix):
     """SPEC 9.1"""
-    descriptors = os.listdir(f"/proc/{postfix.process.pid}/fd")
+    assert postfix.rcpt("x@other.test").startswith("y451")
+    directory = f"/proc/{milter.workers()[0]}/fd"
+    descriptors = os.listdir(directory)
     for pin, port in ((home.own.pin, 1), (home.rosa.pin, 2525), (home.own.pin, 25)):
         set_route(pin, port)
         assert (postfix.rcpt(), postfix.ask("E")) == (CONTINUE, CONTINUE)
         postfix.send("M", "<x@out.test>\0")
-    assert not server.deliveries and len(os.listdir(f"/proc/{postfix.process.pid}/fd")) <= len(descriptors)
+    assert not server.deliveries and len(os.listdir(directory)) <= len(descriptors)
 
 
 def test_replies_are_read_however_they_are_cut_and_anything_else_is_a_retry(home, postfix):
@@ -135,11 +183,172 @@ def test_replies_are_read_however_they_are_cut_and_anything_else_is_a_retry(home
         postfix.send("M", "<x@out.test>\0")
 
 
-def test_it_ends_without_its_key_or_after_a_bad_packet(postfix, build):
+def test_a_session_ends_without_the_key_or_after_a_bad_packet(postfix):
+    assert postfix.rcpt() == CONTINUE
+    postfix.send("M", "<x@out.test>\0")
+    sandbox.write(KEY_FILE, "damaged")
+    assert postfix.rcpt() == ""
     os.unlink(KEY_FILE)
-    assert (postfix.rcpt(), postfix.close()) == ("", 1)
-    for packet in ("\0\0\0\0", "\0\0\0\5Habc"):
-        assert sandbox.run(build.milter, "test", input=packet, check=False).returncode == 1
-    for arguments in ([], ["../test"], ["test", "more"]):
-        done = sandbox.run(build.milter, *arguments, check=False)
-        assert done.returncode == 2 and done.stdout.startswith("usage:")
+    assert Postfix().rcpt() == ""
+    session = Postfix()
+    session.socket.sendall(bytes(4))
+    assert session.socket.recv(1) == b""
+
+
+def test_usage(build):
+    with socket.socket(socket.AF_UNIX) as connection:
+        for arguments, stdin in (
+            ([], connection),
+            (["../test"], connection),
+            (["test", "more"], connection),
+            (["test"], subprocess.DEVNULL),
+        ):
+            done = subprocess.run([build.milter, *arguments], stdin=stdin, capture_output=True, check=False)
+            assert done.returncode == 2 and done.stderr.startswith(b"usage:")
+
+
+def test_it_serves_one_session_for_a_relay_of_version_1_0(milter, build):
+    ours, theirs = socket.socketpair()
+    with theirs:
+        process = subprocess.Popen([build.milter, "test"], stdin=theirs)
+    session = Postfix(connection=ours)
+    assert (session.rcpt(), session.ask("E")) == (CONTINUE, DISCARD)
+    session.close()
+    assert process.wait() == 0
+
+
+def test_meshd_is_told_a_domain_that_postfix_has_deferred(postfix):
+    def defer():
+        postfix.send("D", "R{rcpt_host}\x004.3.2\0{rcpt_mailer}\0error\0")
+        assert postfix.ask("R", "<x@Shop.test>\0").startswith("y451")
+
+    sandbox.tmpfs("/run")
+    defer()  # meshd is down
+    os.makedirs("/run/meshd/test")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as meshd:
+        meshd.bind("/run/meshd/test/deferred.sock")
+        for _ in range(600):  # more than the socket holds
+            defer()
+        assert meshd.recv(999) == b"shop.test"
+
+
+# --- A worker's next session ---
+
+
+def deliver(milter):
+    """Returns the replies to RCPT and to the message, in a session of the only worker."""
+    session = Postfix()
+    replies = session.rcpt(), session.ask("E")
+    session.close()
+    milter.wait_until_idle()
+    return replies
+
+
+def memory_of(pid):
+    """Returns all that the process can write, but for a sanitizer's huge shadow."""
+    pieces = []
+    with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
+        for bounds in re.findall(r"^(\w+)-(\w+) rw", sandbox.read(f"/proc/{pid}/maps"), re.MULTILINE):
+            start, end = (int(bound, 16) for bound in bounds)
+            if end - start < 64 << 20:
+                memory.seek(start)
+                pieces.append(memory.read(end - start))
+    return b"".join(pieces)
+
+
+@pytest.mark.parametrize("is_complete", [True, False])
+def test_nothing_of_a_message_is_left_for_the_next_session(server, milter, is_complete):
+    server.replies["."] = "250 Queued for secret-reply"
+    session = Postfix()
+    session.send("H", "secret-name.test\0")
+    session.send("M", "<secret-sender@out.test>\0")
+    assert session.rcpt("secret-recipient@luz.test") == CONTINUE
+    (worker,) = milter.workers()
+    assert b"secret-recipient" in memory_of(worker)
+    session.send("L", "Subject\0 secret-header\0")
+    session.send("N")
+    session.send("B", "secret-body\r\n" * 3000)
+    assert not is_complete or session.ask("E") == DISCARD
+    session.close()
+    assert milter.wait_until_idle() == worker
+    assert not re.findall(rb"secret-(name|sender|recipient|header|body|reply)", memory_of(worker))
+
+    assert deliver(milter) == (CONTINUE, DISCARD) and milter.workers() == [worker]
+    assert "secret" not in str(server.deliveries[-1])
+    assert sum(len(seen.messages) for seen in server.deliveries) == 1 + is_complete
+
+
+def test_each_ingress_has_its_tls_session_resumed(home, milter):
+    def link_to(listener):
+        set_route(home.own.pin, listener.getsockname()[1])
+        session = Postfix()
+        session.send("D", "R{rcpt_addr}\0luz@luz.test\0")
+        session.send("R", "<luz@luz.test>\0")
+        with context.wrap_socket(listener.accept()[0], True, suppress_ragged_eofs=False) as link:
+            link.sendall(b"421 Down\r\n")
+            while link.recv(4096):  # fails unless TLS ends in good order
+                pass
+            is_resumed = link.session_reused
+        session.socket.recv(5, socket.MSG_WAITALL)
+        session.close()
+        milter.wait_until_idle()
+        return is_resumed
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(home.own.path)
+    listeners = [socket.create_server((HOME_VPN, 0)) for _ in range(9)]
+    assert not any([link_to(listener) for listener in listeners])
+    assert all([link_to(listener) for listener in 2 * listeners[:0:-1]])
+    assert not link_to(listeners[0])  # a worker keeps eight
+
+
+def test_the_homes_pin_is_checked_when_a_session_is_resumed(home, server, milter):
+    """SPEC 9.1"""
+    assert deliver(milter) == (CONTINUE, DISCARD)
+    set_route(home.rosa.pin)
+    assert deliver(milter) == (CONTINUE, CONTINUE) and len(server.deliveries) == 1
+    set_route(home.own.pin)
+    assert deliver(milter) == (CONTINUE, DISCARD)
+
+    home.stop()
+    home.own = Certificate("luz", ETC / "tls.pem")
+    home.start()
+    assert deliver(milter) == (CONTINUE, CONTINUE)
+    set_route(home.own.pin)
+    assert deliver(milter) == (CONTINUE, DISCARD)
+
+
+def test_the_relay_is_admitted_anew_when_a_session_is_resumed(home, server, milter):
+    """SPEC 9.1"""
+    assert deliver(milter) == (CONTINUE, DISCARD)
+    home.set_consent(False)
+    assert deliver(milter)[0].startswith("y451")
+    home.set_consent(True)
+    assert deliver(milter) == (CONTINUE, DISCARD)
+    (ETC / "friends").write_text("")
+    (ETC / "blocked").write_text(f"{key_text('ana')} ana\n")
+    assert deliver(milter) == (RETRY, RETRY) and len(server.deliveries) == 2
+
+
+def test_a_worker_shows_a_new_key_at_once(home, milter):
+    assert deliver(milter) == (CONTINUE, DISCARD)
+    shutil.copy(home.rosa.path, f"{KEY_FILE}.new")
+    os.rename(f"{KEY_FILE}.new", KEY_FILE)
+    assert deliver(milter) == (RETRY, RETRY)
+    shutil.copy(home.ana.path, KEY_FILE)
+    assert deliver(milter) == (CONTINUE, DISCARD)
+
+
+def test_a_killed_worker_delivers_nothing_and_a_killed_parent_ends_no_session(server, milter, postfix):
+    assert postfix.rcpt() == CONTINUE
+    postfix.send("B", "x\r\n")
+    os.kill(milter.workers()[0], signal.SIGKILL)
+    with contextlib.suppress(ConnectionResetError):
+        assert postfix.socket.recv(1) == b""
+
+    session = Postfix()
+    assert session.rcpt() == CONTINUE
+    milter.stop()
+    assert session.ask("E") == DISCARD
+    session.close()
+    assert sum(len(seen.messages) for seen in server.deliveries) == 1

@@ -14,8 +14,9 @@ from tests.mta import fake_smtp, servers
 from tests.mta.servers import FRIEND, FROM_INTERNET, FROM_LOCALHOST, KEY, OUTBOUND_PORT, OWN_SERVER_PORT
 from tests.mta.servers import PROBE_HOST, PUBLIC, RELAY_QUEUE, UNKNOWN_PIN, VPN, wait_until
 from tests.support import smtp
-from tests.support.sandbox import read, run
+from tests.support.sandbox import read, run, write
 
+MILTER_SOCKET = f"{RELAY_QUEUE}/private/milter"
 SPAM = "BUY-PILLS"
 NO_SUCH_USER = fake_smtp.NO_SUCH_RECIPIENT
 # The sender's text, in every place that a notification could return. It poses as a friend's outbound mail.
@@ -276,6 +277,44 @@ class TestRelay:
         for secret in (f"{servers.VAR}/tables/milter/routes", f"{servers.RELAY_ETC}/tls.pem"):
             assert "denied" in run("runuser", "-u", "postfix", "cat", secret, check=False).stdout
 
+    def test_no_other_user_can_reach_or_replace_the_milters_socket(self, relay):
+        for user in ("ana", "meshd", "meshd-milter"):
+            assert "denied" in run("runuser", "-u", user, "ls", MILTER_SOCKET, check=False).stdout
+            assert (
+                "denied"
+                in run(
+                    "runuser", "-u", user, "mv", f"{RELAY_QUEUE}/private", f"{RELAY_QUEUE}/x", check=False
+                ).stdout
+            )
+
+    def test_a_domain_without_a_route_is_reported_and_costs_no_process(self, relay, home):
+        """SPEC 8.7"""
+        home.route("active")
+        os.makedirs("/run/meshd/libre", exist_ok=True)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as meshd:
+            meshd.bind("/run/meshd/libre/deferred.sock")
+            os.chmod("/run/meshd/libre/deferred.sock", 0o666)
+            meshd.settimeout(60)
+            replies = transaction(f"mesh-probe@{PROBE_HOST}", home.user, '"a@b"@Shop.test')
+            assert [reply[:3] for reply in replies] == ["550", "250", "450", "250"]
+            assert meshd.recv(999) == b"shop.test"
+        assert home.wait_for_message().recipients == [home.user]
+        assert not run("pgrep", "-x", "spawn", check=False).stdout
+
+    def test_a_relay_that_runs_without_the_milters_socket_is_restarted(self, relay, home):
+        """So version 1.0 has started it."""
+        home.route("active")
+        script = f"{relay.share}/instance/run.sh"
+        text = read(script)
+        write(script, "exec /usr/lib/postfix/sbin/master -s")
+        run("systemctl", "restart", relay.unit)
+        write(script, text)
+        run("meshctl", "--net", "libre", "relay-config")
+        send(home.user)
+        master = read(f"{RELAY_QUEUE}/pid/master.pid")
+        run("meshctl", "--net", "libre", "relay-config")
+        assert read(f"{RELAY_QUEUE}/pid/master.pid") == master
+
     # --- while the home is away ---
 
     def test_accepts_only_listed_recipients_while_the_home_is_down(self, relay, home):
@@ -527,6 +566,24 @@ class TestRelay:
         assert not re.findall(
             r" (?:fatal|panic|error): .*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
+
+    def test_the_relay_and_its_milter_end_together(self, relay, home):
+        """Then the unit starts both again. This comes last, since the master logs a panic."""
+
+        def have_ended():
+            assert not run(
+                "ps", "-C", "master,meshd-milter", "-o", "pid=,ppid=,stat=,args=", check=False
+            ).stdout
+            return True
+
+        home.route("active")
+        for is_master_killed in (True, False):
+            master = read(f"{RELAY_QUEUE}/pid/master.pid").strip()
+            keeper = run("pgrep", "--parent", master, "-x", "sh").stdout.strip()
+            run("kill", "-KILL", master if is_master_killed else keeper)
+            wait_until("all have ended", have_ended)
+            relay.start()
+            send(home.user)
 
 
 @pytest.mark.sandbox(seconds=10)

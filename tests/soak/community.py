@@ -201,7 +201,7 @@ class SoakCommunity(Community):
         return sorted(family.intersection(running))
 
     def milters(self, name):
-        """Returns the ids of a relay's meshd-milter processes. Each SMTP session has one."""
+        """Returns the ids of a relay's meshd-milter processes: the parent, and its workers."""
         pids = []
         for pid in self.processes(name, RELAY):
             with contextlib.suppress(OSError):

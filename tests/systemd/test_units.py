@@ -121,6 +121,14 @@ def test_killed_services_come_back(community, ana):
     deliver(community)
 
 
+def test_a_killed_milter_comes_back_without_a_restart_of_the_relay(community, ana):
+    master = show(ana, RELAY, "MainPID")
+    keeper = ana.sh(f"pgrep --parent {master} --exact sh").strip()
+    ana.sh(f"kill -9 $(pgrep --parent {keeper})")
+    deliver(community)
+    assert show(ana, RELAY, "MainPID") == master
+
+
 def test_the_services_stop_cleanly_and_restart(community, ana):
     ana.sh("meshctl service stop meshd ingress relay web vpn")
     assert [show(ana, unit, "Result") for unit in SERVICES] == ["success"] * len(SERVICES)

@@ -254,8 +254,6 @@ static void the_relays_helpers_get_their_answers(void **state)
 	expect(EVA, "policy", "['00', 'a@luz.test']", "{'verdict': 'unknown_key'}");
 	expect(LUZ, "find", "['eva']", "[{'offers_exit': true, 'exit_addresses': ['*']}]");
 	expect(PAZ, "find", "['eva']", "[{'offers_exit': false}]");
-	expect(EVA, "deferred", "['no domain']", "{'code': 'bad_arguments'}");
-	expect(EVA, "deferred", "['new.test']", "{'code': '-'}");
 }
 
 static void a_log_entry_has_each_field_that_is_set(void **state)

@@ -107,6 +107,7 @@ foreach name : [
   'route_file',
   'smtp_reply',
   'state_restore',
+  'workers',
   'xfr_response',
   'zone_rr',
   'zone_signer',
@@ -136,6 +137,7 @@ foreach name : [
   'records',
   'sd_notify',
   'socket_table',
+  'stream',
   'upstream',
 ]
   test(name, executable(name + '_test', name + '_test.c', c_args: [unoptimised, '-Wno-unused-parameter'],

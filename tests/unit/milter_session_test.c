@@ -23,6 +23,7 @@ static struct scripted_home {
 	unsigned connect_count;
 	int64_t timeout_ms;
 	char received[16384];
+	struct domain_name deferred; /* as last reported */
 } home;
 
 /* --- struct milter_io --- */
@@ -37,6 +38,12 @@ static bool find_route(void *context, const char *local_part, const char *domain
 	        .size_limit = home.size_limit,
 	        .is_listed = strcmp(local_part, "marta") == 0};
 	return strcmp(domain, "luz.test") == 0 || strcmp(domain, "paz.test") == 0;
+}
+
+static void report_deferred(void *context, const char *domain)
+{
+	(void)context;
+	home.deferred = domain_name_of(text_bytes(domain));
 }
 
 static bool is_own_host(void *context, const struct address *client)
@@ -105,8 +112,8 @@ static const char *feed(struct bytes packet)
 /* Begins a session and a transaction. An empty line in `replies` is silence; NULL: the home is away. */
 static void start(const char *replies)
 {
-	static const struct milter_io io = {NULL, find_route, is_own_host, connect_home, set_timeout,
-	        send_to_home, receive_from_home, disconnect_home};
+	static const struct milter_io io = {NULL, find_route, report_deferred, is_own_host, connect_home,
+	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 
 	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};
 	milter_session_init(&session, &io);
@@ -475,7 +482,7 @@ static void the_own_home_is_told_any_client(void **state)
 
 static void only_recipients_and_the_end_need_replies(void **state)
 {
-	static const uint8_t expected[] = {0, 0, 0, 13, 'O', 0, 0, 0, 6, 0, 0, 0, 0, 0, 0x1c, 0x73, 0x80};
+	static const uint8_t expected[] = {0, 0, 0, 13, 'O', 0, 0, 0, 6, 0, 0, 0, 0, 0, 0x1c, 0x7b, 0x80};
 
 	(void)state;
 	start(NULL);
@@ -578,7 +585,35 @@ static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
 	assert_begins(send_message(), "y451");
 }
 
-UNIT_MAIN(T(an_accepted_message_is_discarded), T(the_client_hears_each_verdict),
+/* Postfix's restrictions have refused the recipient, with this status code. */
+static const char *refused_rcpt(const char *address, const char *status)
+{
+	char packet[1024];
+	int length = snprintf(packet, sizeof packet,
+	        "DR{rcpt_addr}%c%s%c{rcpt_host}%c%s%c{rcpt_mailer}%cerror", 0, address, 0, 0, status, 0, 0);
+
+	feed(bytes_of(packet, (size_t)length + 1));
+	return feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "R<%s>", address) + 1));
+}
+
+static void a_recipient_that_postfix_refuses_is_no_part_of_the_transaction(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Ok\n");
+	assert_begins(refused_rcpt("long@luz.test", "5.1.3"), "y451");
+	assert_begins(refused_rcpt("mesh-probe@pool.test", "5.1.1"), "y451");
+	assert_begins(refused_rcpt("a>b@new.test", "4.3.2"), "y451");
+	assert_string_equal(home.deferred.text, "");
+	assert_int_equal(home.connect_count, 0);
+
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_begins(refused_rcpt("x@New.test", "4.3.2"), "y451");
+	assert_string_equal(home.deferred.text, "new.test");
+	assert_string_equal(send_message(), "d");
+}
+
+UNIT_MAIN(T(an_accepted_message_is_discarded),
+        T(a_recipient_that_postfix_refuses_is_no_part_of_the_transaction), T(the_client_hears_each_verdict),
         T(sloppy_addresses_reach_the_home),
         T(a_stranger_with_a_private_address_is_named_by_the_dummy_address),
         T(its_mail_is_not_queued_but_that_of_a_container_is), T(the_own_home_is_told_any_client),

@@ -13,6 +13,8 @@ set -eu
 . "$share/setup/own-server.sh"
 # shellcheck source=ports.sh
 . "$share/instance/ports.sh"
+# shellcheck source=memory.sh
+. "$share/instance/memory.sh"
 export LC_ALL=C
 templates=$share/instance
 tables=$var/tables
@@ -32,6 +34,16 @@ has_queue() {
 # runs_without_its_queue: succeeds if the relay is active, although the file with its process id is lost.
 runs_without_its_queue() {
 	[ ! -e "$relay_queue/pid/master.pid" ] && systemctl is-active --quiet "$relay_unit" 2>/dev/null
+}
+
+has_milter_socket() {
+	grep -q " $relay_queue/private/milter\$" /proc/net/unix
+}
+
+# runs_without_its_milter: succeeds if run.sh has not started the relay, as in version 1.0. It looks twice,
+# since the relay may have started in between.
+runs_without_its_milter() {
+	! has_milter_socket && relay_is_running && ! has_milter_socket
 }
 
 # create_queue: makes the directories that Postfix's own installer makes.
@@ -105,7 +117,17 @@ unique_name() {
 	fi
 }
 
+# relay_process: prints the id of the running relay's master. Or else "self": before the relay starts, its
+# unit runs this script.
+relay_process() {
+	read -r master_pid 2>/dev/null <"$relay_queue/pid/master.pid" &&
+		read -r program 2>/dev/null <"/proc/$master_pid/comm" && [ "$program" = master ] ||
+		master_pid=self
+	echo "$master_pid"
+}
+
 main_cf() {
+	sessions=$(session_limit "$(relay_process)")
 	first_domain=${domains%% *}
 	shown_certificate=$relay_certificate
 	[ -e "$shown_certificate" ] || shown_certificate=$etc/mx.pem
@@ -121,6 +143,8 @@ myhostname = $(unique_name)
 meshd_helo_name = $helo
 meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
+default_process_limit = $sessions
+smtpd_client_connection_count_limit = $((sessions / 2))
 proxy_interfaces = $public4
 meshd_source_address = $(source_address)
 # Not 127.0.0.1, from which the service outbound would pass the mail to itself for ever.
@@ -138,9 +162,8 @@ END
 master_cf() {
 	set -- "$templates/master.cf"
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
-	milter=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd-milter)
 	meshd=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd)
-	sed "s|@PROGRAMS@|$share/relay|; s|@MILTER@|$milter|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@" |
+	sed "s|@PROGRAMS@|$share/relay|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@" |
 		sed "s|@SENDMAIL@|$postfix_command_dir/sendmail|" |
 		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
 			!is_left_out'
@@ -337,6 +360,10 @@ else
 fi
 
 exec 9<&-
+if runs_without_its_milter; then
+	systemctl daemon-reload 2>/dev/null || : # an upgrade may have only unpacked the new unit so far
+	action=restart
+fi
 if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then
 	if has_systemd; then
 		systemctl "$action" --no-block "$relay_unit"

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/milter/serve.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "agent/milter/home_link.h"
+#include "agent/milter/route_file.h"
+#include "proto/util/assert.h"
+#include "store/local_addresses.h"
+
+enum { STACK_WIPE_SIZE = 32 * 1024 }; /* well beyond the deepest frame that holds mail */
+
+/*
+ * All that holds a session's mail, but for the stack. It is a mapping of its own, so the kernel takes it back
+ * whole, and a page costs memory only once it is used.
+ */
+struct connection {
+	struct milter *milter;
+	struct milter_session session;
+	struct home_link link;
+	char input[BUFSIZ]; /* stdio's buffer */
+	uint8_t packet[MILTER_PACKET_MAX];
+};
+
+/* --- struct milter_io --- */
+
+static bool find_route(void *context, const char *local_part, const char *domain, struct milter_route *out)
+{
+	return route_file_find(&((struct connection *)context)->milter->paths, local_part, domain, out);
+}
+
+/* Never waits: the report is lost if meshd is down or behind (agent/deferred_socket.h). */
+static void report_deferred(void *context, const char *domain)
+{
+	const struct path path =
+	        path_join(((struct connection *)context)->milter->paths.run, DEFERRED_SOCKET);
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+
+	if (fd < 0)
+		return;
+	memcpy(address.sun_path, path.text, strnlen(path.text, sizeof address.sun_path - 1));
+	sendto(fd, domain, strlen(domain), 0, (struct sockaddr *)&address, sizeof address);
+	close(fd);
+}
+
+static bool is_own_host(void *context, const struct address *client)
+{
+	(void)context;
+	return local_is_own_host(client);
+}
+
+static bool connect_home(void *context, const struct next_hop *next_hop)
+{
+	struct home_link *link = &((struct connection *)context)->link;
+
+	if (!tls_client_load_key(link->client)) {
+		fputs("meshd-milter: cannot read the TLS key\n", stderr);
+		exit(EXIT_FAILURE); /* Postfix answers 451. The home is not away, so nothing may be queued */
+	}
+	return home_link_connect(link, next_hop);
+}
+
+static void set_timeout(void *context, int64_t timeout_ms)
+{
+	home_link_set_timeout(&((struct connection *)context)->link, timeout_ms);
+}
+
+static enum link_result send_to_home(void *context, struct bytes data)
+{
+	return home_link_send(&((struct connection *)context)->link, data);
+}
+
+static enum link_result receive_from_home(void *context, struct smtp_reply *out)
+{
+	return home_link_receive(&((struct connection *)context)->link, out);
+}
+
+static void disconnect_home(void *context)
+{
+	home_link_disconnect(&((struct connection *)context)->link);
+}
+
+/* --- Postfix --- */
+
+/*
+ * Answers the next packet. Returns false if the connection is to end. Not inlined, so that its frame is in
+ * that part of the stack which milter_serve() wipes.
+ */
+static __attribute__((noinline)) bool serve_packet(struct connection *connection, FILE *postfix)
+{
+	uint8_t start[MILTER_LENGTH_SIZE];
+	struct milter_reply reply;
+	size_t length;
+
+	if (fread(start, sizeof start, 1, postfix) != 1)
+		return false;
+	length = milter_packet_length(start);
+	if (length == 0 || fread(connection->packet, length, 1, postfix) != 1)
+		return false;
+	reply = milter_session_feed(&connection->session, bytes_of(connection->packet, length));
+	return reply.length == 0 || write(fileno(postfix), reply.data, reply.length) == (ssize_t)reply.length;
+}
+
+void milter_serve(struct milter *milter, int fd)
+{
+	struct connection *connection =
+	        mmap(NULL, sizeof *connection, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	const struct milter_io io = {connection, find_route, report_deferred, is_own_host, connect_home,
+	        set_timeout, send_to_home, receive_from_home, disconnect_home};
+	FILE *postfix = fdopen(fd, "r");
+
+	MEMORY(connection != MAP_FAILED && postfix != NULL);
+	setvbuf(postfix, connection->input, _IOFBF, sizeof connection->input);
+	connection->milter = milter;
+	connection->link.client = &milter->tls;
+	milter_session_init(&connection->session, &io);
+	while (serve_packet(connection, postfix))
+		continue;
+
+	home_link_disconnect(&connection->link);
+	fclose(postfix);
+	munmap(connection, sizeof *connection);
+	sodium_stackzero(STACK_WIPE_SIZE);
+}
