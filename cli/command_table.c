@@ -374,7 +374,11 @@ const struct command command_table[] = {
 		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
 	},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
-	{.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN},
+	{
+		.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN,
+		.options = {{"--if-changed", NULL,
+			N_("do nothing unless a file has changed, or 15 minutes have passed")}},
+	},
 	{
 		.name = "spf-line", .run = command_spf_line, .group = GROUP_HIDDEN, .needs_no_net = true,
 		.synopsis = "DOMAIN RECORD", .min_arguments = 2, .max_arguments = 2,

@@ -112,6 +112,8 @@ void context_event(struct context *ctx, const struct event *event)
 {
 	enum event_source source = source_of(ctx, event);
 
+	if (source != EVENT_SOURCE_OTHERS)
+		context_note_change(ctx);
 	if (event_limit_admit(&ctx->event_limit, ctx->now.mono_ms, event->code, source, event->member))
 		emit_event(ctx, event, EVENT_SUPPRESSED);
 }

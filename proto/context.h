@@ -9,6 +9,7 @@
 #include "proto/event_limit.h"
 #include "proto/settings.h"
 #include "proto/util/buffer.h"
+#include "proto/util/calm.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
 #include "proto/util/rng.h"
@@ -20,6 +21,7 @@ struct context {
 	unsigned settings_generation; /* increases with each reload */
 	struct timestamp now;         /* the time of the input that is being handled */
 	int64_t started_ms;           /* monotonic time of the first core_settings() */
+	int64_t changed_ms;           /* monotonic time of the latest context_note_change() */
 	struct rng rng;
 	struct event_limit event_limit;
 	struct tasks *tasks;    /* the scheduler (task.h) */
@@ -40,7 +42,22 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 /* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
-/* Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). */
+/* Notes a change or a fault, so that checks are frequent for some time (util/calm.h). */
+static inline void context_note_change(struct context *ctx)
+{
+	ctx->changed_ms = ctx->now.mono_ms;
+}
+
+/* Returns true while checks may be rare. */
+static inline bool context_is_calm(const struct context *ctx)
+{
+	return is_calm_since(ctx->changed_ms, ctx->now.mono_ms);
+}
+
+/*
+ * Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). Each
+ * event is a change of state, so it ends the calm, unless it is about a member that is no friend.
+ */
 void context_event(struct context *ctx, const struct event *event);
 
 /*

@@ -263,6 +263,7 @@ void core_check(struct core *core, struct timestamp now)
 	ctx->now = now;
 	check_round_start(&core->check_round, now.mono_ms);
 	tasks_trigger(ctx, ON_CHECK);
+	core->roster.checked_ms = max_ms(now.wall_ms, 0);
 	if (ctx->settings->domain_count > 0)
 		ingress_monitor_await_probe(&core->ingress, now);
 	reachability_refresh(&core->reachability, ctx);

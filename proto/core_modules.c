@@ -432,6 +432,19 @@ static int64_t warnings_due(const struct core *core)
 	return warnings_deadline(&core->warnings);
 }
 
+/* Keeps checks frequent while mail may be failing. A lesser warning can stand for months, so it does not. */
+static void run_calm(struct core *core)
+{
+	for (unsigned i = 0; i < core->path_checks.count; i++) {
+		if (core->path_checks.list[i].state != EVIDENCE_PROVEN)
+			context_note_change(&core->ctx);
+	}
+	for (unsigned i = 0; i < core->warnings.count; i++) {
+		if (finding_type(core->warnings.list[i].code)->severity == SEVERITY_FAILING)
+			context_note_change(&core->ctx);
+	}
+}
+
 static void run_alerts(struct core *core)
 {
 	alerts_run(&core->alerts, &core->ctx, &core->path_checks, &core->warnings);
@@ -504,6 +517,7 @@ static const struct module {
         {run_exit_monitor, relay_status_due},
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},
+        {run_calm, warnings_due},
         {run_alerts, warnings_due},
         {run_quarantine_notice, never_due},
         {run_event_log, event_log_due},

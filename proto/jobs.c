@@ -387,6 +387,11 @@ static const struct schema absence_request_schema = {SCHEMA(struct absence_reque
 #define MINUTES(n) SECONDS(60 * (n))
 #define HOURS(n) MINUTES(60 * (n))
 
+/*
+ * A task that can find that mail fails has a `calm_ms` of 10 minutes at most, so that no screen stays green
+ * for
+ * 15. Those on which failover and the flush of a queue depend have none.
+ */
 const struct job_type job_types[JOBS] = {
         [JOB_MX_LOOKUP] = {"mx-lookup", WHOLE(domains_schema), RESULT(mx, mx_result_schema),
                 .task = {.lane = LANE_NAME_SERVERS,
@@ -427,6 +432,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_LISTED,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(5),
+                        .calm_ms = MINUTES(10),
                         .retry_ms = SECONDS(5),
                         .retry_max_ms = MINUTES(1),
                         .keeps_value = true}},
@@ -435,6 +441,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
+                        .calm_ms = MINUTES(30),
                         .spacing_ms = SECONDS(3),
                         .retry_ms = SECONDS(15),
                         .retry_max_ms = MINUTES(10),
@@ -469,6 +476,7 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(1),
+                        .calm_ms = MINUTES(5),
                         .retry_ms = SECONDS(2),
                         .retry_max_ms = SECONDS(15)}},
         [JOB_FLUSH] = {"flush", WHOLE(domains_schema), NOTHING,
@@ -478,10 +486,11 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_NAME_SERVERS,
                         .triggers = ON_RELOAD | ON_CHECK | ON_DNSSEC_CHECK,
                         .interval_ms = MINUTES(1),
+                        .calm_ms = MINUTES(5),
                         .retry_ms = SECONDS(5)}},
         [JOB_RECIPIENTS] = {"list-recipients", WHOLE(domains_schema),
                 RESULT(recipients, recipient_lists_schema),
-                .task = {.lane = LANE_THIS_MACHINE, .interval_ms = MINUTES(1)}},
+                .task = {.lane = LANE_THIS_MACHINE, .interval_ms = MINUTES(1), .calm_ms = MINUTES(15)}},
         [JOB_LIST_MESSAGES] = {"list-messages", WHOLE(listing_request_schema),
                 RESULT(messages, message_listing_schema),
                 .task = {.lane = LANE_THIS_MACHINE, .subjects = SUBJECTS_LISTED, .jobs_max = 4}},
@@ -490,7 +499,7 @@ const struct job_type job_types[JOBS] = {
         [JOB_ROUTE_MAPS] = {"set-routes", REQUEST(route_maps, route_maps_request_schema),
                 RESULT(route_maps, route_maps_result_schema),
                 .task = {.lane = LANE_THIS_MACHINE, .retry_ms = SECONDS(1), .retry_max_ms = MINUTES(1)}},
-        /* It is rewritten in case somebody has deleted the file. */
+        /* It is repeated in case somebody has deleted the file. */
         [JOB_RELAY_ROSTER] = {"relay-roster", REQUEST(roster, roster_schema), NOTHING,
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_CHECK,
@@ -501,6 +510,7 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
                         .interval_ms = SECONDS(20),
+                        .calm_ms = MINUTES(1),
                         .retry_ms = SECONDS(3)}},
         /* A retry of a notice is a duplicate if only the final SMTP reply was lost. So retries are slow. */
         [JOB_QUARANTINE_NOTICE] = {"quarantine-notice", WHOLE(domains_schema), NOTHING,
@@ -514,6 +524,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_POOLS,
                         .triggers = ON_RELOAD | ON_CHECK | ON_DNSSEC_CHECK,
                         .interval_ms = MINUTES(5),
+                        .calm_ms = MINUTES(10),
                         .jobs_max = DELEGATION_POOLS_MAX}},
         /* Retries are quick: the operator may be waiting for the result before changing the MX. */
         [JOB_DANE_LOOKUP] = {"dane-lookup", WHOLE(domains_schema), RESULT(dane, dane_result_schema),
@@ -521,6 +532,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
+                        .calm_ms = MINUTES(30),
                         .retry_ms = SECONDS(2),
                         .retry_max_ms = MINUTES(10),
                         .batch_max = DANE_DOMAINS_PER_JOB}},
@@ -556,6 +568,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_CHECK,
                         .interval_ms = MINUTES(5),
+                        .calm_ms = MINUTES(10),
                         .spacing_ms = SECONDS(3),
                         .retry_ms = MINUTES(1),
                         .jobs_max = 4}},

@@ -17,8 +17,9 @@ enum { DURATION_MIN_MS = 1000, HEAD_START_MS = 5 * 60 * 1000 };
 struct entry {
 	struct observation seen; /* owns its subject, and its reason (reason_store()) */
 	uint8_t owner[KEY16_SIZE];
-	uint64_t job_id; /* the job in flight; 0: none */
-	int64_t due_ms;  /* NEVER_MS: it rests, or the job in flight will set it */
+	uint64_t job_id;    /* the job in flight; 0: none */
+	int64_t due_ms;     /* NEVER_MS: it rests, or the job in flight will set it */
+	int64_t put_off_ms; /* the due time that the calm has put off; NEVER_MS: none */
 	int64_t paused_until_ms;
 	int64_t backoff_ms;
 	double share;
@@ -53,6 +54,7 @@ struct tasks {
 	struct flight *flights;
 	unsigned flight_count;
 	uint64_t check_id; /* jobs with a greater id began after the latest ON_CHECK */
+	bool has_put_off;  /* an entry may have `put_off_ms` */
 };
 
 /* --- Subjects --- */
@@ -115,10 +117,38 @@ static void make_due(struct schedule *schedule, struct entry *entry, int64_t at_
 		schedule->due_ms = min_ms(schedule->due_ms, start_ms(entry));
 }
 
+static void make_due_in(
+        const struct context *ctx, enum job type, struct entry *entry, int64_t wait_ms, int64_t calm_ms)
+{
+	if (calm_ms > wait_ms && context_is_calm(ctx)) {
+		entry->put_off_ms = min_ms(entry->put_off_ms, ctx->now.mono_ms + wait_ms);
+		ctx->tasks->has_put_off = true;
+		wait_ms = calm_ms;
+	}
+	make_due(&ctx->tasks->schedules[type], entry, ctx->now.mono_ms + wait_ms);
+}
+
+static bool has_calm_ended(const struct context *ctx)
+{
+	return ctx->tasks->has_put_off && !context_is_calm(ctx);
+}
+
+static void restore_due_times(struct tasks *tasks)
+{
+	for (enum job type = 0; type < JOBS; type++) {
+		struct schedule *schedule = &tasks->schedules[type];
+
+		for (unsigned i = 0; i < schedule->count; i++)
+			make_due(schedule, &schedule->entries[i], schedule->entries[i].put_off_ms);
+	}
+	tasks->has_put_off = false;
+}
+
 static void entry_init(const struct context *ctx, enum job type, struct entry *entry, struct bytes name)
 {
 	*entry = (struct entry){.seen = {.subject = copy_of(name), .reason = &no_reason},
 	        .due_ms = NEVER_MS,
+	        .put_off_ms = NEVER_MS,
 	        .duration_ms = DURATION_MIN_MS,
 	        .started_ms = ctx->now.mono_ms - HEAD_START_MS};
 	if (job_types[type].task.interval_ms != 0)
@@ -281,7 +311,7 @@ static int64_t task_deadline(const struct context *ctx, enum job type)
 
 int64_t tasks_deadline(const struct context *ctx)
 {
-	int64_t deadline_ms = NEVER_MS;
+	int64_t deadline_ms = has_calm_ended(ctx) ? ctx->now.mono_ms : NEVER_MS;
 
 	for (enum job type = 0; type < JOBS; type++)
 		deadline_ms = min_ms(deadline_ms, task_deadline(ctx, type));
@@ -353,7 +383,7 @@ static void start_job(struct context *ctx, enum job type, struct turn *turn)
 		struct entry *entry = *turn->entries++;
 
 		turn->count--;
-		entry->due_ms = NEVER_MS;
+		entry->due_ms = entry->put_off_ms = NEVER_MS;
 		entry->is_waiting = false;
 		if (prepare(ctx->tasks, entry->seen.subject, &request)) {
 			entry->started_ms = flight.started_ms;
@@ -440,6 +470,8 @@ static void run_task(struct context *ctx, enum job type)
 
 void tasks_run(struct context *ctx)
 {
+	if (has_calm_ended(ctx))
+		restore_due_times(ctx->tasks);
 	for (enum job type = 0; type < JOBS; type++) {
 		if (task_deadline(ctx, type) <= ctx->now.mono_ms)
 			run_task(ctx, type);
@@ -480,7 +512,10 @@ static void schedule_next(const struct context *ctx, enum job type, struct entry
 		        entry->backoff_ms, task->retry_ms, max_ms(task->retry_ms, task->retry_max_ms));
 	}
 	entry->job_id = 0;
-	make_due(schedule, entry, wait_ms != 0 ? ctx->now.mono_ms + wait_ms : NEVER_MS);
+	if (wait_ms != 0)
+		make_due_in(ctx, type, entry, wait_ms, is_good ? task->calm_ms : 0);
+	else
+		make_due(schedule, entry, NEVER_MS);
 }
 
 static void finish(struct context *ctx, const struct flight *flight, struct entry *entry,
@@ -540,8 +575,9 @@ static void refresh(const struct context *ctx, enum job type, struct entry *entr
 	make_due(&ctx->tasks->schedules[type], entry, 0);
 }
 
-void tasks_trigger(const struct context *ctx, enum trigger trigger)
+void tasks_trigger(struct context *ctx, enum trigger trigger)
 {
+	context_note_change(ctx);
 	if (trigger == ON_CHECK)
 		ctx->tasks->check_id = ctx->last_id;
 	for (enum job type = 0; type < JOBS; type++) {
@@ -596,6 +632,15 @@ void task_schedule(const struct context *ctx, enum job type, struct bytes subjec
 
 	if (entry != NULL)
 		make_due(&ctx->tasks->schedules[type], entry, at_ms);
+}
+
+void task_poll(
+        const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t calm_ms)
+{
+	struct entry *entry = find(ctx, type, subject);
+
+	if (entry != NULL)
+		make_due_in(ctx, type, entry, wait_ms, calm_ms);
 }
 
 void task_refresh(const struct context *ctx, enum job type, struct bytes subject)

@@ -8,7 +8,11 @@ static const char file_name[] = "ingress-relays.json";
 
 bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster)
 {
-	return json_file_write_record(paths->var, file_name, &roster_schema, roster, 0644);
+	struct roster_request present = {.count = 0};
+	bool is_same = ingress_relays_read(paths, &present) && record_equal(&roster_schema, &present, roster);
+
+	record_fini(&roster_schema, &present);
+	return is_same || json_file_write_record(paths->var, file_name, &roster_schema, roster, 0644);
 }
 
 bool ingress_relays_read(const struct paths *paths, struct roster_request *out)

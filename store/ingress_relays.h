@@ -8,7 +8,7 @@
 #include "proto/jobs/admitted_relay.h"
 #include "store/paths.h"
 
-/* Replaces the file atomically. Returns false and sets errno. */
+/* Replaces the file atomically, unless it has this content. Returns false and sets errno. */
 bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster);
 
 /* Reads the file; free `out` with record_fini(). Returns false, and sets nothing, if that fails. */

@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress' status, for meshd: /var/lib/meshd-ingress/NET/status.json. The ingress replaces the file
- * at each change, and at least every INGRESS_STATUS_INTERVAL_S. All calls block.
+ * The ingress' status, for meshd, in two files of the same format. All calls block.
+ *
+ *   /run/meshd-ingress/NET/status.json      the present one. The ingress replaces it at each change, and at
+ *                                           least every INGRESS_STATUS_INTERVAL_S
+ *   /var/lib/meshd-ingress/NET/status.json  the part that has to outlast a reboot. It is saved rarely
+ *
+ * Only root can create the directory in /run, and a start script that was written for version 1.0 does not.
+ * Without that directory, the present status is kept on the disk.
  */
 #pragma once
 
@@ -10,9 +16,21 @@
 
 #define INGRESS_STATUS_FILE "status.json"
 
-/* Replaces the file atomically. Returns false and sets errno. */
+/* Returns the part of `status` that outlasts the process. It borrows the lists. */
+struct ingress_status ingress_status_lasting(const struct ingress_status *status);
+
+/* Replaces the present status atomically. Returns false and sets errno. */
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
 
-/* Reads the file, for record_fini(). Returns false, and leaves `*out` zeroed, if it is missing or malformed.
+/* Saves the lasting part of `status`, unless the disk has that already. Returns false and sets errno. */
+bool ingress_status_save(const struct paths *paths, const struct ingress_status *status);
+
+/* Returns the directory with the latest status: that in /run, or else the one on the disk. Borrows `paths`.
+ */
+const char *ingress_status_directory(const struct paths *paths);
+
+/*
+ * Reads the latest status, for record_fini(). Returns false, and leaves `*out` zeroed, if it is missing or
+ * malformed.
  */
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

@@ -20,6 +20,7 @@ void paths_init(struct paths *paths, const char *prefix, const char *net)
 	snprintf(new.etc, sizeof new.etc, "%s/etc/meshd/%s", new.prefix, new.net);
 	snprintf(new.var, sizeof new.var, "%s/var/lib/meshd/%s", new.prefix, new.net);
 	snprintf(new.ingress, sizeof new.ingress, "%s/var/lib/meshd-ingress/%s", new.prefix, new.net);
+	snprintf(new.ingress_run, sizeof new.ingress_run, "%s/run/meshd-ingress/%s", new.prefix, new.net);
 	snprintf(new.relay_queue, sizeof new.relay_queue, "%s/var/spool/meshd-relay/%s", new.prefix, new.net);
 	snprintf(new.run, sizeof new.run, "%s/run/meshd/%s", new.prefix, new.net);
 	*paths = new;

@@ -25,7 +25,8 @@ struct paths {
 	char net[NET_NAME_MAX + 1]; /* name of the instance */
 	char etc[PATH_SIZE];        /* /etc/meshd/NET: configuration and key; only root writes here */
 	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
-	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and status of the ingress */
+	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and counters of the ingress */
+	char ingress_run[PATH_SIZE]; /* /run/meshd-ingress/NET: its present status */
 	char relay_queue[PATH_SIZE]; /* /var/spool/meshd-relay/NET: exists as long as the relay does */
 	char run[PATH_SIZE];         /* /run/meshd/NET: the control socket */
 };

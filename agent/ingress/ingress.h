@@ -31,6 +31,7 @@
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
 #include "proto/ingress/identity.h"
+#include "proto/ingress/probe_schedule.h"
 #include "proto/ingress/submission.h"
 #include "proto/ingress/verdict.h"
 #include "proto/ingress/way.h"
@@ -76,12 +77,15 @@ struct ingress {
 	uint64_t summary_stamp;    /* likewise, when the summary was last written */
 	struct ingress_status status;
 	bool is_status_dirty;
+	int64_t disk_test_ms; /* monotonic: from then on a canary is spooled to the disk (transaction.c) */
 	bool is_monitor_busy;
+	bool is_round_brief; /* all is calm, so this round only asks for postmaster */
+	struct probe_schedule schedule;
 	int64_t round_started_ms;  /* wall clock: when server_monitor.c began its latest probes */
 	bool doubts_way;           /* at the last probe the server has greeted us, but no foreign client */
 	bool is_blocked;           /* and a second search has confirmed it */
 	bool wants_survey;         /* the next round of probes is to include domain_survey.c */
-	int64_t surveyed_ms;       /* monotonic: when the last survey ended */
+	int64_t surveyed_ms;       /* monotonic: when the round of the last survey began */
 	int64_t survey_backoff_ms; /* until the next one, while a domain is lacking; else 0 */
 
 	struct event_limit event_limit;

@@ -36,8 +36,7 @@
 enum {
 	EXIT_USAGE = 2,
 	TICK_MS = 1000,
-	PROBE_INTERVAL_MS = 60000,
-	PROBE_RETRY_MS = 5000, /* while the server has a fault */
+	SAVE_INTERVAL_MS = 15 * 60000, /* a power cut loses the counts of so much time */
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */
 };
@@ -57,7 +56,7 @@ struct service {
 	uint64_t config_stamp, relays_stamp; /* the files' change stamps when they were last read */
 	bool had_rule;                       /* the routing rule was in place at the last tick */
 	int exit_status;
-	int64_t probed_ms; /* monotonic; 0: probe now */
+	int64_t save_ms; /* monotonic: when the status is next saved to the disk */
 
 	struct listener for_friends, for_own_relay; /* at the VPN address, and at 127.0.0.1 */
 };
@@ -91,7 +90,7 @@ static void load_config(struct service *service, enum config_reader reader)
 		settings_destroy(ingress->settings);
 		ingress->settings = settings_copy(&config.settings);
 		ingress->port = config.ingress_port;
-		service->probed_ms = 0;
+		server_monitor_refresh(ingress);
 	}
 	config_fini(&config);
 }
@@ -103,7 +102,7 @@ static void load_relays(struct service *service)
 
 	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
 	/* Probe now: `meshctl check` makes meshd rewrite this file, and then waits for a new probe. */
-	service->probed_ms = 0;
+	server_monitor_refresh(ingress);
 	if (ingress_relays_read(&ingress->paths, &ingress->roster))
 		record_fini(&roster_schema, &previous);
 }
@@ -268,6 +267,12 @@ static void write_status(struct ingress *ingress)
 	ingress->is_status_dirty = !ingress_status_write(&ingress->paths, status);
 }
 
+static void save_status(struct service *service)
+{
+	service->save_ms = ingress_now_ms(&service->ingress) + SAVE_INTERVAL_MS;
+	(void)ingress_status_save(&service->ingress.paths, &service->ingress.status);
+}
+
 static void log_suppressed_events(struct ingress *ingress)
 {
 	struct event_bucket bucket;
@@ -302,8 +307,6 @@ static void on_tick(uv_timer_t *timer)
 {
 	struct service *service = timer->data;
 	struct ingress *ingress = &service->ingress;
-	int64_t now_ms = ingress_now_ms(ingress);
-	int64_t interval_ms = server_monitor_has_fault(ingress) ? PROBE_RETRY_MS : PROBE_INTERVAL_MS;
 
 	sd_notify_send(&service->notify, "WATCHDOG=1\n");
 	reload_if_changed(service);
@@ -313,11 +316,7 @@ static void on_tick(uv_timer_t *timer)
 		update_listeners(service);
 	smarthost_update(ingress);
 	restart_if_rule_is_lost(service);
-	if (!ingress->is_monitor_busy &&
-	        (service->probed_ms == 0 || now_ms >= service->probed_ms + interval_ms)) {
-		ingress->wants_survey |= service->probed_ms == 0;
-		service->probed_ms = now_ms;
-		server_monitor_run(ingress);
+	if (server_monitor_tick(ingress)) {
 #ifdef __GLIBC__ /* it would keep for good what a burst of connections has needed; musl gives that back */
 		malloc_trim(0);
 #endif
@@ -326,6 +325,8 @@ static void on_tick(uv_timer_t *timer)
 	records_maintain(ingress);
 	log_suppressed_events(ingress);
 	write_status(ingress);
+	if (ingress_now_ms(ingress) >= service->save_ms)
+		save_status(service);
 }
 
 static void on_signal(uv_signal_t *signal, int number)
@@ -345,16 +346,9 @@ static bool prepare(struct service *service)
 		return false;
 	}
 	if (ingress_status_read(&ingress->paths, &last)) {
-		ingress->status.counts = last.counts;
-		ingress->status.count_count = last.count_count;
-		ingress->status.size_limit = last.size_limit;
-		ingress->status.kept_last_s = last.kept_last_s;
-		ingress->status.canaries = last.canaries;
+		ingress->status = ingress_status_lasting(&last);
+		ingress->status.canaries = last.canaries; /* meshd may still be waiting for one */
 		ingress->status.canary_count = last.canary_count;
-		ingress->status.accepts_ipv6 = last.accepts_ipv6;
-		ingress->status.proxy_refusals = last.proxy_refusals;
-		ingress->status.smarthost = last.smarthost;
-		ingress->status.public_clients = last.public_clients;
 	}
 	load_relays(service);
 	return true;
@@ -387,6 +381,7 @@ static int run(struct service *service)
 	ingress->status.is_listening = false;
 	ingress->is_status_dirty = true;
 	write_status(ingress);
+	save_status(service);
 	log_event(&(struct event){.code = EVENT_STOPPED});
 	return service->exit_status;
 }

@@ -177,16 +177,20 @@ void records_canary(struct ingress *ingress, struct message_record *record, cons
         const uint8_t token[CANARY_TOKEN_SIZE])
 {
 	struct ingress_status *status = &ingress->status;
+	uint32_t hour = 1U << (record->time_s % DAY_S / HOUR_S);
 	struct canary_arrival arrival;
+	struct relay_count *count;
 
 	memcpy(arrival.relay, relay, KEY_SIZE);
 	memcpy(arrival.token, token, CANARY_TOKEN_SIZE);
 	if (!canary_token_record(status, ingress->canary_secret, &arrival, record->time_s))
 		return;
 
+	ingress->is_status_dirty = true;
+	count = get_count(status, relay, record->time_s);
+	if ((count->canary_hours & hour) != 0)
+		return; /* one line an hour for each relay spares the disk */
+	count->canary_hours |= hour;
 	snprintf(record->outcome, sizeof record->outcome, "canary");
 	free(append_record(&ingress->paths, record));
-
-	get_count(status, relay, record->time_s)->canary_hours |= 1U << (record->time_s % DAY_S / HOUR_S);
-	ingress->is_status_dirty = true;
 }

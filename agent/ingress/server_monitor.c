@@ -7,12 +7,14 @@
 #include "agent/ingress/relay_test.h"
 #include "agent/ingress/transparent.h"
 #include "agent/ingress/way_finder.h"
+#include "agent/net/socket_table.h"
+#include "proto/util/calm.h"
 #include "proto/util/clock.h"
 #include "store/helo_name.h"
 #include "store/ingress_status.h"
 
 /* A survey may leave a refusal in the server's log, so it is rare. After a fault it is repeated sooner. */
-enum { SURVEY_RETRY_MS = 5000, SURVEY_INTERVAL_MS = 15 * 60000 };
+enum { SURVEY_RETRY_MS = 5000, SURVEY_INTERVAL_MS = 10 * 60000 };
 
 static enum server_state state_of(const struct exchange_result *result)
 {
@@ -67,7 +69,7 @@ bool server_monitor_check_transparency(struct ingress *ingress)
 	return !visibility_stops_mail(visibility);
 }
 
-bool server_monitor_has_fault(const struct ingress *ingress)
+static bool has_fault(const struct ingress *ingress)
 {
 	const struct ingress_status *status = &ingress->status;
 
@@ -99,7 +101,7 @@ static void on_surveyed(struct ingress *ingress)
 	ingress->survey_backoff_ms =
 	        is_lacking ? backoff_next(ingress->survey_backoff_ms, SURVEY_RETRY_MS, SURVEY_INTERVAL_MS)
 	                   : 0;
-	ingress->surveyed_ms = ingress_now_ms(ingress);
+	ingress->surveyed_ms = ingress->schedule.probed_ms;
 	finish_round(ingress);
 }
 
@@ -108,7 +110,7 @@ static bool is_survey_due(const struct ingress *ingress)
 	int64_t interval_ms =
 	        ingress->survey_backoff_ms != 0 ? ingress->survey_backoff_ms : SURVEY_INTERVAL_MS;
 
-	return ingress->wants_survey || ingress_now_ms(ingress) >= ingress->surveyed_ms + interval_ms;
+	return ingress->wants_survey || ingress->schedule.probed_ms >= ingress->surveyed_ms + interval_ms;
 }
 
 static void survey_if_due(struct ingress *ingress)
@@ -149,7 +151,7 @@ static void search_ipv6(struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
 
-	if (ingress->status.server == SERVER_STATE_DOWN) {
+	if (ingress->status.server == SERVER_STATE_DOWN || ingress->is_round_brief) {
 		finish_round(ingress);
 	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
 		ingress->status.accepts_ipv6 = true;
@@ -189,7 +191,7 @@ static void probe_postmaster(struct ingress *ingress)
 		finish_round(ingress);
 }
 
-void server_monitor_run(struct ingress *ingress)
+static void start_round(struct ingress *ingress)
 {
 	struct timespec now;
 
@@ -199,8 +201,40 @@ void server_monitor_run(struct ingress *ingress)
 	ingress->round_started_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 	ingress->is_monitor_busy = true;
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
-	if (upstream_is_local(ingress->settings))
+	if (upstream_is_local(ingress->settings) && !ingress->is_round_brief)
 		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
 	else
 		probe_postmaster(ingress);
+}
+
+/* --- When a round is due --- */
+
+/* Returns the id of the server's listening socket; 0 if this machine shows none. */
+static uint32_t server_socket(const struct ingress *ingress)
+{
+	const struct endpoint server = {ingress->ways[WAY_IPV4].address, upstream_port(ingress->settings)};
+
+	return upstream_is_local(ingress->settings) && server.address.length > 0
+	               ? socket_table_listener(&server)
+	               : 0;
+}
+
+bool server_monitor_tick(struct ingress *ingress)
+{
+	struct probe_schedule *schedule = &ingress->schedule;
+	int64_t now_ms = ingress_now_ms(ingress);
+
+	if (!probe_schedule_tick(schedule, now_ms, server_socket(ingress), has_fault(ingress)) ||
+	        ingress->is_monitor_busy)
+		return false;
+	ingress->wants_survey |= schedule->is_wanted;
+	probe_schedule_begin(schedule, now_ms);
+	ingress->is_round_brief = is_calm_since(schedule->changed_ms, now_ms) && !is_survey_due(ingress);
+	start_round(ingress);
+	return true;
+}
+
+void server_monitor_refresh(struct ingress *ingress)
+{
+	probe_schedule_refresh(&ingress->schedule, ingress_now_ms(ingress));
 }

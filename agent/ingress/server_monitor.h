@@ -8,11 +8,11 @@
 
 #include "agent/ingress/upstream.h"
 
-/* Starts a round of probes, unless no domain is claimed. Don't call it while `is_monitor_busy` is set. */
-void server_monitor_run(struct ingress *ingress);
+/* Call it every second. Returns true if a round of probes was due; it starts if a domain is claimed. */
+bool server_monitor_tick(struct ingress *ingress);
 
-/* Returns true if the last round has found a fault. */
-bool server_monitor_has_fault(const struct ingress *ingress);
+/* Makes a round due that asks for each domain, and has the next ones come at the short interval. */
+void server_monitor_refresh(struct ingress *ingress);
 
 /* Probes postmaster at `domain` from this machine's own address. `done` is called as by upstream_start(). */
 void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context);

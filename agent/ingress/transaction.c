@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,9 +15,12 @@
 #include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 
+enum { DISK_TEST_INTERVAL_MS = 10 * 60000 };
+
 struct spool {
 	int fd; /* -1: there is none */
 	char id[QUARANTINE_ID_SIZE];
+	bool is_in_memory; /* it is a canary's, and has no name */
 	bool has_failed;
 	uint64_t size, written; /* bytes of the message, and of the file */
 	struct header_counter passes;
@@ -286,8 +290,9 @@ void transaction_add_recipient(struct transaction *transaction)
 
 /* --- The message --- */
 
-static void log_spool_failure(struct transaction *transaction)
+static void note_spool_failure(struct transaction *transaction)
 {
+	transaction->ingress->disk_test_ms = 0;
 	ingress_log(transaction->ingress,
 	        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = text_reason(strerror(errno))});
 }
@@ -300,23 +305,32 @@ static void append(struct transaction *transaction, struct bytes data)
 	spool->size += data.length;
 	if (spool->has_failed || spool->size > INGRESS_MESSAGE_MAX)
 		return;
+	if (spool->is_in_memory && spool->written >= CANARY_SCANNED_MAX)
+		return;
 	spool->written += data.length;
 	errno = ENOSPC; /* a short write sets no errno */
 	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
 		spool->has_failed = true;
-		log_spool_failure(transaction);
+		note_spool_failure(transaction);
 	}
 }
 
+/*
+ * Opens the spool file. A canary is spooled like real mail, so that a broken disk fails the test too. But
+ * each file costs the disk a write, so after one canary has passed there, the next ones stay in memory.
+ */
 void transaction_open_spool(struct transaction *transaction)
 {
 	struct ingress *ingress = transaction->ingress;
 	struct spool *spool = &transaction->spool;
 
 	quarantine_new_id(time(NULL), spool->id);
-	spool->fd = quarantine_open_spool(&ingress->paths, spool->id);
+	spool->is_in_memory =
+	        transaction->session->is_canary && ingress_now_ms(ingress) < ingress->disk_test_ms;
+	spool->fd = spool->is_in_memory ? memfd_create("canary", MFD_CLOEXEC)
+	                                : quarantine_open_spool(&ingress->paths, spool->id);
 	if (spool->fd < 0) {
-		log_spool_failure(transaction);
+		note_spool_failure(transaction);
 		answer(transaction, ANSWER_NO_SPACE);
 		return;
 	}
@@ -353,7 +367,7 @@ static void rename_relays_header(struct transaction *transaction)
 		spool->has_failed |= pwrite(spool->fd, new_name, sizeof name, offset) != sizeof name;
 }
 
-/* Records and discards a canary. It was spooled like real mail, so that a full disk fails the test too. */
+/* Records and discards a canary. */
 static void swallow_canary(struct transaction *transaction)
 {
 	const struct envelope *envelope = &transaction->session->envelope;
@@ -361,6 +375,9 @@ static void swallow_canary(struct transaction *transaction)
 	uint8_t start[CANARY_SCANNED_MAX], token[CANARY_TOKEN_SIZE];
 	ssize_t length = pread(transaction->spool.fd, start, sizeof start, 0);
 
+	if (!transaction->spool.is_in_memory)
+		transaction->ingress->disk_test_ms =
+		        ingress_now_ms(transaction->ingress) + DISK_TEST_INTERVAL_MS;
 	record.client = envelope->origin.address;
 	if (length > 0 && canary_find_token(bytes_of(start, (size_t)length), token))
 		records_canary(transaction->ingress, &record, transaction->relay->key, token);
@@ -422,10 +439,10 @@ void transaction_close(struct transaction *transaction)
 {
 	if (transaction == NULL)
 		return;
-	if (transaction->spool.fd >= 0) {
+	if (transaction->spool.fd >= 0)
 		close(transaction->spool.fd);
+	if (transaction->spool.fd >= 0 && !transaction->spool.is_in_memory)
 		quarantine_discard_spool(&transaction->ingress->paths, transaction->spool.id);
-	}
 	upstream_close(transaction->upstream);
 	free(transaction->accepted);
 	free(transaction->withheld.records);

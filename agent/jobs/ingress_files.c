@@ -58,7 +58,7 @@ void job_ingress_status(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct config *config = worker->config;
-	const struct path file = path_join(worker->paths->ingress, INGRESS_STATUS_FILE);
+	const struct path file = path_join(ingress_status_directory(worker->paths), INGRESS_STATUS_FILE);
 	int error = access(file.text, R_OK) == 0 ? 0 : errno;
 
 	(void)request;

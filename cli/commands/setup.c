@@ -5,7 +5,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "cli/relay_stamp.h"
 #include "cli/script.h"
 #include "proto/util/assert.h"
 #include "store/process.h"
@@ -173,6 +175,25 @@ enum exit_status command_undo(struct cli *cli)
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }
 
+static enum exit_status configure_relay(const struct cli *cli, const struct config *config)
+{
+	return script_run(cli, config, "instance/configure.sh", (const char *[]){NULL});
+}
+
+/* The stamp is taken first. So a change during the run, also one of its own, causes one more. */
+static enum exit_status configure_relay_if_changed(const struct cli *cli, const struct config *config)
+{
+	uint64_t stamp = relay_stamp_take(&cli->paths, config, time(NULL));
+	enum exit_status status;
+
+	if (relay_stamp_is_current(&cli->paths, stamp))
+		return EXIT_OK;
+	status = configure_relay(cli, config);
+	if (status == EXIT_OK)
+		relay_stamp_save(&cli->paths, stamp);
+	return status;
+}
+
 /* Runs unattended, so an error in the operator's files is left for meshd to report. */
 enum exit_status command_relay_config(struct cli *cli)
 {
@@ -182,8 +203,10 @@ enum exit_status command_relay_config(struct cli *cli)
 
 	if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) == CONFIG_FROM_NOWHERE)
 		status = fail_config(cli, &error);
+	else if (cli_option(cli, "--if-changed") != NULL)
+		status = configure_relay_if_changed(cli, &config);
 	else
-		status = script_run(cli, &config, "instance/configure.sh", (const char *[]){NULL});
+		status = configure_relay(cli, &config);
 	config_fini(&config);
 	return status;
 }

@@ -11,6 +11,7 @@
 #include "cli/commands/query.h"
 #include "cli/control_client.h"
 #include "cli/facts.h"
+#include "cli/relay_stamp.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
@@ -259,6 +260,7 @@ enum exit_status command_check(struct cli *cli)
 	if (cli->argc > 0 && (status = fetch_domain(cli, &view)) != EXIT_OK)
 		return status;
 	json_decref(view);
+	relay_stamp_forget(&cli->paths);
 	status = run_tests(cli, &view);
 	if (status != EXIT_OK)
 		return status;

@@ -9,6 +9,7 @@
 enum {
 	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
+	QUEUED_CALM_MS = 20 * 60 * 1000, /* with two more intervals, less than the 30 minutes of SPEC 11.5 */
 	/*
 	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are
 	 * selected. By chance that happens at most once in three million times.
@@ -240,6 +241,19 @@ static int64_t retry_ms(const struct tested_relay *relay)
 	return relay->sent_ms + min_ms(failed_ms + REFRESH_GAP_MS, CANARY_INTERVAL_MS);
 }
 
+/*
+ * Live and queued canaries take turns. But a queued one makes the relay sync its disk, and tests a way that
+ * no mail takes while we are up. So it skips most of its turns while all is calm.
+ */
+static void advance_round(struct tested_relay *relay, const struct context *ctx)
+{
+	if (relay->round % 2 == 1)
+		relay->queued_ms = ctx->now.mono_ms;
+	else if (context_is_calm(ctx) && ctx->now.mono_ms < relay->queued_ms + QUEUED_CALM_MS)
+		relay->round++;
+	relay->round++;
+}
+
 static void pass_relay(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
 	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken;
@@ -254,7 +268,7 @@ static void pass_relay(struct canary_monitor *monitor, struct context *ctx, stru
 	relay->evidence_ms = relay->sent_ms;
 	end_attempt(relay, ctx, ctx->now.mono_ms + context_jitter(ctx, CANARY_INTERVAL_MS));
 	relay->token_count = 0;
-	relay->round++;
+	advance_round(relay, ctx);
 }
 
 static void fail_attempt(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)

@@ -6,8 +6,9 @@
  *   we --SMTP over the VPN, port 25--> the relay --VPN--> our ingress
  *
  * The relay trusts no network, so a canary meets what any sender meets, but for the way from the Internet.
- * Canaries come back live and through the relay's queue in turn. After a failure the same kind is sent to the
- * same domain again, so that success on one way does not hide a fault on another.
+ * Canaries come back live and through the relay's queue in turn; while all is calm, mostly live. After a
+ * failure the same kind is sent to the same domain again, so that success on one way does not hide a fault on
+ * another.
  *
  * Each canary carries an unpredictable token. A token counts only for the relay that it was made for, and
  * only if the ingress got it under that relay's certificate.
@@ -53,7 +54,8 @@ struct tested_relay {
 	int64_t sent_ms;                                       /* of the latest canary */
 	uint8_t tokens[CANARY_TOKENS_KEPT][CANARY_TOKEN_SIZE]; /* sent since last arrival, oldest first */
 	unsigned token_count;
-	unsigned round; /* grows with each arrival; picks the kind of canary, and the domain */
+	unsigned round;    /* grows with each arrival; picks the kind of canary, and the domain */
+	int64_t queued_ms; /* monotonic: when a queued canary has last passed */
 };
 
 /* All zeroes is a monitor without relays. */

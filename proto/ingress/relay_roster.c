@@ -153,5 +153,6 @@ bool relay_roster_prepare(const struct relay_roster *roster, struct job_request 
 	request->roster.count = roster->count;
 	memcpy(request->roster.exits, roster->exits, sizeof roster->exits);
 	request->roster.exit_count = roster->exit_count;
+	request->roster.checked_ms = roster->checked_ms;
 	return true;
 }

@@ -31,6 +31,7 @@ struct relay_roster {
 	unsigned count;
 	struct exit_pin exits[EXITS_MAX];
 	unsigned exit_count;
+	int64_t checked_ms;         /* for the file; see struct roster_request */
 	uint64_t inputs_generation; /* of the cards and settings that `list` follows */
 };
 

@@ -33,5 +33,6 @@ static const struct field roster_fields[] = {
                 struct roster_request, exits, exit_count, EXITS_MAX, &exit_pin_schema, .is_appended = true),
         LIST_FIELD(struct roster_request, moved, moved_count, UINT_MAX, &moved_domain_schema,
                 .is_appended = true),
+        FIELD(FIELD_UINT, struct roster_request, checked_ms, INT64_MAX, .is_appended = true),
 };
 const struct schema roster_schema = {SCHEMA(struct roster_request, roster_fields)};

@@ -41,6 +41,8 @@ struct roster_request {
 	unsigned exit_count;
 	struct moved_domain *moved; /* owned; sorted by domain */
 	unsigned moved_count;
+	int64_t checked_ms; /* wall clock: the latest `meshctl check`. A changed file makes the ingress probe
+	                     */
 };
 
 extern const struct schema moved_domain_schema, roster_schema;

@@ -148,5 +148,9 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 		                                                      : EVENT_QUEUE_LISTING_OK,
 		                           .reason = queue->reason});
 	queue->is_failing = is_failing;
+	/* Mail that waits may be stuck, so it is watched at the short interval however calm all else is. */
+	if (queue->count > 0 || queue->leaving_count > 0)
+		task_schedule(ctx, result->type, NO_SUBJECT,
+		        ctx->now.mono_ms + job_types[result->type].task.interval_ms);
 	return !queue->is_blind;
 }

@@ -290,16 +290,23 @@ static bool is_recent(const struct pool_dnssec *pool, int64_t since_ms)
 	return since_ms != 0 && pool->checked_ms < since_ms + UNSETTLED_MS;
 }
 
-static int64_t poll_interval_ms(const struct pool_dnssec *pool, const struct context *ctx)
+/* Schedules the next lookup, if that is to come before the task's own interval. */
+static void schedule_lookup(const struct pool_dnssec *pool, struct context *ctx)
 {
+	struct bytes subject = text_bytes(pool->pool);
 	bool is_unsettled = is_recent(pool, pool->failing_ms);
 
 	for (unsigned i = 0; i < pool->key_count; i++)
 		is_unsettled |= is_recent(pool, pool->keys[i].lacking_ms);
-	if (is_unsettled)
-		return UNSETTLED_POLL_INTERVAL_MS;
-	return ctx->settings->publish || pool_has_ds(pool) ? POLL_INTERVAL_MS
-	                                                   : job_types[JOB_POOL_DNSSEC].task.interval_ms;
+	if (is_unsettled) {
+		context_note_change(ctx);
+		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + UNSETTLED_POLL_INTERVAL_MS);
+	}
+	if (ctx->settings->publish) /* resolvers fail while its zone lacks a key that has a DS */
+		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + POLL_INTERVAL_MS);
+	else if (pool_has_ds(pool))
+		task_poll(ctx, JOB_POOL_DNSSEC, subject, POLL_INTERVAL_MS,
+		        job_types[JOB_POOL_DNSSEC].task.calm_ms);
 }
 
 static void store_result(struct pool_dnssec *pool, const struct job_result *result)
@@ -352,7 +359,7 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 		if (!was_used && key->used_ms != 0)
 			persist_keys(pool, ctx);
 	}
-	task_schedule(ctx, JOB_POOL_DNSSEC, text_bytes(name), pool->checked_ms + poll_interval_ms(pool, ctx));
+	schedule_lookup(pool, ctx);
 }
 
 static void add_server(struct pool_dnssec_request *request, const struct address *address)

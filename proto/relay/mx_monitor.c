@@ -9,6 +9,7 @@
 
 enum {
 	FAST_INTERVAL_MS = 2 * 60 * 1000,
+	OWN_CALM_MS = 10 * 60 * 1000,
 	FAST_PERIOD_MS = 60 * 60 * 1000,
 	OWN_RETRY_MS = 60 * 1000,
 };
@@ -309,7 +310,9 @@ bool mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const
 		return false;
 	}
 	store_answer(monitor, ctx, members, status, answer);
-	if (is_own || ctx->now.mono_ms < status->fast_until_ms)
+	if (ctx->now.mono_ms < status->fast_until_ms)
 		task_schedule(ctx, JOB_MX_LOOKUP, domain, ctx->now.mono_ms + FAST_INTERVAL_MS);
+	else if (is_own)
+		task_poll(ctx, JOB_MX_LOOKUP, domain, FAST_INTERVAL_MS, OWN_CALM_MS);
 	return true;
 }

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from tests.cli.server import NET
 from tests.cli.test_i18n import run_lib
 
 
@@ -100,6 +101,51 @@ def test_the_relay_is_configured_from_the_last_valid_files(server):
     assert server.ok("relay-config") == "luz\n"
     (server.etc / "last-valid/meshd.conf").unlink()
     assert "nonsense" in server.run("relay-config")[1]
+
+
+def test_the_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
+    def runs():
+        return server.run("relay-config", "--if-changed")[1] == "ran\n"
+
+    def settles():  # a new quarter of an hour may cause one more run
+        return not runs() or not runs()
+
+    queue, stamp = f"var/spool/meshd-relay/{NET}", server.prefix / f"run/meshd-relay-config.{NET}"
+    key, chain = server.prefix / "key.pem", server.prefix / "chain.pem"
+    stamp.parent.mkdir(exist_ok=True)
+    server.append("meshd.conf", f"certificate {key} {chain}\n")
+    server.stub_script("instance/configure.sh", "echo ran; exit 1\n")
+    assert server.run("relay-config", "--if-changed")[0] != 0 and not stamp.exists()
+    server.stub_script("instance/configure.sh", "echo ran\n")
+    assert runs() and settles() and server.ok("relay-config") == "ran\n"
+    for name in (
+        key,
+        chain,
+        server.etc / "meshd.conf",
+        "etc/postfix/main.cf",
+        f"etc/meshd-relay/{NET}/main.cf",
+        f"run/meshd/{NET}/public-address",
+        f"var/lib/meshd/{NET}/helo-name",
+        f"var/lib/meshd/{NET}/tables/routes",
+        f"var/lib/meshd/{NET}/tables/milter/routes",
+        f"{queue}/identity",
+        f"{queue}/pid/master.pid",
+    ):
+        path = server.prefix / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        for _ in ("created", "changed in place"):
+            with path.open("a") as file:
+                file.write("\n")
+            assert runs(), name
+        assert settles(), name
+    (server.prefix / "var/lib/meshd-relay" / NET).mkdir(parents=True)
+    assert runs()
+    server.run("check")
+    assert not stamp.exists()
+    for mark in ("port-taken", "port-27-taken", "port-2587-taken"):
+        (server.prefix / queue / mark).touch()
+        assert not settles()
+        (server.prefix / queue / mark).unlink()
 
 
 def test_a_quote_in_a_setting_stays_inside_its_variable(server):

@@ -30,6 +30,7 @@ CLIENT, CLIENT6 = "203.0.113.7", "2001:db8:7::7"
 ETC = Path("/etc/meshd/test")
 VAR = Path("/var/lib/meshd/test")
 STATE = Path("/var/lib/meshd-ingress/test")
+STATUS, SAVED_STATUS = Path("/run/meshd-ingress/test/status.json"), STATE / "status.json"
 HANG_UP = object()  # in place of a reply of the scripted server
 CLONE_NEWNET = 0x40000000
 # What Docker sets up for `-p 26:25`, without its proxy.
@@ -65,7 +66,7 @@ def canary_token(relay):
 
 
 def evidence():
-    return json.loads((STATE / "status.json").read_text())
+    return json.loads(STATUS.read_text())
 
 
 def probe_again(home):
@@ -263,9 +264,9 @@ class Home:
         self.program = programs.path("agent/meshd-ingress")
         self.process = None
         sandbox.minimal_etc()
-        sandbox.tmpfs("/var/lib")
+        sandbox.tmpfs("/var/lib", "/run")
         sandbox.add_addresses(HOME_VPN, ANA_VPN, ROSA_VPN)
-        for directory in (ETC, VAR, STATE):
+        for directory in (ETC, VAR, STATE, STATUS.parent):
             directory.mkdir(parents=True)
         sandbox.run("mount", "-t", "tmpfs", "-o", "size=200m", "state", STATE)
         self.own = Certificate("luz", ETC / "tls.pem")
@@ -303,7 +304,8 @@ class Home:
 
     def start(self, keeps_status=False):
         if not keeps_status:
-            (STATE / "status.json").unlink(missing_ok=True)
+            STATUS.unlink(missing_ok=True)
+            SAVED_STATUS.unlink(missing_ok=True)
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen([self.program, "--net", "test"], stderr=log)
         self.wait_for(is_listening=True)
@@ -318,8 +320,8 @@ class Home:
         """Waits until status.json has these values."""
 
         def matches():
-            assert (STATE / "status.json").exists()
-            status = json.loads((STATE / "status.json").read_text())
+            assert STATUS.exists()
+            status = json.loads(STATUS.read_text())
             assert expected.items() <= status.items(), status
             return True
 
@@ -328,7 +330,7 @@ class Home:
     @staticmethod
     def wait_for_first_probes():
         def have_ended():
-            return re.search(r'"probed_ms": ?[1-9]', (STATE / "status.json").read_text())
+            return re.search(r'"probed_ms": ?[1-9]', STATUS.read_text())
 
         sandbox.wait_until("the first round of probes has ended", have_ended, interval=0.02)
 
@@ -352,7 +354,7 @@ class Home:
     @staticmethod
     def occupant():
         """Returns the key of the relay that occupies the server, by status.json."""
-        return json.loads((STATE / "status.json").read_text())["occupant"]["relay"]
+        return json.loads(STATUS.read_text())["occupant"]["relay"]
 
     def outcomes(self):
         """Returns the local part and the outcome of each line in messages.log."""

@@ -23,7 +23,6 @@ def recipients_seen(server):
 
 
 def fill_disk():
-    os.link(rig.STATE / "status.json", rig.STATE / "old-status")  # or replacing it could free a block
     sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
 
 

@@ -35,7 +35,7 @@ def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
     """SPEC 11.4"""
 
     def status():
-        return json.loads((rig.STATE / "status.json").read_text())
+        return json.loads(rig.STATUS.read_text())
 
     token = rig.canary_token("ana")
     for each in ("0f" * 16, rig.canary_token("rosa"), token, token):  # only one of these counts
@@ -49,7 +49,7 @@ def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
 
 def test_only_mail_from_a_queue_counts_as_kept_also_after_a_restart(home, server):
     def status():
-        return json.loads((rig.STATE / "status.json").read_text())
+        return json.loads(rig.STATUS.read_text())
 
     for live in (False, True, False):
         assert home.connect().send(live=live).startswith("250")
@@ -57,7 +57,7 @@ def test_only_mail_from_a_queue_counts_as_kept_also_after_a_restart(home, server
     before = status()
     assert sum(count["kept"] for count in before["counts"]) == 2 and before["kept_last_s"]
     home.stop()
-    (rig.STATE / "status.json").write_text(json.dumps({**before, "is_listening": False}))
+    rig.STATUS.write_text(json.dumps({**before, "is_listening": False}))
     home.start(keeps_status=True)
     home.wait_for(counts=before["counts"], kept_last_s=before["kept_last_s"])
 

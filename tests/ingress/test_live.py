@@ -57,7 +57,7 @@ def test_the_server_sees_one_connection_with_all_recipients(home, server):
 
 def test_a_transaction_counts_once_for_its_relay(home):
     def counts():
-        return [each["messages"] for each in json.loads((rig.STATE / "status.json").read_text())["counts"]]
+        return [each["messages"] for each in json.loads(rig.STATUS.read_text())["counts"]]
 
     session, _ = begin(home, *(f"user{number}" for number in range(60)))
     assert session.finish().startswith("250")

@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import socket
+import subprocess
 
 import pytest
 
@@ -15,7 +16,7 @@ pytestmark = pytest.mark.namespaces(seconds=15)
 
 
 def status():
-    return json.loads((rig.STATE / "status.json").read_text())
+    return json.loads(rig.STATUS.read_text())
 
 
 def wait_for_end(home):
@@ -53,6 +54,55 @@ def test_a_signal_ends_it_and_the_next_one_has_its_counts(log, home, server, num
     assert not last["is_listening"] and last["counts"][-1]["canary_hours"]
     home.start(keeps_status=True)
     assert all(status()[field] == last[field] for field in ("counts", "canaries", "kept_last_s"))
+
+
+def test_its_counts_outlast_a_reboot_and_are_saved_only_if_they_have_changed(home, server):
+    def reboot():
+        home.process.terminate()
+        assert wait_for_end(home) == 0
+        rig.STATUS.unlink()
+        saved = rig.SAVED_STATUS.stat().st_ctime_ns
+        home.start(keeps_status=True)
+        home.wait_for_first_probes()
+        return saved
+
+    home.wait_for_first_probes()
+    assert home.connect().send().startswith("250")
+    assert reboot() == reboot()
+    assert [count["messages"] for count in status()["counts"]] == [1]
+
+
+def test_probes_and_further_canaries_leave_the_disk_alone(home, server):
+    def send_canary():
+        token = rig.canary_token("ana")
+        body = f"\r\nmesh-canary {token}".encode()
+        assert home.connect().send(body, to="<mesh-canary@luz.test>").startswith("250")
+        sandbox.wait_until("it is listed", lambda: token in rig.STATUS.read_text(), interval=0.02)
+
+    def disk():
+        return {path: path.stat().st_ctime_ns for path in (rig.STATE, *rig.STATE.rglob("*"))}
+
+    def is_spared():  # not if a new hour has just begun
+        before = disk()
+        send_canary()
+        rig.probe_again(home)
+        return disk() == before
+
+    first = disk()
+    send_canary()
+    assert disk()[rig.STATE / "quarantine/tmp"] != first[rig.STATE / "quarantine/tmp"]
+    assert is_spared() or is_spared() or is_spared()
+
+
+def test_without_its_directory_in_run_the_status_is_on_the_disk(home):
+    sandbox.wait_until("it has saved", rig.SAVED_STATUS.exists, interval=0.02)
+    home.stop()
+    rig.STATUS.parent.rename("/run/away")
+    try:
+        home.process = subprocess.Popen([home.program, "--net", "test"], stderr=subprocess.DEVNULL)
+        sandbox.wait_until("it listens", lambda: json.loads(rig.SAVED_STATUS.read_text())["is_listening"])
+    finally:
+        os.rename("/run/away", rig.STATUS.parent)
 
 
 def test_under_systemd_it_ends_when_its_routing_rule_is_lost(log, home, monkeypatch):

@@ -150,7 +150,7 @@ def test_the_web_unit_serves_the_metrics_and_cannot_read_the_key(debian):
 
 
 def ingress_status(debian):
-    return json.loads(debian.sh("cat /var/lib/meshd-ingress/libre/status.json"))
+    return json.loads(debian.sh("cat /run/meshd-ingress/libre/status.json"))
 
 
 def test_the_ingress_reaches_the_mail_server(debian):

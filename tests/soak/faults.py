@@ -140,6 +140,7 @@ def power_cut(c, strike):
     _power_off(c, strike.member)
     with c.disks_lock:
         c.disks[strike.member].lose_power()
+    c[strike.member].sh("rm -f /run/meshd-ingress/*/status.json")
     yield ""
     _power_on(c, strike.member)
 
@@ -277,7 +278,9 @@ def lost_store(c, strike):
 def lost_ingress_store(c, strike):
     """All but the quarantine, which is no cache."""
     c.kill(strike.member, INGRESS)
-    c[strike.member].sh(f"cd {INGRESS_STATE} && rm -f status.json messages.log")
+    c[strike.member].sh(
+        f"cd {INGRESS_STATE} && rm -f status.json messages.log /run/meshd-ingress/*/status.json"
+    )
     yield ""
     c.start(strike.member)
 

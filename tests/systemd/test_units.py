@@ -110,6 +110,7 @@ def test_a_message_passes_the_relay_and_the_ingress(community, ana):
 
 def test_the_oneshot_units_succeed(ana):
     ana.sh(f"systemctl start meshd-relay-config@{NET} meshd-certificate@{NET}")
+    ana.sh(f"test -s /run/meshd-relay-config.{NET} && test -s /run/meshd-ingress/{NET}/status.json")
 
 
 def test_killed_services_come_back(community, ana):

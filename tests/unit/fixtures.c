@@ -171,6 +171,7 @@ void node_init(
 	        .settings = settings_copy(settings),
 	        .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)},
 	        .started_ms = 1000000,
+	        .changed_ms = 1000000,
 	        .settings_generation = 1};
 	memcpy(ctx->key, self->key, KEY_SIZE);
 	rng_init(&ctx->rng, seed);

@@ -91,6 +91,28 @@ static void a_job_is_repeated_an_interval_after_its_end(void **state)
 	assert_int_equal(starts_after(1, JOB_QUEUE), 1);
 }
 
+static void in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend(void **state)
+{
+	const uint8_t stranger[KEY_SIZE] = {9};
+
+	(void)state;
+	assert_int_equal(starts_after(CALM_AFTER_MS, JOB_RECIPIENTS), 1);
+	end_job(JOB_RECIPIENTS, started[0], JOB_OK);
+	context_event(&ctx, &(struct event){.code = EVENT_MEMBER_ADDED, .member = stranger});
+	assert_int_equal(starts_after(15 * MINUTE_MS - 1, JOB_RECIPIENTS), 0);
+	assert_int_equal(starts_after(1, JOB_RECIPIENTS), 1);
+	end_job(JOB_RECIPIENTS, started[0], JOB_ERROR_FAILED);
+	assert_int_equal(starts_after(MINUTE_MS, JOB_RECIPIENTS), 1);
+	end_job(JOB_RECIPIENTS, started[0], JOB_OK);
+	assert_int_equal(starts_after(MINUTE_MS / 2, JOB_RECIPIENTS), 0);
+	context_event(&ctx, &(struct event){.code = EVENT_MTA_DOWN});
+	assert_true(tasks_deadline(&ctx) <= ctx.now.mono_ms);
+	assert_int_equal(starts_after(MINUTE_MS / 2 - 1, JOB_RECIPIENTS), 0);
+	assert_int_equal(starts_after(1, JOB_RECIPIENTS), 1);
+	end_job(JOB_RECIPIENTS, started[0], JOB_OK);
+	assert_int_equal(starts_after(MINUTE_MS, JOB_RECIPIENTS), 1);
+}
+
 static void failures_back_off_and_are_observed(void **state)
 {
 	static const int64_t waits_ms[] = {2000, 4000, 8000, 15000, 15000};
@@ -310,6 +332,7 @@ static void a_success_and_a_refresh_each_reset_the_back_off(void **state)
 }
 
 UNIT_MAIN(TEST(a_value_outlasts_a_failure), TEST(a_job_is_repeated_an_interval_after_its_end),
+        TEST(in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend),
         TEST(failures_back_off_and_are_observed), TEST(no_task_loses_a_recheck_during_its_job),
         TEST(a_check_waits_for_a_job_that_began_after_it), TEST(the_result_of_a_restarted_job_is_dropped),
         TEST(a_subject_without_work_rests_until_it_is_wanted), TEST(a_pause_outlasts_a_refresh),

@@ -5,7 +5,8 @@
 # reload what has changed. Does nothing before `meshctl setup relay`.
 #
 # The whole configuration follows from meshd.conf and the files beside this script, so whatever was edited or
-# lost is written again. Root runs this before the relay starts, and every minute while it runs.
+# lost is written again. Root runs this before the relay starts, and while it runs, within a minute of a
+# change. A further file that this script depends on belongs into cli/relay_stamp.c.
 set -eu
 # shellcheck source=../lib.sh
 . "$share/lib.sh"
@@ -240,7 +241,7 @@ write_configuration() {
 #
 # The operator's own server finds the public address behind a friend's MX, and so does an exit. Many routers
 # do not lead such a connection back inside, and the others hide who made it. So this machine does that
-# itself, whatever the server is. Without the rules that mail only waits, and they are back within a minute.
+# itself, whatever the server is. Without the rules that mail only waits, and they are back in 15 minutes.
 
 # hairpin_rules: the first chain is for programs on this machine, and the second for its containers. Port 25
 # of the loopback address may be the operator's server. meshd's probes must see what the router does. The
@@ -311,6 +312,7 @@ postfix_would_loop() {
 write_marks() {
 	mark port-taken is_unusable 25
 	mark port-27-taken is_unusable 127.0.0.1:$LOOPBACK_PORT
+	mark port-2587-taken is_unusable $OUTBOUND_PORT
 	mark old-ports has_old_ports
 	mark mail-loops postfix_would_loop
 }

@@ -53,7 +53,8 @@ def test_nobody_else_has_reached_the_only_publisher(community, operator):
 
     luz = community["luz"]
     shut_outgoing_port_25(luz)
-    luz.sh(f"systemctl stop meshd-ingress@{NET} && rm /var/lib/meshd-ingress/{NET}/status.json")
+    luz.sh(f"systemctl stop meshd-ingress@{NET}")
+    luz.sh(f"rm /run/meshd-ingress/{NET}/status.json /var/lib/meshd-ingress/{NET}/status.json")
     luz.sh(f"systemctl restart meshd@{NET} && systemctl start meshd-ingress@{NET}")
     operator.by_hand("relay_unreached", write_from_outside)
     operator.repair("luz")
