@@ -16,7 +16,7 @@ from tests.support import sandbox
 from tests.support.build import Build
 
 SUITES = {"relay": relay, "idle": idle, "mail": mail, "gossip": gossip, "growth": growth, "core": core}
-SILENCE_SECONDS = 480  # a suite that yields no figure for so long is ended
+SILENCE_SECONDS = 600  # a suite that yields no figure for so long is ended
 
 
 def parse_arguments():
