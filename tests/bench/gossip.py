@@ -172,7 +172,7 @@ def append(path, text):
 
 def init_member(build, prefix, number, environment):
     """Runs `meshctl init`. Returns the member's line for the `friends` files of others."""
-    for directory in ("run/meshd", "var/lib/meshd", "var/lib/meshd-ingress"):
+    for directory in ("run/meshd", "run/meshd-ingress", "var/lib/meshd", "var/lib/meshd-ingress"):
         (prefix / directory / "bench").mkdir(parents=True)
     command = [build.meshctl, "--prefix", prefix, "--net", "bench", "init", "--yes"]
     command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", "mx.libre.test"]

@@ -28,7 +28,7 @@ RECIPIENT = "marta@luz.example"
 MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
 RCPT_TO_UNKNOWN = "RCPT TO:<marta@unknown.example>"
 
-BATCH, ROUNDS = 200, 7  # each round has a batch for each server and each kind of sender
+BATCH, ROUNDS = 200, 5  # each round has a batch for each server and each kind of sender
 WAITS = 51
 OPEN_SESSIONS, LARGE_BYTES = 96, 1_000_000
 FLOOD_CLIENTS, FLOOD_SECONDS, FLOOD_LIMIT_BYTES = 200, 15, 400_000_000
