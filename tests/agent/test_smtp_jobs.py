@@ -445,6 +445,17 @@ def test_a_command_gets_the_alert_and_mail_is_the_fallback(job, configure):
     assert received and sandbox.read(f"{script}.out").startswith("1 firing [ALERT ana.test] ")
 
 
+def test_the_roster_is_written_only_if_it_differs(job):
+    directory = f"{sandbox.SCRATCH}/var/lib/meshd/test"
+    sandbox.run("mkdir", "-p", directory)
+
+    def write(checked_ms):
+        assert job("relay-roster", relays=[], checked_ms=checked_ms) == {}
+        return sandbox.run("stat", "-c", "%i %z", f"{directory}/ingress-relays.json").stdout
+
+    assert write(1) == write(1) != write(2)
+
+
 def test_the_status_of_the_ingress_has_its_disk_and_a_bad_file_is_an_error(job):
     directory = f"{sandbox.SCRATCH}/var/lib/meshd-ingress/test"
     sandbox.run("mkdir", "-p", directory)
