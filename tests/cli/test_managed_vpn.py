@@ -77,6 +77,7 @@ def test_block_removes_the_peer(blank, tinc, ana):
     assert f"{tinc}\n<remove-peer>\n<{derived_address(ana)}>\n" in blank.ok("block", ana.split()[2])
 
 
+@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
 def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
     stubs = "systemctl() { :; }; sleep() { :; }"
     blank.stub_script("vpn.sh", f"{stubs}; share={build.share}; . $share/vpn.sh\n")
@@ -210,6 +211,7 @@ def monitor_writing(build, server, tinc, friend):
                 monitor.kill()
 
 
+@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
 def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana):
     with monitor_writing(build, blank, tinc, ana):
         blank.ok("block", ana.split()[2])
@@ -217,6 +219,7 @@ def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana)
     assert "ConnectTo" not in (tinc / "tinc.conf").read_text()
 
 
+@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
 def test_the_monitor_and_a_new_friend_do_not_mix_their_files(build, blank, tinc, ana, key_line_of):
     line = key_line_of("rosa")
     rosa = line.replace("10.66.0.11", derived_address(line))
