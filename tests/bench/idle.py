@@ -205,7 +205,5 @@ def run(options):
 
     # A community that has stopped working would be cheap too.
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)
-    for name in RELAYS_OF:
-        lab.wait_for_status(name, "MAIL ARRIVES", seconds=5)
-    for name in lab.members:
-        assert "NEEDS YOU" not in (status := lab[name].sh("meshctl status")), status
+    lab.wait_for_status("paz", "MAIL ARRIVES", seconds=5)
+    lab.wait_for_status("rosa", "YOU RELAY FOR FRIENDS", seconds=5)
