@@ -496,7 +496,8 @@ static void an_exits_report_can_outweigh_its_probe(void **state)
 	exit_world.names = EXIT_NAMES_OK;
 	expect_way_out("",
 	        "{'exits': [{'state': 'proven', 'report': {'port': 'open', 'names': 'ok', 'limit': 5,"
-	        " 'used': 0, 'helo': 'eva.test', 'ptr': 'ptr.test', 'stuck': {'count': 0}}}]}");
+	        " 'used': 0, 'helo': 'eva.test', 'ptr': 'ptr.test', 'stuck': {'count': 0},"
+	        " 'carries_bounces': false}}]}");
 	exit_world.names = EXIT_NAMES_PTR_ELSEWHERE;
 	expect_way_out("exit_needs_attention/names eva", "{'exits': [{'state': 'untested'}]}");
 	exit_world.port = EXIT_PORT_BLOCKED;
