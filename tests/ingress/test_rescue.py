@@ -48,11 +48,6 @@ class Rescue:
         return self.output()
 
 
-@pytest.fixture(scope="module", autouse=True)
-def own_run(installed):
-    sandbox.tmpfs("/run")
-
-
 @pytest.fixture
 def start(home, build):
     """Returns a function that starts the command, and by default waits until it has the port."""
