@@ -510,7 +510,6 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
                         .interval_ms = SECONDS(20),
-                        .calm_ms = MINUTES(1),
                         .retry_ms = SECONDS(3)}},
         /* A retry of a notice is a duplicate if only the final SMTP reply was lost. So retries are slow. */
         [JOB_QUARANTINE_NOTICE] = {"quarantine-notice", WHOLE(domains_schema), NOTHING,
