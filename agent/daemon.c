@@ -40,6 +40,7 @@ static void on_poll(uv_timer_t *timer)
 
 	sd_notify_send(&daemon->service_manager, "WATCHDOG=1\n");
 	host_monitor_poll(&daemon->host_monitor, &daemon->agent);
+	deferred_socket_update(&daemon->deferred_socket, &daemon->agent);
 }
 
 static void on_signal(uv_signal_t *handle, int number)
@@ -120,7 +121,7 @@ static int serve(struct daemon *daemon)
 	agent_reload(agent);
 	if (!agent->has_config)
 		return EXIT_MISCONFIGURED;
-	deferred_socket_open(&daemon->deferred_socket, agent);
+	deferred_socket_update(&daemon->deferred_socket, agent);
 
 	agent_log_now(agent, &(struct event){.code = EVENT_STARTED});
 	host_monitor_poll(&daemon->host_monitor, agent);

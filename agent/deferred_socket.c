@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/deferred_socket.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -22,19 +21,17 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		core_report_deferred(deferred->agent->core, agent_now(), domain);
 }
 
-void deferred_socket_open(struct deferred_socket *deferred, struct agent *agent)
+static void try_to_open(struct deferred_socket *deferred, struct agent *agent, const char *path)
 {
-	const struct path path = path_join(agent->paths.run, DEFERRED_SOCKET);
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return;
-	memcpy(address.sun_path, path.text, strnlen(path.text, sizeof address.sun_path - 1));
-	unlink(path.text);
-	if (bind(fd, (struct sockaddr *)&address, sizeof address) != 0 || chmod(path.text, 0666) != 0) {
-		perror(path.text);
-		close(fd);
+	memcpy(address.sun_path, path, strnlen(path, sizeof address.sun_path - 1));
+	unlink(path);
+	if (bind(fd, (struct sockaddr *)&address, sizeof address) != 0 || chmod(path, 0660) != 0) {
+		close(fd); /* a member that does not relay has no such directory */
 		return;
 	}
 	*deferred = (struct deferred_socket){.agent = agent, .fd = fd};
@@ -43,12 +40,22 @@ void deferred_socket_open(struct deferred_socket *deferred, struct agent *agent)
 	uv_poll_start(&deferred->poll, UV_READABLE, on_readable);
 }
 
+void deferred_socket_update(struct deferred_socket *deferred, struct agent *agent)
+{
+	const struct path path = path_join(agent->paths.var, DEFERRED_SOCKET);
+
+	if (deferred->agent == NULL)
+		try_to_open(deferred, agent, path.text);
+	else if (access(path.text, F_OK) != 0)
+		deferred_socket_close(deferred);
+}
+
 void deferred_socket_close(struct deferred_socket *deferred)
 {
 	if (deferred->agent == NULL)
 		return;
 	uv_close((uv_handle_t *)&deferred->poll, NULL);
 	close(deferred->fd);
-	unlink(path_join(deferred->agent->paths.run, DEFERRED_SOCKET).text);
+	unlink(path_join(deferred->agent->paths.var, DEFERRED_SOCKET).text);
 	deferred->agent = NULL;
 }

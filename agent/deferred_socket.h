@@ -3,8 +3,8 @@
  * The socket at which the relay's milter names each domain that Postfix has deferred for lack of a route
  * (proto/health/unclaimed_domains.h). A datagram is one domain, and gets no answer.
  *
- * The milter must not have the control socket, and meshd cannot give a file to the milter's group. So every
- * local user may write here. That gives away nothing: anybody can name any domain at port 25.
+ * It lies beside the milter's table, whose directory gives it the milter's group. No other user may write to
+ * it: a datagram can carry a lingering TCP socket, and the reader then waits until that is closed.
  */
 #pragma once
 
@@ -17,8 +17,11 @@ struct deferred_socket {
 	int fd;
 };
 
-/* Takes over the socket's name, so the caller must have the control socket. Stays closed if it fails. */
-void deferred_socket_open(struct deferred_socket *deferred, struct agent *agent);
+/*
+ * Opens the socket once its directory exists, and closes it if that was deleted. Call it regularly, at most
+ * once in a turn of the loop. It takes over the socket's name, so the caller must have the control socket.
+ */
+void deferred_socket_update(struct deferred_socket *deferred, struct agent *agent);
 
 /* Closes it, if it is open. `deferred` must live until the loop has run once more. */
 void deferred_socket_close(struct deferred_socket *deferred);

@@ -12,7 +12,7 @@
 #define NEXT_MX_KEY_FILE "mx-next.pem"
 /* In paths.etc: one line, with which the home's server logs in. The smarthost port is closed without it. */
 #define SMARTHOST_PASSWORD_FILE "smarthost-password"
-#define DEFERRED_SOCKET "deferred.sock" /* in paths.run; see agent/deferred_socket.h */
+#define DEFERRED_SOCKET "tables/milter/deferred.sock" /* in paths.var; see agent/deferred_socket.h */
 
 enum {
 	NET_NAME_MAX = 32,

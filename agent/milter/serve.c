@@ -39,7 +39,7 @@ static bool find_route(void *context, const char *local_part, const char *domain
 static void report_deferred(void *context, const char *domain)
 {
 	const struct path path =
-	        path_join(((struct connection *)context)->milter->paths.run, DEFERRED_SOCKET);
+	        path_join(((struct connection *)context)->milter->paths.var, DEFERRED_SOCKET);
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 

@@ -3,6 +3,7 @@
 
 import itertools
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -81,9 +82,14 @@ def test_a_second_daemon_does_not_start(meshd, build):
     assert second.returncode == 1 and "control.sock" in second.stdout
 
 
-def test_any_user_may_report_a_deferred_domain(meshd):
-    path = f"{sandbox.SCRATCH}/run/meshd/test/deferred.sock"
-    assert os.stat(path).st_mode & 0o777 == 0o666
+def test_only_the_milters_group_may_report_a_deferred_domain(meshd):
+    path = f"{VAR}/tables/milter/deferred.sock"
+    for _ in ("the directory is created", "it was lost"):
+        shutil.rmtree(f"{VAR}/tables", ignore_errors=True)
+        os.makedirs(os.path.dirname(path))
+        sandbox.wait_until(
+            "it is open", lambda: os.path.exists(path) and os.stat(path).st_mode & 0o777 == 0o660
+        )
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as milter:
         for domain in (b"", b"no domain", b"x" * 300, b"shop.test"):
             milter.sendto(domain, path)

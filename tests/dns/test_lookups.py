@@ -20,7 +20,7 @@ TRUE_MX, FORGED_MX = "mail.true.example", "mail.thief.example"
 REPORT_DEFERRED = f"""
 import socket, sys
 milter = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-milter.sendto(sys.argv[1].encode(), "/run/meshd/{NET}/deferred.sock")
+milter.sendto(sys.argv[1].encode(), "/var/lib/meshd/{NET}/tables/milter/deferred.sock")
 """
 
 
@@ -170,6 +170,8 @@ def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
     zone = "".join(f"{name} {data}\n" for name, data in records.items())
     serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
     delegate(world, "shop.example", ns=hoster.public)
+    as_nobody = ("runuser", "-u", "nobody", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, "shop.example")
+    assert "PermissionError" in ana.run(*as_nobody, check=False).stdout
     for domain in ("--help", "", "x" * 300, *(f"{name}.shop.example" for name in reversed(records))):
         ana.run("runuser", "-u", "meshd-milter", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, domain)
 

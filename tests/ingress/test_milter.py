@@ -222,11 +222,9 @@ def test_meshd_is_told_a_domain_that_postfix_has_deferred(postfix):
         postfix.send("D", "R{rcpt_host}\x004.3.2\0{rcpt_mailer}\0error\0")
         assert postfix.ask("R", "<x@Shop.test>\0").startswith("y451")
 
-    sandbox.tmpfs("/run")
     defer()  # meshd is down
-    os.makedirs("/run/meshd/test")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as meshd:
-        meshd.bind("/run/meshd/test/deferred.sock")
+        meshd.bind(f"{VAR}/tables/milter/deferred.sock")
         for _ in range(600):  # more than the socket holds
             defer()
         assert meshd.recv(999) == b"shop.test"

@@ -290,10 +290,10 @@ class TestRelay:
     def test_a_domain_without_a_route_is_reported_and_costs_no_process(self, relay, home):
         """SPEC 8.7"""
         home.route("active")
-        os.makedirs("/run/meshd/libre", exist_ok=True)
+        path = f"{servers.VAR}/tables/milter/deferred.sock"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as meshd:
-            meshd.bind("/run/meshd/libre/deferred.sock")
-            os.chmod("/run/meshd/libre/deferred.sock", 0o666)
+            meshd.bind(path)
+            os.chmod(path, 0o660)
             meshd.settimeout(60)
             replies = transaction(f"mesh-probe@{PROBE_HOST}", home.user, '"a@b"@Shop.test')
             assert [reply[:3] for reply in replies] == ["550", "250", "450", "250"]

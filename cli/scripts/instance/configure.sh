@@ -81,7 +81,8 @@ change_tables() {
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
 	{ cat "$routes_copy" 2>/dev/null || :; } | as_meshd "$share/relay/driver" write-tables "$var" "$etc"
-	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."; chmod 2750 "$1/milter/."'
+	change_tables meshd-milter 'chgrp meshd-milter "$1/milter/."; chmod 2750 "$1/milter/."'
+	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."' # new files now get that group
 	change_tables postfix 'chgrp postfix "$1/." "$1"/*.lmdb; chmod 640 "$1"/*.lmdb; chmod 2755 "$1/."'
 }
 
