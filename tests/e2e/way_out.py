@@ -10,6 +10,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 SETUP = "meshctl setup out --yes"
+SCRIPTS_OF_1_0 = SOURCE / "tests/e2e/way_out_1.0"  # as they were released; never edit them
 
 
 def spf_records(text):
@@ -55,12 +56,11 @@ def set_up_as_version_1_0(community, name, exit, mta):
     """Lets the kept script of version 1.0 edit the member's server. It gets the exit's pin from us."""
     machine = community[name]
     wait_until(f"{name} learns of the offer", lambda: community.member(name, exit)["offers_exit"], SECONDS)
-    package = SOURCE / "tests/upgrade/releases/1.0/meshd_1.0_amd64.deb"
-    sandbox.run("dpkg-deb", "--extract", package, machine.path("/tmp/old"))
+    share = "/tmp/old"
+    sandbox.run("cp", "-r", "--no-preserve=mode", SCRIPTS_OF_1_0, machine.path(share))
     pin = community[exit].sh(
         f"openssl pkey -in /etc/meshd/{NET}/tls.pem -pubout -outform DER | sha256sum | cut -c 1-64"
     )
-    share = "/tmp/old/usr/share/meshd"
     script = machine.read(f"{share}/setup/{mta}-out.sh")
     machine.write(f"{share}/setup/out.sh", script.replace("$(outbound_pins)", pin.strip()))
     machine.sh(f"MESHD_SHARE={share} {SETUP}")
