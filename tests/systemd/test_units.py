@@ -190,9 +190,11 @@ def test_the_relay_logs_nothing_to_the_mail_facility(ana):
     assert not [origin for origin in origins if any(name.startswith("meshd") for name in origin)]
 
 
-def test_a_deleted_configuration_is_written_again(community, ana):
-    """The relay has to restart for it, since its mount still has the deleted directory."""
-    ana.sh(f"rm -r {RELAY_CONFIG}")
+@pytest.mark.parametrize("afterwards", ["true", f"systemctl kill {RELAY}"], ids=["running", "ended"])
+def test_a_deleted_configuration_is_written_again(community, ana, afterwards):
+    """A running relay's mount still has the deleted directory. Without one, systemd cannot start it."""
+    deliver(community)
+    ana.sh(f"rm -r {RELAY_CONFIG}; {afterwards}")
     wait_until(
         "the running relay has a main.cf",
         lambda: ana.sh(f"ls /proc/{show(ana, RELAY, 'MainPID')}/root/etc/postfix/main.cf"),
