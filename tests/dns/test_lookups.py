@@ -170,8 +170,11 @@ def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
     zone = "".join(f"{name} {data}\n" for name, data in records.items())
     serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
     delegate(world, "shop.example", ns=hoster.public)
+    directory = f"/var/lib/meshd/{NET}/tables/milter"
+    ana.sh(f"install -d -o meshd -g meshd-milter -m 2750 {directory}")  # as a relay has it
+    wait_until("meshd has the socket", lambda: ana.sh(f"find {directory} -type s -perm 660"))
     as_nobody = ("runuser", "-u", "nobody", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, "shop.example")
-    assert "PermissionError" in ana.run(*as_nobody, check=False).stdout
+    assert "PermissionError" in ana.run(*as_nobody, check=False)
     for domain in ("--help", "", "x" * 300, *(f"{name}.shop.example" for name in reversed(records))):
         ana.run("runuser", "-u", "meshd-milter", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, domain)
 
