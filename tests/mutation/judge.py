@@ -70,7 +70,7 @@ def _confine(switches):
         *("--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--tmpfs", "/run"),
         *("--size", str(MEMORY_MAX), "--perms", "1777", "--tmpfs", "/tmp", "--setenv", "TMPDIR", "/tmp"),
         *("--ro-bind", directory, directory, "--chdir", tree.SOURCE.resolve()),  # they may be below /tmp
-        *("--bind", switches, "/run/mutants"),
+        *("--bind", switches, "/dev/mutants"),  # not in /run, which tests cover with their own
     )
 
 

@@ -16,7 +16,7 @@ static unsigned char *mutant_switches;
 /* Runs before main(), and so before a program gives up its rights. */
 __attribute__((constructor)) static void mutant_map_switches(void)
 {
-	FILE *file = fopen("/run/mutants", "r+");
+	FILE *file = fopen("/dev/mutants", "r+");
 
 	if (file == NULL)
 		return;
