@@ -7,6 +7,9 @@
 #include "proto/util/sorted.h"
 #include "proto/wire/schema.h"
 
+/* For a FAREWELL to arrive. If the link ended under it, the other side would wait for it for 16 days. */
+enum { FAREWELL_TRANSIT_MS = 5000 };
+
 static const struct field record_fields[] = {
         FIELD(FIELD_COPY, struct parting, key, 0),
         FIELD(FIELD_FLAG, struct parting, has_refused_us, 0),
@@ -204,6 +207,8 @@ bool partings_take_farewell(struct partings *partings, struct context *ctx, cons
 		return false;
 	if (!parting->has_refused_us && settings_former(ctx->settings, key) == NULL)
 		return false;
+	if (!parting->is_told)
+		parting->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
 	raise_flag(partings, ctx, parting, &parting->is_told);
 	return true;
 }
@@ -236,5 +241,5 @@ bool partings_is_over(const struct partings *partings, const struct context *ctx
 		return true;
 	if (parting->ties.may_have_route || partings_await_farewell(partings, ctx, key))
 		return false;
-	return parting->is_told || !parting->was_its_relay;
+	return !parting->was_its_relay || (parting->is_told && ctx->now.mono_ms >= parting->heard_ms);
 }

@@ -28,6 +28,7 @@ struct parting {
 	bool was_its_relay;     /* so it waits for our FAREWELL */
 	bool has_said_farewell; /* it has none of our mail, and queues no more */
 	bool is_told;           /* we have promised it the same */
+	int64_t heard_ms;       /* monotonic: by then it has got that promise. Not stored */
 
 	struct parting_ties {
 		bool has_route;      /* we route a domain to it */

@@ -157,7 +157,11 @@ static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
 	assert_int_equal(route_at(EVA), ROUTE_DELETED);
 	assert_false(is_over(EVA, LUZ));
 	cluster.nodes[LUZ].is_offline = false;
-	cluster_wait(150);
+	for (unsigned waited_s = 0; waited_s < 150 && luz_admits(EVA); waited_s++)
+		cluster_wait(1);
+	assert_false(luz_admits(EVA));
+	assert_false(is_over(EVA, LUZ)); /* she cannot know yet that her FAREWELL has arrived */
+	cluster_wait(30);
 	assert_true(is_over(EVA, LUZ));
 	assert_true(is_over(LUZ, EVA));
 }
