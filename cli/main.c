@@ -16,6 +16,8 @@
 #include "cli/command.h"
 #include "cli/net_option.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/buffer.h"
 #include "store/spelling.h"
 
 struct invocation {
@@ -286,12 +288,29 @@ static enum exit_status conclude(const struct invocation *call, enum exit_status
 	return error == ERROR_NONE || status == EXIT_OK ? status : error_exit_status(error);
 }
 
+/* We run programs such as meshd, postconf and nft. After a plain `su`, or in cron, PATH does not lead there.
+ */
+static void add_sbin_to_path(void)
+{
+	const char *path = getenv("PATH");
+	struct buffer extended = {.max = SIZE_MAX};
+	size_t length;
+
+	buffer_append_texts(
+	        &extended, path != NULL ? path : "/usr/bin:/bin", ":/usr/local/sbin:/usr/sbin:/sbin");
+	char *text = (char *)buffer_take_text(&extended, &length);
+
+	MEMORY(setenv("PATH", text, 1) == 0);
+	free(text);
+}
+
 int main(int argc, char **argv)
 {
 	struct invocation call = {.prefix = "", .words = allocate((size_t)argc + 1, sizeof(char *))};
 
 	/* meshd, the ingress and the VPN read what we write. Each secret gets a stricter mode of its own. */
 	umask(022);
+	add_sbin_to_path();
 	i18n_init(NULL);
 	if (argc < 1 || sodium_init() < 0)
 		return EXIT_FAILED;

@@ -28,6 +28,12 @@ def test_a_truncated_script_does_nothing(server):
     assert run_script(script[: script.index("echo second")]) == ""
 
 
+def test_scripts_find_programs_in_sbin_with_the_path_of_cron(server, monkeypatch):
+    monkeypatch.setenv("PATH", "/usr/bin:/bin")
+    server.stub_script("setup/out.sh", 'echo "$PATH"\n')
+    assert server.ok("setup", "out", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
+
+
 def test_out_gets_the_server_and_the_exits(server):
     server.stub_script("setup/out.sh", 'echo "$*"\n')
     assert server.ok("setup", "out", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
