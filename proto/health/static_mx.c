@@ -19,7 +19,11 @@ bool static_mx_suits(const struct relay_health *relay)
 bool static_mx_wants(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
 {
-	return static_mx_suits(relay) && !relay->decision.is_left_out &&
+	/* Our beacon says "down" until the first probe of our relay, and for a moment after it. */
+	bool is_starting = member_is_self(relay->relay) && relay->decision.standing == STANDING_MTA_DOWN &&
+	                   !reason_is_set(&inputs->mta->reason);
+
+	return static_mx_suits(relay) && (!relay->decision.is_left_out || is_starting) &&
 	       !health_has_lost_address(ctx, inputs, relay->relay);
 }
 

@@ -18,7 +18,7 @@ bool static_mx_suits(const struct relay_health *relay);
 
 /*
  * Tests whether a static MX should have the relay's IPv4 address now: it suits, our card does not leave it
- * out, and no other server answers there.
+ * out, and no other server answers there. Our own relay counts from its start, until a probe has failed.
  */
 bool static_mx_wants(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay);

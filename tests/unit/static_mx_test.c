@@ -90,6 +90,20 @@ static void the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut(voi
 	expect("mx_elsewhere");
 }
 
+static void our_new_relay_is_offered_at_once_unless_it_is_down(void **state)
+{
+	(void)state;
+	cluster.world.mx[1] = (struct mx_record){0};
+	expect("mx_elsewhere");
+	cluster.nodes[LUZ].settings.relay = true;
+	cluster_configure(LUZ);
+	core_refresh_health(cluster.nodes[LUZ].core, cluster.now); /* no probe has ended yet */
+	assert_int_equal(core_view_node(cluster.nodes[LUZ].core).mx_address_count, 3);
+	cluster.nodes[LUZ].mta_is_down = true;
+	cluster_run(120);
+	assert_int_equal(cluster_view(LUZ).mx_address_count, 2);
+}
+
 static void an_ordinary_label_of_16_letters_names_nobody(void **state)
 {
 	(void)state;
@@ -435,6 +449,7 @@ UNIT_MAIN(STATIC_TEST(an_mx_host_that_has_only_addresses_of_our_relays_is_not_fo
         STATIC_TEST(a_relay_without_a_domain_is_in_order_before_its_first_route),
         STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_unset_is_forgotten),
         STATIC_TEST(the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut),
+        STATIC_TEST(our_new_relay_is_offered_at_once_unless_it_is_down),
         STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),
         STATIC_TEST(an_address_that_is_no_relays_is_red),
         STATIC_TEST(a_name_without_its_final_dot_is_diagnosed_as_such),
