@@ -6,6 +6,8 @@
 #include "agent/control/json_fields.h"
 #include "proto/ingress/kept_mail.h"
 
+enum { IN_TRANSIT_S = 150 }; /* a delivery, and then the wait for the next listing and its report */
+
 /* Messages, and the relays that have them. */
 struct tally {
 	uint64_t messages;
@@ -51,6 +53,13 @@ static json_t *tally_object(const struct tally *tally)
 	return object;
 }
 
+/* Returns true for new mail that was never deferred, such as a canary that a listing has caught on its way.
+ */
+static bool is_in_transit(const struct queue_stats *stats, int64_t now_s)
+{
+	return stats->deferral == DEFERRAL_NONE && stats->oldest_s > now_s - IN_TRANSIT_S;
+}
+
 json_t *json_waiting_mail(const struct core *core)
 {
 	struct node_view node = core_view_node(core);
@@ -59,7 +68,8 @@ json_t *json_waiting_mail(const struct core *core)
 	unsigned count = core_view_queue(core, &entries);
 
 	for (unsigned i = 0; i < count; i++) {
-		if (settings_claims(node.settings, entries[i].stats.domain))
+		if (settings_claims(node.settings, entries[i].stats.domain) &&
+		        !is_in_transit(&entries[i].stats, node.now.wall_ms / 1000))
 			tally_add(&tally, core, entries[i].relay != NULL ? entries[i].relay : node.key,
 			        entries[i].stats.count);
 	}

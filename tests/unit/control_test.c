@@ -138,7 +138,33 @@ static void status_sums_up_what_waits_and_what_was_kept(void **state)
 	assert_int_equal(waiting, 0);
 }
 
-UNIT_MAIN(CLUSTER_TEST(status_sums_up_what_waits_and_what_was_kept),
+static int waiting_for_luz(void)
+{
+	int waiting = -1;
+
+	assert_int_equal(json_unpack(execute(LUZ, "{\"command\":\"status\"}"), "{s:{s:{s:i}}}", "result",
+	                         "waiting", "messages", &waiting),
+	        0);
+	return waiting;
+}
+
+static void new_mail_waits_only_once_it_was_deferred_or_is_late(void **state)
+{
+	struct queue_stats *at_ana = &cluster.nodes[ANA].queued, *at_eva = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	at_ana->oldest_s = at_eva->oldest_s = cluster.now.wall_ms / 1000;
+	at_ana->count = 1;
+	at_eva->count = 2;
+	at_eva->deferral = DEFERRAL_CONNECTION;
+	cluster_run(120);
+	assert_int_equal(waiting_for_luz(), 2);
+	cluster_run(60);
+	assert_int_equal(waiting_for_luz(), 3);
+}
+
+UNIT_MAIN(CLUSTER_TEST(new_mail_waits_only_once_it_was_deferred_or_is_late),
+        CLUSTER_TEST(status_sums_up_what_waits_and_what_was_kept),
         CLUSTER_TEST(each_malformed_request_has_an_error_code),
         CLUSTER_TEST(status_has_a_diagnosis_as_codes_and_typed_fields),
         CLUSTER_TEST(find_gives_what_is_needed_to_add_a_friend),
