@@ -163,9 +163,8 @@ enum exit_status command_domain_remove(struct cli *cli)
 	enum exit_status status = apply(cli, cli->argc, remove_domain);
 
 	if (status == EXIT_OK)
-		print("%s",
-		        _("Done. Relays still deliver its mail here while its MX names you, for 30 days at "
-		          "most.\nNow point its MX to the server that has its mailboxes.\n"));
+		print("%s", _("Done. Mail that relays bring for it is now deferred.\n"
+		              "Point its MX to the server that has its mailboxes.\n"));
 	return status;
 }
 
