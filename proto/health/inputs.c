@@ -150,13 +150,19 @@ uint64_t health_reported_count(
 	return 0;
 }
 
+bool health_has_current_report(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
+{
+	return health_is_heard(ctx, inputs, relay) && relay->beacon.mail_up;
+}
+
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, struct reason *reason)
 {
 	const struct member *self = inputs->members->self;
 	const struct relay_report *report = health_report_of(inputs, relay);
 
-	if (relay == self || !member_serves(relay, self) || !health_is_heard(ctx, inputs, relay) ||
+	if (relay == self || !member_serves(relay, self) || !health_has_current_report(ctx, inputs, relay) ||
 	        !report->is_home_failing)
 		return false;
 	*reason = NO_REASON;

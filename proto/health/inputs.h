@@ -129,8 +129,15 @@ uint64_t health_reported_count(
         const struct health_inputs *inputs, const struct member *relay, const char *domain);
 
 /*
- * Tests whether `relay` serves us, is heard, and reports that it cannot deliver to us. If so, stores the
- * reason that its queue report gives, or "".
+ * Tests whether the queue report of `relay` tells of the present: it is heard, and its MTA is up. Without the
+ * MTA it cannot list its queue, and so cannot take back what it has reported.
+ */
+bool health_has_current_report(
+        const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
+
+/*
+ * Tests whether `relay` serves us, and has a current report that it cannot deliver to us. If so, stores the
+ * reason that this gives, or "".
  */
 bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, struct reason *reason);

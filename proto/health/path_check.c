@@ -351,7 +351,7 @@ static struct finding diagnose_home(const struct path *path)
 		struct reason reason;
 
 		if (member_is_self(relay) || !health_is_served_by(path->inputs, relay) ||
-		        !health_is_heard(path->ctx, path->inputs, relay))
+		        !health_has_current_report(path->ctx, path->inputs, relay))
 			continue;
 		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, &reason))
 			return plain(FINDING_NONE);

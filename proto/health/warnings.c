@@ -344,7 +344,7 @@ static void check_own_mail(struct survey *survey)
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, &reason))
 			survey_add(survey, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =
 			        health_delivery_detail(survey->inputs, friend);
-		else if (health_is_heard(survey->ctx, survey->inputs, friend))
+		else if (health_has_current_report(survey->ctx, survey->inputs, friend))
 			check_reported_queue(survey, friend);
 	}
 }

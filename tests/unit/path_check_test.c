@@ -215,6 +215,22 @@ static void the_word_of_a_relay_that_has_gone_silent_expires(void **state)
 	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
 }
 
+static void a_relay_whose_mta_is_down_says_nothing_about_our_home(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->home_status = HOME_UNREACHABLE;
+	cluster_run(120);
+	eva->mta_is_down = eva->queue_job_fails = true;
+	cluster_run(120);
+	eva->home_status = HOME_GOOD; /* she cannot report that */
+	expect_after(120, "ok");
+	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
+	cluster.nodes[ANA].home_status = HOME_UNREACHABLE;
+	expect_after(120, "home_unreachable");
+}
+
 static void a_quota_that_is_used_up_at_all_relays_stops_mail(void **state)
 {
 	(void)state;
@@ -486,6 +502,7 @@ UNIT_MAIN(CLUSTER_TEST(a_new_home_is_not_green_while_its_relay_holds_earlier_mai
         CLUSTER_TEST(one_relay_that_is_reachable_is_enough),
         CLUSTER_TEST(one_relay_cannot_make_the_path_fail_by_its_word),
         CLUSTER_TEST(the_word_of_a_relay_that_has_gone_silent_expires),
+        CLUSTER_TEST(a_relay_whose_mta_is_down_says_nothing_about_our_home),
         CLUSTER_TEST(a_quota_that_is_used_up_at_all_relays_stops_mail),
         CLUSTER_TEST(a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes),
         CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named),
