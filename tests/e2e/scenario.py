@@ -214,6 +214,7 @@ def luz_sees_where_her_mail_waits(community):
     luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
     wait_until_luz_reads(community, "waiting", "firing", "{0} messages wait at {1}.")
     wait_until("/health says that mail is down", lambda: page(luz, "health") == "critical\n503", SECONDS)
+    wait_until("luz knows why", lambda: "mta_down" in str(community.status("luz")["domains"]), SECONDS)
     community.type("luz", "meshctl status")
 
 
@@ -228,6 +229,11 @@ def luz_reads_her_mail_meanwhile(community):
     assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
 
 
+def holders(community):
+    """Returns the names of the relays at which luz's mail waits, by their last reports."""
+    return {relay["name"] for relay in community.status("luz")["waiting"]["relays"]}
+
+
 def luz_is_back(community):
     """She starts Postfix, and her friends deliver the originals at once."""
     luz = community["luz"]
@@ -236,6 +242,7 @@ def luz_is_back(community):
     community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
     wait_until_luz_reads(community, "kept", "resolved", "{1} kept {0} messages for you.")
     assert "stopped" in luz.sh("meshctl log"), "the log has lost the time before the power cut"
+    wait_until("ana and rosa report empty queues", lambda: holders(community) <= {"paz"}, SECONDS)
     community.type("luz", "meshctl status")
 
 
