@@ -25,8 +25,8 @@
 #   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
 #   certificate          that setting: "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty: not set
 #
-# paths.sh adds the paths that differ between systems. After the package is removed, undo.sh runs without all
-# these, with a copy of this file.
+# paths.sh adds the paths that differ between systems. After the package is removed, undo.sh runs without the
+# variables above, with copies of this file and of that.
 
 # shellcheck source=/dev/null
 [ -z "${share:-}" ] || . "$share/paths.sh"

@@ -5,8 +5,8 @@
 # `meshctl init` created. It replays the journals in /etc/meshd/undo backwards. Whatever the operator has
 # changed since then stays.
 #
-# When the package is removed, this file and lib.sh are copied to /etc/meshd. So it must work without
-# meshctl, its variables, and any other file of the package.
+# When the package is removed, this file, lib.sh and paths.sh are copied to /etc/meshd. So it must work
+# without meshctl, its variables, and any other file of the package.
 set -eu
 # shellcheck source=lib.sh
 . "${share:=$(dirname "$0")}/lib.sh"
