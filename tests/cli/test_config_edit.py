@@ -7,7 +7,7 @@ import re
 import pytest
 
 NOBODY = 65534
-needs_root = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
+needs_root = pytest.mark.sandbox(seconds=1)  # for a second user, which `namespaces` does not give
 
 
 def test_comments_and_blank_lines_stay(server):

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """undo.sh with journals written by hand, and with stubs for the MTA's programs."""
 
-import os
+import re
+import shutil
 import subprocess
 
 import pytest
 
-pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
+from tests.support.build import SOURCE
 
 POSTCONF = """case $1:$2 in
 -*X:* | *=*) echo "$*" >>changes ;;
@@ -23,6 +24,7 @@ class Undo:
         (directory / "bin").mkdir()
         for program in ("postfix", "touch"):
             self.stub(program, ":")
+        self.stub("id", "echo 0")
 
     def stub(self, program, code):
         path = self.directory / "bin" / program
@@ -40,6 +42,15 @@ class Undo:
 @pytest.fixture
 def undo(build, tmp_path):
     return Undo(build.share, tmp_path)
+
+
+def test_it_runs_with_the_files_that_a_removed_package_leaves(undo, tmp_path):
+    (command,) = re.findall(r"cp /usr/share/meshd/.*", (SOURCE / "debian/meshd.prerm").read_text())
+    for name in re.findall(r"/usr/share/meshd/(\S+)", command):
+        shutil.copy(f"{undo.share}/{name}", tmp_path)
+    undo.share = tmp_path
+    done = undo.run("dns")
+    assert done.returncode == 0, done.stderr
 
 
 def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):

@@ -47,10 +47,8 @@ def processes_of(machine):
 
 def hand_to(community, relay, *recipients, body="Hello!\n"):
     """Brings a message for each recipient to this relay, whichever the MX would choose."""
-    numbers = []
-    with community.external.network(), smtplib.SMTP(
-        community[relay].public, 25, "mail.outside.example"
-    ) as smtp:
+    numbers, address = [], community[relay].public
+    with community.external.network(), smtplib.SMTP(address, 25, "mail.outside.example") as smtp:
         for recipient in recipients:
             numbers.append(len(community.mail.sent) + 1)
             community.mail.sent[numbers[-1]] = recipient
