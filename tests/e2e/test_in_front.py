@@ -189,9 +189,10 @@ def test_the_relay_stands_in_front_of_a_container(community):
     rosa.sh("meshctl domain add rosa.example")
     assert "meshctl config set certificate" in refused(rosa, SETUP)
     rosa.sh("meshctl config set certificate none")
-    assert "-p 26:25 in place of -p 25:25" in refused(rosa, SETUP)
+    output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")  # podman 5 records that address
+    assert "-p 26:25 in place of -p 25:25" in output
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
-    output = refused(rosa, SETUP)
+    output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")
     assert output.startswith("Port 25 is closed") and "-p 25:25 in place of -p 26:25" in output, output
     container.start(rosa, 26)
     assert "Done." in rosa.sh(SETUP)

@@ -12,7 +12,7 @@ import time
 import uuid
 
 from tests.support import sandbox
-from tests.support.build import SOURCE
+from tests.support.build import SOURCE, UNPACKED
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
 from tests.support.world import LAB_HINTS, RESOLVER, ROOT_HINTS
@@ -50,10 +50,8 @@ def forget_the_host(root):
 
 def add_resolved(root):
     """Adds systemd-resolved as Debian ships it, with the World's resolver as if from DHCP."""
-    for directory in ("etc", "usr", "lib"):
-        sandbox.run(
-            "cp", "-a", f"{SOURCE}/build/beside/systemd-resolved/{directory}/.", f"{root}/{directory}/"
-        )
+    for directory in (UNPACKED / "systemd-resolved").iterdir():  # one by one: /lib and /sbin are links
+        sandbox.run("cp", "-a", f"{directory}/.", f"{root}/{directory.name}/")
     sandbox.write(f"{root}/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
     sandbox.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", f"{root}/etc/resolv.conf")
     sandbox.run("systemd-sysusers", f"--root={root}")

@@ -155,6 +155,7 @@ class InFront:
         (line,) = re.findall(r"^    (podman run .*\\\n.*)$", sandbox.read(SOURCE / "doc/outage.md"), re.M)
         laptop = ImageMember(world, "laptop", 13, pytestconfig.getoption("--debian")[-1], image, "podman")
         laptop.log_in()
+        laptop.install_packages("nftables")  # podman 5 recommends it, and needs it for a network of its own
         laptop.type("podman load -i correomesh-*.tar; install -d -o 4242 /srv/desk; cd /srv/desk")
         paz.sh("meshctl backup /var/tmp/paz.tar")
         shutil.copy(paz.path("/var/tmp/paz.tar"), laptop.path("/srv/desk/luz.tar"))
