@@ -20,9 +20,11 @@ static enum server_state state_of(const struct exchange_result *result)
 {
 	if (result->code / 100 == 2)
 		return SERVER_STATE_OK;
-	if (result->code == 0 || result->step < STEP_MAIL)
+	if (result->code == 0)
 		return SERVER_STATE_DOWN;
-	return result->code / 100 == 4 ? SERVER_STATE_DEFERS : SERVER_STATE_NO_POSTMASTER;
+	if (result->code / 100 == 4 || result->step < STEP_MAIL)
+		return SERVER_STATE_DEFERS;
+	return SERVER_STATE_NO_POSTMASTER;
 }
 
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result)
@@ -151,9 +153,7 @@ static void search_ipv6(struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
 
-	if (ingress->status.server == SERVER_STATE_DOWN || ingress->is_round_brief) {
-		finish_round(ingress);
-	} else if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
+	if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
 		ingress->status.accepts_ipv6 = true;
 		ingress->status.open_relay = (struct address){.length = 0};
 		survey_if_due(ingress);
@@ -180,7 +180,10 @@ static void on_probe(void *context, const struct exchange_result *result)
 	ingress->status.blocked_reason = ingress->is_blocked ? way->reason : NO_REASON;
 	server_monitor_check_transparency(ingress);
 	server_monitor_record(ingress, result);
-	search_ipv6(ingress);
+	if (result->code == 0 || result->step < STEP_MAIL || ingress->is_round_brief)
+		finish_round(ingress);
+	else
+		search_ipv6(ingress);
 }
 
 static void probe_postmaster(struct ingress *ingress)

@@ -28,8 +28,8 @@ enum server_state {
 	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
 	SERVER_STATE_OK,
 	SERVER_STATE_NO_POSTMASTER, /* it refuses even postmaster, so its 5xx replies count as temporary */
-	SERVER_STATE_DOWN,          /* no connection, greeting or verified TLS: relays get 421 */
-	SERVER_STATE_DEFERS,        /* it greets, and then answers 4xx */
+	SERVER_STATE_DOWN,          /* no connection, reply or verified TLS: relays get 421 */
+	SERVER_STATE_DEFERS,        /* it answers 4xx, or ends the session with a reply before MAIL */
 	SERVER_STATES
 };
 

@@ -57,7 +57,6 @@ def default_quota_afterwards(community):
 @pytest.mark.remedy("mta_defers")
 def test_a_milter_has_stopped(community, operator):
     luz = community["luz"]
-    luz.sh("postconf -e milter_default_action=tempfail")  # Debian 13's default is to greet with 421: mta_down
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
 
     def queue_and_repair(finding):
