@@ -77,8 +77,7 @@ class Member(System):
         self.open_terminal()
 
     def start_server(self):
-        """Debian 12 runs it as postfix@-, which Debian 13 refuses to start."""
-        self.sh("systemctl restart postfix; systemctl start postfix@-; postfix status")
+        self.restart_postfix()
 
     def move_server(self, output):
         """Makes the change that `meshctl setup relay` has printed."""

@@ -147,6 +147,10 @@ class System(Machine):
         self.run("debconf-set-selections", input=answers)
         self.sh("rm -f /etc/postfix/main.cf /usr/sbin/policy-rc.d; dpkg-reconfigure postfix")
 
+    def restart_postfix(self):
+        """Debian 12 runs it as postfix@-, which Debian 13 refuses to start."""
+        self.sh("systemctl restart postfix; postfix status || systemctl start postfix@-")
+
     def run_postfix_change(self, output):
         """Runs the lines that meshctl has printed for the operator's own Postfix."""
         lines = re.findall(r"^  ((?:postconf|systemctl) .*)$", output, re.M)

@@ -217,7 +217,8 @@ def wait_for_port_25(community, server):
 def test_the_relay_keeps_port_25_when_postfix_takes_it_back(community, ana):
     assert "filter" not in ana.sh(f"journalctl -u {GUARD}")
     ana.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
-    ana.sh("postconf -F 26/inet/service=smtp; systemctl restart postfix postfix@-")
+    ana.sh("postconf -F 26/inet/service=smtp")
+    ana.restart_postfix()
     wait_for_port_25(community, "relay")
     assert "filter for port 25 loaded" in ana.sh(f"journalctl --sync; journalctl -u {GUARD}")
 
