@@ -103,4 +103,5 @@ def test_the_files_of_the_first_version_do_after_a_reboot(community):
     ana.sh(rf"sed -i 's/^PostUp = .* replace \([^ ]*\) .*/Address = \1/' {files}; grep -q ^Address {files}")
     reboot(ana)
     deliver(community)
-    ana.sh(f"systemctl is-active wg-quick@{NET} && systemctl is-active nsd")
+    states = f"systemctl is-active wg-quick@{NET} nsd"
+    wait_until("WireGuard and NSD run", lambda: ana.sh(states, check=False).split() == ["active"] * 2)
