@@ -13,6 +13,12 @@ def run_script(text):
     return subprocess.run(["sh", "-s", "--", "--dry-run"], input=text, capture_output=True, text=True).stdout
 
 
+def pass_for_root(server):
+    library = (server.share / "lib.sh").read_text(encoding="utf-8")
+    (server.share / "lib.sh").unlink()
+    server.stub_script("lib.sh", "id() { echo 0; }\n" + library)
+
+
 def test_setup_prints_a_script_with_the_settings(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
     server.stub_script("setup/dns.sh", 'cat\necho "$net|$name|$vpn_address|$pools|$etc"\n')
@@ -30,11 +36,13 @@ def test_a_truncated_script_does_nothing(server):
 
 def test_scripts_find_programs_in_sbin_with_the_path_of_cron(server, monkeypatch):
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
+    pass_for_root(server)
     server.stub_script("setup/out.sh", 'echo "$PATH"\n')
     assert server.ok("setup", "out", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
 
 
 def test_out_gets_the_server_and_the_exits(server):
+    pass_for_root(server)
     server.stub_script("setup/out.sh", 'echo "$*"\n')
     assert server.ok("setup", "out", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
     assert "--server" in server.fails("setup", "relay", "--server", "mox", status=2)
@@ -73,9 +81,7 @@ def test_setup_shows_its_plan_and_changes_nothing_unasked(server, marker, option
 
 @pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], ""), (["-y"], "")])
 def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answer):
-    library = (server.share / "lib.sh").read_text(encoding="utf-8")
-    (server.share / "lib.sh").unlink()
-    server.stub_script("lib.sh", "id() { echo 0; }\n" + library)  # the test needs no root
+    pass_for_root(server)
     assert server.ok("setup", "dns", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
     assert server.ok("setup", "dns") == "Nothing is missing.\n"
