@@ -14,6 +14,7 @@ def run_script(text):
 
 
 def pass_for_root(server):
+    """Call it after stub_script(), which gives the server scripts of its own."""
     library = (server.share / "lib.sh").read_text(encoding="utf-8")
     (server.share / "lib.sh").unlink()
     server.stub_script("lib.sh", "id() { echo 0; }\n" + library)
@@ -36,14 +37,14 @@ def test_a_truncated_script_does_nothing(server):
 
 def test_scripts_find_programs_in_sbin_with_the_path_of_cron(server, monkeypatch):
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
-    pass_for_root(server)
     server.stub_script("setup/out.sh", 'echo "$PATH"\n')
+    pass_for_root(server)
     assert server.ok("setup", "out", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
 
 
 def test_out_gets_the_server_and_the_exits(server):
-    pass_for_root(server)
     server.stub_script("setup/out.sh", 'echo "$*"\n')
+    pass_for_root(server)
     assert server.ok("setup", "out", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
     assert "--server" in server.fails("setup", "relay", "--server", "mox", status=2)
     assert "setup/relay.sh" in server.fails("setup", "relay")
