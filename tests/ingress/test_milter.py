@@ -276,6 +276,17 @@ def test_nothing_of_a_message_is_left_for_the_next_session(server, milter, is_co
     assert sum(len(seen.messages) for seen in server.deliveries) == 1 + is_complete
 
 
+def test_a_worker_drops_its_link_to_the_home_if_postfix_hangs_up(milter):
+    assert deliver(milter) == (CONTINUE, DISCARD)
+    (worker,) = milter.workers()
+    descriptors = os.listdir(f"/proc/{worker}/fd")
+    session = Postfix()
+    assert session.rcpt() == CONTINUE
+    session.close()
+    milter.wait_until_idle()
+    assert os.listdir(f"/proc/{worker}/fd") == descriptors
+
+
 def test_each_ingress_has_its_tls_session_resumed(home, milter):
     def link_to(listener):
         set_route(home.own.pin, listener.getsockname()[1])

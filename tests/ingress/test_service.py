@@ -150,6 +150,8 @@ def test_each_state_of_the_server_is_reported_with_its_reply(log, home, server):
     for replies, state, code in (
         ({"RCPT": "550 No"}, "no-postmaster", "451"),
         ({"MAIL": "450 Later"}, "defers", "451"),
+        ({"MAIL": "554 Not you"}, "no-postmaster", "451"),
+        ({"greeting": "554 No service"}, "defers", "451"),
         ({"EHLO": "421 Busy"}, "defers", "451"),
         ({"greeting": "421 Service unavailable"}, "defers", "451"),  # Postfix 3.10, if a milter is dead
         ({}, "ok", "250"),
