@@ -288,8 +288,7 @@ static enum exit_status conclude(const struct invocation *call, enum exit_status
 	return error == ERROR_NONE || status == EXIT_OK ? status : error_exit_status(error);
 }
 
-/* We run programs such as meshd, postconf and nft. After a plain `su`, or in cron, PATH does not lead there.
- */
+/* We run programs such as meshd, postconf and nft. After a plain `su`, or in cron, PATH lacks them. */
 static void add_sbin_to_path(void)
 {
 	const char *path = getenv("PATH");

@@ -53,8 +53,7 @@ static json_t *tally_object(const struct tally *tally)
 	return object;
 }
 
-/* Returns true for new mail that was never deferred, such as a canary that a listing has caught on its way.
- */
+/* Returns true for new mail that was never deferred, such as a canary that a listing has caught. */
 static bool is_in_transit(const struct queue_stats *stats, int64_t now_s)
 {
 	return stats->deferral == DEFERRAL_NONE && stats->oldest_s > now_s - IN_TRANSIT_S;

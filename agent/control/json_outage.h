@@ -9,8 +9,7 @@
 
 #include "proto/core.h"
 
-/* Sums up our mail in the relays' queues, except what is in transit. Those of friends are their own reports.
- */
+/* Sums up our mail in the relays' queues, except what is in transit. Friends' figures are their reports. */
 json_t *json_waiting_mail(const struct core *core);
 
 /* Sums up the mail that our ingress has lately got from their queues (proto/ingress/kept_mail.h). */
