@@ -125,7 +125,7 @@ def test_killed_services_come_back(community, ana):
 def test_a_killed_milter_comes_back_without_a_restart_of_the_relay(community, ana):
     master = show(ana, RELAY, "MainPID")
     keeper = ana.sh(f"pgrep --parent {master} --exact sh").strip()
-    ana.sh(f"kill -9 $(pgrep --parent {keeper})")
+    ana.run("pkill", "-KILL", "--parent", keeper)
     deliver(community)
     assert show(ana, RELAY, "MainPID") == master
 
