@@ -169,7 +169,7 @@ const struct command command_table[] = {
 			"  home    say to which mail server your relayed mail goes\n"
 			"  relay   accept and queue mail for friends\n"
 			"  exit    relay, and send friends' own mail: to 200 recipients a day, or LIMIT\n"
-			"  out     send your own mail through friends: all that offer it, or NAME...\n"
+			"  outbound  send your mail through friends: all who offer it, or NAME...\n"
 			"  dns     publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
 			"  web     serve the status page and the metrics at 127.0.0.1\n"
@@ -179,10 +179,10 @@ const struct command command_table[] = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
 			{"--yes", NULL, N_("do not ask")},
 			{"--print", NULL, N_("print the shell script that would make the changes")},
-			{"--server", N_("NAME"), N_("for out: print the lines for this mail server")},
+			{"--server", N_("NAME"), N_("for outbound: print the lines for this mail server")},
 		},
 		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
-			"setup exit 500", "setup out --server mailcow ana rosa"},
+			"setup exit 500", "setup outbound --server mailcow ana rosa"},
 	},
 	{
 		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,

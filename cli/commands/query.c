@@ -154,7 +154,7 @@ enum exit_status command_quarantine_notice(struct cli *cli)
 	return query_print(cli, render_quarantine_notice, view);
 }
 
-/* Prints an SPF record as a line of a zone file, for `meshctl setup out`. */
+/* Prints an SPF record as a line of a zone file, for `meshctl setup outbound`. */
 enum exit_status command_spf_line(struct cli *cli)
 {
 	json_t *line = spf_zone_line_new(cli->argv[0], cli->argv[1]);

@@ -19,7 +19,7 @@ enum {
 };
 
 const char *const setup_parts[] = {
-        "home", "relay", "exit", "out", "dns", "vpn", "mx-key", "certificate", "web", NULL};
+        "home", "relay", "exit", "outbound", "dns", "vpn", "mx-key", "certificate", "web", NULL};
 
 static bool is_part(const char *name)
 {
@@ -121,7 +121,7 @@ static enum exit_status use_script(const struct cli *cli, const char *script)
 
 static bool takes_arguments(const char *part)
 {
-	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0 || strcmp(part, "out") == 0;
+	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0 || strcmp(part, "outbound") == 0;
 }
 
 enum exit_status command_setup(struct cli *cli)
@@ -136,7 +136,7 @@ enum exit_status command_setup(struct cli *cli)
 	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
 	if (cli_option(cli, "--server") != NULL &&
-	        (strcmp(part, "out") != 0 || cli_option(cli, "--print") != NULL))
+	        (strcmp(part, "outbound") != 0 || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes exclude each other"));

@@ -75,12 +75,11 @@ const struct message_template warning_templates[] = {
                 .text = N_("Your mail server can't hand mail from {domain} to the friends who send it out. "
                            "Messages in its queue: {count}. After some days they bounce."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy =
-                        N_("{if no_smarthost}ask those friends to type: meshctl doctor\n"
-                           "{if no_smarthost}They need a running relay, and an outbound_limit that is not "
-                           "used up.\n"
-                           "{if smarthost}give your server the settings that this prints: meshctl setup out\n"
-                           "Then type: sendmail -q; meshctl check"),
+                .remedy = N_("{if no_smarthost}ask those friends to type: meshctl doctor\n"
+                             "{if no_smarthost}They need a running relay, and an outbound_limit that is not "
+                             "used up.\n"
+                             "{if smarthost}apply the settings printed by: meshctl setup outbound\n"
+                             "Then type: sendmail -q; meshctl check"),
         },
         {
                 .code = "way_out_incomplete",
@@ -98,7 +97,7 @@ const struct message_template warning_templates[] = {
         {
                 .code = "way_out_incomplete",
                 .text = N_("The mail that your server sends to port 925 can't leave: no exit is named."),
-                .remedy = "meshctl setup out",
+                .remedy = "meshctl setup outbound",
         },
         {
                 .code = "smarthost_down",
@@ -136,7 +135,7 @@ const struct message_template warning_templates[] = {
                         "server, and bounces after some days."),
                 .quote = N_("The probe ended with:"),
                 .remedy = N_("{ask}meshctl setup exit; meshctl status\nOr choose your exits anew, and type: "
-                             "meshctl setup out NAME"),
+                             "meshctl setup outbound NAME"),
         },
         {
                 .code = "exit_needs_attention",

@@ -57,8 +57,8 @@ static void add_last_message(json_t *lines, const json_t *way_out)
 		                ago(way_out, "login_age_s").text),
 		        NULL);
 	else
-		add_sentence(
-		        lines, _("It has sent nothing yet. To see its settings, type: meshctl setup out"));
+		add_sentence(lines,
+		        _("It has sent nothing yet. To see its settings, type: meshctl setup outbound"));
 }
 
 static void add_server(json_t *paragraphs, const json_t *way_out)

@@ -128,7 +128,7 @@ undo_smarthost_port() {
 	warn_of_closing
 	close_smarthost_port "$etc"
 	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
-	info "%s: the settings are as they were before." out
+	info "%s: the settings are as they were before." outbound
 }
 
 # --- The journal ---
@@ -214,7 +214,7 @@ stop_vpn() {
 
 # The edits that version 1.0 has made in the server go first, and alone: its operator may be moving to
 # the smarthost port.
-if [ "${1:-}" = out ] && [ ! -e "$journal_dir/out" ] && has_smarthost_port; then
+if [ "${1:-}" = outbound ] && [ ! -e "$journal_dir/out" ] && has_smarthost_port; then
 	undo_smarthost_port
 	exit
 fi
@@ -222,6 +222,7 @@ fi
 case ${1:-} in
 '') parts=$(list_parts) vpns=$(list_managed_vpns) ;;
 vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
+outbound) parts=$(list_parts | grep -x out || echo outbound) vpns='' ;;
 *) parts=$1 vpns='' ;;
 esac
 [ -n "$parts$vpns" ] || info "There is nothing to undo."

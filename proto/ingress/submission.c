@@ -16,9 +16,10 @@ static const char reply_ok[] = "250 2.0.0 Ok\r\n";
 static const char reply_start_tls[] = "220 2.0.0 Ready to start TLS\r\n";
 static const char reply_challenge[] = "334 \r\n";
 static const char reply_logged_in[] = "235 2.7.0 Authentication successful\r\n";
-static const char reply_wrong_login[] = "454 4.7.0 Wrong user name or password. See: meshctl setup out\r\n";
+static const char reply_wrong_login[] =
+        "454 4.7.0 Wrong user name or password. See: meshctl setup outbound\r\n";
 static const char reply_no_login[] =
-        "451 4.7.0 STARTTLS and AUTH PLAIN come first. See: meshctl setup out\r\n";
+        "451 4.7.0 STARTTLS and AUTH PLAIN come first. See: meshctl setup outbound\r\n";
 static const char reply_no_domain[] = "451 4.3.5 This home claims no domain to send from\r\n";
 static const char reply_odd_address[] = "451 4.1.3 The recipient's address cannot be passed on\r\n";
 static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";

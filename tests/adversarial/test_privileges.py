@@ -294,7 +294,7 @@ def test_replies_of_meshd_inject_nothing(rosa, key):
 
     domains = rosa.read(f"{ETC}/domains")
     rosa.write(f"{ETC}/domains", "rosa.example\n")
-    plan = rosa.sh("meshctl setup out --server other --dry-run", check=False)
+    plan = rosa.sh("meshctl setup outbound --server other --dry-run", check=False)
     rosa.write(f"{ETC}/domains", domains)
     assert not os.path.exists(rosa.path("/tmp/owned"))
     assert re.search(r"^exit ana in ", plan, re.M), plan

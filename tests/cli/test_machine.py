@@ -154,7 +154,9 @@ def test_setup_passes_the_place_of_a_home_to_its_script(server):
     assert server.json("setup home --dry-run") == {"part": "home", "is_complete": True}
     for words in ("dns mail.lan", "home --print mail.lan", "home --dry-run --yes"):
         server.refuses("setup", *words.split())
-    assert "none of the parts: home, relay, exit, out," in " ".join(server.refuses("undo", "all").split())
+    assert "none of the parts: home, relay, exit, outbound," in " ".join(
+        server.refuses("undo", "all").split()
+    )
 
 
 def test_completion_offers_the_names_that_fit_the_place(server, key_line_of):

@@ -37,15 +37,17 @@ def test_a_truncated_script_does_nothing(server):
 
 def test_scripts_find_programs_in_sbin_with_the_path_of_cron(server, monkeypatch):
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
-    server.stub_script("setup/out.sh", 'echo "$PATH"\n')
+    server.stub_script("setup/outbound.sh", 'echo "$PATH"\n')
     pass_for_root(server)
-    assert server.ok("setup", "out", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
+    assert server.ok("setup", "outbound", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
 
 
 def test_out_gets_the_server_and_the_exits(server):
-    server.stub_script("setup/out.sh", 'echo "$*"\n')
+    server.stub_script("setup/outbound.sh", 'echo "$*"\n')
     pass_for_root(server)
-    assert server.ok("setup", "out", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
+    assert (
+        server.ok("setup", "outbound", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
+    )
     assert "--server" in server.fails("setup", "relay", "--server", "mox", status=2)
     assert "setup/relay.sh" in server.fails("setup", "relay")
 

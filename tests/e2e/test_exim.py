@@ -132,7 +132,7 @@ def test_an_exim_that_version_1_0_has_edited_sends_and_stuck_mail_is_noticed(com
 
 def test_it_moves_to_the_smarthost_port(community):
     luz = community["luz"]
-    assert "  meshctl undo out\n" in way_out.set_up(community, "luz")
+    assert "  meshctl undo outbound\n" in way_out.set_up(community, "luz")
     assert not luz.sh("find /etc/exim4 -name '*meshd*'")
     luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: by the port\n\n")
     wait_until("it arrives", lambda: any("by the port" in text for text in community.mail.inbox()), SECONDS)

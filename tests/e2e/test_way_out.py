@@ -2,7 +2,7 @@
 """A home without a pool, whose port 25 is blocked, sends through its exits (SPEC 9.11).
 
 Its mail server is Postfix, then Exim, OpenSMTPD, and a Postfix in a container. Each gets exactly the lines
-that `meshctl setup out` prints. The receiver insists on PTR, HELO name and SPF. Each signature is verified.
+that `meshctl setup outbound` prints. The receiver insists on PTR, HELO name and SPF. Signatures are verified.
 """
 
 import re
@@ -133,7 +133,7 @@ def test_spf_comes_before_any_change(community, luz):
 
 def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
     before = luz.sh("cat /etc/postfix/*.cf")
-    with luz.terminal("meshctl", "setup", "out") as terminal:
+    with luz.terminal("meshctl", "setup", "outbound") as terminal:
         assert "exit vps in" in terminal.read_until("Make these changes?")
         terminal.type("y\n")
         way_out.publish_spf(community, terminal.read_until("Setup waits"))
@@ -153,7 +153,7 @@ def test_the_screens_show_the_way_out(community, luz):
     assert "An exit took its last message" in screen and "PTR and HELO name are right" in screen
     assert "the exit vps accepted it" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
     community.wait_for_status("luz", "You have used 1 of your 200 recipients")  # and the probes none
-    assert luz.sh("meshctl setup out --dry-run") == "Nothing is missing.\n"
+    assert luz.sh("meshctl setup outbound --dry-run") == "Nothing is missing.\n"
 
 
 def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
@@ -336,12 +336,12 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
 
 
 def test_undo_asks_before_it_closes_the_port(community, luz):
-    with luz.terminal("meshctl", "undo", "out") as terminal:
+    with luz.terminal("meshctl", "undo", "outbound") as terminal:
         assert "First remove that smarthost" in terminal.read_until("[y/N]")
         terminal.type("\n")
         terminal.read_until("Nothing was changed")
     assert luz.sh("ss -Hlnt 'sport = :925'")
-    assert "First remove that smarthost" in luz.sh("meshctl undo out </dev/null")
+    assert "First remove that smarthost" in luz.sh("meshctl undo outbound </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
     wait_until("status has no way out", lambda: "way_out" not in community.status("luz"), SECONDS, 2)
-    assert "nothing to undo" in luz.sh("meshctl undo out", check=False)
+    assert "nothing to undo" in luz.sh("meshctl undo outbound", check=False)

@@ -9,7 +9,7 @@ from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-SETUP = "meshctl setup out --yes"
+SETUP = "meshctl setup outbound --yes"
 SCRIPTS_OF_1_0 = SOURCE / "tests/e2e/way_out_1.0"  # as they were released; never edit them
 
 
@@ -42,7 +42,7 @@ def type_commands(machine, output):
 
 
 def set_up(community, name):
-    """Types `meshctl setup out`, and does what it says."""
+    """Types `meshctl setup outbound`, and does what it says."""
     output = community[name].sh(SETUP, check=False)
     if spf_records(output):
         community.on_command(name, SETUP, output)
@@ -62,5 +62,5 @@ def set_up_as_version_1_0(community, name, exit, mta):
         f"openssl pkey -in /etc/meshd/{NET}/tls.pem -pubout -outform DER | sha256sum | cut -c 1-64"
     )
     script = machine.read(f"{share}/setup/{mta}-out.sh")
-    machine.write(f"{share}/setup/out.sh", script.replace("$(outbound_pins)", pin.strip()))
+    machine.write(f"{share}/setup/outbound.sh", script.replace("$(outbound_pins)", pin.strip()))
     machine.sh(f"MESHD_SHARE={share} {SETUP}")

@@ -71,7 +71,7 @@ class Home(Member):
         Router(self).run("nft", "-f", "-", input=PROVIDER)
 
     def _answer_to(self, output):
-        """Sets the SPF record, for which `setup out` waits."""
+        """Sets the SPF record, for which `setup outbound` waits."""
         record, zone = re.search(r"^ +(\S+\. TXT .*)\n", output, re.M), self._world.zones[DOMAIN]
         if record and OLD_SPF in zone:
             self._world.set_zone(DOMAIN, zone.replace(OLD_SPF, "") + record[1])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by out.sh, and shares its variables
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced by outbound.sh, and shares its variables
 #
 # Prints the lines that make the operator's mail server send through the smarthost port. They depend on what
 # its files say now, if we can read them; in the image we can't. Each line to type or to copy begins with two
@@ -41,7 +41,7 @@ find_sending_server() {
 # begin_commands: if version 1.0 has edited the server, its edits would outrank the new settings.
 begin_commands() {
 	info "To make %s send this way, type:" "$server"
-	[ ! -e "$journal_dir/out" ] || echo "  $meshctl undo out"
+	[ ! -e "$journal_dir/out" ] || echo "  $meshctl undo outbound"
 }
 
 # postfix_value PARAMETER: prints nothing in the image, whose postconf knows only the relay.
@@ -78,7 +78,7 @@ END
 	echo "  systemctl reload postfix"
 }
 
-# exim_is_split: succeeds if Exim reads conf.d, and will do so after `undo out`.
+# exim_is_split: succeeds if Exim reads conf.d, and will do so after `undo outbound`.
 exim_is_split() {
 	grep -qs "^dc_use_split_config='true'" "$exim_config_dir/update-exim4.conf.conf" &&
 		! grep -qs dc_use_split_config "$journal_dir/out"
@@ -239,7 +239,7 @@ print_smarthost_lines() {
 	password=$1
 	case $password in *[!A-Za-z0-9._-]*)
 		die "The password in %s has other characters than letters and digits. Delete that file. Then \
-			type again: meshctl setup out" "$password_file"
+			type again: meshctl setup outbound" "$password_file"
 		;;
 	esac
 	info "The way out is ready."
@@ -256,7 +256,7 @@ print_smarthost_lines() {
 	*) print_other $HOST_ADDRESS ;;
 	esac
 	case $server in container | other)
-		info "For the lines of a known server, type: meshctl setup out --server NAME
+		info "For the lines of a known server, type: meshctl setup outbound --server NAME
 			The names: %s" "${SMARTHOST_SERVERS% other}"
 		;;
 	esac

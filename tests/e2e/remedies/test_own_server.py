@@ -89,7 +89,7 @@ def test_the_friend_who_sends_our_mail_out_has_stopped(community, luz):
         return any("\nSubject: way out\n" in message for message in community.mail.inbox())
 
     wait_until("the message arrives", has_arrived, SECONDS, interval=3)
-    community.type("luz", "meshctl undo out; meshctl check")
+    community.type("luz", "meshctl undo outbound; meshctl check")
     assert "outbound_stuck" not in luz.sh("meshctl --json status", check=False)
     assert luz.sh("postconf -n; postconf -M") == before
 

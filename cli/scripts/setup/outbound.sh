@@ -3,7 +3,7 @@
 #
 # Sets up the way out (SPEC 9.11), and changes nothing in any mail server:
 #
-#   meshctl setup out [EXIT...] [--server NAME]
+#   meshctl setup outbound [EXIT...] [--server NAME]
 #
 # The order keeps mail from bouncing. SPF comes first, since an exit is used as soon as it is named. The lines
 # for the server come last, once an exit works. At a terminal each step waits for what it needs.
@@ -67,7 +67,7 @@ choose_exits() {
 	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
 	for exit in $offers; do
 		[ -n "$chosen" ] || has_word "$exits" "$exit" ||
-			announce "%s offers to be an exit, too. To add it, type: meshctl setup out %s" \
+			announce "%s offers to be an exit, too. To add it, type: meshctl setup outbound %s" \
 				"$exit" "$exits $exit"
 	done
 }
@@ -171,7 +171,7 @@ require_working_exit() {
 # --- Main ---
 
 [ "$check" = no ] || shift
-this_command="$meshctl setup out${1:+ $*}"
+this_command="$meshctl setup outbound${1:+ $*}"
 if [ "${1:-}" = --server ]; then
 	named_server=$(echo "$SMARTHOST_SERVERS" | tr ' ' '\n' | grep -iFx -e "$2") ||
 		die "The option --server takes one of: %s" "$SMARTHOST_SERVERS"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The script of `meshctl setup out`, with saved answers of meshd, and stubs for the machine's programs.
+"""The script of `meshctl setup outbound`, with saved answers of meshd, and stubs for the machine's programs.
 
 tests/e2e/test_way_out.py applies the printed lines to real servers.
 """
@@ -51,7 +51,7 @@ class Setup:
         for name, content in files.items():
             (self.directory / name).write_text(content if isinstance(content, str) else json.dumps(content))
 
-    def run(self, *arguments, script="setup/out.sh", **variables):
+    def run(self, *arguments, script="setup/outbound.sh", **variables):
         """Returns the output, and then the exit status. The files of mail servers are in our directory."""
         share = Path(self.build.share)
         environment = {
@@ -93,7 +93,7 @@ def test_a_dry_run_names_all_that_offer_and_changes_nothing(setup):
 
 def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
     setup.conf.write_text("name luz\nexit paz\n exit eva\n")
-    assert "To add it, type: meshctl setup out eva ana" in setup.run()
+    assert "To add it, type: meshctl setup outbound eva ana" in setup.run()
     assert setup.conf.read_text() == "name luz\nexit eva\n"
     password = setup.password()
     assert setup.run("eva", "ana").endswith("status 0")
@@ -126,7 +126,7 @@ def test_it_refuses_before_any_change(setup, arguments, variables, message):
 def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
     setup.write(spf=spf)
     output = setup.run("eva", pools="pool.example", key="k" * 58)
-    assert message in output and output.endswith("type again: meshctl setup out eva\nstatus 1")
+    assert message in output and output.endswith("type again: meshctl setup outbound eva\nstatus 1")
     assert setup.conf.read_text() == "name luz\n"
     request = json.loads((setup.directory / "requests").read_text())
     assert [each["address"] for each in request["senders"]] == ["address-of-eva"]
@@ -196,7 +196,7 @@ def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
         **{"postconf.smtp_tls_wrappermode": "yes\n", "postconf.default_transport": "error\n"},
     )
     output = setup.run("--server", "postfix")
-    assert "type:\n  meshctl undo out\n" in output
+    assert "type:\n  meshctl undo outbound\n" in output
     assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
     assert "-X smtp_tls_wrappermode" in output and "-X default_transport" in output
 
@@ -242,11 +242,11 @@ def test_undo_reverts_the_edits_of_version_1_0_first_and_then_warns(setup):
     setup.run()
     setup.server_file("undo/out", f"file\t{setup.directory}/edit\n")
     setup.write(edit="")
-    assert "925" not in setup.run("out", script="undo.sh")
+    assert "925" not in setup.run("outbound", script="undo.sh")
     assert setup.password() and not (setup.directory / "edit").exists()
-    assert "This closes port 925" in setup.run("out", script="undo.sh")
+    assert "This closes port 925" in setup.run("outbound", script="undo.sh")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
-    assert "nothing to undo" in setup.run("out", script="undo.sh") and "nothing" in setup.run(
+    assert "nothing to undo" in setup.run("outbound", script="undo.sh") and "nothing" in setup.run(
         script="undo.sh"
     )
 
