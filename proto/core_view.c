@@ -409,17 +409,17 @@ const struct queue_query *core_view_queue_query(const struct core *core, uint32_
 	return queue_queries_get(&core->queries, id);
 }
 
-struct way_out_view core_view_way_out(const struct core *core)
+struct outbound_view core_view_outbound(const struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);
-	struct way_out_view view = {
-	        .is_set_up = way_out_is_set_up(&core->ctx, &inputs),
-	        .is_listening = way_out_is_listening(&inputs),
-	        .state = way_out_state(&core->ctx, &inputs),
+	struct outbound_view view = {
+	        .is_set_up = outbound_is_set_up(&core->ctx, &inputs),
+	        .is_listening = outbound_is_listening(&inputs),
+	        .state = outbound_state(&core->ctx, &inputs),
 	};
 
 	for (unsigned i = 0; i < core->ctx.settings->exit_count; i++)
-		view.exits[i] = way_out_exit(&core->ctx, &inputs, i);
+		view.exits[i] = outbound_exit(&core->ctx, &inputs, i);
 	return view;
 }
 
@@ -427,7 +427,7 @@ struct spf_health core_view_spf(const struct core *core, const char *domain)
 {
 	struct health_inputs inputs = core_health_inputs(core);
 
-	return way_out_spf(&core->ctx, &inputs, domain);
+	return outbound_spf(&core->ctx, &inputs, domain);
 }
 
 struct guard_view core_view_dnssec(const struct core *core, unsigned pool)

@@ -11,9 +11,9 @@
 #include "proto/core.h"
 #include "proto/health/check_round.h"
 #include "proto/health/dnssec_findings.h"
+#include "proto/health/outbound.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
-#include "proto/health/way_out.h"
 #include "proto/reports/queue_query.h"
 
 /* This server as a whole. */
@@ -106,8 +106,8 @@ struct mx_view {
 	uint32_t ttl_s; /* only of an own domain: the longest that a name server gives; 0: unknown */
 };
 
-/* The way out. See health/way_out.h. */
-struct way_out_view {
+/* The way out. See health/outbound.h. */
+struct outbound_view {
 	bool is_set_up, is_listening;
 	enum evidence_state state;
 	struct exit_health exits[EXITS_MAX]; /* one for each in the settings */
@@ -155,7 +155,7 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 struct mx_view core_view_mx(const struct core *core, const char *domain);
 
 /* Return the state of the way out, and that of an own domain's SPF record. */
-struct way_out_view core_view_way_out(const struct core *core);
+struct outbound_view core_view_outbound(const struct core *core);
 struct spf_health core_view_spf(const struct core *core, const char *domain);
 
 /*

@@ -7,8 +7,8 @@
 #include "agent/control/json.h"
 #include "agent/control/json_dnssec.h"
 #include "agent/control/json_outage.h"
+#include "agent/control/json_outbound.h"
 #include "agent/control/json_parting.h"
-#include "agent/control/json_way_out.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
@@ -47,7 +47,7 @@ static json_t *run_status(struct agent *agent, const struct call *call)
 	json_object_set_new(status, "signed_pools", json_signed_pools(agent->core));
 	json_object_set_new(status, "waiting", json_waiting_mail(agent->core));
 	json_object_set_new(status, "kept", json_kept_mail(agent->core));
-	json_add_way_out(status, agent->core);
+	json_add_outbound(status, agent->core);
 	return success(status);
 }
 

@@ -6,7 +6,7 @@
 
 #include "agent/control/json_exit.h"
 #include "agent/control/json_fields.h"
-#include "agent/control/json_way_out.h"
+#include "agent/control/json_outbound.h"
 #include "agent/log.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"

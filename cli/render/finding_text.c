@@ -11,8 +11,8 @@
 #include "cli/render/dnssec.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
+#include "cli/render/outbound.h"
 #include "cli/render/text.h"
-#include "cli/render/way_out.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -187,8 +187,8 @@ static void set_conditions(json_t *values, const json_t *view)
 
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
 	json_object_set_new(values, "if foreign_vpn", json_boolean(has_foreign_vpn));
-	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "way_out") != NULL));
-	json_object_set_new(values, "if no_smarthost", json_boolean(field_object(view, "way_out") == NULL));
+	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "outbound") != NULL));
+	json_object_set_new(values, "if no_smarthost", json_boolean(field_object(view, "outbound") == NULL));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",
@@ -219,7 +219,7 @@ static json_t *placeholder_values(
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
-	json_object_set_new(values, "spf", spf_zone_line_new(domain, way_out_wanted_spf(view, domain)));
+	json_object_set_new(values, "spf", spf_zone_line_new(domain, outbound_wanted_spf(view, domain)));
 	set_text(values, "pool", pool);
 	set_text(values, "parent", command_word(dot != NULL ? dot + 1 : ""));
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);

@@ -12,10 +12,10 @@
 #include "cli/render/exit.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/outage.h"
+#include "cli/render/outbound.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
-#include "cli/render/way_out.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
 
@@ -432,7 +432,7 @@ void render_status(FILE *out, const json_t *view)
 	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
 		print_domain_group(out, view, i);
 	print_relay_lines(out, view);
-	print_way_out(out, view);
+	print_outbound(out, view);
 	print_trusted(out, view);
 	print_quarantine(out, view);
 	print_services(out, view);

@@ -82,20 +82,20 @@ const struct message_template warning_templates[] = {
                              "Then type: sendmail -q; meshctl check"),
         },
         {
-                .code = "way_out_incomplete",
+                .code = "outbound_incomplete",
                 .detail = "no_friend",
                 .text = N_("Your exit {host} is not used. No friend of that name may carry your mail. "
                            "While its address is in your SPF record, it can still send in your name."),
         },
         {
-                .code = "way_out_incomplete",
+                .code = "outbound_incomplete",
                 .detail = "no_password",
                 .text = N_(
                         "Your mail server can't send through your exits. Port 925 is closed, because it has "
                         "no password."),
         },
         {
-                .code = "way_out_incomplete",
+                .code = "outbound_incomplete",
                 .text = N_("The mail that your server sends to port 925 can't leave: no exit is named."),
                 .remedy = "meshctl setup outbound",
         },

@@ -94,19 +94,20 @@ static const struct metric {
                 "How its last canary has failed."},
         {RELAY, "relay_failure_age_seconds", "failure.age_s", NULL, "Time since that failure."},
 
-        {SERVER, "way_out_state", "way_out.state", evidence_states,
+        {SERVER, "outbound_state", "outbound.state", evidence_states,
                 "Whether the mail that we send can leave."},
-        {SERVER, "way_out_sent_age_seconds", "way_out.sent_age_s", NULL,
+        {SERVER, "outbound_sent_age_seconds", "outbound.sent_age_s", NULL,
                 "Time since an exit took a message of our server."},
-        {SERVER, "smarthost_up", "way_out.is_listening", NULL, "1 if the smarthost port is open."},
-        {SERVER, "smarthost_login_age_seconds", "way_out.login_age_s", NULL,
+        {SERVER, "smarthost_up", "outbound.is_listening", NULL, "1 if the smarthost port is open."},
+        {SERVER, "smarthost_login_age_seconds", "outbound.login_age_s", NULL,
                 "Time since our server logged in there."},
-        {SERVER, "smarthost_failed_logins", "way_out.failed_logins.count", NULL, "Failed logins since then."},
-        {SERVER, "smarthost_failed_login_age_seconds", "way_out.failed_logins.age_s", NULL,
+        {SERVER, "smarthost_failed_logins", "outbound.failed_logins.count", NULL,
+                "Failed logins since then."},
+        {SERVER, "smarthost_failed_login_age_seconds", "outbound.failed_logins.age_s", NULL,
                 "Time since the last of these."},
-        {SERVER, "smarthost_deferrals", "way_out.deferrals.count", NULL,
+        {SERVER, "smarthost_deferrals", "outbound.deferrals.count", NULL,
                 "Deferrals of our server's mail since an exit took a message."},
-        {SERVER, "smarthost_deferral_age_seconds", "way_out.deferrals.age_s", NULL,
+        {SERVER, "smarthost_deferral_age_seconds", "outbound.deferrals.age_s", NULL,
                 "Time since the last of these."},
 
         {EXIT, "exit_state", "state", evidence_states, "Whether one of our exits takes our mail."},
@@ -216,7 +217,7 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 		add_finding(series[WARNING], entry);
 	json_array_foreach(json_object_get(status, "relay_paths"), i, entry)
 		add_series(series[RELAY], entry, LABELS("relay", field_text(entry, "name")));
-	json_array_foreach(json_object_get(field_object(status, "way_out"), "exits"), i, entry)
+	json_array_foreach(json_object_get(field_object(status, "outbound"), "exits"), i, entry)
 		add_series(series[EXIT], entry, LABELS("exit", field_text(entry, "name")));
 	json_array_foreach(json_object_get(field_object(status, "exit"), "senders"), i, entry)
 		add_series(series[SENDER], entry,

@@ -11,8 +11,8 @@
 #include "cli/web/html.h"
 #include "cli/web/page_community.h"
 #include "cli/web/page_events.h"
+#include "cli/web/page_outbound.h"
 #include "cli/web/page_relays.h"
-#include "cli/web/page_way_out.h"
 #include "cli/web/tone.h"
 
 enum {
@@ -182,7 +182,7 @@ void page_write(FILE *out, const json_t *answers)
 	if (is_home) {
 		page_write_mail_path(out, status);
 		page_write_relay_week(out, status);
-		page_write_way_out(out, status);
+		page_write_outbound(out, status);
 	}
 	page_write_friends(out, answers);
 	html(out, "<div class='columns'>\n");

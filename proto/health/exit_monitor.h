@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Exit monitor: has each exit that the operator has named probed, and each own domain's SPF record compared
- * with their addresses. The scheduler keeps the results, and way_out.h judges them.
+ * with their addresses. The scheduler keeps the results, and outbound.h judges them.
  *
  * Tasks: JOB_EXIT_PROBE, whose subjects are the exits' keys, and JOB_SPF_LOOKUP.
  * No I/O, clock or global state.

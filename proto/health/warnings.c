@@ -8,11 +8,11 @@
 #include "proto/health/domain_findings.h"
 #include "proto/health/exit_warnings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/outbound.h"
 #include "proto/health/parting_warnings.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
-#include "proto/health/way_out.h"
 #include "proto/ingress/stand_in.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/assert.h"
@@ -543,7 +543,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_ingress(&survey);
 	check_relay_mta(&survey);
 	check_mailboxes(&survey);
-	way_out_warnings_add(&survey);
+	outbound_warnings_add(&survey);
 	check_daemon(&survey);
 	check_alerts(&survey);
 	if (!check_dynamic_address(&survey))

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 SPF_IS_RIGHT = {"wanted": "", "has_record": True, "ttl_s": 300}
-WORKS = {"way_out": {"is_listening": True, "exits": [{"state": "untested", "probe": {"is_accepted": True}}]}}
+WORKS = {"outbound": {"is_listening": True, "exits": [{"state": "untested", "probe": {"is_accepted": True}}]}}
 STUBS = {
     "id": "echo 0",
     "chgrp": ":",
@@ -154,7 +154,7 @@ def test_a_dynamic_address_without_a_pool_is_named(setup):
     ],
 )
 def test_no_lines_are_printed_until_an_exit_works(setup, fault):
-    setup.write(**{"answer.check": {"way_out": {**WORKS["way_out"], **fault}}})
+    setup.write(**{"answer.check": {"outbound": {**WORKS["outbound"], **fault}}})
     output = setup.run()
     assert "leave your mail server as it is" in output and setup.password() not in output
 

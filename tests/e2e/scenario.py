@@ -160,7 +160,7 @@ def eva_sends_through_rosa(community):
 
     (message,) = wait_until("eva's message arrives", received, SECONDS)
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
-    wait_until("it is proven", lambda: community.check("eva")["way_out"]["state"] == "proven", SECONDS, 2)
+    wait_until("it is proven", lambda: community.check("eva")["outbound"]["state"] == "proven", SECONDS, 2)
     community.type("eva", "meshctl status")
 
 

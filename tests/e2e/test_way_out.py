@@ -139,14 +139,14 @@ def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
         way_out.publish_spf(community, terminal.read_until("Setup waits"))
         output = terminal.read_until("To see how it left")
     assert luz.sh("cat /etc/postfix/*.cf") == before
-    assert community.status("luz")["way_out"]["state"] == "untested"
+    assert community.status("luz")["outbound"]["state"] == "untested"
     way_out.type_commands(luz, output)
     send_by_postfix(community, luz, "by Postfix")
     wait_for_message(community, "by Postfix")
 
 
 def test_the_screens_show_the_way_out(community, luz):
-    wait_until("it is proven", lambda: community.check("luz")["way_out"]["state"] == "proven", SECONDS, 2)
+    wait_until("it is proven", lambda: community.check("luz")["outbound"]["state"] == "proven", SECONDS, 2)
     schema.check("status", luz.sh("meshctl --json status"))
     schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
     screen = luz.sh("meshctl status")
@@ -173,7 +173,7 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     send_by_postfix(community, luz, "wrong password")
     remedy = check_for(community, "outbound_stuck")["remedy"]
     community.wait_for_status("luz", "Failed logins: 1.")
-    way_out.type_commands(luz, community.type("luz", re.search(r"prints: (.*)", remedy)[1]))
+    way_out.type_commands(luz, community.type("luz", re.search(r"printed by: (.*)", remedy)[1]))
     community.type("luz", re.search(r"Then type: (.*)", remedy)[1])
     wait_for_message(community, "wrong password")
 
@@ -182,7 +182,7 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
 def test_an_exit_that_has_ended(community, luz):
     community.type("vps", "meshctl undo exit")
     remedy = check_for(community, "exit_fails/no_offer")["remedy"]
-    assert community.status("luz")["way_out"]["state"] == "broken"
+    assert community.status("luz")["outbound"]["state"] == "broken"
     community.type("vps", re.search(r"ask vps to type: (.*)", remedy)[1])
     check_until_gone(community, "exit_fails")
 
@@ -211,11 +211,11 @@ def test_an_spf_record_that_has_lost_the_exit(community):
     check_until_gone(community, "spf_lacks_exit")
 
 
-@pytest.mark.remedy("way_out_incomplete")
+@pytest.mark.remedy("outbound_incomplete")
 def test_a_name_that_is_no_friend(community, luz):
     community.type("luz", "meshctl config add exit nobody")
-    community.type("luz", check_for(community, "way_out_incomplete/no_friend")["remedy"])
-    check_until_gone(community, "way_out_incomplete")
+    community.type("luz", check_for(community, "outbound_incomplete/no_friend")["remedy"])
+    check_until_gone(community, "outbound_incomplete")
 
 
 @pytest.mark.remedy("smarthost_down")
@@ -343,5 +343,5 @@ def test_undo_asks_before_it_closes_the_port(community, luz):
     assert luz.sh("ss -Hlnt 'sport = :925'")
     assert "First remove that smarthost" in luz.sh("meshctl undo outbound </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
-    wait_until("status has no way out", lambda: "way_out" not in community.status("luz"), SECONDS, 2)
+    wait_until("status has no way out", lambda: "outbound" not in community.status("luz"), SECONDS, 2)
     assert "nothing to undo" in luz.sh("meshctl undo outbound", check=False)

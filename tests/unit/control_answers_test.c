@@ -408,7 +408,7 @@ static void answer_for_exits(enum node_index node, struct job_result *result)
 }
 
 /* luz names eva, who offers to be an exit. Returns what luz's ingress reports. */
-static struct smarthost_status *set_up_way_out(void)
+static struct smarthost_status *set_up_outbound(void)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
 
@@ -426,23 +426,23 @@ static struct smarthost_status *set_up_way_out(void)
 	return &cluster.nodes[LUZ].ingress.report.smarthost;
 }
 
-static void expect_way_out(const char *warnings, const char *expected)
+static void expect_outbound(const char *warnings, const char *expected)
 {
 	char pattern[1024];
 
 	assert_warnings(LUZ, warnings);
-	snprintf(pattern, sizeof pattern, "{'way_out': %s}", expected);
+	snprintf(pattern, sizeof pattern, "{'outbound': %s}", expected);
 	expect(LUZ, "status", "[]", pattern);
 }
 
-static void the_way_out_is_proven_only_by_a_message(void **state)
+static void outbound_mail_is_proven_only_by_a_message(void **state)
 {
 	struct smarthost_status *port;
 
 	(void)state;
-	expect_way_out("", "'-'");
-	port = set_up_way_out();
-	expect_way_out("",
+	expect_outbound("", "'-'");
+	port = set_up_outbound();
+	expect_outbound("",
 	        "{'state': 'untested', 'is_listening': true, 'sent_age_s': '-', 'login_age_s': '-',"
 	        " 'exits': [{'name': 'eva', 'state': 'proven', 'probe': {'is_accepted': true},"
 	        " 'problem': '-', 'last_message': '-'}],"
@@ -450,59 +450,61 @@ static void the_way_out_is_proven_only_by_a_message(void **state)
 	port->sent_s = port->login_s = cluster.now.wall_ms / 1000 - 10;
 	port->exits[0] = (struct exit_contact){.answered_s = port->sent_s, .has_accepted = true};
 	memcpy(port->exits[port->exit_count++].key, cluster.nodes[EVA].person.key, KEY_SIZE);
-	expect_way_out("", "{'state': 'proven', 'sent_age_s': 30, 'login_age_s': 30,"
-	                   " 'exits': [{'last_message': {'age_s': 30, 'is_accepted': true}}]}");
+	expect_outbound("", "{'state': 'proven', 'sent_age_s': 30, 'login_age_s': 30,"
+	                    " 'exits': [{'last_message': {'age_s': 30, 'is_accepted': true}}]}");
 	exit_world.do_jobs_fail = true;
-	expect_way_out("", "{'state': 'untested', 'exits': [{'state': 'untested', 'probe': '-'}],"
-	                   " 'spf': [{'state': 'untested', 'reason': 'No memory'}]}");
+	expect_outbound("", "{'state': 'untested', 'exits': [{'state': 'untested', 'probe': '-'}],"
+	                    " 'spf': [{'state': 'untested', 'reason': 'No memory'}]}");
 	exit_world.do_jobs_fail = false;
 	port->deferrals = 2;
 	port->failed_logins = 3;
-	expect_way_out("", "{'state': 'untested', 'deferrals': {'count': 2}, 'failed_logins': {'count': 3}}");
+	expect_outbound(
+	        "", "{'state': 'untested', 'deferrals': {'count': 2}, 'failed_logins': {'count': 3}}");
 }
 
-static void each_part_of_the_way_out_can_break_it(void **state)
+static void each_part_of_outbound_mail_can_break_it(void **state)
 {
-	struct smarthost_status *port = set_up_way_out();
+	struct smarthost_status *port = set_up_outbound();
 
 	(void)state;
 	exit_world.is_unlisted = true;
 	cluster_run(20);
 	cluster_assert_finding(cluster_warning(LUZ, FINDING_SPF_LACKS_EXIT), "spf_lacks_exit");
-	expect(LUZ, "status", "[]", "{'way_out': {'state': 'broken', 'spf': [{'wanted': 'v=spf1'}]}}");
+	expect(LUZ, "status", "[]", "{'outbound': {'state': 'broken', 'spf': [{'wanted': 'v=spf1'}]}}");
 	exit_world.is_refused = true;
-	expect_way_out("exit_fails/probe eva 450 No", "{'exits': [{'state': 'broken', 'problem': 'probe'}]}");
+	expect_outbound(
+	        "exit_fails/probe eva 450 No", "{'exits': [{'state': 'broken', 'problem': 'probe'}]}");
 	exit_world.is_unlisted = false;
-	expect_way_out("exit_fails/probe eva 450 No", "{'state': 'broken'}");
+	expect_outbound("exit_fails/probe eva 450 No", "{'state': 'broken'}");
 	exit_world.is_refused = false;
 	port->listen_reason = text_reason("In use");
-	expect_way_out("smarthost_down In use", "{'state': 'broken', 'is_listening': false}");
+	expect_outbound("smarthost_down In use", "{'state': 'broken', 'is_listening': false}");
 	*port = (struct smarthost_status){.is_open = false};
-	expect_way_out("way_out_incomplete/no_password", "{'state': 'broken', 'is_listening': false}");
+	expect_outbound("outbound_incomplete/no_password", "{'state': 'broken', 'is_listening': false}");
 	port->is_open = true;
 	cluster.nodes[EVA].settings.outbound_limit = 0;
 	cluster_configure(EVA);
 	cluster_run(120);
-	expect_way_out("exit_fails/no_offer eva", "{'state': 'broken', 'exits': [{'probe': '-'}]}");
+	expect_outbound("exit_fails/no_offer eva", "{'state': 'broken', 'exits': [{'probe': '-'}]}");
 	cluster.nodes[LUZ].settings.exit_count = 0;
 	cluster_configure(LUZ);
-	expect_way_out("way_out_incomplete/no_exit", "{'state': 'broken', 'exits': []}");
+	expect_outbound("outbound_incomplete/no_exit", "{'state': 'broken', 'exits': []}");
 }
 
 static void an_exits_report_can_outweigh_its_probe(void **state)
 {
 	(void)state;
-	set_up_way_out();
+	set_up_outbound();
 	exit_world.names = EXIT_NAMES_OK;
-	expect_way_out("",
+	expect_outbound("",
 	        "{'exits': [{'state': 'proven', 'report': {'port': 'open', 'names': 'ok', 'limit': 5,"
 	        " 'used': 0, 'helo': 'eva.test', 'ptr': 'ptr.test', 'stuck': {'count': 0},"
 	        " 'carries_bounces': false}}]}");
 	exit_world.names = EXIT_NAMES_PTR_ELSEWHERE;
-	expect_way_out("exit_needs_attention/names eva", "{'exits': [{'state': 'untested'}]}");
+	expect_outbound("exit_needs_attention/names eva", "{'exits': [{'state': 'untested'}]}");
 	exit_world.port = EXIT_PORT_BLOCKED;
 	cluster_run(120);
-	expect_way_out("exit_fails/port_blocked eva", "{'state': 'broken', 'exits': [{'state': 'broken'}]}");
+	expect_outbound("exit_fails/port_blocked eva", "{'state': 'broken', 'exits': [{'state': 'broken'}]}");
 }
 
 static void one_exit_that_works_is_enough(void **state)
@@ -510,22 +512,22 @@ static void one_exit_that_works_is_enough(void **state)
 	struct settings *luz = &cluster.nodes[LUZ].settings;
 
 	(void)state;
-	set_up_way_out();
+	set_up_outbound();
 	luz->exits[luz->exit_count++] = (struct exit_name){"paz"};
 	cluster_configure(LUZ);
-	expect_way_out("way_out_incomplete/no_friend paz",
+	expect_outbound("outbound_incomplete/no_friend paz",
 	        "{'state': 'untested', 'exits': [{'state': 'proven'}, {'state': 'broken'}]}");
 
 	/* An exit whose address SPF was not asked about is not taken for listed. */
 	luz->exits[1] = (struct exit_name){"ana"};
 	cluster_configure(LUZ);
-	expect_way_out("exit_fails/no_offer ana", "{'spf': [{'state': 'untested'}]}");
+	expect_outbound("exit_fails/no_offer ana", "{'spf': [{'state': 'untested'}]}");
 }
 
 static void an_exit_is_probed_seldom_but_at_once_when_it_changes(void **state)
 {
 	(void)state;
-	set_up_way_out();
+	set_up_outbound();
 	exit_world.probes = 0;
 	cluster_wait(60);
 	assert_int_equal(exit_world.probes, 0);
@@ -536,8 +538,8 @@ static void an_exit_is_probed_seldom_but_at_once_when_it_changes(void **state)
 }
 
 UNIT_MAIN(CLUSTER_TEST(an_exits_report_can_outweigh_its_probe),
-        CLUSTER_TEST(the_way_out_is_proven_only_by_a_message),
-        CLUSTER_TEST(each_part_of_the_way_out_can_break_it), CLUSTER_TEST(one_exit_that_works_is_enough),
+        CLUSTER_TEST(outbound_mail_is_proven_only_by_a_message),
+        CLUSTER_TEST(each_part_of_outbound_mail_can_break_it), CLUSTER_TEST(one_exit_that_works_is_enough),
         CLUSTER_TEST(an_exit_is_probed_seldom_but_at_once_when_it_changes),
         CLUSTER_TEST(status_of_a_home_whose_mail_arrives), CLUSTER_TEST(status_has_the_details_of_each_fault),
         CLUSTER_TEST(a_relay_and_publisher_lists_whom_it_serves),

@@ -14,6 +14,7 @@ pytestmark = pytest.mark.parametrize("release", RELEASES, ids=lambda release: re
 
 # What 2.0 renamed, as patterns and their replacements. CHANGELOG.md lists each.
 RENAMED = {
+    "way_out": "outbound",
     r"(setup|undo) out\b": r"\1 outbound",
 }
 

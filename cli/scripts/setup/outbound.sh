@@ -151,18 +151,18 @@ ensure_password() {
 
 # --- The test ---
 
-# way_out_works status|check
-way_out_works() {
-	ask_meshd "$1" | jq -e '.way_out
+# outbound_works status|check
+outbound_works() {
+	ask_meshd "$1" | jq -e '.outbound
 		| .is_listening and any(.exits[]?; .probe.is_accepted and .state != "broken")' >/dev/null
 }
 
 require_working_exit() {
-	if [ "$missing" = no ] && way_out_works status; then return 0; fi
+	if [ "$missing" = no ] && outbound_works status; then return 0; fi
 	info "Now meshd tests the way out. That takes some seconds."
 	# Without systemd, meshd notices the change within seconds.
 	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
-	! retry $EXIT_WAIT_S way_out_works check || return 0
+	! retry $EXIT_WAIT_S outbound_works check || return 0
 	meshctl --net "$net" status || :
 	die "Mail can't leave this way yet, so leave your mail server as it is. Do what is said above. \
 		Then type again: %s" "$this_command"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "cli/render/way_out.h"
+#include "cli/render/outbound.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,31 +45,32 @@ static struct label ago(const json_t *object, const char *name)
 
 /* --- The server --- */
 
-static void add_last_message(json_t *lines, const json_t *way_out)
+static void add_last_message(json_t *lines, const json_t *outbound)
 {
-	if (json_object_get(way_out, "sent_age_s") != NULL)
+	if (json_object_get(outbound, "sent_age_s") != NULL)
 		add_line(lines,
-		        json_sprintf(_("An exit took its last message %s."), ago(way_out, "sent_age_s").text),
+		        json_sprintf(
+		                _("An exit took its last message %s."), ago(outbound, "sent_age_s").text),
 		        NULL);
-	else if (json_object_get(way_out, "login_age_s") != NULL)
+	else if (json_object_get(outbound, "login_age_s") != NULL)
 		add_line(lines,
 		        json_sprintf(_("It logged in %s. No message has left yet."),
-		                ago(way_out, "login_age_s").text),
+		                ago(outbound, "login_age_s").text),
 		        NULL);
 	else
 		add_sentence(lines,
 		        _("It has sent nothing yet. To see its settings, type: meshctl setup outbound"));
 }
 
-static void add_server(json_t *paragraphs, const json_t *way_out)
+static void add_server(json_t *paragraphs, const json_t *outbound)
 {
-	const json_t *deferrals = field_object(way_out, "deferrals");
-	const json_t *failed = field_object(way_out, "failed_logins");
+	const json_t *deferrals = field_object(outbound, "deferrals");
+	const json_t *failed = field_object(outbound, "failed_logins");
 	json_t *lines = add_paragraph(paragraphs, json_string(_("Your mail server")), "");
 
-	if (!field_flag(way_out, "is_listening"))
+	if (!field_flag(outbound, "is_listening"))
 		add_sentence(lines, _("It can't hand over mail: port 925 is closed."));
-	add_last_message(lines, way_out);
+	add_last_message(lines, outbound);
 	if (field_integer(deferrals, "count") > 0)
 		add_line(lines,
 		        json_sprintf(_("Deferrals since then: %lld. The last was %s:"),
@@ -213,9 +214,9 @@ json_t *spf_zone_line_new(const char *domain, const char *wanted)
 	return line;
 }
 
-const char *way_out_wanted_spf(const json_t *view, const char *domain)
+const char *outbound_wanted_spf(const json_t *view, const char *domain)
 {
-	const json_t *records = json_object_get(field_object(view, "way_out"), "spf");
+	const json_t *records = json_object_get(field_object(view, "outbound"), "spf");
 
 	for (size_t i = 0; i < json_array_size(records); i++) {
 		if (field_equals(json_array_get(records, i), "domain", domain))
@@ -226,18 +227,18 @@ const char *way_out_wanted_spf(const json_t *view, const char *domain)
 
 /* --- All of it --- */
 
-json_t *way_out_paragraphs_new(const json_t *view)
+json_t *outbound_paragraphs_new(const json_t *view)
 {
-	const json_t *way_out = field_object(view, "way_out");
-	const json_t *exits = json_object_get(way_out, "exits");
+	const json_t *outbound = field_object(view, "outbound");
+	const json_t *exits = json_object_get(outbound, "exits");
 	json_t *paragraphs = json_array();
 
-	if (way_out == NULL)
+	if (outbound == NULL)
 		return paragraphs;
-	add_server(paragraphs, way_out);
+	add_server(paragraphs, outbound);
 	for (size_t i = 0; i < json_array_size(exits); i++)
 		add_exit(paragraphs, json_array_get(exits, i));
-	add_spf(paragraphs, json_object_get(way_out, "spf"));
+	add_spf(paragraphs, json_object_get(outbound, "spf"));
 	return paragraphs;
 }
 
@@ -255,13 +256,13 @@ static void print_paragraph(FILE *out, const json_t *paragraph)
 	}
 }
 
-void print_way_out(FILE *out, const json_t *view)
+void print_outbound(FILE *out, const json_t *view)
 {
-	json_t *paragraphs = way_out_paragraphs_new(view);
+	json_t *paragraphs = outbound_paragraphs_new(view);
 
 	if (json_array_size(paragraphs) > 0)
 		fprintf(out, _("The way out: %s\n"),
-		        evidence_word(field_text(field_object(view, "way_out"), "state")));
+		        evidence_word(field_text(field_object(view, "outbound"), "state")));
 	for (size_t i = 0; i < json_array_size(paragraphs); i++)
 		print_paragraph(out, json_array_get(paragraphs, i));
 	json_decref(paragraphs);

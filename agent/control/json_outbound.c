@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/control/json_way_out.h"
+#include "agent/control/json_outbound.h"
 
 #include "agent/control/json_fields.h"
 
@@ -115,9 +115,9 @@ static void add_server(json_t *object, const struct node_view *node, const struc
 	set(object, "deferrals", deferred);
 }
 
-void json_add_way_out(json_t *status, const struct core *core)
+void json_add_outbound(json_t *status, const struct core *core)
 {
-	const struct way_out_view view = core_view_way_out(core);
+	const struct outbound_view view = core_view_outbound(core);
 	const struct node_view node = core_view_node(core);
 	json_t *object, *exits, *records;
 
@@ -136,5 +136,5 @@ void json_add_way_out(json_t *status, const struct core *core)
 		add_server(object, &node, &node.ingress->status.smarthost);
 	set(object, "exits", exits);
 	set(object, "spf", records);
-	set(status, "way_out", object);
+	set(status, "outbound", object);
 }

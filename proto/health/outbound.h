@@ -33,24 +33,24 @@ struct spf_health {
 };
 
 /* Tests whether the operator has named an exit or opened the smarthost port. */
-bool way_out_is_set_up(const struct context *ctx, const struct health_inputs *inputs);
+bool outbound_is_set_up(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Judges the exit with this index in the settings. */
-struct exit_health way_out_exit(
+struct exit_health outbound_exit(
         const struct context *ctx, const struct health_inputs *inputs, unsigned index);
 
 /* Judges the SPF record of an own domain. */
-struct spf_health way_out_spf(
+struct spf_health outbound_spf(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Tests whether the ingress runs, and listens at the smarthost port. */
-bool way_out_is_listening(const struct health_inputs *inputs);
+bool outbound_is_listening(const struct health_inputs *inputs);
 
 /*
  * Judges the whole. It is broken if the port, all exits or an SPF record is. It is proven only once an exit
  * has taken a message of the server, and none has been deferred since.
  */
-enum evidence_state way_out_state(const struct context *ctx, const struct health_inputs *inputs);
+enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Adds the warnings about the way out, also about that which version 1.0 has set up. */
-void way_out_warnings_add(struct survey *survey);
+void outbound_warnings_add(struct survey *survey);

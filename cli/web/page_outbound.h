@@ -8,4 +8,4 @@
 #include <stdio.h>
 
 /* Writes the section; nothing if the way out is not set up. `status` is meshd's answer to that command. */
-void page_write_way_out(FILE *out, const json_t *status);
+void page_write_outbound(FILE *out, const json_t *status);

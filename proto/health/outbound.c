@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/way_out.h"
+#include "proto/health/outbound.h"
 
 enum { STUCK_WARNED_S = 3600 }; /* longer than greylisting takes */
 
@@ -8,12 +8,12 @@ static const struct smarthost_status *port_of(const struct health_inputs *inputs
 	return &inputs->ingress->status.smarthost;
 }
 
-bool way_out_is_set_up(const struct context *ctx, const struct health_inputs *inputs)
+bool outbound_is_set_up(const struct context *ctx, const struct health_inputs *inputs)
 {
 	return ctx->settings->domain_count > 0 && (ctx->settings->exit_count > 0 || port_of(inputs)->is_open);
 }
 
-bool way_out_is_listening(const struct health_inputs *inputs)
+bool outbound_is_listening(const struct health_inputs *inputs)
 {
 	const struct smarthost_status *port = port_of(inputs);
 
@@ -46,7 +46,8 @@ static bool is_doubtful(const struct exit_report *report)
 	       (report->port != EXIT_PORT_OPEN || report->stuck > 0 || reports_wrong_names(report));
 }
 
-struct exit_health way_out_exit(const struct context *ctx, const struct health_inputs *inputs, unsigned index)
+struct exit_health outbound_exit(
+        const struct context *ctx, const struct health_inputs *inputs, unsigned index)
 {
 	const struct friend *friend = settings_exit(ctx->settings, index);
 	struct exit_health health = {.name = ctx->settings->exits[index].text, .state = EVIDENCE_UNTESTED};
@@ -87,7 +88,7 @@ static enum evidence_state sender_state(const struct spf_result *found, const st
 	return EVIDENCE_UNTESTED;
 }
 
-struct spf_health way_out_spf(
+struct spf_health outbound_spf(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	const struct observation *seen = task_get(ctx, JOB_SPF_LOOKUP, text_bytes(domain));
@@ -121,7 +122,7 @@ static enum evidence_state best_exit_state(const struct context *ctx, const stru
 	enum evidence_state best = EVIDENCE_BROKEN;
 
 	for (unsigned i = 0; i < ctx->settings->exit_count && best != EVIDENCE_PROVEN; i++) {
-		enum evidence_state state = way_out_exit(ctx, inputs, i).state;
+		enum evidence_state state = outbound_exit(ctx, inputs, i).state;
 
 		best = state != EVIDENCE_BROKEN ? state : best;
 	}
@@ -132,7 +133,7 @@ static enum evidence_state port_state(const struct health_inputs *inputs)
 {
 	const struct smarthost_status *port = port_of(inputs);
 
-	if (!way_out_is_listening(inputs))
+	if (!outbound_is_listening(inputs))
 		return inputs->ingress->is_known ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
 	if (inputs->own_queue->outbound.count > 0)
 		return EVIDENCE_BROKEN;
@@ -144,12 +145,12 @@ static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
 	return a == EVIDENCE_BROKEN || b == EVIDENCE_PROVEN ? a : b;
 }
 
-enum evidence_state way_out_state(const struct context *ctx, const struct health_inputs *inputs)
+enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs)
 {
 	enum evidence_state state = worse(port_state(inputs), best_exit_state(ctx, inputs));
 
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		state = worse(state, way_out_spf(ctx, inputs, ctx->settings->domains[i].text).state);
+		state = worse(state, outbound_spf(ctx, inputs, ctx->settings->domains[i].text).state);
 	return state;
 }
 
@@ -160,11 +161,11 @@ static void check_port(struct survey *survey)
 	const struct smarthost_status *port = port_of(survey->inputs);
 
 	if (survey->settings->exit_count == 0)
-		survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL)->detail = "no_exit";
+		survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_exit";
 	if (!survey->inputs->ingress->is_running)
 		return; /* that is the diagnosis of each domain */
 	if (!port->is_open)
-		survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL)->detail = "no_password";
+		survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_password";
 	else if (reason_is_set(&port->listen_reason))
 		survey_add(survey, FINDING_SMARTHOST_DOWN, NULL, &port->listen_reason);
 }
@@ -186,11 +187,11 @@ static void check_report(struct survey *survey, const uint8_t key[KEY_SIZE], con
 
 static void check_exit(struct survey *survey, unsigned index)
 {
-	const struct exit_health health = way_out_exit(survey->ctx, survey->inputs, index);
+	const struct exit_health health = outbound_exit(survey->ctx, survey->inputs, index);
 	const bool is_refused = health.probe != NULL && !health.probe->is_accepted;
 
 	if (health.key == NULL) {
-		struct finding *finding = survey_add(survey, FINDING_WAY_OUT_INCOMPLETE, NULL, NULL);
+		struct finding *finding = survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL);
 
 		finding->detail = health.problem;
 		finding_set_name(finding->host, health.name);
@@ -204,7 +205,7 @@ static void check_exit(struct survey *survey, unsigned index)
 
 static void check_spf(struct survey *survey, const char *domain)
 {
-	const struct spf_health health = way_out_spf(survey->ctx, survey->inputs, domain);
+	const struct spf_health health = outbound_spf(survey->ctx, survey->inputs, domain);
 	struct finding *finding;
 
 	if (health.state != EVIDENCE_BROKEN)
@@ -226,10 +227,10 @@ static void check_own_queue(struct survey *survey)
 	finding->count = queued->count;
 }
 
-void way_out_warnings_add(struct survey *survey)
+void outbound_warnings_add(struct survey *survey)
 {
 	check_own_queue(survey);
-	if (!way_out_is_set_up(survey->ctx, survey->inputs))
+	if (!outbound_is_set_up(survey->ctx, survey->inputs))
 		return;
 	check_port(survey);
 	for (unsigned i = 0; i < survey->settings->exit_count; i++)

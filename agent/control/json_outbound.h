@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The field "way_out" of the answer to `status`. doc/meshctl.schema.json describes it.
+ * The field "outbound" of the answer to `status`. doc/meshctl.schema.json describes it.
  */
 #pragma once
 
@@ -9,7 +9,7 @@
 #include "proto/core_view.h"
 
 /* Adds the field to `status`, if the way out is set up. */
-void json_add_way_out(json_t *status, const struct core *core);
+void json_add_outbound(json_t *status, const struct core *core);
 
 /* Returns a new array of the addresses from which a friend with a card sends as an exit. */
 json_t *json_exit_addresses(const struct member_view *member);

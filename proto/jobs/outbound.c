@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/jobs/way_out.h"
+#include "proto/jobs/outbound.h"
 
 static const struct field probe_request_fields[] = {
         RECORD_FIELD(struct exit_probe_request, next_hop, &next_hop_schema),

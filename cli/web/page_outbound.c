@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "cli/web/page_way_out.h"
+#include "cli/web/page_outbound.h"
 
 #include "cli/i18n.h"
+#include "cli/render/outbound.h"
 #include "cli/render/text.h"
-#include "cli/render/way_out.h"
 #include "cli/web/html.h"
 #include "cli/web/tone.h"
 
@@ -28,13 +28,13 @@ static void write_paragraph(FILE *out, const json_t *paragraph)
 	html(out, "</ul></div>\n");
 }
 
-void page_write_way_out(FILE *out, const json_t *status)
+void page_write_outbound(FILE *out, const json_t *status)
 {
-	json_t *paragraphs = way_out_paragraphs_new(status);
+	json_t *paragraphs = outbound_paragraphs_new(status);
 
 	if (json_array_size(paragraphs) > 0) {
-		html(out, "<section id='way-out'><h2>%s", _("The way out"));
-		write_state(out, field_text(field_object(status, "way_out"), "state"));
+		html(out, "<section id='outbound'><h2>%s", _("The way out"));
+		write_state(out, field_text(field_object(status, "outbound"), "state"));
 		html(out, "</h2><div class='columns'>\n");
 		for (size_t i = 0; i < json_array_size(paragraphs); i++)
 			write_paragraph(out, json_array_get(paragraphs, i));

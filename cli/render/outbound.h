@@ -12,10 +12,10 @@
  * Returns a new array of paragraphs; an empty one if the way out is not set up. Each has a "title", a "state"
  * of evidence, and "lines". Each line has a "text", and a "quotation" of another party, which may be "".
  */
-json_t *way_out_paragraphs_new(const json_t *view);
+json_t *outbound_paragraphs_new(const json_t *view);
 
 /* Prints these paragraphs. */
-void print_way_out(FILE *out, const json_t *view);
+void print_outbound(FILE *out, const json_t *view);
 
 /*
  * Returns a new string with the line of a zone file that gives `domain` the SPF record `wanted`. Characters
@@ -24,4 +24,4 @@ void print_way_out(FILE *out, const json_t *view);
 json_t *spf_zone_line_new(const char *domain, const char *wanted);
 
 /* Returns the SPF record that `view` wants for an own domain, or "". */
-const char *way_out_wanted_spf(const json_t *view, const char *domain);
+const char *outbound_wanted_spf(const json_t *view, const char *domain);
