@@ -41,6 +41,7 @@ static json_t *report_object(const struct node_view *node, const struct exit_rep
 	set_optional_text(object, "helo", report->helo.text);
 	set_optional_text(object, "ptr", report->ptr.text);
 	set_flag(object, "carries_bounces", report->carries_bounces);
+	set_text(object, "bounce_helo", bounce_helo_keywords[report->bounce_helo]);
 	set_count(object, "limit", report->limit);
 	set_count(object, "used", report->used);
 	set_reason(stuck, &report->stuck_reason);

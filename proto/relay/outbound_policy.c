@@ -137,6 +137,26 @@ static bool has_static_route(const struct context *ctx, const struct routes *rou
 	return route != NULL && settings_static_route(ctx->settings, route->domain) != NULL;
 }
 
+/* Returns the route of `name` or of its nearest parent domain that has one, or NULL. */
+static const struct route *find_nearest_route(const struct routes *routes, const char *name)
+{
+	const struct route *route = routes_find(routes, name);
+
+	for (const char *dot = strchr(name, '.'); route == NULL && dot != NULL; dot = strchr(dot + 1, '.'))
+		route = routes_find(routes, dot + 1);
+	return route;
+}
+
+enum bounce_helo outbound_policy_bounce_helo(
+        const struct routes *routes, const uint8_t friend[KEY_SIZE], const char *helo_name)
+{
+	const struct route *route = find_nearest_route(routes, helo_name);
+
+	if (route != NULL && route_is_owned_by(route, friend) && route_state_is_leased(route->state))
+		return BOUNCE_HELO_NAME;
+	return BOUNCE_HELO_LITERAL;
+}
+
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
         const struct members *members, const struct routes *routes, const struct outbound_request *request)
 {

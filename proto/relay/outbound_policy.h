@@ -41,3 +41,10 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 /* Returns how many recipients of its daily limit the friend has used. */
 unsigned outbound_policy_used(
         const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE]);
+
+/*
+ * Decides how to greet for a friend's null-sender mail, whose SPF identity is the greeting. The friend gets
+ * `helo_name` only if it owns the nearest routed domain at or above that name.
+ */
+enum bounce_helo outbound_policy_bounce_helo(
+        const struct routes *routes, const uint8_t friend[KEY_SIZE], const char *helo_name);

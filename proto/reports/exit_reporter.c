@@ -52,6 +52,8 @@ struct exit_report exit_reporter_describe(
 	};
 
 	add_names(&report, ctx);
+	if (friend != NULL && report.helo.text[0] != '\0')
+		report.bounce_helo = outbound_policy_bounce_helo(inputs->routes, friend, report.helo.text);
 	add_usage(&report, ctx, inputs, friend);
 	add_stuck_mail(&report, inputs, friend);
 	return report;
@@ -77,7 +79,7 @@ void exit_reporter_run(struct exit_reporter *reporter, struct context *ctx, cons
 	if (!reporter->has_begun)
 		return;
 	source.version = ctx->settings_generation + policy->generation + policy->port.generation +
-	                 inputs->queue->generation +
+	                 inputs->queue->generation + inputs->routes->generation +
 	                 (uint64_t)task_get(ctx, JOB_EXIT_NAMES, NO_SUBJECT)->value_ms;
 	feeds_run(&reporter->feeds, ctx, peers, inputs->members, &source);
 }

@@ -151,6 +151,8 @@ static void store_exit(struct relay_report *report, const struct context *ctx, c
 		exit->port = EXIT_PORT_UNTESTED;
 	if (exit->names >= EXIT_NAMES_STATES)
 		exit->names = EXIT_NAMES_UNTESTED;
+	if (exit->bounce_helo >= BOUNCE_HELOS)
+		exit->bounce_helo = BOUNCE_HELO_UNKNOWN;
 	/* It is printed for an SPF record. */
 	if (exit->source.length != 4 || !settings_is_public(ctx->settings, &exit->source))
 		exit->source = (struct address){.length = 0};

@@ -14,3 +14,9 @@ const char *const exit_names_keywords[EXIT_NAMES_STATES] = {
         [EXIT_NAMES_PTR_ELSEWHERE] = "ptr_elsewhere",
         [EXIT_NAMES_HELO_ELSEWHERE] = "helo_elsewhere",
 };
+
+const char *const bounce_helo_keywords[BOUNCE_HELOS] = {
+        [BOUNCE_HELO_UNKNOWN] = "unknown",
+        [BOUNCE_HELO_NAME] = "name",
+        [BOUNCE_HELO_LITERAL] = "literal",
+};

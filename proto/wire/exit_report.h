@@ -27,9 +27,18 @@ enum exit_names {
 	EXIT_NAMES_STATES = EXIT_NAMES_HELO_ELSEWHERE + 1
 };
 
+/* How the exit greets when it sends this friend's null-sender mail. The numbers are on the wire. */
+enum bounce_helo {
+	BOUNCE_HELO_UNKNOWN = 0, /* the exit has no name yet, or runs 1.1 and lets every friend use it */
+	BOUNCE_HELO_NAME = 1,    /* with its HELO name, which no other friend gets */
+	BOUNCE_HELO_LITERAL = 2, /* with its address literal */
+	BOUNCE_HELOS = BOUNCE_HELO_LITERAL + 1
+};
+
 /* Their names in JSON, such as "blocked" and "no_ptr". */
 extern const char *const exit_port_keywords[EXIT_PORTS];
 extern const char *const exit_names_keywords[EXIT_NAMES_STATES];
+extern const char *const bounce_helo_keywords[BOUNCE_HELOS];
 
 /* The texts are printable ASCII, unless they come straight from the wire. */
 struct exit_report {
@@ -44,4 +53,5 @@ struct exit_report {
 	uint32_t stuck;             /* this friend's recipients that it has tried, and will try again */
 	uint32_t stuck_oldest_s;    /* arrival of the oldest, in seconds since 1970 by the exit's clock */
 	struct reason stuck_reason; /* the last reply, or why there was none */
+	uint8_t bounce_helo;        /* an enum bounce_helo; on the wire also a value of a later version */
 };

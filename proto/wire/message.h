@@ -91,7 +91,8 @@
 	         VALUE(STRING, exit.ptr.text, 0), VALUE(FLAG, exit.carries_bounces, 0),                      \
 	         VALUE(UINT, exit.limit, UINT32_MAX), VALUE(UINT, exit.used, UINT32_MAX),                    \
 	         VALUE(UINT, exit.stuck, UINT32_MAX), VALUE(UINT, exit.stuck_oldest_s, UINT32_MAX),          \
-	         VALUE(REASON, exit.stuck_reason, 0)), NO_LIST)
+	         VALUE(REASON, exit.stuck_reason, 0),                                                        \
+	         VALUE(UINT, exit.bounce_helo, UINT8_MAX, .is_appended = true)), NO_LIST)
 /* clang-format on */
 
 #define MESSAGE_AS_TYPE(name, number, ...) MESSAGE_##name = (number),

@@ -40,7 +40,7 @@ static const struct {
         {{MESSAGE_QUEUE_LOSS, .lost_s = 9, .total = 7}, BYTES("\x93\x15\x09\x07")},
         {{.type = MESSAGE_FAREWELL}, BYTES("\x91\x16")},
         {{MESSAGE_EXIT_STATUS, .exit = {EXIT_PORT_BLOCKED, EXIT_NAMES_OK, {4, {192, 0, 2, 1}}, {"x.y"},
-                                       {"z.y"}, true, 9, 8, 7, 6, {.text = "no"}}},
+                                       {"z.y"}, true, 9, 8, 7, 6, {.text = "no"}, BOUNCE_HELO_UNKNOWN}},
                 BYTES("\x9c\x17\x02\x01\xc4\x04\xc0\x00\x02\x01\xa3x.y\xa3z.y\x01\x09\x08\x07\x06\xa2no")},
 };
 

@@ -225,7 +225,7 @@ static void each_friend_is_told_of_its_own_mail_only(void **state)
 
 	(void)state;
 	rig.world.exit_port.port = EXIT_PORT_OPEN;
-	rig.world.exit_names = (struct exit_names_result){EXIT_NAMES_HELO_ELSEWHERE, "a.test", "b.test"};
+	rig.world.exit_names = (struct exit_names_result){EXIT_NAMES_HELO_ELSEWHERE, "a.luz.test", "b.test"};
 	rig.world.leaving =
 	        (struct queue_stats){"luz.test", 2, 1, 77, DEFERRAL_REPLY, 450, {.text = "450 No"}};
 	allow_outbound(10);
@@ -238,11 +238,13 @@ static void each_friend_is_told_of_its_own_mail_only(void **state)
 	assert_true(report.port == EXIT_PORT_OPEN && report.names == EXIT_NAMES_HELO_ELSEWHERE);
 	assert_true(
 	        report.limit == 10 && report.used == 1 && report.stuck == 2 && report.stuck_oldest_s == 77);
-	assert_string_equal(report.helo.text, "a.test");
+	assert_string_equal(report.helo.text, "a.luz.test");
+	assert_int_equal(report.bounce_helo, BOUNCE_HELO_NAME);
 	assert_string_equal(report.ptr.text, "b.test");
 	assert_string_equal(report.stuck_reason.text, "450 No");
 	report = rig_sent(&paz, MESSAGE_EXIT_STATUS).exit;
 	assert_true(report.used == 0 && report.stuck == 0 && !reason_is_set(&report.stuck_reason));
+	assert_int_equal(report.bounce_helo, BOUNCE_HELO_LITERAL);
 
 	allow_outbound(0);
 	rig_pass(5 * SECOND_MS);
