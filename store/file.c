@@ -73,15 +73,14 @@ char *file_read_at(int directory, const char *name)
 	return file_read_fd(openat(directory, name, READ_FLAGS | O_NOFOLLOW));
 }
 
-static bool write_all(int fd, const char *data, size_t length)
+bool file_write_all(int fd, struct bytes data)
 {
-	while (length > 0) {
-		ssize_t count = write(fd, data, length);
+	for (size_t done = 0; done < data.length;) {
+		ssize_t count = write(fd, data.data + done, data.length - done);
 
 		if (count < 0)
 			return false;
-		data += count;
-		length -= (size_t)count;
+		done += (size_t)count;
 	}
 	return true;
 }
@@ -99,8 +98,9 @@ bool file_replace(int directory, const char *name, const char *text, struct file
 		return false;
 	/* meshd's system call filter forbids fchown(), even one that changes nothing. */
 	bool is_done = (keeps_owner || fchown(fd, access.owner, access.group) == 0) &&
-	               fchmod(fd, access.mode) == 0 && write_all(fd, text, strlen(text)) && fsync(fd) == 0 &&
-	               renameat(directory, temporary, directory, name) == 0 && fsync(directory) == 0;
+	               fchmod(fd, access.mode) == 0 && file_write_all(fd, text_bytes(text)) &&
+	               fsync(fd) == 0 && renameat(directory, temporary, directory, name) == 0 &&
+	               fsync(directory) == 0;
 	int error = errno;
 
 	close(fd);
@@ -119,7 +119,7 @@ bool file_overwrite(int directory, const char *name, const char *text)
 	if (fd < 0)
 		return false;
 	bool is_done = fstat(fd, &status) == 0 && (off_t)length <= status.st_blocks * STAT_BLOCK_BYTES &&
-	               write_all(fd, text, length) && ftruncate(fd, (off_t)length) == 0;
+	               file_write_all(fd, text_bytes(text)) && ftruncate(fd, (off_t)length) == 0;
 
 	close(fd);
 	return is_done;

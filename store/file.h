@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "proto/util/bytes.h"
+
 enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
 
 /* Owner and mode of a new file. */
@@ -30,6 +32,9 @@ char *file_read_fd(int fd);
 
 /* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */
 char *file_read_at(int directory, const char *name);
+
+/* Writes all of `data` to a blocking descriptor. */
+bool file_write_all(int fd, struct bytes data);
 
 /*
  * Creates or replaces a file in an open directory, by way of ".NAME.new", fsync() and rename(). After a

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,7 +15,7 @@
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "proto/util/alloc.h"
-#include "store/identity.h"
+#include "store/file.h"
 #include "store/process.h"
 
 /*
@@ -49,23 +50,6 @@ static bool exists_below(const char *root, const char *name)
 	return lstat(path_join(root, name).text, &status) == 0;
 }
 
-/* Runs tar, which reads `input`, or ours if that has no data. */
-static bool run_tar(const char *const *argv, struct bytes input)
-{
-	const struct process_options options = {.argv = argv, .input = input, .is_interactive = true};
-	struct process_result result;
-	bool has_succeeded = process_run(&options, &result);
-
-	free(result.output);
-	return has_succeeded;
-}
-
-/* Syncs the file system of `written`, so that a power cut leaves no empty files. */
-static bool sync_disk(const char *written)
-{
-	return run_program((const char *[]){"sync", "--file-system", "--", written, NULL}, NULL);
-}
-
 /* --- backup --- */
 
 static void print_warning(FILE *out, bool has_vpn)
@@ -90,59 +74,102 @@ static void print_instructions(const char *archive, bool has_vpn)
 	        archive);
 }
 
-/* Runs `tar`, which writes the archive to standard output. */
-static enum exit_status write_to_pipe(const char *const *tar, bool has_vpn)
+static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
 {
 	if (output_is_json())
 		return fail_as(ERROR_USAGE, "", "%s", _("with --json, the backup needs a file"));
 	if (isatty(STDOUT_FILENO))
 		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
-	if (!run_tar(tar, bytes_of(NULL, 0)))
-		return fail("", _("%s could not be written"), _("the output"));
+	if (!file_write_all(STDOUT_FILENO, archive))
+		return fail("", "%s: %s", _("the output"), strerror(errno));
 	print_warning(stderr, has_vpn);
 	return EXIT_OK;
 }
 
-/* Creates the archive as an empty file of mode 0600. Fails if a file or symbolic link has that name. */
-static enum exit_status create_archive(const char *archive)
+/* Creates the file `name` with mode 0600. Fails if a file or symbolic link has that name. */
+static enum exit_status write_to_file(const char *name, struct bytes archive, bool has_vpn)
 {
-	int fd = open(archive, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int fd = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0 && errno == EEXIST)
-		return fail_as(ERROR_CONFLICT, _("choose another name"), _("%s already exists"), archive);
+		return fail_as(ERROR_CONFLICT, _("choose another name"), _("%s already exists"), name);
 	if (fd < 0)
-		return fail_as(ERROR_INVALID_VALUE, "", "%s: %s", archive, strerror(errno));
+		return fail_as(ERROR_INVALID_VALUE, "", "%s: %s", name, strerror(errno));
+	int error = file_write_all(fd, archive) && fsync(fd) == 0 && syncfs(fd) == 0 ? 0 : errno;
+
 	close(fd);
+	if (error != 0) {
+		unlink(name);
+		return fail("", "%s: %s", name, strerror(error));
+	}
+	print_instructions(name, has_vpn);
 	return EXIT_OK;
+}
+
+/* Builds the archive in `result->output`, which the caller frees. Links are replaced by their targets. */
+static bool pack(const struct paths *paths, struct process_result *result, bool *has_vpn)
+{
+	enum { FIRST_NAME = 7 };
+	struct path root = path_join(paths->prefix, ""), names[LOCATION_COUNT];
+	const char *tar[FIRST_NAME + LOCATION_COUNT + 1] = {
+	        "tar", "--dereference", "--hard-dereference", "-C", root.text, "-cf", "-"};
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
+		names[i] = location_name(&locations[i], paths->net);
+		if (exists_below(paths->prefix, names[i].text) || errno != ENOENT)
+			tar[FIRST_NAME + count++] = names[i].text;
+	}
+	*has_vpn = count > 1;
+	return process_run(&(struct process_options){.argv = tar, .shares_group = true}, result);
+}
+
+/* Checks the live key and configuration, so that an error names the file to fix. */
+static bool check_member(const struct cli *cli)
+{
+	struct config config;
+	uint8_t key[KEY_SIZE];
+	bool is_valid = load_config(cli, &config) && load_public_key(cli, key);
+
+	config_fini(&config);
+	return is_valid;
+}
+
+/* Unpacks and checks the archive exactly as `restore` will. Prints the error. */
+static bool check_archive(const struct cli *cli, struct bytes archive)
+{
+	struct backup_file trial = {.name = _("the output"), .archive.max = SIZE_MAX};
+
+	buffer_append(&trial.archive, archive.data, archive.length);
+	bool is_valid = backup_file_unpack(&trial, cli) == EXIT_OK;
+
+	backup_file_close(&trial);
+	return is_valid;
 }
 
 enum exit_status command_backup(struct cli *cli)
 {
-	enum { FIRST_NAME = 6 };
-	const char *archive = cli->argv[0];
-	struct path key = path_join(cli->paths.etc, IDENTITY_FILE), root = path_join(cli->paths.prefix, "");
-	struct path names[LOCATION_COUNT];
-	const char *tar[FIRST_NAME + LOCATION_COUNT + 1] = {
-	        "tar", "--force-local", "-C", root.text, "-cpf", archive};
-	unsigned count = 0;
+	const char *name = cli->argv[0];
+	struct process_result tar;
+	enum exit_status status;
+	bool has_vpn;
 
-	if (access(key.text, R_OK) != 0)
-		return fail_file(key.text);
-	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
-		names[i] = location_name(&locations[i], cli->paths.net);
-		if (exists_below(cli->paths.prefix, names[i].text))
-			tar[FIRST_NAME + count++] = names[i].text;
-	}
-	if (strcmp(archive, "-") == 0)
-		return write_to_pipe(tar, count > 1);
-	if (create_archive(archive) != EXIT_OK)
-		return EXIT_USAGE;
-	if (!run_tar(tar, bytes_of(NULL, 0)) || !sync_disk(archive)) {
-		unlink(archive);
-		return fail("", _("%s could not be written"), archive);
-	}
-	print_instructions(archive, count > 1);
-	return EXIT_OK;
+	if (!check_member(cli))
+		return EXIT_FAILED;
+	bool is_packed = pack(&cli->paths, &tar, &has_vpn);
+	struct bytes archive = bytes_of(tar.output, tar.output_length);
+
+	if (!is_packed)
+		status = fail(_("check that the file is readable and is not a broken symbolic link"),
+		        _("no backup was written: %s"), tar.message);
+	else if (!check_archive(cli, archive))
+		status = EXIT_FAILED;
+	else if (strcmp(name, "-") == 0)
+		status = write_to_pipe(archive, has_vpn);
+	else
+		status = write_to_file(name, archive, has_vpn);
+	free(tar.output);
+	return status;
 }
 
 /* --- restore --- */
@@ -159,16 +186,98 @@ static bool start_unit(const struct location *location, const char *net)
 	return false;
 }
 
+/* One entry of locations[] that is being restored. */
+struct extraction {
+	struct path name;    /* in the archive */
+	struct path target;  /* its final path */
+	struct path staging; /* a private directory beside the target */
+};
+
+static void remove_tree(const struct path *path)
+{
+	run_program((const char *[]){"rm", "-rf", "--", path->text, NULL}, NULL);
+}
+
+static bool sync_disk(const struct path *path)
+{
+	return run_program((const char *[]){"sync", "--file-system", "--", path->text, NULL}, NULL);
+}
+
+/* Extracts an entry into its staging directory and syncs it. The programs print their own errors. */
+static bool stage(const struct extraction *entry, struct bytes archive)
+{
+	const char *staging = entry->staging.text;
+	const char *const tar[] = {"tar", "-C", staging, "-xpf", "-", entry->name.text, NULL};
+	const struct process_options options = {.argv = tar, .input = archive, .is_interactive = true};
+	struct process_result result = {.output = NULL};
+	bool is_staged = run_program((const char *[]){"install", "-d", "-m", "700", staging, NULL}, NULL) &&
+	                 process_run(&options, &result) && sync_disk(&entry->staging);
+
+	free(result.output);
+	return is_staged;
+}
+
+/* Moves all staged entries to their targets, or none. */
+static bool move_into_place(const struct extraction *entries, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		struct path staged = path_join(entries[i].staging.text, entries[i].name.text);
+
+		if (rename(staged.text, entries[i].target.text) != 0) {
+			perror(entries[i].target.text);
+			while (i-- > 0)
+				remove_tree(&entries[i].target);
+			return false;
+		}
+	}
+	return true;
+}
+
+/*
+ * Extracts all entries, or none. `restore` never replaces existing files, so an entry gets its real name only
+ * when it is complete: a second run would keep a key that a full disk or a power failure had truncated.
+ */
+static bool extract(const struct extraction *entries, unsigned count, struct bytes archive)
+{
+	bool is_done = true;
+
+	for (unsigned i = 0; i < count; i++)
+		remove_tree(&entries[i].staging); /* left by a run that was killed */
+	for (unsigned i = 0; i < count && is_done; i++)
+		is_done = stage(&entries[i], archive);
+	is_done = is_done && move_into_place(entries, count);
+	for (unsigned i = 0; i < count; i++) {
+		if (is_done)
+			sync_disk(&entries[i].staging); /* makes the rename durable */
+		remove_tree(&entries[i].staging);
+	}
+	return is_done;
+}
+
+/* Reports a broken symbolic link, for nftw(). Backups of version 1 contain links instead of their targets. */
+static int report_broken_link(const char *path, const struct stat *status, int type, struct FTW *position)
+{
+	(void)status;
+	(void)position;
+	if (type == FTW_SL && access(path, F_OK) != 0)
+		print(_("Warning: %s is a symbolic link whose target is not in the backup. Restore it by "
+		        "hand.\n"),
+		        path);
+	return 0;
+}
+
 /* Extracts each entry of locations[] that the archive has and this machine lacks, and starts its unit. */
 static enum exit_status install_member(const struct cli *cli, const struct backup_file *backup)
 {
+	enum { OPEN_DIRECTORIES_MAX = 8 };
 	const struct paths *copy = &backup->paths;
-	struct path root = path_join(cli->paths.prefix, "");
+	struct extraction entries[LOCATION_COUNT];
+	unsigned count = 0;
 	bool is_restored[LOCATION_COUNT] = {false}, is_running = true;
 
 	for (unsigned i = 0; i < LOCATION_COUNT; i++) {
 		struct path name = location_name(&locations[i], copy->net);
-		const char *const tar[] = {"tar", "-C", root.text, "-xpf", "-", name.text, NULL};
+		struct path parent = path_join(cli->paths.prefix, locations[i].directory);
 
 		if (!exists_below(copy->prefix, name.text))
 			continue;
@@ -176,11 +285,16 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 			print(_("/%s exists already, and stays as it is.\n"), name.text);
 			continue;
 		}
-		if (!run_tar(tar, buffer_bytes(&backup->archive)) ||
-		        !sync_disk(path_join(cli->paths.prefix, name.text).text))
-			return fail("", _("%s could not be written"), name.text);
+		entries[count++] = (struct extraction){.name = name,
+		        .target = path_join(cli->paths.prefix, name.text),
+		        .staging = path_join(parent.text, ".meshctl-restore")};
 		is_restored[i] = true;
 	}
+	if (!extract(entries, count, buffer_bytes(&backup->archive)))
+		return fail(_("fix the error above, then run this command again"), "%s",
+		        _("nothing was restored"));
+	for (unsigned i = 0; i < count; i++)
+		nftw(entries[i].target.text, report_broken_link, OPEN_DIRECTORIES_MAX, FTW_PHYS);
 	for (unsigned i = 0; i < LOCATION_COUNT && cli->paths.prefix[0] == '\0'; i++) {
 		if (is_restored[i] && locations[i].unit != NULL)
 			is_running &= start_unit(&locations[i], copy->net);
@@ -210,7 +324,7 @@ static enum exit_status restore_member(const struct cli *cli, const struct backu
 	struct cli target = *cli;
 
 	paths_init(&target.paths, cli->paths.prefix, backup->paths.net);
-	if (access(target.paths.etc, F_OK) == 0)
+	if (lstat(target.paths.etc, &(struct stat){0}) == 0)
 		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
 		        _("this server is a member already. Its files are in %s"), target.paths.etc);
 	return install_vpn(&target, &backup->paths, &backup->config) ? install_member(cli, backup)

@@ -252,7 +252,7 @@ def test_restore_writes_nothing_from_another_file(server, build):
     archive, empty = server.prefix / "backup.tar", Server(build, server.prefix / "new")
     empty.prefix.mkdir()
     (server.etc / "key").write_text("0123\n")
-    server.ok("backup", archive)
+    subprocess.run(["tar", "-C", server.prefix, "-cf", archive, "etc"], check=True)
     for file in (archive, server.etc / "meshd.conf", server.prefix / "missing"):
         empty.refuses("restore", file)
     assert not list(empty.prefix.iterdir())

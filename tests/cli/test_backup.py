@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""meshctl backup and restore with symbolic links, invalid files and failed writes."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.cli.server import NET, Server
+
+VPN_KEY = f"etc/tinc/{NET}/rsa_key.priv"
+
+
+@pytest.fixture
+def archive(server):
+    """The path for a backup of `server`, which gets a VPN key."""
+    (server.prefix / VPN_KEY).parent.mkdir(parents=True)
+    (server.prefix / VPN_KEY).write_text("secret")
+    return server.prefix / "backup.tar"
+
+
+@pytest.fixture
+def new(build, tmp_path):
+    return Server(build, tmp_path)
+
+
+def wrap_tar(server, monkeypatch, afterwards):
+    """Runs the shell code `afterwards` after each call of the real tar."""
+    wrapper = server.prefix / "tar"
+    wrapper.write_text(f'#!/bin/sh\n{shutil.which("tar")} "$@" || exit\n{afterwards}\n')
+    wrapper.chmod(0o755)
+    monkeypatch.setenv("PATH", str(server.prefix), prepend=":")
+    return wrapper
+
+
+@pytest.mark.parametrize("name", [f"meshd/{NET}/key", f"meshd/{NET}/tls.pem", f"meshd/{NET}", f"tinc/{NET}"])
+def test_backup_follows_symbolic_links(server, archive, new, name):
+    link, vault = server.prefix / "etc" / name, server.prefix / "vault"
+    files = server.snapshot()
+    link.rename(vault)
+    link.symlink_to(vault)
+    server.ok("backup", archive)
+    vault.rename(server.prefix / "lost")
+    new.ok("restore", archive)
+    assert new.snapshot() == files and (new.prefix / VPN_KEY).read_text() == "secret"
+
+
+def test_backup_fails_on_a_broken_link(server, archive):
+    (server.prefix / VPN_KEY).unlink()
+    (server.prefix / VPN_KEY).symlink_to("unmounted")
+    assert VPN_KEY in server.fails("backup", archive)
+    assert not archive.exists()
+
+
+@pytest.mark.parametrize("name", ["key", "friends"])
+def test_backup_names_a_file_that_restore_would_reject(server, archive, name):
+    (server.etc / name).write_text("nonsense\n")
+    assert str(server.etc / name) in server.fails("backup", archive)
+    assert not archive.exists()
+    assert server.fails("backup", "-", stderr=subprocess.DEVNULL) == ""
+
+
+def test_backup_checks_the_archive(server, archive, monkeypatch):
+    wrap_tar(server, monkeypatch, "echo damage")
+    assert "not a complete file" in server.refuses("backup", archive)
+    assert not archive.exists()
+
+
+def test_restore_warns_about_a_broken_link_in_an_old_backup(server, archive, new):
+    (server.etc / "tls.pem").unlink()
+    (server.etc / "tls.pem").symlink_to("lost")
+    subprocess.run(["tar", "-C", server.prefix, "-cf", archive, "etc"], check=True)
+    assert "tls.pem is a symbolic link" in new.ok("restore", archive)
+
+
+@pytest.mark.parametrize("directory", ["tinc", "meshd"])
+@pytest.mark.parametrize("failure", ["exit 2", "kill -KILL $PPID"])
+def test_a_failed_restore_can_be_repeated(server, archive, new, monkeypatch, directory, failure):
+    """A full disk or a power failure leaves empty files."""
+    server.ok("backup", archive)
+    truncate = f"find {new.prefix} -type f -exec truncate -s 0 {{}} +"
+    script = (
+        f'case "$*" in *etc/{directory}/{NET}) {truncate}; {failure} ;; */root\\ *) echo "$2" >$0.log ;; esac'
+    )
+    wrapper = wrap_tar(server, monkeypatch, script)
+    assert new.run("restore", archive)[0] != 0
+    scratch = Path(wrapper.with_suffix(".log").read_text().strip()).parent
+    assert scratch.name.startswith("meshctl-")
+    shutil.rmtree(scratch, ignore_errors=True)  # a killed meshctl cannot remove it
+    wrapper.unlink()
+
+    assert "exists already" not in new.ok("restore", archive)
+    assert new.snapshot() == server.snapshot() and (new.prefix / VPN_KEY).read_text() == "secret"
+    assert [path.name for path in new.prefix.glob("etc/*/*")] == [NET, NET]
