@@ -40,7 +40,7 @@ static struct mark_text mark_text(const struct mark *mark)
 /* Returns the number of entries in a directory, or -1. */
 static int count_entries(int parent, const char *name)
 {
-	int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	int count = 0;
 
 	if (fd < 0)
@@ -89,6 +89,8 @@ static bool prepare(struct maildir *maildir)
 	for (size_t i = 0; i < ARRAY_COUNT(folders); i++) {
 		if (mkdirat(maildir->directory, folders[i], 0700) != 0 && errno != EEXIST)
 			return false;
+		if (count_entries(maildir->directory, folders[i]) < 0)
+			return false; /* not a real directory */
 	}
 	maildir->index = openat(
 	        maildir->directory, INDEX_FILE, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -110,20 +112,76 @@ static enum exit_status fail_to_create(const char *path, int error)
 	return fail(remedy, "%s: %s", path, strerror(error));
 }
 
+static bool is_writable_by_others(const struct stat *status)
+{
+	return (status->st_uid != 0 && status->st_uid != geteuid()) ||
+	       (status->st_mode & (S_IWGRP | S_IWOTH)) != 0;
+}
+
+/* Opens a subdirectory. Fails with ELOOP for a symbolic link that another user could have planted. */
+static int open_directory(int parent, const char *name, int flags)
+{
+	struct stat status;
+
+	if (fstat(parent, &status) != 0)
+		return -1;
+	if (is_writable_by_others(&status)) {
+		if (fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode)) {
+			errno = ELOOP; /* openat() would report ENOTDIR */
+			return -1;
+		}
+		flags |= O_NOFOLLOW;
+	}
+	return openat(parent, name, flags | O_DIRECTORY | O_CLOEXEC);
+}
+
+/* Sets `parent` and `name`. Walks the path, because O_NOFOLLOW protects only its last component. */
+static bool open_parent(struct maildir *maildir)
+{
+	const char *rest = maildir->path + strspn(maildir->path, "/");
+
+	maildir->parent = open(rest == maildir->path ? "." : "/", O_PATH | O_CLOEXEC);
+	while (maildir->parent >= 0) {
+		size_t length = strcspn(rest, "/");
+
+		text_set(&maildir->name, bytes_of(rest, length));
+		rest += length + strspn(rest + length, "/");
+		if (*rest == '\0')
+			return true;
+		int child = open_directory(maildir->parent, maildir->name, O_PATH);
+
+		close(maildir->parent);
+		maildir->parent = child;
+	}
+	return false;
+}
+
+static enum exit_status fail_link(const char *path)
+{
+	return fail_as(ERROR_CONFLICT, _("name another directory"),
+	        _("the path %s contains a symbolic link that another user could have created"), path);
+}
+
 enum exit_status maildir_open(struct maildir *maildir, const char *path)
 {
 	const char *remedy = _("name a directory that does not exist yet");
 	struct stat status;
 
 	*maildir = (struct maildir){.path = path, .directory = -1, .index = -1};
-	maildir->is_new = mkdir(path, 0700) == 0;
+	if (!open_parent(maildir))
+		return errno == ELOOP ? fail_link(path) : fail_to_create(path, errno);
+	maildir->is_new = mkdirat(maildir->parent, maildir->name, 0700) == 0;
 	if (!maildir->is_new && errno != EEXIST)
 		return fail_to_create(path, errno);
-	maildir->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	maildir->directory = open_directory(maildir->parent, maildir->name, O_RDONLY);
+	if (maildir->directory < 0 && errno == ELOOP)
+		return fail_link(path);
 	if (maildir->directory < 0 || fstat(maildir->directory, &status) != 0)
 		return fail_as(ERROR_CONFLICT, remedy, "%s: %s", path, strerror(errno));
 	if (status.st_uid != geteuid())
 		return fail_as(ERROR_CONFLICT, remedy, _("%s belongs to another user"), path);
+	if (is_writable_by_others(&status))
+		return fail_as(ERROR_CONFLICT, remedy, _("%s is writable by other users"), path);
 	if (faccessat(maildir->directory, INDEX_FILE, F_OK, AT_EACCESS) != 0 && !is_empty(maildir->directory))
 		return fail_as(
 		        ERROR_CONFLICT, remedy, _("%s has files that are not from meshctl rescue"), path);
@@ -137,28 +195,19 @@ void maildir_close(struct maildir *maildir)
 		unlinkat(maildir->directory, INDEX_FILE, 0);
 		for (size_t i = 0; i < ARRAY_COUNT(folders); i++)
 			unlinkat(maildir->directory, folders[i], AT_REMOVEDIR);
-		rmdir(maildir->path);
+		unlinkat(maildir->parent, maildir->name, AT_REMOVEDIR);
 	}
+	if (maildir->parent >= 0)
+		close(maildir->parent);
 	if (maildir->index >= 0)
 		close(maildir->index);
 	if (maildir->directory >= 0)
 		close(maildir->directory);
+	free(maildir->name);
 	free(maildir->marks);
 }
 
 /* --- Storing --- */
-
-static bool write_all(int fd, struct bytes data)
-{
-	for (size_t done = 0; done < data.length;) {
-		ssize_t count = write(fd, data.data + done, data.length - done);
-
-		if (count < 0)
-			return false;
-		done += (size_t)count;
-	}
-	return true;
-}
 
 /* Writes the envelope as a mail server would, and the message. */
 static bool write_message(int fd, const struct copy *copy, time_t time_s)
@@ -170,7 +219,7 @@ static bool write_message(int fd, const struct copy *copy, time_t time_s)
 	buffer_append_texts(&envelope, "Return-Path: <", copy->sender.text, ">\n");
 	for (unsigned i = 0; i < copy->recipient_count; i++)
 		buffer_append_texts(&envelope, "X-Original-To: ", copy->recipients[i].text, "\n");
-	is_written = write_all(fd, buffer_bytes(&envelope)) && write_all(fd, copy->content);
+	is_written = file_write_all(fd, buffer_bytes(&envelope)) && file_write_all(fd, copy->content);
 	buffer_fini(&envelope);
 	return is_written && futimens(fd, times) == 0;
 }
@@ -183,7 +232,7 @@ static bool append_marks(const struct maildir *maildir, const struct copy *copy)
 	/* The line feed comes first, since a full disk may have cut the last line. */
 	for (unsigned i = 0; i < copy->mark_count; i++)
 		buffer_append_texts(&lines, "\n", mark_text(&copy->marks[i]).text);
-	is_written = write_all(maildir->index, buffer_bytes(&lines));
+	is_written = file_write_all(maildir->index, buffer_bytes(&lines));
 	buffer_fini(&lines);
 	return is_written;
 }
@@ -192,7 +241,9 @@ bool maildir_store(struct maildir *maildir, const struct copy *copy, time_t time
 {
 	/* One name for all, so that the next run replaces what a killed one has left. */
 	static const char unfinished[] = "tmp/rescue";
-	int fd = openat(maildir->directory, unfinished, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+	unlinkat(maildir->directory, unfinished, 0);
+	int fd = openat(maildir->directory, unfinished, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	char name[sizeof "new/-9223372036854775808..rescue" + sizeof(struct mark_text)];
 	bool is_stored = fd >= 0 && write_message(fd, copy, time_s);
 	int error;

@@ -16,6 +16,8 @@
 
 struct maildir {
 	const char *path; /* borrowed */
+	int parent;       /* the directory that contains it; -1: not open */
+	char *name;       /* within `parent`; owned */
 	int directory;    /* -1: not open */
 	int index;        /* the file `rescued`; -1: not open */
 	bool is_new;      /* we have created it, and have stored nothing */
@@ -25,7 +27,8 @@ struct maildir {
 
 /*
  * Creates the Maildir, or opens one that is empty or is from an earlier run. Any other directory is refused:
- * it may be somebody's mailbox. Prints the error. Call maildir_close() in either case.
+ * it may be somebody's mailbox. So are a directory that others can write to, and a path through a symbolic
+ * link in such a directory. Prints the error. Call maildir_close() in either case.
  */
 enum exit_status maildir_open(struct maildir *maildir, const char *path);
 

@@ -182,6 +182,11 @@ def test_a_full_disk_ends_it_and_the_message_is_copied_next_time(home, start):
         ("touch Maildir", "Maildir", "Not a directory"),
         ("mkdir Maildir; touch Maildir/notes", "Maildir", "has files that are not from"),
         ("mkdir -p Maildir/cur Maildir/new; touch Maildir/cur/1", "Maildir", "has files that are not from"),
+        ("mkdir -m 1777 Maildir; touch Maildir/rescued", "Maildir", "writable by other users"),
+        *(
+            ("mkdir empty; mkdir -m 777 pepe; ln -s ../empty pepe/link", path, "contains a symbolic link")
+            for path in ("pepe/link", "pepe/link/", "pepe/link/.", f"{DESK}/pepe/link/Maildir")
+        ),
         (":", "--to luz Maildir", "is not a mail address"),
         (":", "--to @luz.test Maildir", "is not a mail address"),
         (":", "--to luz@ana.test Maildir", "ana.test is not a domain of luz"),
@@ -202,3 +207,20 @@ def test_an_empty_maildir_is_taken_and_closed_to_others(start):
     sandbox.run("mkdir", "-p", "My mail/cur", "My mail/new", "My mail/tmp", cwd=DESK)
     assert "mutt -f 'My mail'" in start("My mail").end(signal.SIGINT)
     assert (DESK / "My mail").stat().st_mode & 0o777 == 0o700
+
+
+def test_links_inside_the_maildir_are_not_followed(home, start):
+    prepare = "mkdir -p Maildir/tmp; touch victim Maildir/rescued; ln -s ../../victim Maildir/tmp/rescue"
+    sandbox.run("sh", "-c", f"{prepare}; ln -s .. Maildir/new", cwd=DESK)
+    assert "Not a directory" in start("Maildir", waits=False).end(status=1)
+    (MAILDIR / "new").unlink()
+    rescue = start("Maildir")
+    offer(home.connect(), "A1", "luz")
+    rescue.wait_for("  x\n")
+    assert len(copies()) == 1 and (DESK / "victim").read_text() == ""
+
+
+def test_the_users_own_link_is_followed(start):
+    sandbox.run("sh", "-c", "mkdir own disk; ln -s ../disk own/link", cwd=DESK)
+    start("own/link/Maildir/")
+    assert (DESK / "disk/Maildir/new").is_dir()
