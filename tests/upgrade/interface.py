@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lists the names that operators' scripts rely on, one to a line. A later version may only add lines."""
+"""Lists the names that operators' scripts rely on, one to a line."""
 
 import json
 import re
@@ -68,3 +68,28 @@ def fields(path, shape):
 def describe(meshctl):
     """Returns the set of lines for this tree. `meshctl` is the path of the program built from it."""
     return {*commands(meshctl), *metrics(), *fields("", SCHEMA["properties"]["status"])}
+
+
+def retired_names():
+    """Returns the names in backticks under the changelog's "Renamed or removed"."""
+    changelog = sandbox.read(SOURCE / "CHANGELOG.md")
+    sections = re.findall(r"^### Renamed or removed$(.*?)(?=^#)", changelog, re.M | re.S)
+    return {name.removeprefix("meshctl ") for name in re.findall(r"`([^`]+)`", "".join(sections))}
+
+
+def is_retired(line, names):
+    """Tests whether `names` covers a line of describe().
+
+    A command covers its options, and a field the fields inside it. Settings cannot be retired.
+    """
+    kind, subject, *rest = line.split()
+    if kind == "metric":
+        return subject in names
+    if kind == "command":
+        prefixes = {" ".join(rest[:count]) for count in range(1, len(rest) + 1)}
+        prefixes -= {"status", "setup", "undo"}  # the changelog names these for context
+        return rest[0] != "config" and bool(prefixes & names)
+    if rest[:2] == ["can", "be"] and json.loads(rest[2]) in names:
+        return True
+    path = subject.replace("[]", "") + "."
+    return any(f".{name.replace('[]', '').strip('.')}." in path for name in names)

@@ -9,7 +9,6 @@ MEMBER/state.db     meshd's state
 MEMBER/status.json  of `meshctl --json status`, while all was well
 """
 
-import json
 import os
 import tempfile
 from pathlib import Path
@@ -49,9 +48,3 @@ def package_of(release):
             sandbox.run("tar", "-xf", "tree.tar", cwd=work)
             build_package(Path(work, "tree")).rename(package)
     return package
-
-
-def schema_of(release):
-    """Returns the JSON Schema that a release has shipped."""
-    name = f"{_commit_of(release)}:doc/meshctl.schema.json"
-    return json.loads(sandbox.run("git", "show", name, cwd=SOURCE).stdout)

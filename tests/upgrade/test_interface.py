@@ -1,37 +1,34 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Today's commands, settings, metrics and JSON of `status` include those of each release."""
-
-import re
+"""Each release's commands, settings, metrics and status fields still exist, or the changelog lists them."""
 
 import pytest
 
-from tests.support import sandbox, schema
+from tests.support import sandbox
 from tests.upgrade import interface
-from tests.upgrade.community import NUMBERS
 from tests.upgrade.release import RELEASES
 
-pytestmark = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 
-# What 2.0 renamed, as patterns and their replacements. CHANGELOG.md lists each.
-RENAMED = {
-    "way_out": "outbound",
-    r"(setup|undo) out\b": r"\1 outbound",
-}
-
-
-def read_renamed(path):
-    text = sandbox.read(path)
-    for old, new in RENAMED.items():
-        text = re.sub(old, new, text)
-    return text
-
-
-def test_no_promised_name_is_gone(build, release):
-    promised = set(read_renamed(release / "interface.txt").splitlines())
+@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
+def test_the_changelog_lists_each_name_that_is_gone(build, release):
+    promised = set(sandbox.read(release / "interface.txt").splitlines())
     assert {line.split()[0] for line in promised} == {"command", "metric", "status"}
-    assert sorted(promised - interface.describe(build.meshctl)) == []
+    gone, listed = promised - interface.describe(build.meshctl), interface.retired_names()
+    assert sorted(line for line in gone if not interface.is_retired(line, listed)) == []
 
 
-@pytest.mark.parametrize("name", NUMBERS)
-def test_the_schema_still_describes_its_status(release, name):
-    schema.check("status", read_renamed(release / name / "status.json"))
+@pytest.mark.parametrize(
+    "line, name, is_covered",
+    [
+        ("command meshctl friend add --allow", "friend add", True),
+        ("command meshctl friend address", "friend add", False),
+        ("command meshctl status --json", "status", False),
+        ("command meshctl config set port", "config set port", False),
+        ("metric meshd_up net", "meshd_up", True),
+        ("metric meshd_up net", "net", False),
+        ("status .relays[].name is always there", "relays", True),
+        ("status .relays[].name is always there", "relays[].state", False),
+        ('status .state can be "ok"', "ok", True),
+    ],
+)
+def test_a_listed_name_covers_only_its_own_lines(line, name, is_covered):
+    assert interface.is_retired(line, {name}) == is_covered

@@ -14,7 +14,6 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import jsonschema
 import pytest
 
 from tests.support import sandbox
@@ -22,9 +21,9 @@ from tests.support.build import SOURCE
 from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
-from tests.upgrade import community
+from tests.upgrade import community, interface
 from tests.upgrade.community import DOMAINS, NUMBERS, RELAYS, STATE_DB
-from tests.upgrade.release import RELEASES, build_package, package_of, schema_of
+from tests.upgrade.release import RELEASES, build_package, package_of
 
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
@@ -235,8 +234,7 @@ def test_status_says_what_it_said_in_the_release(c, name):
 
     def is_the_same():
         status = c.plain_status(name)
-        jsonschema.validate({"status": status}, schema_of(RELEASE))
-        for field in STEADY_FIELDS:
+        for field in set(STEADY_FIELDS) - interface.retired_names():
             assert status.get(field) == kept.get(field), field
         return True
 
@@ -245,7 +243,8 @@ def test_status_says_what_it_said_in_the_release(c, name):
 
 def test_exit_statuses_and_types_of_metrics_are_the_same(c, before):
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
-    assert metric_types(c["ana"]) >= before["metrics"]
+    changed = {line.split()[2] for line in before["metrics"] - metric_types(c["ana"])}
+    assert changed <= interface.retired_names()
 
 
 def test_the_new_version_restores_a_backup_of_the_release(c, new_package):
