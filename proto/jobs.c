@@ -134,7 +134,7 @@ static const struct field mta_probe_result_fields[] = {
         FLAG_FIELD(struct mta_probe_result, is_deferring),
         REASON_FIELD(struct mta_probe_result, reason),
         RECORD_FIELD(struct mta_probe_result, default_key, &mx_pins_schema),
-        FLAG_FIELD(struct mta_probe_result, has_old_ports),
+        FLAG_FIELD(struct mta_probe_result, has_high_port),
         FLAG_FIELD(struct mta_probe_result, has_mail_loop),
 };
 static const struct schema mta_probe_result_schema = {

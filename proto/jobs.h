@@ -212,7 +212,7 @@ struct mta_probe_result {
 	struct mx_pins default_key; /* the MTA's TLS key without SNI; at most one pin */
 
 	/* Of the operator's own server on this machine */
-	bool has_old_ports; /* it uses a port that any local user can bind */
+	bool has_high_port; /* it uses a port that any local user can bind */
 	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
 };
 

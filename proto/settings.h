@@ -13,9 +13,9 @@ enum { ALERT_COMMAND_SIZE = 500 };
 
 enum {
 	RELAY_PORT = 25,
-	RELAY_LOOPBACK_PORT = 27,       /* where the relay takes mail from the operator's own Postfix */
-	RELAY_OLD_LOOPBACK_PORT = 2527, /* the same in version 1.0; any local user can bind it */
-	RELAY_OUTBOUND_PORT = 2587,     /* where it takes friends' outbound mail */
+	RELAY_LOOPBACK_PORT = 27,         /* where the relay takes mail from the operator's own Postfix */
+	RELAY_SPARE_LOOPBACK_PORT = 2527, /* used while another program has port 27 */
+	RELAY_OUTBOUND_PORT = 2587,       /* where it takes friends' outbound mail */
 };
 
 /* Where the home's server hands over the mail that it sends (SPEC 9.11). Only root can bind the port. */
@@ -205,7 +205,7 @@ static inline bool settings_is_exit(const struct settings *settings)
 /* Returns true for a port that is the relay's. RELAY_LOOPBACK_PORT is not: the relay leaves it to a home. */
 static inline bool settings_is_relay_port(uint16_t port)
 {
-	return port == RELAY_PORT || port == RELAY_OLD_LOOPBACK_PORT;
+	return port == RELAY_PORT || port == RELAY_SPARE_LOOPBACK_PORT;
 }
 
 /* Returns true if we claim the domain. */

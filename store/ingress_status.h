@@ -6,8 +6,8 @@
  *                                           least every INGRESS_STATUS_INTERVAL_S
  *   /var/lib/meshd-ingress/NET/status.json  the part that has to outlast a reboot. It is saved rarely
  *
- * Only root can create the directory in /run, and a start script that was written for version 1.0 does not.
- * Without that directory, the present status is kept on the disk.
+ * Only root can create the directory in /run. If the start script does not, the present status is kept on
+ * the disk.
  */
 #pragma once
 

@@ -8,9 +8,9 @@
 #include "store/paths.h"
 
 #define MARK_PORT_TAKEN "port-taken"           /* the relay could not bind port 25 */
-#define MARK_PORT_27_TAKEN "port-27-taken"     /* so the relay has only the loopback port of version 1.0 */
+#define MARK_PORT_27_TAKEN "port-27-taken"     /* so the relay uses its spare loopback port */
 #define MARK_PORT_2587_TAKEN "port-2587-taken" /* so the relay is no exit */
-#define MARK_OLD_PORTS "old-ports"   /* the operator's server uses a port that any local user can bind */
+#define MARK_HIGH_PORT "high-port"   /* the operator's server uses a port that any local user can bind */
 #define MARK_MAIL_LOOPS "mail-loops" /* the operator's Postfix would bounce its mail for friends */
 
 /* Returns true if the mark is set. */

@@ -42,16 +42,12 @@ int main(int argc, char **argv)
 	socklen_t size = sizeof is_listening;
 
 	if (argc != 2 || !net_name_is_valid(argv[1]) ||
-	        getsockopt(STDIN_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) != 0) {
+	        getsockopt(STDIN_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) != 0 ||
+	        !is_listening) {
 		fputs("usage: meshd-milter NET\nThe relay runs this program. See meshd(8).\n", stderr);
 		return EXIT_USAGE;
 	}
 	signal(SIGPIPE, SIG_IGN);
 	paths_init(&milter.paths, "", argv[1]);
-	if (is_listening)
-		workers_run(STDIN_FILENO, &plan);
-
-	/* During an upgrade, a relay that version 1.0 has started runs this program for each session. */
-	milter_serve(&milter, STDIN_FILENO);
-	return EXIT_SUCCESS;
+	workers_run(STDIN_FILENO, &plan);
 }

@@ -7,7 +7,6 @@
 #include "proto/util/assert.h"
 
 enum {
-	MX_PREFERENCE = 10,
 	SRV_PRIORITY = 0,
 	SRV_WEIGHT = 1,
 	TLSA_DANE_EE = 3,
@@ -96,9 +95,6 @@ static bool set_data(ldns_rr *rr, const struct zone_record *record)
 	case ZONE_NS:
 		ldns_rr_set_type(rr, LDNS_RR_TYPE_NS);
 		return push_name(rr, record->target);
-	case ZONE_MX:
-		ldns_rr_set_type(rr, LDNS_RR_TYPE_MX);
-		return push_uint16(rr, MX_PREFERENCE) && push_name(rr, record->target);
 	case ZONE_SRV:
 		ldns_rr_set_type(rr, LDNS_RR_TYPE_SRV);
 		return push_uint16(rr, SRV_PRIORITY) && push_uint16(rr, SRV_WEIGHT) &&

@@ -12,47 +12,6 @@ set -eu
 . "${share:=$(dirname "$0")}/lib.sh"
 export LC_ALL=C
 
-# --- Postfix ---
-
-# Each postconf waits until the files are 2 seconds old.
-backdate_config() {
-	config_directory=$(postconf -dh config_directory)
-	touch -d '-9 seconds' "$config_directory/main.cf" "$config_directory/master.cf"
-}
-
-# without_item LIST ITEM: prints LIST, which is separated by commas or spaces, without one whole ITEM.
-without_item() {
-	padded=" $1 "
-	for delimited in " $2 " " $2," ",$2 " ",$2,"; do
-		case $padded in *"$delimited"*) ;; *) continue ;; esac
-		head=$(printf '%s' "${padded%%"$delimited"*}" | sed 's/^ *//; s/[, ]*$//')
-		tail=$(printf '%s' "${padded#*"$delimited"}" | sed 's/^[, ]*//; s/ *$//')
-		printf '%s' "$head${head:+${tail:+, }}$tail"
-		return
-	done
-	printf '%s' "$1"
-}
-
-# revert_parameter NAME OLD NEW ADDED: NAME is a parameter of main.cf. The values begin with "=", since a
-# journal has no empty fields; OLD may also be "unset". If the value is still NEW, restores OLD. Otherwise
-# removes only the list item ADDED, if there is one.
-revert_parameter() {
-	value=$(postconf -n "$1" 2>/dev/null | sed 's/^[^=]*= \{0,1\}/=/')
-	if [ "$value" = "$3" ]; then
-		value=$2
-	elif [ "$4" != = ] && [ -n "$value" ]; then
-		value="=$(without_item "${value#=}" "${4#=}")"
-	else
-		return 0
-	fi
-	if [ "$value" = unset ]; then
-		postconf -X "$1"
-	else
-		postconf -e "$1$value"
-	fi
-	backdate_config
-}
-
 # --- The relay ---
 
 # queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
@@ -136,15 +95,9 @@ undo_smarthost_port() {
 # revert_entry KIND FIELD...: reverts one line of a journal.
 revert_entry() {
 	case $1 in
-	postfix | service) command -v postconf >/dev/null || return 0 ;; # Postfix has been removed
 	line | change) [ -e "$2" ] || return 0 ;;
 	esac
 	case $1 in
-	postfix) revert_parameter "$2" "$3" "$4" "$5" ;;
-	service) # NAME/TYPE in master.cf
-		postconf -MX "$2"
-		backdate_config
-		;;
 	line) # FILE LINE
 		replace_line "$2" "$3"
 		[ -s "$2" ] || rm "$2"
@@ -161,9 +114,7 @@ revert_entry() {
 	mask) systemctl unmask --quiet "$2" ;;                        # UNIT
 	unit) systemctl disable --now "$2" 2>/dev/null || : ;;        # UNIT
 	file) rm -f "$2" ;;                                           # FILE
-	directory) rm -rf "$2" ;;                                     # DIRECTORY
 	powerdns) pdnsutil delete-zone "$2" >/dev/null 2>&1 || : ;;   # ZONE
-	group) gpasswd -d "$2" "$3" >/dev/null 2>&1 || : ;;           # USER GROUP
 	restart) ;;                                                   # SERVICE; see revert_part
 	esac
 }
@@ -182,9 +133,6 @@ revert_part() {
 	tac "$journal_dir/$1" | while IFS=$tab read -r kind first second third fourth; do
 		revert_entry "$kind" "$first" "$second" "$third" "$fourth" </dev/null
 	done
-	if grep -q "^\(postfix\|service\)$tab" "$journal_dir/$1" && postfix status 2>/dev/null; then
-		postfix reload 2>/dev/null
-	fi
 	sed -n "s/^restart$tab//p" "$journal_dir/$1" | sort -u | while read -r service; do
 		service "$service" restart </dev/null >/dev/null 2>&1 ||
 			info "Restart %s yourself, please." "$service"
@@ -212,9 +160,7 @@ stop_vpn() {
 
 # --- Main ---
 
-# The edits that version 1.0 has made in the server go first, and alone: its operator may be moving to
-# the smarthost port.
-if [ "${1:-}" = outbound ] && [ ! -e "$journal_dir/out" ] && has_smarthost_port; then
+if [ "${1:-}" = outbound ] && has_smarthost_port; then
 	undo_smarthost_port
 	exit
 fi
@@ -222,7 +168,6 @@ fi
 case ${1:-} in
 '') parts=$(list_parts) vpns=$(list_managed_vpns) ;;
 vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
-outbound) parts=$(list_parts | grep -x out || echo outbound) vpns='' ;;
 *) parts=$1 vpns='' ;;
 esac
 [ -n "$parts$vpns" ] || info "There is nothing to undo."

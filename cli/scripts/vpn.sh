@@ -11,7 +11,7 @@
 #	vpn.sh remove-peer PEER
 #	vpn.sh follow				reads a line "PEER HOST..." for each unconnected friend
 #
-# vpn/KIND.sh has a function for each of these, and also `destroy`, `needs_tun` and `update_hooks`. It keeps
+# vpn/KIND.sh has a function for each of these, and also `destroy` and `needs_tun`. It keeps
 # one file for each peer in $peers. For each live link, it records the address from which the packets come in
 # $run/seen (store/vpn_config.h).
 # It names in $lock a path that only root can open, since whoever opens it can lock it.
@@ -107,7 +107,6 @@ start_vpn() {
 		return 0
 	fi
 	systemctl enable "$vpn_unit" 2>/dev/null
-	update_hooks
 	systemctl start "$vpn_unit"
 	keep_loopback
 }
@@ -135,7 +134,6 @@ remove-peer)
 		friend who has a public address. Type: meshctl friend add"
 	;;
 follow)
-	update_hooks
 	keep_address
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
 	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules

@@ -75,8 +75,8 @@ static void check_relay_mta(struct survey *survey)
 		        inputs->mta->is_deferring ? "defers" : NULL;
 	if (inputs->mta->has_mail_loop)
 		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "mail_loop";
-	else if (inputs->mta->has_old_ports)
-		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "old_ports";
+	else if (inputs->mta->has_high_port)
+		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "high_port";
 }
 
 /* Warns if the latest job of a task that writes a file has failed. */

@@ -7,8 +7,8 @@
  * and only a relay knows its queue. So a side that has no route to the other left says FAREWELL, and the link
  * stays until neither side waits for that any more, or for FORMER_FRIEND_S.
  *
- * Silence never counts as FAREWELL: the other side may be switched off with a full queue, or be of version
- * 1.0. A record that is lost only makes the link stay longer.
+ * Silence never counts as FAREWELL: the other side may be switched off with a full queue. A lost record
+ * only makes the link stay longer.
  *
  * Effects: EFFECT_PERSIST under PERSIST_PARTING.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -48,9 +48,9 @@ static void store_probe(struct mta_monitor *mta, struct context *ctx, const stru
 		set_up(mta, ctx, probe->is_up);
 	mta->is_known = true;
 	mta->is_deferring = probe->is_deferring;
-	if (mta->has_old_ports != probe->has_old_ports || mta->has_mail_loop != probe->has_mail_loop)
+	if (mta->has_high_port != probe->has_high_port || mta->has_mail_loop != probe->has_mail_loop)
 		mta->generation++;
-	mta->has_old_ports = probe->has_old_ports;
+	mta->has_high_port = probe->has_high_port;
 	mta->has_mail_loop = probe->has_mail_loop;
 	if (probe->is_up)
 		update_default_key(mta, probe);

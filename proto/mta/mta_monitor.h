@@ -23,7 +23,7 @@ struct mta_monitor {
 	int64_t since_ms;     /* monotonic: when `is_up` last changed */
 	struct reason reason; /* why it is down or not known; else "" */
 
-	bool has_old_ports, has_mail_loop; /* as in struct mta_probe_result */
+	bool has_high_port, has_mail_loop; /* as in struct mta_probe_result */
 
 	struct mx_pins default_key; /* pin of the TLS key last shown without SNI, if any */
 	uint64_t generation;        /* changes with `is_known`, `is_up`, `has_*` and `default_key` */

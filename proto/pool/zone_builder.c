@@ -145,13 +145,12 @@ static struct name name_in_pool(const struct builder *builder, const char *label
 	return name;
 }
 
-/* Returns the name <prefix>KEY16<suffix>.POOL for `member`. */
-static struct name member_name(
-        const struct builder *builder, const char *prefix, const struct member *member, const char *suffix)
+/* Returns the name <prefix>KEY16.POOL for `member`. */
+static struct name member_name(const struct builder *builder, const char *prefix, const struct member *member)
 {
 	char labels[LABELS_SIZE];
 
-	snprintf(labels, sizeof labels, "%s%s%s", prefix, key16_text(member->key).text, suffix);
+	snprintf(labels, sizeof labels, "%s%s", prefix, key16_text(member->key).text);
 	return name_in_pool(builder, labels);
 }
 
@@ -307,10 +306,10 @@ static bool is_exit(const struct builder *builder, const struct member *member)
 }
 
 /*
- * Adds the MX records and the SPF record of `member`. Both list its exits (outbound relays). Only a relay
- * that it selects can be one: a friend's own flag must not let that friend pass SPF.
+ * Adds the SPF record of `member`, which lists its exits. Only a relay that it selects can be one: a friend's
+ * own flag must not let that friend pass SPF.
  */
-static void add_exits(struct builder *builder, const char *owner, const struct member *member)
+static void add_spf(struct builder *builder, const struct member *member)
 {
 	const struct member *exits[ZONE_EXITS_MAX];
 	struct bytes selected = member->card.selected;
@@ -324,9 +323,8 @@ static void add_exits(struct builder *builder, const char *owner, const struct m
 		        !is_exit(builder, friend))
 			continue;
 		exits[count++] = friend;
-		add_pointer(builder, owner, ZONE_MX, member_name(builder, "", friend, ".out").text);
 	}
-	record = add_record(builder, member_name(builder, "_spf.", member, "").text, ZONE_SPF);
+	record = add_record(builder, member_name(builder, "_spf.", member).text, ZONE_SPF);
 	for (unsigned i = 0; record != NULL && i < count; i++) {
 		for (enum family family = 0; family < FAMILIES; family++) {
 			if (exits[i]->public[family].length != 0)
@@ -337,17 +335,14 @@ static void add_exits(struct builder *builder, const char *owner, const struct m
 
 static void add_member(struct builder *builder, const struct member *member)
 {
-	struct name owner = member_name(builder, "", member, "");
+	struct name owner = member_name(builder, "", member);
 
 	/* An attacker can generate two keys with the same KEY16. Their RRsets must not be merged. */
 	if (members_find16(builder->view->members, member->key) != member)
 		return;
 	add_relay_addresses(builder, owner.text, member);
-	add_exits(builder, owner.text, member);
+	add_spf(builder, member);
 	add_member_pins(builder, tlsa_name(&owner).text, member);
-	if (is_exit(builder, member))
-		add_address(
-		        builder, member_name(builder, "", member, ".out").text, &member->card.vpn.address);
 }
 
 /* --- The host names of relays --- */

@@ -5,10 +5,8 @@
  *   POOL                      NS       as in the parent zone; until it has any, this publisher
  *   POOL                      DNSKEY   our key, and those that a DS names (dnssec_monitor.h)
  *   KEY16.POOL                A, AAAA  the member's listed relays (relay_filter.h), else as *.POOL
- *   KEY16.POOL                MX       its exits: the selected relays through which its own mail can leave
  *   _25._tcp.KEY16.POOL       TLSA     the keys of all its relays, listed or not, and ours
- *   _spf.KEY16.POOL           TXT      the public addresses of these exits
- *   KEY16.out.POOL            A, AAAA  an exit's VPN address
+ *   _spf.KEY16.POOL           TXT      the public addresses of its exits
  *   NAME-KEY8.POOL            A, AAAA  a relay's public addresses
  *   _25._tcp.NAME-KEY8.POOL   TLSA     its keys
  *   _relays._smtp._tcp.POOL   SRV      relays that are reached, for programs

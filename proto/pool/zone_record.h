@@ -25,14 +25,13 @@ enum {
 	/* Bounds of the RRsets. BIND refuses a zone that has one of more than 100 records. */
 	ZONE_NS_MAX = 16,
 	ZONE_SRV_MAX = 32,
-	ZONE_EXITS_MAX = CARD_SELECTED_MAX, /* MX records (outbound relays) of a member */
+	ZONE_EXITS_MAX = CARD_SELECTED_MAX, /* in a member's SPF record */
 	ZONE_SPF_ADDRESSES_MAX = 2 * ZONE_EXITS_MAX,
 };
 
 enum zone_type {
 	ZONE_ADDRESS, /* A or AAAA: `address` */
 	ZONE_NS,      /* `target` */
-	ZONE_MX,      /* `target`, preference 10 */
 	ZONE_SRV,     /* `target`, priority 0, weight 1, port 25 */
 	ZONE_SPF,     /* TXT: "v=spf1", the addresses of `spf`, "-all" (RFC 7208) */
 	ZONE_TLSA,    /* `pin`, as DANE-EE, SPKI, SHA-256: 3 1 1 (RFC 7672 3.1) */

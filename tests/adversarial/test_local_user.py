@@ -46,14 +46,6 @@ def test_who_reads_the_status_reads_no_key(rosa):
     assert readable_secrets(rosa) == []
 
 
-def test_the_keys_of_version_1_0_are_protected_when_meshd_starts(rosa):
-    rosa.sh(f"cd {ETC}; chgrp meshd key mx.pem mx-next.pem")
-    assert len(readable_secrets(rosa)) == 3
-    rosa.sh(f"systemctl restart meshd@{NET}")
-    assert readable_secrets(rosa) == []
-    assert "rosa" in rosa.sh(f"{AS_USER} meshctl status", check=False)
-
-
 LOCK_EVERYTHING = """
 import fcntl, os, sys, time
 for path in sys.argv[1:]:

@@ -365,14 +365,14 @@ def test_a_second_listener_at_port_25_is_noticed(job, others, is_shared):
         assert (job("mta-probe")["reason"] == {"failure": "port-shared", "subject": ""}) == is_shared
 
 
-@pytest.mark.parametrize("mark", ["port-taken", "old-ports", "mail-loops"])
+@pytest.mark.parametrize("mark", ["port-taken", "high-port", "mail-loops"])
 def test_the_probe_of_the_own_relay_reports_what_root_has_marked(job, mark):
     path = f"{sandbox.SCRATCH}/var/spool/meshd-relay/test/{mark}"
     sandbox.write(path, "")
     result = job("mta-probe")
     shutil.rmtree(f"{sandbox.SCRATCH}/var/spool")
     assert (result["reason"]["failure"] == "port-shared") == (mark == "port-taken")
-    assert (result["has_old_ports"], result["has_mail_loop"]) == (mark == "old-ports", mark == "mail-loops")
+    assert (result["has_high_port"], result["has_mail_loop"]) == (mark == "high-port", mark == "mail-loops")
 
 
 @pytest.mark.parametrize("port, is_diverted", [(25, False), (26, True)])

@@ -200,7 +200,7 @@ def run(options):
 
     limits = {"writes": 60, "lines": 2500, "queries": 20_000, "cpu": 9}
     yield from figures("an idle home with four relays", "home", home, limits)
-    limits = {"writes": 88, "queries": 29_333}  # a third of what version 1.0 had
+    limits = {"writes": 88, "queries": 29_333}
     yield from figures("an idle relay for four homes", "relay", relay, limits)
 
     # A community that has stopped working would be cheap too.

@@ -13,7 +13,6 @@ from tests.support import sandbox
 pytestmark = pytest.mark.namespaces(seconds=2)
 
 HERE, ADDRESS = Path(sandbox.SCRATCH), "fd42:6d65:7368:1::21"
-OLD_LINE = f"Address = {ADDRESS}/64\n"
 
 
 def switch_ipv6(is_on):
@@ -78,18 +77,6 @@ def test_a_stopped_vpn_changes_nothing(run):
 def test_there_is_no_address_without_the_firewall(run):
     run(FOLLOW, before=f"mount --bind /bin/false {HERE}/bin/nft")
     assert addresses("libre") == []
-
-
-@pytest.mark.parametrize("is_on", [True, False])
-def test_wireguards_files_of_the_first_version_change_only_if_they_must(run, is_on):
-    for path in ("wg/libre.conf", "wg/libre.d/interface"):
-        sandbox.write(f"{HERE}/{path}", f"[Interface]\n{OLD_LINE}")
-    sandbox.write(f"{HERE}/log", "")
-    switch_ipv6(is_on)
-    assert run(FOLLOW, vpn="wireguard").stdout == ""
-    text = sandbox.read(f"{HERE}/wg/libre.conf")
-    is_started = "systemctl start wg-quick@libre" in sandbox.read(f"{HERE}/log")
-    assert (OLD_LINE not in text, "PostUp" in text, is_started) == (not is_on,) * 3
 
 
 @pytest.mark.parametrize(

@@ -189,14 +189,12 @@ def test_the_server_is_found_except_in_the_image(setup):
 
 
 def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
-    assert "postconf -X" not in setup.run("--server", "postfix") and "undo" not in setup.run()
-    setup.server_file("undo/out", "postfix\tx\n")
+    assert "postconf -X" not in setup.run("--server", "postfix")
     setup.write(
         **{"postconf.smtp_sasl_password_maps": "texthash:/etc/postfix/smarthost, hash:/etc/old\n"},
         **{"postconf.smtp_tls_wrappermode": "yes\n", "postconf.default_transport": "error\n"},
     )
     output = setup.run("--server", "postfix")
-    assert "type:\n  meshctl undo outbound\n" in output
     assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
     assert "-X smtp_tls_wrappermode" in output and "-X default_transport" in output
 
@@ -214,7 +212,7 @@ def test_exim_gets_only_what_it_lacks(setup):
     setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='true'\n")
     output = setup.run("--server", "exim")
     assert "HOSTS = !127.0.0.25 : *' >>conf.d/main/" in output and "_smarthost_dkim" in output
-    setup.server_file("undo/out", "change\tx\tdc_use_split_config='false'\n")
+    setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='false'\n")
     setup.server_file("exim4/exim4.conf.template", "remote_smtp_smarthost:\n  dkim_domain = x\n")
     setup.server_file("exim4/exim4.conf.localmacros", "REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *\n")
     output = setup.run("--server", "exim")
@@ -238,12 +236,8 @@ def test_containers_get_a_rule_if_the_firewall_needs_one(setup):
     assert re.findall(r"allow from (\S+)", setup.run("--server", "mailcow")) == ["172.22.1.0/24"]
 
 
-def test_undo_reverts_the_edits_of_version_1_0_first_and_then_warns(setup):
+def test_undo_warns_and_closes_the_port(setup):
     setup.run()
-    setup.server_file("undo/out", f"file\t{setup.directory}/edit\n")
-    setup.write(edit="")
-    assert "925" not in setup.run("outbound", script="undo.sh")
-    assert setup.password() and not (setup.directory / "edit").exists()
     assert "This closes port 925" in setup.run("outbound", script="undo.sh")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
     assert "nothing to undo" in setup.run("outbound", script="undo.sh") and "nothing" in setup.run(

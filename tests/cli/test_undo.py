@@ -68,21 +68,3 @@ def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):
     assert edited.read_text() == "first\nold & *\nthe operator's\n\n"
     assert not created.exists()
     assert not (tmp_path / "undo/dns").exists()
-
-
-@pytest.mark.parametrize(
-    "name, old, current, expected",
-    [
-        ("maps", "=a", "a, ours", "-e maps=a"),
-        ("maps", "unset", "a, ours", "-X maps"),
-        ("maps", "=a", "a, ours, b", "-e maps=a, b"),
-        ("maps", "=a", "ours b", "-e maps=b"),
-        ("maps", "=a", "yours ours2,ours", "-e maps=yours ours2"),
-        ("maps", "=a", "yours", "-e maps=yours"),
-    ],
-)
-def test_a_list_loses_only_our_item(undo, tmp_path, name, old, current, expected):
-    undo.stub("postconf", POSTCONF)
-    (tmp_path / "value").write_text(current)
-    assert undo.run("home", ["postfix", name, old, "=a, ours", "=ours"]).returncode == 0
-    assert (tmp_path / "changes").read_text() == expected + "\n"

@@ -223,7 +223,6 @@ def test_both_publishers_compute_the_same_zone(community):
         "NS",
         "A",
         "AAAA",
-        "MX",
         "TXT",
         "TLSA",
         "SRV",

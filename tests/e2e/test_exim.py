@@ -15,7 +15,6 @@ from tests.support.world import EXTERNAL_SENDER, NET
 
 pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
 
-NOTES = "/var/spool/meshd-exim"
 RECIPIENTS = [f"marta@{LUZ}", f"pepe@{LUZ}"] * 2
 
 
@@ -108,34 +107,17 @@ def test_the_relay_queues_while_the_home_is_down(community):
     community.mail.wait(numbers)
 
 
-def test_an_exim_that_version_1_0_has_edited_sends_and_stuck_mail_is_noticed(community):
+def test_exim_sends_through_an_exit(community):
     luz = community["luz"]
     community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
-    way_out.set_up_as_version_1_0(community, "luz", "ana", "exim")
-    text = f"From: marta@{LUZ}\nSubject: from luz\n\nHello!\n"
-    luz.run(
-        "nft", "table ip shut { chain out { type filter hook output priority 0; tcp dport 2587 reject; }; }"
-    )
-    luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input=text)
-    luz.sh(f"touch -h -d '6 minutes ago' {NOTES}/*; meshctl check")
-    assert community.wait_for_finding("luz", "outbound_stuck")["count"] == 1
-    luz.sh("nft delete table ip shut")
+    way_out.set_up(community, "luz")
+    luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: from luz\n\n")
 
     def received():
-        luz.sh("exim4 -qff")  # the pool may not have named the smarthost yet
         return [message for message in community.mail.inbox() if "\nSubject: from luz\n" in message]
 
-    (message,) = wait_until("luz's message arrives", received, SECONDS, interval=3)
+    (message,) = wait_until("luz's message arrives", received, SECONDS)
     assert community["ana"].public in message and luz.vpn not in message and luz.public not in message
-    wait_until("its note is gone", lambda: not luz.sh(f"ls {NOTES}"))
-
-
-def test_it_moves_to_the_smarthost_port(community):
-    luz = community["luz"]
-    assert "  meshctl undo outbound\n" in way_out.set_up(community, "luz")
-    assert not luz.sh("find /etc/exim4 -name '*meshd*'")
-    luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: by the port\n\n")
-    wait_until("it arrives", lambda: any("by the port" in text for text in community.mail.inbox()), SECONDS)
 
 
 @pytest.mark.remedy("mta_down")

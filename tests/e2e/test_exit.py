@@ -2,7 +2,7 @@
 """Exits without a pool, and a receiver that checks PTR, HELO and SPF (SPEC 8.15).
 
 ana has a bare VPS, and at first only the friend luz. rosa joins later: she is behind NAT, and her relay
-stands in front of her own server. The tests submit at port 2587 with luz's key, as a server of 1.0 does.
+stands in front of her own server. The tests submit at port 2587 with luz's key, as her ingress does.
 """
 
 import contextlib
@@ -241,7 +241,7 @@ def test_a_wrong_name_warns_and_stops_nothing(community):
         assert community.check("ana")["exit"]["names"] == names
 
 
-def test_an_exit_of_version_1_carries_bounces_once_its_operator_agrees(community):
+def test_an_exit_carries_bounces_once_its_operator_agrees(community):
     rosa = community.add_machine("rosa", 12, "bridge")
     Router(rosa).forward(25)
     community.host_domains("rosa", ROSA)

@@ -199,14 +199,13 @@ def test_the_relay_stands_in_front_of_a_container(community):
     community.mail.deliver("marta@rosa.example")
 
 
-def test_a_container_moves_from_the_port_of_version_1_0(community):
+def test_a_container_moves_from_a_high_port(community):
     rosa = community["rosa"]
     container.start(rosa, 2526)
     rosa.sh("meshctl setup home localhost 2526 --yes; meshctl relay-config")
     assert re.search(r"\b26:25 in place of .*2526:25", rosa.sh(SETUP))
     container.start(rosa, 26)
     assert "home localhost 26" in rosa.sh(SETUP)
-    wait_until("the old port is closed", lambda: not rosa.sh("ss -Hlnt 'sport = :2527'"))
     community.mail.deliver("marta@rosa.example")
 
 

@@ -1,16 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an operator does to send through exits: now, and as version 1.0 had it."""
+"""What an operator does to send through exits."""
 
 import re
 
-from tests.support import sandbox
-from tests.support.build import SOURCE
-from tests.support.community import SECONDS
-from tests.support.sandbox import wait_until
-from tests.support.world import NET
-
 SETUP = "meshctl setup outbound --yes"
-SCRIPTS_OF_1_0 = SOURCE / "tests/e2e/way_out_1.0"  # as they were released; never edit them
 
 
 def spf_records(text):
@@ -50,17 +43,3 @@ def set_up(community, name):
     output = community.type(name, SETUP)
     type_commands(community[name], output)
     return output
-
-
-def set_up_as_version_1_0(community, name, exit, mta):
-    """Lets the kept script of version 1.0 edit the member's server. It gets the exit's pin from us."""
-    machine = community[name]
-    wait_until(f"{name} learns of the offer", lambda: community.member(name, exit)["offers_exit"], SECONDS)
-    share = "/tmp/old"
-    sandbox.run("cp", "-r", "--no-preserve=mode", SCRIPTS_OF_1_0, machine.path(share))
-    pin = community[exit].sh(
-        f"openssl pkey -in /etc/meshd/{NET}/tls.pem -pubout -outform DER | sha256sum | cut -c 1-64"
-    )
-    script = machine.read(f"{share}/setup/{mta}-out.sh")
-    machine.write(f"{share}/setup/outbound.sh", script.replace("$(outbound_pins)", pin.strip()))
-    machine.sh(f"MESHD_SHARE={share} {SETUP}")

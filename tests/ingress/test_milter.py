@@ -60,10 +60,9 @@ class Milter:
 class Postfix:
     """One SMTP session of the relay, up to MAIL. A reply is its letter, and then its text."""
 
-    def __init__(self, client=CLIENT, connection=None):
-        self.socket = connection or socket.socket(socket.AF_UNIX)
-        if not connection:
-            self.socket.connect(SOCKET)
+    def __init__(self, client=CLIENT):
+        self.socket = socket.socket(socket.AF_UNIX)
+        self.socket.connect(SOCKET)
         self.send("D", "C{daemon_name}\0mail.ana.test\0")
         self.send("C", f"unknown\x004..{client}\0")
         self.send("H", "mx.out.test\0")
@@ -196,25 +195,16 @@ def test_a_session_ends_without_the_key_or_after_a_bad_packet(postfix):
 
 
 def test_usage(build):
-    with socket.socket(socket.AF_UNIX) as connection:
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket(socket.AF_UNIX) as connection:
         for arguments, stdin in (
-            ([], connection),
-            (["../test"], connection),
-            (["test", "more"], connection),
+            ([], listener),
+            (["../test"], listener),
+            (["test", "more"], listener),
+            (["test"], connection),
             (["test"], subprocess.DEVNULL),
         ):
             done = subprocess.run([build.milter, *arguments], stdin=stdin, capture_output=True, check=False)
             assert done.returncode == 2 and done.stderr.startswith(b"usage:")
-
-
-def test_it_serves_one_session_for_a_relay_of_version_1_0(milter, build):
-    ours, theirs = socket.socketpair()
-    with theirs:
-        process = subprocess.Popen([build.milter, "test"], stdin=theirs)
-    session = Postfix(connection=ours)
-    assert (session.rcpt(), session.ask("E")) == (CONTINUE, DISCARD)
-    session.close()
-    assert process.wait() == 0
 
 
 def test_meshd_is_told_a_domain_that_postfix_has_deferred(postfix):

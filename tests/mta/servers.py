@@ -42,8 +42,6 @@ RECORDS = {
     ("mx.sender.example", A): SENDER_MX,
     ("newcomer.test", MX): "mx.pool.test",
     ("mx.pool.test", A): PUBLIC,
-    (f"{KEY}.pool.test", MX): "ana.out.pool.test",
-    ("ana.out.pool.test", A): FRIEND,
 }
 
 QueueStats = collections.namedtuple("QueueStats", "messages kib oldest cause reason")

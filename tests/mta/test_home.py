@@ -93,9 +93,6 @@ class TestPostfix(HomeSuite):
         assert outbound() == []
         mta.configure(relayhost="[127.0.0.25]:925")
         assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
-        mta.configure(relayhost="")
-        mta.configure(sender_dependent_default_transport_maps="inline:{@rosa.test=mesh-outbound:x:2587}")
-        assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
 
     def test_the_driver_finds_recipients_in_all_address_classes(self, mta):
         write("/etc/postfix/more", "luna.test\nmar.test # not other.test\n")

@@ -302,7 +302,6 @@ class TestRelay:
         assert not run("pgrep", "-x", "spawn", check=False).stdout
 
     def test_a_relay_that_runs_without_the_milters_socket_is_restarted(self, relay, home):
-        """So version 1.0 has started it."""
         home.route("active")
         script = f"{relay.share}/instance/run.sh"
         text = read(script)

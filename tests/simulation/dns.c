@@ -132,7 +132,6 @@ static struct served_record served_record_of(const struct zone_record *record)
 {
 	static const char *const type_names[] = {[ZONE_ADDRESS] = "AAAA",
 	        [ZONE_NS] = "NS",
-	        [ZONE_MX] = "MX",
 	        [ZONE_SRV] = "SRV",
 	        [ZONE_SPF] = "TXT",
 	        [ZONE_TLSA] = "TLSA",

@@ -97,10 +97,8 @@ def test_the_address_comes_back_after_ipv6_was_switched_off_again(community):
     deliver(community)
 
 
-def test_the_files_of_the_first_version_do_after_a_reboot(community):
+def test_mail_arrives_after_a_reboot(community):
     ana = community["ana"]
-    files = f"/etc/wireguard/{NET}.conf /etc/wireguard/{NET}.d/interface"
-    ana.sh(rf"sed -i 's/^PostUp = .* replace \([^ ]*\) .*/Address = \1/' {files}; grep -q ^Address {files}")
     reboot(ana)
     deliver(community)
     states = f"systemctl is-active wg-quick@{NET} nsd"

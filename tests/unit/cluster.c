@@ -132,7 +132,7 @@ static void answer_delegation(struct delegation_result *result)
 static void answer_mta_probe(const struct node *node, struct mta_probe_result *result)
 {
 	result->is_up = !node->mta_is_down && !node->is_port_shared;
-	result->has_old_ports = node->has_old_ports;
+	result->has_high_port = node->has_high_port;
 	result->has_mail_loop = node->has_mail_loop;
 	if (node->is_port_shared)
 		result->reason = failure_reason(FAILURE_PORT_SHARED);

@@ -27,7 +27,7 @@ struct node {
 
 	bool mta_is_down;
 	bool is_port_shared; /* its probe finds that, but the relay works */
-	bool has_old_ports, has_mail_loop;
+	bool has_high_port, has_mail_loop;
 	bool queue_job_fails;
 	bool queue_is_stuck; /* canaries that it queues never arrive */
 	bool roster_job_fails;

@@ -143,8 +143,7 @@ static void refuses_a_home_that_is_the_own_relay(void **state)
 	}
 	assert_int_equal(parse(RELAY "home mail.luz.example 25\n", "", "luz.example\n", ""), RESULT_OK);
 	assert_false(settings_home_is_local(&config.settings));
-	assert_int_equal(
-	        parse(RELAY "home localhost 27\n", "", "luz.example\n", ""), RESULT_OK); /* as in 1.0 */
+	assert_int_equal(parse(RELAY "home localhost 27\n", "", "luz.example\n", ""), RESULT_OK);
 	assert_int_equal(parse(RELAY "home localhost 2526\n", "", "luz.example\n", ""), RESULT_OK);
 	assert_true(settings_home_is_local(&config.settings));
 	assert_int_equal(config.settings.home_server.port, 2526);

@@ -76,7 +76,6 @@ static void a_relay_with_a_static_route_for_that_domain_is_exempt(void **state)
 	assert_true(defers_from[ANA]);
 }
 
-/* Its card is then like one of version 1.0. */
 static void a_relay_with_too_many_static_routes_to_list_is_exempt(void **state)
 {
 	static struct static_route routes[CARD_STATIC_ROUTES_MAX / 16 + 1];

@@ -78,14 +78,14 @@ static void a_warning_is_dropped_while_its_cause_is_present(void **state)
 static void an_unsafe_server_behind_the_relay_needs_action(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].has_old_ports = true;
+	cluster.nodes[EVA].has_high_port = true;
 	cluster_wait(90);
-	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "old_ports");
+	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "high_port");
 	assert_int_equal(cluster_view(EVA).health.state, HEALTH_NEEDS_ATTENTION);
 	cluster.nodes[EVA].has_mail_loop = true;
 	cluster_wait(90);
 	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "mail_loop");
-	cluster.nodes[EVA].has_old_ports = cluster.nodes[EVA].has_mail_loop = false;
+	cluster.nodes[EVA].has_high_port = cluster.nodes[EVA].has_mail_loop = false;
 	cluster_wait(90);
 	assert_null(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE));
 }

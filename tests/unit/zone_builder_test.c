@@ -152,11 +152,11 @@ static const char *lookup(const char *owner, enum zone_type type)
 }
 
 /* Returns PREFIX KEY16 SUFFIX.POOL. Valid until the next call. */
-static const char *name_of(const char *prefix, const struct person *person, const char *suffix)
+static const char *name_of(const char *prefix, const struct person *person)
 {
 	static char name[DOMAIN_LENGTH_MAX + 1];
 
-	snprintf(name, sizeof name, "%s%s%s." POOL, prefix, key16_text(person->key).text, suffix);
+	snprintf(name, sizeof name, "%s%s." POOL, prefix, key16_text(person->key).text);
 	return name;
 }
 
@@ -170,7 +170,7 @@ static const char *host_of(const struct person *person)
 
 static const char *addresses_of(const struct person *person)
 {
-	return lookup(name_of("", person, ""), ZONE_ADDRESS);
+	return lookup(name_of("", person), ZONE_ADDRESS);
 }
 
 static unsigned count_entries(const char *rrset)
@@ -293,7 +293,7 @@ static void ipv6_is_published_only_if_all_relays_and_the_home_have_it(void **sta
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
-static void spf_and_mx_name_only_the_members_own_exits(void **state)
+static void spf_names_only_the_members_own_exits(void **state)
 {
 	(void)state;
 	bea.card.offers_outbound = true;
@@ -301,18 +301,14 @@ static void spf_and_mx_name_only_the_members_own_exits(void **state)
 	cas.card.offers_outbound = true;
 	cas.friend_count = 0; /* luz still names cas */
 	send_card(&cas);
-	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf" BEA);
-	assert_string_equal(lookup(name_of("_spf.", &dia, ""), ZONE_SPF), "spf");
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf" BEA);
+	assert_string_equal(lookup(name_of("_spf.", &dia), ZONE_SPF), "spf");
 	assert_string_equal(lookup("_spf." POOL, ZONE_SPF), "");
-	assert_int_equal(count_entries(lookup(name_of("", &luz, ""), ZONE_MX)), 1);
-	assert_non_null(strstr(lookup(name_of("", &luz, ""), ZONE_MX), key16_text(bea.key).text));
-	assert_string_equal(lookup(name_of("", &bea, ".out"), ZONE_ADDRESS), " 10.66.0.2");
 
 	/* SPEC 9.8: a friend that luz does not select cannot make itself her exit. */
 	luz.selected_count = 0;
 	send_card(&luz);
-	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf");
-	assert_string_equal(lookup(name_of("", &luz, ""), ZONE_MX), "");
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
 }
 
 /* Lets cas invent relays that select themselves, offer outbound relaying, and are up. */
@@ -345,9 +341,8 @@ static void invented_relays_overfill_no_rrset_and_displace_nobody(void **state)
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), ZONE_SRV_MAX);
 	assert_non_null(strstr(lookup(SRV_NAME, ZONE_SRV), host_of(&dia)));
-	assert_int_equal(count_entries(lookup(name_of("", &cas, ""), ZONE_MX)), ZONE_EXITS_MAX);
-	assert_int_equal(count_entries(lookup(name_of("_spf.", &cas, ""), ZONE_SPF)), ZONE_EXITS_MAX);
-	assert_string_equal(lookup(name_of("_spf.", &luz, ""), ZONE_SPF), "spf");
+	assert_int_equal(count_entries(lookup(name_of("_spf.", &cas), ZONE_SPF)), ZONE_EXITS_MAX);
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
 }
 
 static bool zone_has_address(const struct address *address)
@@ -487,15 +482,15 @@ static void a_name_has_the_keys_of_all_its_relays_and_of_the_publisher(void **st
 {
 	(void)state;
 	give_pin(&ana);
-	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "");
-	assert_string_equal(initials(name_of("_25._tcp.", &bea, ""), ZONE_TLSA), "a");
+	assert_string_equal(initials(name_of("_25._tcp.", &luz), ZONE_TLSA), "");
+	assert_string_equal(initials(name_of("_25._tcp.", &bea), ZONE_TLSA), "a");
 	give_pin(&bea);
 	give_pin(&cas);
 	send_beacon(&cas, &(struct beacon){.mail_up = false});
-	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
+	assert_string_equal(initials(name_of("_25._tcp.", &luz), ZONE_TLSA), "bca");
 	dia.card.mx_pins = bea.card.mx_pins;
 	send_card(&dia);
-	assert_string_equal(initials(name_of("_25._tcp.", &luz, ""), ZONE_TLSA), "bca");
+	assert_string_equal(initials(name_of("_25._tcp.", &luz), ZONE_TLSA), "bca");
 }
 
 /* SPEC 10.5 */
@@ -523,7 +518,7 @@ UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publisher),
         CASE(a_new_address_is_in_no_record_until_it_is_probed),
         CASE(two_relays_at_one_address_make_one_record),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
-        CASE(spf_and_mx_name_only_the_members_own_exits),
+        CASE(spf_names_only_the_members_own_exits),
         CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
         CASE(the_invented_relay_of_a_blocked_member_leaves_at_once),
         CASE(a_member_in_its_grace_period_keeps_its_relays), CASE(a_forged_host_name_gets_no_address),

@@ -29,7 +29,6 @@ static void renders_each_type_and_refuses_a_bad_record(void **state)
 	        {"empty..label.p.test", ZONE_ADDRESS, .address = {ADDRESS_V4_BYTES, {192, 0, 2, 2}}},
 	        {"p.test", ZONE_NS, .target = "empty..label.test"},
 	        {"p.test", ZONE_NS, .target = "ns.test"},
-	        {"m.p.test", ZONE_MX, .target = "e.out.p.test"},
 	        {"_relays._smtp._tcp.p.test", ZONE_SRV, .target = "r.p.test"},
 	        {"_spf.m.p.test", ZONE_SPF, .spf = {{{ADDRESS_V4_BYTES, {192, 0, 2, 3}}}, 1}},
 	};
@@ -38,7 +37,6 @@ static void renders_each_type_and_refuses_a_bad_record(void **state)
 	(void)state;
 	assert_string_equal(text, "*.p.test.\t60\tIN\tA\t192.0.2.1\n"
 	                          "p.test.\t60\tIN\tNS\tns.test.\n"
-	                          "m.p.test.\t60\tIN\tMX\t10 e.out.p.test.\n"
 	                          "_relays._smtp._tcp.p.test.\t60\tIN\tSRV\t0 1 25 r.p.test.\n"
 	                          "_spf.m.p.test.\t60\tIN\tTXT\t\"v=spf1 ip4:192.0.2.3 -all\"\n");
 	free(text);

@@ -209,6 +209,17 @@ def test_it_releases_what_the_old_version_has_quarantined(c, before):
     c.mail.wait(before["refused"])
 
 
+def test_dpkg_changes_nothing_while_a_port_from_1_0_is_in_use(c, new_package):
+    ana = c["ana"]
+    state = f"dpkg -s meshd; cksum /usr/sbin/meshd; systemctl show -p InvocationID {UNITS} {RELAY}"
+    before = ana.sh(state)
+    ana.sh("postconf -e best_mx_transport=smtp:[127.0.0.1]:2527")
+    with pytest.raises(AssertionError, match="  meshctl setup relay"):
+        ana.install(new_package)
+    assert ana.sh(state) == before
+    ana.sh(re.search(r"^  (postconf .*)", ana.sh("meshctl setup relay --yes"), re.M)[1])
+
+
 def test_the_last_member_upgrades_with_its_relay_in_front(c, traffic, new_package):
     upgrade(c, "ana", new_package)
     c.wait_until_well()

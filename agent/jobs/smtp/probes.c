@@ -118,7 +118,7 @@ static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
 
 static uint16_t loopback_port(const struct paths *paths)
 {
-	return relay_has_mark(paths, MARK_PORT_27_TAKEN) ? RELAY_OLD_LOOPBACK_PORT : RELAY_LOOPBACK_PORT;
+	return relay_has_mark(paths, MARK_PORT_27_TAKEN) ? RELAY_SPARE_LOOPBACK_PORT : RELAY_LOOPBACK_PORT;
 }
 
 /*
@@ -308,7 +308,7 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	struct mta_probe_result *found = &result->mta_probe;
 
 	(void)request;
-	found->has_old_ports = relay_has_mark(worker->paths, MARK_OLD_PORTS);
+	found->has_high_port = relay_has_mark(worker->paths, MARK_HIGH_PORT);
 	found->has_mail_loop = relay_has_mark(worker->paths, MARK_MAIL_LOOPS);
 	if (socket_table_is_shared(SMTP_PORT) || relay_has_mark(worker->paths, MARK_PORT_TAKEN))
 		found->reason = failure_reason(FAILURE_PORT_SHARED);

@@ -41,7 +41,7 @@ has_milter_socket() {
 	grep -q " $relay_queue/private/milter\$" /proc/net/unix
 }
 
-# runs_without_its_milter: succeeds if run.sh has not started the relay, as in version 1.0. It looks twice,
+# runs_without_its_milter: succeeds if the relay is running but its milter socket is gone. It looks twice,
 # since the relay may have started in between.
 runs_without_its_milter() {
 	! has_milter_socket && relay_is_running && ! has_milter_socket
@@ -314,7 +314,7 @@ write_marks() {
 	mark port-taken is_unusable 25
 	mark port-27-taken is_unusable 127.0.0.1:$LOOPBACK_PORT
 	mark port-2587-taken is_unusable $OUTBOUND_PORT
-	mark old-ports has_old_ports
+	mark high-port has_high_port
 	mark mail-loops postfix_would_loop
 }
 
@@ -364,7 +364,6 @@ fi
 
 exec 9<&-
 if runs_without_its_milter; then
-	systemctl daemon-reload 2>/dev/null || : # an upgrade may have only unpacked the new unit so far
 	action=restart
 fi
 if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then

@@ -5,7 +5,7 @@
 # can hold a port above 1023. So the relay leaves out each port that is taken, and takes it once it is free.
 
 LOOPBACK_PORT=27
-OLD_LOOPBACK_PORT=2527 # that of version 1.0
+SPARE_LOOPBACK_PORT=2527 # for our own test messages, while another program has port 27
 OUTBOUND_PORT=2587
 FIRST_UNPRIVILEGED_PORT=1024
 
@@ -28,24 +28,20 @@ loopback_port_is_taken() {
 	! can_bind $LOOPBACK_PORT 127.0.0.1 || { [ "$home_port" = $LOOPBACK_PORT ] && home_is_here; }
 }
 
-home_has_old_port() {
+home_has_high_port() {
 	[ "$home_port" -ge $FIRST_UNPRIVILEGED_PORT ] && [ -n "$domains" ] && home_is_here
 }
 
-postfix_has_old_transport() {
-	has_own_postfix && postconf -hx best_mx_transport 2>/dev/null | grep -q ":$OLD_LOOPBACK_PORT\$"
-}
-
-# has_old_ports: succeeds if the operator's server may be as version 1.0 has set it up. We cannot see the
-# settings of every server, so the relay keeps the old loopback port for as long as the server keeps its own.
-has_old_ports() {
-	home_has_old_port || postfix_has_old_transport || loopback_port_is_taken
+# has_high_port: succeeds if the relay or the server behind it uses a port that any local user can bind.
+has_high_port() {
+	home_has_high_port || loopback_port_is_taken
 }
 
 # unusable_services: prints the names of the services in master.cf and submission.cf that are to be left out.
 unusable_services() {
 	can_bind 25 0.0.0.0 :: || echo 25
 	! loopback_port_is_taken || echo 127.0.0.1:$LOOPBACK_PORT
-	{ has_old_ports && can_bind $OLD_LOOPBACK_PORT 127.0.0.1; } || echo 127.0.0.1:$OLD_LOOPBACK_PORT
+	{ loopback_port_is_taken && can_bind $SPARE_LOOPBACK_PORT 127.0.0.1; } ||
+		echo 127.0.0.1:$SPARE_LOOPBACK_PORT
 	[ "$outbound_limit" = 0 ] || can_bind $OUTBOUND_PORT 0.0.0.0 :: || echo $OUTBOUND_PORT
 }

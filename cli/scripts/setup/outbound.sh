@@ -9,7 +9,7 @@
 # for the server come last, once an exit works. At a terminal each step waits for what it needs.
 set -eu
 export LC_ALL=C
-part=smarthost # the journal "out" is that of version 1.0, which edited the server
+part=smarthost
 # shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
 # shellcheck source=cli/scripts/setup/own-server.sh

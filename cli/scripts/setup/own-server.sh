@@ -123,7 +123,7 @@ find_own_server() {
 	server_port='' server=''
 	if port_25_is_taken; then
 		server_port=25
-	elif server_has_left_old_port; then
+	elif server_has_left_high_port; then
 		server_port=$HOME_PORT
 	elif ! home_is_relay; then
 		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port

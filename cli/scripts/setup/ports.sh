@@ -2,8 +2,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
 #
 # The ports at which the relay and the operator's own server talk. They are below 1024, since any local user
-# can bind a higher one while its server is down, and then gets the mail. Version 1.0 used 2526 and 2527.
-# Those go on working, and these functions lead the operator from there while the relay runs.
+# can bind a higher one while its server is down, and then gets the mail.
 
 HOME_PORTS='26 28 29 30' # the first that is free
 
@@ -16,7 +15,7 @@ port_is_used() {
 # still to move gets the first port that no other program has. So one that has moved is at the last port that
 # is used.
 choose_home_port() {
-	if home_is_here && ! home_is_relay && ! home_has_old_port &&
+	if home_is_here && ! home_is_relay && ! home_has_high_port &&
 		[ "$home_port" != "$LOOPBACK_PORT" ]; then
 		HOME_PORT=$home_port
 		return
@@ -24,7 +23,7 @@ choose_home_port() {
 	mover='' last_used=''
 	if port_25_is_taken; then
 		mover=$(server_at 25)
-	elif home_has_old_port && port_is_used "$home_port"; then
+	elif home_has_high_port && port_is_used "$home_port"; then
 		mover=$(server_at "$home_port")
 	fi
 	for HOME_PORT in $HOME_PORTS; do
@@ -40,8 +39,8 @@ choose_home_port() {
 	fi
 }
 
-server_has_left_old_port() {
-	home_has_old_port && ! port_is_used "$home_port" && port_is_used "$HOME_PORT"
+server_has_left_high_port() {
+	home_has_high_port && ! port_is_used "$home_port" && port_is_used "$HOME_PORT"
 }
 
 require_free_loopback_port() {
@@ -50,9 +49,9 @@ require_free_loopback_port() {
 			another port. Then type this again." "$LOOPBACK_PORT"
 }
 
-# advise_new_ports: exits with the change, if the server still has old ports. That is no failure: they work.
-advise_new_ports() {
-	[ "$server_port" != 25 ] && has_old_ports || return 0
+# advise_low_port: exits with the change that gets rid of a high port. Such a port works, so the status is 0.
+advise_low_port() {
+	[ "$server_port" != 25 ] && has_high_port || return 0
 	[ "$missing" = no ] || [ "$check" = no ] || return 0 # the plan comes first
 	if loopback_port_is_taken; then
 		info "The relay needs port %s at 127.0.0.1, but another service has it. Give that service \
@@ -60,20 +59,9 @@ advise_new_ports() {
 		exit 0
 	fi
 	info "Any user of this machine can take a port above 1023, and read the mail that goes there."
-	if home_has_old_port; then
-		info "Move your mail server (%s) from port %s to port %s. The relay goes on, and no mail is \
-			lost meanwhile." "$server" "$home_port" "$HOME_PORT"
-		print_change "$home_port" "$HOME_PORT"
-	fi
-	if in_image; then
-		info "If it is a Postfix in the host's network, type on the host:"
-	elif postfix_has_old_transport && { ! home_has_old_port || [ "$server" != Postfix ]; }; then
-		info "Type:"
-	else
-		info "Then type again: meshctl setup relay"
-		exit 0
-	fi
-	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
+	info "Move your mail server (%s) from port %s to port %s. The relay goes on, and no mail is \
+		lost meanwhile." "$server" "$home_port" "$HOME_PORT"
+	print_change "$home_port" "$HOME_PORT"
 	info "Then type again: meshctl setup relay"
 	exit 0
 }

@@ -273,7 +273,7 @@ stand_in_front() {
 
 # adopt_home: has the ingress deliver to the server's new port.
 adopt_home() {
-	if server_has_left_old_port; then
+	if server_has_left_high_port; then
 		home_port=$HOME_PORT
 	elif home_is_relay; then
 		home_host=''
@@ -420,7 +420,7 @@ main() {
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
 		test_way_to_friends
 	fi
-	advise_new_ports
+	advise_low_port
 	finish
 }
 

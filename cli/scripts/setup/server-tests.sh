@@ -235,7 +235,6 @@ retest_own_server() {
 require_way_to_friends() {
 	postfix_meets_itself || return 0
 	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$OWN_SERVER_TRANSPORT" ] ||
-		postfix_has_old_transport ||
 		die "Your Postfix would bounce its mail for your friends as a loop. Type:
 			%s" "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
 }

@@ -38,10 +38,8 @@ find_sending_server() {
 
 # --- Servers on this machine ---
 
-# begin_commands: if version 1.0 has edited the server, its edits would outrank the new settings.
 begin_commands() {
 	info "To make %s send this way, type:" "$server"
-	[ ! -e "$journal_dir/out" ] || echo "  $meshctl undo outbound"
 }
 
 # postfix_value PARAMETER: prints nothing in the image, whose postconf knows only the relay.
@@ -78,10 +76,9 @@ END
 	echo "  systemctl reload postfix"
 }
 
-# exim_is_split: succeeds if Exim reads conf.d, and will do so after `undo outbound`.
+# exim_is_split: succeeds if Exim reads conf.d.
 exim_is_split() {
-	grep -qs "^dc_use_split_config='true'" "$exim_config_dir/update-exim4.conf.conf" &&
-		! grep -qs dc_use_split_config "$journal_dir/out"
+	grep -qs "^dc_use_split_config='true'" "$exim_config_dir/update-exim4.conf.conf"
 }
 
 # exim_smarthost_signs FILE...: succeeds if the transport for smarthosts has an option for DKIM.

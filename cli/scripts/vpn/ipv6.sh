@@ -46,7 +46,7 @@ keep_loopback() {
 }
 
 # keep_address: gives a running tunnel its address. `sysctl --system` takes it away each time that it
-# switches IPv6 off, and the hooks of version 1.0 don't switch it on.
+# switches IPv6 off.
 keep_address() {
 	[ -n "$(ip -o link show dev "$vpn_interface" up 2>/dev/null)" ] || return 0
 	keep_loopback

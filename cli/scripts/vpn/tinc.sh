@@ -44,11 +44,6 @@ write_hooks() {
 	chmod 755 "$1/tinc-up" "$1/tinc-down" "$1/host-up" "$1/host-down"
 }
 
-# tinc goes on running if the hooks of version 1.0 fail, so keep_address makes up for them.
-update_hooks() {
-	:
-}
-
 create() {
 	new=$tinc.new # renamed when complete, so that an interrupted init can be repeated
 	own=$(host_name "$vpn_address")

@@ -65,15 +65,6 @@ create() (
 	info "WireGuard makes a VPN. Its port 655 has to be open, for UDP."
 )
 
-# update_hooks: with the line Address of version 1.0, wg-quick fails where IPv6 is switched off. There, this
-# replaces the line, and starts the VPN if it has failed.
-update_hooks() {
-	ipv6_is_off default && has_line "$conf" "Address = $vpn_address/64" || return 0
-	replace_line "$vpn_directory/interface" "Address = $vpn_address/64" "PostUp = $(address_command %i)"
-	with_lock write_conf
-	! systemctl is-failed --quiet "$vpn_unit" 2>/dev/null || systemctl start "$vpn_unit"
-}
-
 destroy() {
 	rm -r "$etc/wireguard.pub" "$conf" "$vpn_directory"
 }

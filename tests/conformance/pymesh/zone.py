@@ -123,13 +123,10 @@ class Zone:
         return is_offered and (is_settled or self._reaches(card, card.public4))
 
     def _outbound(self, member):
-        name, out = names.pool_name(member.key, self.pool), f"out.{self.pool}"
+        name = names.pool_name(member.key, self.pool)
         others = [card for card in self._relays_of(member) if card is not member and self._is_exit(card)]
         exits = [card for card in others if card.key in member.friends and member.key in card.friends]
-        yield from (Record(name, "MX", f"10 {names.pool_name(card.key, out)}.") for card in exits)
         yield _spf(f"_spf.{name}", exits)
-        if self._is_exit(member):
-            yield _address(names.pool_name(member.key, out), member.vpn_address)
 
     def _is_listable(self, card):
         reach = self._reach(card, card.public4)

@@ -3,7 +3,6 @@
 
 import pytest
 
-from tests.e2e import way_out
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, type_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
@@ -66,32 +65,6 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
     start_filter(luz)
     type_remedy(community, "luz", finding)
     community.mail.wait(messages)
-
-
-@pytest.mark.remedy("outbound_stuck")
-def test_the_friend_who_sends_our_mail_out_has_stopped(community, luz):
-    """Version 1.0 has edited luz's Postfix."""
-    community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay --yes")
-    before = luz.sh("postconf -n; postconf -M")
-    way_out.set_up_as_version_1_0(community, "luz", "ana", "postfix")
-    community["ana"].run(
-        "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
-    )
-    community["ana"].run("nft", "add rule ip shut in tcp dport 2587 reject with tcp reset")
-    luz.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input=f"From: {MARTA}\nSubject: way out\n\nHello!\n")
-    wait_for_queue(luz, "delay_reason")
-    finding = check(community, "luz", WARNING, "outbound_stuck")
-    assert finding["count"] == 1
-    community["ana"].run("nft", "delete table ip shut")
-
-    def has_arrived():
-        luz.sh("sendmail -q")
-        return any("\nSubject: way out\n" in message for message in community.mail.inbox())
-
-    wait_until("the message arrives", has_arrived, SECONDS, interval=3)
-    community.type("luz", "meshctl undo outbound; meshctl check")
-    assert "outbound_stuck" not in luz.sh("meshctl --json status", check=False)
-    assert luz.sh("postconf -n; postconf -M") == before
 
 
 @pytest.mark.remedy("mta_rejects_messages")

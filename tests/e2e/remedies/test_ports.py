@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Other programs at the relay's ports, and the ports of version 1.0.
+"""Other programs at the relay's ports, and a mail server at an unprivileged port.
 
 ana and luz each have a relay in front of a Postfix, and both relays behind an MX that is set by hand.
 """
@@ -128,27 +128,29 @@ def test_setup_says_if_any_user_can_bind_the_ports(community, luz):
     check_until_green(community)
 
 
-def test_the_ports_of_version_1_0_go_on_working(community, luz):
-    luz.sh("postconf -F 26/inet/service=2526; postconf -e best_mx_transport=smtp:[127.0.0.1]:2527")
+def test_a_high_home_port_works_with_a_warning(community, luz):
+    luz.sh("postconf -F 26/inet/service=2526")
     luz.sh("systemctl restart postfix; meshctl setup home localhost 2526 --yes")
-    check_for(community, "luz", "own_server_unsafe/old_ports")
-    assert loopback_ports(luz) == {"27", "2527"}
+    check_for(community, "luz", "own_server_unsafe/high_port")
+    assert loopback_ports(luz) == {"27"}
     luz.sh("meshctl setup relay --dry-run")
-    write_to_ana(community, "by the old port")
     community.mail.deliver("marta@luz.example")
 
 
 def test_a_local_user_does_not_keep_the_relay_from_starting(community, luz):
     luz.sh(f"meshctl config set outbound_limit 9; systemctl stop {RELAY}")
-    with other_program(luz, "127.0.0.1", 2527, NOBODY), other_program(luz, "0.0.0.0", 2587, NOBODY):
-        luz.sh(f"systemctl start {RELAY}")
-        assert replies_for_ana(community) == {"2"}
-    luz.sh("meshctl config set outbound_limit no; meshctl relay-config")
-    wait_until("the relay has the port again", lambda: "2527" in loopback_ports(luz))
+    with other_program(luz, "127.0.0.1", 27):
+        with other_program(luz, "127.0.0.1", 2527, NOBODY), other_program(luz, "0.0.0.0", 2587, NOBODY):
+            luz.sh(f"systemctl start {RELAY}")
+            assert replies_for_ana(community) == {"2"}
+        luz.sh("meshctl config set outbound_limit no; meshctl relay-config")
+        wait_until("the relay has the spare port", lambda: "2527" in loopback_ports(luz))
+    luz.sh("meshctl relay-config")
+    wait_until("the relay has port 27 again", lambda: loopback_ports(luz) == {"27"})
 
 
 @pytest.mark.remedy("own_server_unsafe")
-def test_the_printed_change_closes_the_old_ports(community, luz):
+def test_the_printed_change_closes_the_high_port(community, luz):
     master = luz.read(f"/run/{RELAY}.pid")
     assert check_for(community, "luz", "own_server_unsafe")["remedy"].startswith("meshctl setup relay")
     community.setup_relay("luz")
