@@ -9,6 +9,8 @@
  * is not trusted, so only public addresses are taken from it. A wrong address only causes a failed
  * connection attempt, because the VPN authenticates peers by key.
  */
+#include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,6 +22,7 @@
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "proto/util/buffer.h"
+#include "store/local_addresses.h"
 
 enum { ROUND_S = 10 };
 
@@ -35,8 +38,8 @@ static const json_t *find_entry(const json_t *members, const struct friend *frie
 	return NULL;
 }
 
-/* Appends `text`, an address from the friend's card, if it is public and not among the friend's VPN hosts. */
-static void add_card_address(
+/* Appends the address `text` if it is public and not among the friend's VPN hosts. */
+static void add_address(
         struct buffer *line, const struct settings *settings, const struct friend *friend, const char *text)
 {
 	struct address address = public_address_parse(settings, text);
@@ -50,25 +53,54 @@ static void add_card_address(
 	buffer_append_texts(line, " ", address_text(&address).text);
 }
 
-/*
- * Appends one input line for `vpn.sh follow`: the friend's VPN address, then the hosts at which to try it.
- * `entry` is meshd's entry for the friend, or NULL.
- */
-static void add_line(struct buffer *lines, const struct settings *settings, const struct friend *friend,
-        const json_t *entry)
+static bool is_member_address(const json_t *members, const char *text)
 {
-	const char *card_name = field_text(entry, "card_name");
-	char label[HOST_LABEL_BYTES];
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (strcmp(field_text(json_array_get(members, i), "public4"), text) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Appends the address of the friend's host name in the pool, unless a card already lists that address.
+ *
+ * While the friend is down, the pool's wildcard answers with a publisher's address, possibly our own. tinc
+ * must not dial it: 1.0.36 can crash if the friend connects while it waits for the wrong tincd to answer.
+ */
+static void add_pool_address(struct buffer *line, const struct settings *settings,
+        const struct friend *friend, const json_t *members)
+{
+	const char *card_name = field_text(find_entry(members, friend), "card_name");
+	char label[HOST_LABEL_BYTES], host[sizeof label + sizeof settings->pools[0].text];
+	struct addrinfo *found;
+
+	if (host_label(card_name, strlen(card_name), friend->key, label) != RESULT_OK)
+		return;
+	snprintf(host, sizeof host, "%s.%s", label, settings->pools[0].text);
+	if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_family = AF_INET}, &found) != 0)
+		return;
+	struct address address = local_address_of(found->ai_addr);
+
+	freeaddrinfo(found);
+	if (!is_member_address(members, address_text(&address).text))
+		add_address(line, settings, friend, address_text(&address).text);
+}
+
+/* Appends one input line for `vpn.sh follow`: the friend's VPN address, then the hosts at which to try it. */
+static void add_line(struct buffer *lines, const struct settings *settings, const struct friend *friend,
+        const json_t *members)
+{
+	const json_t *entry = find_entry(members, friend);
 
 	buffer_append_texts(lines, address_text(&friend->endpoint.address).text);
-	add_card_address(lines, settings, friend, field_text(entry, "public4"));
-	add_card_address(lines, settings, friend, field_text(entry, "public6"));
+	add_address(lines, settings, friend, field_text(entry, "public4"));
+	add_address(lines, settings, friend, field_text(entry, "public6"));
 	for (unsigned i = 0; i < friend->vpn_hosts.count; i++)
 		buffer_append_texts(lines, " ", friend->vpn_hosts.list[i].text);
 	if (settings->pool_count > 0 && field_flag(entry, "has_dynamic_address") &&
-	        field_flag(entry, "offers_relay") &&
-	        host_label(card_name, strlen(card_name), friend->key, label) == RESULT_OK)
-		buffer_append_texts(lines, " ", label, ".", settings->pools[0].text);
+	        field_flag(entry, "offers_relay"))
+		add_pool_address(lines, settings, friend, members);
 	buffer_append_texts(lines, "\n");
 }
 
@@ -89,12 +121,11 @@ static void follow_friends(const struct cli *cli, const struct config *config, e
 		const json_t *entry = find_entry(members, &settings->friends[i]);
 
 		if (!field_flag(entry, "connected"))
-			add_line(&lines, settings, &settings->friends[i], entry);
+			add_line(&lines, settings, &settings->friends[i], members);
 	}
 	/* WireGuard resolves no name by itself. tinc keeps the addresses that it was last given. */
 	for (unsigned i = 0; kind != VPN_TINC && i < settings->former_count; i++)
-		add_line(&lines, settings, &settings->former[i].friend,
-		        find_entry(members, &settings->former[i].friend));
+		add_line(&lines, settings, &settings->former[i].friend, members);
 	json_decref(members);
 	char *input = (char *)buffer_take_text(&lines, &length);
 

@@ -149,6 +149,7 @@ def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
     assert "tinc already has a net" in blank.refuses("init", "--yes", "--vpn", "tinc")
 
 
+@pytest.mark.namespaces(seconds=5)  # for its own /etc/hosts
 def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, tinc, ana, request):
     def first_round():
         argv = [blank.meshctl, "--prefix", blank.prefix, "vpn-monitor"]
@@ -176,15 +177,17 @@ def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, t
         "public6": "2620:fe::9",
         "offers_relay": True,
     }
-    for entry, places in [
-        ({**card, "connected": True}, []),
-        (card, [address, "203.0.113.8", "2620:fe::9", "203.0.113.7"]),
-        (
-            {**card, "public4": "203.0.113.7", "public6": "::1", "has_dynamic_address": True},
-            [address, "203.0.113.7", f"ana-{key[:8]}.{POOL}"],
-        ),
+    dynamic = {**card, "public4": "203.0.113.7", "public6": "::1", "has_dynamic_address": True}
+    publisher = {"key": "other", "connected": True, "public4": "203.0.113.1"}
+    sandbox.minimal_etc()
+    for entry, pool_answer, places in [
+        ({**card, "connected": True}, "203.0.113.9", []),
+        (card, "203.0.113.9", [address, "203.0.113.8", "2620:fe::9", "203.0.113.7"]),
+        (dynamic, "203.0.113.9", [address, "203.0.113.7", "203.0.113.9"]),
+        (dynamic, publisher["public4"], [address, "203.0.113.7"]),  # from the pool's wildcard
     ]:
-        daemon.answer([{"key": "other", "connected": True}, entry])
+        sandbox.write("/etc/hosts", f"{pool_answer} ana-{key[:8]}.{POOL}\n")
+        daemon.answer([publisher, entry])
         assert first_round() == places
     blank.append("meshd.conf", "a typing error\n")
     assert first_round() == places
