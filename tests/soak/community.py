@@ -179,7 +179,7 @@ class SoakCommunity(Community):
 
     # --- services ---
 
-    def _read_pid(self, name, path):
+    def _read_number(self, name, path):
         try:
             return int(self[name].read(path))
         except (FileNotFoundError, ValueError):
@@ -187,14 +187,14 @@ class SoakCommunity(Community):
 
     def pid(self, name, unit):
         """Returns the id of a service's main process, or None if that has ended."""
-        pid = self._read_pid(name, f"/run/{unit}.pid")
+        pid = self._read_number(name, f"/run/{unit}.pid")
         return pid if os.path.exists(f"/proc/{pid}") else None
 
     def processes(self, name, unit):
         """Returns the ids of all processes of a service, also of those that have outlived the main one."""
-        family = {self._read_pid(name, f"/run/{unit}.pid")}
+        family = {self._read_number(name, f"/run/{unit}.pid")}
         if unit == "postfix":  # its master has a session of its own
-            family.add(self._read_pid(name, "/var/spool/postfix/pid/master.pid"))
+            family.add(self._read_number(name, "/var/spool/postfix/pid/master.pid"))
         running = _running_processes()
         while more := {pid for pid, links in running.items() if family.intersection(links)} - family:
             family |= more
@@ -233,6 +233,11 @@ class SoakCommunity(Community):
                 self.kill(name, unit)
                 self[name].sh(f"{_OWN_CLOCK if unit in OUR_UNITS else ''} systemctl start {unit}")
             self.stopped.discard((name, unit))
+
+    def unexpected_exit(self, name, unit):
+        """Returns a service's exit status (128 + N for signal N), or None if it is running or was stopped."""
+        status = self._read_number(name, f"/run/{unit}.status")
+        return None if (name, unit) in self.stopped or self.pid(name, unit) else status
 
     def hostile_command(self, victim, arguments):
         """Returns the command line by which the inventor misbehaves in a session."""

@@ -17,6 +17,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import sys
 import threading
 import time
@@ -24,7 +25,7 @@ import traceback
 from pathlib import Path
 
 from tests.soak import community, faults, image, outsider, report, rules, traffic
-from tests.soak.community import HOMES, LIAR, MEMBERS, RELAYS, SHOP
+from tests.soak.community import HOMES, LIAR, MEMBERS, RELAYS, SHOP, TINC
 from tests.soak.observer import Observer
 from tests.soak.record import Junk, Record
 from tests.support import sandbox
@@ -37,6 +38,7 @@ OUTAGE_MESSAGES = 9  # of each kind; so many that the liar does not get all
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
 JUNK_MESSAGES, JUNK_CONNECTIONS, JUNK_PAUSE_SECONDS = 160, 8, 90  # of each wave, and between two
 CHORES_PAUSE_SECONDS = 20
+TINC_RESTART_SECONDS = 5  # RestartSec= in Debian's unit
 PROGRESS_SECONDS = 300
 HEALING_SECONDS = (
     900  # for each of the opening, DNS and the screens, and the queues; only a failure takes so long
@@ -60,6 +62,7 @@ class Soak:
         self._message_pause, self._is_over = MESSAGE_PAUSE_SECONDS, threading.Event()
         self._log_sizes, self._has_saved_logs = {}, False
         self._record, self._judged_second, self._confirmations = Record(), 0, 0
+        self._tinc_exits = []
         self._mail = traffic.Traffic(c, seed, self._record.messages)
         self._observer = Observer(c, self._mail, self._record, lambda: self.second)
         self.violations = {}  # (rule, subject): its line in the journal
@@ -160,6 +163,29 @@ class Soak:
         """A fault or its repair would hide them: it starts whatever has ended."""
         if name in community.HONEST:
             self._observer.look_at_processes(name, self.second)
+        self._restart_crashed_tinc(name)
+
+    def _restart_crashed_tinc(self, name):
+        """Records how tincd ended, and applies Debian's Restart=on-failure. Needs the member's lock."""
+        status = self._c.unexpected_exit(name, TINC)
+        if status is None:
+            return
+        cause = signal.Signals(status - 128).name if status > 128 else f"status {status}"
+        self._tinc_exits.append(f"tincd at {name} exited unexpectedly with {cause}")
+        self._note(self._tinc_exits[-1], is_printed=True)
+        if status == 0:
+            self._c.stopped.add((name, TINC))
+        else:
+            self._c[name].sh(f"systemctl start {TINC}")
+
+    def _supervise_tinc(self):
+        while not self._is_over.wait(TINC_RESTART_SECONDS):
+            for name, lock in self._locks.items():
+                if lock.acquire(blocking=False):  # otherwise the fault checks before its repair
+                    try:
+                        self._restart_crashed_tinc(name)
+                    finally:
+                        lock.release()
 
     def _follow_plan(self, plan):
         began, threads = self.second, {}  # the latest of each member
@@ -302,6 +328,7 @@ class Soak:
     def run(self, seconds, fault_names=tuple(faults.FAULTS)):
         """Injects faults for so long, and then waits for the end. Returns whether all rules have held."""
         self._spawn("a chore", self._do_chores)
+        self._spawn("supervising tincd", self._supervise_tinc)
         try:
             with contextlib.suppress(Stopped):
                 self._open()
@@ -327,6 +354,7 @@ class Soak:
         yield f"Operators have confirmed a move of {SHOP} {self._confirmations} times."
         if codes := collections.Counter(str(each.code) for each in self._record.junk):
             yield f"Replies to junk: {', '.join(f'{code}: {count}' for code, count in codes.most_common())}."
+        yield from self._tinc_exits
         yield from report.rules_table(results)
         yield from report.missing_table(self._record.messages)
         for service in sorted(faults.spared_services(self._seed)):
