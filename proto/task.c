@@ -400,8 +400,12 @@ static void start_job(struct context *ctx, enum job type, struct turn *turn)
 		return;
 	}
 	flight.id = emit_job(ctx, &request);
-	for (unsigned i = 0; i < flight.subject_count; i++)
-		find(ctx, type, flight.subjects[i])->job_id = flight.id;
+	for (unsigned i = 0; i < flight.subject_count; i++) {
+		struct entry *task = find(ctx, type, flight.subjects[i]);
+
+		INVARIANT(task != NULL);
+		task->job_id = flight.id;
+	}
 	*(struct flight *)array_add(&ctx->tasks->flights, &ctx->tasks->flight_count, sizeof flight) = flight;
 }
 

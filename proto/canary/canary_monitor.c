@@ -288,6 +288,8 @@ void canary_monitor_on_result(struct canary_monitor *monitor, struct context *ct
         const uint8_t key[KEY_SIZE], const struct job_result *result)
 {
 	struct tested_relay *relay = find_relay(monitor, key);
+
+	INVARIANT(relay != NULL);
 	struct canary_attempt *attempt = &relay->attempt;
 
 	if (!attempt->is_open) /* a canary has arrived meanwhile */

@@ -121,7 +121,10 @@ static void update_failing(struct home_monitor *monitor, struct context *ctx, st
 bool home_monitor_prepare(
         const struct home_monitor *monitor, struct bytes member, struct job_request *request)
 {
-	request->home_probe.next_hop = find_home(monitor, member.data)->target.next_hop;
+	const struct home_state *home = find_home(monitor, member.data);
+
+	INVARIANT(home != NULL);
+	request->home_probe.next_hop = home->target.next_hop;
 	return true;
 }
 
@@ -177,8 +180,11 @@ static void store_probe(struct home_monitor *monitor, struct context *ctx, struc
 bool home_monitor_on_result(struct home_monitor *monitor, struct context *ctx, struct bytes member,
         const struct job_result *result)
 {
+	struct home_state *home = find_home(monitor, member.data);
+
+	INVARIANT(home != NULL);
 	/* A probe that could not run shows nothing about the home. */
 	if (result->home_probe.status != HOME_UNKNOWN)
-		store_probe(monitor, ctx, find_home(monitor, member.data), &result->home_probe);
+		store_probe(monitor, ctx, home, &result->home_probe);
 	return result->home_probe.status == HOME_GOOD;
 }
