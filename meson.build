@@ -13,6 +13,9 @@ add_project_arguments(cc.get_supported_arguments([
   '-Wno-enum-float-conversion', # clang 19: dividing a double by an enum constant is intended
   '-fstack-protector-strong', '-fno-common',
 ]), language: 'c')
+control_flow_protection = {'x86_64': '-fcf-protection', 'aarch64': '-mbranch-protection=standard'}
+add_project_arguments(cc.get_supported_arguments(
+  '-fstack-clash-protection', control_flow_protection.get(host_machine.cpu_family(), [])), language: 'c')
 if get_option('b_sanitize') == 'none'
   # Not with sanitizers: they cannot intercept the fortified functions, such as __memcpy_chk.
   add_project_arguments('-D_FORTIFY_SOURCE=2', language: 'c')
