@@ -26,6 +26,7 @@ def pytest_addoption(parser):
         help="meson's build directory (default: $MESHD_BUILD, or build/dev)",
     )
     group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
+    group.addoption("--short", action="store_true", help="leave out the long sandboxes, as dev/check does")
     group.addoption("--lint", action="append", metavar="FILE", help="the linters read only these files")
     group.addoption("--host", action="append", metavar="TRAIT,...", help="a machine for tests/hosts")
     group.addoption(

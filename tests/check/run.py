@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds everything without a warning, and runs every test and linter.
+"""Builds the project with warnings as errors, and tests it.
 
-There are two builds: gcc's, and clang's with ASan and UBSan. meson runs the C tests, pytest all others.
-Their output is in build/check/*.log. A skipped test counts as failed. The last line is "N passed, N failed",
-counted over single tests; the exit status is 0 if nothing failed.
+By default it runs the quick tests, a short simulation, the shorter tests with real servers, and the
+home-and-VPS walkthrough under systemd. The summary lists what was left out.
 
---unit builds with gcc, and runs the quick tests. Where no namespaces can be created, it leaves out those that
-need a network of their own, and says so.
-
-With --changed it builds with gcc, lints the changed files, and runs the quick tests that contain or use them.
+Logs and measured durations are in build/check. A skipped test counts as failed. The last line is
+"N passed, N failed", and the exit status is 0 if nothing failed.
 """
 
 import argparse
@@ -18,6 +15,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
@@ -43,6 +41,12 @@ SANITIZE_OPTIONS = (
 )
 SANDBOXES_AT_ONCE = 5 * CORES  # they mostly wait; more would only slow each other
 QUICK = "not (sandbox or slow or package)"  # markers of pytest
+SERVERS = "sandbox and not package"
+LONG_STAGES = (
+    "the long simulation",
+    "the release build, and the build with sanitizers",
+    "clang-tidy, musl, Chromium and Prometheus",
+)
 ENTER_SANDBOX = "from tests.support import sandbox; sandbox.enter()"
 PYTEST_FOUND_NO_TEST = 5  # its exit status
 MESSAGE_LINES, MESSAGE_COLUMNS = 6, 600  # of a failed test's message, in the summary
@@ -61,6 +65,7 @@ def describe(problem):
 class Check:
     def __init__(self):
         self.passes, self.failures, self.seconds = [], [], collections.Counter()
+        self.stage_seconds, self.left_out = collections.Counter(), []
         self.progress = Progress()
 
     def count(self, name, has_passed):
@@ -73,8 +78,11 @@ class Check:
     def run(self, stage, *argv, **environment):
         """Runs a command with its output in STAGE.log. Returns its exit status."""
         path, environment = OUTPUT / f"{stage}.log", {**os.environ, **environment}
+        began = time.monotonic()
         with open(path, "w", encoding="utf-8") as log, self.progress.watching(stage, path):
-            return subprocess.call(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+            status = subprocess.call(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+        self.stage_seconds[stage] += time.monotonic() - began
+        return status
 
     def install(self):
         """Installs all missing packages. Returns whether it succeeded."""
@@ -114,7 +122,7 @@ class Check:
             if not results or (not is_ok and all(result == "ok" for result, _ in results)):
                 self.count(f"{title}: {program['result']}", is_ok)
 
-    def pytest(self, stage, markers, *selection):
+    def pytest(self, stage, markers, *selection, is_short=False):
         """Runs the Python tests that match an expression of markers, against gcc's build.
 
         Only a `selection` of modules may have no such test.
@@ -122,6 +130,7 @@ class Check:
         record = OUTPUT / f"{stage}.xml"
         record.unlink(missing_ok=True)
         options = (f"--build={GCC}", f"--jobs={SANDBOXES_AT_ONCE}", f"--junit-xml={record}", "--verbose")
+        options += ("--short",) if is_short else ()
         status = self.run(stage, sys.executable, "-B", "-m", "pytest", *options, "-m", markers, *selection)
         is_ok = status == 0 or (status == PYTEST_FOUND_NO_TEST and bool(selection))
         has_problems = False
@@ -134,13 +143,18 @@ class Check:
         if not is_ok and not has_problems:
             self.count(f"{stage}: pytest has failed, see {OUTPUT}/{stage}.log", False)
 
-    def print_slowest(self):
-        print("\nThe slowest:")
-        for title, seconds in self.seconds.most_common(8):
-            print(f"{seconds:5.0f} s  {title}")
+    def write_durations(self):
+        """Records the wall-clock time of each stage, then of each test program, module or class."""
+        rows = self.stage_seconds.most_common() + self.seconds.most_common()
+        (OUTPUT / "durations.txt").write_text(
+            "".join(f"{seconds:7.1f} s  {title}\n" for title, seconds in rows)
+        )
 
     def summarize(self):
         """Prints the result. Returns the exit status."""
+        if self.left_out:
+            print("\nNot run:", *self.left_out, sep="\n  ")
+            print("To run everything, on a machine with namespaces and /dev/net/tun:\n  sudo dev/check --all")
         if self.failures:
             print(f"\nFailed (details are in {OUTPUT}/*.log):", *self.failures, sep="\n")
         print(f"\n{len(self.passes)} passed, {len(self.failures)} failed")
@@ -150,30 +164,39 @@ class Check:
 def run_cpu_bound_stages(check):
     """Runs while the tests with servers are waiting. Stages with time limits come last."""
     is_built = check.build(SANITIZE, *SANITIZE_OPTIONS, CC="clang-19", CC_LD="lld")
+    check.build(OUTPUT / "release", "--buildtype=release", "-Dtests=false", CC="gcc")  # -O3 warns about more
     check.pytest("slow", "slow and not sandbox")
     if is_built:
         check.meson_test("sanitize", SANITIZE, "--suite=unit")
 
 
-def quick_markers():
-    """Returns the markers of the quick tests that can run on this machine. Says so if that is not all."""
+def quick_markers(check):
+    """Returns the markers of the quick tests that can run on this machine."""
     probe = subprocess.run((sys.executable, "-B", "-c", ENTER_SANDBOX), capture_output=True, text=True)
     if probe.returncode == 0:
         return QUICK
-    print(
-        "The quick tests of meshd, the ingress and the milter as processes are left out: they need",
-        "namespaces. Allow user namespaces, or start the container with --privileged. All others run.",
-        f"({probe.stderr.strip().splitlines()[-1]})",
-        sep="\n",
-        flush=True,
-    )
+    error = probe.stderr.strip().splitlines()[-1]
+    check.left_out.append(f"the quick tests that start meshd, the ingress or the milter ({error})")
     return f"{QUICK} and not namespaces"
 
 
-def check_unit(check, markers):
+def check_unit(check):
     check.meson_test("unit", GCC, "--suite=unit")
-    check.pytest("python", markers)
-    check.print_slowest()
+    check.pytest("python", quick_markers(check))
+    check.left_out += ["all tests with real servers", *LONG_STAGES]
+
+
+def check_short(check):
+    with ThreadPoolExecutor(1) as background:  # the servers mostly wait, so the other stages run meanwhile
+        servers = background.submit(check.pytest, "servers", SERVERS, is_short=True)
+        check.meson_test("unit", GCC, "--suite=unit")
+        check.meson_test("simulation", GCC, "simulator-short")
+        check.pytest("python", QUICK)
+        servers.result()
+    counts = re.search(
+        r"--short leaves out (\d+ of \d+)", (OUTPUT / "servers.log").read_text(errors="replace")
+    )
+    check.left_out += [f"the longer tests with real servers ({counts[1] if counts else 'all'})", *LONG_STAGES]
 
 
 def check_all(check, installation):
@@ -186,10 +209,9 @@ def check_all(check, installation):
         check.meson_test("unit", GCC, "--suite=unit")
         others = background.submit(run_cpu_bound_stages, check)
         check.pytest("python", QUICK)
-        check.pytest("servers", "sandbox and not package")
+        check.pytest("servers", SERVERS)
         simulation.result()
         others.result()
-    check.print_slowest()
 
 
 def print_left_out(changed, c_tests, modules):
@@ -197,7 +219,7 @@ def print_left_out(changed, c_tests, modules):
     marked = [name for name in modules if re.search(r"mark\.(sandbox|slow|package)", Path(name).read_text())]
     if len(marked) > 3:
         marked = sorted({"/".join(Path(name).parts[:2]) for name in marked})
-    print("\nLeft out; sudo dev/check runs them:")
+    print("\nLeft out; sudo dev/check --all runs them:")
     if touched.c_sources(changed):
         print("  the build with sanitizers")
     if any(file.startswith(("proto/", "store/")) for file in changed):
@@ -209,7 +231,8 @@ def print_left_out(changed, c_tests, modules):
         print(f"    sudo pytest --build={GCC} --jobs={SANDBOXES_AT_ONCE}", *marked)
 
 
-def check_changed(check, markers, changed):
+def check_changed(check, changed):
+    markers = quick_markers(check)
     quick, others = touched.c_tests(changed, GCC)
     modules = touched.python_tests(changed)
     # clang-tidy reads a header as a part of the .c file beside it.
@@ -228,6 +251,9 @@ def check_changed(check, markers, changed):
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="dev/check", description=__doc__, allow_abbrev=False)
     scope = parser.add_mutually_exclusive_group()
+    scope.add_argument(
+        "--all", action="store_true", help="every test and linter, and a build with sanitizers"
+    )
     scope.add_argument("--unit", action="store_true", help="only the quick tests, which need no root")
     scope.add_argument("--changed", nargs="*", metavar="FILE", help="only what these files touch; no root")
     parser.add_argument("--since", metavar="REV", help=f"what --changed compares with ({changes.SINCE_HELP})")
@@ -261,18 +287,19 @@ def main():
         sys.exit(f"{OUTPUT} belongs to another user. Type: sudo chown -R {os.getuid()} {OUTPUT}")
     OUTPUT.mkdir(parents=True, exist_ok=True)
     os.environ.update(LC_ALL="C.UTF-8", LANGUAGE="", TZ="UTC")
-    is_whole = not arguments.unit and not changed
-    markers = QUICK if is_whole else quick_markers()
     check = Check()
     with ThreadPoolExecutor(1) as apt:  # it uses one core, so it runs during the build
-        installation = apt.submit(check.install) if is_whole else None
+        installation = None if arguments.unit or changed else apt.submit(check.install)
         if check.build(GCC, *GCC_OPTIONS, CC="gcc"):
-            if is_whole:
+            if arguments.all:
                 check_all(check, installation)
+            elif arguments.unit:
+                check_unit(check)
             elif changed:
-                check_changed(check, markers, changed)
-            else:
-                check_unit(check, markers)
+                check_changed(check, changed)
+            elif installation.result():
+                check_short(check)
+    check.write_durations()
     return check.summarize()
 
 

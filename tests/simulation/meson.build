@@ -55,6 +55,8 @@ test('simulator-commands',
 fresh = find_program('with-fresh-seeds')
 test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1', '--partial'],
   suite: 'unit', timeout: 120)
+test('simulator-short', fresh, args: [simulator, '--seeds', '4', '--days', '0.25', '--partial'],
+  suite: 'simulation', timeout: 300)
 test('simulator-sabotage', fresh, args: [simulator, '--sabotage', 'all'], suite: 'simulation', timeout: 600)
 # It runs two seeds at a time.
 test('simulator-seeds', fresh, args: [simulator, '--plan', files('seeds.txt')],

@@ -20,6 +20,7 @@ from _pytest.runner import runtestprotocol
 from tests.support import sandbox
 
 DEFAULT_SECONDS = 30  # assumed duration of a sandbox whose marker gives none
+SHORT_SECONDS = 100  # the longest sandbox that --short runs
 
 _first_failure = {}  # id of an ordered module or class: name of its test that failed
 
@@ -34,13 +35,28 @@ def _sandbox_of(item):
     return _marked_node(item, "sandbox" if item.get_closest_marker("sandbox") else "namespaces")
 
 
+def _expected_seconds(item):
+    """Returns the declared duration of the sandbox that runs this test, or 0 if it needs none."""
+    _, marker = _sandbox_of(item)
+    return marker.kwargs.get("seconds", DEFAULT_SECONDS) if marker else 0
+
+
+def _is_short(item):
+    return _expected_seconds(item) <= SHORT_SECONDS or item.get_closest_marker("essential")
+
+
 # --- ordered scenarios ---
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_collection_modifyitems(items):
-    """Adds the steps that the selected tests of an ordered module or class build on."""
+def pytest_collection_modifyitems(config, items):
+    """Applies --short, and adds the steps that the selected tests of an ordered module or class build on."""
     yield  # -k and -m deselect first
+    if config.getoption("--short"):
+        long = [item for item in items if not _is_short(item)]
+        config.hook.pytest_deselected(items=long)
+        print(f"\n--short leaves out {len(long)} of {len(items)} tests")  # tests/check/run.py reads this
+        items[:] = filter(_is_short, items)
     steps, selected = {}, {}
     for item in items:
         scenario, _ = _marked_node(item, "ordered")
@@ -147,12 +163,8 @@ class _Child:
         self.pipe.close()
 
 
-def _expected_seconds(items):
-    return _sandbox_of(items[0])[1].kwargs.get("seconds", DEFAULT_SECONDS)
-
-
 def _run_sandboxes(session, groups):
-    waiting, running = sorted(groups, key=_expected_seconds, reverse=True), {}
+    waiting, running = sorted(groups, key=lambda items: _expected_seconds(items[0]), reverse=True), {}
     try:
         while (waiting or running) and not session.shouldfail:
             while waiting and len(running) < session.config.getoption("--jobs"):

@@ -21,7 +21,7 @@ from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered, pytest.mark.essential]
 
 STORY = "## One person and a VPS"
 COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
