@@ -9,11 +9,6 @@ import pytest
 
 from tests.support.build import SOURCE
 
-POSTCONF = """case $1:$2 in
--*X:* | *=*) echo "$*" >>changes ;;
-*) echo "$2 = $(cat value)" ;;
-esac"""
-
 
 class Undo:
     """A directory with a journal, the stubs, and the files that they use."""
@@ -22,8 +17,6 @@ class Undo:
         self.share, self.directory = share, directory
         (directory / "undo").mkdir()
         (directory / "bin").mkdir()
-        for program in ("postfix", "touch"):
-            self.stub(program, ":")
         self.stub("id", "echo 0")
 
     def stub(self, program, code):

@@ -232,7 +232,7 @@ def mailu(host):
 
 @trait(takes="server container docker_nat ipv6 address", cause="open relay", finding="open_relay")
 def published_without_an_address(host):
-    """The port is published without an address. Docker's proxy takes IPv6, and the server trusts that proxy."""
+    """Its port is published everywhere. Docker's proxy takes IPv6, and the server trusts that proxy."""
     mailu(host)
     yield
     host.server.mappings = [each.partition(":")[2] for each in host.server.mappings]
