@@ -67,6 +67,11 @@ enum exit_status vpn_install(const struct cli *cli, const struct config *config,
 	        cli, config, "vpn.sh", (const char *const[]){"install", vpn_kind_names[kind], NULL});
 }
 
+enum exit_status vpn_confine(const struct cli *cli, const char *net)
+{
+	return script_run(cli, NULL, "vpn/confine-tinc.sh", (const char *const[]){net, NULL});
+}
+
 static void add_address(struct vpn_hosts *hosts, const struct address *address)
 {
 	if (address->length > 0)

@@ -29,6 +29,9 @@ enum exit_status vpn_create(
 /* Installs the packages that a VPN of this kind needs, without asking. */
 enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind);
 
+/* Prepares a restored tinc network to run without root. Does nothing unless `init` created it. */
+enum exit_status vpn_confine(const struct cli *cli, const char *net);
+
 /* Prints this server's key line (SPEC 3.5), with the last two fields if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/vpn_config.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -105,7 +106,7 @@ struct address vpn_config_read_sighting(const struct paths *paths, const struct 
 
 	snprintf(path.text, sizeof path.text, "%s/run/meshd-vpn/%s/seen/%s", paths->prefix, paths->net,
 	        host_name(vpn_address).text);
-	char *text = file_read(path.text);
+	char *text = file_read_at(AT_FDCWD, path.text); /* tincd could plant a symbolic link */
 
 	if (text != NULL)
 		(void)address_parse(text, strcspn(text, "\n"), &seen);

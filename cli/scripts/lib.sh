@@ -357,8 +357,12 @@ wireguard) vpn_directory=$wireguard/$net.d vpn_unit=wg-quick@$net ;;
 *) vpn_directory=${tinc:-} vpn_unit=tinc@${net:-} ;;
 esac
 
-# The line of tinc's host-up that makes meshd reconnect to its friends at once.
-tinc_hook="systemctl try-reload-or-restart --no-block meshd@${net:-} # a friend is back"
+tinc_drop_in=/etc/systemd/system/tinc@${net:-}.service.d/meshd.conf
+
+# tinc_needs_sandbox: succeeds if this host runs systemd, and tincd's drop-in is missing or out of date.
+tinc_needs_sandbox() {
+	has_systemd && ! in_image && ! cmp -s "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in"
+}
 
 # --- The relay ---
 

@@ -119,6 +119,7 @@ create)
 	install_all "$2"
 	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_former
 	[ "$former" = "$vpn" ] || create
+	[ "$vpn" != tinc ] || sh "$share/vpn/confine-tinc.sh" "$net"
 	start_vpn
 	;;
 install) install_all yes ;;

@@ -240,6 +240,17 @@ class Scenario:
 class TestTinc(Scenario):
     kind, unit, directory, peers, key_maker = "tinc", f"tinc@{NET}", f"/etc/tinc/{NET}", "hosts", "tincd"
 
+    @pytest.mark.parametrize("name", ["luz", "heir"])
+    def test_tincd_is_unprivileged_after_init_and_restore(self, community, name):
+        user = community[name].sh(f"ps -o user:20= -p $(cat /run/{self.unit}.pid)")
+        assert user == "meshd-tinc\n"
+
+    def test_an_operators_own_network_keeps_its_hooks_and_privileges(self, community):
+        heir = community["heir"]
+        heir.sh(f"cd {self.directory}; sed -i 1d tinc.conf; rm -r host-up /etc/systemd/system/tinc@*.d")
+        heir.sh(f"meshctl setup vpn --yes && sh /usr/local/share/meshd/vpn/confine-tinc.sh {NET}")
+        assert heir.sh(f"find {self.directory} /etc/systemd/system -name host-up -o -name 'tinc@*.d'") == ""
+
 
 @pytest.mark.sandbox(seconds=240)
 @pytest.mark.ordered

@@ -117,6 +117,9 @@ class TestRecipe:
         ana.sh("rm -r /var/lib/meshd-relay; meshctl relay-config")
         wait_until("it is restarted", lambda: ana.read("/var/log/run-relay").count("daemon started") == 2)
 
+    def test_tincd_records_addresses_as_its_own_user(self, community):
+        assert community["luz"].sh("stat -c %U /run/meshd-vpn/mesh/seen/*") == "meshd-tinc\n"
+
     def test_the_other_services_run(self, community):
         luz = community["luz"]
         assert 'meshd_up{net="mesh"} 1' in luz.sh("curl -s http://127.0.0.1:10656/metrics")

@@ -117,6 +117,11 @@ class InFront:
         wait_until_healthy(eva)
         wait_until("NSD answers", lambda: world.dig(POOL, "SOA", eva.public))
 
+    def test_no_tincd_runs_as_root(self, eva, paz):
+        for run in (eva.beside_meshd, paz.sh):
+            users = run("ps -C tincd -o user:20=", check=False).split()
+            assert users == (["meshd-tinc"] if self.vpn == "tinc" else [])
+
     def test_a_lost_routing_rule_comes_back(self, eva):
         eva.sh("while ip rule del lookup 109; do :; done")
         wait_until("the rule is back", lambda: "lookup 109" in eva.sh("ip rule"))
@@ -208,6 +213,7 @@ class InFront:
         assert paz.has_vpn()
         paz.type("apt purge meshd")
         assert not paz.has_vpn()
+        assert not paz.sh("find /etc/systemd/system -name 'tinc@*'")
         assert not paz.sh(f"find /etc/{self.vpn} -name 'mesh*'; pgrep -l 'mesh|tinc|wireg'", check=False)
 
 

@@ -108,6 +108,20 @@ def test_a_message_passes_the_relay_and_the_ingress(community, ana):
     assert [show(ana, unit, "NRestarts") for unit in SERVICES] == ["0"] * len(SERVICES)
 
 
+def test_tincd_is_confined(ana):
+    pid = show(ana, f"tinc@{NET}", "MainPID")
+    assert ana.sh(f"ps -o user:20= -p {pid}") == "meshd-tinc\n"
+    status = ana.sh(f"cat /proc/{pid}/status")
+    assert f"CapPrm:\t{0:016}" in status and "Seccomp:\t2" in status
+    assert ana.sh(f"ls /proc/{pid}/root/etc/meshd") == ""
+
+
+def test_setup_confines_the_tincd_of_an_older_installation(ana):
+    ana.sh(f"rm -r /etc/systemd/system/tinc@*.d; systemctl daemon-reload; systemctl restart tinc@{NET}")
+    ana.sh("meshctl setup vpn --yes")
+    wait_until("tincd is unprivileged", lambda: ana.sh("pgrep -u meshd-tinc -x tincd"))
+
+
 def test_the_oneshot_units_succeed(ana):
     ana.sh(f"systemctl start meshd-relay-config@{NET} meshd-certificate@{NET}")
     ana.sh(f"test -s /run/meshd-relay-config.{NET} && test -s /run/meshd-ingress/{NET}/status.json")

@@ -110,13 +110,16 @@ def restore(c, name, package):
 def upgrade(c, name, package):
     """Checks that the operator's files stay as they are, and that all services run anew."""
     machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
-    list_files = f"cd /etc; find meshd/{NET} postfix tinc -type f ! -name '*.lock' | sort | xargs sha256sum"
+    ours = "-name '*.lock' -o -name host-up"
+    list_files = f"cd /etc; find meshd/{NET} postfix tinc {ours} -o -type f -exec sha256sum {{}} +"
     list_starts = f"systemctl show --value -p InvocationID {units}"
     files, starts = machine.sh(list_files), machine.sh(list_starts).split()
     machine.install(package)
     assert set(machine.sh(f"systemctl is-active {units}").split()) == {"active"}
     assert not set(starts) & set(machine.sh(list_starts).split())
     assert set(machine.sh(list_files).splitlines()) == set(files.splitlines())
+    wait_until("tincd is unprivileged", lambda: machine.sh("pgrep -u meshd-tinc -x tincd"))
+    assert "systemctl" not in machine.read(f"/etc/tinc/{NET}/host-up")
 
 
 def queue_at(c, traffic, relay):

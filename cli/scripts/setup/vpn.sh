@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets, and reads `part`
 #
-# Brings the firewall of the managed VPN up to date. Makes a tinc network of the operator's reconnect soon,
-# and tell meshd when a friend is back. Without that, meshd notices within a minute.
+# Updates the managed VPN's firewall and sandbox. For the operator's own tinc network, shortens the delay
+# between reconnection attempts.
 part=vpn
 set -eu
 
@@ -14,6 +14,10 @@ if [ -n "$vpn" ]; then
 			mail server."; then
 		firewall_rules >"$vpn_directory/firewall.nft"
 		nft -f "$vpn_directory/firewall.nft"
+	fi
+	if [ "$vpn" = tinc ] && tinc_needs_sandbox &&
+		plan_change "%s: runs tincd in a sandbox, without root privileges." "$tinc_drop_in"; then
+		sh "$share/vpn/confine-tinc.sh" "$net"
 	fi
 	finish
 	exit
@@ -27,24 +31,6 @@ if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
 		"$tinc"; then
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
 	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
-fi
-
-# Our line directly follows the #! line, so that no `exit` or `exec` of the operator's skips it.
-hook=$(readlink -f "$tinc/host-up")
-if ! has_line "$hook" "$tinc_hook" && plan_change "%s: %s" "$hook" "$tinc_hook"; then
-	case $(head -n 1 "$hook" 2>/dev/null) in
-	'')
-		write_lines "$hook" "#!/bin/sh
-$tinc_hook"
-		journal file "$hook"
-		;;
-	'#!'*sh*)
-		journal line "$hook" "$tinc_hook"
-		sed -i "1a $tinc_hook" "$hook"
-		;;
-	*) die "%s is no shell script. Make it run this: %s" "$hook" "$tinc_hook" ;;
-	esac
-	chmod a+x "$hook"
 fi
 
 finish

@@ -6,7 +6,7 @@
 
 peers=$tinc/hosts
 lock=$tinc/.lock
-start_command="tincd -n $net"
+start_command="install -d -o meshd-tinc $run/seen && tincd -n $net -U meshd-tinc"
 
 needs_tun() {
 	:
@@ -17,7 +17,8 @@ install_programs() {
 	install_packages
 }
 
-# write_hooks DIRECTORY: writes the scripts that tinc runs.
+# write_hooks DIRECTORY: writes the scripts that tinc runs. Only tinc-up runs as root, so the service
+# runs tinc-down again after tincd has exited.
 write_hooks() {
 	cat >"$1/tinc-up" <<-END
 		#!/bin/sh
@@ -28,11 +29,10 @@ write_hooks() {
 	END
 	cat >"$1/tinc-down" <<-END
 		#!/bin/sh
-		nft delete table inet $firewall_table
+		[ "\$(id -u)" != 0 ] || nft delete table inet $firewall_table
 	END
 	cat >"$1/host-up" <<-END
 		#!/bin/sh
-		$tinc_hook
 		umask 022
 		mkdir -p $run/seen
 		echo "\$REMOTEADDRESS" >"$run/seen/\$NODE"
@@ -70,7 +70,7 @@ create() {
 }
 
 destroy() {
-	rm -r "$tinc"
+	rm -rf "$tinc" "$tinc_drop_in" "$run/seen"
 }
 
 # A host is known by its name, so one with another's key harms only itself.

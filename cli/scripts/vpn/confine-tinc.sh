@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh source-path=SCRIPTDIR
+#
+# sh confine-tinc.sh NET: prepares a tinc network that `meshctl init` created to run as the user meshd-tinc.
+# Under systemd, also installs its sandbox, and restarts tincd if the sandbox changed. Any other network is
+# left alone, because its hooks may need root. Package upgrades run this script without meshctl's variables.
+set -eu
+net=$1 tinc=/etc/tinc/$1 share=${0%/*/*}
+# shellcheck source=../lib.sh
+. "$share/lib.sh"
+
+grep -qs '^# Made by meshctl init[.]' "$tinc/tinc.conf" || exit 0
+
+# tincd rereads these files after it has dropped its privileges.
+chmod a+rX "$tinc" "$tinc/tinc.conf" "$tinc"/host* "$tinc"/hosts/*
+setpriv --reuid meshd-tinc --regid meshd-tinc --clear-groups test -r "$tinc/tinc.conf" ||
+	die "The user meshd-tinc cannot read %s. Make sure that this user exists (see meshd(8)) and can \
+		enter /etc/tinc, then run: meshctl setup vpn" "$tinc/tinc.conf"
+
+# Networks and backups from version 1.1 have this line, which only root can run.
+replace_line "$tinc/host-up" "systemctl try-reload-or-restart --no-block meshd@$net # a friend is back"
+
+tinc_needs_sandbox || exit 0
+install -D -m 644 "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in.new"
+replace_file "$tinc_drop_in.new" "$tinc_drop_in"
+systemctl daemon-reload
+systemctl try-restart "tinc@$net"
