@@ -19,9 +19,17 @@
 
 enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE = 200 };
 
+/*
+ * The filter stays this long after it was last needed, which covers a restart of either server. A relay that
+ * cannot start therefore does not keep the port closed for good.
+ */
+enum { GRACE_S = 60 };
+
 struct guard {
 	const struct paths *paths;
 	struct steering steering;
+	unsigned grace_left_s;
+	bool has_seen_relay;
 	char last_line[LOG_LINE_SIZE]; /* of the log */
 };
 
@@ -113,19 +121,46 @@ static void report(struct guard *guard, const char *event, const char *reason)
 	memcpy(guard->last_line, line, sizeof line);
 }
 
-static void start_steering(struct guard *guard, long master)
+static void steer(struct guard *guard, const int sockets[FAMILIES])
 {
-	int sockets[FAMILIES] = {-1, -1};
-
-	if (!borrow_sockets(master, sockets)) {
-		report(guard, "cannot get the relay's sockets", strerror(errno));
-	} else if (!steering_open(&guard->steering, sockets)) {
+	if (!steering_set(&guard->steering, sockets)) {
 		report(guard, "cannot load the filter for port 25", strerror(errno));
 	} else if (!steering_works(&guard->steering)) {
 		steering_close(&guard->steering);
 		report(guard, "filter for port 25 removed", "it has failed its test");
+	} else if (sockets[FAMILY_IPV4] < 0) {
+		report(guard, "port 25 closed", "waiting for the relay to start");
 	} else {
 		report(guard, "filter for port 25 loaded", "another program listens there");
+	}
+}
+
+/* Loads, updates or removes the filter. `master` is 0 if the relay is not running. */
+static void update_filter(struct guard *guard, long master)
+{
+	int sockets[FAMILIES] = {-1, -1};
+	bool is_loaded = guard->steering.link_fd >= 0;
+	bool is_shared = socket_table_is_shared(RELAY_PORT) || relay_has_mark(guard->paths, MARK_PORT_TAKEN);
+
+	if (master != 0 && (is_shared || is_loaded) && !borrow_sockets(master, sockets))
+		report(guard, "cannot get the relay's sockets", strerror(errno));
+	bool is_needed = is_shared && sockets[FAMILY_IPV4] >= 0;
+
+	if (is_needed)
+		guard->grace_left_s = GRACE_S;
+	else if (guard->grace_left_s > 0)
+		guard->grace_left_s--;
+
+	/* At boot, the other server may start first. */
+	guard->has_seen_relay |= master != 0;
+	is_needed |= !guard->has_seen_relay && socket_table_is_open(RELAY_PORT);
+
+	if (guard->grace_left_s > 0 && (is_needed || is_loaded)) {
+		steer(guard, sockets);
+	} else if (is_loaded) {
+		steering_close(&guard->steering);
+		report(guard, "filter for port 25 removed",
+		        master != 0 ? "the port is not shared any more" : "the relay has stopped");
 	}
 
 	/* Our copies would keep the port open after the relay has stopped. */
@@ -135,39 +170,12 @@ static void start_steering(struct guard *guard, long master)
 	}
 }
 
-static void stop_steering(struct guard *guard, const char *reason)
-{
-	if (guard->steering.link_fd < 0)
-		return;
-	steering_close(&guard->steering);
-	report(guard, "filter for port 25 removed", reason);
-}
-
-static void look(struct guard *guard)
-{
-	long master;
-
-	if (!socket_table_is_shared(RELAY_PORT) && !relay_has_mark(guard->paths, MARK_PORT_TAKEN)) {
-		stop_steering(guard, "the port is not shared any more");
-		return;
-	}
-	master = find_master(guard->paths);
-	if (master == 0) {
-		stop_steering(guard, "the relay has stopped");
-		return;
-	}
-	if (guard->steering.link_fd >= 0 && !steering_works(&guard->steering))
-		stop_steering(guard, "it has failed its test");
-	if (guard->steering.link_fd < 0)
-		start_steering(guard, master);
-}
-
 void guard_main(const struct paths *paths)
 {
-	struct guard guard = {.paths = paths, .steering = NO_STEERING};
+	struct guard guard = {.paths = paths, .steering = NO_STEERING, .grace_left_s = GRACE_S};
 
 	for (;;) {
-		look(&guard);
+		update_filter(&guard, find_master(paths));
 		sleep(1);
 	}
 }

@@ -98,7 +98,8 @@ static void release(int fd)
 	errno = error;
 }
 
-static bool put_socket(int map_fd, uint32_t family, int socket_fd)
+/* Stores a family's socket in the map, or deletes its entry if `socket_fd` is -1. */
+static void put_socket(int map_fd, uint32_t family, int socket_fd)
 {
 	uint64_t value = (uint64_t)socket_fd;
 	union bpf_attr attributes;
@@ -106,29 +107,22 @@ static bool put_socket(int map_fd, uint32_t family, int socket_fd)
 	memset(&attributes, 0, sizeof attributes);
 	attributes.map_fd = (uint32_t)map_fd;
 	attributes.key = (uintptr_t)&family;
-	attributes.value = (uintptr_t)&value;
-	return bpf(BPF_MAP_UPDATE_ELEM, &attributes) == 0;
+	if (socket_fd >= 0)
+		attributes.value = (uintptr_t)&value;
+	bpf(socket_fd >= 0 ? BPF_MAP_UPDATE_ELEM : BPF_MAP_DELETE_ELEM, &attributes);
 }
 
-/* Returns a descriptor of a map from the family to its socket, or -1. */
-static int create_map(const int sockets[FAMILIES])
+/* Returns a descriptor of an empty map from the family to its socket, or -1. */
+static int create_map(void)
 {
 	union bpf_attr attributes;
-	int map_fd;
 
 	memset(&attributes, 0, sizeof attributes);
 	attributes.map_type = BPF_MAP_TYPE_SOCKMAP;
 	attributes.key_size = sizeof(uint32_t);
 	attributes.value_size = sizeof(uint64_t);
 	attributes.max_entries = FAMILIES;
-	map_fd = bpf(BPF_MAP_CREATE, &attributes);
-	for (uint32_t family = 0; family < FAMILIES && map_fd >= 0; family++) {
-		if (sockets[family] >= 0 && !put_socket(map_fd, family, sockets[family])) {
-			release(map_fd);
-			return -1;
-		}
-	}
-	return map_fd;
+	return bpf(BPF_MAP_CREATE, &attributes);
 }
 
 /* Attaches the program to our network namespace. Returns a descriptor of the link, or -1. */
@@ -149,24 +143,28 @@ static int attach(int program_fd)
 	return link_fd;
 }
 
-/* The link keeps the program, and the program keeps the map. */
-bool steering_open(struct steering *steering, const int sockets[FAMILIES])
+bool steering_set(struct steering *steering, const int sockets[FAMILIES])
 {
-	int map_fd = create_map(sockets);
-	int program_fd = map_fd >= 0 ? load_program(map_fd) : -1;
-
-	steering->link_fd = program_fd >= 0 ? attach(program_fd) : -1;
-	release(program_fd);
-	release(map_fd);
-	if (steering->link_fd < 0)
+	if (steering->map_fd < 0)
+		steering->map_fd = create_map();
+	if (steering->map_fd < 0)
 		return false;
 	for (unsigned family = 0; family < FAMILIES; family++) {
 		struct stat status;
-
-		steering->inodes[family] =
+		ino_t inode =
 		        sockets[family] >= 0 && fstat(sockets[family], &status) == 0 ? status.st_ino : 0;
+
+		if (inode != steering->inodes[family])
+			put_socket(steering->map_fd, family, sockets[family]);
+		steering->inodes[family] = inode;
 	}
-	return true;
+	if (steering->link_fd < 0) {
+		int program_fd = load_program(steering->map_fd);
+
+		steering->link_fd = program_fd >= 0 ? attach(program_fd) : -1;
+		release(program_fd); /* the link keeps the program */
+	}
+	return steering->link_fd >= 0;
 }
 
 bool steering_works(const struct steering *steering)
@@ -193,5 +191,6 @@ bool steering_works(const struct steering *steering)
 void steering_close(struct steering *steering)
 {
 	release(steering->link_fd);
+	release(steering->map_fd);
 	*steering = NO_STEERING;
 }

@@ -22,16 +22,18 @@
 
 struct steering {
 	int link_fd;            /* -1: nothing is steered */
+	int map_fd;             /* holds the chosen sockets; -1: none yet */
 	ino_t inodes[FAMILIES]; /* of the chosen sockets; 0: none */
 };
 
-#define NO_STEERING ((struct steering){.link_fd = -1})
+#define NO_STEERING ((struct steering){.link_fd = -1, .map_fd = -1})
 
 /*
- * Begins to steer. `sockets` has a listening socket for each family, at any address and port; or -1, which
- * refuses that family's connections. They are borrowed. Returns false, and sets errno, if it fails.
+ * Starts steering, or changes its targets without a gap. `sockets` has a borrowed listening socket for each
+ * family, at any address and port; or -1, which refuses that family's connections, as does a socket that
+ * closes later. Returns false, and sets errno, if the filter cannot be loaded.
  */
-bool steering_open(struct steering *steering, const int sockets[FAMILIES]);
+bool steering_set(struct steering *steering, const int sockets[FAMILIES]);
 
 /* Returns true if the kernel's own lookup leads strangers to the chosen sockets, and these are still open. */
 bool steering_works(const struct steering *steering);

@@ -246,3 +246,12 @@ bool socket_table_is_shared(uint16_t port)
 {
 	return is_shared_in(AF_INET, port) || is_shared_in(AF_INET6, port);
 }
+
+bool socket_table_is_open(uint16_t port)
+{
+	struct listeners listeners = {0};
+
+	visit_sockets(AF_INET, 1U << TCP_LISTEN, port, count_listener, &listeners);
+	visit_sockets(AF_INET6, 1U << TCP_LISTEN, port, count_listener, &listeners);
+	return listeners.wildcard + listeners.specific > 0;
+}

@@ -24,6 +24,9 @@ uint32_t socket_table_find_listener(const struct endpoint *client, const struct 
  */
 bool socket_table_is_shared(uint16_t port);
 
+/* Returns true if `port` has a listener at an address other than loopback. */
+bool socket_table_is_open(uint16_t port);
+
 /*
  * Returns true if this machine holds the server's end of the TCP connection from `client` to `server`. Once
  * a process has accepted that, `user` is set to its user.

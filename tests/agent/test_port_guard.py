@@ -12,7 +12,7 @@ import pytest
 from tests.support import sandbox
 from tests.support.sandbox import wait_until
 
-pytestmark = pytest.mark.sandbox(seconds=15)
+pytestmark = pytest.mark.sandbox(seconds=80)
 
 IPV4, IPV6 = "10.66.0.1", "fd66::1"
 QUEUE, LOG = f"{sandbox.SCRATCH}/var/spool/meshd-relay/test", f"{sandbox.SCRATCH}/guard.log"
@@ -86,7 +86,7 @@ def answering(address, port=25):
 
 
 def wait_for_log(text):
-    wait_until(f"the guard logs: {text}", lambda: text in sandbox.read(LOG).rstrip().rpartition("\n")[2])
+    wait_until(f"the guard logs: {text}", lambda: text in sandbox.read(LOG).rstrip().split("\n")[-1], 180)
 
 
 def end(process):
@@ -101,12 +101,25 @@ def test_the_relay_gets_every_connection_while_the_port_is_shared(guard, serve, 
     wait_for_log("loaded")
     assert answering(IPV4) == answering(IPV6) == {"relay"}
     assert answering("127.0.0.1") == answering("::1") == answering(IPV4, 26) == {"other"}
-    assert len(sandbox.read(LOG).splitlines()) == 1
+    assert sandbox.read(LOG).count("loaded") == 1
     end(other)
-    wait_for_log("removed: the port is not shared any more")
+    serve("other", *endpoints)
+    assert answering(IPV4) == {"relay"}
 
 
-def test_the_other_server_has_the_port_while_the_relay_is_stopped(guard, serve):
+def test_the_port_is_closed_while_the_relay_starts_or_restarts(guard, serve):
+    serve("other", *WILDCARDS)
+    for _ in range(2):
+        wait_for_log("waiting for the relay")
+        assert answering(IPV4) == answering(IPV6) == {"nobody"}
+        relay = serve("relay", *WILDCARDS)
+        wait_for_log("loaded")
+        assert answering(IPV4) == answering(IPV6) == {"relay"}
+        end(relay)
+    assert "removed" not in sandbox.read(LOG)
+
+
+def test_the_other_server_gets_the_port_if_the_relay_stays_down(guard, serve):
     other = serve("other", *WILDCARDS)
     relay = serve("relay", *WILDCARDS)
     serve("third", *WILDCARDS)
@@ -134,8 +147,8 @@ def test_the_filter_follows_a_new_master(guard, serve):
     wait_for_log("loaded")
     serve("relay", *WILDCARDS)
     end(old)
-    wait_until("the filter is loaded again", lambda: sandbox.read(LOG).count("loaded") == 2)
-    assert "failed its test" in sandbox.read(LOG) and answering(IPV4) == {"relay"}
+    wait_until("the new master answers", lambda: answering(IPV4) == {"relay"})
+    assert "removed" not in sandbox.read(LOG)
 
 
 def test_a_relay_without_port_25_gets_its_connections_too(guard, serve):
@@ -145,8 +158,8 @@ def test_a_relay_without_port_25_gets_its_connections_too(guard, serve):
     wait_for_log("loaded")
     assert (answering(IPV4), answering(IPV6)) == ({"relay"}, {"nobody"})
     os.remove(f"{QUEUE}/port-taken")
-    wait_for_log("removed")
-    assert answering(IPV4) == {"other"}
+    serve("relay", *WILDCARDS)
+    wait_until("the relay has IPv6 too", lambda: answering(IPV6) == {"relay"})
 
 
 def test_without_its_privileges_the_guard_says_so(build, start, serve):

@@ -237,11 +237,24 @@ def test_the_relay_keeps_port_25_when_postfix_takes_it_back(community, ana):
     assert "filter for port 25 loaded" in ana.sh(f"journalctl --sync; journalctl -u {GUARD}")
 
 
-@pytest.mark.parametrize("unit", [RELAY, GUARD])
-def test_the_filter_returns_after_a_kill(community, ana, unit):
-    pid = show(ana, unit, "MainPID")
+@pytest.mark.parametrize("verb", ["restart --no-block", "kill --signal=KILL"])
+def test_postfix_gets_no_connection_while_the_relay_restarts(community, ana, verb):
+    def is_back():
+        is_new = show(ana, RELAY, "MainPID") not in (master, "0")
+        replies.append(smtp.rcpt("x@outside.example", to=ana.public, machine=community.external))
+        return is_new
+
+    master, guard, replies = show(ana, RELAY, "MainPID"), show(ana, GUARD, "MainPID"), []
+    ana.sh(f"systemctl {verb} {RELAY}")
+    wait_until("the relay answers again", is_back)
+    assert not [reply for reply in replies if reply.startswith("5")]
+    assert show(ana, GUARD, "MainPID") == guard
+
+
+def test_the_filter_returns_after_the_guard_is_killed(community, ana):
+    pid = show(ana, GUARD, "MainPID")
     ana.run("kill", "-9", pid)
-    wait_until("it has a new process", lambda: show(ana, unit, "MainPID") not in (pid, "0"))
+    wait_until("it has a new process", lambda: show(ana, GUARD, "MainPID") not in (pid, "0"))
     wait_for_port_25(community, "relay")
 
 
