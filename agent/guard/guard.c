@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "agent/guard/shedding.h"
 #include "agent/guard/steering.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
@@ -24,6 +25,8 @@ enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE =
  * cannot start therefore does not keep the port closed for good.
  */
 enum { GRACE_S = 60 };
+
+enum { SESSION_CHECK_INTERVAL_S = 5 }; /* a waiting client gets a session within two intervals */
 
 struct guard {
 	const struct paths *paths;
@@ -173,9 +176,18 @@ static void update_filter(struct guard *guard, long master)
 void guard_main(const struct paths *paths)
 {
 	struct guard guard = {.paths = paths, .steering = NO_STEERING, .grace_left_s = GRACE_S};
+	struct session_pool inbound = {.port = RELAY_PORT}, outbound = {.port = RELAY_OUTBOUND_PORT};
 
-	for (;;) {
-		update_filter(&guard, find_master(paths));
+	for (unsigned seconds = 0;; seconds++) {
+		long master = find_master(paths);
+
+		update_filter(&guard, master);
+		if (master != 0)
+			shedding_check_disk(paths->relay_queue);
+		if (master != 0 && seconds % SESSION_CHECK_INTERVAL_S == 0) {
+			shedding_check_sessions(&inbound);
+			shedding_check_sessions(&outbound);
+		}
 		sleep(1);
 	}
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Questions to the kernel about the TCP sockets of this machine (sock_diag(7)). Nothing here blocks, sends a
- * packet or needs a privilege. If the kernel cannot be asked, the answer is false.
+ * Questions to the kernel about the TCP sockets of this machine (sock_diag(7)). Nothing here blocks, and only
+ * socket_table_reset() needs a privilege. If the kernel cannot be asked, the answer is false.
  */
 #pragma once
 
 #include <sys/types.h>
 
+#include "proto/relay/overload.h"
 #include "proto/types/address.h"
 
 /* Returns true if a socket would accept connections to `server`. */
@@ -42,3 +43,12 @@ bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_po
 /* Returns true if this machine holds a connection to `port` from an address of its own, and a port below
  * 1024. */
 bool socket_table_has_privileged_local_client(uint16_t port);
+
+/* Returns the number of connections that wait for a wildcard listener at `port` to accept them. */
+unsigned socket_table_backlog(uint16_t port);
+
+/* Returns the accepted connections at `port`, except those to loopback. The caller frees the array. */
+struct client_session *socket_table_copy_sessions(uint16_t port, unsigned *count);
+
+/* Resets a connection. Needs CAP_NET_ADMIN. On failure, errno is ENOENT or ESTALE if it has already ended. */
+bool socket_table_reset(const struct endpoint *client, const struct endpoint *server);

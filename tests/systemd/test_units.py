@@ -4,6 +4,7 @@
 ana's relay stands in front of her own Postfix, so each message passes meshd-relay@ and meshd-ingress@.
 """
 
+import contextlib
 import json
 
 import pytest
@@ -241,8 +242,9 @@ def test_the_relay_keeps_port_25_when_postfix_takes_it_back(community, ana):
 def test_postfix_gets_no_connection_while_the_relay_restarts(community, ana, verb):
     def is_back():
         is_new = show(ana, RELAY, "MainPID") not in (master, "0")
-        replies.append(smtp.rcpt("x@outside.example", to=ana.public, machine=community.external))
-        return is_new
+        with contextlib.suppress(OSError):
+            replies.append(smtp.rcpt("x@outside.example", to=ana.public, machine=community.external))
+            return is_new
 
     master, guard, replies = show(ana, RELAY, "MainPID"), show(ana, GUARD, "MainPID"), []
     ana.sh(f"systemctl {verb} {RELAY}")

@@ -54,6 +54,7 @@ foreach name : [
   'message',
   'milter_session',
   'occupancy',
+  'overload',
   'msgpack',
   'path_check',
   'stand_in',

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Decides which SMTP sessions an overloaded relay disconnects (SPEC 8.7). Pure.
+ *
+ * Postfix's limits are fixed: low ones would slow an honest burst or reject large mail, and high ones let a
+ * few clients hold every session or fill the disk. The limits therefore stay high, and when a resource runs
+ * out, it is taken back from the network (a /24 or /48) that holds the most. A disconnected client retries.
+ */
+#pragma once
+
+#include "proto/types/address.h"
+
+struct client_session {
+	struct endpoint client, server;
+	uint64_t received_bytes; /* an upper bound on the size of its unfinished message */
+	bool is_evicted;
+};
+
+/* Evicts a session for each of `waiting` clients, but never a network's last one. */
+void overload_free_sessions(struct client_session *sessions, unsigned count, unsigned waiting);
+
+/* Evicts sessions with large messages to free `missing_bytes`. One always remains, so that it can finish. */
+void overload_free_disk(struct client_session *sessions, unsigned count, uint64_t missing_bytes);
