@@ -31,6 +31,8 @@ const struct schema spf_request_schema = {SCHEMA(struct spf_request, spf_request
 static const struct field spf_result_fields[] = {
         ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &sender_schema),
         FLAG_FIELD(struct spf_result, has_record),
+        FIELD(FIELD_FLAG, struct spf_result, has_duplicate, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct spf_result, uses_mx, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct spf_result, ttl_s, UINT32_MAX),
         FREE_TEXT_FIELD(struct spf_result, wanted),
 };

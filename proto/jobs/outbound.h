@@ -50,7 +50,9 @@ struct spf_result {
 	struct spf_sender senders[SPF_SENDERS_MAX]; /* those of the request */
 	unsigned count;
 	bool has_record;
-	uint32_t ttl_s; /* of that record */
+	bool has_duplicate; /* there are several records, which makes all of them invalid */
+	bool uses_mx;       /* the record authorizes the domain's own MX hosts */
+	uint32_t ttl_s;     /* of that record */
 	/* If a sender is not listed: the record that lists all, and all that the present one does. Else "".
 	 */
 	char wanted[SPF_RECORD_MAX + 1];

@@ -73,8 +73,17 @@ def test_a_domain_without_a_record_gets_one_that_refuses_nobody(look_up):
     assert not found["has_record"] and found["wanted"] == f"v=spf1 ip4:{EXIT} ip6:{EXIT6} ~all"
 
 
+@pytest.mark.parametrize(
+    "term, uses_mx", [("+MX/24", True), (f"mx:{DOMAIN}.", True), ("-mx", False), ("mx:other.example", False)]
+)
+def test_reports_whether_the_record_relies_on_the_mx(look_up, term, uses_mx):
+    assert look_up(f"v=spf1 {term} -all", senders=()).get("uses_mx", False) == uses_mx
+
+
 def test_two_records_become_one(look_up):
-    wanted = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")["wanted"].split()
+    found = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")
+    wanted = found["wanted"].split()
+    assert found["has_duplicate"]
     assert wanted[:2] == ["v=spf1", f"ip4:{EXIT}"] and wanted[-1] == "-all"
     assert sorted(wanted[2:-1]) == [f"include:no.{DOMAIN}", "mx"]
 

@@ -75,33 +75,29 @@ def test_a_tool_that_fails_is_no_pass(doctor, check, code):
     assert codes(doctor(code, check)) == [NOT_RUN]
 
 
-def spf_check(record, addresses="public4=203.0.113.21 public6=''", old_mx=False):
+def spf_check(addresses="public4=203.0.113.21 public6=''", old_mx=False, **result):
     hosts = '{"host": "mail.luz.example"}, ' * old_mx + '{"host": "kkkkkkkkkkkkkkkk.luz.example"}'
-    lookup = f"""echo '{{"records": ["{record}"]}}'""" if record else "return 1"
+    lookup = f"echo '{json.dumps(result)}'" if result else "return 1"
     return f"""domains=luz.example key={"k" * 58} {addresses}
         mx_of() {{ echo '{{"status": "ok", "records": [{hosts}]}}'; }}
         meshd_job() {{ cat >/dev/null; {lookup}; }}"""
 
 
-@pytest.mark.parametrize("mechanism", ["mx", "+mx", "MX", "mx/24", "mx:luz.example", "mx ip4:203.0.113.210"])
-def test_an_spf_record_that_relies_on_the_mx_needs_our_address(doctor, mechanism):
-    _, (finding,) = doctor(spf_check(f"v=spf1 {mechanism} -all"), "60-spf")
-    assert finding["remedy"].endswith("after v=spf1: ip4:203.0.113.21")
-
-
-def test_an_spf_record_needs_each_family(doctor):
-    check = spf_check("v=spf1 mx ip4:203.0.113.21 -all", "public4=203.0.113.21 public6=2001:db8::21")
-    assert doctor(check, "60-spf")[1][0]["remedy"].endswith(": ip6:2001:db8::21")
+def test_an_spf_record_that_relies_on_mx_needs_our_unlisted_addresses(doctor):
+    senders = [{"address": "203.0.113.21", "is_listed": True}, {"address": "2001:db8::21"}]
+    _, (finding,) = doctor(spf_check(uses_mx=True, senders=senders), "60-spf")
+    assert finding["remedy"].endswith("after v=spf1: ip6:2001:db8::21")
 
 
 @pytest.mark.parametrize(
     "check, expected",
     [
-        (spf_check("v=spf1 mx ip4:203.0.113.21/32 -all"), []),
-        (spf_check("v=spf1 a mx:other.example -all"), []),
-        (spf_check("v=spf1 mx -all", "dynamic=yes", old_mx=True), []),
-        (spf_check("v=spf1 mx -all", "dynamic=yes"), [NOT_RUN]),
-        (spf_check(""), [NOT_RUN]),
+        (spf_check(uses_mx=True, senders=[{"address": "203.0.113.21", "is_listed": True}]), []),
+        (spf_check(uses_mx=False, senders=[{"address": "203.0.113.21"}]), []),
+        (spf_check("dynamic=yes", old_mx=True, uses_mx=True), []),
+        (spf_check("dynamic=yes", uses_mx=True), [NOT_RUN]),
+        (spf_check(uses_mx=True, has_duplicate=True), [NOT_RUN]),
+        (spf_check(), [NOT_RUN]),
     ],
 )
 def test_other_spf_records(doctor, check, expected):

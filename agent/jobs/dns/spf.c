@@ -228,6 +228,21 @@ static enum outcome evaluate(struct evaluation *evaluation, const char *domain, 
 
 /* NOLINTEND(misc-no-recursion) */
 
+/* Tests whether the record itself has an "mx" mechanism that passes the MX hosts of `domain`. */
+static bool uses_mx(const struct policy *policy, const char *domain)
+{
+	char term[TERM_SIZE], name[DNS_NAME_SIZE];
+
+	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		const char *argument = argument_of(term, "mx");
+
+		if (argument != NULL && strchr("-~?", term[0]) == NULL && read_name(argument, domain, name) &&
+		        strcmp(name, domain) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* --- The record that is wanted --- */
 
 /* Appends " TERM" unless `record` has it. */
@@ -332,6 +347,8 @@ void job_spf_lookup(const struct worker *worker, const struct job_request *reque
 	        !fetch_own_policy(&client, wanted->domain, &policy, result))
 		return;
 	found->has_record = policy.count > 0;
+	found->has_duplicate = policy.count > 1;
+	found->uses_mx = uses_mx(&policy, wanted->domain);
 	found->ttl_s = policy.ttl_s;
 	for (; found->count < wanted->count; found->count++) {
 		struct spf_sender *sender = &found->senders[found->count];

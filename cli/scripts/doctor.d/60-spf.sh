@@ -5,24 +5,21 @@
 # 5.4) then matches the relays, and this server only if it is one of them, or while its old MX stays.
 is_slow=yes
 
-# missing_mechanisms RECORD: prints those that this server's addresses need.
-missing_mechanisms() {
-	for mechanism in ${public4:+ip4:$public4} ${public6:+ip6:$public6}; do
-		case " $1 " in
-		*[+\ ]"$mechanism"[/\ ]*) ;;
-		*) echo "$mechanism" ;;
-		esac
-	done
+# look_up_spf: prints the result of the job spf-lookup for this server's addresses.
+look_up_spf() {
+	jq -n --arg domain "$domain" '{$domain, senders: [{address: ($ARGS.positional - [""])[]}]}' \
+		--args "$public4" "$public6" | meshd_job spf-lookup 2>/dev/null
 }
 
-# check_record RECORD
+# check_record RESULT
 check_record() {
-	case " $1 " in
-	*[+\ ]mx[/\ ]* | *[+\ ]mx:"$domain"[/\ ]*) ;;
-	*) return 0 ;;
-	esac
-	if [ "$dynamic" = no ] && [ -n "$public4$public6" ]; then
-		mechanisms=$(missing_mechanisms "$1" | paste -sd ' ')
+	[ "$(printf %s "$1" | jq .uses_mx)" = true ] || return 0
+	if [ "$(printf %s "$1" | jq .has_duplicate)" = true ]; then
+		not_run "%s has more than one SPF record, so SPF fails for all of its mail. Merge \
+			them into one." "$domain"
+	elif [ "$dynamic" = no ] && [ -n "$public4$public6" ]; then
+		mechanisms=$(printf %s "$1" | jq -r '[.senders[] | select(.is_listed | not) | .address
+			| if contains(":") then "ip6:" + . else "ip4:" + . end] | join(" ")')
 		[ -z "$mechanisms" ] || fact spf_mx domain "$domain" mechanisms "$mechanisms"
 	elif ! printf '%s\n' "$hosts" | grep -qv "$own_name"; then
 		not_run "The SPF record of %s says \"mx\", which now means your relays. Whether it \
@@ -36,8 +33,8 @@ check_domain() {
 	[ "$(printf %s "$answer" | jq -r .status)" = ok ] || return
 	hosts=$(printf %s "$answer" | jq -r '.records[].host')
 	printf '%s\n' "$hosts" | grep -q "$own_name" || return 0
-	answer=$(printf '{"domain": "%s"}' "$domain" | meshd_job txt-lookup 2>/dev/null) || return
-	check_record "$(printf %s "$answer" | jq -r '.records[] | ascii_downcase' | grep '^v=spf1')"
+	answer=$(look_up_spf) || return
+	check_record "$answer"
 }
 
 run_check() {

@@ -98,7 +98,10 @@ spf_changes() {
 		fi
 		wanted=$(printf %s "$found" | jq -r .wanted)
 		[ -n "$wanted" ] || continue
-		if [ "$(printf %s "$found" | jq .has_record)" = true ]; then
+		if [ "$(printf %s "$found" | jq .has_duplicate)" = true ]; then
+			info "%s has more than one SPF record, so SPF fails for all of its mail. \
+				Replace them all with this one:" "$domain"
+		elif [ "$(printf %s "$found" | jq .has_record)" = true ]; then
 			info "Receivers have to know that your exits send your mail. In DNS, replace the SPF \
 				record (\"v=spf1 ...\") by this one. Their caches may keep the old one \
 				for %s more seconds:" "$(printf %s "$found" | jq .ttl_s)"
