@@ -112,12 +112,3 @@ void autodetect_public_address(const struct settings *settings, char *out, size_
 	snprintf(out, size, "%s%s%s", text4.text, found4.length > 0 && found6.length > 0 ? " " : "",
 	        text6.text);
 }
-
-enum mta autodetect_mta(void)
-{
-	/* A Postfix that was installed only for the relay has no main.cf. */
-	if (access(POSTFIX_COMMAND_DIR "/postfix", X_OK) == 0 &&
-	        access(POSTFIX_CONFIG_DIR "/main.cf", F_OK) == 0)
-		return MTA_POSTFIX;
-	return access(EXIM_PROGRAM, X_OK) == 0 ? MTA_EXIM : MTA_OTHER;
-}

@@ -21,6 +21,3 @@ struct net_list autodetect_nets(const char *prefix, const char *program);
 void autodetect_name(const struct paths *paths, char *out, size_t size);
 void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
 void autodetect_public_address(const struct settings *settings, char *out, size_t size);
-
-/* Returns the installed MTA, or MTA_OTHER. */
-enum mta autodetect_mta(void);

@@ -130,7 +130,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define(out, "vpn", vpn_kind_names[vpn_config_kind(paths)]);
 
 	define_identity(out, paths, settings);
-	define(out, "mta", mta_names[config->mta]);
+	define(out, "mta", mta_names[config_mta(config)]);
 	define_address(out, "vpn_address", &settings->vpn.address);
 	define_number(out, "port", settings->vpn.port);
 	define_number(out, "ingress_port", config->ingress_port);

@@ -18,6 +18,7 @@ enum {
 
 struct config {
 	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
+	bool has_mta;             /* the setting `mta` overrides detection; see config_mta() */
 	enum mta mta;
 	uint16_t ingress_port;      /* where relays deliver our mail */
 	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
@@ -33,6 +34,9 @@ const char *config_setting_name(unsigned index);
 
 /* Returns true if `domain` is claimed. Unlike settings_claims(), it accepts the lists in file order. */
 bool config_claims(const struct settings *settings, const char *domain);
+
+/* Returns the setting `mta` or, by default, the mail server that is installed right now. */
+enum mta config_mta(const struct config *config);
 
 /* Frees the lists and zeroes `config`. A zeroed struct is allowed. */
 void config_fini(struct config *config);

@@ -207,6 +207,7 @@ static bool set_mta(struct parser *p)
 {
 	for (enum mta mta = 0; mta < MTA_COUNT; mta++) {
 		if (is(p->fields[1], mta_names[mta])) {
+			p->config->has_mta = true;
 			p->config->mta = mta;
 			return true;
 		}

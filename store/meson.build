@@ -31,5 +31,10 @@ store_lib = static_library('store',
   'spelling.c',
   'state_db.c',
   'vpn_config.c',
+  c_args: [
+    '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
+    '-DPOSTFIX_COMMAND_DIR="@0@"'.format(paths['postfix_command_dir']),
+    '-DEXIM_PROGRAM="@0@"'.format(paths['exim_program']),
+  ],
   dependencies: [proto_dep, libuv, lmdb, jansson])
 store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson])

@@ -36,7 +36,8 @@ static json_t *failure(const char *code)
 static struct instance fresh_instance(struct agent *agent, const struct call *call)
 {
 	core_refresh_health(agent->core, call->now);
-	return (struct instance){agent->core, &agent->paths, &agent->config_error, agent->config.mta};
+	return (struct instance){
+	        agent->core, &agent->paths, &agent->config_error, config_mta(&agent->config)};
 }
 
 static json_t *run_status(struct agent *agent, const struct call *call)

@@ -21,7 +21,7 @@ static const char *driver_name(const struct config *config, enum job type)
 {
 	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE)
 		return "relay";
-	return mta_names[settings_home_is_local(&config->settings) ? config->mta : MTA_OTHER];
+	return mta_names[settings_home_is_local(&config->settings) ? config_mta(config) : MTA_OTHER];
 }
 
 bool mta_driver_run(

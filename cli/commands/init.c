@@ -53,7 +53,6 @@ struct answers {
 	char values[QUESTION_COUNT][VALUE_SIZE];
 	bool is_given[QUESTION_COUNT]; /* set by an option, even to "": so neither detected nor asked */
 	char *extra_lines;             /* lines for meshd.conf from all other options; to be freed */
-	bool has_mta;                  /* --mta was given */
 	bool is_interactive;
 	bool is_approved; /* --yes */
 	bool is_invited;  /* a key line was given */
@@ -116,10 +115,8 @@ static enum exit_status take_option(
 			return EXIT_OK;
 		}
 	}
-	if (value[0] != '\0') {
+	if (value[0] != '\0')
 		fprintf(extra, "%s %s\n", setting, value);
-		answers->has_mta |= strcmp(setting, "mta") == 0;
-	}
 	return EXIT_OK;
 }
 
@@ -359,8 +356,6 @@ static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SI
 		else if (value[0] != '\0')
 			fprintf(out, "%-15s %s\n", question->setting, value);
 	}
-	if (!answers->has_mta && autodetect_mta() != MTA_POSTFIX)
-		fprintf(out, "%-15s %s\n", "mta", mta_names[autodetect_mta()]);
 	fputs(answers->extra_lines, out);
 	MEMORY(fclose(out) == 0);
 	return text;

@@ -228,7 +228,7 @@ static void applies_the_defaults(void **state)
 	assert_int_equal(config.settings.vpn.port, 10655);
 	assert_int_equal(config.settings.friends[0].endpoint.port, 10655);
 	assert_int_equal(config.ingress_port, 2525);
-	assert_int_equal(config.mta, MTA_POSTFIX);
+	assert_false(config.has_mta);
 	assert_false(config.settings.relay || config.settings.publish || config.settings.drain);
 }
 
@@ -258,7 +258,7 @@ static void parses_every_setting(void **state)
 	assert_true(settings->home_server.uses_proxy);
 	assert_int_equal(config.resolver_count, 2);
 	assert_string_equal(config.settings.alert_to, "luz@other.example");
-	assert_int_equal(config.mta, MTA_EXIM);
+	assert_int_equal(config_mta(&config), MTA_EXIM);
 	assert_int_equal(config.ingress_port, 26);
 	assert_string_equal(config.language, "es");
 }

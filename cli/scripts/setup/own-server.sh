@@ -19,7 +19,10 @@ named_server=''
 
 # has_own_postfix: succeeds if the system's Postfix is configured. One that setup has installed is not.
 has_own_postfix() {
-	[ "$mta" = postfix ] && [ -e "$postfix_config_dir/main.cf" ]
+	[ -e "$postfix_config_dir/main.cf" ] || return
+	[ "$mta" != postfix ] || return 0
+	# Version 1.1 stored `mta other` if Postfix was installed after init.
+	! in_image && { listeners_at 25 && listeners_at 26; } | grep -q ' master$'
 }
 
 # postfix_services PORT: prints the services of that Postfix at PORT, but for those at a loopback address.

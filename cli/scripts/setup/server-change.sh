@@ -102,6 +102,9 @@ print_postfix_change() {
 			echo "  postconf -M '$service/inet=$service inet n - $chroot - - smtpd'"
 	done
 	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'"
+	# Setup masked these units if it installed Postfix for the relay alone.
+	in_image || [ "$(systemctl is-enabled postfix 2>/dev/null)" != masked ] ||
+		echo "  systemctl unmask postfix postfix@- && systemctl enable postfix"
 	echo "  systemctl restart postfix"
 }
 
