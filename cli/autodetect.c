@@ -5,11 +5,13 @@
 #include <ifaddrs.h>
 #include <limits.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "proto/util/alloc.h"
 #include "store/file.h"
 #include "store/local_addresses.h"
 
@@ -36,7 +38,55 @@ struct net_list autodetect_nets(const char *prefix, const char *program)
 	return nets;
 }
 
-/* Uses tinc's node name. The host name would be a poor default, since so many hosts are called "mail". */
+static bool starts_with_generic_label(const char *host)
+{
+	static const char *const labels[] = {"mail", "mx", "smtp", "box", "correo"};
+	struct bytes label = bytes_of(host, strcspn(host, "."));
+
+	for (size_t i = 0; i < ARRAY_COUNT(labels); i++) {
+		if (bytes_equal(label, text_bytes(labels[i])))
+			return true;
+	}
+	return false;
+}
+
+/* Adds the domain to a short host name, as `hostname -f` does. */
+static void qualify_host_name(char *host, size_t size)
+{
+	const struct addrinfo hints = {.ai_flags = AI_CANONNAME};
+	struct addrinfo *found;
+
+	if (strchr(host, '.') != NULL || getaddrinfo(host, NULL, &hints, &found) != 0)
+		return;
+	if (found->ai_canonname != NULL && starts_with_generic_label(found->ai_canonname))
+		snprintf(host, size, "%s", found->ai_canonname);
+	freeaddrinfo(found);
+}
+
+/* Derives a valid name from the host name. Many hosts are called "mail", so mail.luz.example gives "luz". */
+static void name_from_host(char *out, size_t size)
+{
+	char host[DOMAIN_LENGTH_MAX + 1] = "";
+	char *label = host;
+
+	if (gethostname(host, sizeof host - 1) != 0)
+		return;
+	if (starts_with_generic_label(host)) {
+		qualify_host_name(host, sizeof host);
+		char *dot = strchr(host, '.');
+
+		if (dot != NULL)
+			label = dot + 1;
+	}
+	label[strcspn(label, ".")] = '\0';
+	snprintf(out, size, "%.*s", MEMBER_NAME_MAX, label);
+	for (char *at = out; *at != '\0'; at++) {
+		if (member_name_check(at, 1) != RESULT_OK)
+			*at = '_';
+	}
+}
+
+/* Uses tinc's node name, or else the host name. */
 void autodetect_name(const struct paths *paths, char *out, size_t size)
 {
 	static const char generated[] = "fd42_"; /* vpn.sh names a node after its address */
@@ -54,6 +104,8 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 			snprintf(out, size, "%.*s", (int)strcspn(name, " \t\r\n"), name);
 	}
 	free(text);
+	if (out[0] == '\0')
+		name_from_host(out, size);
 }
 
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };

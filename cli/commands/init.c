@@ -34,7 +34,7 @@ enum question_id { ASK_NAME, ASK_VPN_ADDRESS, ASK_PUBLIC_ADDRESS, ASK_POOL, QUES
 /* The settings that init asks for. Any other can be given as an option, such as --mta exim. */
 static const struct question {
 	const char *setting;
-	const char *prompt;
+	const char *prompt;  /* NULL: it comes only from an option or a key line */
 	const char *comment; /* for the line in meshd.conf; NULL: none */
 	bool is_required;
 } questions[QUESTION_COUNT] = {
@@ -44,9 +44,7 @@ static const struct question {
         [ASK_PUBLIC_ADDRESS] = {"public_address",
                 N_("Its public IP address (if it changes: \"auto\" or a host name; empty if it has none)"),
                 N_("where senders reach this server"), false},
-        [ASK_POOL] = {"pool",
-                N_("Your community's pool zone, such as mx.libre.example (empty to start without one)"),
-                N_("the DNS zone with a name for each member"), false},
+        [ASK_POOL] = {"pool", NULL, N_("the DNS zone with a name for each member"), false},
 };
 
 struct answers {
@@ -130,7 +128,6 @@ static bool take_invitation(struct answers *answers, const char *pasted)
 	answers->is_invited = true;
 	if (!answers->is_given[ASK_POOL])
 		snprintf(answers->values[ASK_POOL], VALUE_SIZE, "%s", line->pool.text);
-	answers->is_given[ASK_POOL] = true;
 	if (!answers->is_given[ASK_VPN_ADDRESS] && line->vpn_key.length > 0) {
 		snprintf(answers->values[ASK_VPN_ADDRESS], VALUE_SIZE, "%s",
 		        vpn_kind_names[vpn_kind_of_key(line->vpn_key.length)]);
@@ -283,6 +280,16 @@ static bool ask(struct answers *answers, const struct settings *given, enum ques
 	return true;
 }
 
+/* Avoids the inviting friend's name, since both machines may have a stock host name such as "debian". */
+static void detect_name(const struct cli *cli, struct answers *answers)
+{
+	char *name = answers->values[ASK_NAME];
+
+	autodetect_name(&cli->paths, name, VALUE_SIZE);
+	if (answers->is_invited && member_name_equal(name, answers->inviter.name))
+		snprintf(name, VALUE_SIZE, "%.*s2", MEMBER_NAME_MAX - 1, answers->inviter.name);
+}
+
 /* Writes the default for a question, if there is one. `given` has the settings of the other options. */
 static void detect(
         const struct cli *cli, const struct settings *given, enum question_id id, struct answers *answers)
@@ -290,7 +297,7 @@ static void detect(
 	char *value = answers->values[id];
 
 	if (id == ASK_NAME)
-		autodetect_name(&cli->paths, value, VALUE_SIZE);
+		detect_name(cli, answers);
 	else if (id == ASK_PUBLIC_ADDRESS)
 		autodetect_public_address(given, value, VALUE_SIZE);
 	else if (id == ASK_VPN_ADDRESS)
@@ -310,7 +317,7 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 
 	(void)config_parse(texts, &given, &incomplete);
 	for (enum question_id id = 0; id < QUESTION_COUNT && has_input; id++) {
-		if (answers->is_given[id])
+		if (answers->is_given[id] || questions[id].prompt == NULL)
 			continue;
 		detect(cli, &given.settings, id, answers);
 		has_input = !answers->is_interactive || ask(answers, &given.settings, id);

@@ -81,6 +81,9 @@ enum member_name_error member_name_diagnose(const char *name, size_t length);
 /* Returns RESULT_OK if member_name_diagnose() finds no error, else RESULT_BAD_NAME. */
 enum result member_name_check(const char *name, size_t length);
 
+/* Compares two member names, ignoring case. */
+bool member_name_equal(const char *a, const char *b);
+
 /*
  * Returns RESULT_OK if a local part is safe in a recipient map: 1 to LOCAL_PART_MAX of a-z, 0-9 and
  * "!$%&'*+-./=?^_`{|}~". Else RESULT_BAD_NAME; upper-case, quoted and UTF-8 local parts are legal in SMTP,

@@ -81,7 +81,7 @@ def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
         terminal.read_until("only press Enter:")
         terminal.type("\n")
         terminal.read_until("Name of this server")
-        terminal.type("mail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n\n")
+        terminal.type("mail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n")
         output = terminal.read_until("Then paste")
     assert 'invalid name "mail-1"' in output
     assert "192.168.1.5 is not a public address" in output
@@ -136,7 +136,7 @@ def test_init_never_replaces_a_key(server):
     "options, message",
     [
         (["--vpn-address", "10.66.0.300"], "is not the IP address"),
-        (["--vpn-address", "10.66.0.21"], "needs a name"),
+        (["--vpn-address", "10.66.0.21", "--name="], "needs a name"),
         (["--colour", "red"], 'no option "--colour"'),
         (["--na", "luz"], 'no option "--na"'),
         (["-xy"], 'no option "-xy"'),

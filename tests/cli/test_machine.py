@@ -193,3 +193,15 @@ def test_help_shows_the_forms_the_options_and_the_examples(blank):
     assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... Inspect: status ")
     assert " Options: --" in overview and overview.endswith("type: meshctl COMMAND --help")
     assert "Options:" not in words_of("members")
+
+
+@pytest.mark.namespaces(seconds=2)
+@pytest.mark.parametrize(
+    "host, name", [("mail.luz.example", "luz"), ("vps-1.provider.example", "vps_1"), ("Ana", "ana2")]
+)
+def test_init_derives_a_name_from_the_host_name(blank, key_line_of, host, name):
+    init = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init", "--vpn-address=10.66.0.7"]
+    sandbox.run(
+        "unshare", "--uts", "sh", "-c", 'hostname "$0" && "$@"', host, *init, "-y", key_line_of("ana")
+    )
+    assert blank.ok("config", "get", "name").strip() == name

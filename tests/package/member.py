@@ -51,7 +51,6 @@ class Member(System):
         self.answers = {  # by the beginning of the question; any other with a default gets Enter
             "Has a friend sent you": "",
             "Name of this server": name,
-            "Your community's pool zone": "",
             "May this friend carry": "y",
             "Make these changes?": "y",
         }
