@@ -85,7 +85,7 @@ const struct former_friend *former_by_name(const struct settings *settings, cons
 		if (length >= KEY_SHORT_LENGTH &&
 		        strncmp(key_text(former->friend.key).text, typed, length) == 0)
 			return former;
-		if (strcmp(former->friend.name, typed) == 0 &&
+		if (member_name_equal(former->friend.name, typed) &&
 		        (found == NULL || former->removed_s >= found->removed_s))
 			found = former;
 	}
@@ -96,14 +96,14 @@ bool names_blocked(const struct blocked *blocked, const char *typed)
 {
 	size_t length = strlen(typed);
 
-	return strcmp(blocked->name, typed) == 0 ||
+	return member_name_equal(blocked->name, typed) ||
 	       (length >= KEY_SHORT_LENGTH && strncmp(key_text(blocked->key).text, typed, length) == 0);
 }
 
 bool has_friend_named(const struct settings *settings, const char *name)
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (strcmp(settings->friends[i].name, name) == 0)
+		if (member_name_equal(settings->friends[i].name, name))
 			return true;
 	}
 	return false;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -102,6 +103,12 @@ void edit_fini(struct edit *edit)
 	config_directory_close(&edit->directory);
 }
 
+/* Ignores case, since a word may be a friend's name. */
+static bool is_same_word(struct bytes a, struct bytes b)
+{
+	return a.length == b.length && strncasecmp((const char *)a.data, (const char *)b.data, a.length) == 0;
+}
+
 static bool line_matches(const char *text, unsigned field, const char *value)
 {
 	struct line line, words;
@@ -116,7 +123,7 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 	if (field + words.count > line.count || field + words.count > LINE_FIELDS_MAX)
 		return false;
 	for (unsigned i = 0; i < words.count; i++) {
-		if (!field_is(words.fields[i], "*") && !bytes_equal(line.fields[field + i], words.fields[i]))
+		if (!field_is(words.fields[i], "*") && !is_same_word(line.fields[field + i], words.fields[i]))
 			return false;
 	}
 	return words.count > 0;

@@ -93,7 +93,7 @@ enum exit_status client_find_member(const struct cli *cli, char *word, json_t **
 	for (size_t i = 0; i < json_array_size(matches) && *member == NULL; i++) {
 		json_t *match = json_array_get(matches, i);
 		bool is_friend_by_name =
-		        field_flag(match, "is_friend") && strcmp(field_text(match, "name"), word) == 0;
+		        field_flag(match, "is_friend") && member_name_equal(field_text(match, "name"), word);
 
 		if (is_friend_by_name || json_array_size(matches) == 1)
 			*member = json_incref(match);

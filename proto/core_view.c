@@ -164,9 +164,9 @@ static bool member_matches(const struct core *core, const struct member *member,
 	const struct friend *friend = settings_friend(core->ctx.settings, member->key);
 	size_t length = strlen(word);
 
-	if (friend != NULL && strcmp(friend->name, word) == 0)
-		return true;
-	if (member_has_card(member) && strcmp(member->card.name, word) == 0)
+	if (friend != NULL && member_name_equal(friend->name, word))
+		return friend == settings_friend_named(core->ctx.settings, word);
+	if (member_has_card(member) && member_name_equal(member->card.name, word))
 		return true;
 	return length >= KEY_SHORT_LENGTH && strncmp(key_text(member->key).text, word, length) == 0;
 }

@@ -81,15 +81,29 @@ const struct blocked *settings_blocked(const struct settings *settings, const ui
 	        settings->blocked, settings->blocked_count, sizeof *settings->blocked, key, by_key);
 }
 
-const struct friend *settings_exit(const struct settings *settings, unsigned index)
+const struct friend *settings_friend_named(const struct settings *settings, const char *name)
 {
+	const struct friend *match = NULL;
+	unsigned count = 0;
+
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *friend = &settings->friends[i];
 
-		if (friend->is_allowed && strcmp(friend->name, settings->exits[index].text) == 0)
+		if (strcmp(friend->name, name) == 0)
 			return friend;
+		if (member_name_equal(friend->name, name)) {
+			match = friend;
+			count++;
+		}
 	}
-	return NULL;
+	return count == 1 ? match : NULL;
+}
+
+const struct friend *settings_exit(const struct settings *settings, unsigned index)
+{
+	const struct friend *friend = settings_friend_named(settings, settings->exits[index].text);
+
+	return friend != NULL && friend->is_allowed ? friend : NULL;
 }
 
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE])

@@ -279,13 +279,13 @@ static bool assign_quota(struct parser *p, const struct named_quota *named)
 	struct friend *friends = unconst(settings->friends);
 
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (is(friends[i].name, named->name)) {
+		if (&friends[i] == settings_friend_named(settings, named->name)) {
 			friends[i].queue_quota = named->quota;
 			return true;
 		}
 	}
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
-		if (is(settings->blocked[i].name, named->name))
+		if (member_name_equal(settings->blocked[i].name, named->name))
 			return true;
 	}
 	p->error->line = named->line;
@@ -408,7 +408,7 @@ bool config_find_friend(const struct config *config, const char *text, uint8_t k
 {
 	const struct settings *settings = &config->settings;
 	size_t length = strlen(text);
-	const struct friend *match = NULL;
+	const struct friend *named = settings_friend_named(settings, text), *match = NULL;
 
 	if (key_parse(text, length, key) == RESULT_OK)
 		return true;
@@ -417,7 +417,7 @@ bool config_find_friend(const struct config *config, const char *text, uint8_t k
 		bool is_key_prefix =
 		        length >= KEY_SHORT_LENGTH && strncmp(key_text(friend->key).text, text, length) == 0;
 
-		if (!is(friend->name, text) && !is_key_prefix)
+		if (friend != named && !is_key_prefix)
 			continue;
 		if (match != NULL)
 			return false;

@@ -235,10 +235,10 @@ static enum exit_status check_identity(
 		return fail_as(ERROR_INVALID_VALUE,
 		        _("give it to your friend, and take the line that meshctl key prints there"), "%s",
 		        _("this is this server's own line"));
-	if (strcmp(line->name, settings->name) == 0)
+	if (same_key == NULL && member_name_equal(line->name, settings->name))
 		return fail_as(ERROR_CONFLICT, _("ask your friend for a line with another name"),
 		        _("this server itself has the name %s"), line->name);
-	if (same_key != NULL && strcmp(same_key->name, line->name) != 0) {
+	if (same_key != NULL && !member_name_equal(same_key->name, line->name)) {
 		snprintf(remedy, sizeof remedy,
 		        _("did %s send it? Then write the name %s into the line. If not, do not use it"),
 		        same_key->name, same_key->name);
@@ -274,7 +274,7 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 	        !vpn_check_peer(edit->cli, &edit->config, line))
 		return EXIT_FAILED;
 	memcpy(friend.key, line->key, KEY_SIZE);
-	snprintf(friend.name, sizeof friend.name, "%s", line->name);
+	snprintf(friend.name, sizeof friend.name, "%s", known != NULL ? known->name : line->name);
 	if (consent == REPLY_NONE && known == NULL && may_ask)
 		consent = ask_consent(line->name);
 	friend.is_allowed = consent == REPLY_NONE ? known != NULL && known->is_allowed : consent == REPLY_YES;

@@ -215,3 +215,21 @@ def test_a_second_block_keeps_the_date_and_the_release(server, key_line_of):
     server.ok("block", key)
     server.ok("block", "ana")
     assert server.read("blocked") == f"{key} ana 2026-01-02 released\n"
+
+
+def test_names_ignore_case(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    assert "ana may carry" in server.ok("friend", "allow", "ANA")
+    assert "another friend" in server.refuses("friend", "add", key_line_of("rosa").replace(" rosa ", " Ana "))
+    server.ok("config", "set", "queue_quota", "100", "100", "Ana")
+    server.ok("block", "aNa")
+    server.ok("unblock", "ANA")
+    assert "queue_quota" not in server.read("meshd.conf")
+
+
+def test_existing_names_that_differ_only_in_case_stay_distinct(server, key_line_of):
+    server.ok("friend", "add", key_line_of("ana"))
+    server.ok("friend", "add", key_line_of("rosa", "10.66.0.13"))
+    (server.etc / "friends").write_text(server.read("friends").replace("rosa ", "Ana "))
+    assert "Ana may carry" in server.ok("friend", "allow", "Ana")
+    assert "no friend" in server.refuses("friend", "allow", "ANA")

@@ -45,12 +45,21 @@ has_word() {
 
 # --- The exits ---
 
+# as_offered NAMES: prints these names in the letter case that they have in $offers.
+as_offered() {
+	for word in $1; do
+		has_word "$offers" "$word" && echo "$word" && continue
+		echo "$offers" | tr ' ' '\n' | grep -m 1 -iFx -e "$word" || echo "$word"
+	done | paste -sd ' '
+}
+
 # find_offers: sets $members, and $offers to the names of the friends who offer to be exits and may carry our
 # mail. Fails if there is none, or if one of $chosen is not among them. Root does not trust meshd's names.
 find_offers() {
 	members=$(ask_meshd members) || die "meshd doesn't answer. Type: meshctl doctor"
 	offers=$(printf %s "$members" | jq -r '.[] | select(.offers_exit) | .name' |
 		grep -xE '[a-zA-Z0-9][a-zA-Z0-9_.-]*' | xargs)
+	chosen=$(as_offered "$chosen")
 	for exit in $chosen; do
 		has_word "$offers" "$exit" || return
 	done
@@ -61,7 +70,7 @@ find_offers() {
 choose_exits() {
 	retry $OFFER_WAIT_S find_offers || explain_missing_offer
 	exits=$chosen
-	for exit in $(named_exits); do
+	for exit in $(as_offered "$(named_exits)"); do
 		[ -n "$chosen" ] || ! has_word "$offers" "$exit" || exits="${exits:+$exits }$exit"
 	done
 	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
