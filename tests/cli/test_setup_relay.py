@@ -179,3 +179,25 @@ def test_a_certificate_is_usable_only_with_its_key_and_undamaged(shell):
         if is_certificate "$files"; then echo "$files"; fi
     done"""
     assert shell(code) == "a.key a.crt\nboth\n"
+
+
+@pytest.mark.parametrize(
+    "claimed, has_mx, suggested",
+    [
+        ("luz.example", False, "luz.example"),
+        ("luz.example", True, "luz.example mail.luz.example"),
+        ("", False, "mail.luz.example"),
+    ],
+)
+def test_suggests_the_host_name_only_if_it_receives_mail(shell, claimed, has_mx, suggested):
+    answer = json.dumps({"status": "ok", "records": [{"host": "mail.luz.example"}] * has_mx})
+    code = f"""server=Postfix domains={claimed}
+        postconf() {{
+            case $2 in
+            myhostname) echo mail.luz.example ;;
+            mydestination) echo freedombox.local, mail.luz.example, localhost.luz.example ;;
+            esac
+        }}
+        mx_of() {{ echo '{answer}'; }}
+        suggest_domains; echo $suggested"""
+    assert shell(code).splitlines()[-1] == suggested

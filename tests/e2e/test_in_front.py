@@ -112,6 +112,12 @@ def test_setup_never_removes_another_mta(community):
     exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
     paz.write("/var/lib/dpkg/status", f"{without_postfix}{exim}Provides: mail-transport-agent\n")
     assert "would remove exim4-daemon-light" in refused(paz, SETUP)
+    for kind in ("internet", "local"):
+        paz.write("/etc/exim4/update-exim4.conf.conf", f"dc_eximconfig_configtype='{kind}'\n")
+        assert ("apt purge 'exim4*'" in refused(paz, SETUP)) == (kind == "local")
+    paz.sh("rm -r /etc/exim4")
+    paz.write("/var/lib/dpkg/status", without_postfix + exim.replace("daemon-light", "config"))
+    assert "apt purge 'exim4*'" in refused(paz, SETUP)
     paz.write("/var/lib/dpkg/status", without_postfix)
     assert "install postfix postfix-lmdb" in refused(paz, "meshctl setup relay --dry-run")
     paz.write("/var/lib/dpkg/status", status)

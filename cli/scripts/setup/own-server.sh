@@ -179,10 +179,36 @@ relayed_domains() {
 	postfix_domains relay_domains | grep -vFx -e "$(postfix_domains mydestination)" | unclaimed
 }
 
-# likely_domains: prints the claimed domains, and the others for which Debian's Postfix accepts mail.
-likely_domains() {
-	echo "$domains" "$(postfix_domains mydestination virtual_mailbox_domains virtual_alias_domains \
-		relay_domains | unclaimed)" | xargs
+# public_names: filters out names that exist only in a private network.
+public_names() {
+	grep -Ev '[.](local|localdomain|localhost|lan|home|internal|invalid|onion|arpa|fritz[.]box)$' || :
+}
+
+# is_only_host_name NAME: succeeds for this machine's own name, unless it has an MX record or virtual
+# mailboxes. Installers add that name to mydestination whether or not it receives mail.
+is_only_host_name() {
+	{ postconf -hx myhostname; hostname -f; } 2>/dev/null | grep -qiFx -e "$1" &&
+		! postfix_domains virtual_mailbox_domains | grep -qFx -e "$1" &&
+		[ "$(mx_of "$1" 2>/dev/null | jq '.status == "ok" and .records == []')" = true ]
+}
+
+# suggest_domains: sets $suggested to the claimed domains, and the other public ones that Postfix accepts.
+suggest_domains() {
+	suggested=$domains omitted=''
+	for candidate in $(postfix_domains mydestination virtual_mailbox_domains virtual_alias_domains \
+		relay_domains | public_names | unclaimed); do
+		if is_only_host_name "$candidate"; then
+			omitted="${omitted:+$omitted }$candidate"
+		else
+			suggested="${suggested:+$suggested }$candidate"
+		fi
+	done
+	if [ -z "$suggested" ]; then
+		suggested=$omitted
+	elif [ -n "$omitted" ]; then
+		info "The host name %s has no MX record. Add it below only if it receives mail \
+			from the Internet." "$omitted"
+	fi
 }
 
 # likely_certificate: prints a value for the setting `certificate`, or nothing if the server does not tell,

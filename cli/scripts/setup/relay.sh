@@ -37,6 +37,44 @@ install_packages() {
 			%s" "$(printf '%s\n' "$output" | tail -n 5)"
 }
 
+# conflicting_package: prints an installed package that apt would remove for Postfix. Exim's configuration
+# conflicts with Postfix even without the daemon.
+conflicting_package() {
+	command -v dpkg-query >/dev/null || return 0
+	installed_packages | awk '
+		$1 == "exim4-config" { leftover = $1 }
+		/ mail-transport-agent/ && $1 != "postfix" { server = $1 }
+		END { print server ? server : leftover }'
+}
+
+# seems_unused PACKAGE: succeeds if nothing suggests that this mail server handles more than local mail.
+seems_unused() {
+	case $1 in
+	exim4-config) ;;
+	exim4-*)
+		[ ! -e "$exim_config_dir/exim4.conf" ] && ! foreign_programs_at_port_25 | grep -q exim &&
+			grep -qs "^dc_eximconfig_configtype='local'" "$exim_config_dir/update-exim4.conf.conf"
+		;;
+	*) [ -z "$domains$(foreign_programs_at_port_25)" ] ;;
+	esac
+}
+
+require_no_conflicting_package() {
+	package=$(conflicting_package)
+	[ -n "$package" ] || return 0
+	seems_unused "$package" ||
+		die "The relay needs the package postfix, and apt would remove %s for it. Setup never \
+			removes a mail server, so this machine can relay only with the container image: see \
+			%s. With the package it can be a home: meshctl setup home" \
+			"$package" "$IMAGE_MANUAL"
+	case $package in exim4-*) pattern="'exim4*'" ;; *) pattern=$package ;; esac
+	die "The relay needs Postfix, which conflicts with %s. That package receives no mail from \
+		the Internet, and may have come with the system.
+		If you don't use it, remove it and then repeat this command:
+		  apt purge %s
+		To keep it, use the container image instead: see %s" "$package" "$pattern" "$IMAGE_MANUAL"
+}
+
 # install_postfix: installs what is missing. If that is Postfix itself, Debian's instance must never start.
 install_postfix() {
 	if ! command -v dpkg-query >/dev/null; then
@@ -45,13 +83,7 @@ install_postfix() {
 	fi
 	packages=$(installed_packages)
 	! printf '%s\n' "$packages" | grep -q '^postfix-lmdb ' || return 0
-	present_mta=$(printf '%s\n' "$packages" | awk '/ mail-transport-agent/ { print $1; exit }')
-	[ "${present_mta:-postfix}" = postfix ] ||
-		die "The relay needs the package postfix, and apt would remove %s for it. Setup never \
-			removes a mail server, so this machine can relay only with the container image: see \
-			%s. With the package it can be a home: meshctl setup home" \
-			"$present_mta" "$IMAGE_MANUAL"
-	if [ -n "$present_mta" ]; then
+	if printf '%s\n' "$packages" | grep -q '^postfix '; then
 		plan_change "apt-get install postfix-lmdb" || return 0
 	else
 		plan_change "apt-get install postfix postfix-lmdb. Debian's own Postfix stays switched \
@@ -116,8 +148,9 @@ print_relayed_domains() {
 
 # ask_domains: claims those that the operator names.
 ask_domains() {
+	suggest_domains
 	while :; do
-		ask "$(likely_domains)" "For which domains does your mail server accept mail?"
+		ask "$suggested" "For which domains does your mail server accept mail?"
 		[ -n "$answer" ] || return 0
 		answer=$(echo "$answer" | tr , ' ')
 		# shellcheck disable=SC2086 # one domain a word
@@ -375,6 +408,7 @@ require_preconditions() {
 	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
 	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
 		die "This machine already relays for the net %s. It can do so for one net only." "$other_net"
+	require_no_conflicting_package
 	require_free_outbound_port
 	require_free_loopback_port
 }
