@@ -87,6 +87,7 @@ const struct command command_table[] = {
 		.name = "queue release", .run = command_queue_release, .group = GROUP_MAIL,
 		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("deliver held mail, also that of a blocked member"),
+		.options = {{"--yes", NULL, N_("do not ask")}},
 		.examples = {"queue release ana"},
 	},
 	{
@@ -203,6 +204,7 @@ const struct command command_table[] = {
 		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("change a setting"),
 		.details = N_("An invalid value changes nothing. The settings are in: man meshd.conf"),
+		.options = {{"--yes", NULL, N_("do not ask")}},
 		.examples = {"config set alert_to luz@another.example", "config set language es",
 			"config set -- alert_command /usr/bin/logger -t meshd"},
 	},
@@ -216,6 +218,7 @@ const struct command command_table[] = {
 		.name = "config unset", .run = command_config_unset, .group = GROUP_SET_UP,
 		.synopsis = N_("SETTING [VALUE...]"), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("remove a setting, or one of its lines"),
+		.options = {{"--yes", NULL, N_("do not ask")}},
 		.examples = {"config unset alert_to", "config unset pool mx.second.example"},
 	},
 	{

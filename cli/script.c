@@ -138,6 +138,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define_address(out, "public6", &public.address6);
 	define(out, "dynamic", settings->public_source != ADDRESS_FIXED ? "yes" : "no");
 	define(out, "relay", settings->relay ? "yes" : "no");
+	define_number(out, "queue_lifetime", config->queue_lifetime_days);
 	define(out, "relay_log", config->is_relay_log_on_disk ? "disk" : "memory");
 	define(out, "publish", settings->publish ? "yes" : "no");
 	define_number(out, "outbound_limit", settings->outbound_limit);
@@ -261,21 +262,35 @@ char *script_output(const struct cli *cli, const struct config *config, const ch
 	return result.output;
 }
 
-json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
-        const char *argument, const char *input, bool may_fail_aloud)
+static json_t *run_for_json(const char *const *argv, const char *input, bool may_fail_aloud)
 {
-	struct path path = script_path(name);
-	const char *const argv[] = {"sh", path.text, argument, NULL};
 	struct process_result result;
 	json_t *answer = NULL;
 
-	define_variables(NULL, cli, config);
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &result))
 		answer = json_loads(result.output, 0, NULL);
 	if (answer == NULL && may_fail_aloud)
 		fail("", "%s", result.message);
 	free(result.output);
 	return answer;
+}
+
+json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
+        const char *argument, const char *input, bool may_fail_aloud)
+{
+	struct path path = script_path(name);
+	const char *const argv[] = {"sh", path.text, argument, NULL};
+
+	define_variables(NULL, cli, config);
+	return run_for_json(argv, input, may_fail_aloud);
+}
+
+json_t *script_query_driver(const struct cli *cli, const char *verb, const char *input)
+{
+	struct path driver = script_path("relay/driver");
+	const char *const argv[] = {driver.text, verb, cli->paths.var, cli->paths.etc, NULL};
+
+	return run_for_json(argv, input, true);
 }
 
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)

@@ -47,6 +47,9 @@ pid_t script_attach(const struct cli *cli, const struct config *config, const ch
 /* Runs the relay's driver with this verb (doc/dev/new-mail-server.md), and `input` as its standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
+/* Like script_run_driver(), but returns the JSON result, for json_decref(); or NULL after an error. */
+json_t *script_query_driver(const struct cli *cli, const char *verb, const char *input);
+
 /*
  * Runs a program from PATH with our standard output and error, and waits for it. It reads `input`, or our
  * standard input if that is NULL. Returns true if it exits with 0; prints nothing otherwise.

@@ -54,11 +54,12 @@ groups:
       summary: 'Mail for {{ $labels.domain }} has been queued for more than a day'
       description: 'To see why, run on {{ $labels.instance }}: meshctl queue'
   - alert: MeshdQueueAboutToBounce
-    expr: meshd_queue_oldest_age_seconds > 11 * 86400 and meshd_queue_on_hold == 0
+    expr: >
+      meshd_queue_oldest_age_seconds > meshd_queue_lifetime_seconds - 3 * 86400 and meshd_queue_on_hold == 0
     labels: {severity: critical}
     annotations:
       summary: 'Mail for {{ $labels.domain }} bounces within three days'
-      description: 'To keep it, run at the relay: meshctl queue hold {{ $labels.domain }}'
+      description: 'To keep it, run at the relay: meshctl config set queue_lifetime 100'
   - alert: MeshdSignaturesExpiring
     expr: meshd_signatures_remaining_seconds < 7 * 86400
     labels: {severity: critical}

@@ -49,6 +49,7 @@ void core_destroy(struct core *core)
 	local_recipients_fini(&core->local_recipients);
 	feeds_fini(&core->report_feeds);
 	absence_notices_fini(&core->absences);
+	expired_mail_fini(&core->expired_mail);
 	queue_listings_fini(&core->listings);
 	queue_queries_fini(&core->queries);
 	outbound_policy_fini(&core->outbound_policy);
@@ -99,6 +100,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		alerts_restore(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ABSENCE)) {
 		absence_notices_restore(&core->absences, value);
+	} else if (has_prefix(name, PERSIST_EXPIRY)) {
+		expired_mail_restore(&core->expired_mail, value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
 		quarantine_notice_restore(&core->notice, value);
 	} else if (has_prefix(name, PERSIST_POOL_KEYS)) {

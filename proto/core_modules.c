@@ -315,6 +315,16 @@ static int64_t absence_notices_due(const struct core *core)
 	return absence_notices_deadline(&core->absences);
 }
 
+static void run_expired_mail(struct core *core)
+{
+	expired_mail_run(&core->expired_mail, &core->ctx, &core->peers, &core->members, &core->routes);
+}
+
+static int64_t expired_mail_due(const struct core *core)
+{
+	return expired_mail_deadline(&core->expired_mail);
+}
+
 static void run_local_recipients(struct core *core)
 {
 	local_recipients_run(&core->local_recipients, &core->ctx, &core->peers, &core->members);
@@ -387,6 +397,8 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .own_queue = &core->own_queue,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
+	        .absences = &core->absences,
+	        .expired_mail = &core->expired_mail,
 	        .exit_port = &core->outbound_policy.port,
 	        .exits = &core->exits,
 	        .delegation = &core->delegation,
@@ -507,6 +519,7 @@ static const struct module {
         {run_relay_reporter, relay_reporter_due},
         {run_exit_reporter, exit_reporter_due},
         {run_absence_notices, absence_notices_due},
+        {run_expired_mail, expired_mail_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
         {run_relay_roster, never_due},

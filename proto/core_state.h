@@ -18,6 +18,7 @@
 #include "proto/relay/queue_flush.h"
 #include "proto/reports/absence_notice.h"
 #include "proto/reports/exit_reporter.h"
+#include "proto/reports/expired_mail.h"
 #include "proto/reports/local_recipients.h"
 #include "proto/reports/queue_query.h"
 #include "proto/reports/recipient_maps.h"
@@ -46,6 +47,7 @@ struct core {
 	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct absence_notices absences;          /* notices to friends whose homes are down */
+	struct expired_mail expired_mail;         /* here and at our relays */
 	struct queue_listings listings;           /* friends' questions about their queued mail */
 	struct queue_queries queries;             /* our operator's questions about queued mail */
 	struct relay_status relay_status;         /* what friends report to us */

@@ -88,6 +88,8 @@ static bool prepare_queue(struct core *core, struct bytes subject, struct job_re
 
 static bool finish_queue(struct core *core, const struct observation *seen, const struct job_result *result)
 {
+	if (result->error == JOB_OK)
+		expired_mail_on_listing(&core->expired_mail, &core->ctx, &core->routes, &result->queue);
 	return queue_monitor_on_result(&core->queue, &core->ctx, seen, result);
 }
 

@@ -304,12 +304,12 @@ unsigned core_view_routes(const struct core *core, struct route_view **list)
 	return core->routes.count;
 }
 
-static void add_queue_entry(
-        struct queue_view **list, unsigned *count, const uint8_t *relay, const struct queue_stats *stats)
+static void add_queue_entry(struct queue_view **list, unsigned *count, const uint8_t *relay,
+        const struct queue_stats *stats, uint64_t lifetime_s)
 {
 	struct queue_view *entry = array_add(list, count, sizeof *entry);
 
-	*entry = (struct queue_view){relay, *stats};
+	*entry = (struct queue_view){relay, *stats, lifetime_s};
 }
 
 unsigned core_view_queue(const struct core *core, struct queue_view **list)
@@ -318,7 +318,7 @@ unsigned core_view_queue(const struct core *core, struct queue_view **list)
 
 	*list = NULL;
 	for (unsigned i = 0; i < core->queue.count; i++)
-		add_queue_entry(list, &count, NULL, &core->queue.list[i]);
+		add_queue_entry(list, &count, NULL, &core->queue.list[i], core->queue.lifetime_s);
 	for (unsigned i = 0; i < core->relay_status.report_count; i++) {
 		const struct relay_report *report = &core->relay_status.reports[i];
 
@@ -326,7 +326,7 @@ unsigned core_view_queue(const struct core *core, struct queue_view **list)
 			const struct queue_stats *stats = &report->queued[k];
 
 			if (stats->count > 0 && settings_claims(core->ctx.settings, stats->domain))
-				add_queue_entry(list, &count, report->relay, stats);
+				add_queue_entry(list, &count, report->relay, stats, report->lifetime_s);
 		}
 	}
 	return count;

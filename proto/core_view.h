@@ -89,6 +89,7 @@ struct queue_view {
 	/* The relay that holds this mail for one of our domains; NULL: it is queued here. */
 	const uint8_t *relay;
 	struct queue_stats stats;
+	uint64_t lifetime_s; /* of that queue; 0: unknown */
 };
 
 /* A member's claim to a domain, and whether this relay accepts mail for that domain. */

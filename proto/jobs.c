@@ -160,6 +160,7 @@ static const struct field queue_stats_fields[] = {
         KEYWORD_FIELD(struct queue_stats, deferral, deferral_keywords),
         FIELD(FIELD_UINT, struct queue_stats, reply_code, REPLY_CODE_MAX, .is_optional = true),
         REASON_FIELD(struct queue_stats, reason),
+        FIELD(FIELD_UINT, struct queue_stats, oldest_unheld_s, UINT32_MAX, .is_optional = true),
 };
 const struct schema queue_stats_schema = {
         SCHEMA(struct queue_stats, queue_stats_fields), .is_valid = are_valid_stats};
@@ -170,6 +171,8 @@ static const struct field queue_result_fields[] = {
                 .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, lost_s, UINT32_MAX, .is_optional = true),
         LIST_FIELD(struct queue_result, lost, lost_count, UINT_MAX, &queue_stats_schema, .is_optional = true),
+        LIST_FIELD(struct queue_result, expired, expired_count, UINT_MAX, &expiry_counter_schema,
+                .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, lifetime_s, UINT32_MAX, .is_optional = true),
         FIELD(FIELD_FLAG, struct queue_result, has_free_kib, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, free_kib, INT64_MAX, .is_optional = true),

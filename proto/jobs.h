@@ -27,6 +27,7 @@
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
 #include "proto/wire/card.h"
+#include "proto/wire/expiry_counter.h"
 #include "proto/wire/queued_message.h"
 #include "proto/wire/record.h"
 
@@ -224,8 +225,9 @@ struct queue_stats {
 	uint64_t kib;     /* their size together */
 	int64_t oldest_s; /* arrival of the oldest, wall clock */
 	enum deferral deferral;
-	uint16_t reply_code;  /* if DEFERRAL_REPLY: 400 to 599 */
-	struct reason reason; /* the reply or the MTA's message; may be "" */
+	int64_t oldest_unheld_s; /* if DEFERRAL_HELD: arrival of the oldest that is not held; 0: all are */
+	uint16_t reply_code;     /* if DEFERRAL_REPLY: 400 to 599 */
+	struct reason reason;    /* the reply or the MTA's message; may be "" */
 };
 
 /*
@@ -243,6 +245,8 @@ struct queue_result {
 	int64_t lost_s;
 	struct queue_stats *lost;
 	unsigned lost_count;
+	struct expiry_counter *expired; /* only of JOB_QUEUE */
+	unsigned expired_count;
 	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
 	bool has_free_kib;
 	uint64_t free_kib; /* on the file system of the queue */

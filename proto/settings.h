@@ -28,7 +28,10 @@ struct queue_quota {
 	uint32_t mib;
 };
 
-/* The default quota holds two weeks of mail, at about 700 messages and 290 MiB a day. */
+/* The range of `queue_lifetime` (SPEC 8.11). The minimum is the default; Postfix allows no more than 100. */
+enum { QUEUE_LIFETIME_MIN_DAYS = 30, QUEUE_LIFETIME_MAX_DAYS = 100 };
+
+/* The default quota holds 30 days of mail, at about 330 messages and 135 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
 /* With less space a disk is full. The relay's Postfix then defers all mail: 1.5 x message_size_limit. */
@@ -77,8 +80,8 @@ struct friend
 	bool is_allowed; /* our operator lets it carry our mail, as a relay and as an exit (SPEC 9.8) */
 };
 
-/* For how long mail may still be queued after a friendship's end: a lease of 2 days, and 14 in the queue. */
-enum { FORMER_FRIEND_S = (2 + 14) * 24 * 3600 };
+/* How long queued mail can still pass after a friend is removed or denied, whatever the queue lifetime. */
+enum { FORMER_FRIEND_S = 16 * 24 * 3600 };
 
 /* A line of `friends` that is marked as removed. It is no friend, but queued mail still passes (SPEC 7.6). */
 struct former_friend {

@@ -25,6 +25,7 @@ struct config {
 	/* For senders that ask for no name in the pool: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
 	char certificate[CERTIFICATE_SETTING_SIZE];
 	bool is_relay_log_on_disk;
+	unsigned queue_lifetime_days; /* for main.cf; the core uses the value that Postfix reports */
 	struct address resolvers[RESOLVERS_MAX];
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };

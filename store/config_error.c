@@ -101,6 +101,8 @@ static const struct description {
         [CONFIG_BAD_LIMIT] = {"bad_limit", N_("%s must be no, or a number up to %s"), NULL},
         [CONFIG_BAD_QUOTA] = {"bad_quota", N_("expected: queue_quota MESSAGES MIB [NAME]"),
                 N_("write, for example: queue_quota 10000 4096")},
+        [CONFIG_BAD_LIFETIME] = {"bad_lifetime", N_("queue_lifetime must be a number of days from 30 to 100"),
+                N_("write, for example: queue_lifetime 60")},
         [CONFIG_BAD_CERTIFICATE] = {"bad_certificate",
                 N_("certificate needs the absolute paths of a TLS key and of its chain, or none"),
                 N_("write, for example: certificate /etc/ssl/mail/key.pem /etc/ssl/mail/fullchain.pem")},

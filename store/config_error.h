@@ -49,6 +49,7 @@ enum config_error_code {
 	CONFIG_BAD_KEY,          /* -; enum key_error */
 	CONFIG_BAD_LIMIT,        /* setting; the maximum */
 	CONFIG_BAD_QUOTA,
+	CONFIG_BAD_LIFETIME,
 	CONFIG_BAD_HOME,
 	CONFIG_BAD_CERTIFICATE,
 	CONFIG_BAD_QUARANTINE,

@@ -394,6 +394,7 @@ enum result config_parse(
 	struct parser parser = {.config = out, .settings = &out->settings, .error = error};
 
 	*out = (struct config){.ingress_port = DEFAULT_INGRESS_PORT,
+	        .queue_lifetime_days = QUEUE_LIFETIME_MIN_DAYS,
 	        .settings = {.vpn.port = DEFAULT_MESH_PORT,
 	                .quarantine_days = DEFAULT_QUARANTINE_DAYS,
 	                .quarantine_mib = DEFAULT_QUARANTINE_MIB}};

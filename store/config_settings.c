@@ -306,6 +306,16 @@ static bool set_language(struct parser *p)
 	return true;
 }
 
+static bool set_queue_lifetime(struct parser *p)
+{
+	uint64_t days;
+
+	if (!is_number(p->fields[1], QUEUE_LIFETIME_MIN_DAYS, QUEUE_LIFETIME_MAX_DAYS, &days))
+		return reject(p, CONFIG_BAD_LIFETIME, "");
+	p->config->queue_lifetime_days = (unsigned)days;
+	return true;
+}
+
 static bool set_relay_log(struct parser *p)
 {
 	p->config->is_relay_log_on_disk = is(p->fields[1], "disk");
@@ -346,6 +356,7 @@ static const struct setting {
         {"exit", set_exit, 1, REPEATABLE},
         {"outbound_bounces", set_outbound_bounces, 1, ONCE},
         {"queue_quota", set_queue_quota, 3, REPEATABLE},
+        {"queue_lifetime", set_queue_lifetime, 1, ONCE},
         {"alert_to", set_alert_to, 1, ONCE},
         {"alert_command", set_alert_command, LINE_FIELDS_MAX - 2, ONCE},
         {"mta", set_mta, 1, ONCE},

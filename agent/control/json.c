@@ -386,6 +386,8 @@ static json_t *relay_path_object(
 	if (relay->outside_mail_s != 0)
 		set_integer(object, "outside_mail_age_s", node->now.wall_ms / 1000 - relay->outside_mail_s);
 	set_count(object, "messages", relay->messages);
+	if (relay->queue_lifetime_s != 0)
+		set_count(object, "queue_lifetime_s", relay->queue_lifetime_s);
 	set(object, "days", relay_days(node, relay->relay->key));
 	set_flag(object, "brings_no_mail", relay->missed > 0);
 	if (relay->failure != NULL) {
@@ -601,6 +603,8 @@ json_t *json_queue(const struct core *core)
 		set_count(object, "count", stats->count);
 		set_count(object, "size_kib", stats->kib);
 		set_integer(object, "oldest_age_s", is_past ? now_s - stats->oldest_s : 0);
+		if (entries[i].lifetime_s != 0)
+			set_count(object, "lifetime_s", entries[i].lifetime_s);
 		set_flag(object, "on_hold", stats->deferral == DEFERRAL_HELD);
 		if (stats->deferral != DEFERRAL_HELD)
 			set_reason(object, &stats->reason);

@@ -11,19 +11,25 @@
 #include "proto/jobs.h"
 #include "store/lines.h"
 
-static void print_notice(enum notice_kind kind, const char *relay, const char *friend, const char *duration)
+static void print_notice(
+        enum notice_kind kind, const struct config *config, const char *friend, const char *duration)
 {
+	const char *relay = config->settings.name;
+
 	if (kind == NOTICE_AWAY) {
 		print(_("The mail server of %s is away\n\n"), friend);
 		print(_("The relay %s has not been able to deliver to it for %s.\n"
-		        "While it is down, the relays queue new mail, as a rule for 14 days.\n"
+		        "While it is down, this relay queues new mail for %u days.\n"
 		        "While it answers and defers, senders keep their mail, for some days.\n"),
-		        relay, duration);
+		        relay, duration, config->queue_lifetime_days);
 	} else {
 		print(_("Mail for %s will bounce soon\n\n"), friend);
 		print(_("The relay %s has queued mail that it cannot deliver.\n"
 		        "The oldest message goes back to its sender in %s.\n"),
 		        relay, duration);
+		if (config->queue_lifetime_days < QUEUE_LIFETIME_MAX_DAYS)
+			print("%s", _("To keep it longer, ask each relay's operator to run: meshctl config "
+			              "set queue_lifetime 100\n"));
 	}
 	print("%s", _("\nYou can read the queued mail now. Log in to that server. There, type: meshctl "
 	              "rescue Maildir\n"
@@ -48,7 +54,7 @@ enum exit_status command_absence_notice(struct cli *cli)
 		        ERROR_INVALID_VALUE, "", "%s", _("the kind or the duration is not understood"));
 	is_loaded = load_config(cli, &config);
 	if (is_loaded)
-		print_notice(kind, config.settings.name, cli->argv[1], age_text((int64_t)seconds).text);
+		print_notice(kind, &config, cli->argv[1], age_text((int64_t)seconds).text);
 	config_fini(&config);
 	return is_loaded ? EXIT_OK : EXIT_FAILED;
 }

@@ -93,7 +93,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        vpn_remove_peer(edit->cli, &edit->config, key) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is blocked. This server accepts no new mail for it.\n"
-	        "Its queued messages stay here until you type: meshctl queue release %s\n"
+	        "Its queued messages stay here until they expire, or you run: meshctl queue release %s\n"
 	        "Members that you know only through it keep their names in the pool for 14 days.\n"
 	        "Was that server stolen? Then ask your friends to type: meshctl block %s\n"),
 	        typed, typed, key_text(key).text);

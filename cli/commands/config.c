@@ -229,7 +229,34 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 		print_next_step(setting);
 }
 
-static enum exit_status apply(const struct cli *cli, change_fn *change)
+/* Returns the queue lifetime in days that the edited files would set, or 0 if they are invalid. */
+static unsigned queue_lifetime_of(const struct edit *edit)
+{
+	struct config config;
+	struct config_error error;
+	bool is_valid = config_parse((const char *const *)edit->texts, &config, &error) == RESULT_OK;
+	unsigned days = is_valid ? config.queue_lifetime_days : 0;
+
+	config_fini(&config);
+	return days;
+}
+
+/* Warns and asks if the edit lowers the queue lifetime from `old_days`. Returns true to go ahead. */
+static bool confirm_lifetime(const struct edit *edit, unsigned old_days)
+{
+	unsigned days = queue_lifetime_of(edit);
+
+	if (days == 0 || days >= old_days)
+		return true;
+	print(_("This lowers the queue lifetime from %u to %u days, even for mail that is already queued.\n"
+	        "Older messages will bounce if their next delivery attempt fails. To see their age, run:\n"
+	        "  meshctl queue\n"),
+	        old_days, days);
+	return cli_option(edit->cli, "--yes") != NULL ||
+	       confirm(_("Lower the queue lifetime?"), _("to go ahead anyway, add --yes"));
+}
+
+static enum exit_status apply(struct cli *cli, change_fn *change)
 {
 	char line[LINE_SIZE];
 	struct edit edit;
@@ -239,8 +266,9 @@ static enum exit_status apply(const struct cli *cli, change_fn *change)
 		return EXIT_USAGE;
 	if (edit_open_unchecked(&edit, cli)) {
 		json_t *old = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
+		unsigned old_lifetime_days = queue_lifetime_of(&edit);
 
-		if (change(&edit, line, old))
+		if (change(&edit, line, old) && confirm_lifetime(&edit, old_lifetime_days))
 			status = edit_save(&edit);
 		if (status == EXIT_OK) {
 			json_t *new = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
@@ -251,6 +279,9 @@ static enum exit_status apply(const struct cli *cli, change_fn *change)
 		json_decref(old);
 	}
 	edit_fini(&edit);
+	/* Mail could expire, or be released, before the relay's timer applies the change. */
+	if (status == EXIT_OK && strcmp(cli->argv[0], "queue_lifetime") == 0)
+		status = command_relay_config(cli);
 	return status;
 }
 

@@ -76,12 +76,37 @@ static enum exit_status add_domains(const struct cli *cli, char *name, struct do
 	return EXIT_OK;
 }
 
+/* Warns and asks if releasing the mail in the driver's `request` could bounce it. Returns true to go ahead.
+ */
+static bool confirm_release(const struct cli *cli, const char *request)
+{
+	json_t *overdue = script_query_driver(cli, "count-overdue", request);
+	long long count = field_integer(overdue, "count");
+
+	if (overdue == NULL)
+		return false;
+	json_decref(overdue);
+	if (count == 0)
+		return true;
+	print(ngettext("%lld held message is past the queue lifetime, or within a day of it.\n",
+	              "%lld held messages are past the queue lifetime, or within a day of it.\n",
+	              (unsigned long)count),
+	        count);
+	print("%s", _("Overdue mail bounces after one failed attempt, even if it is only greylisted.\n"
+	              "To protect mail that is less than 100 days old, first run:\n"
+	              "  meshctl config set queue_lifetime 100\n"));
+	return cli_option(cli, "--yes") != NULL ||
+	       confirm(_("Release the mail now?"), _("to go ahead anyway, add --yes"));
+}
+
 static enum exit_status run_queue_action(const struct cli *cli, const char *action, char *name)
 {
 	struct job_request request = {.type = JOB_FLUSH}; /* hold and release take the same request */
 	enum exit_status status = add_domains(cli, name, &request.domains);
 	char *input = codec_encode_request(&request);
 
+	if (status == EXIT_OK && strcmp(action, "release") == 0 && !confirm_release(cli, input))
+		status = EXIT_FAILED;
 	if (status == EXIT_OK)
 		status = script_run_driver(cli, action, input);
 	if (status == EXIT_OK)

@@ -216,6 +216,7 @@ static json_t *placeholder_values(
 	set_old_mx_values(values, view, finding);
 	set_home_value(values, view);
 	set_conditions(values, view);
+	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));

@@ -231,6 +231,9 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 		                "%s reports for %s: %lld messages queued, the oldest %s\n",
 		                (unsigned long)count),
 		        member_label(relay).text, domain, count, age.text);
+	if (field_integer(entry, "lifetime_s") > 0)
+		fprintf(out, "  %s: %s\n", _("Queue lifetime"),
+		        age_text(field_integer(entry, "lifetime_s")).text);
 	if (json_object_get(entry, "messages") != NULL) {
 		print_queued_messages(out, entry);
 		return;

@@ -18,7 +18,7 @@
  *   {spf}          the SPF record that the domain needs for its exits, as a line of a zone file
  *   {detail}       the finding's detail code, in words
  *   {since}        "5 min ago"
- *   {expired}      when a signature expired, as local time; {time} is the present
+ *   {expired}      when a signature or a message expires, as local time; {time} is the present
  *   {mx} {vpn_address} {public_address} {port}         facts about this server
  *   {home}         the setting `home`, without pins; and {home_port} its port
  *   {start_mta}    the command that starts the home's mail server, if it is known; else words
@@ -31,6 +31,7 @@
  *   known_vpn      `meshctl service` can start the VPN; foreign_vpn is the opposite
  *   smarthost      the smarthost port is set up; no_smarthost is the opposite
  *   no_address     meshd knows no public address of this server
+ *   no_detail      the finding has no detail
  *   no_relay       this server does not offer to relay
  *   auto_address   `public_address auto` would work: the VPN is managed, and this server is no publisher
  *

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/age.h"
 #include "cli/render/text.h"
 
 enum { NAME_COLUMNS = 16, DNS_COLUMNS = 17, STATE_COLUMNS = 12, CANARY_COLUMNS = 16 };
@@ -87,6 +88,28 @@ static void print_relay(FILE *out, const json_t *view, const json_t *relay, doub
 		        ago_label(field_integer(relay, "outside_mail_age_s")).text);
 }
 
+/* Prints "Queue lifetime: ana 30 d, rosa 14 d" for the relays that have reported one. */
+static void print_lifetimes(FILE *out, const json_t *relays)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < json_array_size(relays); i++) {
+		const json_t *relay = json_array_get(relays, i);
+		long long lifetime_s = field_integer(relay, "queue_lifetime_s");
+
+		if (lifetime_s == 0)
+			continue;
+		if (has_any)
+			fputs(", ", out);
+		else
+			fprintf(out, "%s: ", _("Queue lifetime"));
+		fprintf(out, "%s %s", member_label(relay).text, age_text(lifetime_s).text);
+		has_any = true;
+	}
+	if (has_any)
+		fputc('\n', out);
+}
+
 void print_relay_lines(FILE *out, const json_t *view)
 {
 	const json_t *relays = json_object_get(view, "relay_paths");
@@ -103,6 +126,7 @@ void print_relay_lines(FILE *out, const json_t *view)
 	fprintf(out, "%s\n", _("mail in 30 days"));
 	for (size_t i = 0; i < json_array_size(relays); i++)
 		print_relay(out, view, json_array_get(relays, i), total);
+	print_lifetimes(out, relays);
 	if (json_array_size(relays) == 1 && field_flag(json_array_get(relays, 0), "is_self"))
 		print_wrapped(out, 0,
 		        _("You have no backup MX yet: while this machine is down, senders keep your mail for "

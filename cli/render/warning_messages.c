@@ -513,8 +513,8 @@ const struct message_template warning_templates[] = {
         {
                 .code = "former_friend_away",
                 .text = N_("{member} is no longer your friend, and its server accepts no mail from here. "
-                           "Messages queued for {domain}: {count}. They are delivered when it is back, and "
-                           "bounce after 14 days in the queue."),
+                           "Messages queued for {domain}: {count}. They are delivered if it is back within "
+                           "16 days of its removal. Otherwise they expire and bounce."),
                 .quote = N_("The last attempt to deliver to {member} ended with:"),
                 .remedy = N_(
                         "ask {member} whether that server comes back. If so, wait\n"
@@ -572,6 +572,42 @@ const struct message_template warning_templates[] = {
                              "friends who wrote to them, so that they can ask for that mail again."),
         },
         {
+                .code = "mail_expiring",
+                .text = N_("Mail for {member} is about to expire. The oldest message in this relay's queue "
+                           "will bounce after {expired}. Queued messages: {count}."),
+                .caveat = N_("The queue lifetime is already at its maximum."),
+                .remedy = N_("{if no_detail}meshctl config set queue_lifetime 100    keeps queued mail for "
+                             "100 days\n"
+                             "Contact {member}, who can save copies of the mail by running: meshctl rescue "
+                             "FILE Maildir"),
+                .own_remedy = N_("{if no_detail}meshctl config set queue_lifetime 100    keeps queued mail "
+                                 "for 100 days\n"
+                                 "meshctl rescue Maildir    saves copies of the mail"),
+        },
+        {
+                .code = "mail_expired",
+                .text = N_(
+                        "{member} reports that mail for you expired in its queue. Expired messages: {count}, "
+                        "most recently on {expired}. The senders may not have received a bounce."),
+                .remedy = N_("if you were expecting mail, ask the senders to resend it\n"
+                             "Before another long outage: {ask}meshctl config set queue_lifetime 100"),
+        },
+        {
+                .code = "friend_mail_expired",
+                .text = N_("Mail for {member} expired in this relay's queue. Expired messages: {count}, most "
+                           "recently on {expired}. The senders may not have received a bounce."),
+                .remedy = N_("tell {member}, whose server reports this only once it reconnects, and only "
+                             "with version 2.0 or later"),
+        },
+        {
+                .code = "absence_notice_failed",
+                .text = N_("This relay cannot deliver mail to {member}, and cannot send a notice to that "
+                           "friend's alert address either. It retries every hour."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("contact {member} some other way. This warning ends when the notice or the mail "
+                             "is delivered"),
+        },
+        {
                 .code = "friend_home_down",
                 .text = N_("The server of {member} accepts no mail from this relay. This began {since}."),
                 .quote = N_("The last attempt to deliver to {member} ended with:"),
@@ -586,7 +622,8 @@ const struct message_template warning_templates[] = {
         {
                 .code = "blocked_mail_on_hold",
                 .text = N_("You have blocked {member}, and accept no new mail for it. Messages for {domain} "
-                           "that arrived before: {count}. They stay on hold until you release them."),
+                           "that arrived before: {count}. They stay on hold until you release them or they "
+                           "expire."),
                 .remedy =
                         N_("meshctl queue release {handle}    delivers them to its server. It stays blocked"),
         },

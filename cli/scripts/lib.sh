@@ -19,6 +19,7 @@
 #   dynamic              yes if they may change; else no
 #   pools, domains       the pool zones and the claimed domains, separated by spaces
 #   relay, publish       yes or no
+#   queue_lifetime       in days
 #   relay_log            memory or disk
 #   outbound_limit       recipients per friend and day; 0: no outbound mail
 #   disk_free_min_mb     with less space, a disk counts as full

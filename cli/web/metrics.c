@@ -137,6 +137,7 @@ static const struct metric {
         {QUEUE, "queue_messages", "count", NULL,
                 "Messages queued for a domain: at one of our relays, or here if relay is empty."},
         {QUEUE, "queue_oldest_age_seconds", "oldest_age_s", NULL, "Age of the oldest of these messages."},
+        {QUEUE, "queue_lifetime_seconds", "lifetime_s", NULL, "Age at which these messages expire."},
         {QUEUE, "queue_on_hold", "on_hold", NULL, "1 if these messages are on hold."},
         {ROUTE, "route_state", "state", current_state_only, "State of the route to a friend's domain."},
         {POOL, "signatures_remaining_seconds", "days_left", NULL,

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "cli/i18n.h"
+#include "cli/render/age.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
@@ -266,10 +267,12 @@ static void write_day(FILE *out, const struct week *week, const struct relay *re
 static void write_relay_week(FILE *out, const struct week *week, const struct relay *relay)
 {
 	const json_t *canary_age = json_object_get(relay->entry, "canary_age_s");
+	long long lifetime_s = field_integer(relay->entry, "queue_lifetime_s");
 
 	html(out, "<tr><td><b>%s</b></td>", member_label(relay->entry).text);
 	html(out, "<td>%s</td>",
 	        json_is_integer(canary_age) ? ago_label(json_integer_value(canary_age)).text : _("none yet"));
+	html(out, "<td class='number'>%s</td>", lifetime_s > 0 ? age_text(lifetime_s).text : "");
 	html(out, "<td class='number'>%.0f</td>\n", relay->total);
 	html(out, "<td class='week'><svg viewBox='0 0 %d %d' preserveAspectRatio='none'>\n",
 	        WEEK_DAYS * DAY_HOURS, STRIP_TOP + STRIP_HEIGHT);
@@ -285,8 +288,9 @@ void page_write_relay_week(FILE *out, const json_t *status)
 	if (week.relay_count == 0)
 		return;
 	html(out, "<section id='week'><h2>%s</h2>\n<div class='wide'><table>\n", _("The past week"));
-	html(out, "<tr><th>%s</th><th>%s</th><th class='number'>%s</th><th class='week'>", _("Relay"),
-	        _("Last canary"), _("Messages"));
+	html(out, "<tr><th>%s</th><th>%s</th>", _("Relay"), _("Last canary"));
+	html(out, "<th class='number'>%s</th><th class='number'>%s</th><th class='week'>",
+	        _("Queue lifetime"), _("Messages"));
 	write_day_names(out, &week);
 	html(out, "</th></tr>\n");
 	for (unsigned i = 0; i < week.relay_count; i++)

@@ -127,6 +127,8 @@ static bool deserves_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
+	if (warning->code == FINDING_MAIL_EXPIRED) /* nothing is left to fix, but the owner must know */
+		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
 	       warning->code != FINDING_ALERT_NOT_SENT;
 }

@@ -23,6 +23,8 @@
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/exit_port.h"
 #include "proto/relay/route_maps.h"
+#include "proto/reports/absence_notice.h"
+#include "proto/reports/expired_mail.h"
 #include "proto/reports/relay_status.h"
 
 enum {
@@ -57,6 +59,8 @@ struct health_inputs {
 	const struct queue_monitor *own_queue;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
+	const struct absence_notices *absences;
+	const struct expired_mail *expired_mail;
 	const struct exit_port_test *exit_port;
 	const struct exit_monitor *exits;
 	const struct delegation *delegation;

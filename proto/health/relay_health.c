@@ -58,6 +58,9 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		                    domain_auditor_lists(inputs->auditor, NULL, &relay->public[FAMILY_IPV4]);
 		if (!health->is_reached)
 			health->outside_mail_s = outside_mail_time_s(ctx, inputs, relay);
+		health->queue_lifetime_s = member_is_self(relay)
+		                                   ? inputs->queue->lifetime_s
+		                                   : health_report_of(inputs, relay)->lifetime_s;
 		if (tested != NULL)
 			describe_trial(health, ctx, inputs, tested);
 		count++;

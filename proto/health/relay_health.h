@@ -25,6 +25,7 @@ struct relay_health {
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */
 	uint64_t messages;                    /* real messages it brought in the last RELAY_COUNT_DAYS */
 	bool has_backlog;                     /* it reports that mail of ours is in its queue */
+	uint64_t queue_lifetime_s;            /* as it reports; 0: unknown */
 	uint64_t missed;                      /* the result of canary_monitor_missed() */
 };
 

@@ -6,8 +6,10 @@
 struct finding *survey_put(struct survey *survey, struct finding finding)
 {
 	struct finding *slot = &survey->discarded;
+	/* After a long outage every relay reports expired mail, and the owner needs all the counts. */
+	unsigned limit = finding.code == FINDING_MAIL_EXPIRED ? WARNINGS_MAX / 4 : WARNINGS_PER_CODE_MAX;
 
-	if (survey->count < WARNINGS_MAX && survey->per_code[finding.code] < WARNINGS_PER_CODE_MAX) {
+	if (survey->count < WARNINGS_MAX && survey->per_code[finding.code] < limit) {
 		slot = array_add(&survey->list, &survey->count, sizeof *slot);
 		survey->per_code[finding.code]++;
 	}

@@ -7,6 +7,7 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/exit_warnings.h"
+#include "proto/health/expiry_warnings.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/outbound.h"
 #include "proto/health/parting_warnings.h"
@@ -558,6 +559,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	exit_warnings_add(&survey);
 	check_own_mail(&survey);
 	check_homes(&survey);
+	expiry_warnings_add(&survey);
 	check_queue_loss(&survey);
 	check_quotas(&survey);
 	check_blocked_mail(&survey);

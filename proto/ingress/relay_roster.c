@@ -53,15 +53,21 @@ static bool is_relay(const struct members *members, const struct member *member)
 }
 
 /* Brings an entry up to date, and returns true if that changed it. */
-static bool update_entry(struct admitted_relay *entry, const struct members *members, int64_t now_s)
+static bool update_entry(
+        struct admitted_relay *entry, const struct context *ctx, const struct members *members)
 {
+	const struct friend *friend = settings_friend(ctx->settings, entry->key);
 	const struct member *member = members_find(members, entry->key);
 	const struct admitted_relay before = *entry;
+	bool is_trusted = friend != NULL && friend->is_allowed;
+	int64_t now_s = max_ms(ctx->now.wall_ms / 1000, 0);
 
 	if (is_relay(members, member))
 		entry->until_s = 0;
 	else if (entry->until_s == 0)
-		entry->until_s = max_ms(now_s, 0) + ROSTER_GRACE_S;
+		entry->until_s = now_s + ROSTER_GRACE_S;
+	if (!is_trusted && entry->until_s > now_s + FORMER_FRIEND_S)
+		entry->until_s = now_s + FORMER_FRIEND_S;
 	if (has_pin(member)) {
 		memcpy(entry->pin, member->card.home.pins[0], PIN_SIZE);
 		entry->public4 = member->card.public4;
@@ -91,7 +97,6 @@ static bool is_obsolete(
 static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
         const struct partings *partings, const struct members *members)
 {
-	int64_t now_s = ctx->now.wall_ms / 1000;
 	bool has_changed = false;
 	unsigned remaining = 0;
 
@@ -100,7 +105,7 @@ static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
 			get_or_add(roster, members->list[i]->key);
 	}
 	for (unsigned i = 0; i < roster->count; i++) {
-		has_changed |= update_entry(&roster->list[i], members, now_s);
+		has_changed |= update_entry(&roster->list[i], ctx, members);
 		if (!is_obsolete(&roster->list[i], ctx, partings))
 			roster->list[remaining++] = roster->list[i];
 	}

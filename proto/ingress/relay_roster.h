@@ -22,8 +22,11 @@
 #include "proto/membership/parting.h"
 #include "proto/task.h"
 
-/* A relay that we no longer select may have our mail for as long as a former friend. */
-enum { ROSTER_GRACE_S = FORMER_FRIEND_S };
+/*
+ * How long a relay that we no longer select may still have our mail: a lease of 2 days, and the longest queue
+ * lifetime. A friend whom the operator has denied or removed gets only FORMER_FRIEND_S.
+ */
+enum { ROSTER_GRACE_S = (2 + QUEUE_LIFETIME_MAX_DAYS) * 24 * 3600 };
 
 /* All zeroes is an empty roster. */
 struct relay_roster {

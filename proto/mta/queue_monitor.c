@@ -9,7 +9,7 @@
 enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten intervals */
 
 /* A home can be away for as long as its mail would have been kept. */
-enum { LOSS_SHOWN_S = 14 * 86400, EMPTY_LOSS_SHOWN_S = 86400 };
+enum { LOSS_SHOWN_S = QUEUE_LIFETIME_MIN_DAYS * 86400, EMPTY_LOSS_SHOWN_S = 86400 };
 
 void queue_monitor_fini(struct queue_monitor *queue)
 {

@@ -18,7 +18,7 @@
  *                   or the owner is blocked (SPEC 8.6)
  *
  * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
- * minutes of forged DNS don't give away two weeks of mail. Postfix can't route new mail apart from old mail,
+ * minutes of forged DNS don't give away a month of mail. Postfix can't route new mail apart from old mail,
  * so new mail is deferred meanwhile, at the relays that have some queued.
  *
  * We are the owner of the routes to our own ingress (SPEC 8.2), and differ from a friend in one way: our

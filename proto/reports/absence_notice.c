@@ -128,19 +128,18 @@ static bool is_away_notice_due(const struct absence *absence, uint64_t now_s, un
 	       now_s >= absence->away_since_s + ABSENCE_DELAY_S + (uint64_t)rank * ABSENCE_DAY_S;
 }
 
-/* Returns the time until the member's oldest queued message bounces; INT64_MAX if none will. */
-static int64_t time_left_s(const struct routes *routes, const struct queue_monitor *queue,
+int64_t absence_time_left_s(const struct routes *routes, const struct queue_monitor *queue,
         const uint8_t member[KEY_SIZE], uint64_t now_s)
 {
 	int64_t left_s = INT64_MAX;
 
 	for (unsigned i = 0; i < queue->count && queue->lifetime_s != 0; i++) {
 		const struct queue_stats *queued = &queue->list[i];
+		int64_t oldest_s =
+		        queued->deferral == DEFERRAL_HELD ? queued->oldest_unheld_s : queued->oldest_s;
 
-		if (queued->deferral != DEFERRAL_HELD &&
-		        routes_find_owned(routes, queued->domain, member) != NULL)
-			left_s = min_ms(
-			        left_s, queued->oldest_s + (int64_t)queue->lifetime_s - (int64_t)now_s);
+		if (oldest_s != 0 && routes_find_owned(routes, queued->domain, member) != NULL)
+			left_s = min_ms(left_s, oldest_s + (int64_t)queue->lifetime_s - (int64_t)now_s);
 	}
 	return max_ms(left_s, 0);
 }
@@ -159,7 +158,7 @@ static bool find_due_notice(const struct context *ctx, const struct absence *abs
 	const struct member *member = members_find(inputs->members, absence->member);
 	const struct home_state *home = home_monitor_get(inputs->homes, absence->member);
 	uint64_t now_s = wall_s(ctx);
-	int64_t left_s = time_left_s(routes, inputs->queue, absence->member, now_s);
+	int64_t left_s = absence_time_left_s(routes, inputs->queue, absence->member, now_s);
 	unsigned rank;
 
 	if (member == NULL || home == NULL || ctx->settings->observe || absence->address[0] == '\0')
@@ -233,7 +232,8 @@ void absence_notices_run(struct absence_notices *notices, struct context *ctx, c
 		 */
 		if (inputs->mta->is_known)
 			follow_home(absence, ctx, home_monitor_get(inputs->homes, absence->member));
-		if (!find_due_notice(ctx, absence, routes, inputs, &notice))
+		absence->is_due = find_due_notice(ctx, absence, routes, inputs, &notice);
+		if (!absence->is_due)
 			continue;
 		task_add_subject(ctx, JOB_ABSENCE_NOTICE, &friend);
 		task_want(ctx, JOB_ABSENCE_NOTICE, friend.name);

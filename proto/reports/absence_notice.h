@@ -40,6 +40,7 @@ struct absence {
 	uint64_t away_since_s;              /* since when its home is down; 0: it is up */
 	uint64_t sent_s[NOTICE_KINDS];
 	enum notice_kind job_kind; /* of the notice in flight; not persisted */
+	bool is_due;               /* a notice has yet to be sent; not persisted */
 };
 
 /* All zeroes is a valid state without friends. */
@@ -59,6 +60,10 @@ void absence_notices_restore(struct absence_notices *notices, struct bytes value
 
 /* Stores the address in an ALERT_ADDRESS message, if this server is a relay and the sender its friend. */
 bool absence_notices_on_message(struct absence_notices *notices, const struct received *received);
+
+/* Returns the seconds until the first of the member's queued messages expires; INT64_MAX if none will. */
+int64_t absence_time_left_s(const struct routes *routes, const struct queue_monitor *queue,
+        const uint8_t member[KEY_SIZE], uint64_t now_s);
 
 /* Returns the monotonic time (ms) at which absence_notices_run() next has work, or NEVER_MS. */
 int64_t absence_notices_deadline(const struct absence_notices *notices);

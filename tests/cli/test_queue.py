@@ -38,7 +38,12 @@ def driver(server):
     log = server.prefix / "log"
     log.write_text("")
     server.stub_script(
-        "relay/driver", f'#!/bin/sh\necho "$1 $(cat)" >>{log}\n! grep -q fails.example {log}\n'
+        "relay/driver",
+        f"""#!/bin/sh
+        [ "$1" != count-overdue ] || exec echo '{{"count":' "$(grep -c overdue.example)" '}}'
+        echo "$1 $(cat)" >>{log}
+        ! grep -q fails.example {log}
+        """,
     )
     calls = lambda: (line.split(" ", 1) for line in log.read_text().splitlines())  # noqa: E731
     return lambda: [(verb, *json.loads(request)["domains"]) for verb, request in calls()]
@@ -110,6 +115,22 @@ def test_release_lifts_the_hold_of_a_blocked_member_and_that_of_a_friend_of_its_
     daemon.answer_to("routes", [{"domain": "a.example", "member": ANA}])
     server.ok("queue", "release", "ana")
     assert driver() == [("release", "a.example")]
+
+
+def test_releasing_overdue_mail_asks_first(server, driver):
+    assert "1 held message is past" in server.fails("queue", "release", "overdue.example")
+    assert driver() == []
+    server.ok("queue", "release", "--yes", "overdue.example")
+    assert driver() == [("release", "overdue.example")]
+
+
+@pytest.mark.parametrize("change", ["set queue_lifetime 30", "unset queue_lifetime"])
+def test_lowering_the_queue_lifetime_asks_first(server, change):
+    server.ok("config", "set", "queue_lifetime", "100")
+    assert "from 100 to 30 days" in server.fails("config", *change.split())
+    assert "queue_lifetime 100" in server.read("meshd.conf")
+    server.ok("config", *change.split(), "--yes")
+    assert "queue_lifetime 100" not in server.read("meshd.conf")
 
 
 def test_remove_counts_only_real_mail_that_is_still_queued(server, daemon, key_line_of):

@@ -378,6 +378,33 @@ class TestRelay:
         relay.driver("release", home.domain, as_root=True)
         home.wait_for_message()
 
+    def test_flushes_only_one_home_even_without_the_flush_log(self, relay, new_home):
+        back, other = new_home(), new_home()
+        for home in (back, other):
+            home.replies = {"RCPT": "451 4.3.0 Try later"}
+            home.route_through_queue()
+            send(home.user)
+            relay.wait_for_deferral(home.domain)
+            home.replies = {}
+        run("find", f"{RELAY_QUEUE}/flush", "-type", "f", "-delete")
+        relay.driver("flush", back.domain)
+        back.wait_for_message()
+        assert relay.wait_for_deferral(other.domain).messages == 1
+
+    def test_counts_each_expired_recipient_except_canaries(self, relay, home, sender_mx):
+        """SPEC 6.2. The null sender gets no bounce, and a bounce names only ten recipients."""
+        home.close()
+        home.route_through_queue()
+        send(*(f"{number}@{home.domain.upper()}" for number in range(12)))
+        for user in ("pepe", "mesh-canary+queue"):
+            smtp.send(f"{user}@{home.domain}", sender="", **FROM_INTERNET)
+        relay.wait_for_deferral(home.domain)
+        relay.expire_queue()
+        sender_mx.wait_for_message()
+        relay.wait_for_empty_queue()
+        [counter] = relay.driver("list-queue", home.domain)["expired"]
+        assert counter["count"] == 13 and len(sender_mx.messages) == 1
+
     def test_counts_every_spelling_that_it_has_accepted(self, relay, home):
         home.close()
         home.route_through_queue()

@@ -91,7 +91,7 @@ static void mail_that_nears_its_end_is_announced_once(void **state)
 	give_address("luz@other.test");
 	cluster.nodes[ANA].queued = (struct queue_stats){
 	        .domain = "luz.test", .count = 1, .oldest_s = cluster.now.wall_ms / 1000};
-	skip_s(10 * ABSENCE_DAY_S);
+	skip_s(26 * ABSENCE_DAY_S);
 	expect(NOTICE_EXPIRING, 0, 0);
 	skip_s(ABSENCE_DAY_S);
 	expect(NOTICE_EXPIRING, 1, 0);

@@ -235,7 +235,7 @@ static void answer_listing(struct node *node, struct message_listing *result)
 
 static void answer_queue(const struct node *node, struct queue_result *result)
 {
-	*result = (struct queue_result){.lifetime_s = 14 * 86400, .lost_s = node->lost_s};
+	*result = (struct queue_result){.lifetime_s = 30 * 86400, .lost_s = node->lost_s};
 	for (size_t i = 0; i < ARRAY_COUNT(node->lost) && node->lost[i].count > 0; i++)
 		*(struct queue_stats *)array_add(&result->lost, &result->lost_count, sizeof *node->lost) =
 		        node->lost[i];

@@ -40,6 +40,7 @@ foreach name : [
   'exchange',
   'exit',
   'exits',
+  'expired_mail',
   'file',
   'finding',
   'gossip',

@@ -56,6 +56,23 @@ static void a_former_relay_stays_for_the_lifetime_of_its_queue(void **state)
 	assert_int_equal(until_s_of(EVA), 0);
 }
 
+/* SPEC 9.1 */
+static void denying_a_former_relay_leaves_it_16_days(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+	int64_t now_s = cluster.now.wall_ms / 1000;
+
+	(void)state;
+	set_relay(EVA, false);
+	assert_int_equal((until_s_of(EVA) - now_s) / 86400, 102);
+	for (unsigned i = 0; i < luz->settings.friend_count; i++)
+		luz->friends[i].is_allowed = false;
+	cluster_configure(LUZ);
+	cluster_run(20);
+	assert_int_equal((until_s_of(EVA) - now_s) / 86400, 16);
+	assert_int_equal((until_s_of(ANA) - now_s) / 86400, 16);
+}
+
 static void an_entry_follows_the_card(void **state)
 {
 	struct settings *eva = &cluster.nodes[EVA].settings;
@@ -122,6 +139,7 @@ static void the_pins_of_the_named_exits_are_listed(void **state)
 
 UNIT_MAIN(STOPPED_CLUSTER_TEST(only_our_relays_are_listed),
         CLUSTER_TEST(a_former_relay_stays_for_the_lifetime_of_its_queue),
-        CLUSTER_TEST(an_entry_follows_the_card), CLUSTER_TEST(the_pins_of_the_named_exits_are_listed),
+        CLUSTER_TEST(denying_a_former_relay_leaves_it_16_days), CLUSTER_TEST(an_entry_follows_the_card),
+        CLUSTER_TEST(the_pins_of_the_named_exits_are_listed),
         STOPPED_CLUSTER_TEST(the_file_is_remembered_until_an_entry_has_expired),
         CLUSTER_TEST(a_failed_write_is_shown_and_retried))

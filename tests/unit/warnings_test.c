@@ -171,20 +171,20 @@ static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
 }
 
 /* SPEC 6.2 */
-static void a_deleted_queue_is_shown_at_the_relay_and_the_home_for_14_days(void **state)
+static void a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 	const struct finding *at_home;
 
 	(void)state;
-	eva->lost_s = cluster.now.wall_ms / 1000 - (14 * 86400 - 600);
+	eva->lost_s = cluster.now.wall_ms / 1000 - (30 * 86400 - 600);
 	eva->lost[0] = (struct queue_stats){.domain = "luz.test", .count = 7};
 	eva->lost[1] = (struct queue_stats){.domain = "other.test", .count = 2};
 	cluster_run(120);
 	assert_int_equal(cluster_warning(EVA, FINDING_QUEUE_DELETED)->count, 9);
 	at_home = expect_warning(LUZ, FINDING_QUEUED_MAIL_LOST, EVA);
 	assert_int_equal(at_home->count, 7);
-	assert_in_range((cluster.now.mono_ms - at_home->since_ms) / 1000, 14 * 86400 - 481, 14 * 86400 - 479);
+	assert_in_range((cluster.now.mono_ms - at_home->since_ms) / 1000, 30 * 86400 - 481, 30 * 86400 - 479);
 	assert_null(cluster_warning(ANA, FINDING_QUEUE_DELETED));
 	cluster_run(600);
 	assert_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
@@ -490,7 +490,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
         CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
         CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
-        CLUSTER_TEST(a_deleted_queue_is_shown_at_the_relay_and_the_home_for_14_days),
+        CLUSTER_TEST(a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days),
         CLUSTER_TEST(a_deleted_queue_that_seemed_empty_is_shown_for_a_day),
         CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),

@@ -268,6 +268,7 @@ VALID_MESSAGES = {
     "error": [20, "card: malformed"],
     "queue-loss": [21, 1798000000, 7],
     "farewell": [22],
+    "expired": [24, [["luz.example", 7, 1798000000, 1798086400]]],
     "exit-status": [23, 1, 3, CARD["public4"], "a.example", "b.example", 1, 200, 12, 2, 1798000000, "450 No"],
     "longest-list": [8, [["a.b", 2]] * 512],
     "longest-error": [20, "x" * 200],

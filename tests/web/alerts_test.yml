@@ -116,11 +116,15 @@ tests:
 - interval: 1m
   input_series:
   - series: 'meshd_queue_oldest_age_seconds{instance="luz", domain="paz.example"}'
-    values: 950000+60x20
+    values: 2332400+60x20
+  - series: 'meshd_queue_lifetime_seconds{instance="luz", domain="paz.example"}'
+    values: 2592000x20
   - series: 'meshd_queue_on_hold{instance="luz", domain="paz.example"}'
     values: 0x20
   - series: 'meshd_queue_oldest_age_seconds{instance="luz", domain="held.example"}'
-    values: 950000+60x20
+    values: 2332400+60x20
+  - series: 'meshd_queue_lifetime_seconds{instance="luz", domain="held.example"}'
+    values: 2592000x20
   - series: 'meshd_queue_on_hold{instance="luz", domain="held.example"}'
     values: 1x20
   alert_rule_test:
@@ -131,7 +135,7 @@ tests:
     - exp_labels: {instance: luz, domain: paz.example, severity: critical}
       exp_annotations:
         summary: 'Mail for paz.example bounces within three days'
-        description: 'To keep it, run at the relay: meshctl queue hold paz.example'
+        description: 'To keep it, run at the relay: meshctl config set queue_lifetime 100'
 
 - interval: 1m
   input_series:

@@ -2,12 +2,13 @@
 #
 # Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
-#	jq -nrc -f postfix-queue.jq --slurpfile request FILE --arg output stats|outbound|ids|messages
+#	jq -nrc -f postfix-queue.jq --slurpfile request FILE --arg output OUTPUT
 #		[--arg local_names LINES] [--rawfile routes ROUTES]
 #
 # FILE has the driver's request. Mail for the domains in local_names counts for the first of its domains.
 # "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
 # result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
+# "deferred-ids" has only the IDs in the deferred queue, and "held-ages" each held message's age in seconds.
 # ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
 #
 # Members may come in any order and unknown ones are ignored. If a member that is
@@ -114,6 +115,7 @@ def entries:
 		reason: (map(.reason | strings) | last),
 		id: $message.queue_id,
 		arrival_time: $message.arrival_time,
+		is_deferred: ($message.queue_name == "deferred"),
 		is_held: ($message.queue_name == "hold")
 	};
 
@@ -125,7 +127,10 @@ def domain_stats:
 		kib: (map(.bytes) | add / 1024 | ceil),
 		oldest_s: (map(.arrival_time) | min)
 	}
-	+ if any(.is_held) then {deferral: "held"} else map(.reason | strings) | (last // "") | deferral end
+	+ if any(.is_held)
+	then {deferral: "held", oldest_unheld_s: (map(select(.is_held | not).arrival_time) | min // 0)}
+	else map(.reason | strings) | (last // "") | deferral
+	end
 	| if .deferral == "reply" then .reply_code = (.reason[:3] | tonumber) else . end;
 
 # Makes an address one word of at most 255 characters, and keeps its domain.
@@ -174,6 +179,10 @@ if $output == "messages" then
 	[listed_messages] | {total: length, list: sort_by(.arrival_s, .id)[-100:]} # QUEUED_MESSAGES_MAX
 elif $output == "ids" then
 	[entries | .id] | unique[]
+elif $output == "deferred-ids" then
+	[entries | select(.is_deferred).id] | unique[]
+elif $output == "held-ages" then
+	entries | select(.is_held) | now - .arrival_time
 else
 	[entries] | group_by(.domain) | map(domain_stats)
 end

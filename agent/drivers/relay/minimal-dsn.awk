@@ -3,7 +3,7 @@
 # Replaces a delivery status notification (RFC 3464) by one that carries nothing of the original message, and
 # submits that. The relay's Postfix pipes into it every notification that it generates.
 #
-#	awk -v sendmail=PROGRAM | -v submit=COMMAND -f minimal-dsn.awk <notification
+#	awk -v sendmail=PROGRAM | -v submit=COMMAND [-v expiry_log=FILE] -f minimal-dsn.awk <notification
 #
 # The sender of relayed mail may be forged, so a bounce must be useless for spam. Postfix's own settings fall
 # short: it always returns the headers. So the notification is written anew. Of what the sender chose, only
@@ -13,6 +13,9 @@
 # The one exception is a bounce of a friend's outbound mail (SPEC 8.15), which is submitted as it is: its
 # sender is authenticated, and needs the reason. Such mail is told by its first line. That is always the
 # relay's own Received header, and only the port for friends writes it as "Received: by friend".
+#
+# Each expired recipient of inbound mail adds a line "TIME DOMAIN" to expiry_log (SPEC 8.11). Queue listings
+# could not tell an expiry from a delivery, and would miss whatever happens while meshd is down.
 
 BEGIN {
 	if (submit == "")
@@ -23,6 +26,7 @@ BEGIN {
 	BOUNDARY = "=_delivery-status" # no line that is copied can look like it
 	STATUS = "^[45][.][0-9][0-9]?[0-9]?[.][0-9][0-9]?[0-9]?$"
 	FIRST_LINE_OF_FRIEND = "^Received: by friend with "
+	NO_SENDER = "unsent@relay.invalid" # 2bounce_notice_recipient in main.cf
 	section = "header"
 	count = 0
 }
@@ -70,8 +74,29 @@ function explanation(status) {
 	return "The recipient's mail server refused the message, or could not be reached in time."
 }
 
+# Remembers the domain of an expired recipient, unless the message was a canary.
+function note_expiry(address,    parts) {
+	split(tolower(restricted_address(address)), parts, "@")
+	sub(/[.]$/, "", parts[2])
+	if (parts[1] != "mesh-canary")
+		expired_domain[++expired_count] = parts[2]
+}
+
+# Appends the expired recipients to expiry_log. Returns whether they are safely on disk.
+function log_expiries(    append, now, i) {
+	if (expiry_log == "" || !is_inbound || !expired_count)
+		return 1
+	append = "cat >>" expiry_log " && sync " expiry_log
+	"date +%s" | getline now
+	for (i = 1; i <= expired_count; i++)
+		print now, expired_domain[i] | append
+	return close(append) == 0
+}
+
 # Ends one group of per-recipient fields.
 function end_recipient() {
+	if (action == "failed" && status ~ /^4/) # only expiry makes a temporary error final
+		note_expiry(recipient)
 	if (action == "failed" && count < RECIPIENTS_MAX) {
 		failed_address[++count] = restricted_address(recipient)
 		failed_status[count] = status ~ STATUS ? status : "5.0.0"
@@ -81,7 +106,7 @@ function end_recipient() {
 }
 
 function is_worth_sending() {
-	return count > 0 && is_plain_address(to)
+	return count > 0 && to != NO_SENDER && is_plain_address(to)
 }
 
 function emit(line) {
@@ -122,6 +147,16 @@ function emit_status_part(    i) {
 	emit("\n--" BOUNDARY "--")
 }
 
+# Completes and submits the bounce. Returns whether that succeeded.
+function send_bounce() {
+	if (section != "copy") {
+		emit_header()
+		emit_text_part()
+		emit_status_part()
+	}
+	return close(submit) == 0
+}
+
 # The notification is kept up to the first line of the original message, which decides.
 section == "copy" {
 	emit($0)
@@ -136,6 +171,7 @@ section == "skip" { next }
 section == "original" && /^Return-Path: / && !has_return_path++ { next }
 
 section == "original" {
+	is_inbound = $0 ~ /^Received: from /
 	section = $0 ~ FIRST_LINE_OF_FRIEND && is_worth_sending() ? "copy" : "skip"
 	for (i = 1; section == "copy" && i <= kept_count; i++)
 		emit(kept_line[i])
@@ -173,12 +209,7 @@ END {
 		print "this is not a delivery status notification" >"/dev/stderr"
 		exit EX_TEMPFAIL
 	}
-	if (!is_worth_sending())
-		exit 0
-	if (section != "copy") {
-		emit_header()
-		emit_text_part()
-		emit_status_part()
-	}
-	exit close(submit) == 0 ? 0 : EX_TEMPFAIL
+	if (is_worth_sending() && !send_bounce())
+		exit EX_TEMPFAIL
+	exit log_expiries() ? 0 : EX_TEMPFAIL
 }

@@ -145,6 +145,7 @@ myhostname = $(unique_name)
 meshd_helo_name = $helo
 meshd_report_host = ${helo_domain:-$(unique_name)}
 meshd_tables = proxy:lmdb:$tables
+maximal_queue_lifetime = ${queue_lifetime}d
 default_process_limit = $sessions
 smtpd_client_connection_count_limit = $((sessions / 2))
 proxy_interfaces = $public4
@@ -278,6 +279,23 @@ update_hairpin() {
 	fi
 }
 
+# --- Expiry (SPEC 8.11) ---
+
+# create_expiry_log: creates the file that minimal-dsn.awk appends to and the driver reads.
+create_expiry_log() {
+	file=$relay_queue/expired
+	[ "$(stat -c %U:%G:%a "$file" 2>/dev/null)" != nobody:postdrop:640 ] || return 0
+	touch "$file" && chown nobody:postdrop "$file" && chmod 640 "$file"
+}
+
+# postpone_missed_retries: after a long shutdown, Postfix would retry everything before the VPN is up, and
+# bounce the overdue mail. A queue file's mtime is the time of its next attempt. meshd flushes each home's
+# mail as soon as that home responds.
+postpone_missed_retries() {
+	unprivileged --reuid postfix --regid postfix --clear-groups env -C "$relay_queue" \
+		find deferred -type f -mmin +60 -exec touch -c -d '+15 minutes' {} +
+}
+
 # --- Friends' outbound mail ---
 
 OUTBOUND_LIFETIME_S=$((5 * 24 * 3600))
@@ -346,6 +364,8 @@ if [ ! -d "$relay_config" ] || ! has_queue || [ ! -d "$relay_data" ]; then
 	action=restart
 fi
 [ -s "$relay_queue/identity" ] || cat /proc/sys/kernel/random/uuid >"$relay_queue/identity" || :
+create_expiry_log || : # on a full disk
+relay_is_running || postpone_missed_retries || :
 unusable=$(unusable_services | xargs)
 write_configuration
 write_marks || : # on a full disk

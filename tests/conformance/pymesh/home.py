@@ -11,7 +11,7 @@ from .ingress import Ingress
 from .peers import serve, spawn
 
 INGRESS_PORT, RELAYS_MAX = 2525, 8
-ADMITTED_SECONDS = 16 * 86400  # a former relay's lease, and the lifetime of its queue
+ADMITTED_SECONDS = 16 * 86400  # for a former relay; the limit for one that is no longer a friend
 REPEAT_SECONDS, MX_SECONDS = 600, 120
 CANARY_SECONDS, RETRY_SECONDS = 240, 6
 FAILING_SECONDS, NO_SESSION_SECONDS = 30, 50

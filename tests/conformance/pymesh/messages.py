@@ -175,6 +175,17 @@ class ExitStatus(NamedTuple):
     reason: _plain_text(199)
 
 
+class ExpiryCounter(NamedTuple):
+    domain: _plain_text(253)
+    messages: Number()
+    first: Number()
+    last: Number()
+
+
+class Expired(NamedTuple):
+    counters: _list_of(ExpiryCounter)
+
+
 TYPES = {
     1: Have,
     2: Want,
@@ -194,6 +205,7 @@ TYPES = {
     21: QueueLoss,
     22: Farewell,
     23: ExitStatus,
+    24: Expired,
 }
 NUMBERS = {kind: number for number, kind in TYPES.items()}
 MANDATORY = (Have, Want, Card, Beacon, Ping, Refuse)

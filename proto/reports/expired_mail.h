@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Expired mail: tracks what has outlived a relay's queue, at the relay and at the mail's owner (SPEC 6.2).
+ *
+ * The owner may return months later, and may no longer select the relay. A relay therefore repeats its
+ * running totals for as long as the two are friends, and each side remembers how much its operator has
+ * already been shown. That needs no acknowledgement, and lost state only repeats a warning.
+ *
+ * Effects: EFFECT_SEND, EFFECT_PERSIST. No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/relay/routes.h"
+#include "proto/reports/feeds.h"
+
+#define PERSIST_EXPIRY "expiry "
+
+/* Counted while meshd runs, and at a relay only while the owner is connected. */
+enum { EXPIRY_SHOWN_HOURS = 7 * 24 };
+
+/* One domain at one relay. This server is the relay, the owner, or both. */
+struct expiry {
+	uint8_t relay[KEY_SIZE];
+	uint8_t owner[KEY_SIZE];
+	struct expiry_counter counter;
+	uint32_t new_count;  /* the messages that the current warning is about; 0: there is no warning */
+	uint32_t hours_left; /* until that warning ends */
+};
+
+/* All zeroes: nothing has expired. */
+struct expired_mail {
+	struct expiry *list;
+	unsigned count;
+	uint64_t generation;  /* changes with each counter */
+	int64_t next_hour_ms; /* monotonic; 0: not set yet */
+	struct feeds feeds;
+};
+
+/* Frees the memory that `expired` owns. */
+void expired_mail_fini(struct expired_mail *expired);
+
+/* Restores a record of kind PERSIST_EXPIRY. A damaged one is ignored. */
+void expired_mail_restore(struct expired_mail *expired, struct bytes value);
+
+/* Stores the counters in a listing of our own relay's queue. */
+void expired_mail_on_listing(struct expired_mail *expired, struct context *ctx, const struct routes *routes,
+        const struct queue_result *listing);
+
+/* Stores the counters for our own domains in a friend's EXPIRED message. */
+bool expired_mail_on_message(struct expired_mail *expired, const struct received *received);
+
+/* Returns the monotonic time (ms) at which expired_mail_run() next has work, or NEVER_MS. */
+int64_t expired_mail_deadline(const struct expired_mail *expired);
+
+/* Sends the reports that are due, and ends the warnings that have been shown for long enough. */
+void expired_mail_run(struct expired_mail *expired, struct context *ctx, const struct peers *peers,
+        const struct members *members, const struct routes *routes);

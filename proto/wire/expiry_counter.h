@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * How much of a domain's mail has ever expired at one relay. The relay's driver reports it, and EXPIRED
+ * passes it on to the domain's owner (SPEC 6.2).
+ */
+#pragma once
+
+#include "proto/types/domain.h"
+#include "proto/wire/schema.h"
+
+/* Times are seconds since 1970, by the relay's clock. */
+struct expiry_counter {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	uint32_t count;   /* each recipient counts as a message */
+	uint32_t first_s; /* changes only if the relay has restarted the count */
+	uint32_t last_s;
+};
+
+extern const struct schema expiry_counter_schema;
