@@ -46,6 +46,8 @@ static void print_failure(const struct simulation_options *options, int status)
 		printf(" --days %g", options->days);
 	if (options->only != NULL)
 		printf(" --only %s", options->only);
+	if (options->short_queue)
+		printf(" --short-queue");
 	printf("%s%s", options->plain ? " --plain" : "", options->no_pool ? " --no-pool" : "");
 	printf("%s%s --trace\n\n", options->mild ? " --mild" : "", options->byzantine ? " --byzantine" : "");
 	fflush(stdout);

@@ -357,14 +357,26 @@ static void add_queue_stats(const struct job_call *call, const struct domain *do
 	SET_TEXT(stats->domain, domain->name);
 }
 
+static void add_expiry_counter(const struct job_call *call, const struct domain *domain)
+{
+	const struct expiry_counter *counter = &call->node->mta.expired[domain->index].counter;
+	struct queue_result *result = &call->result->queue;
+
+	if (counter->count > 0)
+		memcpy(array_add(&result->expired, &result->expired_count, sizeof *counter), counter,
+		        sizeof *counter);
+}
+
 static void run_queue(const struct job_call *call)
 {
-	call->result->queue.lifetime_s = RELAY_QUEUE_LIFETIME_MS / SECOND;
+	call->result->queue.lifetime_s = (uint64_t)call->world->queue_lifetime_ms / SECOND;
 	for (unsigned i = 0; i < call->request->domains.count; i++) {
 		const struct domain *domain = world_find_domain(call->world, call->request->domains.names[i]);
 
-		if (domain != NULL)
-			add_queue_stats(call, domain);
+		if (domain == NULL)
+			continue;
+		add_queue_stats(call, domain);
+		add_expiry_counter(call, domain);
 	}
 }
 

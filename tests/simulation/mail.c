@@ -243,10 +243,30 @@ static enum smtp_reply send_by_mx(struct world *world, struct mail *mail)
 	return SMTP_DEFERRED;
 }
 
-static int64_t expiry_ms(const struct mail *mail)
+static int64_t expiry_ms(const struct world *world, const struct mail *mail)
 {
-	return mail->holder != NULL ? mail->accepted_ms + RELAY_QUEUE_LIFETIME_MS
+	return mail->holder != NULL ? mail->accepted_ms + world->queue_lifetime_ms
 	                            : mail->written_ms + SENDER_QUEUE_LIFETIME_MS;
+}
+
+static void expire(struct world *world, struct mail *mail)
+{
+	struct node *relay = mail->holder;
+	struct expiry_log *log;
+
+	if (relay == NULL ||
+	        world->queue_lifetime_ms == RELAY_QUEUE_LIFETIME_MS) { /* no fault lasts so long */
+		mail_finish(world, mail, relay, OUTCOME_EXPIRED);
+		return;
+	}
+	log = &relay->mta.expired[mail->domain->index];
+	log->counter.last_s = (uint32_t)(node_wall_ms(relay, world->now_ms) / SECOND);
+	if (log->counter.count++ == 0) {
+		snprintf(log->counter.domain, sizeof log->counter.domain, "%s", mail->domain->name);
+		log->counter.first_s = log->counter.last_s;
+		log->since_ms = world->now_ms;
+	}
+	mail_finish(world, mail, relay, OUTCOME_OUTLASTED_QUEUE);
 }
 
 static void on_attempt(struct world *world, void *subject, uint64_t timer)
@@ -275,8 +295,8 @@ static void on_attempt(struct world *world, void *subject, uint64_t timer)
 		mail->deferral = DEFERRAL_NONE;
 		mail->accepted_ms = world->now_ms;
 		mail_retry_in(world, mail, SECOND);
-	} else if (world->now_ms > expiry_ms(mail)) {
-		mail_finish(world, mail, holder, OUTCOME_EXPIRED);
+	} else if (world->now_ms > expiry_ms(world, mail)) {
+		expire(world, mail);
 	} else {
 		mail->backoff_ms = backoff_next(mail->backoff_ms, BACKOFF_FIRST_MS, BACKOFF_LAST_MS);
 		mail_retry_in(world, mail, mail->backoff_ms);

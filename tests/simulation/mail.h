@@ -41,7 +41,8 @@ enum outcome {
 	OUTCOME_FOREIGN_BY_HAND,    /* there is no pool, and the owner had not deleted it */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
 
-	OUTCOME_MISTYPED_MX, /* bounced: outside a pool no wildcard catches that */
+	OUTCOME_MISTYPED_MX,     /* bounced: outside a pool no wildcard catches that */
+	OUTCOME_OUTLASTED_QUEUE, /* expired at a relay, with --short-queue */
 
 	/* Bugs. */
 	OUTCOME_MISROUTED,
@@ -58,7 +59,10 @@ enum smtp_reply {
 };
 
 /* How long a member's MTA keeps a message (SPEC 8.11). */
-enum { RELAY_QUEUE_LIFETIME_MS = 14 * DAY };
+#define RELAY_QUEUE_LIFETIME_MS (INT64_C(30) * DAY)
+
+/* The same with --short-queue, so that ordinary faults outlast it. */
+enum { SHORT_QUEUE_LIFETIME_MS = 20 * MINUTE };
 
 struct mail {
 	unsigned number;

@@ -38,6 +38,7 @@ static const char usage[] =
         "  --only A,B       only these incidents, and more of them; implies --partial\n"
         "  --mild           a world with short faults, in which fewer checks are excused\n"
         "  --no-pool        addresses are set by hand in every seed, not every fourth\n"
+        "  --short-queue    relays keep mail for 20 minutes, so that some expires\n"
         "  --plain          a pool, fixed addresses, and none of the incidents of commands.c\n"
         "  --trace          print everything that happens\n"
         "  --digest         print a hash of all effects of each seed\n";
@@ -96,6 +97,7 @@ static void parse_options(int argc, char **argv, struct request *request)
 	        {"mild", no_argument, NULL, 'm'},
 	        {"byzantine", no_argument, NULL, 'b'},
 	        {"no-pool", no_argument, NULL, 'N'},
+	        {"short-queue", no_argument, NULL, 'Q'},
 	        {"plain", no_argument, NULL, 'l'},
 	        {"only", required_argument, NULL, 'o'},
 	        {"trace", no_argument, NULL, 't'},
@@ -143,6 +145,9 @@ static void parse_options(int argc, char **argv, struct request *request)
 			break;
 		case 'b':
 			options->byzantine = true;
+			break;
+		case 'Q':
+			options->short_queue = true;
 			break;
 		case 'N':
 			options->no_pool = true;
@@ -230,12 +235,12 @@ static void start_plan(struct campaign *campaign, const struct request *request)
 }
 
 /* Judges what concerns a whole run, and prints its tables. Returns false if the run fails by that. */
-static bool conclude(struct tally *tally, bool is_partial)
+static bool conclude(struct tally *tally, bool is_partial, bool expects_expiry)
 {
 	bool has_few_attempts = tally_check_attempts(tally, is_partial);
 
 	tally_print(tally);
-	return (is_partial || verdicts_are_complete(&tally->verdicts)) && has_few_attempts;
+	return (is_partial || verdicts_are_complete(&tally->verdicts, expects_expiry)) && has_few_attempts;
 }
 
 static bool run_campaign(const struct request *request)
@@ -249,7 +254,7 @@ static bool run_campaign(const struct request *request)
 	else
 		start_seeds(&campaign, request);
 	campaign_wait(&campaign);
-	passed = conclude(&campaign.tally, request->is_partial);
+	passed = conclude(&campaign.tally, request->is_partial, request->plan != NULL);
 	printf("\n%" PRIu64 " seeds, %" PRIu64 " failed\n", campaign.started, campaign.failed);
 	return passed && campaign.failed == 0;
 }
@@ -259,7 +264,7 @@ static bool run_seed(const struct simulation_options *options)
 	struct tally tally = {.messages = 0};
 	bool passed = simulation_run(options, &tally);
 
-	conclude(&tally, true);
+	conclude(&tally, true, false);
 	printf("\nSeed %" PRIu64 " has %s.\n", options->seed, passed ? "passed" : "failed");
 	return passed;
 }

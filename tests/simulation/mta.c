@@ -98,6 +98,7 @@ void mta_wipe_relay(struct mta *mta)
 	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
 	memset(mta->backlog, 0, sizeof mta->backlog);
+	memset(mta->expired, 0, sizeof mta->expired);
 }
 
 void mta_wipe(struct mta *mta)

@@ -5,9 +5,11 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "proto/core_view.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/dns.h"
+#include "tests/simulation/premises.h"
 
 enum {
 	SETTLE_MS = 90 * MINUTE,   /* after healing: a sender's longest back-off of 67 min, and a margin */
@@ -75,6 +77,8 @@ static const struct outcome_type {
 
 	[OUTCOME_MISTYPED_MX] = {"bounced: the owner mistyped a static MX",
 		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
+	[OUTCOME_OUTLASTED_QUEUE] = {"expired in a relay's short queue",
+		FATE_FAILED, .excuse = EXCUSE_OUTLASTED_QUEUE},
 
 	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_ASTRAY},
 	[OUTCOME_NO_ADDRESS] = {"bounced: the MX host has no address", .fate = FATE_FAILED},
@@ -172,6 +176,53 @@ static void check_byzantine_share(struct world *world, const struct domain *doma
 		        taken, count, domain->name, 100 * share);
 }
 
+static enum excuse excuse_expiry(const struct world *world, const struct mail *mail)
+{
+	const struct expiry_log *log = &mail->holder->mta.expired[mail->domain->index];
+
+	if (mail->holder->is_byzantine)
+		return EXCUSE_BYZANTINE_RELAY;
+	if (log->counter.count == 0 || log->since_ms > mail->ended_ms)
+		return EXCUSE_DISK_LOST;
+	if (mail->domain->has_moved)
+		return EXCUSE_DOMAIN_MOVED;
+	if (mail->ended_ms > world->now_ms - RECOVERY_MS)
+		return EXCUSE_BOUND_OUT_OF_REACH;
+	return are_connected(world, mail->holder, mail->domain->home) ? EXCUSE_NONE : EXCUSE_RELAY_CUT_OFF;
+}
+
+/* Returns how many messages the owner's status shows as expired at `relay`. */
+static uint64_t count_shown_expiries(const struct node *owner, const struct node *relay)
+{
+	struct node_view view = core_view_node(owner->core);
+
+	for (unsigned i = 0; i < view.warning_count; i++) {
+		const struct finding *warning = &view.warnings[i];
+
+		if (warning->code == FINDING_MAIL_EXPIRED &&
+		        memcmp(warning->member, relay->key, KEY_SIZE) == 0)
+			return warning->count;
+	}
+	return 0;
+}
+
+/* Checks that each message that has expired at a relay is counted in its owner's status (SPEC 6.2). */
+static void check_expiries(struct world *world)
+{
+	unsigned counts[WORLD_NODES_MAX][WORLD_NODES_MAX] = {{0}}; /* by owner and relay */
+
+	for (unsigned i = 0; i < world->mail->count; i++) {
+		const struct mail *mail = world->mail->all[i];
+		const struct node *owner = mail->domain->home, *relay = mail->holder;
+
+		if (mail->outcome != OUTCOME_OUTLASTED_QUEUE ||
+		        !rule_applies(world, RULE_EXPIRY_REPORTED, excuse_expiry(world, mail)))
+			continue;
+		if (++counts[owner->index][relay->index] > count_shown_expiries(owner, relay))
+			report(world, RULE_EXPIRY_REPORTED, mail, "bounced without its owner being told");
+	}
+}
+
 static double mean_attempts(const struct tally *tally)
 {
 	return tally->routable > 0 ? (double)tally->attempts / (double)tally->routable : 0;
@@ -197,6 +248,7 @@ void outcomes_check(struct world *world, struct tally *tally)
 		return;
 	for (unsigned i = 0; i < world->mail->count; i++)
 		check_delay(world, world->mail->all[i]);
+	check_expiries(world);
 	for (unsigned i = 0; i < world->domain_count; i++)
 		check_byzantine_share(world, &world->domains[i]);
 	if (rule_applies(world, RULE_FEW_ATTEMPTS,

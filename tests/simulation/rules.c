@@ -50,6 +50,7 @@ static const struct description rules[RULE_COUNT] = {
 
 	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "only a relay gets a member's mail"},
 	[RULE_MAIL_ARRIVES] = {"mail-arrives", "no message bounces or is lost"},
+	[RULE_EXPIRY_REPORTED] = {"expiry-reported", "an owner sees what has expired at a friend's relay"},
 	[RULE_RIGHT_HOME] = {"right-home", "a message is delivered where the owner wants it"},
 	[RULE_ON_TIME] = {"on-time", "once faults have ended, a message takes an hour at most"},
 	[RULE_QUEUE_FLUSHED] = {"queue-flushed", "and a relay's queue is empty in 15 min"},
@@ -87,6 +88,7 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_STALE_RESOLVER] = "the sender's resolver ignores TTLs",
 	[EXCUSE_OLD_HOME_BLIND] = "the old home itself could not follow the move",
 	[EXCUSE_DISK_LOST] = "the relay's disk was lost",
+	[EXCUSE_OUTLASTED_QUEUE] = "a fault outlasted the short queue; see expiry-reported",
 	[EXCUSE_BROKEN_RELAY] = "the relay's own rules were broken; see broken-leaves",
 	[EXCUSE_BYZANTINE_RELAY] = "a Byzantine friend misuses its place as a relay",
 	[EXCUSE_ROUTE_HELD] = "the mail was held or forwarded, or the relay was restored from a backup",
@@ -167,12 +169,12 @@ void verdicts_print(const struct verdicts *verdicts)
 		print_rule(verdicts, rule);
 }
 
-bool verdicts_are_complete(const struct verdicts *verdicts)
+bool verdicts_are_complete(const struct verdicts *verdicts, bool expects_expiry)
 {
 	bool is_complete = true;
 
 	for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
-		if (verdicts->judged[rule] > 0)
+		if (verdicts->judged[rule] > 0 || (rule == RULE_EXPIRY_REPORTED && !expects_expiry))
 			continue;
 		printf("FAILED: the rule %s was never judged. Run more seeds, or add --partial.\n",
 		        rule_name(rule));

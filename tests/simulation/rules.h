@@ -57,6 +57,7 @@ enum rule {
 	/* Messages: outcomes.h. */
 	RULE_ONLY_RELAYS_GET_MAIL,
 	RULE_MAIL_ARRIVES,
+	RULE_EXPIRY_REPORTED,
 	RULE_RIGHT_HOME,
 	RULE_ON_TIME,
 	RULE_QUEUE_FLUSHED,
@@ -96,6 +97,7 @@ enum excuse {
 	EXCUSE_STALE_RESOLVER,
 	EXCUSE_OLD_HOME_BLIND,
 	EXCUSE_DISK_LOST,
+	EXCUSE_OUTLASTED_QUEUE,
 	EXCUSE_BROKEN_RELAY,
 	EXCUSE_BYZANTINE_RELAY,
 	EXCUSE_ROUTE_HELD,
@@ -132,5 +134,6 @@ void verdicts_add(struct verdicts *sum, const struct verdicts *part);
 /* Prints the table of rules with their excuses. */
 void verdicts_print(const struct verdicts *verdicts);
 
-/* Names each rule that was never judged. Returns false if there is one. */
-bool verdicts_are_complete(const struct verdicts *verdicts);
+/* Names each rule that was never judged. Returns false if there is one. Mail expires only with --short-queue,
+ * so RULE_EXPIRY_REPORTED counts only if `expects_expiry`. */
+bool verdicts_are_complete(const struct verdicts *verdicts, bool expects_expiry);

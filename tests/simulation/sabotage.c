@@ -335,6 +335,7 @@ static const struct saboteur {
 
         [RULE_ONLY_RELAYS_GET_MAIL] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_MAIL_ARRIVES] = {freeze_zone, "change-address", FOUNDERS_ONLY},
+        [RULE_EXPIRY_REPORTED] = {drop_queue_listings, "break-machine", FOUNDERS_ONLY},
         [RULE_RIGHT_HOME] = {route_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_ON_TIME] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
         [RULE_QUEUE_FLUSHED] = {drop_flushes, "break-machine", FOUNDERS_ONLY},
@@ -352,6 +353,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->only = saboteur->incidents;
 	options->byzantine = saboteur->company == WITH_BYZANTINE;
 	options->mild = saboteur->company != WITH_NEWCOMERS;
+	options->short_queue = rule == RULE_EXPIRY_REPORTED;
 	options->nodes = SIMULATION_NODES_MIN + 1;
 	options->days = 0.2;
 	return saboteur->intercept != NULL;

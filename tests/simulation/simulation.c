@@ -203,6 +203,7 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	world->is_sabotaged = options->is_sabotaged;
 	world->sabotaged_rule = options->sabotaged_rule;
 	world->is_mild = options->mild;
+	world->queue_lifetime_ms = options->short_queue ? SHORT_QUEUE_LIFETIME_MS : RELAY_QUEUE_LIFETIME_MS;
 	world->wants_trace = options->trace;
 	world->wants_digest = options->digest;
 	world->heal_ms =

@@ -20,6 +20,7 @@ struct simulation_options {
 	bool mild;
 	/* A world with a pool and fixed addresses, and without the incidents of commands.h. */
 	bool plain;
+	bool short_queue;  /* relays keep mail for minutes instead of weeks */
 	bool no_pool;      /* whatever the seed */
 	bool byzantine;    /* add Byzantine members, whatever the seed */
 	bool trace;        /* print everything that happens */

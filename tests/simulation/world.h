@@ -128,6 +128,10 @@ struct mta {
 		uint64_t count, kib;
 		int64_t since_ms;
 	} backlog[WORLD_DOMAINS_MAX]; /* bulk mail in its queue, which is counted but not tracked */
+	struct expiry_log {
+		struct expiry_counter counter;
+		int64_t since_ms;
+	} expired[WORLD_DOMAINS_MAX];
 };
 
 /* One member's machine. Arrays of WORLD_NODES_MAX are indexed by the other node's `index`. */
@@ -263,7 +267,8 @@ struct world {
 	int64_t heal_ms;         /* all faults end then, and no new ones begin */
 	int64_t edited_ms;       /* of the latest change of any node's configuration, or loss of its state */
 	int64_t silent_until_ms; /* the latest of all nodes */
-	bool is_mild;            /* see struct simulation_options */
+	int64_t queue_lifetime_ms; /* at every relay */
+	bool is_mild;              /* see struct simulation_options */
 	bool wants_trace;
 	bool wants_digest;
 	uint64_t digest; /* FNV-1a over every effect of every core */
