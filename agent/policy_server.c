@@ -19,29 +19,28 @@ enum {
 
 /* The attributes that we use. One that is missing or too long is empty. */
 struct request {
-	char fingerprint[VALUE_SIZE], sender[VALUE_SIZE], recipient[VALUE_SIZE];
+	char fingerprint[VALUE_SIZE], sender[VALUE_SIZE], recipient[VALUE_SIZE], helo_name[VALUE_SIZE];
 	char instance[VALUE_SIZE]; /* the same for all recipients of a transaction */
 };
 
-/* The transaction in which a recipient was last permitted, and with which action. */
-struct transaction {
-	char instance[VALUE_SIZE];
-	const char *action; /* NULL: there was none yet */
-};
-
-/* What Postfix does after each verdict of meshd. main.cf defines the first two. */
+/* What Postfix does after each verdict of meshd. main.cf defines the first four. */
 static const struct outcome {
 	const char *verdict, *action;
 	bool is_permitted;
 } outcomes[] = {
         {"permit", "meshd_by_mx", true},
         {"permit_static", "meshd_by_route", true},
+        {"permit_literal", "meshd_literal_by_mx", true},
+        {"permit_static_literal", "meshd_literal_by_route", true},
         {"testing", "DEFER this server is testing its outgoing port 25", false},
         {"disabled", "DEFER this server relays no outgoing mail", false},
         {"unknown_key", "DEFER no friend has this TLS key", false},
         {"null_sender", "DEFER this server's operator has not agreed to carry bounces", false},
         {"foreign_sender", "DEFER the MX of the sender's domain doesn't name this friend", false},
         {"limit_reached", "DEFER this friend's daily limit of recipients is reached", false},
+        {"bounce_limit", "DEFER bounces and auto-replies stop at half of this friend's daily limit", false},
+        {"over_quota", "DEFER too much of this friend's outbound mail is queued here", false},
+        {"other_path", "452 4.5.3 this recipient needs a transaction of its own", false},
         {"port_blocked", "DEFER this server's outgoing port 25 is blocked", false},
 };
 static const struct outcome no_answer = {"", "DEFER meshd does not answer", false};
@@ -68,6 +67,7 @@ static bool read_request(struct request *request)
 		take_attribute(line, "ccert_pubkey_fingerprint=", request->fingerprint);
 		take_attribute(line, "sender=", request->sender);
 		take_attribute(line, "recipient=", request->recipient);
+		take_attribute(line, "policy_context=", request->helo_name);
 		take_attribute(line, "instance=", request->instance);
 	}
 	free(line);
@@ -92,9 +92,11 @@ static void normalize(char *text, char separator)
 	*out = '\0';
 }
 
-static const struct outcome *ask_meshd(const struct paths *paths, struct request *request)
+static const struct outcome *ask_meshd(
+        const struct paths *paths, struct request *request, char *earlier_recipient)
 {
-	char *arguments[] = {request->fingerprint, request->sender, request->recipient};
+	char *arguments[] = {request->fingerprint, request->sender, request->recipient, request->helo_name,
+	        earlier_recipient};
 	json_t *response =
 	        control_socket_call(paths, OUTBOUND_TIMEOUT_S, "policy", ARRAY_COUNT(arguments), arguments);
 	const char *verdict =
@@ -109,41 +111,34 @@ static const struct outcome *ask_meshd(const struct paths *paths, struct request
 	return outcome;
 }
 
-/* Postfix gives all recipients of a message the same way out: that of the last. So they have to agree. */
-static const char *join_transaction(
-        struct transaction *last, const struct request *request, const char *action)
-{
-	if (last->action != NULL && last->action != action && strcmp(last->instance, request->instance) == 0)
-		return "452 4.5.3 this recipient needs a transaction of its own";
-	memcpy(last->instance, request->instance, VALUE_SIZE);
-	last->action = action;
-	return action;
-}
-
-static void serve_outbound(const struct paths *paths, struct request *request, struct transaction *last)
+/* `permitted` is the last request that was permitted, and is updated. */
+static void serve_outbound(const struct paths *paths, struct request *request, struct request *permitted)
 {
 	const struct outcome *outcome;
 
+	if (strcmp(permitted->instance, request->instance) != 0)
+		permitted->recipient[0] = '\0';
 	normalize(request->fingerprint, ':');
-	outcome = ask_meshd(paths, request);
+	outcome = ask_meshd(paths, request, permitted->recipient);
 	for (unsigned polls = 0; polls < TESTING_POLLS_MAX && strcmp(outcome->verdict, "testing") == 0;
 	        polls++) {
 		nanosleep(&(struct timespec){.tv_nsec = TESTING_POLL_MS * 1000000L}, NULL);
-		outcome = ask_meshd(paths, request);
+		outcome = ask_meshd(paths, request, permitted->recipient);
 	}
-	answer(outcome->is_permitted ? join_transaction(last, request, outcome->action) : outcome->action);
+	if (outcome->is_permitted)
+		*permitted = *request;
+	answer(outcome->action);
 }
 
 int policy_server_main(const struct paths *paths, const char *name)
 {
-	struct transaction last = {.action = NULL};
-	struct request request;
+	struct request request, permitted = {.recipient = ""};
 
 	if (strcmp(name, "outbound") != 0) {
 		fputs("no such policy\n", stderr);
 		return EXIT_FAILURE;
 	}
 	while (read_request(&request))
-		serve_outbound(paths, &request, &last);
+		serve_outbound(paths, &request, &permitted);
 	return EXIT_SUCCESS;
 }

@@ -110,6 +110,16 @@ static void define_identity(FILE *out, const struct paths *paths, const struct s
 	define_list(out, "labels", &labels);
 }
 
+/* Defines friend_addresses: each friend's VPN address, followed by a space. */
+static void define_friend_addresses(FILE *out, const struct settings *settings)
+{
+	struct buffer list = {.max = SIZE_MAX};
+
+	for (unsigned i = 0; i < settings->friend_count; i++)
+		buffer_append_texts(&list, address_text(&settings->friends[i].endpoint.address).text, " ");
+	define_list(out, "friend_addresses", &list);
+}
+
 /* Writes the scripts' configuration variables to `out`, or exports them if `out` is NULL. */
 static void define_variables(FILE *out, const struct cli *cli, const struct config *config)
 {
@@ -132,6 +142,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define_identity(out, paths, settings);
 	define(out, "mta", mta_names[config_mta(config)]);
 	define_address(out, "vpn_address", &settings->vpn.address);
+	define_friend_addresses(out, settings);
 	define_number(out, "port", settings->vpn.port);
 	define_number(out, "ingress_port", config->ingress_port);
 	define_address(out, "public4", &public.address4);

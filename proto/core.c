@@ -110,6 +110,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		routes_restore_route(&core->routes, value);
 	} else if (has_prefix(name, PERSIST_NEXT_HOP)) {
 		routes_restore_next_hop(&core->routes, value);
+	} else if (has_prefix(name, PERSIST_OUTBOUND_USAGE)) {
+		outbound_policy_restore(&core->outbound_policy, value);
 	} else if (has_prefix(name, PERSIST_RECIPIENTS)) {
 		recipient_maps_restore(&core->recipient_maps, value);
 	}
@@ -321,11 +323,11 @@ void core_set_network(struct core *core, struct timestamp now, const struct netw
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request)
 {
+	const struct outbound_policy_inputs inputs = {&core->members, &core->routes, &core->queue};
 	enum outbound_verdict verdict;
 
 	core->ctx.now = now;
-	verdict = outbound_policy_check(
-	        &core->outbound_policy, &core->ctx, &core->members, &core->routes, request);
+	verdict = outbound_policy_check(&core->outbound_policy, &core->ctx, &inputs, request);
 	core_run_all(core);
 	return verdict;
 }

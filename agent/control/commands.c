@@ -12,7 +12,7 @@
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
-enum { ARGUMENTS_MAX = 3 };
+enum { ARGUMENTS_MAX = 5 };
 
 /* A parsed request. The strings are borrowed from its JSON; absent arguments are NULL. */
 struct call {
@@ -155,12 +155,17 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	static const char *const verdict_names[OUTBOUND_VERDICTS] = {
 	        [OUTBOUND_OK] = "permit",
 	        [OUTBOUND_OK_STATIC] = "permit_static",
+	        [OUTBOUND_OK_LITERAL] = "permit_literal",
+	        [OUTBOUND_OK_STATIC_LITERAL] = "permit_static_literal",
 	        [OUTBOUND_TESTING] = "testing",
 	        [OUTBOUND_DISABLED] = "disabled",
 	        [OUTBOUND_UNKNOWN_KEY] = "unknown_key",
 	        [OUTBOUND_NULL_SENDER] = "null_sender",
 	        [OUTBOUND_FOREIGN_SENDER] = "foreign_sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit_reached",
+	        [OUTBOUND_BOUNCE_LIMIT] = "bounce_limit",
+	        [OUTBOUND_OVER_QUOTA] = "over_quota",
+	        [OUTBOUND_OTHER_PATH] = "other_path",
 	        [OUTBOUND_PORT_BLOCKED] = "port_blocked",
 	};
 	uint8_t pin[PIN_SIZE];
@@ -169,6 +174,8 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	        .pin = has_pin ? pin : NULL,
 	        .sender = call->arguments[1] != NULL ? call->arguments[1] : "",
 	        .recipient = call->arguments[2] != NULL ? call->arguments[2] : "",
+	        .helo_name = call->arguments[3] != NULL ? call->arguments[3] : "",
+	        .earlier_recipient = call->arguments[4] != NULL ? call->arguments[4] : "",
 	};
 	enum outbound_verdict verdict = core_outbound_check(agent->core, call->now, &request);
 
@@ -194,7 +201,7 @@ static const struct command {
         {"queue-answers", 1, 1, run_queue_answers},
         {"log", 0, 2, run_log},
         {"reload", 0, 0, run_reload},
-        {"policy", 1, 3, run_policy},
+        {"policy", 1, 5, run_policy},
 };
 
 /* Fills `call` from a request. Returns NULL, or the code of the error. */

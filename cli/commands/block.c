@@ -8,6 +8,7 @@
 #include "cli/commands/parting.h"
 #include "cli/control_client.h"
 #include "cli/render/text.h"
+#include "cli/script.h"
 #include "cli/vpn.h"
 #include "store/identity.h"
 
@@ -67,9 +68,31 @@ static bool resolve_member(const struct cli *cli, const struct config *config, u
 	return is_known;
 }
 
+/* Keeps the outbound mail that `friend` has queued at this exit from leaving. */
+static enum exit_status return_outbound_mail(const struct edit *edit, const struct friend *friend)
+{
+	struct address_text address = address_text(&friend->endpoint.address);
+	struct domain_list domains = {.count = 0};
+	struct buffer input = {.max = SIZE_MAX};
+	enum exit_status status;
+
+	add_routed_domains(edit->cli, friend->key, &domains);
+	for (unsigned i = 0; i < domains.count; i++)
+		buffer_append_texts(&input, domains.names[i], " ");
+	buffer_append(&input, "", 1);
+	status = script_run_with_input(edit->cli, &edit->config, "instance/return-outbound.sh",
+	        (const char *const[]){address.text, NULL}, (const char *)buffer_bytes(&input).data);
+	buffer_fini(&input);
+	domain_list_fini(&domains);
+	if (status != EXIT_OK)
+		return fail("meshctl queue", "%s", _("its queued outbound mail could not be stopped"));
+	return EXIT_OK;
+}
+
 static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], const char *name)
 {
 	const struct friend *friend = friend_by_key(&edit->config.settings, key);
+	const struct former_friend *former = settings_former(&edit->config.settings, key);
 	const char *typed = edit->cli->argv[0];
 	const struct blocked *blocked;
 	char date[sizeof "2026-12-21"], entry[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + sizeof date];
@@ -97,7 +120,9 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        "Members that you know only through it keep their names in the pool for 14 days.\n"
 	        "Was that server stolen? Then ask your friends to type: meshctl block %s\n"),
 	        typed, typed, key_text(key).text);
-	return EXIT_OK;
+	if (!settings_has_relay_mta(&edit->config.settings) || (friend == NULL && former == NULL))
+		return EXIT_OK;
+	return return_outbound_mail(edit, friend != NULL ? friend : &former->friend);
 }
 
 enum exit_status command_block(struct cli *cli)

@@ -4,6 +4,7 @@
 enum {
 	SMTP_NO_STORAGE = 452,
 	SMTP_BAD_SYNTAX = 501,
+	SMTP_REJECTED = 550,
 	SMTP_TOO_LARGE = 552,
 };
 
@@ -100,6 +101,9 @@ unsigned exit_reply_code(const struct exchange_result *result)
 	if (code / 100 == 2)
 		return EXIT_ACCEPTED;
 	if (code == SMTP_BAD_SYNTAX && is_about_address)
+		return code;
+	/* Only a 1.1 exit replies 550 here, by a check of the From header that also hits legitimate mail. */
+	if (code / 100 == 5 && code != SMTP_REJECTED && result->step == STEP_MESSAGE)
 		return code;
 	if ((code == SMTP_TOO_LARGE || code == SMTP_NO_STORAGE) && result->step >= STEP_MAIL)
 		return code;

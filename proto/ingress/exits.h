@@ -47,8 +47,9 @@ bool exits_follow(struct smarthost_status *status, const struct exit_list *exits
 
 /*
  * Returns the code with which the server is answered: EXIT_ACCEPTED, or mostly EXIT_DEFERRED. An exit's 5xx
- * may be its own mistake, and another exit may take the message. So only 501 for an address and 552 for the
- * size are passed on. So is 452, after which the server sends the other recipients anew.
+ * may be its own mistake, and another exit may take the message. Only 501 for an address, 552 for the size
+ * and a rejection of the message itself are final. 452 is passed on too, so that the server sends the
+ * remaining recipients in a new transaction.
  */
 unsigned exit_reply_code(const struct exchange_result *result);
 

@@ -139,7 +139,7 @@ static bool on_auth(struct submission *session, struct submission_rules rules, s
 static bool is_own_sender(const struct envelope *envelope, const struct settings *settings)
 {
 	return envelope->sender[0] == '\0' ||
-	       (sender_risk(envelope) == ADDRESS_SAFE &&
+	       (sender_risk(envelope) == ADDRESS_SAFE && strchr(envelope->sender, '"') == NULL &&
 	               settings_claims(settings, mail_address_domain(envelope->sender).text));
 }
 

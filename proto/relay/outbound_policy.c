@@ -3,15 +3,33 @@
 
 #include <stdlib.h>
 
+#include "proto/relay/persist.h"
 #include "proto/util/sorted.h"
 
 enum { LIMIT_PERIOD_MS = 24 * 60 * 60 * 1000 };
 
 struct outbound_usage {
 	uint8_t member[KEY_SIZE];
-	int64_t period_end_ms; /* monotonic: a day after the first recipient that is counted */
+	int64_t period_end_ms; /* wall clock: a day after the first recipient that is counted */
 	unsigned recipients;
 };
+
+static const struct field usage_fields[] = {
+        FIELD(FIELD_COPY, struct outbound_usage, member, 0),
+        FIELD(FIELD_UINT, struct outbound_usage, period_end_ms, INT64_MAX),
+        FIELD(FIELD_UINT, struct outbound_usage, recipients, UINT32_MAX),
+};
+static const struct schema usage_schema = {SCHEMA(struct outbound_usage, usage_fields)};
+
+void outbound_policy_restore(struct outbound_policy *policy, struct bytes value)
+{
+	struct outbound_usage stored, *usage;
+
+	if (!persist_decode(value, &usage_schema, &stored))
+		return;
+	usage = sorted_get_or_insert(&policy->usage, &policy->count, sizeof *usage, stored.member);
+	*usage = stored;
+}
 
 void outbound_policy_fini(struct outbound_policy *policy)
 {
@@ -59,27 +77,36 @@ static bool has_open_route(const struct routes *routes, const struct member *fri
 	return false;
 }
 
+/* A period also ends if the clock is set back to before its start. It could last for years otherwise. */
+static bool is_current(const struct outbound_usage *usage, const struct context *ctx)
+{
+	return ctx->now.wall_ms < usage->period_end_ms &&
+	       ctx->now.wall_ms >= usage->period_end_ms - LIMIT_PERIOD_MS;
+}
+
 unsigned outbound_policy_used(
         const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE])
 {
 	const struct outbound_usage *usage =
 	        sorted_find(policy->usage, policy->count, sizeof *usage, friend, by_key);
 
-	return usage != NULL && ctx->now.mono_ms < usage->period_end_ms ? usage->recipients : 0;
+	return usage != NULL && is_current(usage, ctx) ? usage->recipients : 0;
 }
 
-static void count_recipient(
-        struct outbound_policy *policy, const struct context *ctx, const struct member *friend)
+static void count_recipient(struct outbound_policy *policy, struct context *ctx, const struct member *friend)
 {
 	struct outbound_usage *usage =
 	        sorted_get_or_insert(&policy->usage, &policy->count, sizeof *usage, friend->key);
 
-	if (ctx->now.mono_ms >= usage->period_end_ms) {
-		usage->period_end_ms = ctx->now.mono_ms + LIMIT_PERIOD_MS;
+	if (!is_current(usage, ctx)) {
+		usage->period_end_ms = ctx->now.wall_ms + LIMIT_PERIOD_MS;
 		usage->recipients = 0;
 	}
 	usage->recipients++;
 	policy->generation++;
+	persist_put(ctx, PERSIST_OUTBOUND_USAGE, bytes_of(friend->key, KEY_SIZE), &usage_schema, usage);
+	/* An empty queue is rarely listed, and the quota depends on the listing. */
+	task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms + job_types[JOB_QUEUE].task.interval_ms);
 }
 
 static void log_deferral(struct context *ctx, const struct member *client, enum outbound_verdict verdict)
@@ -90,6 +117,8 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
 	        [OUTBOUND_NULL_SENDER] = "null-sender",
 	        [OUTBOUND_FOREIGN_SENDER] = "foreign-sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit-reached",
+	        [OUTBOUND_BOUNCE_LIMIT] = "bounce-limit",
+	        [OUTBOUND_OVER_QUOTA] = "over-quota",
 	        [OUTBOUND_PORT_BLOCKED] = "port-blocked",
 	};
 
@@ -98,28 +127,54 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
 	                           .cause = causes[verdict]});
 }
 
+/*
+ * Tests the friend's deferred outbound mail against its quota (SPEC 8.12). Inbound mail is counted
+ * separately, so that neither direction can stop the other. Null-sender mail can stop only more of its kind.
+ */
+static bool is_over_quota(const struct context *ctx, const struct outbound_policy_inputs *inputs,
+        const struct member *friend, bool is_null_sender)
+{
+	uint64_t messages = 0, kib = 0;
+
+	for (unsigned i = 0; i < inputs->queue->leaving_count; i++) {
+		const struct queue_stats *stats = &inputs->queue->leaving[i];
+
+		if (routes_find_owned(inputs->routes, stats->domain, friend->key) != NULL ||
+		        (is_null_sender && strcmp(stats->domain, NULL_SENDER_DOMAIN) == 0)) {
+			messages += stats->count;
+			kib += stats->kib;
+		}
+	}
+	return route_policy_is_over_quota(settings_queue_quota(ctx->settings, friend->key), messages, kib);
+}
+
 /* Decides whether `client`, which may be NULL, may send one more message from `sender`. */
 static enum outbound_verdict check_client(const struct outbound_policy *policy, const struct context *ctx,
-        const struct routes *routes, const struct member *client, const char *sender)
+        const struct outbound_policy_inputs *inputs, const struct member *client, const char *sender)
 {
 	const struct settings *settings = ctx->settings;
-	const struct route *route = find_open_route(routes, sender);
+	const struct route *route = find_open_route(inputs->routes, sender);
+	bool is_null_sender = sender[0] == '\0';
+	unsigned used;
 
 	if (!settings_is_exit(settings) || settings->drain)
 		return OUTBOUND_DISABLED;
 	if (client == NULL)
 		return OUTBOUND_UNKNOWN_KEY;
-	if (sender[0] == '\0') {
+	if (is_null_sender) {
 		if (!settings->outbound_bounces)
 			return OUTBOUND_NULL_SENDER;
-		if (!has_open_route(routes, client))
+		if (!has_open_route(inputs->routes, client))
 			return OUTBOUND_FOREIGN_SENDER;
 	} else if (route == NULL || !route_is_owned_by(route, client->key)) {
 		return OUTBOUND_FOREIGN_SENDER;
 	}
-	if (outbound_policy_used(policy, ctx, client->key) >= settings->outbound_limit)
+	used = outbound_policy_used(policy, ctx, client->key);
+	if (used >= settings->outbound_limit)
 		return OUTBOUND_LIMIT_REACHED;
-	return OUTBOUND_OK;
+	if (is_null_sender && 2 * used >= settings->outbound_limit)
+		return OUTBOUND_BOUNCE_LIMIT;
+	return is_over_quota(ctx, inputs, client, is_null_sender) ? OUTBOUND_OVER_QUOTA : OUTBOUND_OK;
 }
 
 static bool is_probe_sender(const char *sender)
@@ -130,11 +185,13 @@ static bool is_probe_sender(const char *sender)
 	       bytes_equal(bytes_of(sender, (size_t)(at_sign - sender)), text_bytes(OUTBOUND_PROBE_USER));
 }
 
-static bool has_static_route(const struct context *ctx, const struct routes *routes, const char *recipient)
+/* On this machine, the MX of our own domains may resolve to a private address, which the MTA ignores. */
+static bool bypasses_mx(const struct context *ctx, const struct routes *routes, const char *recipient)
 {
 	const struct route *route = find_open_route(routes, recipient);
 
-	return route != NULL && settings_static_route(ctx->settings, route->domain) != NULL;
+	return route != NULL && (settings_static_route(ctx->settings, route->domain) != NULL ||
+	                                route_is_owned_by(route, ctx->key));
 }
 
 /* Returns the route of `name` or of its nearest parent domain that has one, or NULL. */
@@ -158,12 +215,15 @@ enum bounce_helo outbound_policy_bounce_helo(
 }
 
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
-        const struct members *members, const struct routes *routes, const struct outbound_request *request)
+        const struct outbound_policy_inputs *inputs, const struct outbound_request *request)
 {
+	const struct routes *routes = inputs->routes;
 	const struct route *route = find_open_route(routes, request->sender);
-	const struct member *client = request->pin != NULL ? find_client(members, request->pin, route) : NULL;
-	enum outbound_verdict verdict = check_client(policy, ctx, routes, client, request->sender);
+	const struct member *client =
+	        request->pin != NULL ? find_client(inputs->members, request->pin, route) : NULL;
+	enum outbound_verdict verdict = check_client(policy, ctx, inputs, client, request->sender);
 	bool is_probe = is_probe_sender(request->sender);
+	bool is_static = bypasses_mx(ctx, routes, request->recipient);
 
 	if (verdict == OUTBOUND_OK && !is_probe &&
 	        exit_port_offer(&policy->port, ctx, mail_address_domain(request->recipient).text))
@@ -176,6 +236,12 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 		log_deferral(ctx, client, verdict);
 		return verdict;
 	}
+	if (request->earlier_recipient[0] != '\0' &&
+	        bypasses_mx(ctx, routes, request->earlier_recipient) != is_static)
+		return OUTBOUND_OTHER_PATH;
 	count_recipient(policy, ctx, client);
-	return has_static_route(ctx, routes, request->recipient) ? OUTBOUND_OK_STATIC : OUTBOUND_OK;
+	if (request->sender[0] == '\0' &&
+	        outbound_policy_bounce_helo(routes, client->key, request->helo_name) == BOUNCE_HELO_LITERAL)
+		return is_static ? OUTBOUND_OK_STATIC_LITERAL : OUTBOUND_OK_LITERAL;
+	return is_static ? OUTBOUND_OK_STATIC : OUTBOUND_OK;
 }

@@ -5,13 +5,12 @@
  *
  * The client must show a TLS key that a friend's card pins, the sender must be
  * in a domain that is routed to that friend, and the friend must be within its
- * daily limit. The counters start anew when meshd does. Nothing is accepted while outgoing port 25 is
- * blocked.
+ * daily limit and its queue quota. Nothing is accepted while outgoing port 25 is blocked.
  *
- * The null sender needs the operator's agreement. A friend's bounces can go to forged senders, and receivers
- * check SPF for them against the HELO name, which is this relay's.
+ * The null sender needs the operator's agreement. Anyone can provoke a friend's bounces, so they stop at
+ * half the daily limit.
  *
- * Log events: EVENT_OUTBOUND_DEFERRED.
+ * Effects: EFFECT_PERSIST. Log events: EVENT_OUTBOUND_DEFERRED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -19,6 +18,18 @@
 #include "proto/relay/exit_port.h"
 #include "proto/relay/outbound_verdict.h"
 #include "proto/relay/routes.h"
+
+#define PERSIST_OUTBOUND_USAGE "sent "
+
+/* In a queue listing, the sender domain of all friends' null-sender mail, which it cannot tell apart. */
+#define NULL_SENDER_DOMAIN "null-sender.invalid"
+
+/* All are borrowed. */
+struct outbound_policy_inputs {
+	const struct members *members;
+	const struct routes *routes;
+	const struct queue_monitor *queue;
+};
 
 /* All zeroes: no recipient has been counted. */
 struct outbound_policy {
@@ -31,12 +42,15 @@ struct outbound_policy {
 /* Frees the counters. */
 void outbound_policy_fini(struct outbound_policy *policy);
 
+/* Restores a record of kind PERSIST_OUTBOUND_USAGE. A damaged one is ignored. */
+void outbound_policy_restore(struct outbound_policy *policy, struct bytes value);
+
 /*
  * Decides on one recipient, and counts it if it is accepted. A probe gets the verdict that the latest test of
  * the port gives, and is neither counted nor logged.
  */
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
-        const struct members *members, const struct routes *routes, const struct outbound_request *request);
+        const struct outbound_policy_inputs *inputs, const struct outbound_request *request);
 
 /* Returns how many recipients of its daily limit the friend has used. */
 unsigned outbound_policy_used(

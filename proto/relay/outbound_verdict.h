@@ -9,17 +9,12 @@
 /* The local part of a probe's sender. submission.cf lets no message follow such a sender. */
 #define OUTBOUND_PROBE_USER "mesh-probe"
 
-/* One recipient. The addresses are as the client gave them, without angle brackets. */
-struct outbound_request {
-	const uint8_t *pin; /* PIN_SIZE bytes: of the client's certificate; NULL: it showed none */
-	const char *sender;
-	const char *recipient;
-};
-
 enum outbound_verdict {
 	OUTBOUND_OK,
-	OUTBOUND_OK_STATIC, /* a static route takes the place of the recipient's MX: deliver to our port 25 */
-	OUTBOUND_TESTING,   /* outgoing port 25 is being tested: ask again in a moment */
+	OUTBOUND_OK_STATIC,         /* deliver to our own port 25 instead of the recipient's MX */
+	OUTBOUND_OK_LITERAL,        /* greet with our address literal instead of our HELO name */
+	OUTBOUND_OK_STATIC_LITERAL, /* both */
+	OUTBOUND_TESTING,           /* outgoing port 25 is being tested: ask again in a moment */
 
 	/* After each of these the MTA defers the recipient (4xx). */
 	OUTBOUND_DISABLED,       /* `outbound_limit` is 0, or the setting `observe` or `drain` is on */
@@ -27,6 +22,18 @@ enum outbound_verdict {
 	OUTBOUND_NULL_SENDER,    /* MAIL FROM:<>, without the setting `outbound_bounces` */
 	OUTBOUND_FOREIGN_SENDER, /* the sender's domain is not routed to this friend */
 	OUTBOUND_LIMIT_REACHED,  /* the friend has used up its recipients for the day */
+	OUTBOUND_BOUNCE_LIMIT,   /* MAIL FROM:<>, and the friend has used up half of them */
+	OUTBOUND_OVER_QUOTA,     /* the friend's deferred outbound mail has reached its queue quota */
+	OUTBOUND_OTHER_PATH,     /* the MTA sends all recipients of a message by the same path */
 	OUTBOUND_PORT_BLOCKED,   /* our outgoing port 25 is blocked */
 	OUTBOUND_VERDICTS
+};
+
+/* One recipient. The addresses are as the client gave them, without angle brackets. */
+struct outbound_request {
+	const uint8_t *pin; /* PIN_SIZE bytes: of the client's certificate; NULL: it showed none */
+	const char *sender;
+	const char *recipient;
+	const char *helo_name;         /* the MTA's; "": unknown */
+	const char *earlier_recipient; /* one that was accepted in this transaction; "": none */
 };

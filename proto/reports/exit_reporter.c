@@ -30,6 +30,8 @@ static void add_stuck_mail(
 	for (unsigned i = 0; i < inputs->queue->leaving_count; i++) {
 		const struct queue_stats *stats = &inputs->queue->leaving[i];
 
+		if (strcmp(stats->domain, NULL_SENDER_DOMAIN) == 0)
+			continue;
 		if (friend != NULL && routes_find_owned(inputs->routes, stats->domain, friend) == NULL)
 			continue;
 		if (report->stuck == 0 || stats->oldest_s < report->stuck_oldest_s) {

@@ -38,8 +38,12 @@ def ask(build, prefix):
 def test_each_outbound_request_is_passed_on_with_its_own_attributes(ask, meshd):
     meshd.answer({"verdict": "permit"})
     first = "ccert_pubkey_fingerprint=AB:0C\nsender=-A=b@luz.test\nsasl_sender=x\nrecipient=c@d.test"
-    assert ask("outbound", first, f"sender={'x' * 5000}@luz.test") == 2 * ["meshd_by_mx"]
-    assert meshd.calls() == [["policy", "ab0c", "-A=b@luz.test", "c@d.test"], ["policy", "", "", ""]]
+    second = f"sender={'x' * 5000}@luz.test\npolicy_context=vps.test\ninstance=2"
+    assert ask("outbound", first, second) == 2 * ["meshd_by_mx"]
+    assert meshd.calls() == [
+        ["policy", "ab0c", "-A=b@luz.test", "c@d.test", "", ""],
+        ["policy", "", "", "", "vps.test", ""],
+    ]
 
 
 def test_a_recipient_waits_for_the_test_of_the_port(ask, meshd):
@@ -47,11 +51,13 @@ def test_a_recipient_waits_for_the_test_of_the_port(ask, meshd):
     assert ask("outbound", "sender=a@luz.test") == ["DEFER this server's outgoing port 25 is blocked"]
 
 
-def test_the_recipients_of_a_transaction_have_one_way_out(ask, meshd):
-    verdicts = "permit", "disabled", "permit_static", "permit", "permit_static"
+def test_passes_on_the_last_permitted_recipient_of_the_transaction(ask, meshd):
+    verdicts = "permit", "other_path", "permit", "permit_static"
     meshd.answer_to("policy", *({"verdict": each} for each in verdicts))
-    actions = [action.split()[0] for action in ask("outbound", *4 * ["instance=1"], "instance=2")]
-    assert actions == ["meshd_by_mx", "DEFER", "452", "meshd_by_mx", "meshd_by_route"]
+    requests = [f"instance={instance}\nrecipient={user}" for instance, user in ("1a", "1b", "1c", "2d")]
+    actions = [action.split()[0] for action in ask("outbound", *requests)]
+    assert actions == ["meshd_by_mx", "452", "meshd_by_mx", "meshd_by_route"]
+    assert [call[-1] for call in meshd.calls()] == ["", "a", "a", ""]
 
 
 @pytest.mark.parametrize(

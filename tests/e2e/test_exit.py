@@ -149,10 +149,10 @@ def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
     """SPEC 8.15"""
     name = hoster_name(community["ana"].public)
     community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", name)
-    for sender, result in (MARTA, "pass"), ("", "none"):
+    for sender, result, helo in (MARTA, "pass", name), ("", "none", f"[{community['ana'].public}]"):
         send(community, EXTERNAL_SENDER, result, sender=sender)
         message = wait_for_message(community.external, result)
-        assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {name} ")
+        assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {helo} ")
         assert not re.search("secret|10[.]66|invalid", str(message))
     community.external.sh("rm /var/home/nico/Maildir/new/*")  # it would count as a bounce of its own mail
 
@@ -168,7 +168,7 @@ def test_a_probe_is_not_counted_and_carries_no_message(community):
 def test_an_unknown_user_at_a_routed_domain_gives_a_bounce(community):
     send(community, f"nobody@{LUZ}", "mistyped")
     bounce = wait_for_message(community["luz"], "mistyped")
-    assert f"<MAILER-DAEMON@{hoster_name(community['ana'].public)}>" in bounce["From"]
+    assert "<MAILER-DAEMON@exit.invalid>" in bounce["From"]
     assert "User unknown" in str(bounce) and not community.quarantine("luz")
 
 
@@ -183,11 +183,12 @@ def test_a_static_route_takes_the_place_of_the_mx(community):
     community.type("luz", "meshctl domain add inside.example")
     community["ana"].sh(f"echo 'inside.example from luz' >>/etc/meshd/{NET}/domains")
     community.wait_for_output("ana", f"cat /var/lib/meshd/{NET}/tables/milter/routes", "inside.example")
+    others = [f"user{number}@outside.example" for number in range(25)]  # above Postfix's usual error limit
+    used = exit_of(community)["senders"][0]["used"]
     with session(community) as client:
-        refused = client.sendmail(
-            MARTA, ["pepe@inside.example", EXTERNAL_SENDER], f"From: {MARTA}\nSubject: inside\n\nx\n"
-        )
-    assert [(address, code) for address, (code, _) in refused.items()] == [(EXTERNAL_SENDER, 452)]
+        refused = client.sendmail(MARTA, ["pepe@inside.example", *others], "Subject: inside\n\nx\n")
+    assert {address: code for address, (code, _) in refused.items()} == dict.fromkeys(others, 452)
+    assert exit_of(community)["senders"][0]["used"] == used + 1
     assert community["ana"].public in wait_for_message(community["luz"], "inside")["Received"]
 
 
@@ -280,3 +281,24 @@ def test_undo_ends_the_exit_and_leaves_the_relay(community):
     wait_until("ana is no exit", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
     wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
     community.mail.deliver(MARTA)
+
+
+def test_queued_outbound_mail_fills_the_quota(community):
+    """SPEC 8.12"""
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    community.type("rosa", "meshctl config set outbound_limit 200; meshctl config set queue_quota 1 10")
+    for sender in "", MARTA:
+        send(community, EXTERNAL_SENDER, "spam", sender=sender, at="rosa")
+    wait_until("both are deferred", lambda: community.queue("rosa").count('"deferred"') == 2, SECONDS)
+    community.check("rosa")
+    assert re.match("450 .*too much", submit(community, EXTERNAL_SENDER, "more", at="rosa"))
+
+
+def test_a_blocked_friends_queued_mail_does_not_leave(community):
+    """SPEC 8.15"""
+    assert "will be returned" in community.type("rosa", "meshctl block luz")
+    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
+    community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
+    assert MARTA in community.wait_for_output("rosa", f"postqueue -c {RELAY_CONFIG} -j", "route on hold")
+    assert not any("Subject: spam" in text for text in community.mail.inbox())

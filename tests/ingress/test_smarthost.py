@@ -231,7 +231,8 @@ def test_of_an_exits_refusals_only_syntax_and_size_are_final(home, ana):
     for command, reply, code in [
         ("RCPT", "554 No", 451),
         ("RCPT", "501 Bad", 501),
-        (".", "550 No", 451),
+        (".", "550 5.7.1 The From header has no domain", 451),  # from a 1.1 exit
+        (".", "554 5.4.0 Error: too many hops", 554),
         (".", "552 Large", 552),
         (".", rig.HANG_UP, 451),
     ]:

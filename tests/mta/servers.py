@@ -397,7 +397,7 @@ class Relay(Mta):
     @staticmethod
     def starttls(*options, port=25):
         """Returns what `openssl s_client` prints about a handshake."""
-        server = "-starttls", "smtp", "-connect", f"{PUBLIC}:{port}"
+        server = "-starttls", "smtp", "-connect", f"{PUBLIC if port == 25 else VPN}:{port}"
         return run("openssl", "s_client", *server, *options, check=False).stdout
 
     def shown_certificate(self, server_name, *options):

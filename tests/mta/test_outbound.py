@@ -3,15 +3,17 @@
 
 import re
 import smtplib
+import socket
 import ssl
 
 import pytest
 
-from tests.mta import servers
+from tests.mta import fake_smtp, servers
+from tests.mta.fake_dns import MX, A
 from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
 from tests.support.control import ControlSocket
-from tests.support.sandbox import write
+from tests.support.sandbox import wait_until, write
 
 
 @pytest.mark.sandbox(seconds=15)
@@ -25,7 +27,6 @@ class TestOutboundRelay:
         write(f"{servers.ETC}/domains", "rosa.test\n")
         relay.configure("home localhost 26")
         relay.reload()
-        relay.set_routes(f"luz.rosa.test active {FRIEND} 2525 {UNKNOWN_PIN}")
         relay.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
 
     @pytest.fixture(scope="class")
@@ -56,7 +57,7 @@ class TestOutboundRelay:
         meshd.answer({"verdict": verdict})
         session.mail("luz@luz.test")
         assert session.rcpt(smtp.SENDER)[0] == code
-        assert meshd.calls()[-1] == ["policy", certificate.pin, "luz@luz.test", smtp.SENDER]
+        assert meshd.calls()[-1][:4] == ["policy", certificate.pin, "luz@luz.test", smtp.SENDER]
 
     def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
         relay.set_routes(f"rosa.test active {home.address} {home.port} {home.pin}")
@@ -67,33 +68,46 @@ class TestOutboundRelay:
         meshd.answer({"verdict": "null_sender"})
         session.mail("")
         assert session.rcpt(smtp.SENDER)[0] == 450
-        assert meshd.calls()[-1] == ["policy", certificate.pin, "", smtp.SENDER]
+        assert meshd.calls()[-1][:4] == ["policy", certificate.pin, "", smtp.SENDER]
 
-    @pytest.mark.parametrize(
-        "header",
-        [
-            "From: Ana <ana@rosa.test>",
-            "fRoM : ana@ROSA.TEST.",
-            "From: Ana\r\n <ana@mail.rosa.test>",
-            "From: ana@(x) rosa (y)\r\n . test",
-            "From: luz@luz.rosa.test, ana@rosa.test",
-            'From: "ana@rosa.test" <luz@luz.rosa.test>',
-            "From: luz@luz.test\r\nFrom: ana@rosa.test",
-            "From: luz@luz.test\r\nSender: ana@rosa.test",
-            "From: luz@luz.test\0, ana@rosa.test",
-            "From: ana",
-        ],
-        ids=ascii,
-    )
-    def test_rejects_the_operators_domain_as_the_author(self, session, header):
-        assert self.submit(session, header) == 550
-
-    @pytest.mark.parametrize(
-        "author", ["luz@luz.test (Luz)", "Luz <luz@luz.rosa.test>", "x@prosa.test.example"]
-    )
-    def test_delivers_other_mail(self, session, sender_mx, author):
+    @pytest.mark.parametrize("author", ["ana@rosa.test", "ana", "luz@luz.test\0"], ids=ascii)
+    def test_delivers_mail_from_any_author(self, session, sender_mx, author):
+        """A forward can have any From header, and a home would retry after a 550."""
         assert self.submit(session, f"From: {author}") == 250
         sender_mx.wait_for_message()
+
+    @pytest.mark.parametrize("user", ['"x@rosa.test"', "x@rosa.test", r"x\@rosa.test", '"x@rosa.test>"'])
+    def test_rejects_a_sender_that_hides_another_domain(self, session, user):
+        """SPEC 8.15"""
+        session.docmd(f"MAIL FROM:<{user}@luz.test>")
+        assert session.rcpt(smtp.SENDER)[0] == 501
+
+    @pytest.mark.parametrize(
+        "domain", [f"[{FRIEND}]", FRIEND, "0x0a42000c", "10.66.0.0xc", f"[{FRIEND}](.com", "localhost"]
+    )
+    def test_rejects_a_numeric_recipient_domain(self, session, domain):
+        session.mail("luz@luz.test")
+        assert session.docmd(f"RCPT TO:<x@{domain}>")[0] == 501
+
+    @pytest.mark.parametrize("verdict", ["permit", "permit_literal"])
+    def test_connects_to_no_private_address(self, relay, meshd, session, verdict):
+        """SPEC 8.15"""
+        private = FRIEND, "0.0.0.0", "127.0.1.1", "192.168.1.1", "172.17.0.2", "100.64.0.1", "169.254.25.25"
+        records = [(A, address) for address in private]
+        records += [(MX, host) for host in ("evil0.test", FRIEND, "10.66.0.0xc", "0x0a42000c")]
+        for number, (kind, value) in enumerate(records):
+            servers.RECORDS[f"evil{number}.test", kind] = value
+        meshd.answer({"verdict": verdict})
+        with fake_smtp.Server(FRIEND) as inside:
+            session.sendmail("luz@luz.test", [f"x@evil{n}.test" for n in range(len(records))], "\r\n")
+            wait_until("it is deferred", lambda: '"deferred"' in relay.postfix("postqueue", "-j"), 60)
+        queue = relay.postfix("postqueue", "-j")
+        relay.empty_queue()
+        assert not inside.commands and queue.count("DNS reply filter") == len(records), queue
+
+    def test_disconnects_a_client_from_the_internet(self):
+        with socket.create_connection((servers.PUBLIC, OUTBOUND_PORT), 20, (servers.CLIENT, 0)) as client:
+            assert client.makefile().read().startswith("421 ")
 
     def test_anonymises_each_hop(self, session, sender_mx):
         earlier_hop = "Received: from laptop.luz.test ([192.0.2.7])\r\n\tby secret.luz.test id B2; Sun, 3 Jan"
@@ -110,7 +124,7 @@ class TestOutboundRelay:
     def test_a_bounce_keeps_its_reason_and_the_message(self, session, home, sender_mx):
         home.route("active")
         sender_mx.replies = {"RCPT": "550 5.2.2 This mailbox is full"}
-        session.sendmail(home.user, smtp.SENDER, f"From: {home.user}\r\nSubject: x\r\n\r\nmy text\r\n")
+        session.sendmail(home.user, smtp.SENDER, f"From: {home.user}\r\nSubject: x\r\n\r\n\0my text\r\n")
         bounce = home.wait_for_message()
         assert (bounce.sender, bounce.recipients) == ("", [home.user])
         assert "550 5.2.2 This mailbox is full" in bounce.text and "my text" in bounce.text

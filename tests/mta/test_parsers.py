@@ -83,7 +83,8 @@ class TestPostfixQueue:
         assert listed("sol.test") == [("B", False)]
         assert listed("luz.test", "sol.test") == [("A", True), ("B", False), ("C", True), ("D", True)]
         assert read(text, "ids") == ["B"]
-        (stuck,) = read(text, "outbound")
+        stuck, bounces = read(text, "outbound")
+        assert (bounces["domain"], bounces["count"]) == ("null-sender.invalid", 1)
         assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
 
     def test_lists_each_message_once(self, read):
@@ -177,8 +178,9 @@ class TestMinimalDsn:
     def rewrite(self, *recipients, submit="cat", **parts):
         return awk("relay/minimal-dsn.awk", self.notification(*recipients, **parts), submit=submit)
 
-    def test_leaves_the_bounce_of_a_friends_outbound_mail_as_it_is(self):
+    def test_changes_only_the_author_in_a_bounce_of_outbound_mail(self):
         expected = self.notification("x@example.com", original=self.OF_FRIEND).splitlines()
+        expected[0] = "From: Mail Delivery System <MAILER-DAEMON@exit.invalid>"
         assert self.rewrite("x@example.com", original=self.OF_FRIEND) == expected
 
     @pytest.mark.parametrize(

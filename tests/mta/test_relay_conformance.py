@@ -180,9 +180,8 @@ class TestRelay:
     def test_queues_nothing_for_the_addresses_that_postfix_always_accepts(self, relay, sender_mx, port):
         """No quota would count that mail."""
         probe_sender = f"double-bounce@{relay.postfix('postconf', '-h', 'myhostname').strip()}"
-        send_to_each(
-            ["@x.example:postmaster", probe_sender, probe_sender.upper()], port=port, **FROM_INTERNET
-        )
+        client = FROM_INTERNET if port == 25 else FROM_LOCALHOST
+        send_to_each(["@x.example:postmaster", probe_sender, probe_sender.upper()], port=port, **client)
         relay.wait_for_empty_queue()
         assert not sender_mx.messages
 

@@ -73,7 +73,7 @@ static void the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute(
 	assert_in_range(count_ana_first(&status, NOW_S - 1), 30, 70); /* the clock was set back */
 }
 
-static void only_a_bad_address_and_the_size_are_final(void **state)
+static void only_a_bad_address_or_message_is_final(void **state)
 {
 	static const unsigned cases[][3] = {
 	        {STEP_RCPT, 251, 250},
@@ -84,7 +84,9 @@ static void only_a_bad_address_and_the_size_are_final(void **state)
 	        {STEP_MAIL, 501, 501},
 	        {STEP_RCPT, 501, 501},
 	        {STEP_EHLO, 501, 451},
-	        {STEP_MESSAGE, 501, 451},
+	        {STEP_MESSAGE, 554, 554},
+	        {STEP_MESSAGE, 550, 451},
+	        {STEP_DATA, 554, 451},
 	        {STEP_EHLO, 552, 451},
 	        {STEP_MAIL, 552, 552},
 	        {STEP_MESSAGE, 552, 552},
@@ -151,5 +153,5 @@ static void deferrals_are_counted_until_a_message_leaves(void **state)
 
 UNIT_MAIN(T(an_exit_must_be_named_allowed_and_pinned),
         T(the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute),
-        T(only_a_bad_address_and_the_size_are_final), T(a_refusal_stands_only_if_all_exits_agree),
+        T(only_a_bad_address_or_message_is_final), T(a_refusal_stands_only_if_all_exits_agree),
         T(the_status_keeps_what_it_knows_of_each_exit), T(deferrals_are_counted_until_a_message_leaves))

@@ -18,7 +18,7 @@ static void allow_outbound(unsigned limit)
 static enum outbound_verdict ask(const struct person *client, const char *sender, const char *recipient)
 {
 	struct outbound_request request = {
-	        client != NULL ? client->card.home.pins[0] : NULL, sender, recipient};
+	        client != NULL ? client->card.home.pins[0] : NULL, sender, recipient, "vps.luz.test", ""};
 
 	return core_outbound_check(rig.core, rig.now, &request);
 }
@@ -118,6 +118,67 @@ static void each_friend_has_a_daily_limit(void **state)
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_LIMIT_REACHED);
 	assert_int_equal(check(&paz, "paz@paz.test"), OUTBOUND_OK);
 	rig_pass_hours(1);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+}
+
+static void the_daily_count_survives_a_restart(void **state)
+{
+	(void)state;
+	allow_outbound(1);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+	rig_pass(0);
+	rig_restart();
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_LIMIT_REACHED);
+	rig.now.wall_ms -= 60 * MINUTE_MS;
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+}
+
+static void bounces_leave_half_the_limit_for_other_mail(void **state)
+{
+	(void)state;
+	rig.settings.outbound_bounces = true;
+	allow_outbound(2);
+	assert_int_equal(check(&luz, ""), OUTBOUND_OK);
+	assert_int_equal(check(&luz, ""), OUTBOUND_BOUNCE_LIMIT);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+}
+
+/* SPEC 8.15 */
+static void only_the_owner_of_the_helo_name_sends_bounces_under_it(void **state)
+{
+	struct static_route nearer = {.domain = {"vps.luz.test"}};
+
+	(void)state;
+	rig.settings.outbound_bounces = true;
+	allow_outbound(10);
+	assert_int_equal(check(&luz, ""), OUTBOUND_OK);
+	assert_int_equal(check(&paz, ""), OUTBOUND_OK_LITERAL);
+
+	memcpy(nearer.member, paz.key, KEY_SIZE);
+	rig.settings.static_routes = &nearer;
+	rig.settings.static_route_count = 1;
+	rig_send_card(&paz, "paz.test\nvps.luz.test\n");
+	rig_reload();
+	assert_int_equal(check(&luz, ""), OUTBOUND_OK_LITERAL);
+	assert_int_equal(check_to(&luz, "", "x@vps.luz.test"), OUTBOUND_OK_STATIC_LITERAL);
+	assert_int_equal(check(&paz, ""), OUTBOUND_OK);
+}
+
+/* SPEC 8.12 */
+static void deferred_outbound_mail_counts_against_the_quota(void **state)
+{
+	(void)state;
+	rig.settings.outbound_bounces = true;
+	rig.settings.queue_quota = (struct queue_quota){.messages = 2, .mib = 1};
+	rig.world.leaving = (struct queue_stats){.domain = "luz.test", .count = 2};
+	allow_outbound(10);
+	rig_pass(2 * MINUTE_MS);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OVER_QUOTA);
+	assert_int_equal(check(&paz, "paz@paz.test"), OUTBOUND_OK);
+
+	rig.world.leaving = (struct queue_stats){.domain = NULL_SENDER_DOMAIN, .count = 1, .kib = 1024};
+	rig_pass(2 * MINUTE_MS);
+	assert_int_equal(check(&luz, ""), OUTBOUND_OVER_QUOTA);
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 }
 
@@ -251,7 +312,10 @@ static void each_friend_is_told_of_its_own_mail_only(void **state)
 	assert_int_equal(rig_sent(&luz, MESSAGE_EXIT_STATUS).exit.limit, 0);
 }
 
-UNIT_MAIN(RIG_TEST(a_probe_is_neither_counted_nor_logged), RIG_TEST(a_static_route_takes_the_place_of_the_mx),
+UNIT_MAIN(RIG_TEST(the_daily_count_survives_a_restart), RIG_TEST(bounces_leave_half_the_limit_for_other_mail),
+        RIG_TEST(only_the_owner_of_the_helo_name_sends_bounces_under_it),
+        RIG_TEST(deferred_outbound_mail_counts_against_the_quota),
+        RIG_TEST(a_probe_is_neither_counted_nor_logged), RIG_TEST(a_static_route_takes_the_place_of_the_mx),
         RIG_TEST(nothing_is_taken_while_port_25_is_blocked),
         RIG_TEST(an_open_port_is_tested_again_after_a_minute),
         RIG_TEST(a_slow_test_does_not_hold_a_recipient_for_long), RIG_TEST(only_an_exit_tests_itself),

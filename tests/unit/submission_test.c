@@ -148,6 +148,7 @@ static void only_own_senders_and_the_null_sender_stay(void **state)
 	        {"", ""},
 	        {"a@else.test", "postmaster@luz.test"},
 	        {"root@mail.luz.test", "postmaster@luz.test"},
+	        {"\"a@else.test\"@luz.test", "postmaster@luz.test"},
 	        {"root", "postmaster@luz.test"},
 	        {"a\rb@luz.test", "postmaster@luz.test"},
 	};

@@ -88,14 +88,14 @@ def recipient_bytes:
 	| if $is_wanted[.] then . elif IN($local_names[]) then $first_domain else empty end;
 
 # Returns the wanted domain of a message's sender if this recipient is elsewhere and deferred, or nothing.
-# Postfix forgets the reason while it tries again.
+# Postfix forgets the reason while it tries again. At an exit, the null sender counts as NULL_SENDER_DOMAIN.
 def sending_domain($message):
 	select(.delay_reason != null
 		or ($message.queue_name == "active" and now - $message.arrival_time > 60))
 	| select([counted_domain] | length == 0)
-	| $message.sender // ""
-	| domain_of
-	| select($is_wanted[.]);
+	| if $message.sender == "MAILER-DAEMON" and is_marked_outbound then "null-sender.invalid"
+	else $message.sender // "" | domain_of | select($is_wanted[.])
+	end;
 
 # Yields one entry per message and wanted domain.
 def entries:

@@ -10,7 +10,7 @@
 # the failed addresses remain, in restricted form. Notices of success or delay are dropped. The exit status is
 # EX_TEMPFAIL if the input is not understood or the submission fails; the notification then stays queued.
 #
-# The one exception is a bounce of a friend's outbound mail (SPEC 8.15), which is submitted as it is: its
+# The one exception is a bounce of a friend's outbound mail (SPEC 8.15), which is submitted in full: its
 # sender is authenticated, and needs the reason. Such mail is told by its first line. That is always the
 # relay's own Received header, and only the port for friends writes it as "Received: by friend".
 #
@@ -27,6 +27,8 @@ BEGIN {
 	STATUS = "^[45][.][0-9][0-9]?[0-9]?[.][0-9][0-9]?[0-9]?$"
 	FIRST_LINE_OF_FRIEND = "^Received: by friend with "
 	NO_SENDER = "unsent@relay.invalid" # 2bounce_notice_recipient in main.cf
+	# The bounce is unsigned, so under any real domain it could fail the DMARC check at the friend's home.
+	FROM_FOR_FRIEND = "From: Mail Delivery System <MAILER-DAEMON@exit.invalid>"
 	section = "header"
 	count = 0
 }
@@ -165,7 +167,7 @@ section == "copy" {
 
 section == "skip" { next }
 
-{ kept_line[++kept_count] = $0 }
+{ kept_line[++kept_count] = section == "header" && /^From:/ ? FROM_FOR_FRIEND : $0 }
 
 # Postfix puts this line before the original message.
 section == "original" && /^Return-Path: / && !has_return_path++ { next }

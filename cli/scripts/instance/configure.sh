@@ -152,6 +152,7 @@ proxy_interfaces = $public4
 meshd_source_address = $(source_address)
 # Not 127.0.0.1, from which the service outbound would pass the mail to itself for ever.
 meshd_own_address = ${public4:-127.0.0.27}
+meshd_vpn_addresses = $(echo "$friend_addresses$vpn_address" | sed 's/[.]/[.]/g; s/ /|/g')
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $(mx_key_maps)
@@ -162,6 +163,12 @@ smtpd_tls_cert_file = $shown_certificate
 END
 }
 
+# literal_transport: prints a copy of the transport "outbound" that greets with the address literal.
+literal_transport() {
+	sed -n "/^outbound$tab/,/^\$/{s/^outbound/literal/; /./p}" "$templates/master.cf"
+	echo "$tab-o smtp_helo_name=[\$meshd_own_address]"
+}
+
 master_cf() {
 	set -- "$templates/master.cf"
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
@@ -170,28 +177,7 @@ master_cf() {
 		sed "s|@SENDMAIL@|$postfix_command_dir/sendmail|" |
 		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
 			!is_left_out'
-}
-
-# from_checks: prints header checks that keep friends from writing in the name of the operator's domains and
-# their subdomains. RFC 5322 allows comments and white space around the dots of a domain, so the patterns do.
-from_checks() {
-	gap='([[:space:]]|[(].*[)])*'
-	echo '/^From:[^@]*$/ REJECT 5.7.1 The From header has no domain'
-	[ "$outbound_limit" != 0 ] || return 0
-	for domain in $domains $(host_names) $helo_domain; do
-		pattern=$(printf '%s\n' "$domain" | sed "s/[.]/${gap}[.]$gap/g")
-		echo "/^(From|Sender):.*@(.*[^a-z0-9-])?${pattern}[.]?([^a-z0-9.-]|\$)/"
-		echo "${tab}REJECT 5.7.1 The author's address belongs to the operator of this relay"
-	done
-}
-
-# author_domain: prints a table that gives the only domain in an author's header, unless it is the operator's.
-author_domain() {
-	cat <<END
-if !/@($(printf '%s' "${domains:-invalid}" | tr ' ' '|'))>?[[:space:]]*\$/
-/^(From|Sender):[^@]*@([a-z0-9.-]+)>?[[:space:]]*\$/ \$2
-endif
-END
+	literal_transport
 }
 
 # put NAME TEXT: gives a file of the configuration this text.
@@ -230,11 +216,9 @@ write_configuration() {
 	helo=$(helo_name)
 	helo_domain=${helo##\[*} # empty for an address literal
 	copy_certificate || : # the disk may be full
-	main=$(main_cf) master=$(master_cf) checks=$(from_checks)
+	main=$(main_cf) master=$(master_cf)
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
 	put received-checks "$(cat "$templates/received-checks")"
-	put from-checks "$checks"
-	put author-domain "$(author_domain)"
 	put main.cf "$main"
 	put master.cf "$master"
 }

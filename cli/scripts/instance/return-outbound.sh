@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2154 # meshctl sets the variables
+#
+# return-outbound.sh VPN_ADDRESS <DOMAINS: expires a blocked friend's queued outbound mail (SPEC 8.15), so
+# that Postfix bounces it instead of trying again. Holding it would not do: `meshctl queue release` would then
+# send a thief's spam.
+#
+# A message is the friend's if its sender is in one of the domains, which are separated by spaces, or if it
+# came from the address. Only the address identifies null-sender mail, and only the queue file records it.
+set -eu
+# shellcheck source=../lib.sh
+. "$share/lib.sh"
+export LC_ALL=C
+friend_address=$1 friend_domains=$(cat)
+
+# is_friends_outbound_mail QUEUE_ID
+is_friends_outbound_mail() {
+	postcat -c "$relay_config" -qe "$1" 2>/dev/null |
+		awk -v address="$friend_address" -v domains=" $friend_domains " '
+			/^content_filter: (outbound|literal):/ { is_outbound = 1 }
+			$0 == "named_attribute: log_client_address=" address { is_friends = 1 }
+			sub(/^sender: .*@/, "") && index(domains, " " tolower($0) " ") { is_friends = 1 }
+			END { exit !(is_outbound && is_friends) }'
+}
+
+# candidates: skips mail that is known to be waiting for a home, which may be thousands of messages.
+candidates() {
+	jq -r 'select(any(.recipients[].delay_reason; . == null or startswith("outbound: "))) | .queue_id'
+}
+
+[ -e "$relay_config/main.cf" ] || exit 0
+listing=$(postqueue -c "$relay_config" -j)
+ids=$(printf '%s\n' "$listing" | candidates | while read -r id; do
+	if is_friends_outbound_mail "$id"; then echo "$id"; fi
+done)
+[ -n "$ids" ] || exit 0
+echo "$ids" | postsuper -c "$relay_config" -e - >/dev/null 2>&1
+# The queue manager rereads the messages that it has already scheduled only when it restarts.
+! relay_is_running || kill -HUP "$(relay_pid)"
+info "Its queued outbound mail will be returned to the senders."
