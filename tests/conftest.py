@@ -32,6 +32,12 @@ def pytest_addoption(parser):
     group.addoption(
         "--dockerd", action="store_true", help="tests/hosts runs Docker's daemon, not its imitation"
     )
+    group.addoption(
+        "--outbound",
+        choices=("postfix-friend", "postfix-vps", "exim-friend", "exim-vps"),
+        default="postfix-friend",
+        help="the home's server and the kind of exit in tests/e2e/test_outbound_comparison.py",
+    )
     group.addoption("--deb", help="the package that tests/package installs")
     group.addoption("--image", help="the archive of dev/image that tests/package loads")
     group.addoption(
