@@ -108,22 +108,27 @@ void route_log(struct context *ctx, const struct route *route, enum event_code c
 	                           .cause = cause});
 }
 
-/* Returns the key behind a next hop that no claim will explain: our own or a former friend's. Else NULL. */
-static const uint8_t *owner_at(const struct context *ctx, const struct address *address)
+const struct friend *route_friend_at(const struct settings *settings, const struct address *address)
 {
-	const struct settings *settings = ctx->settings;
-
-	if (address_is_loopback(address))
-		return ctx->key;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		if (address_compare(&settings->friends[i].endpoint.address, address) == 0)
-			return NULL;
+			return &settings->friends[i];
 	}
 	for (unsigned i = 0; i < settings->former_count; i++) {
 		if (address_compare(&settings->former[i].friend.endpoint.address, address) == 0)
-			return settings->former[i].friend.key;
+			return &settings->former[i].friend;
 	}
 	return NULL;
+}
+
+/* Returns the key behind a next hop that no claim will explain: our own or a former friend's. Else NULL. */
+static const uint8_t *owner_at(const struct context *ctx, const struct address *address)
+{
+	const struct friend *friend = route_friend_at(ctx->settings, address);
+
+	if (address_is_loopback(address))
+		return ctx->key;
+	return friend != NULL && settings_friend(ctx->settings, friend->key) == NULL ? friend->key : NULL;
 }
 
 static struct route *add_found_route(

@@ -99,6 +99,9 @@ void routes_restore_next_hop(struct routes *routes, struct bytes value);
  */
 void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found);
 
+/* Returns the friend with this VPN address, or else the former friend, or else NULL. */
+const struct friend *route_friend_at(const struct settings *settings, const struct address *address);
+
 /* Returns true if the MTA's tables may have a route whose owner we don't know. */
 bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings);
 

@@ -396,10 +396,33 @@ static struct mx_status effective_mx(const struct pass *pass, const char *domain
 	return mx;
 }
 
-/* Returns true if the route is that of a former friend. A lease is for one who is away (SPEC 7.6). */
+/*
+ * Assigns an imported route that has no owner to the friend at its next hop, once that friendship has ended.
+ * No claim will identify the owner after that, and removing or blocking a friend must still affect the route.
+ */
+static void identify_former_owner(struct pass *pass, struct route *route)
+{
+	const struct friend *friend;
+
+	if (route_has_owner(route) || route->found_next_hop == NULL)
+		return;
+	friend = route_friend_at(pass->ctx->settings, &route->found_next_hop->address);
+	if (friend == NULL ||
+	        !route_policy_has_parted(pass->ctx, members_find(pass->inputs->members, friend->key)))
+		return;
+	memcpy(route->member, friend->key, KEY_SIZE);
+	pass->routes->is_counted = false;
+	route_persist(pass->ctx, route);
+}
+
+/* Returns true if the route leads to somebody who is no longer a friend. Such a route has no lease
+ * (SPEC 7.6). */
 static bool has_owner_parted(const struct pass *pass, const struct route *route)
 {
-	return route_has_owner(route) && !route_is_owned_by(route, pass->ctx->key) &&
+	if (!route_has_owner(route))
+		return route->found_next_hop != NULL &&
+		       route_friend_at(pass->ctx->settings, &route->found_next_hop->address) == NULL;
+	return !route_is_owned_by(route, pass->ctx->key) &&
 	       route_policy_has_parted(pass->ctx, members_find(pass->inputs->members, route->member));
 }
 
@@ -525,6 +548,7 @@ static void run_pass(
 	add_claimed_routes(&pass);
 	add_own_routes(&pass);
 	for (unsigned i = 0; i < routes->count; i++) {
+		identify_former_owner(&pass, &routes->list[i]);
 		if (!routes->list[i].is_confirmed)
 			wind_down_route(&pass, &routes->list[i]);
 	}

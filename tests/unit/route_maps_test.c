@@ -183,7 +183,31 @@ static void that_friend_also_wins_if_its_route_comes_first(void **state)
 	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ON_HOLD);
 }
 
-UNIT_MAIN(RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
+static void an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed(void **state)
+{
+	(void)state;
+	find_route_to_luz_address("a.test", luz.card.home);
+	pass_address(&paz, &paz);
+	assert_int_equal(rig_state("a.test"), ROUTE_EXPIRED);
+}
+
+static void an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked(void **state)
+{
+	(void)state;
+	static struct blocked blocked;
+
+	find_route_to_luz_address("a.test", luz.card.home);
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	rig.settings.blocked = &blocked;
+	rig.settings.blocked_count = 1;
+	rig_reload();
+	rig_pass(0);
+	assert_int_equal(rig_state("a.test"), ROUTE_ON_HOLD);
+}
+
+UNIT_MAIN(RIG_TEST(an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked),
+        RIG_TEST(an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed),
+        RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
         RIG_TEST(an_imported_route_with_other_pins_is_held),
         RIG_TEST(routes_to_two_ports_of_an_address_have_no_conflict),
         RIG_TEST(the_friend_that_has_the_address_now_sets_its_pins),
