@@ -262,6 +262,13 @@ const struct message_template warning_templates[] = {
                              "says what is left to do: meshctl leave"),
         },
         {
+                .code = "leaving",
+                .headline = N_("THIS SERVER IS LEAVING THE MESH"),
+                .text = N_(
+                        "This server no longer accepts mail for friends. It still delivers any queued mail."),
+                .remedy = N_("meshctl leave    lists the remaining steps"),
+        },
+        {
                 .code = "queue_listing_failed",
                 .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
                            "the relay may defer all mail for a home that is away."),

@@ -51,7 +51,9 @@ static void check_without_domains(struct survey *survey)
 
 	if (announce_is_cloned(inputs->announce, survey->ctx))
 		add_plain(survey, FINDING_IDENTITY_CLONED);
-	if (settings->friend_count == 0)
+	if (settings->drain && !settings->relay)
+		add_plain(survey, FINDING_LEAVING);
+	else if (settings->friend_count == 0)
 		add_plain(survey, FINDING_NO_FRIENDS);
 	if (!works_for_friends(survey->ctx, inputs) && !settings->publish && !settings->drain)
 		survey_add(survey, FINDING_NO_ROLE, NULL, NULL)->detail =
@@ -623,6 +625,8 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 	struct health_summary summary = {
 	        .state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks, EVIDENCE_BROKEN)};
 	const struct finding *untested = worst_diagnosis(checks, EVIDENCE_UNTESTED);
+	const struct finding *leaving =
+	        find_same(warnings->list, warnings->count, &(struct finding){.code = FINDING_LEAVING});
 	bool is_used = works_for_friends(ctx, inputs);
 
 	if (summary.cause == NULL)
@@ -633,6 +637,8 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 		summary = (struct health_summary){HEALTH_UNTESTED, untested};
 	else if (checks->count > 0)
 		summary.state = HEALTH_MAIL_ARRIVES;
+	else if (leaving != NULL)
+		summary = (struct health_summary){HEALTH_NEEDS_ATTENTION, leaving};
 	else if ((is_used || ctx->settings->publish) && needs_action(warnings))
 		summary.state = HEALTH_NEEDS_ATTENTION;
 	else if (is_used && ctx->settings->relay)

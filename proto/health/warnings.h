@@ -35,7 +35,7 @@ enum health_state {
 
 struct health_summary {
 	enum health_state state;
-	/* For HEALTH_UNTESTED and HEALTH_FAILING, else NULL. Valid until the next run of a check. */
+	/* For HEALTH_UNTESTED, HEALTH_FAILING and FINDING_LEAVING, else NULL. Valid until the next check. */
 	const struct finding *cause;
 };
 

@@ -463,6 +463,8 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		close_route(pass, route, ROUTE_ON_HOLD, "blocked");
 	} else if (has_owner_parted(pass, route)) {
 		close_route(pass, route, ROUTE_EXPIRED, "not-a-friend");
+	} else if (!settings->relay && !route_is_owned_by(route, pass->ctx->key)) {
+		close_route(pass, route, ROUTE_EXPIRED, "not-relaying"); /* so that the queue can empty */
 	} else {
 		run_out_lease(pass, route, &mx);
 	}

@@ -205,7 +205,21 @@ static void an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked
 	assert_int_equal(rig_state("a.test"), ROUTE_ON_HOLD);
 }
 
-UNIT_MAIN(RIG_TEST(an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked),
+/* SPEC 8.5 */
+static void routes_close_as_soon_as_the_operator_stops_relaying(void **state)
+{
+	(void)state;
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	rig.settings.relay = false;
+	rig.settings.has_relay_queue = true;
+	rig_reload();
+	rig_pass(0);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_EXPIRED);
+}
+
+UNIT_MAIN(RIG_TEST(routes_close_as_soon_as_the_operator_stops_relaying),
+        RIG_TEST(an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked),
         RIG_TEST(an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed),
         RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
         RIG_TEST(an_imported_route_with_other_pins_is_held),

@@ -4,6 +4,7 @@
 import pytest
 
 from tests.e2e.remedies.helpers import leave, leave_only_rosa
+from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET
@@ -40,10 +41,23 @@ def test_the_vpn_is_down_at_all_friends(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("friend_left")
-def test_a_friend_has_left(community, operator):
+@pytest.mark.remedy("leaving")
+def test_a_relay_that_is_leaving_says_so_and_defers_new_mail(community):
+    def is_deferred():
+        return (
+            smtp.rcpt("marta@luz.example", to=community["rosa"].public, machine=community.external)[0] == "4"
+        )
+
     community.befriend("luz", "ana")
     leave(community, "rosa")
+    wait_until("rosa defers mail for luz", is_deferred, SECONDS, interval=1)
+    community.wait_for_status("rosa", "THIS SERVER IS LEAVING")
+    command = community.wait_for_finding("rosa", "leaving")["remedy"].partition("    ")[0]
+    assert "meshctl undo" in community.type("rosa", command)
+
+
+@pytest.mark.remedy("friend_left")
+def test_a_friend_has_left(community, operator):
     wait_until("rosa's queue is empty", lambda: not community.queue("rosa"), SECONDS, interval=1)
     community.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
     operator.repair("luz")
