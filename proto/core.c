@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "proto/membership/grace_period.h"
+#include "proto/membership/relay_selection.h"
 #include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
@@ -90,6 +91,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		}
 	} else if (has_prefix(name, PERSIST_TENURE)) {
 		grace_period_restore(&core->members, value);
+	} else if (has_prefix(name, PERSIST_RELAY_ABSENCE)) {
+		relays_restore_absence(&core->members, value);
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
 	} else if (has_prefix(name, PERSIST_PARTING)) {

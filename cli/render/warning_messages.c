@@ -550,6 +550,8 @@ const struct message_template warning_templates[] = {
                            "returns by itself when one arrives."),
                 .quote = N_("The last one through {member} ended with:"),
                 .remedy = N_("ask {member} to type: meshctl status"),
+                .removal = N_("ask {member} to run: meshctl status\nIf that relay is gone for good, run: "
+                              "meshctl friend deny {handle}"),
                 .own_remedy = own_relay_remedy,
         },
         {
@@ -557,6 +559,12 @@ const struct message_template warning_templates[] = {
                 .detail = "mta_down",
                 .text = N_("{member} is out of DNS, because it reports a fault at its port 25. It returns by "
                            "itself when that is mended."),
+        },
+        {
+                .code = "relay_withdrawn",
+                .detail = "absent",
+                .text = N_("{member} has been unreachable for more than two days and is out of DNS. It will "
+                           "relay for you again when it reconnects."),
         },
         {
                 .code = "messages_on_hold",

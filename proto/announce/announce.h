@@ -19,6 +19,7 @@
 struct announce {
 	uint64_t inputs_generation; /* sum of the inputs' generations when the card was last checked */
 	int64_t card_check_ms;      /* when the card is compared again without any change of input */
+	unsigned absent_relays;     /* relays_count_absent() when the card was last checked */
 	int64_t beacon_ms;          /* when our last beacon was signed */
 	uint64_t beacon_seq;        /* its seq */
 	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */

@@ -2,6 +2,25 @@
 #include "proto/health/canary_warnings.h"
 
 #include "proto/health/relay_health.h"
+#include "proto/membership/relay_selection.h"
+
+/* Continues the warning about a dead relay after our card has stopped selecting it. */
+static void check_absent_relays(struct survey *survey)
+{
+	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
+		const struct member *friend = survey_friend_at(survey, i);
+		struct finding *finding;
+
+		if (friend == NULL || !relay_is_absent(survey->ctx, friend) ||
+		        member_selects(survey->inputs->members->self, friend))
+			continue;
+		if (domain_auditor_lists(survey->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
+			continue; /* still in a static MX, which is that domain's diagnosis */
+		finding = survey_add(survey, FINDING_RELAY_WITHDRAWN, friend->key, NULL);
+		finding->detail = "absent";
+		finding->is_removable = true;
+	}
+}
 
 void canary_warnings_add(struct survey *survey)
 {
@@ -9,13 +28,18 @@ void canary_warnings_add(struct survey *survey)
 	const struct health_inputs *inputs = survey->inputs;
 	struct relay_health relays[CARD_SELECTED_MAX];
 	unsigned relay_count = relay_health_list(ctx, inputs, relays);
+	bool has_friends_relay = false;
 
 	for (unsigned i = 0; i < relay_count; i++) {
 		const struct relay_health *health = &relays[i];
 		const uint8_t *key = health->relay->key;
 
+		has_friends_relay |= !member_is_self(health->relay);
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			survey_put(
 			        survey, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
 	}
+	/* If no friend's relay is left, each domain's diagnosis reports that. */
+	if (has_friends_relay && survey->settings->domain_count > 0)
+		check_absent_relays(survey);
 }

@@ -88,7 +88,7 @@ static struct finding diagnose_dials(const struct settings *settings, const stru
 	return plain(FINDING_NONE);
 }
 
-/* Returns why we select no friend: the first that offers to relay lacks our consent, or none offers. */
+/* Returns why we select no friend: the first that offers is absent or lacks our consent, or none offers. */
 static struct finding diagnose_offers(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -96,6 +96,8 @@ static struct finding diagnose_offers(const struct path *path)
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct member *member = members_find(path->inputs->members, settings->friends[i].key);
 
+		if (member != NULL && relay_is_absent(path->ctx, member))
+			return not_connected(path->inputs->peers, member->key);
 		if (!settings->friends[i].is_allowed && member != NULL && relay_is_offered(path->ctx, member))
 			return finding_make(FINDING_RELAY_NOT_ALLOWED, member->key, NULL);
 	}

@@ -24,6 +24,8 @@ enum {
 	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 7.4) */
 };
 
+#define PERSIST_RELAY_ABSENCE "relay-absence "
+
 enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
 /* A document as it was signed. */
@@ -79,6 +81,10 @@ struct member {
 	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
 	struct document_limit beacon_limit;
 	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
+
+	/* Set by relay_selection.c */
+	int64_t earlier_absence_ms; /* how long it had been silent when meshd last stopped */
+	unsigned stored_absence_h;  /* the value in the state DB; 0: no record */
 };
 
 struct members {
@@ -126,6 +132,9 @@ void members_prune(struct members *members, struct context *ctx);
 
 /* Persists `card` as the card of `member`. An empty one deletes it. */
 void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
+
+/* Persists `record` as the absence of `member` (relay_selection.h). An empty one deletes it. */
+void member_persist_absence(struct context *ctx, const struct member *member, struct bytes record);
 
 /* Returns a view of the document's bytes, valid until the document is replaced. */
 static inline struct bytes raw_document_bytes(const struct raw_document *document)

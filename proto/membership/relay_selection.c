@@ -6,9 +6,23 @@
 #include <sodium.h>
 
 #include "proto/util/alloc.h"
+#include "proto/wire/schema.h"
 
 #define SAMPLE_PERIOD_MS (INT64_C(7) * 24 * 3600 * 1000)
-#define ABSENCE_MAX_MS (INT64_C(2) * 24 * 3600 * 1000)
+#define ABSENCE_UNIT_MS (INT64_C(3600) * 1000)
+
+enum { ABSENCE_MAX_H = 48 };
+
+struct stored_absence {
+	uint8_t key[KEY_SIZE];
+	unsigned hours;
+};
+
+static const struct field absence_fields[] = {
+        FIELD(FIELD_COPY, struct stored_absence, key, 0),
+        FIELD(FIELD_UINT, struct stored_absence, hours, ABSENCE_MAX_H),
+};
+static const struct schema absence_schema = {SCHEMA(struct stored_absence, absence_fields)};
 
 struct eligible_relay {
 	uint8_t rank[HASH_SIZE]; /* pseudo-random, changes weekly; the lowest ranks are selected */
@@ -34,14 +48,75 @@ bool relay_is_offered(const struct context *ctx, const struct member *member)
 	       member->public[FAMILY_IPV4].length != 0;
 }
 
-static bool is_eligible(const struct context *ctx, const struct member *member)
+static bool is_allowed_offer(const struct context *ctx, const struct member *member)
 {
 	const struct friend *friend = settings_friend(ctx->settings, member->key);
-	/* Absence is counted from our own start at the earliest. */
-	int64_t absent_ms = ctx->now.mono_ms - max_ms(member->heard_ms, ctx->started_ms);
 
-	return friend != NULL && friend->is_allowed && relay_is_offered(ctx, member) &&
-	       absent_ms <= ABSENCE_MAX_MS;
+	return friend != NULL && friend->is_allowed && relay_is_offered(ctx, member);
+}
+
+/* Returns how many full hours `member` has been silent while meshd was running, up to ABSENCE_MAX_H. */
+static unsigned absence_h(const struct context *ctx, const struct member *member)
+{
+	int64_t since_ms = member->heard_ms > ctx->started_ms ? member->heard_ms
+	                                                      : ctx->started_ms - member->earlier_absence_ms;
+
+	return (unsigned)min_ms((ctx->now.mono_ms - since_ms) / ABSENCE_UNIT_MS, ABSENCE_MAX_H);
+}
+
+bool relay_is_absent(const struct context *ctx, const struct member *member)
+{
+	return absence_h(ctx, member) == ABSENCE_MAX_H && is_allowed_offer(ctx, member);
+}
+
+unsigned relays_count_absent(const struct members *members, const struct context *ctx)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
+		const struct member *friend = members_find(members, ctx->settings->friends[i].key);
+
+		count += friend != NULL && relay_is_absent(ctx, friend);
+	}
+	return count;
+}
+
+void relays_persist_absences(struct members *members, struct context *ctx)
+{
+	for (unsigned i = 0; i < members->count; i++) {
+		struct member *member = members->list[i];
+		struct stored_absence stored = {
+		        .hours = relay_is_offered(ctx, member) ? absence_h(ctx, member) : 0};
+		struct buffer record = {.max = SIZE_MAX};
+
+		if (stored.hours == member->stored_absence_h)
+			continue;
+		member->stored_absence_h = stored.hours;
+		memcpy(stored.key, member->key, KEY_SIZE);
+		if (stored.hours != 0)
+			schema_write(&record, &absence_schema, &stored);
+		member_persist_absence(ctx, member, buffer_bytes(&record));
+		buffer_fini(&record);
+	}
+}
+
+void relays_restore_absence(struct members *members, struct bytes record)
+{
+	struct stored_absence stored = {.hours = 0};
+	struct member *member;
+	struct reader reader;
+
+	reader_init(&reader, record);
+	if (!schema_read(&reader, &absence_schema, &stored) || reader_end(&reader) != RESULT_OK)
+		return;
+	member = members_get_or_add(members, stored.key);
+	member->stored_absence_h = stored.hours;
+	member->earlier_absence_ms = stored.hours * ABSENCE_UNIT_MS;
+}
+
+static bool is_eligible(const struct context *ctx, const struct member *member)
+{
+	return is_allowed_offer(ctx, member) && !relay_is_absent(ctx, member);
 }
 
 static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])

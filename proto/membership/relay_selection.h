@@ -7,7 +7,12 @@
  * so one consent covers mail in and out.
  *
  * If more are eligible than a card holds, a sample is drawn each week. The draw is a hash that includes our
- * secret key, so nobody can generate a key that is always drawn. No state, no I/O.
+ * secret key, so nobody can generate a key that is always drawn.
+ *
+ * A friend's absence is counted only while meshd is running, and is persisted hourly. A restart therefore
+ * doesn't reselect a dead relay, and neither our own downtime nor a clock change deselects a working one.
+ *
+ * Effects: EFFECT_PERSIST. No I/O, clock or global state.
  */
 #pragma once
 
@@ -15,6 +20,18 @@
 
 /* Returns true if `member` is a mutual friend that relays, and has a public IPv4 address. */
 bool relay_is_offered(const struct context *ctx, const struct member *member);
+
+/* Returns true if `member` would be eligible, but has been silent for two days. */
+bool relay_is_absent(const struct context *ctx, const struct member *member);
+
+/* Returns the number of friends for which relay_is_absent() is true. */
+unsigned relays_count_absent(const struct members *members, const struct context *ctx);
+
+/* Persists each relay's absence if it has grown by an hour or has ended. */
+void relays_persist_absences(struct members *members, struct context *ctx);
+
+/* Restores a record of kind PERSIST_RELAY_ABSENCE. Ignores a damaged record. */
+void relays_restore_absence(struct members *members, struct bytes record);
 
 /*
  * Writes the KEY16s of the selected relays to `selected`, sorted, and returns their number.

@@ -49,6 +49,8 @@ static void print_failure(const struct simulation_options *options, int status)
 	if (options->short_queue)
 		printf(" --short-queue");
 	printf("%s%s", options->plain ? " --plain" : "", options->no_pool ? " --no-pool" : "");
+	if (options->dead_relay)
+		printf(" --dead-relay");
 	printf("%s%s --trace\n\n", options->mild ? " --mild" : "", options->byzantine ? " --byzantine" : "");
 	fflush(stdout);
 }

@@ -36,6 +36,7 @@ static const char usage[] =
         "  --days D         days until all faults end (default: by the seed)\n"
         "  --byzantine      add Byzantine members to every seed, not every third\n"
         "  --only A,B       only these incidents, and more of them; implies --partial\n"
+        "  --dead-relay     one relay dies for good; use with --mild --only make-backup\n"
         "  --mild           a world with short faults, in which fewer checks are excused\n"
         "  --no-pool        addresses are set by hand in every seed, not every fourth\n"
         "  --short-queue    relays keep mail for 20 minutes, so that some expires\n"
@@ -94,6 +95,7 @@ static void parse_options(int argc, char **argv, struct request *request)
 	        {"fail-fast", no_argument, NULL, 'f'},
 	        {"nodes", required_argument, NULL, 'n'},
 	        {"days", required_argument, NULL, 'd'},
+	        {"dead-relay", no_argument, NULL, 'R'},
 	        {"mild", no_argument, NULL, 'm'},
 	        {"byzantine", no_argument, NULL, 'b'},
 	        {"no-pool", no_argument, NULL, 'N'},
@@ -139,6 +141,9 @@ static void parse_options(int argc, char **argv, struct request *request)
 			break;
 		case 'd':
 			options->days = parse_days(optarg);
+			break;
+		case 'R':
+			options->dead_relay = true;
 			break;
 		case 'm':
 			options->mild = true;

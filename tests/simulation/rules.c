@@ -41,6 +41,7 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_LEAVER_LEAVES] = {"leaver-leaves", "after `leave`, a relay is out of DNS in 10 min"},
 
 	[RULE_OWNER_ALERTED] = {"owner-alerted", "a foreign address in DNS brings an alert in 30 min"},
+	[RULE_DEAD_RELAY_REPORTED] = {"dead-relay-reported", "a dead relay: one alert, then deselected"},
 	[RULE_GREEN_IS_EARNED] = {"green-is-earned", "not green for 15 min while mail fails or is stuck"},
 
 	[RULE_FORMER_NOT_QUEUED] = {"former-not-queued", "a relay accepts no mail for a former friend"},

@@ -46,6 +46,7 @@ enum rule {
 
 	/* What operators are told: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,
+	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */
 	RULE_GREEN_IS_EARNED,
 
 	/* The end of a friendship: parting_checker.h. */

@@ -326,6 +326,7 @@ static const struct saboteur {
         [RULE_LEAVER_LEAVES] = {freeze_zone, "leave", FOUNDERS_ONLY},
 
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
+        [RULE_DEAD_RELAY_REPORTED] = {drop_log, QUIET, FOUNDERS_ONLY},
         [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
 
         [RULE_FORMER_NOT_QUEUED] = {keep_routes_open, "remove-friend", FOUNDERS_ONLY},
@@ -354,6 +355,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->byzantine = saboteur->company == WITH_BYZANTINE;
 	options->mild = saboteur->company != WITH_NEWCOMERS;
 	options->short_queue = rule == RULE_EXPIRY_REPORTED;
+	options->dead_relay = rule == RULE_DEAD_RELAY_REPORTED;
 	options->nodes = SIMULATION_NODES_MIN + 1;
 	options->days = 0.2;
 	return saboteur->intercept != NULL;

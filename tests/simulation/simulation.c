@@ -12,6 +12,7 @@
 #include "tests/simulation/canaries.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/commands.h"
+#include "tests/simulation/dead_relay.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/incident_names.h"
@@ -225,6 +226,8 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	alert_checker_init(world);
 	status_checker_init(world);
 	parting_checker_init(world);
+	if (options->dead_relay)
+		dead_relay_init(world);
 
 	world_run(world, world->heal_ms);
 	if (!world->has_failed)

@@ -18,6 +18,7 @@ struct simulation_options {
 	 * unless asked for, no port 25 is shut, addresses are fixed, and faults are short. It has more mail.
 	 */
 	bool mild;
+	bool dead_relay; /* adds the scenario of dead_relay.h */
 	/* A world with a pool and fixed addresses, and without the incidents of commands.h. */
 	bool plain;
 	bool short_queue;  /* relays keep mail for minutes instead of weeks */

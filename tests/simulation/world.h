@@ -198,6 +198,7 @@ struct node {
 	/* What meshd has told the operator about each own domain. */
 	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert has come, and no all-clear yet */
 	int64_t alerted_ms[WORLD_DOMAINS_MAX]; /* of the latest alert or all-clear */
+	unsigned relay_alerts;                 /* alerts and recovery notices about withdrawn relays */
 
 	struct mta mta;
 	struct served_zone zones[POOLS_MAX];

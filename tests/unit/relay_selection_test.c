@@ -73,7 +73,7 @@ static void a_relay_that_was_absent_for_two_days_is_left_out(void **state)
 {
 	(void)state;
 	start();
-	ctx.now.mono_ms += INT64_C(2) * DAY_MS;
+	ctx.now.mono_ms += INT64_C(2) * DAY_MS - 1;
 	assert_int_equal(select_relays(false), 2);
 	ctx.now.mono_ms++;
 	person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
