@@ -49,6 +49,7 @@ uint64_t relay_stamp_take(const struct paths *paths, const struct config *config
 	uint64_t stamp = (uint64_t)now_s / RELAY_STAMP_PERIOD_S;
 
 	stamp += config_stamp(paths) + certificate_stamp(config->certificate);
+	stamp += file_stamp(path_join(paths->etc, "acme-options").text);
 	stamp += stamp_of(paths->prefix, POSTFIX_CONFIG_DIR); /* the operator's own */
 	stamp += file_stamp(path_join(paths->var, "helo-name").text);
 	stamp += file_stamp(path_join(paths->run, "public-address").text);

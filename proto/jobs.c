@@ -136,6 +136,9 @@ static const struct field mta_probe_result_fields[] = {
         RECORD_FIELD(struct mta_probe_result, default_key, &mx_pins_schema),
         FLAG_FIELD(struct mta_probe_result, has_high_port),
         FLAG_FIELD(struct mta_probe_result, has_mail_loop),
+        FLAG_FIELD(struct mta_probe_result, is_certificate_unusable),
+        FLAG_FIELD(struct mta_probe_result, is_certificate_expiring),
+        FLAG_FIELD(struct mta_probe_result, is_renewal_overdue),
 };
 static const struct schema mta_probe_result_schema = {
         SCHEMA(struct mta_probe_result, mta_probe_result_fields)};

@@ -215,6 +215,11 @@ struct mta_probe_result {
 	/* Of the operator's own server on this machine */
 	bool has_high_port; /* it uses a port that any local user can bind */
 	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
+
+	/* The relay's certificates, as root has found them (store/relay_marks.h) */
+	bool is_certificate_unusable;
+	bool is_certificate_expiring;
+	bool is_renewal_overdue;
 };
 
 /* --- JOB_QUEUE, JOB_HOME_QUEUE --- */

@@ -13,5 +13,9 @@
 #define MARK_HIGH_PORT "high-port"   /* the operator's server uses a port that any local user can bind */
 #define MARK_MAIL_LOOPS "mail-loops" /* the operator's Postfix would bounce its mail for friends */
 
+#define MARK_CERTIFICATE_UNUSABLE "certificate-unusable" /* the files of the setting `certificate` */
+#define MARK_CERTIFICATE_EXPIRING "certificate-expiring" /* the same; it may have expired already */
+#define MARK_RENEWAL_OVERDUE "renewal-overdue"           /* `meshctl setup certificate` keeps failing */
+
 /* Returns true if the mark is set. */
 bool relay_has_mark(const struct paths *paths, const char *mark);

@@ -42,33 +42,12 @@ const struct message_template fact_templates[] = {
                 .remedy = "meshctl setup {part}",
         },
         {
-                .code = "setup_missing",
-                .detail = "certificate",
-                .text = N_("The certificate for {host} is not valid, or expires within {days} days. Senders "
-                           "that follow a friend's MTA-STS policy need it."),
-        },
-        {
                 .code = "loopback_filtered",
                 .text = N_(
                         "The firewall has to accept all packets on lo, not only those of 127.0.0.0/8. Add "
                         "the "
                         "same rules to your firewall's file, too. Otherwise they are lost at the next boot."),
                 .remedy = "{steps}",
-        },
-        {
-                .code = "certificate_unusable",
-                .text = N_("These files are missing, or are not a TLS key and its certificate: {path}. The "
-                           "relay goes on showing the last certificate that fitted, also after it expires."),
-                .remedy = N_(
-                        "renew the certificate. If other files have it now, type: meshctl config set "
-                        "certificate KEY_FILE CHAIN_FILE\n"
-                        "If your mail server has none any more, type: meshctl config set certificate none"),
-        },
-        {
-                .code = "certificate_unusable",
-                .detail = "self_signed",
-                .text = N_("These files are missing, or are not a TLS key and its certificate: {path}. The "
-                           "relay shows a self-signed one. Senders that check it cannot deliver."),
         },
         {
                 .code = "firewall_blocks",

@@ -250,6 +250,28 @@ const struct message_template warning_templates[] = {
                 .remedy = "meshctl domain add {domain}",
         },
         {
+                .code = "certificate_unusable",
+                .text = N_("The relay cannot load your TLS certificate. A file is missing, or the key does "
+                           "not match. The relay is using the last working certificate, or a self-signed one "
+                           "if there was none."),
+                .remedy =
+                        N_("renew the certificate. To see its files, run: meshctl config get certificate\nIf "
+                           "they have moved, run: meshctl config set certificate KEY_FILE CHAIN_FILE\nIf you "
+                           "no longer have one, run: meshctl config set certificate none"),
+        },
+        {
+                .code = "certificate_unusable",
+                .detail = "expiring",
+                .text = N_("Your TLS certificate is about to expire, or has expired. Senders that verify it "
+                           "cannot deliver to this relay after it expires."),
+        },
+        {
+                .code = "renewal_overdue",
+                .text = N_("The relay's certificate could not be renewed. It is not valid, or expires within "
+                           "14 days. Senders that follow a friend's MTA-STS policy need it."),
+                .remedy = "meshctl setup certificate",
+        },
+        {
                 .code = "observe_mode",
                 .text = N_("meshd only observes. It writes nothing."),
                 .remedy = "meshctl config set observe no",

@@ -104,6 +104,7 @@ revert_entry() {
 		;;
 	change) replace_line "$2" "$4" "$3" ;;                        # FILE OLD NEW
 	certificate) # DIRECTORY
+		rm -f "$2/acme-options" # first, or relay-config would report an overdue renewal
 		[ ! -e "$2/mx.pem" ] || self_sign "$2/mx.pem"
 		[ ! -e "$2/mx-next.pem" ] || self_sign "$2/mx-next.pem"
 		meshctl --net "${2##*/}" relay-config || : # if this fails, the timer tries again

@@ -82,6 +82,18 @@ static void check_relay_mta(struct survey *survey)
 		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "high_port";
 }
 
+static void check_certificates(struct survey *survey)
+{
+	const struct mta_monitor *mta = survey->inputs->mta;
+
+	if (mta->is_certificate_unusable)
+		add_plain(survey, FINDING_CERTIFICATE_UNUSABLE);
+	else if (mta->is_certificate_expiring)
+		survey_add(survey, FINDING_CERTIFICATE_UNUSABLE, NULL, NULL)->detail = "expiring";
+	if (mta->is_renewal_overdue)
+		add_plain(survey, FINDING_RENEWAL_OVERDUE);
+}
+
 /* Warns if the latest job of a task that writes a file has failed. */
 static void check_write(struct survey *survey, enum job type, const char *detail)
 {
@@ -545,6 +557,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	else
 		check_ingress(&survey);
 	check_relay_mta(&survey);
+	check_certificates(&survey);
 	check_mailboxes(&survey);
 	outbound_warnings_add(&survey);
 	check_daemon(&survey);

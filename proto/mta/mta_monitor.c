@@ -52,6 +52,9 @@ static void store_probe(struct mta_monitor *mta, struct context *ctx, const stru
 		mta->generation++;
 	mta->has_high_port = probe->has_high_port;
 	mta->has_mail_loop = probe->has_mail_loop;
+	mta->is_certificate_unusable = probe->is_certificate_unusable;
+	mta->is_certificate_expiring = probe->is_certificate_expiring;
+	mta->is_renewal_overdue = probe->is_renewal_overdue;
 	if (probe->is_up)
 		update_default_key(mta, probe);
 }

@@ -24,6 +24,7 @@ struct mta_monitor {
 	struct reason reason; /* why it is down or not known; else "" */
 
 	bool has_high_port, has_mail_loop; /* as in struct mta_probe_result */
+	bool is_certificate_unusable, is_certificate_expiring, is_renewal_overdue; /* likewise */
 
 	struct mx_pins default_key; /* pin of the TLS key last shown without SNI, if any */
 	uint64_t generation;        /* changes with `is_known`, `is_up`, `has_*` and `default_key` */

@@ -7,6 +7,7 @@ ana     Debian's Postfix                   there, behind the relay
 rosa    a server in a container            there, behind the relay
 """
 
+import json
 import re
 import smtplib
 from pathlib import Path
@@ -268,7 +269,19 @@ def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
     ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")
 
 
-@pytest.mark.remedy("doctor:certificate_unusable")
+def wait_for_certificate_warning(machine, expected, days_ahead=0):
+    """`expected` is the warning's detail: "" if it has none, or None for no warning."""
+
+    def is_shown():
+        machine.sh(f"faketime '+{days_ahead} days' meshctl relay-config")
+        warnings = json.loads(machine.sh("meshctl --json check", check=False))["warnings"]
+        details = {each["code"]: each.get("detail", "") for each in warnings}
+        return details.get("certificate_unusable") == expected
+
+    wait_until(f"the certificate warning is {expected!r}", is_shown, SECONDS)
+
+
+@pytest.mark.remedy("certificate_unusable")
 def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     ana, pool_name = community["ana"], community.mx("ana")
     assert shown_certificate(community, "ana", ana.host) == ana.read(CHAIN)
@@ -279,15 +292,18 @@ def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     wait_until("it is shown", lambda: shown_certificate(community, "ana", ana.host) == ana.read(CHAIN))
     assert shown_certificate(community, "ana", pool_name) == pool_certificate
 
+    wait_for_certificate_warning(ana, "expiring", days_ahead=26)  # of 30
+    wait_for_certificate_warning(ana, None, days_ahead=20)
+
     chain = ana.read(CHAIN)
     for damage in (f"mv {CHAIN} {CHAIN}.new", f"cp /etc/meshd/libre/tls.pem {CHAIN}"):
         ana.sh(f"{damage}; meshctl relay-config; systemctl restart {RELAY}")
         assert shown_certificate(community, "ana", ana.host) == chain
-        assert CHAIN in ana.sh("meshctl status")
+        wait_for_certificate_warning(ana, "")
     ana.sh("meshctl config set certificate none; meshctl relay-config")
     wait_until("ours is shown", lambda: shown_certificate(community, "ana", ana.host) == pool_certificate)
     ana.sh(f"meshctl config set certificate {KEY} {CHAIN}.new")
-    assert CHAIN not in ana.sh("meshctl status")
+    wait_for_certificate_warning(ana, None)
     ana.sh(f"mv {CHAIN}.new {CHAIN}; meshctl config set certificate {KEY} {CHAIN}")
 
 

@@ -310,6 +310,9 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	(void)request;
 	found->has_high_port = relay_has_mark(worker->paths, MARK_HIGH_PORT);
 	found->has_mail_loop = relay_has_mark(worker->paths, MARK_MAIL_LOOPS);
+	found->is_certificate_unusable = relay_has_mark(worker->paths, MARK_CERTIFICATE_UNUSABLE);
+	found->is_certificate_expiring = relay_has_mark(worker->paths, MARK_CERTIFICATE_EXPIRING);
+	found->is_renewal_overdue = relay_has_mark(worker->paths, MARK_RENEWAL_OVERDUE);
 	if (socket_table_is_shared(SMTP_PORT) || relay_has_mark(worker->paths, MARK_PORT_TAKEN))
 		found->reason = failure_reason(FAILURE_PORT_SHARED);
 	else if (is_diverted(worker))

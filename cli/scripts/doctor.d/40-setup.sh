@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# What `meshctl setup` writes is in place, and a certificate that it has obtained is being renewed.
+# What `meshctl setup` writes is in place.
 is_slow=yes
-
-WARN_DAYS=14 # the daily renewal has then failed for almost a week
 
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.
 needed_parts() {
@@ -23,17 +21,10 @@ check_parts() {
 	done
 }
 
-check_certificate() {
-	[ -e "$acme_options" ] && [ -r "$etc/mx.pem" ] || return 0
-	has_valid_certificate "$etc/mx.pem" $WARN_DAYS 2>/dev/null || fact setup_missing detail certificate \
-		part certificate host "$(host_names | xargs)" days $WARN_DAYS
-}
-
 run_check() {
 	if [ -n "$vpn_device" ]; then
 		check_parts
 	elif [ -n "$(needed_parts)" ]; then
 		not_run "What setup has written was not tested, because the VPN is down."
 	fi
-	check_certificate
 }

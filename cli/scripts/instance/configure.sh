@@ -312,12 +312,39 @@ postfix_would_loop() {
 	postfix_meets_itself && [ -z "$(postconf -hx best_mx_transport 2>/dev/null)" ]
 }
 
+CERTIFICATE_WARNING_DAYS=14 # our daily renewal has then been failing for almost a week
+
+is_renewal_overdue() {
+	[ -e "$acme_options" ] && ! has_valid_certificate "$etc/mx.pem" $CERTIFICATE_WARNING_DAYS 2>/dev/null
+}
+
+is_certificate_unusable() {
+	[ "${certificate:-none}" != none ] && ! is_certificate "$certificate"
+}
+
+# certificate_time -startdate|-enddate: prints that date of the operator's certificate, in seconds since 1970.
+certificate_time() {
+	date -d "$(openssl x509 -in "$relay_certificate" -noout "$1" | cut -d = -f 2)" +%s
+}
+
+# is_certificate_expiring: succeeds if the operator's certificate should have been renewed by now. ACME
+# clients renew with a third of the lifetime left, so a short-lived certificate has until its last sixth.
+is_certificate_expiring() (
+	[ -e "$relay_certificate" ] || return 1
+	start=$(certificate_time -startdate) end=$(certificate_time -enddate)
+	left=$((end - $(date +%s)))
+	[ $left -lt $((CERTIFICATE_WARNING_DAYS * 86400)) ] && [ $left -lt $(((end - start) / 6)) ]
+)
+
 write_marks() {
 	mark port-taken is_unusable 25
 	mark port-27-taken is_unusable 127.0.0.1:$LOOPBACK_PORT
 	mark port-2587-taken is_unusable $OUTBOUND_PORT
 	mark high-port has_high_port
 	mark mail-loops postfix_would_loop
+	mark certificate-unusable is_certificate_unusable
+	mark certificate-expiring is_certificate_expiring
+	mark renewal-overdue is_renewal_overdue
 }
 
 # --- The log ---

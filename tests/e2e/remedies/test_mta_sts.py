@@ -118,7 +118,7 @@ def test_status_sends_her_to_the_doctor_and_neither_prints_an_mx(community):
     community["luz"].write(POLICY, f"version: STSv1\r\nmode: enforce\r\nmx: mail.{LUZ}\r\nmax_age: 86400\r\n")
 
 
-@pytest.mark.remedy("doctor:mta_sts_step/no_certificate", "doctor:setup_missing/certificate")
+@pytest.mark.remedy("doctor:mta_sts_step/no_certificate", "renewal_overdue")
 def test_the_relays_get_certificates_for_their_mx_keys(community):
     command = wait_for_doctor(community, "luz", "mta_sts_step/no_certificate").command
     assert_no_mx_is_offered(community)
@@ -126,7 +126,8 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
     for name in keys:
         assert "No valid certificate" in community[name].sh(f"{command} --yes", check=False)  # no such CA
         community.type(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
-    assert wait_for_doctor(community, "ana", "setup_missing/certificate").remedy == command
+    community["ana"].sh("meshctl relay-config; meshctl check", check=False)  # as the timers do
+    assert community.wait_for_finding("ana", "renewal_overdue")["remedy"] == command
     for name, key in keys.items():
         community.type(name, f"{command} --yes")
         assert community[name].read(f"{ETC}/mx.pem").startswith(key)
@@ -200,13 +201,20 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
         wait_until("paz's relay shows that certificate", lambda: shown_certificate() == stored, interval=1)
         return stored
 
+    def warns_after(days):
+        paz.sh(f"faketime '+{days} days' meshctl relay-config")
+        return "renewal_overdue" in paz.sh("meshctl --json check", check=False)
+
     first, renewed = run_timer_after(1), run_timer_after(acme.CERTIFICATE_DAYS - 15)
     assert "Pebble" in renewed and renewed != first
     # A closed port 80 would not do: the CA may reuse the last authorization.
     paz.sh("iptables -A OUTPUT -p tcp --dport 14000 -j REJECT")
     assert run_timer_after(acme.CERTIFICATE_DAYS - 15) == renewed
+    assert not warns_after(acme.CERTIFICATE_DAYS - 15)
+    wait_until("paz is warned", lambda: warns_after(acme.CERTIFICATE_DAYS - 13))
     assert "Pebble" not in run_timer_after(acme.CERTIFICATE_DAYS - 1)
     paz.sh("nft flush ruleset; meshctl setup certificate --yes")
+    wait_until("the warning ends", lambda: not warns_after(0))
 
 
 def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
