@@ -365,6 +365,7 @@ static bool has_subject(const void *record)
 static const struct field alert_request_fields[] = {
         FIELD(FIELD_NAMES, struct alert_request, subjects, 0),
         KEYWORD_FIELD(struct alert_request, kind, alert_kind_names),
+        FIELD(FIELD_FLAG, struct alert_request, wants_local_copy, 0, .is_appended = true),
 };
 static const struct schema alert_request_schema = {
         SCHEMA(struct alert_request, alert_request_fields), .is_valid = has_subject};

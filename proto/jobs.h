@@ -392,6 +392,8 @@ extern const char *const alert_kind_names[ALERT_KINDS];
 struct alert_request {
 	enum alert_kind kind;
 	struct domain_list subjects; /* own domains, and names of warnings; none only if ALERT_TEST */
+	/* If it can't be sent, mail it to our postmaster. The job then fails with FAILURE_POSTMASTER_ONLY. */
+	bool wants_local_copy;
 };
 
 /* --- JOB_ABSENCE_NOTICE --- */

@@ -131,6 +131,23 @@ static bool has_code(const json_t *findings, const char *code)
 	return false;
 }
 
+/* Returns the diagnosis of the domain `subject`, or else an untested domain's with that code, or NULL. */
+static json_t *find_diagnosis(const json_t *view, const char *subject)
+{
+	const json_t *domains = json_object_get(view, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		const json_t *domain = json_array_get(domains, i);
+		json_t *diagnosis = field_object(domain, "diagnosis");
+
+		if (field_equals(domain, "domain", subject) ||
+		        (field_equals(domain, "state", "untested") &&
+		                field_equals(diagnosis, "code", subject)))
+			return diagnosis;
+	}
+	return NULL;
+}
+
 /* Returns a new array of the subjects' findings: first the diagnoses, one of each code, then the warnings. */
 static json_t *findings_of(const json_t *view, unsigned count, char *const *subjects)
 {
@@ -138,7 +155,7 @@ static json_t *findings_of(const json_t *view, unsigned count, char *const *subj
 	json_t *findings = json_array();
 
 	for (unsigned i = 0; i < count; i++) {
-		json_t *diagnosis = field_object(find_own_domain(view, subjects[i]), "diagnosis");
+		json_t *diagnosis = find_diagnosis(view, subjects[i]);
 
 		if (diagnosis != NULL && !has_code(findings, field_text(diagnosis, "code")))
 			json_array_append(findings, diagnosis);

@@ -26,6 +26,7 @@ static const struct code_text failure_texts[] = {
         {"tls-failed", N_("the TLS handshake failed")},
         {"text-after-starttls", N_("it sent plain text after STARTTLS")},
         {"wrong-tls-key", N_("its TLS key is not the pinned one")},
+        {"postmaster-only", N_("the alert went to your local postmaster instead")},
         {"bad-certificate", N_("its certificate is not valid for its name")},
         {"no-own-tls-key", N_("the testing machine can't read its own tls.pem")},
         {"no-system-resolver", N_("no resolver in /etc/resolv.conf answers")},

@@ -66,8 +66,8 @@ const struct message_template warning_templates[] = {
                 .text = N_("The last alert could not be sent. So you may not hear of a fault. meshd keeps "
                            "trying."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("correct alert_to or alert_command in meshd.conf. A mail leaves by port 25 of "
-                             "this machine, or else goes straight to the MX.\nThen type: meshctl check"),
+                .remedy = N_("{if smarthost}alerts leave through your exits, so fix those first.\nCheck "
+                             "alert_to and alert_command in meshd.conf.\nThen run: meshctl check"),
         },
         {
                 .code = "outbound_stuck",
@@ -443,7 +443,8 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "ns_stale",
-                .text = N_("The name server {host} has an old copy of {pool}. This began {since}."),
+                .text = N_(
+                        "The name server {host} has an old copy of {pool}. This began {since} or earlier."),
                 .remedy = N_("ask who runs {host} to let it transfer the zone from the name server of "
                              "{member} again"),
                 .unknown_member = N_("its publisher"),
@@ -646,7 +647,8 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_home_down",
-                .text = N_("The server of {member} accepts no mail from this relay. This began {since}."),
+                .text = N_("The server of {member} accepts no mail from this relay. This began {since} or "
+                           "earlier."),
                 .quote = N_("The last attempt to deliver to {member} ended with:"),
         },
         {

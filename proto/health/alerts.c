@@ -12,6 +12,7 @@ static const struct field record_fields[] = {
         FIELD(FIELD_STRING, struct alert, subject, 0),
         FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
         FIELD(FIELD_FLAG, struct alert, is_raised, 0),
+        FIELD(FIELD_FLAG, struct alert, has_local_copy, 0, .is_appended = true),
 };
 static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
 
@@ -40,6 +41,12 @@ static struct alert *get_or_insert(struct alerts *alerts, const char *subject)
 		snprintf(alert->subject, sizeof alert->subject, "%s", subject);
 	}
 	return alert;
+}
+
+/* Returns the subject without its member: a domain, or the name of a finding. */
+static struct domain_name name_of(const struct alert *alert)
+{
+	return domain_name_of(bytes_of(alert->subject, strcspn(alert->subject, " ")));
 }
 
 void alerts_restore(struct alerts *alerts, struct bytes value)
@@ -121,7 +128,8 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 
 /*
  * Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. That
- * alerts fail cannot be told by an alert.
+ * alerts fail cannot be told by an alert. An unreached relay is only advice, but it is the only sign of a
+ * closed port 25 that a home without other probers gets.
  */
 static bool deserves_alert(const struct finding *warning)
 {
@@ -129,8 +137,60 @@ static bool deserves_alert(const struct finding *warning)
 
 	if (warning->code == FINDING_MAIL_EXPIRED) /* nothing is left to fix, but the owner must know */
 		return true;
+	if (warning->code == FINDING_RELAY_UNREACHED)
+		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
 	       warning->code != FINDING_ALERT_NOT_SENT;
+}
+
+static void note_finding(struct alerts *alerts, struct context *ctx, const struct finding *finding)
+{
+	const char *name = finding_type(finding->code)->name;
+	char subject[DOMAIN_LENGTH_MAX + 1];
+
+	snprintf(subject, sizeof subject, "%s %s", name, key16_text(finding->member).text);
+	note_failing(alerts, ctx, finding->has_member ? subject : name);
+}
+
+static bool is_pending(const struct path_check *check)
+{
+	return check->diagnosis.code != FINDING_NONE &&
+	       finding_type(check->diagnosis.code)->severity == SEVERITY_INFO;
+}
+
+/* Tests whether the domain's relays have been reached from the Internet since `alert` began. */
+static bool is_reached_since(
+        const struct path_check *check, const struct context *ctx, const struct alert *alert)
+{
+	struct evidence evidence = check->stages[STAGE_REACHABILITY];
+	int64_t tested_s = (ctx->now.wall_ms - (ctx->now.mono_ms - evidence.at_ms)) / 1000;
+
+	return evidence.state == EVIDENCE_PROVEN && tested_s >= (int64_t)alert->since_s;
+}
+
+/* Tests whether the problem may still exist, and is just untested or hidden by another finding. */
+static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
+        const struct path_checks *checks, const struct warnings *warnings)
+{
+	const struct path_check *own = path_checks_get(checks, alert->subject);
+	enum finding_code code;
+
+	if (own != NULL)
+		return alert->is_raised && is_pending(own);
+	code = finding_code_named(name_of(alert).text);
+	for (unsigned i = 0; i < checks->count; i++) {
+		const struct path_check *check = &checks->list[i];
+
+		if (check->state == EVIDENCE_BROKEN || (alert->is_raised && is_pending(check)))
+			return true;
+		if (code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert))
+			return true;
+	}
+	for (unsigned i = 0; i < warnings->count; i++) {
+		if (finding_code_explains(warnings->list[i].code, code))
+			return true;
+	}
+	return false;
 }
 
 static void follow_findings(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
@@ -141,20 +201,18 @@ static void follow_findings(struct alerts *alerts, struct context *ctx, const st
 	for (unsigned i = 0; i < checks->count; i++) {
 		if (checks->list[i].state == EVIDENCE_BROKEN)
 			note_failing(alerts, ctx, checks->list[i].domain);
+		else if (deserves_alert(&checks->list[i].diagnosis))
+			note_finding(alerts, ctx, &checks->list[i].diagnosis);
 	}
 	for (unsigned i = 0; i < warnings->count; i++) {
 		if (deserves_alert(&warnings->list[i]))
-			note_failing(alerts, ctx, finding_type(warnings->list[i].code)->name);
+			note_finding(alerts, ctx, &warnings->list[i]);
 	}
-}
+	for (unsigned i = 0; i < alerts->count; i++) {
+		struct alert *alert = &alerts->list[i];
 
-static bool has_broken_domain(const struct path_checks *checks)
-{
-	for (unsigned i = 0; i < checks->count; i++) {
-		if (checks->list[i].state == EVIDENCE_BROKEN)
-			return true;
+		alert->is_hidden = !alert->is_failing && may_be_hidden(alert, ctx, checks, warnings);
 	}
-	return false;
 }
 
 /* Tests whether the fault behind `alert` has ended. */
@@ -162,14 +220,11 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 {
 	const struct path_check *check = path_checks_get(checks, alert->subject);
 
-	if (alert->is_failing)
+	if (alert->is_failing || alert->is_hidden)
 		return false;
 	/* The notice of an outage's end waits like any other, so that it can count what the relays kept. */
 	if (check != NULL && check->state == EVIDENCE_PROVEN && (!alert->is_raised || alert->failing_ms == 0))
 		return true;
-	/* A warning may be missing only because a broken domain's diagnosis suppresses it. */
-	if (check == NULL && has_broken_domain(checks))
-		return false;
 	if (alert->failing_ms == 0)
 		return ctx->now.mono_ms >= ctx->started_ms + ALERT_RELEARN_MS;
 	return ctx->now.mono_ms >= alert->failing_ms + ALERT_CLEAR_MS;
@@ -177,32 +232,79 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 
 /* --- Telling the operator --- */
 
+static bool was_reported(const struct alert *alert)
+{
+	return alert->is_raised || alert->has_local_copy;
+}
+
+/* Tests whether the same finding is still present for another member, so that it must not be called resolved.
+ */
+static bool continues_elsewhere(const struct alerts *alerts, const struct alert *alert)
+{
+	struct domain_name name = name_of(alert);
+
+	for (unsigned i = 0; i < alerts->count; i++) {
+		const struct alert *other = &alerts->list[i];
+
+		if (other->is_failing && was_reported(other) && strcmp(name_of(other).text, name.text) == 0)
+			return true;
+	}
+	return false;
+}
+
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
-	if (alert->is_raised)
-		return is_over(alert, ctx, checks);
-	return alert->is_failing && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
+	if (!alert->is_failing)
+		return was_reported(alert) && is_over(alert, ctx, checks);
+	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
+}
+
+static enum alert_kind kind_of(const struct alert *due)
+{
+	return due->is_failing ? ALERT_FIRING : ALERT_RESOLVED;
+}
+
+/* The postmaster gets an alert that can't leave once, and then its recovery notice. */
+static bool wants_local_copy(const struct alert *due)
+{
+	return due->is_failing ? !due->has_local_copy : !due->is_raised;
+}
+
+/* Returns the kind of message to send next. Retries must not hold up one that the postmaster could get. */
+static enum alert_kind next_kind(
+        const struct alerts *alerts, const struct context *ctx, const struct path_checks *checks)
+{
+	enum alert_kind kind = ALERT_TEST;
+
+	for (unsigned i = 0; i < alerts->count; i++) {
+		const struct alert *alert = &alerts->list[i];
+
+		if (is_due(alert, ctx, checks) && (kind == ALERT_TEST || wants_local_copy(alert)))
+			kind = kind_of(alert);
+	}
+	return kind;
 }
 
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
         struct job_request *request)
 {
 	struct alert_request *joint = &request->alert;
+	struct domain_name previous = {""};
 
-	joint->kind = ALERT_TEST;
+	joint->kind = alerts->kind_in_request = next_kind(alerts, ctx, checks);
 	alerts->in_request = destination_of(ctx->settings);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
-		enum alert_kind kind = alert->is_raised ? ALERT_RESOLVED : ALERT_FIRING;
+		struct domain_name name = name_of(alert);
 
-		if (!is_due(alert, ctx, checks))
+		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == joint->kind;
+		if (!alert->is_in_request)
 			continue;
-		if (joint->subjects.count == 0)
-			joint->kind = kind;
-		alert->is_in_request = kind == joint->kind;
-		if (alert->is_in_request)
-			domain_list_add(&joint->subjects, text_bytes(alert->subject));
+		joint->wants_local_copy |= wants_local_copy(alert);
+		if (strcmp(name.text, previous.text) != 0)
+			domain_list_add(&joint->subjects, text_bytes(name.text));
+		previous = name;
 	}
 	return joint->subjects.count > 0 || is_test_due(alerts, ctx);
 }
@@ -220,8 +322,10 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_ch
 		task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
+		bool ends_silently = !alert->is_in_request && is_over(alert, ctx, checks) &&
+		                     (!was_reported(alert) || continues_elsewhere(alerts, alert));
 
-		if (!is_wanted || (!alert->is_raised && !alert->is_in_request && is_over(alert, ctx, checks)))
+		if (!is_wanted || ends_silently)
 			alert->since_s = 0;
 		else if (!alert->is_in_request && is_due(alert, ctx, checks))
 			task_want(ctx, JOB_ALERT, NO_SUBJECT);
@@ -229,16 +333,26 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_ch
 	drop_ended(alerts, ctx);
 }
 
-static void on_sent(struct alert *alert, struct context *ctx)
+static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind kind)
 {
-	alert->is_raised = !alert->is_raised;
+	alert->is_raised = kind == ALERT_FIRING;
 	context_event(
 	        ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
-	                     .reason = text_reason(alert->subject)});
+	                     .reason = text_reason(name_of(alert).text)});
 	if (alert->is_raised)
 		persist(ctx, alert);
 	else
 		alert->since_s = 0;
+}
+
+static void on_local_copy(struct alert *alert, struct context *ctx, enum alert_kind kind)
+{
+	if (kind == ALERT_FIRING) {
+		alert->has_local_copy = true;
+		persist(ctx, alert);
+	} else if (!alert->is_raised) {
+		alert->since_s = 0;
+	}
 }
 
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result)
@@ -247,7 +361,9 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		if (alerts->list[i].is_in_request && is_sent)
-			on_sent(&alerts->list[i], ctx);
+			on_sent(&alerts->list[i], ctx, alerts->kind_in_request);
+		else if (alerts->list[i].is_in_request && result->reason.failure == FAILURE_POSTMASTER_ONLY)
+			on_local_copy(&alerts->list[i], ctx, alerts->kind_in_request);
 		alerts->list[i].is_in_request = false;
 	}
 	drop_ended(alerts, ctx);

@@ -7,6 +7,11 @@
  * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. A single
  * alert covers all subjects that are due together.
  *
+ * A warning about a member is a separate subject for each member, so that a relay that has been dead for
+ * months doesn't hide the next one.
+ *
+ * An alert that can't be sent is retried, and the local postmaster gets one copy in the meantime.
+ *
  * A subject is persisted with the wall time at which it began to fail. So restarts neither repeat an alert,
  * nor lose or postpone one. After a start the checks need time to find a fault again, so a restored alert is
  * not cleared for ALERT_RELEARN_MS. The exception is a domain whose path check passes: its alert is cleared
@@ -35,12 +40,14 @@ enum {
 };
 
 struct alert {
-	char subject[DOMAIN_LENGTH_MAX + 1]; /* a domain, or the name of a finding, which has no dot */
+	char subject[DOMAIN_LENGTH_MAX + 1]; /* "DOMAIN", "FINDING" or "FINDING KEY16" */
 	uint64_t since_s;                    /* since 1970: when it began to fail */
 	bool is_raised;                      /* the operator was told that it fails */
+	bool has_local_copy;                 /* the postmaster was told, because the alert could not leave */
 
 	/* Not persisted */
 	bool is_failing;    /* the subject was failing in the latest alerts_run() */
+	bool is_hidden;     /* it was not, but there was no evidence of a recovery either */
 	int64_t failing_ms; /* monotonic: when it last failed; 0: not since meshd started */
 	bool is_in_request; /* the pending job covers it */
 };
@@ -57,6 +64,7 @@ struct alerts {
 	unsigned count;
 	struct alert_destination proven;     /* where the latest alert went; empty if it failed */
 	struct alert_destination in_request; /* of the pending job; not persisted */
+	enum alert_kind kind_in_request;     /* likewise */
 };
 
 /* Frees the memory that `alerts` owns. */
@@ -73,7 +81,7 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_ch
         const struct warnings *warnings);
 
 /*
- * Fills in all due alerts of the same kind (failure or recovery) as the first; or else a test. Returns false
+ * Fills in all due alerts of one kind (failure or recovery); or else a test. Returns false
  * if nothing is due.
  */
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,

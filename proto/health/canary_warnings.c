@@ -22,6 +22,19 @@ static void check_absent_relays(struct survey *survey)
 	}
 }
 
+/* This is usually the diagnosis too, unless an earlier stage is untested, such as an old MX. */
+static void check_outside_mail(struct survey *survey, const struct relay_health *health)
+{
+	const struct member *relay = health->relay;
+	bool has_expired = health->outside_mail_s != 0 && !health->has_recent_outside_mail;
+	bool is_silent =
+	        reachability_get(survey->inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_SILENT;
+
+	if (has_expired && is_silent && health->is_in_dns && health->evidence.state == EVIDENCE_PROVEN)
+		finding_set_name(survey_add(survey, FINDING_RELAY_UNREACHED, relay->key, NULL)->domain,
+		        survey->settings->first_domain.text);
+}
+
 void canary_warnings_add(struct survey *survey)
 {
 	const struct context *ctx = survey->ctx;
@@ -34,6 +47,7 @@ void canary_warnings_add(struct survey *survey)
 		const struct relay_health *health = &relays[i];
 		const uint8_t *key = health->relay->key;
 
+		check_outside_mail(survey, health);
 		has_friends_relay |= !member_is_self(health->relay);
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			survey_put(

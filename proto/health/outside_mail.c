@@ -33,7 +33,6 @@ int64_t outside_mail_time_s(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
 	const struct public_clients *clients = &inputs->ingress->status.public_clients;
-	int64_t valid_s = age_max_s(ctx, inputs->reachability, relay);
 
 	if (health_has_lost_address(ctx, inputs, relay))
 		return 0;
@@ -41,9 +40,15 @@ int64_t outside_mail_time_s(
 		const struct public_client *client = &clients->entries[i];
 		int64_t age_s = ctx->now.wall_ms / 1000 - client->time_s;
 
-		if (has_come_through(client, relay) && age_s >= 0 && age_s <= valid_s &&
+		if (has_come_through(client, relay) && age_s >= 0 &&
 		        !is_members_address(inputs->members, &client->address))
 			return client->time_s;
 	}
 	return 0;
+}
+
+bool outside_mail_is_recent(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *relay, int64_t time_s)
+{
+	return time_s != 0 && ctx->now.wall_ms / 1000 - time_s <= age_max_s(ctx, inputs->reachability, relay);
 }

@@ -16,9 +16,15 @@
 enum { OUTSIDE_MAIL_VALID_S = 3 * 86400 };
 
 /*
- * Returns when such a message last came through `relay`, in seconds since 1970. Returns 0 if none counts:
- * it is too old, or came before the relay's address changed, or before our probes stopped reaching it; or
- * our probes find another server at that address.
+ * Returns when such a message last came through `relay`, in seconds since 1970. Returns 0 if none has
+ * come through its current address, or if our probes find another server there.
  */
 int64_t outside_mail_time_s(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
+
+/*
+ * Returns true if a message from `time_s` still replaces a probe: it is not too old, and did not come before
+ * our probes stopped reaching `relay`.
+ */
+bool outside_mail_is_recent(const struct context *ctx, const struct health_inputs *inputs,
+        const struct member *relay, int64_t time_s);

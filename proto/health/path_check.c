@@ -525,10 +525,11 @@ static int64_t dns_tested_ms(const struct path *path)
 	return audited != NULL ? audited->audited_ms : 0;
 }
 
-/* Returns when the least recently tested of our relays in DNS had its last canary result. */
+/* Returns the time of the oldest evidence about our relays in DNS: a canary, or mail from outside. */
 static int64_t relays_tested_ms(const struct path *path)
 {
-	int64_t tested_ms = path->ctx->now.mono_ms;
+	struct timestamp now = path->ctx->now;
+	int64_t tested_ms = now.mono_ms;
 
 	for (unsigned i = 0; i < path->serving_count; i++) {
 		const struct relay_health *relay = &path->serving[i];
@@ -536,6 +537,9 @@ static int64_t relays_tested_ms(const struct path *path)
 		if (relay->is_in_dns)
 			tested_ms = min_ms(tested_ms,
 			        relay->failure != NULL ? relay->failure->at_ms : relay->evidence.at_ms);
+		if (relay->is_in_dns && relay->failure == NULL && relay->outside_mail_s != 0)
+			tested_ms =
+			        min_ms(tested_ms, now.mono_ms - (now.wall_ms - relay->outside_mail_s * 1000));
 	}
 	return path->serving_count > 0 ? tested_ms : 0;
 }

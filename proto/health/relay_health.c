@@ -61,6 +61,8 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		health->queue_lifetime_s = member_is_self(relay)
 		                                   ? inputs->queue->lifetime_s
 		                                   : health_report_of(inputs, relay)->lifetime_s;
+		health->has_recent_outside_mail =
+		        outside_mail_is_recent(ctx, inputs, relay, health->outside_mail_s);
 		if (tested != NULL)
 			describe_trial(health, ctx, inputs, tested);
 		count++;
@@ -105,7 +107,8 @@ static enum concern concern_of(const struct relay_health *health)
 	if (!health->is_in_dns)
 		return CONCERN_NONE;
 	if (health->evidence.state == EVIDENCE_PROVEN)
-		return health->is_reached || health->outside_mail_s != 0 ? CONCERN_NONE : CONCERN_UNREACHED;
+		return health->is_reached || health->has_recent_outside_mail ? CONCERN_NONE
+		                                                             : CONCERN_UNREACHED;
 	if (health->evidence.state == EVIDENCE_UNTESTED)
 		return health->is_untestable ? CONCERN_UNTESTABLE : CONCERN_PENDING;
 	return health->failure->outcome == CANARY_REFUSED ? CONCERN_BOUNCES : CONCERN_BROKEN;

@@ -20,6 +20,7 @@ struct relay_health {
 	unsigned name_servers;                /* how many give its address for our name */
 	bool is_reached;                      /* from the Internet, by us or by a publisher */
 	int64_t outside_mail_s;               /* if it is not: the result of outside_mail_time_s(); else 0 */
+	bool has_recent_outside_mail;         /* that message replaces a probe */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
 	bool is_untestable;                   /* no MX names us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is not proven; NULL: it is, or nothing is known */

@@ -305,14 +305,16 @@ def test_alerts_and_notices_leave_through_an_exit_while_no_server_runs(job, exit
     assert len(received) == 2
 
 
-def test_an_alert_that_no_exit_takes_goes_the_other_ways(job, exit_eva):
+def test_an_alert_that_no_exit_takes_goes_to_the_postmaster(job, exit_eva):
     received = []
     with serving(scripted({"RCPT": "450 4.7.1 Limit"}), port=2587):
         assert job("alert", subjects=["ana.test"], kind="firing") == "eva: 450 4.7.1 Limit\n"
     exit_eva("00" * 32)
     with serving(scripted({}, received), port=2587), serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert", subjects=["ana.test"], kind="firing") == {}
-    assert len(received) == 1 and b"From: meshd <meshd@" in received[0]
+        assert "postmaster-only" in str(
+            job("alert", subjects=["ana.test"], kind="firing", wants_local_copy=True)
+        )
+    assert len(received) == 1 and "postmaster@ana.test" in email.message_from_bytes(received[0])["To"]
 
 
 def test_the_quarantine_notice_goes_to_the_postmaster(job):

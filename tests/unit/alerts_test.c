@@ -17,6 +17,8 @@ static struct finding warning;
 static struct warnings warnings;
 static struct effect stored;   /* the latest EFFECT_PERSIST */
 static unsigned subject_count; /* of the latest job */
+static unsigned local_copies;  /* that the postmaster got */
+static bool has_postmaster;
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -48,6 +50,8 @@ static int setup(void **state)
 	checks = (struct path_checks){.list = domains, .count = 2};
 	warnings = (struct warnings){.list = &warning};
 	stored = (struct effect){.length = 0};
+	local_copies = 0;
+	has_postmaster = false;
 	strcpy(alerts.proven.to, settings.alert_to);
 	return 0;
 }
@@ -69,9 +73,15 @@ static enum sent take_effects(enum job_error error)
 
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect_is_job(&effect, JOB_ALERT)) {
+			struct job_result result = {.id = effect.id, .error = error};
+
+			if (error != JOB_OK && has_postmaster && effect.request->alert.wants_local_copy) {
+				result.reason = failure_reason(FAILURE_POSTMASTER_ONLY);
+				local_copies++;
+			}
 			sent = (enum sent)effect.request->alert.kind;
 			subject_count = effect.request->alert.subjects.count;
-			tasks_on_result(&ctx, &(struct job_result){.id = effect.id, .error = error});
+			tasks_on_result(&ctx, &result);
 		}
 		if (effect.type == EFFECT_PERSIST) {
 			effect_fini(&stored);
@@ -224,8 +234,84 @@ static void tests_follow_a_failed_alert_until_one_is_sent(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }
 
+static void the_postmaster_gets_one_copy_while_an_alert_is_retried(void **state)
+{
+	(void)state;
+	has_postmaster = true;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(local_copies, 1);
+	break_domain(1);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(local_copies, 2);
+	domains[0].state = domains[1].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void a_pending_test_is_not_a_recovery(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis.code = FINDING_CANARY_PENDING;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].diagnosis.code = FINDING_NONE;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void a_warning_hidden_by_its_cause_is_not_resolved(void **state)
+{
+	(void)state;
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warn(FINDING_VPN_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void a_second_dead_relay_gets_its_own_alert(void **state)
+{
+	(void)state;
+	struct finding dead[] = {finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL),
+	        finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){2}, NULL)};
+
+	warnings.list = dead;
+	for (warnings.count = 1; warnings.count <= 2; warnings.count++) {
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	}
+	warnings.count = 1;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence(void **state)
+{
+	(void)state;
+	checks.count = 1;
+	domains[0].stages[STAGE_REACHABILITY].at_ms = ctx.now.mono_ms;
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis.code = FINDING_RELAY_UNREACHED;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].diagnosis.code = FINDING_NONE;
+	domains[0].state = domains[0].stages[STAGE_REACHABILITY].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].stages[STAGE_REACHABILITY].at_ms = ctx.now.mono_ms;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
+UNIT_MAIN(TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
+        TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
+        TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),
+        TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
         TEST(a_short_fault_is_not_sent_nor_is_an_untested_domain), TEST(a_warning_is_sent_if_it_needs_action),
         TEST(subjects_that_fail_together_share_one_alert),
         TEST(an_alert_that_could_not_be_sent_is_retried_with_back_off),

@@ -298,7 +298,15 @@ static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **
 	report_mail(ANA, cluster.nodes[ANA].settings.public4, 0);
 	expect("ok");
 	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+	assert_true(cluster.now.mono_ms - cluster_view(LUZ).domains[0].stages[STAGE_REACHABILITY].at_ms >
+	            (OUTSIDE_MAIL_VALID_S - 60) * INT64_C(1000));
 	expect("relay_unreached");
+	assert_int_not_equal(cluster_view(LUZ).relays[0].outside_mail_s, 0);
+	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+
+	cluster.nodes[LUZ].ingress.status.server = SERVER_STATE_UNKNOWN; /* another diagnosis comes first */
+	cluster_run(60);
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_UNREACHED));
 }
 
 static void mail_from_before_our_probes_began_to_fail_shows_nothing(void **state)

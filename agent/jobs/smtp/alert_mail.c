@@ -8,6 +8,9 @@
  * first, if there are any (alert_transfer.h). Otherwise the message goes to the local MTA. That may be the
  * very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. So we do if the
  * resolver is dead. On these ways the envelope sender is empty: an alert must never bounce.
+ *
+ * If there are exits, such mail skips the local MTA, which would only queue it for those same exits. An alert
+ * that can't leave at all goes to our own postmaster.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -33,6 +36,7 @@ enum {
 	LOOKUP_TIMEOUT_MS = 5000,
 	SESSION_TIMEOUT_MS = 20000,
 	LAST_SESSION_MS = 15000,
+	POSTMASTER_MS = 10000, /* reserved for the postmaster's copy of an alert */
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 32, /* an alert words only so many of its subjects */
 	MESSAGE_ID_BYTES = 12,
@@ -44,6 +48,7 @@ struct delivery {
 	struct domain_name literal; /* of our address */
 	char id[2 * MESSAGE_ID_BYTES + 1];
 	uint16_t port; /* of the servers that are tried */
+	bool skips_local_mta;
 	int64_t deadline_ms;
 	struct reason reason; /* why the last attempt failed */
 };
@@ -217,7 +222,11 @@ static void deliver(
 
 	delivery->port = SMTP_PORT;
 	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
-	if (dns_test_resolvers(&dns))
+	bool has_resolver = dns_test_resolvers(&dns);
+
+	if (delivery->skips_local_mta)
+		is_delivered = deliver_by_mx(delivery, &dns, domain);
+	else if (has_resolver)
 		is_delivered = deliver_to_address(delivery, &loopback_address) ||
 		               deliver_by_mx(delivery, &dns, domain);
 	else
@@ -237,6 +246,7 @@ static void deliver_outside(struct delivery *delivery, const struct worker *work
 
 	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - LAST_SESSION_MS, &reason))
 		return;
+	delivery->skips_local_mta = worker->config->settings.exit_count > 0;
 	deliver(delivery, worker->config, strrchr(by_exit->to, '@') + 1, result);
 	if (result->error != JOB_OK && reason_is_set(&reason))
 		job_result_fail(result, JOB_ERROR_FAILED, reason);
@@ -255,6 +265,42 @@ static void deliver_alert(struct delivery *delivery, const struct worker *worker
 		by_exit.host = domain;
 	}
 	deliver_outside(delivery, worker, &by_exit, result);
+}
+
+/*
+ * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, as for any
+ * mail between servers; a quarantine notice reveals senders and subjects, but no message.
+ */
+static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
+{
+	const struct home_server *home = &config->settings.home_server;
+	struct address address;
+	struct dns_client dns;
+
+	if (home->host[0] == '\0' || home->uses_proxy)
+		return false;
+	delivery->port = home->port;
+	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)
+		return deliver_to_address(delivery, &address);
+	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
+	return deliver_to_host(delivery, &dns, home->host);
+}
+
+/* Hands an alert to our own mail server, for the postmaster of our first domain. */
+static bool deliver_to_postmaster(const struct worker *worker, const char *subject, const char *text)
+{
+	const struct settings *settings = &worker->config->settings;
+	const struct home_server *home = &settings->home_server;
+	struct delivery delivery = {.deadline_ms = blocking_now_ms() + POSTMASTER_MS};
+	char to[sizeof "postmaster@" + DOMAIN_LENGTH_MAX];
+
+	snprintf(to, sizeof to, "postmaster@%s", settings->first_domain.text);
+	compose(&delivery, worker, to, text);
+	delivery.message.subject = text_bytes(subject);
+	if (home->host[0] != '\0')
+		return deliver_to_home_server(&delivery, worker->config);
+	delivery.port = home->port != 0 && !home->uses_proxy ? home->port : SMTP_PORT;
+	return deliver_to_address(&delivery, &loopback_address);
 }
 
 /* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
@@ -319,7 +365,9 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	const struct settings *settings = &worker->config->settings;
 	const struct alert_request *alert = &request->alert;
 	const char *at_sign = strrchr(settings->alert_to, '@');
-	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
+	bool wants_copy = alert->wants_local_copy && settings->domain_count > 0;
+	struct delivery delivery = {
+	        .deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS - (wants_copy ? POSTMASTER_MS : 0)};
 	char *text = get_alert_text(worker->paths, alert);
 	char *subject = format_subject(alert, headline_of(text));
 	bool is_sent = settings->alert_command[0] != '\0' &&
@@ -336,6 +384,8 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	} else if (!is_sent) {
 		job_result_fail(result, JOB_ERROR_FAILED, delivery.reason);
 	}
+	if (result->error != JOB_OK && wants_copy && deliver_to_postmaster(worker, subject, text))
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(FAILURE_POSTMASTER_ONLY));
 	free(subject);
 	free(text);
 }
@@ -355,25 +405,6 @@ void job_absence_notice(
 	compose(&delivery, worker, notice->address, text);
 	deliver_outside(&delivery, worker, &delivery.message, result);
 	free(text);
-}
-
-/*
- * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, as for any
- * mail between servers; a quarantine notice reveals senders and subjects, but no message.
- */
-static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
-{
-	const struct home_server *home = &config->settings.home_server;
-	struct address address;
-	struct dns_client dns;
-
-	if (home->host[0] == '\0' || home->uses_proxy)
-		return false;
-	delivery->port = home->port;
-	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)
-		return deliver_to_address(delivery, &address);
-	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
-	return deliver_to_host(delivery, &dns, home->host);
 }
 
 void job_quarantine_notice(
