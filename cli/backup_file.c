@@ -123,12 +123,26 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 	return EXIT_OK;
 }
 
-void backup_file_close(struct backup_file *backup)
+void backup_file_remove_unpacked(struct backup_file *backup)
 {
 	if (backup->scratch.text[0] != '\0')
 		run_quietly((const char *[]){"rm", "-rf", backup->scratch.text, NULL}, bytes_of(NULL, 0));
-	buffer_fini(&backup->archive);
 	config_fini(&backup->config);
 	if (backup->holds_signals)
 		sigprocmask(SIG_SETMASK, &backup->old_signal_mask, NULL);
+	*backup = (struct backup_file){.name = backup->name, .archive = backup->archive};
+}
+
+void backup_file_close(struct backup_file *backup)
+{
+	backup_file_remove_unpacked(backup);
+	buffer_fini(&backup->archive);
+}
+
+const char *backup_file_root_remedy(const char *name)
+{
+	if (strcmp(name, "-") != 0)
+		return _("run it with sudo");
+	return _("run the whole pipeline under sudo, so that the password prompts don't collide:\nsudo sh -c "
+	         "'PIPELINE'");
 }

@@ -34,5 +34,11 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 /* Prints that the file is damaged, or is no backup. */
 enum exit_status backup_file_fail(const struct backup_file *backup);
 
+/* Returns the translated advice for a user who isn't root and wants to read the backup `name`. */
+const char *backup_file_root_remedy(const char *name);
+
+/* Undoes backup_file_unpack(), which can then be called again. */
+void backup_file_remove_unpacked(struct backup_file *backup);
+
 /* Removes the private directory, and frees the rest. */
 void backup_file_close(struct backup_file *backup);

@@ -235,6 +235,7 @@ const struct command command_table[] = {
 		.summary = N_("make this machine the server of a backup"),
 		.details = N_("It installs the packages of the VPN, and replaces nothing. Never run two "
 			"servers with the same key. With - it reads the backup from a pipe."),
+		.options = {{"--yes", NULL, N_("do not ask")}},
 		.examples = {"restore /root/luz.tar"},
 	},
 	{

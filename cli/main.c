@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/autodetect.h"
+#include "cli/backup_age.h"
 #include "cli/command.h"
 #include "cli/net_option.h"
 #include "proto/util/alloc.h"
@@ -265,7 +266,9 @@ static enum exit_status dispatch(struct invocation *call)
 
 	if (!take_arguments(call->command, &cli) || select_net(&cli, call) != EXIT_OK)
 		return EXIT_FAILED;
-	return call->command->run(&cli);
+	if (call->command->needs_no_net || call->command->is_plugin)
+		return call->command->run(&cli);
+	return backup_age_watch(&cli, call->command->run);
 }
 
 /*

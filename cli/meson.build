@@ -8,6 +8,7 @@ page_style = custom_target('page_style', input: 'web/page.css', output: 'page.cs
 
 cli_lib = static_library('cli',
   'autodetect.c',
+  'backup_age.c',
   'backup_file.c',
   'cli.c',
   'command_table.c',

@@ -84,6 +84,8 @@ static bool is_valid(const struct report_head *head)
 {
 	if (head->kind == RESCUE_COPY && (head->recipient_count == 0 || head->mark_count == 0))
 		return false;
+	if (head->kind == RESCUE_SKIPPED && head->recipient_count == 0)
+		return false;
 	return head->kind < RESCUE_REPORT_KINDS && head->recipient_count <= RECIPIENTS_MAX &&
 	       head->mark_count <= 1 + head->recipient_count && head->content_length <= COPY_SIZE_MAX;
 }

@@ -23,6 +23,7 @@ enum rescue_report_kind {
 	RESCUE_LISTENING,
 	RESCUE_HEARD, /* `copy.relay` has accepted our key, and has spoken */
 	RESCUE_COPY,
+	RESCUE_SKIPPED, /* `copy.relay` has offered mail for `copy.recipients[0]`, whose domain is not ours */
 	/* The stand-in ends after each of these. */
 	RESCUE_NO_KEY,  /* the configuration or the TLS key cannot be read */
 	RESCUE_RUNNING, /* another one has the lock */

@@ -118,6 +118,15 @@ static void note_heard(struct link *link)
 	link->is_heard = true;
 }
 
+static void report_skipped(const struct link *link, const char *recipient)
+{
+	struct rescue_report skipped = {.kind = RESCUE_SKIPPED, .copy.recipient_count = 1};
+
+	memcpy(skipped.copy.relay, link->relay, KEY_SIZE);
+	snprintf(skipped.copy.recipients[0].text, MAILBOX_SIZE, "%s", recipient);
+	report(&skipped);
+}
+
 static int step_read(struct link *link)
 {
 	int count = stream_read(link->stream, link->buffer, sizeof link->buffer);
@@ -144,6 +153,8 @@ static int step_session(struct link *link)
 	link->is_closed = step.is_closed;
 	link->output = text_bytes(step.reply != NULL ? step.reply : "");
 	result = stream_write(link->stream, &link->output);
+	if (step.skipped != NULL)
+		report_skipped(link, step.skipped);
 	if (step.copy != NULL)
 		report(&(struct rescue_report){.kind = RESCUE_COPY, .copy = *step.copy});
 	return result;

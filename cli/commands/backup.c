@@ -6,11 +6,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/backup_age.h"
 #include "cli/backup_file.h"
 #include "cli/script.h"
 #include "cli/vpn.h"
@@ -74,6 +77,23 @@ static void print_instructions(const char *archive, bool has_vpn)
 	        archive);
 }
 
+/* Waits until the next program has read our output, or has exited. Until then it may be asking for a
+ * passphrase. */
+static void wait_for_reader(void)
+{
+	enum { INTERVAL_MS = 100 };
+	struct pollfd output = {.fd = STDOUT_FILENO};
+	struct stat status;
+	int unread;
+
+	if (fstat(STDOUT_FILENO, &status) != 0 || !S_ISFIFO(status.st_mode))
+		return;
+	while (ioctl(STDOUT_FILENO, FIONREAD, &unread) == 0 && unread > 0) {
+		if (poll(&output, 1, INTERVAL_MS) != 0)
+			return;
+	}
+}
+
 static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
 {
 	if (output_is_json())
@@ -82,6 +102,8 @@ static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
 		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
 	if (!file_write_all(STDOUT_FILENO, archive))
 		return fail("", "%s: %s", _("the output"), strerror(errno));
+	if (isatty(STDERR_FILENO))
+		wait_for_reader();
 	print_warning(stderr, has_vpn);
 	return EXIT_OK;
 }
@@ -156,6 +178,7 @@ enum exit_status command_backup(struct cli *cli)
 
 	if (!check_member(cli))
 		return EXIT_FAILED;
+	backup_age_record(&cli->paths);
 	bool is_packed = pack(&cli->paths, &tar, &has_vpn);
 	struct bytes archive = bytes_of(tar.output, tar.output_length);
 
@@ -320,8 +343,59 @@ static bool install_vpn(const struct cli *target, const struct paths *copy, cons
 	return true;
 }
 
+static void print_contents(const struct backup_file *backup)
+{
+	const struct settings *settings = &backup->config.settings;
+
+	print(_("This is a backup of %s.\n"), settings->name);
+	backup_age_print(&backup->paths);
+	print("%s\n", settings->friend_count > 0 ? _("Friends:") : _("Friends: none"));
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+
+		if (settings_blocked(settings, friend->key) != NULL)
+			print(_("  %s (blocked)\n"), friend->name);
+		else if (friend->is_allowed)
+			print(_("  %s (may carry your mail)\n"), friend->name);
+		else
+			print("  %s\n", friend->name);
+	}
+	print("%s\n", settings->domain_count > 0 ? _("Domains:") : _("Domains: none"));
+	for (unsigned i = 0; i < settings->domain_count; i++)
+		print("  %s\n", settings->domains[i].text);
+	print("%s", _("Repeat any later changes right after restoring. Until then, a friend you have\nsince "
+	              "blocked can read your mail again, and mail for a newer domain is deferred\nand "
+	              "eventually bounces.\n"));
+}
+
+/* Makes the terminal our input, even if the backup came through a pipe. Returns false if there is none. */
+static bool attach_terminal(const struct cli *cli)
+{
+	if (isatty(STDIN_FILENO))
+		return true;
+	if (strcmp(cli->argv[0], "-") != 0 || !isatty(STDERR_FILENO))
+		return false;
+	int terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC);
+	bool is_attached = terminal >= 0 && dup2(terminal, STDIN_FILENO) >= 0;
+
+	if (terminal >= 0)
+		close(terminal);
+	return is_attached;
+}
+
+/* Asks at a terminal. The unpacked keys are removed in the meantime, so that Ctrl-C works and leaves nothing.
+ */
+static bool confirm_restore(const struct cli *cli, struct backup_file *backup)
+{
+	if (cli_option(cli, "--yes") != NULL || !attach_terminal(cli))
+		return true;
+	backup_file_remove_unpacked(backup);
+	return confirm(_("Restore this backup?"), _("to restore without being asked, add --yes")) &&
+	       backup_file_unpack(backup, cli) == EXIT_OK;
+}
+
 /* Restores a valid archive. Packages come first, so that the command can be repeated if apt fails. */
-static enum exit_status restore_member(const struct cli *cli, const struct backup_file *backup)
+static enum exit_status restore_member(const struct cli *cli, struct backup_file *backup)
 {
 	struct cli target = *cli;
 
@@ -329,6 +403,9 @@ static enum exit_status restore_member(const struct cli *cli, const struct backu
 	if (lstat(target.paths.etc, &(struct stat){0}) == 0)
 		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
 		        _("this server is a member already. Its files are in %s"), target.paths.etc);
+	print_contents(backup);
+	if (!confirm_restore(cli, backup))
+		return EXIT_FAILED;
 	return install_vpn(&target, &backup->paths, &backup->config) ? install_member(cli, backup)
 	                                                             : EXIT_FAILED;
 }
@@ -339,8 +416,8 @@ enum exit_status command_restore(struct cli *cli)
 	enum exit_status status;
 
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
-		return fail_as(
-		        ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"), "/etc");
+		return fail_as(ERROR_NO_PERMISSION, backup_file_root_remedy(cli->argv[0]),
+		        _("only root can write to %s"), "/etc");
 	status = backup_file_read(&backup, cli->argv[0]);
 	if (status == EXIT_OK)
 		status = backup_file_unpack(&backup, cli);

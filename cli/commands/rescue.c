@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/autodetect.h"
+#include "cli/backup_age.h"
 #include "cli/backup_file.h"
 #include "cli/control_client.h"
 #include "cli/rescue/helpers.h"
@@ -81,6 +82,9 @@ static enum exit_status act_on(struct run *run, const struct rescue_report *repo
 		return EXIT_OK;
 	case RESCUE_HEARD:
 		progress_heard(&run->progress, report->copy.relay);
+		return EXIT_OK;
+	case RESCUE_SKIPPED:
+		progress_skipped(&run->progress, report->copy.relay, report->copy.recipients[0].text);
 		return EXIT_OK;
 	case RESCUE_COPY:
 		return store(run, &report->copy);
@@ -325,6 +329,7 @@ static enum exit_status rescue_by_backup(struct run *run, struct backup_file *ba
 		        _("the VPN of %s was not made by meshctl init, so it cannot be started from a "
 		          "backup"),
 		        backup->config.settings.name);
+	backup_age_print(&backup->paths);
 	run->backup = backup;
 	run->cli.paths = backup->paths;
 	return rescue_with(run, &backup->config, directory);
@@ -346,7 +351,7 @@ enum exit_status command_rescue(struct cli *cli)
 	if (strcmp(directory, "-") == 0)
 		return fail_as(ERROR_USAGE, "", "%s", _("an argument is missing"));
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
-		return fail_as(ERROR_NO_PERMISSION, _("type it with sudo"), "%s",
+		return fail_as(ERROR_NO_PERMISSION, backup_file_root_remedy(cli->argv[0]), "%s",
 		        _("only root can take the place of the ingress"));
 	run.minutes = (unsigned)number;
 	if (cli->argc == 1)

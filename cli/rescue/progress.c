@@ -64,6 +64,27 @@ void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE])
 	fflush(stdout);
 }
 
+void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], const char *recipient)
+{
+	enum { SKIPPED_MAX = 64 }; /* a relay can invent any number of domains */
+	struct domain_name domain = mail_address_domain(recipient);
+	size_t count = json_array_size(progress->skipped);
+
+	if (count == SKIPPED_MAX)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(json_string_value(json_array_get(progress->skipped, i)), domain.text) == 0)
+			return;
+	}
+	if (progress->skipped == NULL)
+		progress->skipped = json_array();
+	json_array_append_new(progress->skipped, json_string(domain.text));
+	print(progress->is_at_home ? _("Skipping mail for %s at %s: it is not one of your domains.\n")
+	                           : _("Skipping mail for %s at %s: that domain is not in the backup.\n"),
+	        domain.text, name_of(progress, relay));
+	fflush(stdout);
+}
+
 static void append_message(
         struct progress *progress, const struct copy *copy, time_t time_s, const char *subject)
 {
@@ -146,6 +167,7 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 	print_names(_("Relays that have answered:"), heard, "");
 	print_names(
 	        _("Friends that have not:"), silent, _("If they relay for you, more mail may wait there."));
+	print_names(_("Skipped domains:"), progress->skipped, _("Their mail was not copied."));
 	if (!progress->is_at_home)
 		print("%s", _("Friends that are newer than the backup were not asked.\n"));
 	print(ngettext(
@@ -153,13 +175,14 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 	        progress->copy_count);
 	if (progress->copy_count > 0)
 		print_how_to_read(progress->maildir);
-	print_json(json_pack("{s:s, s:o, s:o, s:o}", "end", end_names[end], "heard", heard, "not_heard",
-	        silent, "messages",
+	print_json(json_pack("{s:s, s:o, s:o, s:O*, s:o}", "end", end_names[end], "heard", heard, "not_heard",
+	        silent, "skipped_domains", progress->skipped, "messages",
 	        progress->messages != NULL ? json_incref(progress->messages) : json_array()));
 }
 
 void progress_fini(struct progress *progress)
 {
 	free((void *)progress->heard);
+	json_decref(progress->skipped);
 	json_decref(progress->messages);
 }

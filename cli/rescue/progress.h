@@ -19,6 +19,7 @@ struct progress {
 	bool is_at_home;
 	uint8_t (*heard)[KEY_SIZE]; /* sorted */
 	unsigned heard_count, copy_count;
+	json_t *skipped;  /* domains; NULL: none */
 	json_t *messages; /* with --json */
 };
 
@@ -27,6 +28,9 @@ void progress_begin(const struct progress *progress, const char *recipient, unsi
 
 /* Prints that a relay has answered, unless it has before. */
 void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE]);
+
+/* Prints that mail for the domain of `recipient` is being skipped, once for each domain. */
+void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], const char *recipient);
 
 void progress_copied(struct progress *progress, const struct copy *copy, time_t time_s);
 

@@ -251,6 +251,12 @@ struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now
 		relay_session_quote(smtp, deferral);
 		break;
 	case REQUEST_NONE:
+		if (smtp->envelope.domain[0] != '\0' &&
+		        !settings_claims(session->stand_in->settings, smtp->envelope.domain)) {
+			step.skipped = smtp->envelope.recipient;
+			smtp->envelope.domain[0] = '\0'; /* so that it is reported once */
+			smtp->errors = 0;                /* as in decide_on_recipient() */
+		}
 		break;
 	}
 	step.reply = smtp->output;

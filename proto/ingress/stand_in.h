@@ -56,6 +56,7 @@ struct stand_in_session;
 struct stand_in_step {
 	const char *reply;       /* to be sent; NULL: none */
 	const struct copy *copy; /* to be stored; NULL: none */
+	const char *skipped;     /* a recipient that was deferred because its domain is not ours; or NULL */
 	bool is_closed;          /* close the connection after the reply */
 };
 

@@ -84,7 +84,7 @@ class Server:
             file.write(text)
 
     def snapshot(self):
-        return {path.name: path.read_bytes() for path in self.etc.glob("*")}
+        return {path.name: path.read_bytes() for path in self.etc.glob("*") if path.name != ".last-backup"}
 
     def stub_script(self, name, text):
         """Switches to a share directory with only the library, the catalogues and the stubs, and adds one."""

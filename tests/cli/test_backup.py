@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl backup and restore with symbolic links, invalid files and failed writes."""
+"""meshctl backup and restore with old backups, symbolic links, invalid files and failed writes."""
 
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -8,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.server import NET, Server
+from tests.support.terminal import Terminal
 
 VPN_KEY = f"etc/tinc/{NET}/rsa_key.priv"
 
@@ -93,3 +95,38 @@ def test_a_failed_restore_can_be_repeated(server, archive, new, monkeypatch, dir
     assert "exists already" not in new.ok("restore", archive)
     assert new.snapshot() == server.snapshot() and (new.prefix / VPN_KEY).read_text() == "secret"
     assert [path.name for path in new.prefix.glob("etc/*/*")] == [NET, NET]
+
+
+@pytest.mark.parametrize("key, is_restored", [("y\n", True), ("\n", False), ("\x03", False)])
+@pytest.mark.parametrize("line", ['"$@" restore "$0"', 'cat "$0" | "$@" restore -'])
+def test_restore_shows_the_backup_and_asks_first(server, archive, new, line, key, is_restored):
+    server.append(
+        "friends", "eva aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq 10.66.0.2 allowed\n"
+    )
+    server.append("domains", "luz.example\n")
+    server.ok("backup", archive)
+    script = f"trap : INT; {line}; echo finished"
+    with Terminal(["sh", "-c", script, archive, new.meshctl, "--prefix", new.prefix]) as terminal:
+        screen = terminal.read_until("[y/N]")
+        assert (
+            "was made on 20" in screen and "eva (may carry your mail)" in screen and "luz.example" in screen
+        )
+        terminal.type(key)
+        terminal.read_until("finished")
+    assert new.etc.exists() == is_restored
+
+
+def test_a_backup_of_version_1_is_dated_by_its_files(server, archive, new):
+    for path in server.etc.iterdir():
+        os.utime(path, (0, 1_500_000_000))
+    subprocess.run(["tar", "-C", server.prefix, "-cf", archive, "etc"], check=True)
+    with Terminal([new.meshctl, "--prefix", new.prefix, "restore", "--yes", archive]) as terminal:
+        assert "last changed on 2017-07-1" in terminal.read_until("is restored")
+    assert "out of date" in new.ok("domain", "add", "luz.example")
+
+
+def test_a_command_that_outdates_a_backup_says_so(server, archive):
+    assert "out of date" not in server.ok("domain", "add", "luz.example")
+    assert "out of date" not in server.ok("backup", archive) + server.ok("config", "get", "name")
+    for line in ("domain add tienda.example", "config set alert_to luz@other.example"):
+        assert "out of date" in server.ok(*line.split())

@@ -224,3 +224,15 @@ def test_the_users_own_link_is_followed(start):
     sandbox.run("sh", "-c", "mkdir own disk; ln -s ../disk own/link", cwd=DESK)
     start("own/link/Maildir/")
     assert (DESK / "disk/Maildir/new").is_dir()
+
+
+def test_a_skipped_domain_is_named_once(home, start):
+    rescue, relay = start("Maildir"), home.connect()
+    relay.command("MAIL FROM:<x@out.test>")
+    for user in ("luz", "pepe"):
+        assert relay.command(f"RCPT TO:<{user}@newer.test>").startswith("4")
+    offer(relay, "A1", "luz")
+    rescue.wait_for("<luz@luz.test>")
+    output = rescue.end(signal.SIGINT)
+    assert output.count("Skipping mail for newer.test at ana") == 1
+    assert "Skipped domains: newer.test." in output

@@ -53,6 +53,7 @@ class Member(System):
             "Name of this server": name,
             "May this friend carry": "y",
             "Make these changes?": "y",
+            "Restore this backup?": "y",
         }
         if not os.path.islink(self.path("/etc/resolv.conf")):  # to the stub of systemd-resolved
             self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")

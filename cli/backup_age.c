@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/backup_age.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/render/text.h"
+#include "store/config_files.h"
+#include "store/identity.h"
+
+#define BACKUP_DATE_FILE ".last-backup"
+#define WATCHED_VARIABLE "MESHD_BACKUP_WATCHED" /* set for the meshctl commands that our scripts run */
+
+enum { INITIAL_SETUP_S = 24 * 3600 };
+
+/* Returns when a file in the configuration directory was modified, or 0 if it doesn't exist. */
+static time_t modified_s(const struct paths *paths, const char *name)
+{
+	struct stat status;
+
+	return stat(path_join(paths->etc, name).text, &status) == 0 ? status.st_mtime : 0;
+}
+
+void backup_age_record(const struct paths *paths)
+{
+	int fd = open(path_join(paths->etc, BACKUP_DATE_FILE).text,
+	        O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+
+	if (fd >= 0)
+		close(fd);
+}
+
+void backup_age_print(const struct paths *paths)
+{
+	time_t made_s = modified_s(paths, BACKUP_DATE_FILE), newest_s = made_s;
+	char date[sizeof "2026-12-31 23:59"];
+	struct tm local;
+
+	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
+		time_t changed_s = modified_s(paths, config_file_names[file]);
+
+		if (changed_s > newest_s)
+			newest_s = changed_s;
+	}
+	if (localtime_r(&newest_s, &local) == NULL || strftime(date, sizeof date, "%F %R", &local) == 0)
+		snprintf(date, sizeof date, "?");
+	if (newest_s == made_s)
+		print(_("The backup was made on %s.\n"), date);
+	else
+		print(_("The backup has no date. Its configuration was last changed on %s.\n"), date);
+}
+
+/* Version 1 didn't record its backups, so only a new server is known to have none. */
+static bool may_have_backup(const struct paths *paths)
+{
+	time_t created_s = modified_s(paths, IDENTITY_FILE);
+
+	return modified_s(paths, BACKUP_DATE_FILE) != 0 ||
+	       (created_s != 0 && created_s < time(NULL) - INITIAL_SETUP_S);
+}
+
+enum exit_status backup_age_watch(struct cli *cli, enum exit_status (*command)(struct cli *cli))
+{
+	if (getenv(WATCHED_VARIABLE) != NULL)
+		return command(cli);
+	setenv(WATCHED_VARIABLE, "yes", 1);
+	uint64_t stamp = config_stamp(&cli->paths);
+	enum exit_status status = command(cli);
+
+	if (!cli->is_json && config_stamp(&cli->paths) != stamp && may_have_backup(&cli->paths)) {
+		fflush(stdout);
+		print_wrapped(stderr, 0, _("Existing backups are now out of date. Run: meshctl backup FILE"));
+	}
+	return status;
+}

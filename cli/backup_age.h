@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Dates backups, and tells the operator when a command makes them out of date.
+ *
+ * The date is the modification time of an empty file in the configuration directory, which `meshctl backup`
+ * touches and then archives. Backups of version 1 don't have that file.
+ */
+#pragma once
+
+#include "cli/cli.h"
+
+/* Records that a backup is being made now. If that fails, the backup only looks older than it is. */
+void backup_age_record(const struct paths *paths);
+
+/* Prints the date of the backup that is unpacked at `paths`. */
+void backup_age_print(const struct paths *paths);
+
+/* Runs `command`. If it changes the keys or the configuration, prints a reminder to standard error. */
+enum exit_status backup_age_watch(struct cli *cli, enum exit_status (*command)(struct cli *cli));
