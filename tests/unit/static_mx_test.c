@@ -304,7 +304,7 @@ static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **
 	assert_int_not_equal(cluster_view(LUZ).relays[0].outside_mail_s, 0);
 	assert_int_equal(cluster_view(LUZ).warning_count, 0);
 
-	cluster.nodes[LUZ].ingress.status.server = SERVER_STATE_UNKNOWN; /* another diagnosis comes first */
+	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_UNKNOWN; /* another diagnosis comes first */
 	cluster_run(60);
 	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_UNREACHED));
 }

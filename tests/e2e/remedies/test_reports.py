@@ -11,6 +11,7 @@ import re
 
 import pytest
 
+from tests.e2e.clock import Clock
 from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
 from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
@@ -34,31 +35,6 @@ def mail_with(community, subject):
         email.message_from_string(text, policy=email.policy.strict) for text in community.mail.inbox()
     )
     return [message for message in messages if re.search(subject, message["Subject"])]
-
-
-class Clock:
-    """Restarts a member's meshd with a clock that the test can set forward."""
-
-    def __init__(self, machine, only_wall_clock=False):
-        self._machine, self._ahead_minutes = machine, 0
-        self._variables = (
-            "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
-            f"FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC={int(only_wall_clock)} "
-            "ASAN_OPTIONS=verify_asan_link_order=0"
-        )
-        self.skip(0)
-        self.restart_meshd()
-
-    def restart_meshd(self):
-        self._machine.sh(f"{self._variables} systemctl restart meshd@{NET}")
-
-    def skip(self, minutes):
-        self._ahead_minutes += minutes
-        self._machine.sh(f"echo +{self._ahead_minutes}m >/etc/clock.new; mv /etc/clock.new /etc/clock")
-
-    def skip_until(self, what, predicate):
-        """Skips six minutes at a time, and lets meshd catch up in between."""
-        return wait_until(what, lambda: predicate() or self.skip(6), SECONDS, interval=6)
 
 
 def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(community):

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Skips waits of minutes or days with libfaketime."""
+
+from tests.support.community import SECONDS
+from tests.support.sandbox import wait_until
+from tests.support.world import NET
+
+
+class Clock:
+    """Restarts a member's meshd with a clock that the test can set forward."""
+
+    def __init__(self, machine, only_wall_clock=False, units=f"meshd@{NET}"):
+        self._units = units
+        self._machine, self._ahead_minutes = machine, 0
+        self._variables = (
+            "LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME_TIMESTAMP_FILE=/etc/clock "
+            f"FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC={int(only_wall_clock)} "
+            "ASAN_OPTIONS=verify_asan_link_order=0"
+        )
+        self.skip(0)
+        self.restart_meshd()
+
+    def restart_meshd(self):
+        self._machine.sh(f"{self._variables} systemctl restart {self._units}")
+
+    def skip(self, minutes):
+        self._ahead_minutes += minutes
+        self._machine.sh(f"echo +{self._ahead_minutes}m >/etc/clock.new; mv /etc/clock.new /etc/clock")
+
+    def skip_until(self, what, predicate):
+        """Skips six minutes at a time, and lets meshd catch up in between."""
+        return wait_until(what, lambda: predicate() or self.skip(6), SECONDS, interval=6)

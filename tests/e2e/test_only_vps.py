@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A home that cannot reach port 25 depends on one VPS. Its owner must find out when that VPS fails."""
+
+import re
+import socket
+
+import pytest
+
+from tests.e2e import way_out
+from tests.e2e.clock import Clock
+from tests.e2e.remedies.helpers import send_through
+from tests.e2e.scenario import LUZ
+from tests.e2e.test_way_out import BLOCK_PORT_25, add_vps, join
+from tests.support.build import SOURCE
+from tests.support.community import SECONDS, UNITS, Community
+from tests.support.sandbox import wait_until
+from tests.support.terminal import Terminal
+from tests.support.world import EXTERNAL_SENDER, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+
+DAY_MINUTES = 24 * 60
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    community.require_spf()
+    join(community, "luz", 21, "--public-address ''").run("nft", "-f", "-", input=BLOCK_PORT_25)
+    community.add_mailboxes("luz", LUZ, system_users=True)
+    add_vps(community, "vps", 22)
+    host = community.status("luz")["mx_label"]
+    community.set_zone(LUZ, f"@ MX 10 {host}\n{host} A {community['vps'].public}\n")
+    community.type("luz", f"meshctl domain add {LUZ}")
+    community.type("vps", "meshctl setup exit --yes")
+    send_through(community, "vps")
+    way_out.set_up(community, "luz")
+    return community
+
+
+@pytest.fixture(scope="module")
+def clock(community):
+    return Clock(community["luz"], only_wall_clock=True, units=UNITS)
+
+
+def with_subject(texts, pattern):
+    return [text for text in texts if re.search(f"^Subject: {pattern}", text, re.M)]
+
+
+def documented(page, start):
+    """Returns the command of a page in doc/ that begins with `start`."""
+    return re.search(f"^    ({start}.*)", (SOURCE / "doc" / page).read_text(), re.M)[1]
+
+
+def skip_days(community, clock, days):
+    clock.skip(days * DAY_MINUTES)
+    clock.restart_meshd()
+
+
+def test_status_shows_the_age_of_the_last_outside_message(community, clock):
+    community["vps"].sh("iptables -A INPUT -i wan -p tcp --dport 25 -j REJECT")
+    skip_days(community, clock, 2)
+    community.wait_for_status("luz", "The oldest test was 2 d")
+
+
+def test_an_alert_is_sent_when_that_evidence_expires(community, clock):
+    def alerts():
+        return with_subject(community.mail.inbox(), r"\[ALERT [^]]*relay_unreached")
+
+    skip_days(community, clock, 2)
+    community.wait_for_finding("luz", "relay_unreached")
+    community.wait_for_status("luz", "mail from outside did, 4 d")
+    community.type("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    clock.skip(11)
+    (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)
+    assert f"postmaster@{LUZ}" in alert.partition("\n\n")[2]
+
+
+def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
+    luz = community["luz"]
+
+    def alerts():
+        return with_subject((each.text for each in mailbox_messages(luz)), rf"\[ALERT [^]]*{LUZ}")
+
+    community["vps"].sh("iptables -I INPUT -p tcp -j REJECT --reject-with tcp-reset")
+    community.wait_for_finding("luz", "relay_not_connected")
+    clock.skip(11)
+    wait_until("the postmaster has the alert", alerts, SECONDS, interval=1)
+    wait_until(
+        "a retry fails", lambda: luz.sh("meshctl check; meshctl log").count("alert not sent") > 1, SECONDS
+    )
+    assert len(alerts()) == 1 and EXTERNAL_SENDER not in luz.sh("postqueue -j")
+
+
+def test_the_documented_push_command_delivers_that_alert(community):
+    command = documented("monitoring.md", "meshctl config set alert_command")
+    with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
+        service.settimeout(SECONDS)
+        community.type("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
+        with service.accept()[0] as connection:
+            connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
+            request = connection.makefile().read()
+    assert request.startswith("POST /TOPIC ") and "vps" in request
+
+
+def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):
+    luz = community["luz"]
+    luz.sh("echo marta:secret-1 | chpasswd; echo 'marta ALL=(ALL) ALL' >/etc/sudoers.d/marta")
+
+    def run(command, prompts, last_output):
+        user = "setpriv --reuid marta --regid marta --clear-groups"
+        with Terminal([*luz._prefix(), "sh", "-c", f"cd /tmp; {user} {command}; read _"]) as terminal:
+            for prompt, secret in [
+                ("password for marta", "secret-1"),
+                *((each, "secret-2") for each in prompts),
+            ]:
+                screen = terminal.read_until(prompt)
+                assert "stolen server" not in screen and "secret-1" not in screen
+                terminal.type(f"{secret}\n")
+            terminal.read_until(last_output)
+
+    run(
+        "sudo sh -c 'meshctl backup - | age -p >luz.tar.age; echo saved'",
+        ["Enter passphrase", "Confirm"],
+        "saved",
+    )
+    run(documented("outage.md", "sudo sh -c"), ["Enter passphrase"], "is a backup of this server")
