@@ -72,7 +72,7 @@ static const struct sample requests[] = {
         {JOB_ROUTE_MAPS,
                 "{'probe_hosts':[],'key':" KEY ",'routes':[{'domain':'a.test','state':'on-hold'," HOP(
                         "null", "0", "") ",'size_limit':9}]}\n"},
-        {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved'}\n"},
+        {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved','wants_local_copy':true}\n"},
         {JOB_MTA_PROBE, "{}\n"},
 };
 

@@ -423,7 +423,8 @@ static void settings_that_stop_a_relays_work_are_warnings(void **state)
 	assert_warnings(PAZ, "no_friends; no_tls_key; draining");
 	paz->relay = false;
 	cluster_configure(PAZ);
-	assert_warnings(PAZ, "no_friends");
+	assert_warnings(PAZ, "leaving");
+	assert_int_equal(cluster_view(PAZ).health.cause->code, FINDING_LEAVING);
 }
 
 static void a_relays_report_is_passed_on_with_all_its_details(void **state)
