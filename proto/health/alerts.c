@@ -187,7 +187,11 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 			return true;
 	}
 	for (unsigned i = 0; i < warnings->count; i++) {
-		if (finding_code_explains(warnings->list[i].code, code))
+		const struct finding *cause = &warnings->list[i];
+
+		if (finding_code_explains(cause->code, code) &&
+		        (!cause->has_member ||
+		                strstr(alert->subject, key16_text(cause->member).text) != NULL))
 			return true;
 	}
 	return false;

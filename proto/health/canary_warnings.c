@@ -41,19 +41,17 @@ void canary_warnings_add(struct survey *survey)
 	const struct health_inputs *inputs = survey->inputs;
 	struct relay_health relays[CARD_SELECTED_MAX];
 	unsigned relay_count = relay_health_list(ctx, inputs, relays);
-	bool has_friends_relay = false;
 
 	for (unsigned i = 0; i < relay_count; i++) {
 		const struct relay_health *health = &relays[i];
 		const uint8_t *key = health->relay->key;
 
 		check_outside_mail(survey, health);
-		has_friends_relay |= !member_is_self(health->relay);
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			survey_put(
 			        survey, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
 	}
-	/* If no friend's relay is left, each domain's diagnosis reports that. */
-	if (has_friends_relay && survey->settings->domain_count > 0)
+	/* If no relay is left or no friend is connected, each domain's diagnosis reports that. */
+	if (relay_count > 0 && health_connected_count(inputs) > 0 && survey->settings->domain_count > 0)
 		check_absent_relays(survey);
 }

@@ -132,6 +132,8 @@ static bool relays_alone(const struct path *path)
 
 		if (friend == NULL || !member_has_card(friend))
 			continue;
+		if (relay_is_absent(path->ctx, friend) && health_connected_count(path->inputs) > 0)
+			continue; /* it was only a warning while we still selected it, and stays one */
 		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
 			return false;
 		knows_a_friend = true;

@@ -426,7 +426,27 @@ static void a_job_that_fails_here_blames_no_relay(void **state)
 	assert_false(canary_monitor_is_busy(&luz->core->canaries));
 }
 
-UNIT_MAIN(CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
+static void a_dead_relay_stays_a_warning_beside_our_own_until_it_returns(void **state)
+{
+	(void)state;
+	luz->settings.relay = true;
+	luz->friends[0].is_allowed = false; /* ana */
+	cluster_configure(LUZ);
+	eva->is_offline = true;
+	cluster_run(300);
+	cluster.now.mono_ms += INT64_C(49) * 3600 * 1000;
+	cluster_run(300);
+	cluster_assert_finding(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN), "relay_withdrawn/absent");
+	assert_int_equal(diagnosis(), FINDING_NONE);
+
+	eva->is_offline = false;
+	cluster_run(120);
+	assert_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
+	assert_true(is_published(eva));
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_dead_relay_stays_a_warning_beside_our_own_until_it_returns),
+        CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
         CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_returns),
         CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
         CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
