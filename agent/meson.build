@@ -109,8 +109,9 @@ meshd_ingress = executable('meshd-ingress', 'ingress/main.c', link_with: [ingres
 
 # The relay has a process of it for each session, so it links no more than it needs. Lazy binding would save
 # registers, which may hold mail, on a stack that a worker has just wiped.
-meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/main.c', 'milter/serve.c',
-  'milter/tls_client.c', c_args: '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
+meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/launch.c', 'milter/main.c',
+  'milter/serve.c', 'milter/tls_client.c',
+  c_args: '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
   link_with: agent_lib, link_args: '-Wl,-z,now', dependencies: agent_deps,
   install: true, install_dir: get_option('sbindir'))
 

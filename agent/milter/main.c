@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd-milter NET: lets a relay's client hear the verdict of the recipient's home (proto/milter/).
+ * meshd-milter NET [MASTER...]: gives a relay's client the verdict of the recipient's home (proto/milter/).
  *
- * Its standard input is the socket at which Postfix connects for each SMTP session. The relay's start script
- * opens that, and keeps this program running (cli/scripts/instance/run.sh). It runs as a user that can read
- * its table and a copy of the TLS key, and nothing else.
+ * Root runs it with the command for Postfix's master (launch.h). The milter then runs as a user that can read
+ * only its table and a copy of the TLS key. Without MASTER, standard input must be the listening socket.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/milter/launch.h"
 #include "agent/milter/serve.h"
 #include "agent/milter/workers.h"
 
@@ -33,21 +33,29 @@ static void serve_connection(void *context, int fd)
 	milter_serve(context, fd);
 }
 
+static bool is_listener(int fd)
+{
+	int is_listening = 0;
+	socklen_t size = sizeof is_listening;
+
+	return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) == 0 && is_listening;
+}
+
 int main(int argc, char **argv)
 {
 	static struct milter milter;
 	static const struct worker_plan plan = {
 	        &milter, prepare_worker, serve_connection, WORKERS_MAX, USES_MAX, IDLE_MS};
-	int is_listening = 0;
-	socklen_t size = sizeof is_listening;
+	bool has_master = argc > 2;
 
-	if (argc != 2 || !net_name_is_valid(argv[1]) ||
-	        getsockopt(STDIN_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) != 0 ||
-	        !is_listening) {
-		fputs("usage: meshd-milter NET\nThe relay runs this program. See meshd(8).\n", stderr);
+	if (argc < 2 || !net_name_is_valid(argv[1]) || (!has_master && !is_listener(STDIN_FILENO))) {
+		fputs("usage: meshd-milter NET [MASTER...]\nThe relay runs this program. See meshd(8).\n",
+		        stderr);
 		return EXIT_USAGE;
 	}
-	signal(SIGPIPE, SIG_IGN);
 	paths_init(&milter.paths, "", argv[1]);
-	workers_run(STDIN_FILENO, &plan);
+	int listener = has_master ? launch_with_master(&milter.paths, argv + 2) : STDIN_FILENO;
+
+	signal(SIGPIPE, SIG_IGN);
+	workers_run(listener, &plan);
 }

@@ -199,7 +199,6 @@ def test_usage(build):
         for arguments, stdin in (
             ([], listener),
             (["../test"], listener),
-            (["test", "more"], listener),
             (["test"], connection),
             (["test"], subprocess.DEVNULL),
         ):

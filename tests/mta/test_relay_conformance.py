@@ -14,7 +14,7 @@ from tests.mta import fake_smtp, servers
 from tests.mta.servers import FRIEND, FROM_INTERNET, FROM_LOCALHOST, KEY, OUTBOUND_PORT, OWN_SERVER_PORT
 from tests.mta.servers import PROBE_HOST, PUBLIC, RELAY_QUEUE, UNKNOWN_PIN, VPN, wait_until
 from tests.support import smtp
-from tests.support.sandbox import read, run, write
+from tests.support.sandbox import read, run
 
 MILTER_SOCKET = f"{RELAY_QUEUE}/private/milter"
 SPAM = "BUY-PILLS"
@@ -64,6 +64,11 @@ def send(*recipients, **options):
 
 def connection_count(*condition):
     return run("ss", "-Hnt", "state", "established", *condition).stdout.count("\n")
+
+
+def milter_parent():
+    master = read(f"{RELAY_QUEUE}/pid/master.pid").strip()
+    return run("pgrep", "--parent", master, "-x", "meshd-milter").stdout.strip()
 
 
 def extensions():
@@ -262,7 +267,9 @@ class TestRelay:
         with smtp.Session(**FROM_INTERNET) as session:
             for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>", "DATA"):
                 session.command(line)
-            run("pkill", "-KILL", "-x", "meshd-milter")  # unlike kill, it lets an idle worker end first
+            run(
+                "pkill", "-KILL", "--parent", milter_parent()
+            )  # unlike kill, it lets an idle worker end first
             assert session.command("Subject: x\r\n\r\nx\r\n.").startswith("451")
         send(home.user)
         assert len(home.messages) == 1 and not relay.postfix("postqueue", "-j")
@@ -273,6 +280,8 @@ class TestRelay:
             for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>"):
                 session.command(line)
             assert set(run("ps", "-C", "meshd-milter", "-o", "user:20=").stdout.split()) == {"meshd-milter"}
+        status = read(f"/proc/{milter_parent()}/status")
+        assert f"CapPrm:\t{0:016}" in status and "NoNewPrivs:\t1" in status
         for secret in (f"{servers.VAR}/tables/milter/routes", f"{servers.RELAY_ETC}/tls.pem"):
             assert "denied" in run("runuser", "-u", "postfix", "cat", secret, check=False).stdout
 
@@ -299,19 +308,6 @@ class TestRelay:
             assert meshd.recv(999) == b"shop.test"
         assert home.wait_for_message().recipients == [home.user]
         assert not run("pgrep", "-x", "spawn", check=False).stdout
-
-    def test_a_relay_that_runs_without_the_milters_socket_is_restarted(self, relay, home):
-        home.route("active")
-        script = f"{relay.share}/instance/run.sh"
-        text = read(script)
-        write(script, "exec /usr/lib/postfix/sbin/master -s")
-        run("systemctl", "restart", relay.unit)
-        write(script, text)
-        run("meshctl", "--net", "libre", "relay-config")
-        send(home.user)
-        master = read(f"{RELAY_QUEUE}/pid/master.pid")
-        run("meshctl", "--net", "libre", "relay-config")
-        assert read(f"{RELAY_QUEUE}/pid/master.pid") == master
 
     # --- while the home is away ---
 
@@ -604,8 +600,7 @@ class TestRelay:
         home.route("active")
         for is_master_killed in (True, False):
             master = read(f"{RELAY_QUEUE}/pid/master.pid").strip()
-            keeper = run("pgrep", "--parent", master, "-x", "sh").stdout.strip()
-            run("kill", "-KILL", master if is_master_killed else keeper)
+            run("kill", "-KILL", master if is_master_killed else milter_parent())
             wait_until("all have ended", have_ended)
             relay.start()
             send(home.user)

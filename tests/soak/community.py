@@ -209,6 +209,10 @@ class SoakCommunity(Community):
                     pids.append(pid)
         return pids
 
+    def milter_workers(self, name):
+        milters, running = set(self.milters(name)), _running_processes()
+        return [pid for pid in milters if milters.intersection(running.get(pid, ()))]
+
     def kill(self, name, *units):
         """Ends all processes of these services by SIGKILL."""
 

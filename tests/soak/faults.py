@@ -107,9 +107,9 @@ def kill_process(c, strike):
 
 
 def kill_milters(c, strike):
-    """The parent and all its workers, once it has one. There is nothing to repair."""
+    """All of the milter's workers, once it has one. There is nothing to repair."""
     deadline = time.monotonic() + _AMBUSH_SECONDS
-    while len(pids := c.milters(strike.member)) < 2 and time.monotonic() < deadline:
+    while not (pids := c.milter_workers(strike.member)) and time.monotonic() < deadline:
         time.sleep(0.05)
     for pid in pids:
         send_signal(pid, signal.SIGKILL)

@@ -137,12 +137,11 @@ def test_killed_services_come_back(community, ana):
     deliver(community)
 
 
-def test_a_killed_milter_comes_back_without_a_restart_of_the_relay(community, ana):
+def test_a_killed_milter_comes_back_with_the_relay(community, ana):
     master = show(ana, RELAY, "MainPID")
-    keeper = ana.sh(f"pgrep --parent {master} --exact sh").strip()
-    ana.run("pkill", "-KILL", "--parent", keeper)
+    ana.run("pkill", "-KILL", "--parent", master, "--exact", "meshd-milter")
+    wait_until("the relay has restarted", lambda: show(ana, RELAY, "MainPID") not in (master, "0"))
     deliver(community)
-    assert show(ana, RELAY, "MainPID") == master
 
 
 def test_the_services_stop_cleanly_and_restart(community, ana):

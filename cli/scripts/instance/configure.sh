@@ -37,16 +37,6 @@ runs_without_its_queue() {
 	[ ! -e "$relay_queue/pid/master.pid" ] && systemctl is-active --quiet "$relay_unit" 2>/dev/null
 }
 
-has_milter_socket() {
-	grep -q " $relay_queue/private/milter\$" /proc/net/unix
-}
-
-# runs_without_its_milter: succeeds if the relay is running but its milter socket is gone. It looks twice,
-# since the relay may have started in between.
-runs_without_its_milter() {
-	! has_milter_socket && relay_is_running && ! has_milter_socket
-}
-
 # create_queue: makes the directories that Postfix's own installer makes.
 create_queue() {
 	install -d -m 755 "$relay_queue" "$relay_queue/pid"
@@ -394,9 +384,6 @@ else
 fi
 
 exec 9<&-
-if runs_without_its_milter; then
-	action=restart
-fi
 if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then
 	if has_systemd; then
 		systemctl "$action" --no-block "$relay_unit"

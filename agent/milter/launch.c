@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/milter/launch.h"
+
+#include <err.h>
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+/* Listens in Postfix's directory `private`, which only the user postfix can enter. */
+static int open_listener(const struct paths *paths)
+{
+	const struct path path = path_join(paths->relay_queue, "private/milter");
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	mode_t mask = umask(0111); /* chmod() would follow a link planted by that user */
+
+	memcpy(address.sun_path, path.text, strnlen(path.text, sizeof address.sun_path - 1));
+	unlink(path.text);
+	if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
+	        listen(fd, SOMAXCONN) != 0)
+		err(EXIT_FAILURE, "%s", path.text);
+	umask(mask);
+	return fd;
+}
+
+int launch_with_master(const struct paths *paths, char *const *master)
+{
+	const struct passwd *user = getpwnam("meshd-milter");
+
+	if (user == NULL)
+		errx(EXIT_FAILURE, "the user meshd-milter does not exist. See meshd(8)");
+	int listener = open_listener(paths);
+	pid_t parent = getpid(), child = fork();
+
+	if (child < 0)
+		err(EXIT_FAILURE, "fork");
+	if (child > 0) {
+		execv(master[0], master);
+		err(EXIT_FAILURE, "%s", master[0]);
+	}
+	if (setgroups(0, NULL) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0 ||
+	        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0)
+		err(EXIT_FAILURE, "cannot drop privileges");
+
+	/* This must follow setuid(), which clears it. */
+	if (prctl(PR_SET_PDEATHSIG, (long)SIGTERM) != 0 || getppid() != parent)
+		exit(EXIT_FAILURE);
+	return listener;
+}
