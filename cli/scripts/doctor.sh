@@ -33,7 +33,7 @@ export status vpn_device
 # cli/render/fact_messages.c; or "detail"; or "reason", for another program's text, which is shown as a quote.
 fact() {
 	jq -nc '$ARGS.positional | [range(0; length; 2) as $i | {key: .[$i], value: .[$i + 1]}]
-		| from_entries' --args -- code "$@"
+		| from_entries' --args -- code "$@" || exit
 }
 
 # not_run FORMAT [ARG...]: reports a test without a result. The message says what was not tested, and why.
@@ -82,7 +82,9 @@ facts=$(
 		check_name=${file##*/[0-9][0-9]-}
 		check_name=${check_name%.sh}
 		run_file "$file" "$check_name" ||
-			not_run "The check \"%s\" ended without a result, with status %s." "$check_name" $?
-	done | paste -sd ,
-)
+			not_run "The check \"%s\" ended without a result, with status %s." "$check_name" $? ||
+			exit
+	done
+) || exit
+facts=$(printf '%s' "$facts" | paste -sd ,) || exit
 printf '[%s]\n' "$facts"

@@ -19,8 +19,8 @@ list_rules() {
 # read_firewall: sets $input_rules, or fails. Omits our own tables, which only narrow the others.
 read_firewall() {
 	input_rules=$(list_rules) || return
-	input_rules=$(printf '%s\n' "$input_rules" | sed '/^table inet meshd_/,/^}/d' |
-		awk -f "$share/input-rules.awk")
+	input_rules=$(printf '%s\n' "$input_rules" | sed '/^table inet meshd_/,/^}/d') || return
+	input_rules=$(printf '%s\n' "$input_rules" | awk -f "$share/input-rules.awk")
 }
 
 # dropping_chains: prints each as FAMILY/TABLE/CHAIN. One for IPv6 alone counts only if there is no other:

@@ -28,6 +28,10 @@
 #
 # paths.sh adds the paths that differ between systems. After the package is removed, undo.sh runs without the
 # variables above, with copies of this file and of that.
+#
+# `set -e` ignores a failure inside a condition, on the left of a pipe, or in a $(...) that is not a whole
+# assignment, and Debian 12's sh has no pipefail. Before writing or deleting anything based on a program's
+# output, assign that output to a variable in a command of its own.
 
 # shellcheck source=/dev/null
 [ -z "${share:-}" ] || . "$share/paths.sh"
@@ -234,9 +238,16 @@ journal() (
 	printf '%s\n' "$*" >>"$journal_dir/$part" && sync "$journal_dir/$part"
 )
 
+# matches ARGUMENT...: is `grep -qs`, but exits if grep was killed or could not run.
+matches() {
+	grep -qs "$@" && return
+	[ $? -le 2 ] || exit 1
+	return 1
+}
+
 # has_line FILE LINE: succeeds if FILE exists and has exactly this line.
 has_line() {
-	grep -qsFx -e "$2" "$1"
+	matches -Fx -e "$2" "$1"
 }
 
 # replace_file NEW FILE: renames NEW, so that a power cut can neither empty FILE nor bring the old one back.
@@ -287,15 +298,15 @@ change_line() {
 
 # replace_line FILE OLD [NEW]: replaces the first line that equals OLD, or deletes it if there is no NEW.
 replace_line() (
-	number=$(grep -nFx -m 1 -e "$2" "$1" | cut -d : -f 1)
-	[ -n "$number" ] || return 0
+	has_line "$1" "$2" || return 0
+	match=$(grep -anFx -m 1 -e "$2" "$1") || exit
+	number=${match%%:*}
 	# The final dot protects trailing line feeds from the command substitution.
 	text=$(
-		head -n $((number - 1)) "$1"
+		head -n $((number - 1)) "$1" || exit
 		[ -z "${3:-}" ] || printf '%s\n' "$3"
-		tail -n +$((number + 1)) "$1"
-		echo .
-	)
+		tail -n +$((number + 1)) "$1" && echo .
+	) || exit
 	write_file "$1" "${text%.}"
 )
 
@@ -318,7 +329,7 @@ require_public_address() {
 
 # ensure_setting SETTING VALUE: gives a setting of meshd.conf this value.
 ensure_setting() {
-	old_line=$(grep -m 1 "^[[:blank:]]*$1[[:blank:]]" "$etc/meshd.conf" || :)
+	old_line=$(grep -m 1 "^[[:blank:]]*$1[[:blank:]]" "$etc/meshd.conf") || [ $? = 1 ]
 	[ "$old_line" != "$1 $2" ] || return 0
 	plan_change "%s in %s" "$1 $2" "$etc/meshd.conf" || return 0
 	if [ -n "$old_line" ]; then
@@ -377,9 +388,16 @@ set_relay_paths "${net:-}"
 
 way_back=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
 
+# has_address ADDRESS: succeeds if one of this machine's interfaces has it. Exits if ip(8) fails.
+has_address() {
+	[ -n "$1" ] || return
+	address_listing=$(ip -o address show to "$1") || exit
+	[ -n "$address_listing" ]
+}
+
 # is_behind_nat: succeeds if the public IPv4 address is known, and this machine does not have it.
 is_behind_nat() {
-	[ -n "$public4" ] && [ -z "$(ip -o address show to "$public4")" ]
+	[ -n "$public4" ] && ! has_address "$public4"
 }
 
 HAIRPIN_TABLE=meshd_hairpin # of nftables, in the family ip; see instance/configure.sh
@@ -401,12 +419,13 @@ keep_relay_log_in_memory() {
 
 # relay_pid: prints the process id that the relay's master had last.
 relay_pid() {
-	tr -d ' ' 2>/dev/null <"$relay_queue/pid/master.pid" || :
+	! read -r last_pid 2>/dev/null <"$relay_queue/pid/master.pid" || echo "$last_pid"
 }
 
 # relay_is_running: it leaves out a port that another program has.
 relay_is_running() {
-	ss -Hlntp 'sport = :25 or sport = :27' | grep -qF "(\"master\",pid=$(relay_pid),"
+	relay_sockets=$(ss -Hlntp 'sport = :25 or sport = :27') || exit
+	case $relay_sockets in *"(\"master\",pid=$(relay_pid),"*) ;; *) return 1 ;; esac
 }
 
 # listeners_at PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
@@ -439,10 +458,12 @@ home_is_relay() {
 }
 
 # helo_name: prints this machine's HELO name (SPEC 8.16), which may be an address literal. meshd has stored
-# it, so only plain characters pass.
+# it, so only plain characters pass. If the job fails, a relay keeps its current name.
 helo_name() {
 	echo '{}' | meshd_job helo-name 2>/dev/null | jq -r .helo_name 2>/dev/null |
-		LC_ALL=C grep -m 1 -xE '[a-z0-9.-]+|\[(IPv6:)?[0-9a-f.:]+\]' || echo "[${public4:-127.0.0.1}]"
+		LC_ALL=C grep -m 1 -xE '[a-z0-9.-]+|\[(IPv6:)?[0-9a-f.:]+\]' ||
+		sed -n 's/^meshd_helo_name = //p' "$relay_config/main.cf" 2>/dev/null | grep . ||
+		echo "[${public4:-127.0.0.1}]"
 }
 
 # relay_host_name: prints the relay's host name in the first pool (SPEC 3.4), at which probes find it.
@@ -455,7 +476,7 @@ relay_host_name() {
 
 # behind_nat ADDRESS: prints this public address if the machine has it, or else the one that NAT maps it to.
 behind_nat() {
-	if [ -n "$(ip -o address show to "$1")" ]; then
+	if has_address "$1"; then
 		echo "$1"
 	else
 		ip -json route get "$1" 2>/dev/null | jq -r '.[0].prefsrc // empty'
@@ -563,7 +584,11 @@ named_exits() {
 	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
 }
 
-# without_exits FILE: prints that meshd.conf without its settings `exit`.
-without_exits() {
-	grep -v '^[[:blank:]]*exit[[:blank:]]' "$1"
+# write_exits FILE [NAME...]: replaces the `exit` settings in that meshd.conf.
+write_exits() {
+	exits_file=$1
+	shift
+	new_settings=$(sed '/^[[:blank:]]*exit[[:blank:]]/d' "$exits_file")
+	for exit_name; do new_settings="$new_settings${newline}exit $exit_name"; done
+	write_lines "$exits_file" "$new_settings"
 }

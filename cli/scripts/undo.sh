@@ -17,7 +17,7 @@ export LC_ALL=C
 # queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
 queued_domains() {
 	listing=$(postqueue -c "$relay_config" -j 2>/dev/null) || return # it warns that the relay is down
-	routed=$(as_meshd cut -d ' ' -f 1 "$var/tables/routes" 2>/dev/null || :)
+	routed=$(as_meshd cut -d ' ' -f 1 "$var/tables/routes" 2>/dev/null) || routed=''
 	printf '%s\n' "$listing" | jq -r --arg routed "$routed" '.sender as $sender
 		| .recipients[].address | split("@")[-1] | ascii_downcase
 		| select($sender != "MAILER-DAEMON" or $routed == "" or IN($routed | split("\n")[]))'
@@ -75,7 +75,7 @@ warn_of_closing() {
 # close_smarthost_port DIRECTORY: the ingress and meshd notice by themselves.
 close_smarthost_port() {
 	rm -f "$1/smarthost-password"
-	[ ! -e "$1/meshd.conf" ] || write_lines "$1/meshd.conf" "$(without_exits "$1/meshd.conf")"
+	[ ! -e "$1/meshd.conf" ] || write_exits "$1/meshd.conf"
 }
 
 # has_smarthost_port: succeeds if this net has any part of it. A restored backup comes without a journal.
@@ -131,10 +131,12 @@ revert_part() {
 	case $1 in */* | .*) die "There is no part %s." "$1" ;; esac
 	[ -e "$journal_dir/$1" ] || die "There is nothing to undo for %s." "$1"
 
-	tac "$journal_dir/$1" | while IFS=$tab read -r kind first second third fourth; do
+	entries=$(tac "$journal_dir/$1")
+	services=$(awk -F "$tab" '$1 == "restart" && !seen[$2]++ { print $2 }' "$journal_dir/$1")
+	printf '%s\n' "$entries" | while IFS=$tab read -r kind first second third fourth; do
 		revert_entry "$kind" "$first" "$second" "$third" "$fourth" </dev/null
 	done
-	sed -n "s/^restart$tab//p" "$journal_dir/$1" | sort -u | while read -r service; do
+	for service in $services; do
 		service "$service" restart </dev/null >/dev/null 2>&1 ||
 			info "Restart %s yourself, please." "$service"
 	done
@@ -166,16 +168,21 @@ if [ "${1:-}" = outbound ] && has_smarthost_port; then
 	exit
 fi
 
-case ${1:-} in
-'') parts=$(list_parts) vpns=$(list_managed_vpns) ;;
-vpn) parts=$(list_parts | grep -x vpn || :) vpns=$(list_managed_vpns) ;;
-*) parts=$1 vpns='' ;;
-esac
-[ -n "$parts$vpns" ] || info "There is nothing to undo."
-! printf '%s\n' "$parts" | grep -qx smarthost || warn_of_closing
+# is_selected PART
+is_selected() {
+	case $newline$parts$newline in *"$newline$1$newline"*) ;; *) return 1 ;; esac
+}
 
-relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay" 2>/dev/null || :)
-if [ -n "$relay_net" ] && printf '%s\n' "$parts" | grep -qx relay; then
+parts=${1:-$(list_parts)}
+vpns=''
+case ${1:-} in '' | vpn) vpns=$(list_managed_vpns) ;; esac
+[ "$parts" != vpn ] || [ -e "$journal_dir/vpn" ] || parts=''
+[ -n "$parts$vpns" ] || info "There is nothing to undo."
+! is_selected smarthost || warn_of_closing
+
+relay_net=''
+[ ! -e "$journal_dir/relay" ] || relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay")
+if [ -n "$relay_net" ] && is_selected relay; then
 	stop_relay "$relay_net"
 elif [ -n "$vpns" ] && [ -n "$relay_net" ] && [ "$relay_net" = "${net:-$relay_net}" ]; then
 	die "The relay needs the VPN to deliver its mail. Type: meshctl undo relay"

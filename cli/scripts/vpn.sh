@@ -36,7 +36,8 @@ host_name() {
 
 # has_peers: succeeds if the VPN has any friend.
 has_peers() {
-	[ -n "$(find "$peers" -type f ! -name "$(host_name "$vpn_address")")" ]
+	peer_files=$(find "$peers" -type f ! -name "$(host_name "$vpn_address")") || exit
+	[ -n "$peer_files" ]
 }
 
 # require_program PROGRAM PACKAGE: notes PACKAGE for install_packages, if PROGRAM is missing.

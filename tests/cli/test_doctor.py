@@ -44,6 +44,7 @@ def test_a_silent_check_has_passed(server, doctor):
     [
         ("run_check() { false; }", 'check "sample" ended without a result, with status 1'),
         ('run_check() { echo "$unset"; }', "without a result"),
+        ("jq() { return 137; }; run_check() { fact ntp_off; :; }", "status 137"),
         ("run_check() { exit 9; }", "status 9"),
         ("needs='sh no-such-tool'; run_check() { fact ntp_off; }", "program no-such-tool is missing"),
         ('run_check() { not_run_because "no bus" "No %s." clock; }', 'No clock. The error was: "no bus"'),

@@ -9,6 +9,7 @@ seed.py       seeds for random tests, from a hash of the code that they test
 touched.py    the tests that a change can affect
 jobs.py       requests and results of `meshd --job`
 golden.py     output that is compared with a saved file
+dying.py      a script whose child processes are killed, one at a time
 smtp.py       SMTP client
 control.py    a scripted control socket
 terminal.py   a program on a pseudo-terminal

@@ -12,7 +12,8 @@ run_check() {
 	writable=$(find "$etc" \( ! -user root -o -perm /022 \) ! -type l -print -quit) || return
 	writable=$(shell_word "$writable")
 	[ -z "$writable" ] || report writable "$writable" "chown root $writable; chmod go-w $writable"
-	[ -z "$(find "$etc/key" -perm /007)" ] || report key "$etc/key" "chmod o= $etc/key"
+	exposed=$(find -H "$etc/key" -perm /007) || return
+	[ -z "$exposed" ] || report key "$etc/key" "chmod o= $etc/key"
 	for secret in "$etc/tls.pem" "$etc/smarthost-password"; do
 		[ ! -e "$secret" ] || [ "$(stat -Lc '%G %a' "$secret")" = "meshd-ingress 640" ] ||
 			report tls_key "$secret" "chgrp meshd-ingress $secret; chmod 640 $secret"

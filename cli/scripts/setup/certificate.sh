@@ -18,12 +18,13 @@ write_options() {
 	journal file "$acme_options"
 	contact_domain=${domains%% *}
 	[ -n "$contact_domain" ] || contact_domain=$(relay_host_name)
-	cat >"$acme_options" <<END
+	cat >"$acme_options.new" <<END
 # Options of lego(1), for: meshctl setup certificate
 --accept-tos --email postmaster@$contact_domain
 # lego listens at port 80. If a web server is there, add: --http.webroot /var/www/html
 --http
 END
+	replace_file "$acme_options.new" "$acme_options"
 }
 
 # request_chain KEY_FILE: has lego store a new certificate for the key, with its chain, as $chain.

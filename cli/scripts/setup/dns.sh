@@ -82,7 +82,7 @@ ensure_config_file() {
 	file=$1
 	shift
 	new_text=$(cat)
-	old_text=$(cat "$file" 2>/dev/null || :)
+	old_text=$(cat "$file" 2>/dev/null) || [ $? = 1 ]
 	[ "$new_text" != "$old_text" ] || return 0
 	plan_change "%s" "$file:
 $new_text" || return 0

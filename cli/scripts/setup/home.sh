@@ -15,7 +15,7 @@ conf=$etc/meshd.conf
 # record_home WORD...: writes the setting, unless the ingress would refuse it.
 record_home() {
 	new_line="home $*"
-	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf" || :)
+	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf") || [ $? = 1 ]
 	[ "$new_line" != "$old_line" ] || return 0
 	error=$(check_setting "$new_line") || {
 		[ -z "$error" ] || die "%s" "$error"

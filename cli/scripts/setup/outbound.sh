@@ -74,6 +74,7 @@ choose_exits() {
 		[ -n "$chosen" ] || ! has_word "$offers" "$exit" || exits="${exits:+$exits }$exit"
 	done
 	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
+	[ -n "$exits" ] || exit 1 # a program in the pipeline has failed
 	for exit in $offers; do
 		[ -n "$chosen" ] || has_word "$exits" "$exit" ||
 			announce "%s offers to be an exit, too. To add it, type: meshctl setup outbound %s" \
@@ -105,7 +106,7 @@ spf_changes() {
 			info "The SPF record of %s could not be tested: %s" "$domain" "$(explain "$found")"
 			continue
 		fi
-		wanted=$(printf %s "$found" | jq -r .wanted)
+		wanted=$(printf %s "$found" | jq -r .wanted) || exit
 		[ -n "$wanted" ] || continue
 		if [ "$(printf %s "$found" | jq .has_duplicate)" = true ]; then
 			info "%s has more than one SPF record, so SPF fails for all of its mail. \
@@ -123,7 +124,9 @@ spf_changes() {
 
 require_spf() {
 	shown=''
-	while changes=$(spf_changes) && [ -n "$changes" ]; do
+	while :; do
+		changes=$(spf_changes)
+		[ -n "$changes" ] || return 0
 		if [ "$changes" != "$shown" ]; then
 			printf '%s\n' "$changes"
 			[ -t 1 ] || die "Nothing was changed. Then type again: %s" "$this_command"
@@ -148,7 +151,8 @@ ensure_exits() {
 	[ "$exits" != "$(named_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
 	plan_change "%s in %s: your mail leaves through these friends. They can read it, and send mail in \
 		your name." "exit $exits" "$conf" || return 0
-	write_lines "$conf" "$(without_exits "$conf" && echo "$exits" | tr ' ' '\n' | sed 's/^/exit /')"
+	# shellcheck disable=SC2086 # one name a word
+	write_exits "$conf" $exits
 }
 
 ensure_password() {

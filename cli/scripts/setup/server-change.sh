@@ -218,6 +218,7 @@ describe_way_back() {
 # keep_way_back TEXT: writes the file that undo and leave print. undo reverts the setting `home` only if
 # adopt_home writes it, or has written it; a backup has the setting and this file, but not the journal.
 keep_way_back() {
+	[ -n "$1" ] || die "%s could not be written" "$way_back"
 	has_line "$journal_dir/$part" "notice$tab$way_back" || journal notice "$way_back"
 	setup_home="  meshctl setup home ${home_host:-localhost} 25$(home_options)"
 	if home_is_relay || grep -q "${tab}home " "$journal_dir/$part" ||

@@ -12,7 +12,8 @@ record=$etc/port-25.json   # the server as it was at port 25; setup may be typed
 
 # result FILTER [OPTION...]: prints what this filter of jq(1) makes of $report.
 result() {
-	printf '%s\n' "$report" | jq -r "$@" | tr -d '\000-\010\013-\037\177'
+	filtered=$(printf '%s\n' "$report" | jq -r "$@") || return
+	printf '%s\n' "$filtered" | tr -d '\000-\010\013-\037\177'
 }
 
 has_result() {
@@ -136,8 +137,10 @@ keep_record() {
 	transport=''
 	[ "$server" != Postfix ] || in_image || transport=$(postconf -h best_mx_transport 2>/dev/null)
 	has_line "$journal_dir/$part" "file$tab$record" || journal file "$record"
-	write_lines "$record" "$(result --arg bindings "$(bindings_at 25)" --arg transport "$transport" \
-		'{domains, bindings: ($bindings | split("\n")), best_mx_transport: $transport}')"
+	bindings=$(bindings_at 25)
+	record_text=$(result --arg bindings "$bindings" --arg transport "$transport" \
+		'{domains, bindings: ($bindings | split("\n")), best_mx_transport: $transport}')
+	write_lines "$record" "$record_text"
 }
 
 # --- After the move ---
@@ -176,7 +179,8 @@ worse_reply() {
 
 # compare_replies: exits if strangers' mail would bounce, and did not at port 25.
 compare_replies() {
-	refusal=$(worse_reply 5) deferral=$(worse_reply 4)
+	refusal=$(worse_reply 5)
+	deferral=$(worse_reply 4)
 	if [ -n "$refusal" ]; then
 		info "At port %s your mail server refuses strangers, so mail would bounce. It says: %s
 			It has to treat that port as it treated port 25, without a login." "$server_port" \

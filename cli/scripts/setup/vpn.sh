@@ -12,7 +12,8 @@ if [ -n "$vpn" ]; then
 	if ! firewall_is_current &&
 		plan_change "The firewall of the VPN. It lets friends reach only meshd and the \
 			mail server."; then
-		firewall_rules >"$vpn_directory/firewall.nft"
+		rules=$(firewall_rules)
+		write_lines "$vpn_directory/firewall.nft" "$rules"
 		nft -f "$vpn_directory/firewall.nft"
 	fi
 	if [ "$vpn" = tinc ] && tinc_needs_sandbox &&

@@ -93,7 +93,7 @@ address_lines() {
 # update_connect_to NAME: lets tinc.conf name this host only if its file has an address.
 update_connect_to() {
 	sed "/^ConnectTo = $1\$/d" "$tinc/tinc.conf" >"$tinc/.new"
-	! grep -qs ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/.new"
+	! matches ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/.new"
 	replace_file "$tinc/.new" "$tinc/tinc.conf"
 }
 
@@ -108,17 +108,20 @@ write_host() {
 add_peer() {
 	peer=$1 peer_key=$2
 	shift 2
-	write_host "$(host_name "$peer")" "$(
+	peer_name=$(host_name "$peer")
+	text=$(
 		address_lines "$@"
 		printf 'Subnet = %s/128\n-----BEGIN RSA PUBLIC KEY-----\n' "$peer"
 		printf '%s\n' "$peer_key" | fold -w 64
 		echo "-----END RSA PUBLIC KEY-----"
-	)"
+	)
+	write_host "$peer_name" "$text"
 }
 
 remove_peer() {
-	rm "$peers/$(host_name "$1")"
-	update_connect_to "$(host_name "$1")"
+	peer_name=$(host_name "$1")
+	rm "$peers/$peer_name"
+	update_connect_to "$peer_name"
 	reload_tinc
 }
 

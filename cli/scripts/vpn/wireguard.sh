@@ -34,7 +34,8 @@ install_programs() {
 write_conf() (
 	umask 077
 	sync_tree "$vpn_directory"
-	find "$peers" -type f -exec cat {} + | cat "$vpn_directory/interface" - >"$conf.new"
+	cat "$vpn_directory/interface" >"$conf.new"
+	find "$peers" -type f -exec cat {} + >>"$conf.new"
 	replace_file "$conf.new" "$conf"
 )
 
@@ -76,7 +77,7 @@ is_up() {
 # A peer is known by its key, so a line with the key of another one would take over that link.
 check_peer() {
 	if has_line "$etc/wireguard.pub" "$2" ||
-		grep -rqFx --exclude="$(host_name "$1")" -e "PublicKey = $2" "$peers"; then
+		matches -rFx --exclude="$(host_name "$1")" -e "PublicKey = $2" "$peers"; then
 		die "This line has the WireGuard key of another server. Ask your friend for the line that \
 			meshctl key prints there."
 	fi
@@ -107,7 +108,7 @@ add_peer() {
 	shift 2
 	[ ! -e "$file" ] || has_line "$file" "PublicKey = $peer_key" || remove_peer "$peer"
 	endpoint=$(endpoints "$@" | head -n 1)
-	cat >"$file" <<-END
+	cat >"$peers.new" <<-END
 
 		[Peer]
 		PublicKey = $peer_key
@@ -115,6 +116,7 @@ add_peer() {
 		PersistentKeepalive = $KEEPALIVE_S
 		${endpoint:+Endpoint = $endpoint}
 	END
+	replace_file "$peers.new" "$file"
 	write_conf
 	is_up || return 0
 	wg set "$vpn_interface" peer "$peer_key" allowed-ips "$peer/128"
