@@ -22,6 +22,7 @@ tables=$var/tables
 routes_copy=$relay_queue/routes
 lock=$etc/.relay.lock
 action=none # for the running relay: none, reload or restart
+pending_action=/run/meshd-relay-config.$net.pending # left by a run that failed
 
 # --- Directories ---
 
@@ -70,7 +71,9 @@ change_tables() {
 # shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
-	{ cat "$routes_copy" 2>/dev/null || :; } | as_meshd "$share/relay/driver" write-tables "$var" "$etc"
+	saved_routes=$routes_copy
+	[ -e "$saved_routes" ] || saved_routes=/dev/null
+	as_meshd "$share/relay/driver" write-tables "$var" "$etc" <"$saved_routes"
 	change_tables meshd-milter 'chgrp meshd-milter "$1/milter/."; chmod 2750 "$1/milter/."'
 	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."' # new files now get that group
 	change_tables postfix 'chgrp postfix "$1/." "$1"/*.lmdb; chmod 640 "$1"/*.lmdb; chmod 2755 "$1/."'
@@ -89,14 +92,15 @@ copy_routes() (
 
 # source_address: prints the public IPv4 address if this machine has it. Friends' SPF records name that one.
 source_address() {
-	[ "$dynamic" = yes ] || [ -z "$(ip -o address show to "$public4")" ] || echo "$public4"
+	[ "$dynamic" = yes ] || ! has_address "$public4" || echo "$public4"
 }
 
 # mx_key_maps: prints the tables that give the MX key to each name in a pool, and to each whose first label is
 # our KEY16 or a friend's (SPEC 8.7). Any other label of 16 letters could be the operator's own MX host.
 mx_key_maps() {
 	for pool in ${pools:-invalid}; do printf 'inline:{.%s=%s/mx.pem} ' "$pool" "$etc"; done
-	printf 'regexp:{{/^(%s)[.]/ %s/mx.pem}}' "$(printf '%s' "$labels" | tr ' ' '|')" "$etc"
+	alternatives=$(printf '%s' "$labels" | tr ' ' '|')
+	printf 'regexp:{{/^(%s)[.]/ %s/mx.pem}}' "$alternatives" "$etc"
 }
 
 # unique_name: prints a name of the relay that no other mail server has. Without a pool, that is the name of
@@ -118,11 +122,18 @@ relay_process() {
 	echo "$master_pid"
 }
 
+# main_cf: runs no command inside the here-document, where a failure would go unnoticed.
 main_cf() {
 	sessions=$(session_limit "$(relay_process)")
 	first_domain=${domains%% *}
 	shown_certificate=$relay_certificate
 	[ -e "$shown_certificate" ] || shown_certificate=$etc/mx.pem
+	relay_name=$(unique_name)
+	bind_address=$(source_address)
+	sni_maps=$(mx_key_maps)
+	vpn_pattern=$(echo "$friend_addresses$vpn_address" | sed 's/[.]/[.]/g; s/ /|/g')
+	checksums=$(cksum "$shown_certificate" "$etc/mx.pem" "$etc/tls.pem") || [ $? = 1 ] # one is missing
+	checksum=$(echo "$checksums" | cksum)
 	cat "$templates/main.cf" - <<END
 
 # --- From meshd.conf ---
@@ -131,25 +142,25 @@ main_cf() {
 meta_directory = $relay_config
 queue_directory = $relay_queue
 data_directory = $relay_data
-myhostname = $(unique_name)
+myhostname = $relay_name
 meshd_helo_name = $helo
-meshd_report_host = ${helo_domain:-$(unique_name)}
+meshd_report_host = ${helo_domain:-$relay_name}
 meshd_tables = proxy:lmdb:$tables
 maximal_queue_lifetime = ${queue_lifetime}d
 default_process_limit = $sessions
 smtpd_client_connection_count_limit = $((sessions / 2))
 proxy_interfaces = $public4
-meshd_source_address = $(source_address)
+meshd_source_address = $bind_address
 # Not 127.0.0.1, from which the service outbound would pass the mail to itself for ever.
 meshd_own_address = ${public4:-127.0.0.27}
-meshd_vpn_addresses = $(echo "$friend_addresses$vpn_address" | sed 's/[.]/[.]/g; s/ /|/g')
+meshd_vpn_addresses = $vpn_pattern
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
-tls_server_sni_maps = $(mx_key_maps)
+tls_server_sni_maps = $sni_maps
 smtpd_tls_key_file = $shown_certificate
 smtpd_tls_cert_file = $shown_certificate
 # A renewed certificate changes this sum, and so makes Postfix reload:
-# $(cat "$shown_certificate" "$etc/mx.pem" "$etc/tls.pem" | cksum)
+# $checksum
 END
 }
 
@@ -163,8 +174,9 @@ master_cf() {
 	set -- "$templates/master.cf"
 	[ "$outbound_limit" = 0 ] || set -- "$@" "$templates/submission.cf"
 	meshd=$(PATH=$PATH:/usr/local/sbin:/usr/sbin command -v meshd)
-	sed "s|@PROGRAMS@|$share/relay|; s|@MESHD@|$meshd|; s|@NET@|$net|" "$@" |
-		sed "s|@SENDMAIL@|$postfix_command_dir/sendmail|" |
+	services=$(sed -e "s|@PROGRAMS@|$share/relay|; s|@MESHD@|$meshd|; s|@NET@|$net|" \
+		-e "s|@SENDMAIL@|$postfix_command_dir/sendmail|" "$@")
+	printf '%s\n' "$services" |
 		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
 			!is_left_out'
 	literal_transport
@@ -206,9 +218,11 @@ write_configuration() {
 	helo=$(helo_name)
 	helo_domain=${helo##\[*} # empty for an address literal
 	copy_certificate || : # the disk may be full
-	main=$(main_cf) master=$(master_cf)
+	main=$(main_cf)
+	master=$(master_cf)
+	received_checks=$(cat "$templates/received-checks")
 	put dynamicmaps.cf 'lmdb postfix-lmdb.so dict_lmdb_open mkmap_lmdb_open'
-	put received-checks "$(cat "$templates/received-checks")"
+	put received-checks "$received_checks"
 	put main.cf "$main"
 	put master.cf "$master"
 }
@@ -354,6 +368,8 @@ has_line "$journal_dir/relay" "instance$tab$net" || exit 0
 [ -e "$lock" ] || (umask 077 && : >>"$lock")
 exec 9<"$lock"
 flock 9
+[ ! -s "$pending_action" ] || { read -r action <"$pending_action" && rm "$pending_action"; }
+trap '[ $? = 0 ] || echo $action >"$pending_action"' EXIT
 
 # By a new identity the driver sees that the queue was deleted. A copy of the queue keeps it.
 has_queue || rm -f "$relay_queue/identity"
@@ -367,7 +383,8 @@ fi
 [ -s "$relay_queue/identity" ] || cat /proc/sys/kernel/random/uuid >"$relay_queue/identity" || :
 create_expiry_log || : # on a full disk
 relay_is_running || postpone_missed_retries || :
-unusable=$(unusable_services | xargs)
+unusable=$(unusable_services)
+unusable=$(echo "$unusable" | xargs)
 write_configuration
 write_marks || : # on a full disk
 if ! has_tables; then

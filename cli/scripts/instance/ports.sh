@@ -16,7 +16,9 @@ can_bind() {
 		for my $address (@ARGV) {
 			IO::Socket::IP->new(LocalHost => $address, LocalPort => $port, GetAddrInfoFlags => 0,
 				ReuseAddr => 1, ReusePort => 1, V6Only => 1) or not $!{EADDRINUSE} or exit 1;
-		}' "$@"
+		}' "$@" && return
+	[ $? = 1 ] || exit 1 # perl has failed, which says nothing about the port
+	return 1
 }
 
 # home_is_here: succeeds if the setting `home` names a port of this machine.

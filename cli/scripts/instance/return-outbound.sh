@@ -30,7 +30,8 @@ candidates() {
 
 [ -e "$relay_config/main.cf" ] || exit 0
 listing=$(postqueue -c "$relay_config" -j)
-ids=$(printf '%s\n' "$listing" | candidates | while read -r id; do
+ids=$(printf '%s\n' "$listing" | candidates)
+ids=$(for id in $ids; do
 	if is_friends_outbound_mail "$id"; then echo "$id"; fi
 done)
 [ -n "$ids" ] || exit 0

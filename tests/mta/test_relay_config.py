@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`meshctl relay-config` when one of its child processes dies."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.mta import servers
+from tests.support import dying
+from tests.support.sandbox import read, run, wait_until, write
+
+WRAPPERS = "/usr/local/wrappers"
+
+
+def relay_config(variables):
+    return run("meshctl", "--net", "libre", "relay-config", env=os.environ | variables, check=False)
+
+
+def installed_files():
+    paths = Path(servers.RELAY_ETC).iterdir()
+    return {path.name: path.read_text() for path in paths if path.suffix != ".new"}
+
+
+@pytest.mark.sandbox(seconds=40)
+class TestDyingChild:
+    mta_class = servers.Relay
+
+    def test_the_configuration_stays_intact(self, mta):
+        mta.configure("helo_name relay.rosa.test")
+        correct = installed_files()
+        for variables in dying.environments(WRAPPERS):
+            done = relay_config(variables)
+            assert variables["VICTIM"] or done.returncode == 0, done.stdout
+            assert installed_files() == correct, variables["VICTIM"]
+
+    def test_the_next_run_reloads_what_a_failed_run_has_written(self, relay):
+        for name in ("main.cf", "master.cf"):
+            path = f"{servers.RELAY_ETC}/{name}"
+            write(path, read(path) + "# edited\n")
+        text = read(path)
+        variables = next(dying.environments(WRAPPERS)) | {"VICTIM": f"mv {path}.new {path}"}
+        reloads = read(relay.log).count("reload -- ")
+        assert relay_config(variables).returncode != 0
+        write(path, text.removesuffix("# edited\n"))
+        assert relay_config({}).returncode == 0
+        wait_until("the relay reloads", lambda: read(relay.log).count("reload -- ") > reloads)
