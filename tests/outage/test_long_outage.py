@@ -17,7 +17,7 @@ from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, SECONDS, UNI
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
 
-pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 DOMAIN = "home.example"
@@ -175,7 +175,8 @@ def test_after_40_days_each_message_has_arrived_or_is_reported(lab):
     lab.wait_for_missing(3)
     assert lab.missing() == oldest
     at_home = lab.wait_for_alert("home", "mail_expired", "Expired messages: 3,")
-    for finding in (at_home, lab.wait_for_finding("vps", "friend_mail_expired")):
+    at_relay = lab.wait_for_finding("vps", "friend_mail_expired")
+    for finding in (at_home, at_relay):
         assert finding["count"] == 3 and abs(finding["expired"] - expired) < HOUR
 
 

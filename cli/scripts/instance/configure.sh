@@ -277,11 +277,11 @@ create_expiry_log() {
 }
 
 # postpone_missed_retries: after a long shutdown, Postfix would retry everything before the VPN is up, and
-# bounce the overdue mail. A queue file's mtime is the time of its next attempt. meshd flushes each home's
-# mail as soon as that home responds.
+# bounce the overdue mail. A queue file's mtime is the time of its next attempt, and flush(8) retries the
+# mail in each log that looks stale. meshd flushes a home's mail as soon as that home responds.
 postpone_missed_retries() {
 	unprivileged --reuid postfix --regid postfix --clear-groups env -C "$relay_queue" \
-		find deferred -type f -mmin +60 -exec touch -c -d '+15 minutes' {} +
+		find deferred flush -type f -mmin +60 -exec touch -c -d '+15 minutes' {} +
 }
 
 # --- Friends' outbound mail ---

@@ -12,7 +12,7 @@ from tests.support.community import RELAY, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
 
-pytestmark = [pytest.mark.sandbox(seconds=160), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 QUEUE = f"/var/spool/meshd-relay/{NET}"
 
@@ -101,3 +101,9 @@ def test_both_sides_count_mail_that_expired_while_meshd_was_down(community):
     finding = community.wait_for_finding("luz", "mail_expired")
     assert finding["count"] == 3
     ana.sh(re.search(r"meshctl .*", finding["remedy"])[0])
+
+
+def test_the_home_remembers_an_expiry_without_the_relay(community):
+    community["ana"].sh(f"systemctl stop meshd@{NET}")
+    community["luz"].sh(f"systemctl restart meshd@{NET}")
+    assert community.wait_for_finding("luz", "mail_expired")["count"] == 3
