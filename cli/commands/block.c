@@ -4,6 +4,7 @@
  */
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/commands/parting.h"
 #include "cli/control_client.h"
@@ -120,7 +121,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        "Members that you know only through it keep their names in the pool for 14 days.\n"
 	        "Was that server stolen? Then ask your friends to type: meshctl block %s\n"),
 	        typed, typed, key_text(key).text);
-	if (!settings_has_relay_mta(&edit->config.settings) || (friend == NULL && former == NULL))
+	if (access(edit->cli->paths.relay_queue, F_OK) != 0 || (friend == NULL && former == NULL))
 		return EXIT_OK;
 	return return_outbound_mail(edit, friend != NULL ? friend : &former->friend);
 }

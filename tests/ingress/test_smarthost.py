@@ -227,7 +227,7 @@ def test_a_limit_in_mid_transaction_defers_only_the_later_recipients(home, ana):
     assert logged("recipient", "outcome") == [("b@out.test", "send-deferred"), ("a@out.test", "sent")]
 
 
-def test_of_an_exits_refusals_only_syntax_and_size_are_final(home, ana):
+def test_only_a_rejected_address_or_message_is_final(home, ana):
     for command, reply, code in [
         ("RCPT", "554 No", 451),
         ("RCPT", "501 Bad", 501),
@@ -238,7 +238,8 @@ def test_of_an_exits_refusals_only_syntax_and_size_are_final(home, ana):
     ]:
         ana.replies = {command: reply}
         assert send()[0] == code
-    assert [outcome[5:] for outcome, in logged("outcome")] == ["deferred", "refused"] * 2 + ["deferred"]
+    outcomes = [outcome[5:] for outcome, in logged("outcome")]
+    assert outcomes == ["deferred", "refused", "deferred", "refused", "refused", "deferred"]
     wait_for_status("they are counted", lambda status: status["deferrals"] == 3 and not status["sent_s"])
 
     ana.replies = {"DATA": "451 Later"}
