@@ -5,6 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agent/ingress/domain_survey.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transaction.h"
@@ -160,7 +161,7 @@ static void report_health(struct connection *connection)
 		answer_health(connection);
 	else
 		server_monitor_probe(
-		        ingress, ingress->settings->domains[0].text, on_health_probe, connection);
+		        ingress, domain_survey_probe_domain(ingress), on_health_probe, connection);
 }
 
 static struct transaction *get_transaction(struct connection *connection)

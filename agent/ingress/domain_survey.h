@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks the home's server for postmaster at each claimed domain, to find one that it lacks.
+ * Asks the home's server for postmaster at each claimed domain, to find those that it rejects.
  *
  * Postfix and Exim accept any domain from this machine, so we also ask as a foreign client. A server may
  * greylist or refuse that client for many reasons. So only a reply about the recipient counts.
@@ -12,7 +12,13 @@
 typedef void domain_survey_done_fn(struct ingress *ingress);
 
 /*
- * Sets `ingress->status.lacking`, and then calls `done`, from the loop. A domain must be claimed, and the
- * server must just have accepted postmaster at the first from this machine.
+ * Returns the domain whose postmaster stands for the whole server: the first that passed the latest survey,
+ * or else the first. A domain must be claimed.
+ */
+const char *domain_survey_probe_domain(const struct ingress *ingress);
+
+/*
+ * Sets `ingress->status.domains`, and then calls `done`, from the loop. A domain must be claimed, and the
+ * server must just have been probed.
  */
 void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done);

@@ -349,6 +349,7 @@ static bool prepare(struct service *service)
 		ingress->status = ingress_status_lasting(&last);
 		ingress->status.canaries = last.canaries; /* meshd may still be waiting for one */
 		ingress->status.canary_count = last.canary_count;
+		free(last.domains);
 	}
 	load_relays(service);
 	return true;

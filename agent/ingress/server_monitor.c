@@ -37,6 +37,7 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 		status->size_limit = result->size_limit;
 	if (state == status->server)
 		return;
+	ingress->wants_survey |= state == SERVER_STATE_NO_POSTMASTER;
 	status->server = state;
 	ingress->is_status_dirty = true;
 	ingress_log(ingress, &(struct event){
@@ -76,7 +77,7 @@ static bool has_fault(const struct ingress *ingress)
 	const struct ingress_status *status = &ingress->status;
 
 	return status->server != SERVER_STATE_OK || visibility_stops_mail(status->visibility) ||
-	       status->lacking.domain.text[0] != '\0';
+	       ingress_status_rejects(status, NULL);
 }
 
 void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context)
@@ -96,15 +97,25 @@ static void finish_round(struct ingress *ingress)
 	ingress->is_monitor_busy = false;
 }
 
+static void on_reprobe(void *context, const struct exchange_result *result)
+{
+	server_monitor_record(context, result);
+	finish_round(context);
+}
+
 static void on_surveyed(struct ingress *ingress)
 {
-	bool is_lacking = ingress->status.lacking.domain.text[0] != '\0';
+	bool is_lacking = ingress_status_rejects(&ingress->status, NULL);
 
 	ingress->survey_backoff_ms =
 	        is_lacking ? backoff_next(ingress->survey_backoff_ms, SURVEY_RETRY_MS, SURVEY_INTERVAL_MS)
 	                   : 0;
 	ingress->surveyed_ms = ingress->schedule.probed_ms;
-	finish_round(ingress);
+	/* The survey may have found a domain that works, in place of the one that was probed. */
+	if (ingress->status.server == SERVER_STATE_NO_POSTMASTER && ingress->settings->domain_count > 0)
+		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_reprobe, ingress);
+	else
+		finish_round(ingress);
 }
 
 static bool is_survey_due(const struct ingress *ingress)
@@ -117,8 +128,12 @@ static bool is_survey_due(const struct ingress *ingress)
 
 static void survey_if_due(struct ingress *ingress)
 {
-	if (ingress->status.server != SERVER_STATE_OK || ingress->settings->domain_count == 0 ||
-	        !server_monitor_check_transparency(ingress) || !is_survey_due(ingress)) {
+	enum server_state state = ingress->status.server;
+	unsigned count = ingress->settings->domain_count;
+	bool is_useful =
+	        (state == SERVER_STATE_OK && count > 0) || (state == SERVER_STATE_NO_POSTMASTER && count > 1);
+
+	if (!is_useful || !server_monitor_check_transparency(ingress) || !is_survey_due(ingress)) {
 		finish_round(ingress);
 		return;
 	}
@@ -189,7 +204,7 @@ static void on_probe(void *context, const struct exchange_result *result)
 static void probe_postmaster(struct ingress *ingress)
 {
 	if (ingress->settings->domain_count > 0)
-		server_monitor_probe(ingress, ingress->settings->domains[0].text, on_probe, ingress);
+		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_probe, ingress);
 	else
 		finish_round(ingress);
 }

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agent/ingress/domain_survey.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/transparent.h"
@@ -204,9 +205,10 @@ static struct domain_name asked_domain(const struct transaction *transaction)
 	                                                    : transaction->session->envelope.recipient);
 }
 
-static bool is_first_domain(const struct settings *settings, const char *domain)
+static bool is_probe_domain(const struct ingress *ingress, const char *domain)
 {
-	return settings->domain_count > 0 && strcmp(settings->domains[0].text, domain) == 0;
+	return ingress->settings->domain_count > 0 &&
+	       strcmp(domain_survey_probe_domain(ingress), domain) == 0;
 }
 
 static void on_postmaster_result(void *context, const struct exchange_result *probe)
@@ -216,8 +218,8 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
 	struct domain_name domain = asked_domain(transaction);
 
-	/* The server's state is that of the first domain. domain_survey.c reports on the others. */
-	if (probe->step < STEP_RCPT || is_first_domain(ingress->settings, domain.text))
+	/* One domain decides the server's state. domain_survey.c reports on the others. */
+	if (probe->step < STEP_RCPT || is_probe_domain(ingress, domain.text))
 		server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED)
 		transaction->known_domain = domain;
@@ -229,8 +231,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
 	struct domain_name domain = asked_domain(transaction);
-	bool is_lacking =
-	        result->is_relay_denied || strcmp(ingress->status.lacking.domain.text, domain.text) == 0;
+	bool is_lacking = result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
 	/* A busy server can seem blocked. If it has taken the connection, the home is not away. */
 	bool is_unanswered = result->code == 0 && !result->is_silent;
 

@@ -98,17 +98,17 @@ static struct finding no_postmaster(const char *domain, const struct reason *rea
 	return finding;
 }
 
-/* Checks that the server accepts postmaster at each of our domains. The probes stop at the first failure. */
+/* Checks that the server accepts postmaster at this domain. */
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
-	const struct settings *settings = facts->ctx->settings;
 	const struct ingress_status *report = facts->report;
+	const struct surveyed_domain *surveyed = ingress_status_domain(report, facts->domain);
 
+	if (surveyed != NULL && surveyed->is_rejected)
+		return no_postmaster(facts->domain, &surveyed->reason);
 	if (report->server == SERVER_STATE_NO_POSTMASTER)
-		return no_postmaster(settings->domains[0].text, &report->server_reason);
-	if (settings_claims(settings, report->lacking.domain.text))
-		return no_postmaster(report->lacking.domain.text, &report->lacking.reason);
-	return plain(FINDING_NONE);
+		return no_postmaster(facts->domain, &report->server_reason);
+	return plain(surveyed != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
 /* Diagnoses the server's replies to real messages. An outsider can provoke them, so they are no failure. */

@@ -14,6 +14,7 @@ enum {
 
 void ingress_monitor_fini(struct ingress_monitor *monitor)
 {
+	free(monitor->status.domains);
 	free(monitor->status.counts);
 	free(monitor->status.canaries);
 	*monitor = (struct ingress_monitor){.is_known = false};
@@ -32,9 +33,11 @@ bool ingress_monitor_awaits_probe(const struct ingress_monitor *monitor)
 static void store_report(
         struct ingress_monitor *monitor, const struct context *ctx, const struct ingress_status *report)
 {
+	free(monitor->status.domains);
 	free(monitor->status.counts);
 	free(monitor->status.canaries);
 	monitor->status = *report;
+	monitor->status.domains = array_copy(report->domains, report->domain_count, sizeof *report->domains);
 	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
 	monitor->status.canaries =
 	        array_copy(report->canaries, report->canary_count, sizeof *report->canaries);
@@ -90,7 +93,7 @@ bool ingress_monitor_on_result(
 	if (report->time_s != 0)
 		store_report(monitor, ctx, report);
 	follow_probes(monitor, ctx);
-	return is_well(monitor);
+	return is_well(monitor) && report->domain_count >= ctx->settings->domain_count;
 }
 
 bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
@@ -111,7 +114,7 @@ bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor)
 	const struct ingress_status *status = &monitor->status;
 
 	return status->server == SERVER_STATE_DEFERS || status->server == SERVER_STATE_NO_POSTMASTER ||
-	       status->lacking.domain.text[0] != '\0';
+	       ingress_status_rejects(status, NULL);
 }
 
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE])

@@ -64,6 +64,10 @@ def test_the_routing_rule_gets_ahead_of_a_tunnels(home, server):
             sandbox.run("ip", "rule", "del", *rule.split())
 
 
+def rejected_domains():
+    return [each["domain"] for each in evidence()["domains"] if each.get("is_rejected")]
+
+
 @pytest.mark.parametrize(
     "clients, reply, is_lacking",
     [
@@ -80,9 +84,18 @@ def test_each_domain_is_asked_for(home, server, clients, reply, is_lacking):
     server.replies_to = {client: {"RCPT TO:<postmaster@shop": reply} for client in clients}
     (rig.ETC / "domains").write_text("luz.test\nshop.test\n")
     probe_again(home)
-    assert evidence()["lacking"]["domain"] == is_lacking * "shop.test"
+    assert rejected_domains() == is_lacking * ["shop.test"]
     assert home.connect().send().startswith("250")
     if is_lacking:
         server.replies_to = {}
         probe_again(home)
-        assert not evidence()["lacking"]["domain"]
+        assert not rejected_domains()
+
+
+def test_rejected_domains_do_not_speak_for_the_server(home, server):
+    (rig.ETC / "domains").write_text("art.test\nluz.test\nshop.test\n")
+    probe_again(home)
+    server.replies = {f"RCPT TO:<postmaster@{name}": "550 No" for name in ("art", "shop")}
+    probe_again(home)
+    assert rejected_domains() == ["art.test", "shop.test"] and evidence()["server"] == "ok"
+    assert home.connect().command("NOOP").startswith("250")

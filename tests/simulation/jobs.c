@@ -8,6 +8,7 @@
 #include "proto/ingress/admission.h"
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
 #include "tests/simulation/canaries.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
@@ -481,16 +482,21 @@ static void run_relay_roster(const struct job_call *call)
 	}
 }
 
-/* Returns the first claimed domain for which the node's server has no mailboxes; its name is "" if none. */
-static struct lacking_domain survey_domains(const struct world *world, const struct node *node)
+/* Adds each claimed domain to `report`. The node's server rejects those for which it has no mailboxes. */
+static void survey_domains(const struct world *world, const struct node *node, struct ingress_status *report)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		const struct domain *domain = &world->domains[i];
+		struct surveyed_domain *entry;
 
-		if (domain->is_claimed[node->index] && !domain->has_mailbox[node->index])
-			return (struct lacking_domain){.domain = domain_name_of(text_bytes(domain->name))};
+		if (!domain->is_claimed[node->index])
+			continue;
+		entry = array_add(&report->domains, &report->domain_count, sizeof *entry);
+		entry->domain = domain_name_of(text_bytes(domain->name));
+		entry->is_rejected = !domain->has_mailbox[node->index];
 	}
-	return (struct lacking_domain){.reason = NO_REASON};
+	report->domain_count =
+	        sorted_dedupe(report->domains, report->domain_count, sizeof *report->domains, by_name);
 }
 
 static void run_ingress_status(const struct job_call *call)
@@ -504,11 +510,11 @@ static void run_ingress_status(const struct job_call *call)
 	                .probed_ms = node_wall_ms(call->node, call->world->now_ms),
 	                .is_listening = true,
 	                .server = is_server_down ? SERVER_STATE_DOWN : SERVER_STATE_OK,
-	                .lacking = survey_domains(call->world, call->node),
 	                .canaries = array_copy(mta->canaries, COUNT_OF(mta->canaries), sizeof *mta->canaries),
 	                .canary_count = COUNT_OF(mta->canaries),
 	                .accepts_ipv6 = true},
 	};
+	survey_domains(call->world, call->node, &call->result->ingress.report);
 }
 
 /* A home's server here delivers at once, and no operator lists messages. */

@@ -11,6 +11,7 @@
 #include "proto/pool/zone_record.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/sorted.h"
 
 enum { LINKS_MAX = 4096, STEP_MS = 500, SETTLE_S = 400 };
 #define INCOMING UINT32_C(0x80000000)
@@ -199,11 +200,26 @@ static void answer_canary(
 	cluster.canary_count++;
 }
 
+/* Copies the survey that a test has set. By default, the server accepts all of the node's domains. */
+static void answer_survey(const struct node *node, struct ingress_status *report)
+{
+	if (report->domains != NULL) {
+		report->domains = array_copy(report->domains, report->domain_count, sizeof *report->domains);
+		return;
+	}
+	report->domains = allocate(node->settings.domain_count + 1, sizeof *report->domains);
+	for (unsigned i = 0; i < node->settings.domain_count; i++)
+		report->domains[i].domain = node->settings.domains[i];
+	report->domain_count =
+	        sorted_dedupe(report->domains, node->settings.domain_count, sizeof *report->domains, by_name);
+}
+
 static void answer_ingress_status(const struct node *node, struct ingress_result *result)
 {
 	const struct ingress_status *report = &node->ingress.report;
 
 	*result = node->ingress;
+	answer_survey(node, &result->report);
 	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
 	result->report.probed_ms = cluster.now.wall_ms - node->probe_age_s * 1000;
 	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);

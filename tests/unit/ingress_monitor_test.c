@@ -112,7 +112,13 @@ static void only_a_server_that_accepts_postmaster_is_green(void **state)
 	report->visibility = CLIENT_BLOCKED;
 	expect("client_blocked");
 	report->visibility = CLIENT_VISIBLE;
-	strcpy(report->lacking.domain.text, "luz.test");
+	report->domains =
+	        (struct surveyed_domain[]){{{"art.test"}, .is_rejected = true}, {.domain = {"luz.test"}}};
+	report->domain_count = 1;
+	expect("pending");
+	report->domain_count = 2;
+	expect("ok");
+	report->domains[1].is_rejected = true;
 	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
 }
 
