@@ -179,6 +179,8 @@ static const struct field queue_result_fields[] = {
         FIELD(FIELD_UINT, struct queue_result, lifetime_s, UINT32_MAX, .is_optional = true),
         FIELD(FIELD_FLAG, struct queue_result, has_free_kib, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, free_kib, INT64_MAX, .is_optional = true),
+        FIELD(FIELD_RECORD, struct queue_result, stuck, 0, .element = &message_times_schema,
+                .is_appended = true),
 };
 static const struct schema queue_result_schema = {SCHEMA(struct queue_result, queue_result_fields)};
 

@@ -26,6 +26,7 @@ struct ingress_status ingress_status_lasting(const struct ingress_status *status
 	return (struct ingress_status){
 	        .counts = status->counts,
 	        .count_count = status->count_count,
+	        .streaks.accepted = status->streaks.accepted,
 	        .size_limit = status->size_limit,
 	        .kept_last_s = status->kept_last_s,
 	        .accepts_ipv6 = status->accepts_ipv6,

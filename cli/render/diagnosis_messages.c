@@ -136,13 +136,19 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_queue_stuck",
                 .detail = "mailbox",
-                .text = N_("A mailbox in {domain} takes no mail at present. Messages in your server's own "
-                           "queue: {count}."),
+                .text = N_("Your mail server could not deliver some mail for {domain}, and has queued it. "
+                           "Queued messages: {count}."),
                 .quote = N_("The reply was:"),
         },
         {
-                .code = "mta_queue_held",
+                .code = "mta_queue_stuck",
+                .detail = "held",
                 .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
+                .text = N_("Your mail server is putting all new mail for {domain} on hold. Queued messages: "
+                           "{count}. After fixing the filter, release them with postsuper -H ALL."),
+        },
+        {
+                .code = "mta_queue_held",
                 .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
                            "put some of it on hold. Messages in its own queue: {count}."),
                 .remedy = N_("look at them with mailq, and release them: with Postfix by postsuper -H ID, "

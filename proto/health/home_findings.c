@@ -5,6 +5,12 @@
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
 
+enum {
+	STUCK_IN_A_ROW = 2, /* one message doesn't speak for the whole server */
+	TRANSFER_S =
+	        30, /* Postfix dates a message from the start of its transfer, the ingress from the end */
+};
+
 /* What the diagnosis of one domain reads. */
 struct home_facts {
 	const struct context *ctx;
@@ -111,32 +117,75 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return plain(surveyed != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
-/* Diagnoses the server's replies to real messages. An outsider can provoke them, so they are no failure. */
-static struct finding diagnose_streaks(const struct home_facts *facts)
+/* Returns a finding if the server has deferred or refused at least this many real messages in a row. */
+static struct finding find_streak(const struct home_facts *facts, unsigned deferrals, unsigned refusals)
 {
 	const struct streak *deferred = &facts->report->streaks.deferred;
 	const struct streak *refused = &facts->report->streaks.refused;
-	bool defers = streak_count(deferred, facts->now_s) >= DEFERRALS_SUSPECT;
+	bool defers = streak_count(deferred, facts->now_s) >= deferrals;
 
 	if (defers && facts->report->occupant.connections > 0)
 		return occupied(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
 	if (defers)
 		return quoting(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
-	if (streak_count(refused, facts->now_s) >= REFUSALS_SUSPECT)
+	if (streak_count(refused, facts->now_s) >= refusals)
 		return finding_with_detail(
 		        quoting(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count), "refused");
 	return plain(FINDING_NONE);
 }
 
-const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain)
+/* An outsider can provoke any number of these replies, so they never make the domain broken. */
+static struct finding diagnose_streaks(const struct home_facts *facts)
 {
-	const struct queue_stats *queued = queue_monitor_get(inputs->own_queue, domain);
+	return find_streak(facts, STREAK_UNTESTED, STREAK_UNTESTED);
+}
+
+/* Tests for a mailbox status (4.2.x), such as "mailbox full". */
+static bool is_mailbox_problem(const struct queue_stats *queued)
+{
 	struct smtp_reply reply = {.code = 0};
 
-	if (queued == NULL || queued->deferral != DEFERRAL_REPLY)
-		return NULL;
+	if (queued->deferral != DEFERRAL_REPLY)
+		return false;
 	smtp_reply_add_line(&reply, text_bytes(queued->reason.text));
-	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX ? queued : NULL;
+	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX;
+}
+
+/* Counts the messages that the server accepted from the ingress between `since_s` and the queue listing. */
+static unsigned count_accepted(const struct home_facts *facts, int64_t since_s)
+{
+	const struct message_times *accepted = &facts->report->streaks.accepted;
+	struct timestamp now = facts->ctx->now;
+	int64_t listed_s = (now.wall_ms - (now.mono_ms - facts->inputs->own_queue->listed_ms)) / 1000;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < accepted->count; i++)
+		count += accepted->times_s[i] >= since_s && accepted->times_s[i] <= listed_s;
+	return count;
+}
+
+/*
+ * Tests whether the server's queue stops all mail, not just some. Takes the latest few stuck messages: if the
+ * server has accepted more than those since the first of them arrived, the others were delivered.
+ */
+static bool is_all_mail_stuck(const struct home_facts *facts, const struct queue_stats *queued)
+{
+	const struct message_times *stuck = &facts->inputs->own_queue->stuck;
+
+	if (queued->deferral == DEFERRAL_NONE)
+		return facts->now_s - QUEUE_STALLED_S >= queued->oldest_s;
+	if (stuck->count < STUCK_IN_A_ROW || is_mailbox_problem(queued))
+		return false;
+	unsigned first = stuck->count - STUCK_IN_A_ROW;
+
+	while (first > 0 && stuck->times_s[first] - stuck->times_s[first - 1] <= TRANSFER_S)
+		first--;
+	unsigned accepted = count_accepted(facts, stuck->times_s[first]);
+
+	/* Filters routinely hold spam, so held mail that bypassed the ingress proves nothing. */
+	if (queued->deferral == DEFERRAL_HELD && accepted < STUCK_IN_A_ROW)
+		return false;
+	return accepted <= stuck->count - first;
 }
 
 static struct finding diagnose_queue(const struct home_facts *facts)
@@ -150,12 +199,10 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 		return plain(FINDING_PENDING);
 	if (queue->is_failing)
 		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, &queue->reason);
-	if (queued == NULL || home_mailbox_trouble(facts->inputs, facts->domain) != NULL)
+	if (queued == NULL || !is_all_mail_stuck(facts, queued))
 		return plain(FINDING_NONE);
 	if (queued->deferral == DEFERRAL_HELD)
-		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
-	if (queued->deferral == DEFERRAL_NONE && facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
-		return plain(FINDING_NONE);
+		return finding_with_detail(quoting(FINDING_MTA_QUEUE_STUCK, NULL, queued->count), "held");
 	return quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
 }
 
@@ -192,4 +239,36 @@ struct finding home_diagnose(
 	for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
 		diagnosis = finding_worse(diagnosis, parts[i](&facts));
 	return diagnosis;
+}
+
+/* Returns a warning about queued mail that diagnose_queue() doesn't report, or FINDING_NONE. */
+static struct finding find_stuck_messages(const struct home_facts *facts)
+{
+	const struct queue_stats *queued = queue_monitor_get(facts->inputs->own_queue, facts->domain);
+
+	if (queued == NULL || queued->deferral == DEFERRAL_NONE || is_all_mail_stuck(facts, queued))
+		return plain(FINDING_NONE);
+	if (queued->deferral == DEFERRAL_HELD)
+		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
+	return finding_with_detail(
+	        quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count), "mailbox");
+}
+
+static void warn(struct survey *survey, const struct home_facts *facts, struct finding finding)
+{
+	if (finding.code != FINDING_NONE)
+		finding_set_name(survey_put(survey, finding)->domain, facts->domain);
+}
+
+void home_warnings_add(struct survey *survey)
+{
+	for (unsigned i = 0; i < survey->settings->domain_count; i++) {
+		const struct home_facts facts = {survey->ctx, survey->inputs,
+		        &survey->inputs->ingress->status, survey->settings->domains[i].text,
+		        survey->ctx->now.wall_ms / 1000};
+
+		warn(survey, &facts, find_stuck_messages(&facts));
+		if (i == 0) /* the ingress counts for all domains together */
+			warn(survey, &facts, find_streak(&facts, DEFERRALS_SUSPECT, REFUSALS_SUSPECT));
+	}
 }

@@ -10,11 +10,12 @@
 #pragma once
 
 #include "proto/health/finding.h"
-#include "proto/health/inputs.h"
+#include "proto/health/survey.h"
 
 enum {
-	DEFERRALS_SUSPECT = 2,     /* this many deferrals in a row make the server suspect */
+	DEFERRALS_SUSPECT = 2,     /* this many deferrals in a row cause a warning */
 	REFUSALS_SUSPECT = 4,      /* likewise refusals, which are more common */
+	STREAK_UNTESTED = 10,      /* this many of either make the server untested */
 	QUEUE_STALLED_S = 10 * 60, /* a message that has not even been tried for so long is stuck */
 };
 
@@ -24,8 +25,5 @@ enum {
 struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/*
- * Returns the queue statistics of `domain` if its mail is deferred with a mailbox status (4.2.x, such as
- * "mailbox full"); else NULL.
- */
-const struct queue_stats *home_mailbox_trouble(const struct health_inputs *inputs, const char *domain);
+/* Adds warnings about individual messages that the server has deferred, refused or held. */
+void home_warnings_add(struct survey *survey);

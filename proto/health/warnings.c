@@ -114,22 +114,6 @@ static void check_ingress(struct survey *survey)
 		add_plain(survey, FINDING_CLIENT_HIDDEN_REMOTE);
 }
 
-static void check_mailboxes(struct survey *survey)
-{
-	for (unsigned i = 0; i < survey->checks->count; i++) {
-		const struct queue_stats *queued =
-		        home_mailbox_trouble(survey->inputs, survey->checks->list[i].domain);
-		struct finding *finding;
-
-		if (queued == NULL)
-			continue;
-		finding = survey_add(survey, FINDING_MTA_QUEUE_STUCK, NULL, &queued->reason);
-		finding->detail = "mailbox";
-		finding_set_name(finding->domain, queued->domain);
-		finding->count = queued->count;
-	}
-}
-
 static void check_alerts(struct survey *survey)
 {
 	const struct observation *seen = task_get(survey->ctx, JOB_ALERT, NO_SUBJECT);
@@ -558,7 +542,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_ingress(&survey);
 	check_relay_mta(&survey);
 	check_certificates(&survey);
-	check_mailboxes(&survey);
+	home_warnings_add(&survey);
 	outbound_warnings_add(&survey);
 	check_daemon(&survey);
 	check_alerts(&survey);

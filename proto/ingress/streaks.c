@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/streaks.h"
 
+#include <string.h>
+
 static void extend(struct streak *streak, const struct exchange_result *result, int64_t now_s)
 {
 	streak->count = streak_count(streak, now_s) + 1;
@@ -8,10 +10,23 @@ static void extend(struct streak *streak, const struct exchange_result *result, 
 	streak->reason = exchange_reason(result);
 }
 
+static void record_accepted(struct streaks *streaks, int64_t now_s)
+{
+	struct message_times *accepted = &streaks->accepted;
+
+	streaks->deferred = streaks->refused = (struct streak){.count = 0};
+	if (accepted->count == MESSAGE_TIMES_MAX) {
+		accepted->count--;
+		memmove(accepted->times_s, accepted->times_s + 1,
+		        accepted->count * sizeof *accepted->times_s);
+	}
+	accepted->times_s[accepted->count++] = now_s;
+}
+
 void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)
 {
 	if (result->code / 100 == 2)
-		*streaks = (struct streaks){.deferred.count = 0};
+		record_accepted(streaks, now_s);
 	else if (result->code / 100 != 5)
 		extend(&streaks->deferred, result, now_s);
 	else if (!result->is_unknown_user)

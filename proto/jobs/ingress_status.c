@@ -52,9 +52,19 @@ static const struct field streak_fields[] = {
 };
 static const struct schema streak_schema = {SCHEMA(struct streak, streak_fields)};
 
+static const struct field time_fields[] = {{.type = FIELD_UINT, .size = sizeof(int64_t), .max = UINT32_MAX}};
+static const struct schema time_schema = {SCHEMA(int64_t, time_fields)};
+
+static const struct field message_times_fields[] = {
+        ARRAY_FIELD(struct message_times, times_s, count, MESSAGE_TIMES_MAX, &time_schema),
+};
+const struct schema message_times_schema = {SCHEMA(struct message_times, message_times_fields)};
+
 static const struct field streaks_fields[] = {
         RECORD_FIELD(struct streaks, deferred, &streak_schema),
         RECORD_FIELD(struct streaks, refused, &streak_schema),
+        FIELD(FIELD_RECORD, struct streaks, accepted, 0, .element = &message_times_schema,
+                .is_appended = true),
 };
 static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};
 

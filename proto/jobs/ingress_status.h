@@ -19,6 +19,7 @@ enum {
 	CANARY_ARRIVALS_PER_RELAY = 16, /* capped, so one relay's flood cannot evict the others' canaries */
 	CANARY_ARRIVALS_MAX = 256,
 	PROXY_REFUSALS_MAX = 32,
+	MESSAGE_TIMES_MAX = 32,
 	PUBLIC_CLIENTS_PER_RELAY = 4, /* several, so that mail from members does not displace a stranger's */
 	PUBLIC_CLIENTS_MAX = 32,      /* for eight relays */
 };
@@ -84,9 +85,16 @@ struct streak {
 	struct reason reason; /* the last reply */
 };
 
+/* The times of the latest messages, oldest first. */
+struct message_times {
+	int64_t times_s[MESSAGE_TIMES_MAX]; /* since 1970 */
+	unsigned count;
+};
+
 /* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
+	struct message_times accepted;
 };
 
 /* The times at which the server has refused to relay through a port proxy (proto/ingress/open_relay.h). */
@@ -155,4 +163,4 @@ bool ingress_status_rejects(const struct ingress_status *status, const char *dom
 extern const char *const server_state_names[SERVER_STATES];
 extern const char *const client_visibility_names[CLIENT_VISIBILITIES];
 
-extern const struct schema ingress_status_schema, proxy_refusals_schema;
+extern const struct schema ingress_status_schema, message_times_schema, proxy_refusals_schema;

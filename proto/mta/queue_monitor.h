@@ -38,6 +38,8 @@ struct queue_monitor {
 	struct queue_stats *lost; /* what the last listing before it had */
 	unsigned lost_count;
 
+	struct message_times stuck; /* see struct queue_result */
+
 	char **domains; /* to be listed */
 	unsigned domain_count;
 };

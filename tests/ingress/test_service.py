@@ -163,7 +163,8 @@ def test_each_state_of_the_server_is_reported_with_its_reply(log, home, server):
 
 def test_it_counts_what_the_server_defers_and_refuses_in_a_row(home, server):
     def counts():
-        return [(each["count"], each["reason"]) for each in status()["streaks"].values()]
+        streaks = status()["streaks"]
+        return [(streaks[kind]["count"], streaks[kind]["reason"]) for kind in ("deferred", "refused")]
 
     relay = home.connect()
     for server.replies in ({".": "451 A"}, {"RCPT TO:<luz": "450 B"}, {".": "554 C"}):

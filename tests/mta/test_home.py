@@ -69,6 +69,7 @@ class TestPostfix(HomeSuite):
 
     def test_the_driver_counts_mail_that_is_stuck_behind_a_content_filter(self, mta):
         mta.reconfigure(content_filter="smtp:[127.0.0.1]:10024")
+        mta.sendmail("x@sender.example", "root@localhost")
         mta.sendmail("x@sender.example", "ana@localhost")
 
         def listing():
@@ -79,6 +80,8 @@ class TestPostfix(HomeSuite):
             lambda: any("refused" in each.get("reason", "") for each in listing()["domains"]),
         )
         assert [each["domain"] for each in listing()["domains"]] == ["rosa.test"]
+        wait_until("both are queued", lambda: listing()["domains"][0]["count"] == 2)
+        assert len(wait_until("one counts as stuck", lambda: listing()["stuck"]["times_s"])) == 1
         assert listing()["lifetime_s"] > 0 and listing()["free_kib"] > 0
 
     def test_the_driver_counts_mail_that_is_stuck_on_its_way_out_through_friends(self, mta):

@@ -255,6 +255,7 @@ static void answer_queue(const struct node *node, struct queue_result *result)
 	for (size_t i = 0; i < ARRAY_COUNT(node->lost) && node->lost[i].count > 0; i++)
 		*(struct queue_stats *)array_add(&result->lost, &result->lost_count, sizeof *node->lost) =
 		        node->lost[i];
+	result->stuck = node->stuck;
 	if (node->queued.count > 0)
 		*(struct queue_stats *)array_add(&result->domains, &result->count, sizeof node->queued) =
 		        node->queued;

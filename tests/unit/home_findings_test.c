@@ -43,6 +43,10 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	answer_message(deferred);
 	cluster_wait(300);
 	answer_message(deferred);
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
+	for (unsigned i = 2; i < STREAK_UNTESTED; i++)
+		answer_message(deferred);
 	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	luz->ingress.report.occupant.connections = 20;
 	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
@@ -93,7 +97,7 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 static void unknown_users_prove_nothing(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
+	for (unsigned i = 0; i < STREAK_UNTESTED; i++)
 		answer_message(
 		        (struct exchange_result){.step = STEP_RCPT, .code = 550, .is_unknown_user = true});
 	expect("ok", EVIDENCE_PROVEN);
@@ -108,9 +112,42 @@ static void a_message_that_is_never_tried_is_stuck(void **state)
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
 }
 
+static void deliver_message(void)
+{
+	cluster_wait(60);
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
+}
+
+static void queue_message(void)
+{
+	deliver_message();
+	luz->stuck.times_s[luz->stuck.count++] = cluster.now.wall_ms / 1000;
+}
+
+static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
+{
+	(void)state;
+	set_queue(DEFERRAL_REPLY, "451 4.3.0 Internal error");
+	for (unsigned i = 0; i < 20; i++) {
+		deliver_message();
+		queue_message();
+		expect("ok", EVIDENCE_PROVEN);
+	}
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
+	queue_message();
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+	set_queue(DEFERRAL_HELD, "");
+	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_HELD));
+}
+
 static void a_full_mailbox_is_only_a_warning(void **state)
 {
 	(void)state;
+	queue_message();
+	queue_message();
 	set_queue(DEFERRAL_REPLY, "452 4.2.2 Quota exceeded");
 	expect("ok", EVIDENCE_PROVEN);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
@@ -167,6 +204,7 @@ UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accep
         CLUSTER_TEST(one_deferred_spam_changes_nothing),
         CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
         CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
+        CLUSTER_TEST(stuck_mail_is_red_only_while_nothing_gets_through),
         CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
         CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),

@@ -9,6 +9,7 @@
 # "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
 # result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
 # "deferred-ids" has only the IDs in the deferred queue, and "held-ages" each held message's age in seconds.
+# "stuck" prints the member of that name of list-home-queue.
 # ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
 #
 # Members may come in any order and unknown ones are ignored. If a member that is
@@ -175,8 +176,15 @@ def listed_messages:
 	+ if $is_outbound then {is_outbound: true} else {} end
 	| select($listed_address == "" or any(.sender, .recipient; is_listed_address));
 
+# Ignores mail for root, which many servers accept but can't deliver, and which cron keeps sending.
+def is_stuck:
+	(.queue_name == "hold" or any(.recipients[]; .delay_reason) or now - .arrival_time > 60)
+	and any(.recipients[] | select(.address | test("^root@"; "i") | not); counted_domain);
+
 if $output == "messages" then
 	[listed_messages] | {total: length, list: sort_by(.arrival_s, .id)[-100:]} # QUEUED_MESSAGES_MAX
+elif $output == "stuck" then
+	{times_s: [inputs | checked_message | select(is_stuck).arrival_time] | sort[-32:]} # MESSAGE_TIMES_MAX
 elif $output == "ids" then
 	[entries | .id] | unique[]
 elif $output == "deferred-ids" then

@@ -72,6 +72,8 @@ def test_the_content_filter_before_the_queue_is_dead(community, luz):
     """With this option Postfix connects to the filter only when it has the whole message."""
     configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
     assert [reply[:9] for reply in offer_messages(community, 2)] == ["451 4.3.0"] * 2
+    check(community, "luz", OK, "mta_rejects_messages")
+    offer_messages(community, 8)
     finding = check(community, "luz", WARNING, "mta_rejects_messages")
     assert finding["reason"].startswith("451 4.3.0")
     assert "451 4.3.0" in luz.sh(finding["remedy"].partition("    ")[0])
@@ -107,7 +109,10 @@ def test_a_filter_holds_all_mail(community, luz):
     configure(luz, "header_checks=static:HOLD")
     messages = community.mail.send(MARTA)
     wait_for_queue(luz, '"hold"')
-    finding = check(community, "luz", WARNING, "mta_queue_held")
+    finding = check(community, "luz", OK, "mta_queue_held")
+    messages = [*messages, *community.mail.send(MARTA)]
+    wait_for_queue(luz, '"hold"', 2)
+    check(community, "luz", CRITICAL, "mta_queue_stuck/held")
     assert "postsuper -H" in finding["remedy"]
     luz.sh("postsuper -H ALL")
     type_remedy(community, "luz", finding)
@@ -118,7 +123,7 @@ def test_a_filter_holds_all_mail(community, luz):
 def test_a_filter_refuses_all_mail(community, luz):
     configure(luz, "header_checks=static:{REJECT broken rule}")
     assert all(reply[0] == "5" and "broken rule" in reply for reply in offer_messages(community, 4))
-    finding = check(community, "luz", WARNING, "mta_rejects_messages/refused")
+    finding = check(community, "luz", OK, "mta_rejects_messages/refused")
     assert luz.sh(finding["remedy"].partition("    ")[0]).count("broken rule") == 4
 
 
