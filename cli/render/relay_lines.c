@@ -22,6 +22,8 @@ static const struct code_text faults[] = {
 
 const char *relay_state(const json_t *relay)
 {
+	if (field_equals(relay, "standing", "no_session"))
+		return "broken";
 	return field_equals(relay, "standing", "mta_down") && field_equals(relay, "state", "proven")
 	               ? "broken"
 	               : field_text(relay, "state");

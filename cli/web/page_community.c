@@ -60,8 +60,12 @@ static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 	        has_member(json_object_get(status, "relay_paths"), friend) ? _("yes") : _("no"));
 	html(out, "<td data-label='%s'>%s</td>", _("You relay for it"),
 	        has_member(json_object_get(status, "serves"), friend) ? _("yes") : _("no"));
-	html(out, "<td class='number' data-label='%s'>%.0f</td></tr>\n", _("Your mail waiting there"),
-	        waiting_at(json_object_get(answers, "queue"), friend));
+	html(out, "<td class='number' data-label='%s'>", _("Your mail waiting there"));
+	if (field_flag(friend, "connected"))
+		html(out, "%.0f", waiting_at(json_object_get(answers, "queue"), friend));
+	else
+		html(out, "%s", _("unknown"));
+	html(out, "</td></tr>\n");
 }
 
 /* Names those against whom several relays are no protection (SPEC 16.1). */

@@ -50,6 +50,7 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		*health = (struct relay_health){.relay = relay,
 		        .name_servers =
 		                delegation_count_answers(inputs->delegation, &relay->public[FAMILY_IPV4]),
+		        .is_connected = member_is_self(relay) || peers_up(inputs->peers, relay->key) != NULL,
 		        .is_reached = health_is_reached(ctx, inputs, relay),
 		        .has_backlog = health_report_of(inputs, relay)->queued_count > 0,
 		        .decision = relay_list_get(inputs->relay_list, relay->key),

@@ -18,6 +18,7 @@ struct relay_health {
 	struct relay_decision decision; /* ours, as in our card */
 	bool is_in_dns;
 	unsigned name_servers;                /* how many give its address for our name */
+	bool is_connected;                    /* it is this server, or we have a session with it */
 	bool is_reached;                      /* from the Internet, by us or by a publisher */
 	int64_t outside_mail_s;               /* if it is not: the result of outside_mail_time_s(); else 0 */
 	bool has_recent_outside_mail;         /* that message replaces a probe */
