@@ -288,13 +288,13 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "relay_not_connected",
-                .headline = N_("NO RELAY IS CONNECTED"),
+                .headline = N_("YOUR RELAY {member} IS NOT CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. If it is up, it queues your mail "
                            "meanwhile."),
                 .remedy = N_("ask your friends to type: meshctl doctor\n{if known_vpn}If nothing is wrong "
                              "there, type here: meshctl service restart vpn\n{if foreign_vpn}If nothing is "
-                             "wrong there, restart your VPN.\nIf the VPN has never connected, compare the "
-                             "lines of meshctl key: each of you needs the other's."),
+                             "wrong there, restart your VPN.\nIf {member} has a new address, or has never "
+                             "connected, paste its current key line into: meshctl friend add"),
         },
         {
                 .code = "relay_not_allowed",
@@ -528,7 +528,8 @@ const struct message_template diagnosis_templates[] = {
                 .code = "mx_addresses_wrong",
                 .headline = N_("YOUR MX HAS AN ADDRESS THAT IS NO RELAY'S"),
                 .text = N_("Your MX {host} has the address {address}. That is none of your relays. Whoever "
-                           "has that address can receive your mail, or bounce it."),
+                           "has that address can receive your mail, or bounce it. If a relay has moved "
+                           "there, paste its new key line into meshctl friend add instead of changing DNS."),
                 .remedy =
                         N_("give {host} these addresses, and no others:\n{records}Then type: meshctl check"),
         },

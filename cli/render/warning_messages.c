@@ -326,8 +326,9 @@ const struct message_template warning_templates[] = {
                              "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
                              "'s/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n4. Tell meshd the "
                              "new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/*/meshd.conf\n{if auto_address}If it changes often, type: meshctl "
-                             "config set public_address auto"),
+                             "/etc/meshd/*/meshd.conf\n5. Send your friends the new line from meshctl key, "
+                             "to paste into meshctl friend add.\n{if auto_address}If it changes often, type: "
+                             "meshctl config set public_address auto"),
         },
         {
                 .code = "public_address_unknown",
@@ -644,6 +645,14 @@ const struct message_template warning_templates[] = {
                 .quote = N_("The last attempt ended with:"),
                 .remedy = N_("contact {member} some other way. This warning ends when the notice or the mail "
                              "is delivered"),
+        },
+        {
+                .code = "friend_not_connected",
+                .text = N_("{member} is not connected. It may be down, or it may have an old address for "
+                           "this server."),
+                .remedy = N_("check that this server's public address is still {public_address}.\nIf it has "
+                             "moved, paste its new key line into meshctl friend add at {member}. To print "
+                             "that line, run: meshctl key"),
         },
         {
                 .code = "friend_home_down",

@@ -45,6 +45,16 @@ unsigned health_connected_count(const struct health_inputs *inputs)
 	return count;
 }
 
+bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t friend[KEY_SIZE])
+{
+	const struct dial_target *target = dialer_find(&inputs->peers->dialer, friend);
+
+	if (target == NULL || peers_up(inputs->peers, friend) != NULL)
+		return false;
+	return target->error == DISCONNECT_TIMEOUT || target->error == DISCONNECT_NO_ROUTE ||
+	       target->error == DISCONNECT_SILENT;
+}
+
 bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member)
 {

@@ -87,6 +87,9 @@ bool health_serves_a_friend(const struct context *ctx, const struct health_input
 /* Returns the number of established sessions. */
 unsigned health_connected_count(const struct health_inputs *inputs);
 
+/* Tests whether our last attempt to reach this friend got no answer at all, not even a refusal. */
+bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t friend[KEY_SIZE]);
+
 /* Tests whether we have a session with `member`, or have heard its beacon recently. */
 bool health_is_heard(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);

@@ -111,11 +111,28 @@ static bool is_mistyped(const struct settings *settings, const struct audited_ho
 	       !settings_claims(settings, host->name + strcspn(host->name, ".") + 1);
 }
 
+/*
+ * Returns a relay whose last known address we shouldn't recommend, or NULL. A relay that is not connected may
+ * have moved, and DNS may already have its new address.
+ */
+static const struct member *find_moved_relay(const struct comparison *with, const struct audited_host *host)
+{
+	for (unsigned i = 0; i < with->count; i++) {
+		const struct relay_health *relay = &with->serving[i];
+
+		if (!relay->is_connected && static_mx_wants(with->ctx, with->inputs, relay) &&
+		        (with->count == 1 || !audited_host_has(host, &relay->relay->public[FAMILY_IPV4])))
+			return relay->relay;
+	}
+	return NULL;
+}
+
 static struct finding diagnose_host(
         const struct comparison *with, const struct mx_status *mx, const struct audited_host *host)
 {
 	const struct settings *settings = with->ctx->settings;
 	struct finding finding = diagnose_addresses(with, host);
+	const struct member *moved = find_moved_relay(with, host);
 
 	if (finding.code == FINDING_NONE)
 		return finding;
@@ -128,6 +145,8 @@ static struct finding diagnose_host(
 		return finding;
 	else if (!can_print_addresses(with))
 		return finding_pending("relays", NULL);
+	else if (moved != NULL && host->address_count > 0)
+		return finding_make(FINDING_RELAY_NOT_CONNECTED, moved->key, NULL);
 	finding.preference = host->preference;
 	finding_set_name(finding.host, host->name);
 	return finding;
@@ -163,7 +182,7 @@ static struct finding find_misfit(const struct comparison *with, const struct au
 		if (is_listed && !static_mx_suits(relay))
 			finding = wrong_addresses(
 			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
-		else if (!is_listed && static_mx_wants(with->ctx, with->inputs, relay))
+		else if (!is_listed && relay->is_connected && static_mx_wants(with->ctx, with->inputs, relay))
 			finding = wrong_addresses("missing", relay);
 		else
 			continue;

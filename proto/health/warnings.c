@@ -220,6 +220,20 @@ static void check_domain_dns(struct survey *survey)
 
 /* --- Friends --- */
 
+/*
+ * Tests whether a friend may be dialing an address that this VPS no longer has. The managed VPN recovers by
+ * itself only if we can dial that friend.
+ */
+static bool may_have_old_address(const struct survey *survey, const struct friend *friend)
+{
+	const struct settings *settings = survey->settings;
+
+	if (!settings->relay || settings->domain_count > 0 || settings->vpn_key.length == 0)
+		return false;
+	return health_is_unreachable(survey->inputs, friend->key) &&
+	       (friend->vpn_hosts.has_none || health_connected_count(survey->inputs) == 0);
+}
+
 static void check_friends(struct survey *survey)
 {
 	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
@@ -228,6 +242,8 @@ static void check_friends(struct survey *survey)
 
 		if (friend == NULL)
 			continue;
+		if (may_have_old_address(survey, &survey->settings->friends[i]))
+			survey_add(survey, FINDING_FRIEND_NOT_CONNECTED, friend->key, NULL);
 		if (health_is_parted_by_nat(survey->ctx, survey->inputs, friend))
 			survey_add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
 		if (survey_has_left(survey, friend))
