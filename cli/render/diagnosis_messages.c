@@ -460,7 +460,8 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mx_elsewhere",
                 .headline = N_("THE MX OF {domain} DOESN'T NAME YOUR RELAYS YET"),
-                .text = N_("The MX is {preference} {host}. Leave that record, and add another MX."),
+                .text = N_("The MX is {preference} {host}. Add another MX. Keep the old record only if "
+                           "senders can reach that host on port 25."),
                 .remedy = N_("add in the DNS of {domain}:\n{records}{domain}. MX {backup} {mx}.\nThen type: "
                              "meshctl check"),
                 .removal = N_(
@@ -646,11 +647,13 @@ const struct message_template diagnosis_templates[] = {
                         "there, or is itself turned away. So meshd doesn't know what it answers to senders. "
                         "Some providers block outgoing port 25, and some routers their own address."),
                 .quote = N_("The test ended with:"),
-                .remedy = N_("{if no_address}does {host} lead to this server, through a router? Then keep "
-                             "it, and type: meshctl config set public_address {host}\nif it is another "
-                             "server, ask who runs it whether it passes your mail on. Only one that you have "
-                             "given up needs no MX record.\nSenders remember a record for its TTL: {ttl}. "
-                             "Keep your mailboxes there for that long after it is gone."),
+                .remedy = N_("{if no_detail}check from another network whether {host} answers on port "
+                             "25.\n{if no_detail}If senders can't reach it either, delete this record: MX "
+                             "{preference} {host}\n{if no_address}If senders can reach {host}, and it is "
+                             "this server behind a router, run: meshctl config set public_address {host}\nIf "
+                             "it is another server, ask who runs it whether it passes your mail on. Only one "
+                             "that you have given up needs no MX record.\nSenders remember a record for its "
+                             "TTL: {ttl}. Keep your mailboxes there for that long after it is gone."),
                 .removal = N_("if it is mistyped, delete this record in the DNS of {domain}: MX {preference} "
                               "{host}\nThen type: meshctl check"),
         },

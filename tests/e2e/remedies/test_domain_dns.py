@@ -154,7 +154,7 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     community.configure("luz", "public_address", None)
     wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))
     finding = check(community, "luz", WARNING, "mx_host_untested")
-    community.type("luz", re.search("type: (.*)", finding["remedy"])[1])
+    community.type("luz", re.search("run: (.*)", finding["remedy"])[1])
     community["luz"].sh("meshctl check", check=False)
     codes = [each["code"] for each in community.findings("luz")]
     community.configure("luz", "public_address", address or None)
