@@ -274,6 +274,14 @@ const struct message_template diagnosis_templates[] = {
 
         /* Diagnoses of STAGE_RELAYS */
         {
+                .code = "offline",
+                .headline = N_("THIS MACHINE APPEARS TO BE OFFLINE"),
+                .text = N_("No friend is reachable, and DNS lookups are failing. Relays that are up will "
+                           "queue your mail until the connection is back."),
+                .remedy = N_("check this machine's Internet connection and your router.\nIf the connection "
+                             "works, check that this machine can look up {domain}."),
+        },
+        {
                 .code = "no_friends",
                 .headline = N_("YOU HAVE NO FRIEND YET"),
                 .text = N_("You and a friend give each other the line that meshctl key prints."),

@@ -428,6 +428,10 @@ void render_status(FILE *out, const json_t *view)
 	const json_t *warnings = json_object_get(view, "warnings");
 
 	print_headline(out, view);
+	if (field_equals(field_object(view, "cause"), "code", "offline")) { /* the rest would be symptoms */
+		finding_print(out, view, field_object(view, "cause"), 0, 0);
+		return;
+	}
 	print_outage(out, view);
 	for (size_t i = 0; i < json_array_size(json_object_get(view, "domains")); i++)
 		print_domain_group(out, view, i);

@@ -118,6 +118,17 @@ bool domain_has_inside_view(const struct context *ctx, const struct health_input
 	return differs_here && relays_see_us(ctx, inputs, domain);
 }
 
+bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+
+	if (entry == NULL)
+		return false;
+	if (entry->audited_ms == 0)
+		return reason_is_set(&entry->reason);
+	return first_server(&entry->audit, true) == NULL && !entry->audit.resolver_answers;
+}
+
 static struct finding diagnose_silence(const struct domain_audit *audit)
 {
 	struct reason reason = audit->reason;

@@ -55,3 +55,6 @@ struct finding domain_fit_invitation(
 /* Tests whether the MX host `name` of an own domain is not this server, and has only our relays' addresses.
  */
 bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);
+
+/* Tests whether the latest audit of `domain` got no answer from its name servers or from our resolver. */
+bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain);

@@ -83,6 +83,8 @@ static bool have_same_detail(const struct finding *a, const struct finding *b)
 
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)
 {
+	if (cause->code == FINDING_OFFLINE)
+		return true;
 	if (is_diagnosis && finding_state(cause->code) == EVIDENCE_BROKEN &&
 	        has_cause(warning->code, broken_domain))
 		return true;

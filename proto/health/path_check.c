@@ -141,6 +141,33 @@ static bool relays_alone(const struct path *path)
 	return knows_a_friend;
 }
 
+static bool is_dns_down(const struct path *path)
+{
+	const struct settings *settings = path->ctx->settings;
+	const struct observation *seen = task_get(path->ctx, JOB_DELEGATION, NO_SUBJECT);
+
+	if (seen->failures > 0 && (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
+	                                  seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER))
+		return true;
+	/* A resolver on this machine or in the router passes that test from its cache. */
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		if (!domain_gets_no_dns_answer(path->inputs, settings->domains[i].text))
+			return false;
+	}
+	return true;
+}
+
+static bool is_offline(const struct path *path)
+{
+	const struct settings *settings = path->ctx->settings;
+
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (!health_is_unreachable(path->inputs, settings->friends[i].key))
+			return false;
+	}
+	return is_dns_down(path);
+}
+
 static struct finding diagnose_relays(const struct path *path)
 {
 	const struct health_inputs *inputs = path->inputs;
@@ -150,6 +177,8 @@ static struct finding diagnose_relays(const struct path *path)
 
 	if (path->ctx->settings->friend_count == 0)
 		return plain(FINDING_NO_FRIENDS);
+	if (is_offline(path))
+		return plain(FINDING_OFFLINE);
 	if (relays_alone(path))
 		return diagnose_suitability(path);
 	if (!is_connected) {
@@ -580,7 +609,8 @@ static unsigned obstacle_weight(const struct finding *finding)
 static bool comes_first(const struct finding *later, const struct finding *earlier)
 {
 	return earlier->code == FINDING_NONE ||
-	       (earlier->found_in == STAGE_RELAYS && later->code == FINDING_MX_ADDRESSES_WRONG);
+	       (earlier->found_in == STAGE_RELAYS && earlier->code != FINDING_OFFLINE &&
+	               later->code == FINDING_MX_ADDRESSES_WRONG);
 }
 
 /* Sets `stages`, and returns the diagnosis of the domain. */

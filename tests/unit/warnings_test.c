@@ -353,6 +353,17 @@ static void a_dead_resolver_is_a_warning_also_without_a_pool(void **state)
 	assert_warnings(EVA, "");
 }
 
+static void an_offline_home_reports_only_that(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster.tamper = fail_resolver;
+	resolver_failure = FAILURE_NO_SYSTEM_RESOLVER;
+	cluster_run(120);
+	assert_diagnosis("offline luz.test");
+	assert_warnings(LUZ, "");
+}
+
 static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -502,6 +513,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
         CLUSTER_TEST(a_publisher_that_is_silent_is_named),
         CLUSTER_TEST(a_job_that_fails_is_a_warning_with_its_reason),
+        CLUSTER_TEST(an_offline_home_reports_only_that),
         CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
         CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
         CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
