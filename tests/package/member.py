@@ -50,7 +50,6 @@ class Member(System):
         self.commands, self.transcript, self.key_line = set(), "", None
         self.answers = {  # by the beginning of the question; any other with a default gets Enter
             "Has a friend sent you": "",
-            "Name of this server": name,
             "May this friend carry": "y",
             "Make these changes?": "y",
             "Restore this backup?": "y",
@@ -140,7 +139,7 @@ class Member(System):
         output = self._read_until_prompt()
         for text in expected:
             assert text in " ".join(output.split()), f"{self.name}: no {text!r} after: {output}"
-        if is_init:
+        if is_init or line == "meshctl key":
             self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # after the echo of a paste
         return output
 

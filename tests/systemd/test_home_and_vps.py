@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The README's "One person and a VPS": its commands are read from it, and typed at terminals.
+The VPS is then replaced by following doc/replace-vps.md. Questions get Enter, unless the page says otherwise.
 
 home  has Debian's Postfix, behind a router with NAT. Its provider blocks port 25 in both directions
 vps   has systemd-resolved, a host name without a domain, and no mail server
@@ -11,6 +12,7 @@ In place of `apt install`, the build is installed; tests/package types that comm
 
 import os
 import re
+import shutil
 
 import pytest
 
@@ -24,10 +26,12 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, m
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered, pytest.mark.essential]
 
 STORY = "## One person and a VPS"
+GUIDE = "doc/replace-vps.md"
 COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
 DOMAIN = "luz.example"
 MARTA = f"marta@{DOMAIN}"
 OLD_SPF = '@ TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
+OLD_MX = "@ MX 10 mail\nmail A 203.0.113.21\n"
 PROVIDER = """add chain ip router provider { type filter hook forward priority filter; }
 add rule ip router provider tcp dport 25 drop"""
 
@@ -44,9 +48,9 @@ def with_resolved(root):
 
 
 class Vps(Member):
-    def __init__(self, world):
-        super().__init__(world, "vps", 22, "/", host="vps", prepare=with_resolved)
-        self.answers["May this friend carry"] = "n"
+    def __init__(self, world, number):
+        super().__init__(world, "vps", number, "/", host="vps", prepare=with_resolved)
+        self.answers["May this friend carry"] = ""
 
     def log_in(self):
         self.wait_until_booted()
@@ -73,8 +77,8 @@ class Home(Member):
     def _answer_to(self, output):
         """Sets the SPF record, for which `setup outbound` waits."""
         record, zone = re.search(r"^ +(\S+\. TXT .*)\n", output, re.M), self._world.zones[DOMAIN]
-        if record and OLD_SPF in zone:
-            self._world.set_zone(DOMAIN, zone.replace(OLD_SPF, "") + record[1])
+        if record and record[1] not in zone:
+            self._world.set_zone(DOMAIN, re.sub(r".*v=spf1.*\n", "", zone) + f"{record[1]}\n")
         return super()._answer_to(output)
 
 
@@ -83,7 +87,7 @@ class Story(World):
         super().__init__()
         self._build, self.typed = build, []
         dnssec.sign_world(self)
-        self.set_zone(DOMAIN, OLD_SPF)
+        self.set_zone(DOMAIN, OLD_SPF + OLD_MX)
         self.require_spf()
         self.add_records("outside.example", f'@ TXT "v=spf1 ip4:{EXTERNAL} -all"')
 
@@ -118,7 +122,7 @@ def story(build):
     story = Story(build)
     sandbox.on_failure(lambda: "".join(member.diagnostics() for member in story.members.values()))
     try:
-        for member in (Vps(story), Home(story)):
+        for member in (Vps(story, 22), Home(story)):
             member.log_in()
         yield story
     finally:
@@ -132,7 +136,7 @@ def test_make_the_vps_a_relay_and_an_exit(story):
 
 
 def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
-    assert "home is your friend now" in story.type(step("**Join the home."))
+    assert "luz is your friend now" in story.type(step("**Join the home."))
     story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
 
 
@@ -140,6 +144,8 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
     claim, status, check = step("**Receive.")
     story.type([claim, status])
     story.add_records(DOMAIN, *records_in(story["home"].type_until(status[1], ". MX 50 ")))
+    story["home"].type_until(check[1], f"delete this record: MX 10 mail.{DOMAIN}")
+    story.set_zone(DOMAIN, story.zones[DOMAIN].replace(OLD_MX, ""))
     story.type([check])
 
     output = story["home"].type_until(status[1], "UNTESTED", "send a message from an outside account")
@@ -196,6 +202,35 @@ def test_an_alert_leaves_while_the_server_is_down(story):
 def test_it_is_still_green_after_a_restart(story):
     story["home"].type("meshctl service restart meshd ingress")
     story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
+
+
+@pytest.mark.remedy("friend_not_connected")
+def test_replace_the_vps(story):
+    home, old, saved = story["home"], story["vps"], f"{sandbox.SCRATCH}/vps.tar"
+    story.type(step("## Before you start", GUIDE))
+    shutil.copy(old.path("/root/vps.tar"), saved)
+    old.sh("systemctl stop 'meshd@*' 'tinc@*'")  # as a shutdown would
+    old.shut_down()
+    new = Vps(story, 23)
+    new.log_in()
+    shutil.copy(saved, new.path("/root"))
+    assert "Done." in story.type(step("## 1.", GUIDE) + step("## 2.", GUIDE))
+    new.type_until("meshctl status", "luz is not connected", "meshctl key")
+    home.type_until("meshctl status", "vps IS NOT CONNECTED", "meshctl friend add")
+
+    story.type(step("## 3.", GUIDE))
+    wait_until("it reconnects", lambda: "not connected" not in home.type("meshctl members"), SECONDS, 2)
+    check, setup = step("## 4.", GUIDE)
+    (record,) = records_in(home.type_until(check[1], f" A {new.public}"))
+    story.set_zone(DOMAIN, re.sub(rf".* A {old.public}", record, story.zones[DOMAIN]))
+    story.type([setup])
+
+    story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+    story.mail.deliver(MARTA)
+    home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: after the move\n\n")
+    assert "Received-SPF: pass" in story.wait_for_message("after the move")
+    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
+    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
 
 
 def test_a_domain_with_mta_sts_begins_without_a_pool(story):
@@ -262,3 +297,11 @@ def test_she_becomes_the_homes_second_relay(story):
     story.add_records(DOMAIN, *printed)
     write_through(story, "rosa", MARTA)
     story["home"].type_until("meshctl check", "MAIL ARRIVES", "To do: nothing")
+
+
+def test_the_vps_gets_a_mail_server_later(story):
+    vps = story["vps"]
+    vps.sh("systemctl mask postfix postfix@-")  # as setup does when it installs Postfix
+    vps.configure_postfix("shop.example")
+    story.set_zone("shop.example", f"@ MX 10 mail\nmail A {vps.public}")
+    vps.type("meshctl setup relay", "[shop.example]", "best_mx_transport", "Done.")

@@ -31,7 +31,7 @@ def check(community, name, expected_status, code=None):
     assert not status["pending_tests"]
     if expected_status == OK:
         assert int(exit_status) <= WARNING and status["state"] == "mail_arrives", problems
-        return None
+        return problems[code] if code else None
     assert int(exit_status) == expected_status and code in problems, (exit_status, problems)
     return problems[code]
 

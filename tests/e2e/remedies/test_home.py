@@ -36,6 +36,16 @@ def test_the_vpn_is_down(community, operator):
     operator.repair("luz")
 
 
+@pytest.mark.remedy("offline")
+def test_the_internet_connection_is_down(community):
+    luz = community["luz"]
+    luz.sh("ip link set wan down")
+    screen = community.wait_for_output("luz", "meshctl check", "OFFLINE")
+    luz.sh("ip link set wan up")
+    assert screen.count("To do:") == 1 and len(screen.split()) < 70
+    community.wait_until_mail_arrives("luz")
+
+
 @pytest.mark.remedy("public_address_changed")
 def test_the_provider_assigns_another_address(community, operator):
     community["luz"].sh("ip address del 203.0.113.21/24 dev wan; ip address add 203.0.113.31/24 dev wan")
