@@ -296,7 +296,7 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "relay_not_connected",
-                .headline = N_("YOUR RELAY {member} IS NOT CONNECTED"),
+                .headline = N_("{member} IS NOT CONNECTED"),
                 .text = N_("There is no connection to {member}: {detail}. If it is up, it queues your mail "
                            "meanwhile."),
                 .remedy = N_("ask your friends to type: meshctl doctor\n{if known_vpn}If nothing is wrong "

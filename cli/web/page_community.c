@@ -53,6 +53,7 @@ static void write_connection(FILE *out, const json_t *friend)
 static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 {
 	const json_t *status = json_object_get(answers, "status");
+	double waiting = waiting_at(json_object_get(answers, "queue"), friend);
 
 	html(out, "<tr><td><b>%s</b></td>", member_label(friend).text);
 	write_connection(out, friend);
@@ -61,8 +62,8 @@ static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 	html(out, "<td data-label='%s'>%s</td>", _("You relay for it"),
 	        has_member(json_object_get(status, "serves"), friend) ? _("yes") : _("no"));
 	html(out, "<td class='number' data-label='%s'>", _("Your mail waiting there"));
-	if (field_flag(friend, "connected"))
-		html(out, "%.0f", waiting_at(json_object_get(answers, "queue"), friend));
+	if (waiting > 0 || field_flag(friend, "connected"))
+		html(out, "%.0f", waiting);
 	else
 		html(out, "%s", _("unknown"));
 	html(out, "</td></tr>\n");

@@ -226,7 +226,8 @@ def test_replace_the_vps(story):
     story.type([setup])
 
     story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
-    story.mail.deliver(MARTA)
+    write(story, MARTA, "moved")
+    wait_until("it arrives", lambda: any("Subject: moved" in each.text for each in mailbox_messages(home)))
     home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: after the move\n\n")
     assert "Received-SPF: pass" in story.wait_for_message("after the move")
     story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")

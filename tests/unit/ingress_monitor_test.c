@@ -186,7 +186,8 @@ static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **stat
 
 static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void **state)
 {
-	struct context ctx = {.now = {1, 1000000}, .key = {7}};
+	struct settings settings = {.domain_count = 0};
+	struct context ctx = {.now = {1, 1000000}, .key = {7}, .settings = &settings};
 	struct relay_count count = {.messages = 3};
 	struct job_result result = {.ingress = {.has_listener = true,
 	                                    .report = {.is_listening = true,

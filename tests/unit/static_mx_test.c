@@ -67,6 +67,16 @@ static int setup_without_pool(void **state)
 	return 0;
 }
 
+static void does_not_recommend_the_old_address_of_a_disconnected_relay(void **state)
+{
+	(void)state;
+	expect("ok");
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster.world.static_host.addresses[0].bytes[3] = 99;
+	cluster_wait(120);
+	expect("relay_not_connected");
+}
+
 static void mail_arrives_without_a_pool(void **state)
 {
 	struct route_view *routes;
@@ -455,7 +465,9 @@ UNIT_MAIN(STATIC_TEST(an_mx_host_that_has_only_addresses_of_our_relays_is_not_fo
         STATIC_TEST(mail_does_not_outweigh_another_server_that_we_find_there),
         STATIC_TEST(our_own_relay_will_do_while_no_friend_relays),
         STATIC_TEST(a_relay_without_a_domain_is_in_order_before_its_first_route),
-        STATIC_TEST(mail_arrives_without_a_pool), STATIC_TEST(a_pool_that_is_unset_is_forgotten),
+        STATIC_TEST(mail_arrives_without_a_pool),
+        STATIC_TEST(does_not_recommend_the_old_address_of_a_disconnected_relay),
+        STATIC_TEST(a_pool_that_is_unset_is_forgotten),
         STATIC_TEST(the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut),
         STATIC_TEST(our_new_relay_is_offered_at_once_unless_it_is_down),
         STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),

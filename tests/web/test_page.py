@@ -82,6 +82,14 @@ def test_each_friend_has_a_row(site, browser):
     assert "the publishers: luz, rosa" in browser.each("#trusted li")
 
 
+def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browser):
+    site.status["relay_paths"][0]["standing"] = "no_session"
+    next(each for each in site.answers["members"] if each["name"] == "ana")["connected"] = False
+    browser.open(site.url)
+    assert browser.each("#path .path li .state")[0] == "broken"
+    assert browser.each("#friends td.number")[0] == "unknown"
+
+
 def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
     browser.open(site.url)
     present, missing = browser.each("#dns pre")
