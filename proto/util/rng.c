@@ -10,7 +10,6 @@
 void rng_init(struct rng *rng, const uint8_t seed[RNG_SEED_SIZE])
 {
 	memcpy(rng->key, seed, sizeof rng->key);
-	rng->draws = 0;
 }
 
 void rng_fini(struct rng *rng)
@@ -20,12 +19,13 @@ void rng_fini(struct rng *rng)
 
 void rng_bytes(struct rng *rng, void *out, size_t size)
 {
-	uint8_t nonce[crypto_stream_chacha20_NONCEBYTES];
+	static const uint8_t output_nonce[crypto_stream_chacha20_NONCEBYTES] = {0};
+	static const uint8_t key_nonce[crypto_stream_chacha20_NONCEBYTES] = {1};
+	struct rng old = *rng;
 
-	for (size_t i = 0; i < sizeof nonce; i++)
-		nonce[i] = (uint8_t)(rng->draws >> (8 * i));
-	rng->draws++;
-	crypto_stream_chacha20(out, size, nonce, rng->key);
+	crypto_stream_chacha20(out, size, output_nonce, old.key);
+	crypto_stream_chacha20(rng->key, sizeof rng->key, key_nonce, old.key);
+	rng_fini(&old);
 }
 
 uint32_t rng_uniform(struct rng *rng, uint32_t bound)

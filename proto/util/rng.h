@@ -2,6 +2,9 @@
  *
  * The core's only source of randomness: ChaCha20 keyed with a seed, so that a run can be replayed.
  * It is cryptographically secure if the seed is. Pure.
+ *
+ * Each draw replaces the key ("fast key erasure"), so an attacker who reads our memory cannot recompute
+ * earlier output, such as the ephemeral keys of past Noise sessions.
  */
 #pragma once
 
@@ -12,7 +15,6 @@ enum { RNG_SEED_SIZE = 32 };
 
 struct rng {
 	uint8_t key[RNG_SEED_SIZE]; /* secret */
-	uint64_t draws;             /* calls of rng_bytes() so far; the nonce of the next one */
 };
 
 /* Copies the seed. */

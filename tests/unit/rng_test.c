@@ -47,5 +47,19 @@ static void fini_wipes_the_seed(void **state)
 	assert_memory_equal(rng.key, zero_seed, RNG_SEED_SIZE);
 }
 
+static void a_stolen_key_does_not_reproduce_earlier_output(void **state)
+{
+	struct rng rng, stolen;
+	uint8_t secret[RNG_SEED_SIZE], guess[RNG_SEED_SIZE];
+
+	(void)state;
+	rng_init(&rng, zero_seed);
+	rng_bytes(&rng, secret, sizeof secret);
+	assert_memory_not_equal(rng.key, secret, sizeof secret);
+	rng_init(&stolen, rng.key);
+	rng_bytes(&stolen, guess, sizeof guess);
+	assert_memory_not_equal(guess, secret, sizeof secret);
+}
+
 UNIT_MAIN(T(the_first_draw_is_the_chacha20_keystream), T(uniform_numbers_have_no_modulo_bias),
-        T(fini_wipes_the_seed))
+        T(fini_wipes_the_seed), T(a_stolen_key_does_not_reproduce_earlier_output))
