@@ -75,7 +75,6 @@ SSL_CTX *listen_tls_new(const struct paths *paths, uint8_t pin[PIN_SIZE])
 	SSL_CTX_set_cert_verify_callback(context, accept_any_issuer, NULL);
 	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_read_ahead(context, 1);
 	allow_resumption(context);
 	if (!tls_use_own_certificate(context, paths) || !tls_pin_of(SSL_CTX_get0_certificate(context), pin)) {
 		SSL_CTX_free(context);

@@ -8,6 +8,7 @@
 
 #include <openssl/err.h>
 
+#include "agent/net/tls.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
@@ -21,6 +22,7 @@ struct stream {
 	int polled_events; /* the events for which `poll` is started; 0: it is stopped */
 	bool is_waiting;   /* an operation has asked to wait since the last callback */
 	SSL *tls;
+	unsigned tls_reads; /* in this turn of the loop; see tls_attach() */
 	stream_fn *callback;
 	void *owner;
 };
@@ -39,6 +41,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 		stream->polled_events = 0;
 	stream->is_waiting = false;
 	stream->callback(stream->owner, false);
+	stream->tls_reads = 0;
 	if (!stream->is_waiting && !uv_is_closing((uv_handle_t *)poll)) {
 		uv_poll_stop(poll);
 		stream->polled_events = 0;
@@ -135,7 +138,7 @@ int stream_connect_error(const struct stream *stream)
 
 void stream_start_tls(struct stream *stream, SSL *tls)
 {
-	MEMORY(tls != NULL && SSL_set_fd(tls, stream->fd) == 1);
+	tls_attach(tls, stream->fd, &stream->tls_reads);
 	SSL_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
 	stream->tls = tls;
 }

@@ -43,7 +43,8 @@ bool home_link_connect(struct home_link *link, const struct next_hop *next_hop)
 	if (link->socket_fd < 0)
 		return false;
 	setsockopt(link->socket_fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	link->tls = tls_client_open(link->client, &link->ingress, link->socket_fd);
+	link->tls = tls_client_open(link->client, &link->ingress);
+	tls_attach(link->tls, link->socket_fd, &link->tls_reads);
 	link->output_length = link->input_length = 0;
 	home_link_set_timeout(link, HANDSHAKE_TIMEOUT_MS);
 	while ((status = SSL_connect(link->tls)) != 1) {

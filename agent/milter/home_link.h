@@ -13,6 +13,7 @@ enum { LINK_BUFFER_SIZE = 16384 }; /* one TLS record */
 struct home_link {
 	struct tls_client *client; /* set by the caller, who loads its key before each connect */
 	SSL *tls;                  /* NULL: the link is closed */
+	unsigned tls_reads;        /* for tls_attach() */
 	struct endpoint ingress;
 	bool is_pinned; /* the ingress has shown a pinned key */
 	int socket_fd;

@@ -62,11 +62,11 @@ bool tls_client_load_key(struct tls_client *client)
 	return client->context != NULL;
 }
 
-SSL *tls_client_open(struct tls_client *client, const struct endpoint *ingress, int fd)
+SSL *tls_client_open(struct tls_client *client, const struct endpoint *ingress)
 {
 	SSL *tls = SSL_new(client->context);
 
-	MEMORY(tls != NULL && SSL_set_fd(tls, fd) == 1);
+	MEMORY(tls != NULL);
 	for (unsigned i = 0; i < client->saved_count; i++) {
 		const struct saved_session *saved = &client->saved[i];
 

@@ -33,8 +33,8 @@ struct tls_client {
  */
 bool tls_client_load_key(struct tls_client *client);
 
-/* Returns a new connection over `fd`, before its handshake. It takes the session of `ingress`, if any. */
-SSL *tls_client_open(struct tls_client *client, const struct endpoint *ingress, int fd);
+/* Returns a new connection, ready for tls_attach(). It takes the session of `ingress`, if any. */
+SSL *tls_client_open(struct tls_client *client, const struct endpoint *ingress);
 
 /* Ends `tls` in good order, and saves its session for the next tls_client_open(). The caller frees `tls`. */
 void tls_client_save(struct tls_client *client, const struct endpoint *ingress, SSL *tls);

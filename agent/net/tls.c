@@ -53,3 +53,29 @@ void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_S
 	sodium_memzero(pem, strlen(pem));
 	free(pem);
 }
+
+/* A BIO callback that reports an empty socket after every READS_MAX reads. */
+static long limit_reads(BIO *bio, int operation, const char *data, size_t size, int int_argument,
+        long long_argument, int result,
+        size_t *processed) /* NOLINT(readability-non-const-parameter): OpenSSL's signature */
+{
+	enum { READS_MAX = 64 }; /* a record takes two: its header and its body */
+	unsigned *read_count = (void *)BIO_get_callback_arg(bio);
+
+	(void)data, (void)size, (void)int_argument, (void)long_argument, (void)processed;
+	if (operation != BIO_CB_READ || ++*read_count <= READS_MAX)
+		return result;
+	*read_count = 0;
+	BIO_clear_retry_flags(bio);
+	BIO_set_retry_read(bio);
+	return -1;
+}
+
+void tls_attach(SSL *tls, int fd, unsigned *read_count)
+{
+	MEMORY(tls != NULL && SSL_set_fd(tls, fd) == 1);
+	*read_count = 0;
+	SSL_set_read_ahead(tls, 0); /* otherwise one read could fetch hundreds of records */
+	BIO_set_callback_arg(SSL_get_rbio(tls), (void *)read_count);
+	BIO_set_callback_ex(SSL_get_rbio(tls), limit_reads);
+}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * OpenSSL helpers for meshd and the ingress: this node's certificate, and SPKI pins.
+ * OpenSSL helpers for meshd and the ingress: this node's certificate, SPKI pins and bounded reads.
  */
 #pragma once
 
@@ -25,3 +25,15 @@ bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_S
  * only secret that meshd and the ingress share. Leaves `secret` unchanged if the file can't be read.
  */
 void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE]);
+
+/*
+ * Attaches `tls` to a non-blocking socket. Use this instead of SSL_set_fd().
+ *
+ * OpenSSL does not return while a peer keeps sending records without data, such as KeyUpdate or HelloRequest,
+ * even with SSL_MODE_AUTO_RETRY cleared. This function makes it return SSL_ERROR_WANT_READ every few dozen
+ * records, so that the caller can check its deadline or serve other connections.
+ *
+ * `*read_count` counts the reads since that last happened, and must outlive `tls`. The caller may reset it to
+ * 0.
+ */
+void tls_attach(SSL *tls, int fd, unsigned *read_count);

@@ -152,3 +152,10 @@ def test_the_core_has_no_writable_global(symbols):
     """So that the simulator can run many cores in one process."""
     writable = re.compile(r"\.t?(bss|data)(?!\.rel\.ro)|\*COM\*")
     assert [name for name, section in symbols if writable.match(section)] == []
+
+
+def test_every_tls_connection_limits_its_reads():
+    """Without tls_attach(), a peer can keep OpenSSL from ever returning."""
+    attaches = re.compile(r"\bSSL_set0?_[rw]?(fd|bio)\(")
+    users = [path for path in SOURCE.glob("agent/**/*.c") if attaches.search(path.read_text("utf-8"))]
+    assert users == [SOURCE / "agent/net/tls.c"]

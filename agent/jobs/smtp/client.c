@@ -254,9 +254,6 @@ static SSL_CTX *create_context(void)
 	SSL_CTX_set_verify(context, SSL_VERIFY_NONE, NULL);
 	SSL_CTX_set_record_padding_callback(context, pad_record);
 	SSL_CTX_set1_groups_list(context, groups);
-	/* Make OpenSSL return after each TLS record, so that an endless stream of records without data cannot
-	 * hold us past the deadline. */
-	SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
 	return context;
 }
 
@@ -267,7 +264,7 @@ static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *conte
 
 	session->tls = SSL_new(context);
 	SSL_CTX_free(context);
-	MEMORY(session->tls != NULL && SSL_set_fd(session->tls, session->socket_fd) == 1);
+	tls_attach(session->tls, session->socket_fd, &session->tls_reads);
 	if (server_name != NULL) {
 		struct domain_name copy; /* OpenSSL's macro casts const away */
 

@@ -36,6 +36,7 @@ struct smtp_session {
 	/* Private. */
 	int socket_fd;
 	SSL *tls;
+	unsigned tls_reads; /* for tls_attach() */
 	bool is_broken;
 	int64_t deadline_ms, step_deadline_ms;
 	uint8_t input[SMTP_LINE_SIZE];
