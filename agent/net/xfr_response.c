@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "agent/net/dns_message.h"
 #include "proto/util/assert.h"
 
 /* A message of a transfer is closed at this size, well below the 64 KiB that TCP allows. */
@@ -114,9 +115,9 @@ static void put_response(struct buffer *out, const ldns_pkt *query, const struct
 void xfr_respond(struct buffer *out, const struct xfr_zone *const *zones, unsigned zone_count,
         struct bytes query, bool is_tcp)
 {
-	ldns_pkt *parsed = NULL;
+	ldns_pkt *parsed = dns_parse_question(query);
 
-	if (ldns_wire2pkt(&parsed, query.data, query.length) != LDNS_STATUS_OK)
+	if (parsed == NULL)
 		return;
 	if (!ldns_pkt_qr(parsed))
 		put_response(out, parsed, find_zone(zones, zone_count, parsed), is_tcp);

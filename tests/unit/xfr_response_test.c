@@ -4,9 +4,11 @@
  */
 #include "tests/unit/unit.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agent/net/dns_message.h"
 #include "agent/net/xfr_response.h"
 #include "agent/net/zone_rr.h"
 #include "proto/util/alloc.h"
@@ -141,6 +143,37 @@ static void all_else_is_refused(void **state)
 	assert_int_equal(ask("other.test", LDNS_RR_TYPE_AXFR, true).rcode, LDNS_RCODE_REFUSED);
 }
 
+static size_t heap_bytes(void)
+{
+#ifdef __GLIBC__
+	return mallinfo2().uordblks;
+#else
+	return 0; /* only LeakSanitizer can tell */
+#endif
+}
+
+static void repeated_tsig_records_leak_no_memory(void **state)
+{
+	enum { RECORDS = 100, RECORD_SIZE = 11, TYPE_LOW_BYTE = 2, QUERIES = 1000 };
+	uint8_t query[LDNS_HEADER_SIZE + RECORDS * RECORD_SIZE] = {[LDNS_ARCOUNT_OFF + 1] = RECORDS};
+	size_t before = heap_bytes();
+
+	(void)state;
+	for (size_t i = 0; i < RECORDS; i++)
+		query[LDNS_HEADER_SIZE + i * RECORD_SIZE + TYPE_LOW_BYTE] = LDNS_RR_TYPE_TSIG;
+	for (unsigned i = 0; i < QUERIES; i++) {
+		struct buffer out = {.max = SIZE_MAX};
+
+		xfr_respond(&out, NULL, 0, bytes_of(query, sizeof query), false);
+		assert_true(out.length > 0);
+		buffer_fini(&out);
+		ldns_pkt_free(dns_parse_message(bytes_of(query, sizeof query)));
+		assert_null(dns_parse_message(bytes_of(query, i)));
+	}
+	assert_true(heap_bytes() < before + QUERIES * RECORDS);
+}
+
 #define ZONE_TEST(test) cmocka_unit_test_teardown(test, free_zone)
 UNIT_MAIN(ZONE_TEST(a_bad_record_does_not_stop_the_zone),
-        ZONE_TEST(a_transfer_of_large_records_has_several_messages), ZONE_TEST(all_else_is_refused))
+        ZONE_TEST(a_transfer_of_large_records_has_several_messages), ZONE_TEST(all_else_is_refused),
+        T(repeated_tsig_records_leak_no_memory))

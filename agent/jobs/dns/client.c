@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/jobs/blocking_io.h"
+#include "agent/net/dns_message.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -269,7 +270,8 @@ static ldns_pkt *exchange_receive(const struct exchange *exchange)
 			exchange->client->error = sockaddr_error(errno);
 			return NULL;
 		}
-		if (ldns_wire2pkt(&response, wire, (size_t)length) != LDNS_STATUS_OK)
+		response = dns_parse_message(bytes_of(wire, (size_t)length));
+		if (response == NULL)
 			continue;
 		if (is_response_to(response, exchange->query))
 			return response;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "agent/jobs/blocking_io.h"
+#include "agent/net/dns_message.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 
@@ -139,7 +140,8 @@ static enum dns_security read_result(
 		        text_reason(result->why_bogus != NULL ? result->why_bogus : "bogus"));
 	if (result->rcode != LDNS_RCODE_NOERROR && result->rcode != LDNS_RCODE_NXDOMAIN)
 		return fail(validator, DNS_INDETERMINATE, text_reason("SERVFAIL"));
-	if (ldns_wire2pkt(response, result->answer_packet, (size_t)result->answer_len) != LDNS_STATUS_OK)
+	*response = dns_parse_message(bytes_of(result->answer_packet, (size_t)result->answer_len));
+	if (*response == NULL)
 		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_BAD_RESPONSE));
 	return result->secure ? DNS_SECURE : DNS_INSECURE;
 }
