@@ -406,12 +406,12 @@ static void on_stream(void *owner, bool has_timed_out)
 }
 
 /*
- * Limits the connections that are still in the TLS handshake: closes the oldest if there are too many in all.
- * Returns false if `source` has too many.
+ * Closes the oldest unfinished handshake if there are too many, from `source` or in total. Refusing the new
+ * connection instead would let any local user lock out this machine's relay, which shares their address.
  */
-static bool make_space_for_handshake(struct ingress *ingress, const struct address *source)
+static void make_space_for_handshake(struct ingress *ingress, const struct address *source)
 {
-	struct connection *oldest = NULL;
+	struct connection *oldest = NULL, *oldest_of_source = NULL;
 	unsigned all = 0, of_source = 0;
 
 	for (struct connection *other = ingress->connections; other != NULL; other = other->next) {
@@ -419,25 +419,24 @@ static bool make_space_for_handshake(struct ingress *ingress, const struct addre
 			continue;
 		oldest = other; /* the newest is first in the list */
 		all++;
-		of_source += address_compare(&other->source, source) == 0;
+		if (address_compare(&other->source, source) == 0) {
+			oldest_of_source = other;
+			of_source++;
+		}
 	}
-	if (of_source >= HANDSHAKES_PER_SOURCE_MAX)
-		return false;
-	if (all >= HANDSHAKES_MAX)
+	if (of_source >= HANDSHAKES_PER_SOURCE_MAX) {
+		log_refusal(ingress, source, "too-many-handshakes");
+		connection_close(oldest_of_source);
+	} else if (all >= HANDSHAKES_MAX) {
 		connection_close(oldest);
-	return true;
+	}
 }
 
 void connection_accept(struct ingress *ingress, int fd, const struct address *source)
 {
-	struct connection *connection;
+	struct connection *connection = allocate(1, sizeof *connection);
 
-	if (!make_space_for_handshake(ingress, source)) {
-		log_refusal(ingress, source, "too-many-handshakes");
-		close(fd);
-		return;
-	}
-	connection = allocate(1, sizeof *connection);
+	make_space_for_handshake(ingress, source);
 	connection->next = ingress->connections;
 	ingress->connections = connection;
 	connection->ingress = ingress;

@@ -28,6 +28,7 @@ enum {
 	BIND_TRIES = 100, /* the ingress looks at the lock once a second */
 	BIND_PAUSE_US = 100 * 1000,
 	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay empties its queue over seven; live ones end at RCPT */
+	HANDSHAKES_MAX = 256,
 	SILENCE_MAX_MS = 120 * 1000,
 	INPUT_SIZE = 16 * 1024, /* a TLS record */
 	STEPS_PER_TURN = 64,    /* before other connections get their turn */
@@ -90,6 +91,15 @@ static const uint8_t *admit(const struct link *link, const uint8_t pin[PIN_SIZE]
 	return relay != NULL ? relay->key : NULL;
 }
 
+static bool has_room_for(const struct rescue *rescue, const struct address *source)
+{
+	unsigned count = 0;
+
+	for (const struct link *link = rescue->links; link != NULL; link = link->next)
+		count += link->session != NULL && address_compare(&link->source, source) == 0;
+	return count < CONNECTIONS_PER_SOURCE_MAX;
+}
+
 /* Like each step, returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED. */
 static int step_handshake(struct link *link)
 {
@@ -100,7 +110,7 @@ static int step_handshake(struct link *link)
 	if (result != 0)
 		return result;
 	if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(link->stream)), pin) ||
-	        (relay = admit(link, pin)) == NULL)
+	        (relay = admit(link, pin)) == NULL || !has_room_for(link->rescue, &link->source))
 		return STREAM_FAILED;
 	memcpy(link->relay, relay, KEY_SIZE);
 	link->session = stand_in_open(&link->rescue->stand_in, relay);
@@ -196,19 +206,27 @@ static void on_stream(void *owner, bool has_timed_out)
 		stream_wait_writable(link->stream);
 }
 
-static bool has_room_for(const struct rescue *rescue, const struct address *source)
+/* Closes the oldest unfinished handshake if there are too many. */
+static void make_space_for_handshake(const struct rescue *rescue)
 {
+	struct link *oldest = NULL;
 	unsigned count = 0;
 
-	for (const struct link *link = rescue->links; link != NULL; link = link->next)
-		count += address_compare(&link->source, source) == 0;
-	return count < CONNECTIONS_PER_SOURCE_MAX;
+	for (struct link *link = rescue->links; link != NULL; link = link->next) {
+		if (link->session == NULL) {
+			oldest = link; /* the newest is first in the list */
+			count++;
+		}
+	}
+	if (count >= HANDSHAKES_MAX)
+		close_link(oldest);
 }
 
 static void open_link(struct rescue *rescue, int fd, const struct address *source)
 {
 	struct link *link = allocate(1, sizeof *link);
 
+	make_space_for_handshake(rescue);
 	link->next = rescue->links;
 	rescue->links = link;
 	link->rescue = rescue;
@@ -234,7 +252,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 	fd = accept4(listener, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0)
 		return;
-	if (sockaddr_address(&peer, &source, &port) == RESULT_OK && has_room_for(poll->data, &source))
+	if (sockaddr_address(&peer, &source, &port) == RESULT_OK)
 		open_link(poll->data, fd, &source);
 	else
 		close(fd);

@@ -26,6 +26,8 @@ enum {
 struct site {
 	const struct http_resource *resources;
 	void *context;
+	int sockets[CONNECTIONS_MAX]; /* of the open connections, oldest first */
+	unsigned socket_count;
 };
 
 int http_listen(uint16_t *port)
@@ -143,11 +145,41 @@ static enum MHD_Result on_request(void *argument, struct MHD_Connection *connect
 	return refuse(connection, MHD_HTTP_NOT_FOUND, "Not found.\n");
 }
 
+static void forget_socket(struct site *site, int fd)
+{
+	unsigned remaining = 0;
+
+	for (unsigned i = 0; i < site->socket_count; i++) {
+		if (site->sockets[i] != fd)
+			site->sockets[remaining++] = site->sockets[i];
+	}
+	site->socket_count = remaining;
+}
+
+/* Ends the oldest connection when there are too many, so that slow clients cannot lock out monitoring. */
+static void on_connection(void *argument, struct MHD_Connection *connection, void **state,
+        enum MHD_ConnectionNotificationCode event)
+{
+	struct site *site = argument;
+	int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+
+	(void)state;
+	if (event == MHD_CONNECTION_NOTIFY_CLOSED) {
+		forget_socket(site, fd);
+		return;
+	}
+	if (site->socket_count == CONNECTIONS_MAX) {
+		shutdown(site->sockets[0], SHUT_RDWR); /* the library closes it */
+		forget_socket(site, site->sockets[0]);
+	}
+	site->sockets[site->socket_count++] = fd;
+}
+
 void http_serve(int listener, const struct http_resource *resources, void *context)
 {
-	struct site site = {resources, context};
+	struct site site = {.resources = resources, .context = context};
 	struct MHD_Daemon *daemon = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, on_request, &site,
-	        MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+	        MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_NOTIFY_CONNECTION, on_connection, &site,
 	        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_TIMEOUT_S, MHD_OPTION_END);
 
 	if (daemon == NULL)

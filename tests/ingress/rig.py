@@ -7,6 +7,7 @@ tests show what the ingress itself lets through. tests/e2e runs it with real ser
 
 import base64
 import ctypes
+import contextlib
 import hashlib
 import json
 import os
@@ -363,3 +364,10 @@ class Home:
 
     def peak_memory_kib(self):
         return int(sandbox.read(f"/proc/{self.process.pid}/status").split("VmHWM:")[1].split()[0])
+
+
+@contextlib.contextmanager
+def idle_local_connections(count=300):
+    """Holds connections to the port for this machine's relay, as any local user can."""
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(socket.create_connection((LOOPBACK, 2525), 60)) for _ in range(count)]

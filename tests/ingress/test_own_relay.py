@@ -99,3 +99,8 @@ def test_only_a_net_with_a_relay_takes_the_port_at_loopback(home):
     home.start()
     assert home.connect_as_own_relay().send().startswith("250")
     assert rig.Relay(home.own).greeting == ""  # the key counts only at loopback
+
+
+def test_idle_local_connections_do_not_lock_out_the_own_relay(home, moved):
+    with rig.idle_local_connections():
+        assert home.connect_as_own_relay().greeting.startswith("220")

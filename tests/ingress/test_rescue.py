@@ -143,10 +143,12 @@ def test_only_relays_are_admitted_and_a_silent_one_is_named(home, start):
     assert not MAILDIR.exists()
 
 
-def test_the_own_relay_is_heard_at_loopback(home, start):
+def test_the_own_relay_is_heard_at_loopback_despite_idle_connections(home, start):
     home.configure("relay yes\npublic_address 198.51.100.1\nhome localhost 26")
     rescue = start("Maildir")
-    assert offer(home.connect_as_own_relay(), "A1", "luz") == ["ok", DEFERRAL]
+    with rig.idle_local_connections() as idle:
+        assert idle[0].recv(1) == b""
+        assert offer(home.connect_as_own_relay(), "A1", "luz") == ["ok", DEFERRAL]
     rescue.wait_for("The relay luz answers")
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The HTTP server of `meshctl serve`."""
 
+import contextlib
 import re
 import socket
 import subprocess
@@ -42,10 +43,14 @@ def test_it_serves_no_files(site):
     assert site.request("/../../etc/passwd").status == 404
 
 
-def test_a_client_that_stalls_does_not_stop_others(site):
-    with socket.create_connection(("127.0.0.1", site.port)) as stalled:
-        stalled.sendall(b"GET / HT")
+def test_stalled_clients_lock_nobody_out(site):
+    with contextlib.ExitStack() as stack:
+        stalled = [stack.enter_context(socket.create_connection(("127.0.0.1", site.port))) for _ in range(64)]
+        stalled[-1].sendall(b"GET / HT")
         assert site.request("/").status == 200
+        assert stalled[0].recv(1) == b""
+        stalled[-1].sendall(b"TP/1.1\r\nHost: localhost\r\n\r\n")
+        assert stalled[-1].recv(12) == b"HTTP/1.1 200"
 
 
 @pytest.mark.parametrize(
