@@ -24,6 +24,7 @@ enum {
 struct client {
 	struct client *next;
 	struct control *control; /* NULL once the client is closing */
+	uid_t user;
 	uv_pipe_t pipe;
 	uv_timer_t timer;
 	unsigned open_handles;
@@ -36,7 +37,7 @@ struct client {
 struct control {
 	struct agent *agent;
 	uv_pipe_t listener;
-	struct client *clients; /* a list */
+	struct client *clients; /* newest first */
 	unsigned client_count;
 };
 
@@ -128,6 +129,55 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	respond(client, (size_t)(newline - client->input));
 }
 
+static bool read_user(struct client *client)
+{
+	struct ucred peer;
+	int fd;
+
+	if (uv_fileno((uv_handle_t *)&client->pipe, &fd) != 0 ||
+	        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) != 0)
+		return false;
+	client->user = peer.uid;
+	return true;
+}
+
+/* Disconnects the oldest client of the user who has the most, so that no user can lock out another. */
+static void evict_client(const struct control *control)
+{
+	struct client *victim = NULL;
+	unsigned most = 0;
+
+	for (struct client *client = control->clients; client != NULL; client = client->next) {
+		unsigned count = 0;
+
+		for (const struct client *other = control->clients; other != NULL; other = other->next)
+			count += other->user == client->user;
+		if (count >= most) {
+			most = count;
+			victim = client;
+		}
+	}
+	INVARIANT(victim != NULL);
+	client_close(victim);
+}
+
+static void accept_client(uv_timer_t *timer)
+{
+	struct client *client = timer->data;
+	struct control *control = client->control;
+
+	uv_timer_start(&client->timer, on_timeout, CLIENT_TIMEOUT_MS, 0);
+	if (uv_accept((uv_stream_t *)&control->listener, (uv_stream_t *)&client->pipe) != 0 ||
+	        !read_user(client) || uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_read) != 0)
+		client_close(client);
+	else if (control->client_count > CLIENTS_MAX)
+		evict_client(control);
+}
+
+/*
+ * Defers uv_accept() to the next turn of the loop. If it were called here, libuv before 1.45 would keep
+ * accepting for as long as connections arrive, and a flood would stall meshd.
+ */
 static void on_connection(uv_stream_t *listener, int status)
 {
 	struct control *control = listener->data;
@@ -144,10 +194,7 @@ static void on_connection(uv_stream_t *listener, int status)
 	uv_timer_init(listener->loop, &client->timer);
 	client->pipe.data = client->timer.data = client;
 	client->open_handles = 2;
-	uv_timer_start(&client->timer, on_timeout, CLIENT_TIMEOUT_MS, 0);
-	if (uv_accept(listener, (uv_stream_t *)&client->pipe) != 0 || control->client_count > CLIENTS_MAX ||
-	        uv_read_start((uv_stream_t *)&client->pipe, on_alloc, on_read) != 0)
-		client_close(client);
+	uv_timer_start(&client->timer, accept_client, 0, 0);
 }
 
 /* Tests whether a process accepts connections at `path`. */

@@ -233,6 +233,17 @@ static void evict_connection(struct xfr_server *server)
 	close_connection(server->connections[0]);
 }
 
+static void accept_connection(uv_timer_t *timer)
+{
+	struct connection *connection = timer->data;
+
+	uv_timer_start(&connection->timer, on_connection_timeout, CONNECTION_TIMEOUT_MS, 0);
+	if (uv_accept((uv_stream_t *)&connection->server->listener, (uv_stream_t *)&connection->tcp) != 0 ||
+	        uv_read_start((uv_stream_t *)&connection->tcp, provide_stream_buffer, on_stream_input) != 0)
+		close_connection(connection);
+}
+
+/* Defers uv_accept() to the next turn of the loop, which a flood would otherwise stall before libuv 1.45. */
 static void on_connection(uv_stream_t *listener, int status)
 {
 	struct xfr_server *server = listener->data;
@@ -249,10 +260,7 @@ static void on_connection(uv_stream_t *listener, int status)
 	uv_tcp_init(listener->loop, &connection->tcp);
 	uv_timer_init(listener->loop, &connection->timer);
 	connection->tcp.data = connection->timer.data = connection->write.data = connection;
-	uv_timer_start(&connection->timer, on_connection_timeout, CONNECTION_TIMEOUT_MS, 0);
-	if (uv_accept(listener, (uv_stream_t *)&connection->tcp) != 0 ||
-	        uv_read_start((uv_stream_t *)&connection->tcp, provide_stream_buffer, on_stream_input) != 0)
-		close_connection(connection);
+	uv_timer_start(&connection->timer, accept_connection, 0, 0);
 }
 
 /* --- Keeping the secondary current --- */

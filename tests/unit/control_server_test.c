@@ -5,6 +5,7 @@
 #include "tests/unit/unit.h"
 
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -17,6 +18,17 @@ static struct agent agent;
 static struct control *control;
 static struct sockaddr_un address = {.sun_family = AF_UNIX};
 static const char *error;
+static uid_t connecting_user;
+
+/* Replaces the C library's function, so that the test can act as several users. */
+int getsockopt(int fd, int level, int name, void *value, socklen_t *size)
+{
+	int result = (int)syscall(SYS_getsockopt, fd, level, name, value, size);
+
+	if (level == SOL_SOCKET && name == SO_PEERCRED)
+		((struct ucred *)value)->uid = connecting_user;
+	return result;
+}
 
 static int setup(void **state)
 {
@@ -78,9 +90,9 @@ static void there_are_32_clients_at_most_for_a_minute_each(void **state)
 	(void)state;
 	for (unsigned count = 2; count <= 32; count++)
 		assert_false(is_closed(connect_client()));
-	assert_true(is_closed(connect_client()));
-	close(first);
-	pass_ms(0);
+	assert_false(is_closed(first));
+	assert_false(is_closed(connect_client()));
+	assert_true(is_closed(first));
 	first = connect_client();
 	pass_ms(59999);
 	assert_false(is_closed(first));
@@ -102,7 +114,25 @@ static void the_socket_is_for_one_daemon_and_its_group(void **state)
 	assert_non_null(strstr(error, "no such directory"));
 }
 
+static void a_user_with_many_clients_evicts_only_its_own(void **state)
+{
+	int fd = connect_client();
+
+	connecting_user++;
+	for (unsigned i = 0; i < 64; i++)
+		connect_client();
+	connecting_user--;
+	assert_false(is_closed(connect_client()));
+	assert_false(is_closed(fd));
+}
+
+static void a_flood_of_connections_does_not_stall_the_loop(void **state)
+{
+	assert_true(count_accepted_in_one_turn((struct sockaddr *)&address, sizeof address) <= 1);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_request_may_come_in_pieces_and_gets_one_line),
         CASE(there_are_32_clients_at_most_for_a_minute_each),
-        CASE(the_socket_is_for_one_daemon_and_its_group))
+        CASE(the_socket_is_for_one_daemon_and_its_group), CASE(a_user_with_many_clients_evicts_only_its_own),
+        CASE(a_flood_of_connections_does_not_stall_the_loop))

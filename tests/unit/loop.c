@@ -47,3 +47,26 @@ int close_loop(void)
 	pass_ms(0);
 	return uv_loop_close(&loop);
 }
+
+static void count_socket(uv_handle_t *handle, void *count)
+{
+	*(unsigned *)count += uv_fileno(handle, &(int){0}) == 0;
+}
+
+unsigned count_accepted_in_one_turn(const struct sockaddr *listener, socklen_t size)
+{
+	enum { CLIENTS = 8 };
+	unsigned before = 0, after = 0;
+	int fds[CLIENTS];
+
+	for (unsigned i = 0; i < CLIENTS; i++) {
+		fds[i] = socket(listener->sa_family, SOCK_STREAM, 0);
+		INVARIANT(fds[i] >= 0 && connect(fds[i], listener, size) == 0);
+	}
+	uv_walk(&loop, count_socket, &before);
+	uv_run(&loop, UV_RUN_NOWAIT);
+	uv_walk(&loop, count_socket, &after);
+	for (unsigned i = 0; i < CLIENTS; i++)
+		close(fds[i]);
+	return after - before;
+}

@@ -22,3 +22,6 @@ int listen_at_loopback(struct endpoint *out);
 
 /* Lets the loop finish, and closes it. Returns 0 unless a handle is still open. */
 int close_loop(void);
+
+/* Queues several connections at a listener, runs the loop once, and returns how many it has accepted. */
+unsigned count_accepted_in_one_turn(const struct sockaddr *listener, socklen_t size);

@@ -428,6 +428,12 @@ static void says_why_it_cannot_listen(void **state)
 	assert_string_equal(error, "127.0.0.1, port 42: address already in use");
 }
 
+static void a_flood_of_connections_does_not_stall_the_loop(void **state)
+{
+	(void)state;
+	assert_true(count_accepted_in_one_turn((struct sockaddr *)&rig.tcp, sizeof rig.tcp) <= 1);
+}
+
 #define RIGGED(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 UNIT_MAIN(RIGGED(serves_a_zone_once_it_is_signed_and_tells_the_secondary),
         RIGGED(keeps_the_old_version_until_the_latest_is_signed),
@@ -437,4 +443,5 @@ UNIT_MAIN(RIGGED(serves_a_zone_once_it_is_signed_and_tells_the_secondary),
         RIGGED(signs_again_if_the_secondary_has_a_higher_serial),
         RIGGED(answers_queries_over_tcp_however_they_are_cut),
         RIGGED(closes_a_connection_that_is_silent_or_sends_junk_or_too_much),
-        RIGGED(idle_connections_cannot_shut_out_the_secondary), RIGGED(says_why_it_cannot_listen))
+        RIGGED(idle_connections_cannot_shut_out_the_secondary), RIGGED(says_why_it_cannot_listen),
+        RIGGED(a_flood_of_connections_does_not_stall_the_loop))
