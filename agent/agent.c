@@ -5,6 +5,7 @@
 #include "agent/log.h"
 #include "agent/net/tls.h"
 #include "proto/context.h"
+#include "store/file.h"
 #include "store/vpn_config.h"
 
 struct timestamp agent_now(void)
@@ -36,17 +37,26 @@ void agent_write_log(struct agent *agent, const struct event_record *record)
 	event_history_add(&agent->history, json_log_entry(record, agent_now().wall_ms / 1000));
 }
 
+static bool read_pin(struct agent *agent, const char *name, uint8_t pin[PIN_SIZE])
+{
+	if (tls_read_pin(&agent->paths, name, pin))
+		return true;
+	if (agent->unread_key == NULL && file_stamp(path_join(agent->paths.etc, name).text) != 0)
+		agent->unread_key = name;
+	return false;
+}
+
 /*
  * Reads the pins (public key hashes) of our TLS keys: that of the ingress, and the current and next MX key.
  */
-static void read_pins(const struct paths *paths, struct settings *settings)
+static void read_pins(struct agent *agent, struct settings *settings)
 {
 	uint8_t pin[PIN_SIZE];
 
-	settings->ingress.pin_count = tls_read_pin(paths, TLS_KEY_FILE, settings->ingress.pins[0]) ? 1 : 0;
-	if (tls_read_pin(paths, MX_KEY_FILE, pin))
+	settings->ingress.pin_count = read_pin(agent, TLS_KEY_FILE, settings->ingress.pins[0]) ? 1 : 0;
+	if (read_pin(agent, MX_KEY_FILE, pin))
 		mx_pins_add(&settings->mx_pins, pin);
-	if (tls_read_pin(paths, NEXT_MX_KEY_FILE, pin))
+	if (read_pin(agent, NEXT_MX_KEY_FILE, pin))
 		mx_pins_add(&settings->mx_pins, pin);
 }
 
@@ -62,8 +72,10 @@ static void apply_config(struct agent *agent, struct config *config)
 	settings->has_relay_queue = config_has_relay_queue(&agent->paths);
 	settings->ingress.port = config->ingress_port;
 	memcpy(settings->dnskey, agent->dnskey, DNSKEY_SIZE);
-	read_pins(&agent->paths, settings);
-	tls_derive_canary_secret(&agent->paths, settings->canary_secret);
+	read_pins(agent, settings);
+	if (!tls_derive_canary_secret(&agent->paths, settings->canary_secret) &&
+	        settings->ingress.pin_count > 0)
+		agent->unread_key = TLS_KEY_FILE;
 	core_settings(agent->core, agent_now(), settings);
 }
 
@@ -75,12 +87,15 @@ bool agent_reload(struct agent *agent)
 	 * changed. */
 	bool has_changed = !agent->has_config || stamp != agent->config_stamp;
 	bool is_first = !agent->has_config;
+	enum config_error_code last_error = agent->config_error.code;
 	struct config config;
 	enum config_source source =
 	        config_load_in_force(paths, CONFIG_FOR_MESHD, &config, &agent->config_error);
 	bool is_valid = source == CONFIG_FROM_FILES;
 
+	has_changed |= agent->config_error.code != last_error;
 	agent->config_stamp = stamp;
+	agent->unread_key = NULL;
 	/* What is in force is never older than the copy, and is newer if the disk was full. */
 	if (is_valid || (is_first && source == CONFIG_FROM_COPY))
 		apply_config(agent, &config);

@@ -5,18 +5,28 @@
 
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
+#include "agent/net/tls.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/local_addresses.h"
 #include "store/state_db.h"
 #include "store/vpn_config.h"
 
+/* Returns true if the last reload failed to read a file, and another attempt may succeed. */
+static bool should_retry(const struct agent *agent)
+{
+	uint8_t pin[PIN_SIZE];
+
+	return agent->config_error.code == CONFIG_UNREADABLE ||
+	       (agent->unread_key != NULL && tls_read_pin(&agent->paths, agent->unread_key, pin));
+}
+
 /* Reloads changed files once they have been stable for one interval: an editor may still be writing. */
 static void poll_config(struct host_monitor *monitor, struct agent *agent)
 {
 	uint64_t stamp = config_stamp(&agent->paths);
 
-	if (stamp != agent->config_stamp && stamp == monitor->polled_config_stamp)
+	if (stamp == monitor->polled_config_stamp && (stamp != agent->config_stamp || should_retry(agent)))
 		agent_reload(agent);
 	monitor->polled_config_stamp = stamp;
 }

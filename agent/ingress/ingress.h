@@ -74,6 +74,7 @@ struct ingress {
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;
 	uint64_t quarantine_stamp; /* quarantine_stamp() when the index was last up to date */
+	bool is_index_stale;       /* listing the quarantine failed, so it is repeated */
 	uint64_t summary_stamp;    /* likewise, when the summary was last written */
 	struct ingress_status status;
 	bool is_status_dirty;

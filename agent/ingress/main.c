@@ -29,6 +29,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/config_files.h"
+#include "store/file.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
 #include "store/rescue.h"
@@ -53,8 +54,10 @@ struct service {
 	struct sd_notify notify;
 	uv_timer_t tick;
 	uv_signal_t terminate, interrupt;
-	uint64_t config_stamp, relays_stamp; /* the files' change stamps when they were last read */
-	bool had_rule;                       /* the routing rule was in place at the last tick */
+	uint64_t config_stamp;            /* config_stamp() at the last attempt to load the configuration */
+	bool is_config_unreadable;        /* that attempt hit an I/O error, so it is repeated */
+	uint64_t relays_stamp, tls_stamp; /* of these files when they were last loaded successfully */
+	bool had_rule;                    /* the routing rule was in place at the last tick */
 	int exit_status;
 	int64_t save_ms; /* monotonic: when the status is next saved to the disk */
 
@@ -80,7 +83,10 @@ static void load_config(struct service *service, enum config_reader reader)
 
 	service->config_stamp = config_stamp(&ingress->paths);
 	source = config_load_in_force(&ingress->paths, reader, &config, &error);
-	if (source != CONFIG_FROM_FILES)
+	bool was_unreadable = service->is_config_unreadable;
+
+	service->is_config_unreadable = error.code == CONFIG_UNREADABLE;
+	if (source != CONFIG_FROM_FILES && !(was_unreadable && service->is_config_unreadable))
 		ingress_log(ingress, &(struct event){.code = EVENT_INGRESS_CONFIG_INVALID});
 	if (source == CONFIG_FROM_FILES || (source == CONFIG_FROM_COPY && ingress->settings == NULL)) {
 		config.settings.has_relay_queue = config_has_relay_queue(&ingress->paths);
@@ -99,12 +105,14 @@ static void load_relays(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
 	struct roster_request previous = ingress->roster;
+	uint64_t stamp = ingress_relays_stamp(&ingress->paths);
 
-	service->relays_stamp = ingress_relays_stamp(&ingress->paths);
+	if (!ingress_relays_read(&ingress->paths, &ingress->roster))
+		return;
+	record_fini(&roster_schema, &previous);
+	service->relays_stamp = stamp;
 	/* Probe now: `meshctl check` makes meshd rewrite this file, and then waits for a new probe. */
 	server_monitor_refresh(ingress);
-	if (ingress_relays_read(&ingress->paths, &ingress->roster))
-		record_fini(&roster_schema, &previous);
 }
 
 /* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */
@@ -114,12 +122,13 @@ static bool load_tls_key(struct ingress *ingress)
 	SSL_CTX *context = listen_tls_new(&ingress->paths, pin);
 	char tag[2 * LOOP_TAG_BYTES + 1];
 
-	if (context == NULL)
+	if (context == NULL || !tls_derive_canary_secret(&ingress->paths, ingress->canary_secret)) {
+		SSL_CTX_free(context);
 		return false;
+	}
 	SSL_CTX_free(ingress->relay_tls);
 	ingress->relay_tls = context;
 	memcpy(ingress->own_pin, pin, PIN_SIZE);
-	tls_derive_canary_secret(&ingress->paths, ingress->canary_secret);
 	snprintf(ingress->loop_header, sizeof ingress->loop_header, "X-Mesh-Ingress: %s\n",
 	        sodium_bin2hex(tag, sizeof tag, pin, LOOP_TAG_BYTES));
 	return true;
@@ -135,10 +144,13 @@ static void init_server_tls(struct ingress *ingress)
 
 static void reload_if_changed(struct service *service)
 {
-	if (service->config_stamp != config_stamp(&service->ingress.paths)) {
+	uint64_t tls_stamp = file_stamp(path_join(service->ingress.paths.etc, TLS_KEY_FILE).text);
+
+	if (service->is_config_unreadable || service->config_stamp != config_stamp(&service->ingress.paths))
 		load_config(service, CONFIG_FOR_INGRESS);
-		load_tls_key(&service->ingress); /* `meshctl init` may have replaced a lost key */
-	}
+	/* `meshctl init` may have replaced a lost key. */
+	if (service->tls_stamp != tls_stamp && load_tls_key(&service->ingress))
+		service->tls_stamp = tls_stamp;
 	if (service->relays_stamp != ingress_relays_stamp(&service->ingress.paths))
 		load_relays(service);
 }

@@ -49,10 +49,15 @@ static void enforce_limits(struct ingress *ingress)
 
 static void reindex_if_changed(struct ingress *ingress)
 {
-	if (ingress->quarantine_stamp == quarantine_stamp(&ingress->paths))
+	struct quarantine_index index = {.count = 0};
+
+	if (!ingress->is_index_stale && ingress->quarantine_stamp == quarantine_stamp(&ingress->paths))
+		return;
+	ingress->is_index_stale = !quarantine_list(&ingress->paths, index_message, &index) && errno != ENOENT;
+	if (ingress->is_index_stale)
 		return;
 	quarantine_index_fini(&ingress->quarantine);
-	quarantine_list(&ingress->paths, index_message, &ingress->quarantine);
+	ingress->quarantine = index;
 }
 
 static void write_summary(struct ingress *ingress)
@@ -96,7 +101,7 @@ void records_maintain(struct ingress *ingress)
 {
 	reindex_if_changed(ingress);
 	enforce_limits(ingress);
-	if (ingress->summary_stamp != ingress->quarantine_stamp)
+	if (!ingress->is_index_stale && ingress->summary_stamp != ingress->quarantine_stamp)
 		write_summary(ingress);
 	drop_old_counts(&ingress->status);
 }

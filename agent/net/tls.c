@@ -41,17 +41,18 @@ bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_S
 	return has_pin;
 }
 
-void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE])
+bool tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE])
 {
 	static const uint8_t purpose[] = "correomesh canary";
 	char *pem = file_read(path_join(paths->etc, TLS_KEY_FILE).text);
 
 	if (pem == NULL)
-		return;
+		return false;
 	crypto_generichash(
 	        secret, CANARY_SECRET_SIZE, (const uint8_t *)pem, strlen(pem), purpose, sizeof purpose - 1);
 	sodium_memzero(pem, strlen(pem));
 	free(pem);
+	return true;
 }
 
 /* A BIO callback that reports an empty socket after every READS_MAX reads. */

@@ -22,9 +22,9 @@ bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_S
 
 /*
  * Derives the secret for the tokens that authenticate canaries (test messages). It comes from tls.pem, the
- * only secret that meshd and the ingress share. Leaves `secret` unchanged if the file can't be read.
+ * only secret that meshd and the ingress share. Returns false if the file can't be read.
  */
-void tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE]);
+bool tls_derive_canary_secret(const struct paths *paths, uint8_t secret[CANARY_SECRET_SIZE]);
 
 /*
  * Attaches `tls` to a non-blocking socket. Use this instead of SSL_set_fd().

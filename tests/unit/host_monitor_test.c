@@ -9,6 +9,7 @@
 #include "agent/host_monitor.h"
 #include "agent/log.h"
 #include "agent/net/socket_table.h"
+#include "agent/net/tls.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/local_addresses.h"
@@ -28,6 +29,7 @@ static struct machine {
 	struct address source;
 	const char *pending_zone;
 	bool is_disk_full;
+	bool is_key_readable;
 } machine;
 
 /* --- Stand-ins. The linker prefers them to the functions in the libraries. --- */
@@ -98,6 +100,12 @@ struct address local_public_address(const struct settings *settings, unsigned le
 const char *xfr_server_pending_zone(const struct xfr_server *server)
 {
 	return machine.pending_zone;
+}
+
+bool tls_read_pin(const struct paths *paths, const char *name, uint8_t pin[PIN_SIZE])
+{
+	memset(pin, 0, PIN_SIZE);
+	return machine.is_key_readable;
 }
 
 bool state_db_flush(struct state_db *db)
@@ -215,8 +223,25 @@ static void a_full_disk_and_a_zone_that_is_not_taken_are_reported(void **state)
 	assert_poll("state_db_written_again");
 }
 
+static void a_failed_read_is_retried_but_a_syntax_error_is_not(void **state)
+{
+	meshd.config_error.code = CONFIG_UNREADABLE;
+	assert_poll("reload");
+	meshd.config_error.code = CONFIG_UNKNOWN_SETTING;
+	assert_poll("");
+}
+
+static void a_key_is_reloaded_once_it_is_readable(void **state)
+{
+	meshd.unread_key = MX_KEY_FILE;
+	assert_poll("");
+	machine.is_key_readable = true;
+	assert_poll("reload");
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(a_file_is_reloaded_once_it_has_stopped_changing), CASE(sessions_follow_the_vpn_address),
         CASE(only_another_public_source_address_is_a_change), CASE(a_relay_and_a_home_watch_their_servers),
         CASE(public_addresses_are_passed_on_when_they_change),
-        CASE(a_full_disk_and_a_zone_that_is_not_taken_are_reported))
+        CASE(a_full_disk_and_a_zone_that_is_not_taken_are_reported),
+        CASE(a_failed_read_is_retried_but_a_syntax_error_is_not), CASE(a_key_is_reloaded_once_it_is_readable))

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A file that changes while the ingress cannot read it takes effect as soon as it can."""
+
+import contextlib
+import resource
+
+import pytest
+
+from tests.ingress import rig
+from tests.support import sandbox
+
+pytestmark = pytest.mark.namespaces(seconds=10)
+
+
+@contextlib.contextmanager
+def out_of_descriptors(home):
+    """Makes open() fail in the ingress until it has tried to read what the block has changed."""
+
+    def failures():
+        return sandbox.read(home.log).count("configuration")
+
+    home.wait_for_first_probes()
+    limits, before = resource.prlimit(home.process.pid, resource.RLIMIT_NOFILE), failures()
+    resource.prlimit(home.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+    yield
+    (rig.ETC / "domains").touch()
+    sandbox.wait_until("the failure is logged", lambda: failures() > before)
+    resource.prlimit(home.process.pid, resource.RLIMIT_NOFILE, limits)
+
+
+def test_a_relay_is_blocked(home):
+    with out_of_descriptors(home):
+        (rig.ETC / "friends").write_text("")
+        (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
+    assert home.connect().greeting == ""
+
+
+def test_an_admission_expires(home):
+    with out_of_descriptors(home):
+        home.admit(until=1)
+    assert home.connect().greeting == ""
+
+
+def test_the_tls_key_is_replaced(home):
+    old = home.connect().socket.getpeercert(binary_form=True)
+    with out_of_descriptors(home):
+        home.own = rig.Certificate("luz", rig.ETC / "tls.pem")
+    assert home.connect().socket.getpeercert(binary_form=True) != old
+
+
+def test_a_quarantined_message_is_deleted(home, server):
+    server.replies["."] = "550 5.7.1 No"
+    for _ in range(2):
+        home.connect().send()
+    home.wait_for(quarantine_count=2)
+    with out_of_descriptors(home):
+        next(rig.STATE.glob("quarantine/envelopes/*")).unlink()
+    home.wait_for(quarantine_count=1)
