@@ -3,12 +3,13 @@
 
 import contextlib
 import re
+import select
 import socket
 import subprocess
 
 import pytest
 
-from tests.support import schema
+from tests.support import sandbox, schema
 from tests.support.build import SOURCE
 
 PATHS = ["/", "/metrics"]
@@ -45,12 +46,19 @@ def test_it_serves_no_files(site):
 
 def test_stalled_clients_lock_nobody_out(site):
     with contextlib.ExitStack() as stack:
-        stalled = [stack.enter_context(socket.create_connection(("127.0.0.1", site.port))) for _ in range(64)]
-        stalled[-1].sendall(b"GET / HT")
-        assert site.request("/").status == 200
-        assert stalled[0].recv(1) == b""
-        stalled[-1].sendall(b"TP/1.1\r\nHost: localhost\r\n\r\n")
-        assert stalled[-1].recv(12) == b"HTTP/1.1 200"
+        address = ("127.0.0.1", site.port)
+        *stalled, client = (stack.enter_context(socket.create_connection(address)) for _ in range(65))
+        client.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+
+        def is_answered():
+            for connection in stalled:
+                with contextlib.suppress(OSError):
+                    connection.send(b"G")  # defeats the idle timeout
+            return select.select([client], [], [], 0)[0]
+
+        sandbox.wait_until("the request is answered", is_answered, seconds=30)
+        assert client.recv(12) == b"HTTP/1.1 200"
+        assert select.select(stalled[:1], [], [], 0)[0], "the oldest connection is closed"
 
 
 @pytest.mark.parametrize(
