@@ -460,3 +460,10 @@ def test_a_host_name_gives_its_lowest_public_addresses(net, job):
     assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": TWO, "address6": None}
     net.tamper[ONE] = without_authority
     assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": ONE, "address6": None}
+
+
+def test_an_mx_host_whose_lookup_fails_may_still_point_here(net, job):
+    configure(f"public_address {UNROUTED}")
+    host(net, {ONE: f"{MX}\nmail A {UNROUTED}"})
+    net.tamper[RESOLVER] = failing("A")
+    assert job("mx-here", domains=[DOMAIN])["answers"][0]["status"] == "no-answer"

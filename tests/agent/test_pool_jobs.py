@@ -221,3 +221,8 @@ def test_dane_needs_a_signed_mx_set_and_a_signed_tlsa_record(net, job):
         assert job("dane-lookup", domains=[DOMAIN])["answers"] == [
             {"domain": DOMAIN, "status": "unknown", "hosts": []}
         ]
+
+
+def test_a_lame_server_does_not_make_the_parent_unsigned(net, pool_dnssec):
+    net.tamper[REGISTRY] = without_authority
+    assert pool_dnssec()["status"] == "unknown"

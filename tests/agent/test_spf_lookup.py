@@ -3,8 +3,8 @@
 
 import pytest
 
-from tests.agent.dns_rig import DOMAIN, configure, host
-from tests.agent.scripted_dns import ONE
+from tests.agent.dns_rig import DOMAIN, configure, failing, host
+from tests.agent.scripted_dns import ONE, RESOLVER
 
 pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
 
@@ -96,3 +96,8 @@ def test_a_pool_that_lists_a_dynamic_address_stands_for_it(look_up, include, ter
     senders = [{"address": EXIT, "is_dynamic": True}, {"address": "203.0.113.9"}, {"address": "203.0.113.8"}]
     found = look_up("v=spf1 ip4:203.0.113.9 -all", senders=senders, include=include)
     assert found["wanted"] == f"v=spf1 {term} ip4:203.0.113.8 ip4:203.0.113.9 -all"
+
+
+def test_a_failed_address_lookup_does_not_mean_unlisted(net, look_up):
+    net.tamper[RESOLVER] = failing("A")
+    assert look_up(f"v=spf1 a:vps.{DOMAIN} -all") == "SERVFAIL\n"

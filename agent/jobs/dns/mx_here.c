@@ -21,7 +21,8 @@ struct batch {
 	struct mx_result *result;
 };
 
-static bool is_this_machine(struct dns_client *client, const char *name)
+/* Returns true if `name` has one of our public addresses. Sets `*has_failed` if a lookup gets no answer. */
+static bool is_this_machine(struct dns_client *client, const char *name, bool *has_failed)
 {
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
 	bool is_own = false;
@@ -32,6 +33,7 @@ static bool is_this_machine(struct dns_client *client, const char *name)
 		ldns_pkt *response = dns_ask_public(client, name, types[i]);
 		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
 
+		*has_failed |= response == NULL;
 		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_own; k++) {
 			struct address address;
 
@@ -62,6 +64,7 @@ static void look_up(void *context, unsigned index)
 	struct dns_client client = batch->client;
 	struct mx_answer *answer = &batch->result->answers[index];
 	struct mx_rrset rrset = {.count = 0};
+	bool has_failed = false;
 
 	if (!ask_mx(&client, answer->domain, &rrset)) {
 		answer->status = MX_LOOKUP_NO_ANSWER;
@@ -72,10 +75,12 @@ static void look_up(void *context, unsigned index)
 		uint8_t key16[KEY16_SIZE];
 
 		if (settings_member_name(client.settings, record->host, key16) ||
-		        (i < RESOLVED_HOSTS_MAX && is_this_machine(&client, record->host)))
+		        (i < RESOLVED_HOSTS_MAX && is_this_machine(&client, record->host, &has_failed)))
 			*(struct mx_record *)array_add(
 			        &answer->records, &answer->record_count, sizeof *record) = *record;
 	}
+	if (has_failed && answer->record_count == 0)
+		answer->status = MX_LOOKUP_NO_ANSWER;
 }
 
 void job_mx_here(const struct worker *worker, const struct job_request *request, struct job_result *result)

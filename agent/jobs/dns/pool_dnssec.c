@@ -53,19 +53,29 @@ static bool read_ds_set(const ldns_pkt *response, const char *pool, struct pool_
 	return true;
 }
 
-/* Returns the first response of one of the parent's servers, or NULL. */
+/*
+ * Returns the first response of one of the parent's servers, or NULL. It must be authoritative, except for NS
+ * records, which come in a referral: a lame server's empty response does not mean that there is no DS record.
+ */
 static ldns_pkt *ask_parent(
         struct dns_client *client, struct dns_zone *parent, const char *pool, ldns_rr_type type)
 {
-	ldns_pkt *response = NULL;
-
-	for (unsigned i = 0; i < parent->server_count && response == NULL; i++) {
+	for (unsigned i = 0; i < parent->server_count; i++) {
 		const struct dns_server *server = dns_zone_server(client, parent, i);
 
-		for (unsigned k = 0; k < server->address_count && response == NULL; k++)
-			response = dns_ask_server(client, &server->addresses[k], DNS_TCP, pool, type);
+		for (unsigned k = 0; k < server->address_count; k++) {
+			ldns_pkt *response =
+			        dns_ask_server(client, &server->addresses[k], DNS_TCP, pool, type);
+
+			if (response == NULL)
+				continue;
+			if (ldns_pkt_aa(response) || type == LDNS_RR_TYPE_NS)
+				return response;
+			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
+			ldns_pkt_free(response);
+		}
 	}
-	return response;
+	return NULL;
 }
 
 /* Returns the first record in the answer or the authority section, or NULL. `response` may be NULL. */

@@ -145,14 +145,22 @@ static enum outcome match_ip(const struct evaluation *evaluation, const char *ar
 /* A length is disregarded, so only the host's own addresses match. */
 static enum outcome match_host(const struct evaluation *evaluation, const char *host)
 {
-	struct dns_server server = {.address_count = 0};
+	ldns_rr_type type =
+	        evaluation->address->length == ADDRESS_V4_BYTES ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA;
+	ldns_pkt *response = dns_ask_resolver(evaluation->client, host, type);
+	enum outcome outcome = NO_MATCH;
 
-	dns_resolve_cached(evaluation->client, host, &server);
-	for (unsigned i = 0; i < server.address_count; i++) {
-		if (address_compare(&server.addresses[i], evaluation->address) == 0)
-			return PASS;
+	if (response == NULL)
+		return NO_ANSWER;
+	for (size_t i = 0; i < ldns_pkt_ancount(response); i++) {
+		struct address address;
+
+		if (dns_record_address(ldns_rr_list_rr(ldns_pkt_answer(response), i), &address) &&
+		        address_compare(&address, evaluation->address) == 0)
+			outcome = PASS;
 	}
-	return NO_MATCH;
+	ldns_pkt_free(response);
+	return outcome;
 }
 
 /* NOLINTBEGIN(misc-no-recursion): LOOKUPS_MAX bounds it */
