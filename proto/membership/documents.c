@@ -126,11 +126,27 @@ static void release_card(
 	*update = (struct document_update){.author = author, .is_card = true, .is_significant = true};
 }
 
+/* Returns the size of all cards except those of `author`, including cards that await their rate limit. */
+static size_t other_cards_bytes(const struct members *members, const struct member *author)
+{
+	size_t total = members->card_bytes - author->card_raw.length;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i] != author)
+			total += members->list[i]->card_limit.deferred.length;
+	}
+	return total;
+}
+
 static bool fits_size_quota(const struct members *members, const struct member *author, size_t length)
 {
-	return author->distance <= 1 || length <= SMALL_CARD_BYTES ||
-	       (double)length <= author->share * CARDS_BYTES_MAX ||
-	       members->card_bytes - author->card_raw.length + length <= CARDS_BYTES_MAX;
+	if (author->distance <= 1 || length <= SMALL_CARD_BYTES)
+		return true;
+	size_t total = other_cards_bytes(members, author) + length;
+	bool fits_share = (double)length <= author->share * CARDS_BYTES_MAX;
+
+	/* Shares alone are not a bound: an attacker can pass one share from key to key. */
+	return total <= (fits_share ? CARDS_BYTES_HARD_MAX : CARDS_BYTES_MAX);
 }
 
 /*
@@ -145,6 +161,7 @@ static void update_blocked_home(
 		return;
 	rate_limit_charge(members, ctx, author, &author->card_limit, 0);
 	author->card.home = card->home;
+	author->card.seq = card->seq; /* so that a replayed card cannot restore older pins */
 	members->is_stale = true;
 }
 

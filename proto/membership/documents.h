@@ -17,6 +17,9 @@
 /* Total size of all cards. Beyond it, a large card must fit its author's share of this size (SPEC 7.2). */
 enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 };
 
+/* Beyond this total, large cards are accepted only from friends. */
+enum { CARDS_BYTES_HARD_MAX = 2 * CARDS_BYTES_MAX };
+
 /* What the installation of a document has changed. */
 struct document_update {
 	struct member *author; /* NULL if the table has no entry for it */

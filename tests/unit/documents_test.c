@@ -242,6 +242,48 @@ static void a_large_card_needs_a_share_once_the_table_is_full(void **state)
 	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 }
 
+static void make_card_large(struct person *person)
+{
+	for (size_t i = 0; i < 3000; i++)
+		sprintf(&person->domains[i * strlen("d0000.test\n")], "d%04zu.test\n", i);
+}
+
+static void deferred_cards_count_against_the_size_quota(void **state)
+{
+	uint64_t seq = 2;
+
+	(void)state;
+	while (person_send_card(&luz, seq, &members, &ctx) == RESULT_OK)
+		seq++;
+	make_card_large(&luz);
+	make_card_large(&paz);
+	assert_int_equal(person_send_card(&luz, seq + 1, &members, &ctx), RESULT_FULL);
+	members.card_bytes = CARDS_BYTES_MAX - entry(&luz)->card_limit.deferred.length * 3 / 2;
+	entry(&paz)->share = 1e-4;
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_TOO_LARGE);
+}
+
+static void only_friends_may_exceed_the_hard_size_limit(void **state)
+{
+	(void)state;
+	make_card_large(&luz);
+	make_card_large(&paz);
+	members.card_bytes += CARDS_BYTES_HARD_MAX;
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_TOO_LARGE);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
+}
+
+static void a_replay_does_not_roll_back_a_blocked_members_home(void **state)
+{
+	(void)state;
+	block_luz(true);
+	luz.card.home.port = 26;
+	person_send_card(&luz, 3, &members, &ctx);
+	luz.card.home.port = 27;
+	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(entry(&luz)->card.home.port, 26);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_of_keys_that_no_member_lists),
         CASE(a_damaged_card_is_neither_accepted_nor_restored),
@@ -252,4 +294,6 @@ UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_
         CASE(replaying_a_beacon_does_not_keep_its_author_alive),
         CASE(a_false_age_does_not_make_a_member_look_dead),
         CASE(a_blocked_member_can_change_only_its_home_and_only_once_released),
-        CASE(a_large_card_needs_a_share_once_the_table_is_full))
+        CASE(a_large_card_needs_a_share_once_the_table_is_full),
+        CASE(deferred_cards_count_against_the_size_quota), CASE(only_friends_may_exceed_the_hard_size_limit),
+        CASE(a_replay_does_not_roll_back_a_blocked_members_home))
