@@ -162,6 +162,36 @@ static enum exit_status release(const struct cli *cli, char *name)
 	return EXIT_OK;
 }
 
+/* Prints and releases `summary`, and names the relays that sent no listing. Fails if our own is missing. */
+static enum exit_status print_queues(const struct cli *cli, json_t *summary, const json_t *queues)
+{
+	json_t *unanswered = json_array();
+	bool is_own_listed = true;
+
+	for (size_t i = 0; i < json_array_size(queues); i++) {
+		const json_t *queue = json_array_get(queues, i), *relay = field_object(queue, "relay");
+
+		if (field_equals(queue, "state", "listed"))
+			continue;
+		if (field_flag(relay, "is_self"))
+			is_own_listed = false;
+		else
+			json_array_append_new(
+			        unanswered, json_pack("{s:s, s:s}", "relay", field_text(relay, "name"),
+			                            "state", field_text(queue, "state")));
+	}
+	if (is_own_listed || !cli->is_json)
+		query_print(cli, is_own_listed ? render_queue : render_queue_entries, json_incref(summary));
+	if (!cli->is_json)
+		query_print(cli, render_unanswered, json_incref(unanswered));
+	json_decref(unanswered);
+	json_decref(summary);
+	if (!is_own_listed)
+		return fail("meshctl check", "%s",
+		        _("this relay's queue could not be listed, and may contain mail"));
+	return EXIT_OK;
+}
+
 enum exit_status command_queue_list(struct cli *cli)
 {
 	json_t *queues = NULL, *summary;
@@ -171,7 +201,7 @@ enum exit_status command_queue_list(struct cli *cli)
 		status = query_fetch(cli, "queue", 0, NULL, &summary);
 	if (status == EXIT_OK) {
 		queue_summary_merge(summary, queues);
-		query_print(cli, render_queue, summary);
+		status = print_queues(cli, summary, queues);
 	}
 	json_decref(queues);
 	return status;

@@ -243,16 +243,19 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 	print_quotation(out, 2, reason_label(entry).text);
 }
 
+void render_queue_entries(FILE *out, const json_t *view)
+{
+	for (size_t i = 0; i < json_array_size(view); i++)
+		print_queue_entry(out, json_array_get(view, i));
+}
+
 void render_queue(FILE *out, const json_t *view)
 {
 	bool has_local = false;
 
-	for (size_t i = 0; i < json_array_size(view); i++) {
-		const json_t *entry = json_array_get(view, i);
-
-		print_queue_entry(out, entry);
-		has_local |= field_object(entry, "relay") == NULL;
-	}
+	render_queue_entries(out, view);
+	for (size_t i = 0; i < json_array_size(view); i++)
+		has_local |= field_object(json_array_get(view, i), "relay") == NULL;
 	if (!has_local)
 		fprintf(out, "%s\n", _("No mail for friends is queued here."));
 }

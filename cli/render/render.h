@@ -17,6 +17,8 @@ void render_why(FILE *out, const json_t *view);               /* why.c */
 void render_members(FILE *out, const json_t *view);           /* lists.c */
 void render_routes(FILE *out, const json_t *view);            /* lists.c */
 void render_queue(FILE *out, const json_t *view);             /* lists.c */
+void render_queue_entries(FILE *out, const json_t *view);     /* lists.c: never reports an empty queue */
+void render_unanswered(FILE *out, const json_t *view);        /* trace.c: relays with no queue listing */
 void render_dnssec(FILE *out, const json_t *view);            /* dnssec.c */
 void render_log(FILE *out, const json_t *view);               /* lists.c */
 void render_trace(FILE *out, const json_t *view);             /* trace.c */

@@ -69,10 +69,15 @@ static void print_message(FILE *out, const json_t *message)
 		fprintf(out, _("  To read it, type: meshctl quarantine show %s\n"), command_word(id));
 }
 
+void render_unanswered(FILE *out, const json_t *view)
+{
+	for (size_t i = 0; i < json_array_size(view); i++)
+		print_state(out, 0, unanswered_texts, json_array_get(view, i));
+}
+
 void render_trace(FILE *out, const json_t *view)
 {
 	const json_t *messages = json_object_get(view, "messages");
-	const json_t *unanswered = json_object_get(view, "unanswered");
 
 	if (field_flag(view, "is_cut"))
 		fprintf(out, "%s\n", _("Older messages are left out."));
@@ -84,8 +89,7 @@ void render_trace(FILE *out, const json_t *view)
 		        _("Mail that came straight to your server is only in that server's log. Mail that a "
 		          "relay refused without asking your server is only in that relay's log."));
 	}
-	for (size_t i = 0; i < json_array_size(unanswered); i++)
-		print_state(out, 0, unanswered_texts, json_array_get(unanswered, i));
+	render_unanswered(out, json_object_get(view, "unanswered"));
 }
 
 const char *refusal_cause_text(const char *cause)

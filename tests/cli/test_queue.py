@@ -86,6 +86,19 @@ def test_a_fresh_listing_corrects_the_summary_as_far_as_it_is_complete(server, d
     ]
 
 
+@pytest.mark.parametrize("failed, status", [(SELF, 1), (ANA, 0)])
+def test_a_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
+    daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(failed, state="failed")]})
+    daemon.answer_to("queue", [counted("luz.example", ROSA, 2)])
+    output = server.fails("queue", status=status)
+    assert "rosa reports" in output
+    if failed is SELF:
+        assert "could not be listed" in output and "No mail" not in output
+        assert server.json("queue") == {"error": {"code": "failed"}}
+    else:
+        assert "ana cannot list its queue" in output
+
+
 def test_a_member_stands_for_its_routed_domains_if_they_are_well_formed(server, daemon, driver):
     routes = {"a.example": ANA, "rosa.example": ROSA, "; rm -r /": ANA, "b.example": ANA}
     assert "meshd doesn't" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
