@@ -178,10 +178,12 @@ def test_the_audit_sees_that_a_domain_is_an_alias(net, audit):
     assert [audit(name)["servers"][0]["is_alias"] for name in (DOMAIN, f"shop.{DOMAIN}")] == [False, True]
 
 
-# --- Notices, while our own mail server is down ---
+# --- Absence notices ---
 
 
 def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
+    """SPEC 8.14. A local MTA would hide that the notice cannot be delivered."""
+
     def notify(domain):
         return job("absence-notice", kind="away", name="eva", address=f"eva@{domain}", duration_s=3700)
 
@@ -191,8 +193,9 @@ def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
         mail_server(ONE, "450 Later", first),
         mail_server(OWN6, "250 Ok", second),
         mail_server(TWO, "250 Ok", third),
+        mail_server("127.0.0.1", "250 Ok", []),
     ):
-        assert notify(DOMAIN) == {}
+        assert notify(DOMAIN) == {} and "MAIL FROM:<>" in second
         assert ("DATA" in first, f"RCPT TO:<eva@{DOMAIN}>" in first, "DATA" in second, third) == (
             False,
             True,
@@ -201,7 +204,7 @@ def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
         )
         assert notify(f"c.{DOMAIN}") == {} and "DATA" in third
         assert notify(f"a.{DOMAIN}") == f"{ONE}: 450 Later\n"
-    assert notify(f"none.{DOMAIN}") == failure("connection-refused", "127.0.0.1")
+    assert notify(f"none.{DOMAIN}")["failure"] == "no-mx"
 
 
 @pytest.mark.parametrize("server", [TWO, f"c.{DOMAIN}"])

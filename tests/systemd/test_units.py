@@ -158,6 +158,7 @@ def test_a_bounce_leaves_the_relay(community, ana):
     ana.sh(f"export MAIL_CONFIG={RELAY_CONFIG}; postsuper -e ALL && postqueue -f")
     (bounce,) = wait_until("the sender has a bounce", community.mail.bounces)
     assert RECIPIENT in bounce and "Hello!" not in bounce
+    wait_until("the expiry is logged", lambda: DOMAIN in ana.read(f"/var/spool/meshd-relay/{NET}/expired"))
     community.external.sh("rm /var/home/nico/Maildir/new/*")
     ana.sh("systemctl start postfix")
 

@@ -246,7 +246,7 @@ static void deliver_outside(struct delivery *delivery, const struct worker *work
 
 	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - LAST_SESSION_MS, &reason))
 		return;
-	delivery->skips_local_mta = worker->config->settings.exit_count > 0;
+	delivery->skips_local_mta |= worker->config->settings.exit_count > 0;
 	deliver(delivery, worker->config, strrchr(by_exit->to, '@') + 1, result);
 	if (result->error != JOB_OK && reason_is_set(&reason))
 		job_result_fail(result, JOB_ERROR_FAILED, reason);
@@ -403,6 +403,9 @@ void job_absence_notice(
 	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
 	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
 	compose(&delivery, worker, notice->address, text);
+	/* A local MTA would accept the notice even if port 25 is blocked, and nobody would be warned. */
+	delivery.skips_local_mta = true;
+	delivery.reason = failure_reason(FAILURE_NO_MX); /* until an address is tried */
 	deliver_outside(&delivery, worker, &delivery.message, result);
 	free(text);
 }
