@@ -88,6 +88,8 @@ static const struct metric {
                 "Time since mail from outside came through a relay that no probe reaches."},
         {RELAY, "relay_messages", "messages", NULL,
                 "Real messages that the relay has brought in the last 30 days."},
+        {RELAY, "relay_queue_lifetime_seconds", "queue_lifetime_s", NULL,
+                "How long the relay reports that it keeps queued mail."},
         {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL,
                 "1 if real mail keeps coming through the other relays only."},
         {RELAY, "relay_failure_state", "failure.outcome", current_state_only,
