@@ -126,6 +126,12 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	}
 }
 
+/* Lost mail leaves nothing to fix, but its owner must know. */
+static bool is_loss(enum finding_code code)
+{
+	return code == FINDING_MAIL_EXPIRED || code == FINDING_QUEUED_MAIL_LOST;
+}
+
 /*
  * Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. That
  * alerts fail cannot be told by an alert. An unreached relay is only advice, but it is the only sign of a
@@ -135,9 +141,7 @@ static bool deserves_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
-	if (warning->code == FINDING_MAIL_EXPIRED) /* nothing is left to fix, but the owner must know */
-		return true;
-	if (warning->code == FINDING_RELAY_UNREACHED)
+	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
 		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
 	       warning->code != FINDING_ALERT_NOT_SENT;
@@ -256,10 +260,20 @@ static bool continues_elsewhere(const struct alerts *alerts, const struct alert 
 	return false;
 }
 
+/* Tests whether the warning can end without being fixed: it ages out, a restart forgets it, or the mail
+ * expires. */
+static bool can_lapse(const struct alert *alert)
+{
+	enum finding_code code = finding_code_named(name_of(alert).text);
+
+	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
+	       code == FINDING_FRIEND_LEFT;
+}
+
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	if (!alert->is_failing)
-		return was_reported(alert) && is_over(alert, ctx, checks);
+		return was_reported(alert) && !can_lapse(alert) && is_over(alert, ctx, checks);
 	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
@@ -326,8 +340,9 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_ch
 		task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
-		bool ends_silently = !alert->is_in_request && is_over(alert, ctx, checks) &&
-		                     (!was_reported(alert) || continues_elsewhere(alerts, alert));
+		bool ends_silently =
+		        !alert->is_in_request && is_over(alert, ctx, checks) &&
+		        (!was_reported(alert) || can_lapse(alert) || continues_elsewhere(alerts, alert));
 
 		if (!is_wanted || ends_silently)
 			alert->since_s = 0;

@@ -307,8 +307,19 @@ static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
+static void lost_mail_is_alerted_and_never_called_resolved(void **state)
+{
+	(void)state;
+	warn(FINDING_QUEUED_MAIL_LOST);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(alerts.count, 0);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
+UNIT_MAIN(TEST(lost_mail_is_alerted_and_never_called_resolved),
+        TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
         TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
         TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),
         TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
