@@ -638,8 +638,6 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 	struct health_summary summary = {
 	        .state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks, EVIDENCE_BROKEN)};
 	const struct finding *untested = worst_diagnosis(checks, EVIDENCE_UNTESTED);
-	const struct finding *leaving =
-	        find_same(warnings->list, warnings->count, &(struct finding){.code = FINDING_LEAVING});
 	bool is_used = works_for_friends(ctx, inputs);
 
 	if (summary.cause == NULL)
@@ -650,8 +648,10 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 		summary = (struct health_summary){HEALTH_UNTESTED, untested};
 	else if (checks->count > 0)
 		summary.state = HEALTH_MAIL_ARRIVES;
-	else if (leaving != NULL)
-		summary = (struct health_summary){HEALTH_NEEDS_ATTENTION, leaving};
+	else if (ctx->settings->drain && !ctx->settings->relay)
+		summary = (struct health_summary){
+		        HEALTH_NEEDS_ATTENTION, find_same(warnings->list, warnings->count,
+		                                        &(struct finding){.code = FINDING_LEAVING})};
 	else if ((is_used || ctx->settings->publish) && needs_action(warnings))
 		summary.state = HEALTH_NEEDS_ATTENTION;
 	else if (is_used && ctx->settings->relay)

@@ -278,7 +278,7 @@ def wait_for_certificate_warning(machine, expected, days_ahead=0):
         details = {each["code"]: each.get("detail", "") for each in warnings}
         return details.get("certificate_unusable") == expected
 
-    wait_until(f"the certificate warning is {expected!r}", is_shown, SECONDS)
+    wait_until(f"the certificate warning is {expected!r}", is_shown)
 
 
 @pytest.mark.remedy("certificate_unusable")
