@@ -107,7 +107,7 @@ struct mx_view {
 	uint32_t ttl_s; /* only of an own domain: the longest that a name server gives; 0: unknown */
 };
 
-/* The way out. See health/outbound.h. */
+/* Outbound mail. See health/outbound.h. */
 struct outbound_view {
 	bool is_set_up, is_listening;
 	enum evidence_state state;
@@ -155,7 +155,7 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 /* Returns the MX of an own or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
 
-/* Return the state of the way out, and that of an own domain's SPF record. */
+/* Return the state of outbound mail, and that of an own domain's SPF record. */
 struct outbound_view core_view_outbound(const struct core *core);
 struct spf_health core_view_spf(const struct core *core, const char *domain);
 

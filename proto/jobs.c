@@ -172,6 +172,7 @@ static const struct field queue_result_fields[] = {
         LIST_FIELD(struct queue_result, domains, count, UINT_MAX, &queue_stats_schema, .skips_errors = true),
         LIST_FIELD(struct queue_result, outbound, outbound_count, UINT_MAX, &queue_stats_schema,
                 .is_optional = true),
+        FIELD(FIELD_FLAG, struct queue_result, lacks_smarthost, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct queue_result, lost_s, UINT32_MAX, .is_optional = true),
         LIST_FIELD(struct queue_result, lost, lost_count, UINT_MAX, &queue_stats_schema, .is_optional = true),
         LIST_FIELD(struct queue_result, expired, expired_count, UINT_MAX, &expiry_counter_schema,

@@ -247,6 +247,7 @@ struct queue_result {
 	 * Internet. */
 	struct queue_stats *outbound;
 	unsigned outbound_count;
+	bool lacks_smarthost; /* only for JOB_HOME_QUEUE: the server is known not to use the smarthost port */
 	/* Only of JOB_QUEUE: when the queue was last found deleted (0: never), and what was listed before. */
 	int64_t lost_s;
 	struct queue_stats *lost;

@@ -14,7 +14,8 @@
  * The outcomes of mail that the home's server sends through the smarthost port. In such a record `relay` is
  * the exit that has answered, or "" if there is none; `client` is the server; and `reply` is the exit's.
  */
-#define MESSAGE_SENT "sent"
+#define MESSAGE_SENT "sent"                 /* the exit has queued it */
+#define MESSAGE_SEND_BOUNCED "send-bounced" /* the exit returned it later; `reply` is from the bounce */
 #define MESSAGE_SEND_DEFERRED "send-deferred"
 #define MESSAGE_SEND_REFUSED "send-refused"
 #define MESSAGE_REWRITTEN "rewritten" /* its cause, if `sender` was replaced by postmaster */

@@ -2,6 +2,7 @@
 #include "agent/control/json_outbound.h"
 
 #include "agent/control/json_fields.h"
+#include "proto/ingress/bounces.h"
 
 /* Sets the age of `time_s`, which is on a wall clock. Sets nothing if that is 0. */
 static void set_age(json_t *object, const char *name, const struct node_view *node, int64_t time_s)
@@ -103,6 +104,16 @@ static json_t *spf_object(const struct core *core, const char *domain)
 	return object;
 }
 
+static void add_recent_mail(json_t *object, const struct node_view *node, const struct bounces *bounces)
+{
+	struct outbound_day recent = bounces_recent(bounces, node->now.wall_ms / 1000);
+	json_t *bounced = events_object(node, recent.bounces, bounces->last_s);
+
+	set_count(object, "recent_messages", recent.messages);
+	set_reason(bounced, &bounces->reason);
+	set(object, "recent_bounces", bounced);
+}
+
 static void add_server(json_t *object, const struct node_view *node, const struct smarthost_status *port)
 {
 	json_t *failed = events_object(node, port->failed_logins, port->failed_login_s);
@@ -114,6 +125,7 @@ static void add_server(json_t *object, const struct node_view *node, const struc
 	set(object, "failed_logins", failed);
 	set_reason(deferred, &port->deferred_reason);
 	set(object, "deferrals", deferred);
+	add_recent_mail(object, node, &port->bounces);
 }
 
 void json_add_outbound(json_t *status, const struct core *core)

@@ -8,7 +8,7 @@
 
 #include "proto/core_view.h"
 
-/* Adds the field to `status`, if the way out is set up. */
+/* Adds the field to `status`, if outbound mail is set up. */
 void json_add_outbound(json_t *status, const struct core *core);
 
 /* Returns a new array of the addresses from which a friend with a card sends as an exit. */

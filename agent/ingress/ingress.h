@@ -16,7 +16,7 @@
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
  *   records.c         the quarantine, messages.log and the counts for each relay
- *   smarthost.c       the way out: the port through which the home's server sends
+ *   smarthost.c       outbound mail: the port through which the home's server sends
  *
  * Below these are listen.c and stream.c (sockets and TLS), transparent.c (connections from the client's
  * address) and confine.c (seccomp). All decisions are made in proto/ingress.

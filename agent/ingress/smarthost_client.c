@@ -8,6 +8,7 @@
 #include "agent/ingress/exit_link.h"
 #include "agent/ingress/records.h"
 #include "agent/ingress/stream.h"
+#include "proto/ingress/bounces.h"
 #include "proto/util/alloc.h"
 #include "store/message_log.h"
 
@@ -78,6 +79,9 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 		for (unsigned i = 0; i < client->accepted_count; i++)
 			log_recipient(client, client->accepted[i].text, answer);
 	}
+	if (session->request == SUBMIT_END && is_accepted)
+		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
+		        client->accepted_count, time(NULL));
 	exits_note_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));
 	client->ingress->is_status_dirty = true;
 }

@@ -12,9 +12,12 @@
 #include "agent/ingress/records.h"
 #include "agent/ingress/server_monitor.h"
 #include "agent/ingress/transparent.h"
+#include "proto/ingress/bounces.h"
+#include "proto/ingress/exits.h"
 #include "proto/ingress/public_clients.h"
 #include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
+#include "store/message_log.h"
 
 enum { DISK_TEST_INTERVAL_MS = 10 * 60000 };
 
@@ -115,6 +118,33 @@ static bool quarantine_withheld(struct transaction *transaction)
 	return true;
 }
 
+/* Logs an outbound recipient that has bounced. The original sender is the recipient of the bounce. */
+static void log_bounce(const struct transaction *transaction, const struct dsn_failure *failure)
+{
+	struct message_record record =
+	        make_record(transaction, failure->recipient, (struct verdict){0}, failure->diagnostic.text);
+
+	memcpy(record.sender, transaction->session->envelope.recipient, sizeof record.sender);
+	snprintf(record.outcome, sizeof record.outcome, MESSAGE_SEND_BOUNCED);
+	records_log(transaction->ingress, &record);
+}
+
+/* Counts and logs the failures in an exit's notification. */
+static void record_bounce(const struct transaction *transaction)
+{
+	uint8_t *start = allocate(DSN_SCANNED_MAX, 1);
+	ssize_t length = pread(transaction->spool.fd, start, DSN_SCANNED_MAX, 0);
+	struct bytes report = dsn_find_report(bytes_of(start, length > 0 ? (size_t)length : 0));
+	struct dsn_failure failure;
+
+	for (unsigned i = 0; i < RECIPIENTS_MAX && dsn_next_failure(&report, &failure); i++) {
+		if (i == 0)
+			bounces_record(&transaction->ingress->status.smarthost.bounces, &failure, time(NULL));
+		log_bounce(transaction, &failure);
+	}
+	free(start);
+}
+
 /* --- Verdicts --- */
 
 static bool has_message(const struct transaction *transaction)
@@ -147,10 +177,15 @@ static void accept_request(struct transaction *transaction)
 	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
 
 	if (transaction->taken_count > 0) {
+		bool is_bounce = exits_is_notification(
+		        &ingress->status.smarthost, transaction->relay->key, &transaction->session->envelope);
+
+		if (is_bounce)
+			record_bounce(transaction);
 		public_clients_record(&ingress->status.public_clients, ingress->settings, transaction->relay,
 		        origin, time(NULL));
 		records_count(ingress, transaction->relay->key, time(NULL),
-		        origin->is_live ? 0 : transaction->taken_count);
+		        origin->is_live || is_bounce ? 0 : transaction->taken_count);
 	}
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }

@@ -177,9 +177,11 @@ static void on_logged(void *context, const struct message_record *record)
 		json_object_set_new(message, "attempts",
 		        json_integer(take_earlier_attempts(collector->list, message) + 1));
 	} else if (has_outcome(record, OUTCOME_DELIVERED) || has_outcome(record, OUTCOME_REFUSED) ||
-	           strcmp(record->outcome, MESSAGE_SENT) == 0 ||
+	           strcmp(record->outcome, MESSAGE_SEND_BOUNCED) == 0 ||
 	           strcmp(record->outcome, MESSAGE_SEND_REFUSED) == 0) {
 		message = message_of(record, record->outcome);
+	} else if (strcmp(record->outcome, MESSAGE_SENT) == 0) {
+		message = message_of(record, "handed_over");
 	} else if (has_outcome(record, OUTCOME_QUARANTINED) &&
 	           !is_in_quarantine(collector->trace->paths, record)) {
 		message = message_of(record, "left_quarantine");

@@ -187,8 +187,6 @@ static void set_conditions(json_t *values, const json_t *view)
 
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
 	json_object_set_new(values, "if foreign_vpn", json_boolean(has_foreign_vpn));
-	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "outbound") != NULL));
-	json_object_set_new(values, "if no_smarthost", json_boolean(field_object(view, "outbound") == NULL));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",

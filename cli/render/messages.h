@@ -29,7 +29,6 @@
  * which this server would refuse:
  *
  *   known_vpn      `meshctl service` can start the VPN; foreign_vpn is the opposite
- *   smarthost      the smarthost port is set up; no_smarthost is the opposite
  *   no_address     meshd knows no public address of this server
  *   no_detail      the finding has no detail
  *   no_relay       this server does not offer to relay

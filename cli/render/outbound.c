@@ -49,8 +49,8 @@ static void add_last_message(json_t *lines, const json_t *outbound)
 {
 	if (json_object_get(outbound, "sent_age_s") != NULL)
 		add_line(lines,
-		        json_sprintf(
-		                _("An exit took its last message %s."), ago(outbound, "sent_age_s").text),
+		        json_sprintf(_("It last handed a message to an exit %s."),
+		                ago(outbound, "sent_age_s").text),
 		        NULL);
 	else if (json_object_get(outbound, "login_age_s") != NULL)
 		add_line(lines,
@@ -60,6 +60,24 @@ static void add_last_message(json_t *lines, const json_t *outbound)
 	else
 		add_sentence(lines,
 		        _("It has sent nothing yet. To see its settings, type: meshctl setup outbound"));
+}
+
+static void add_recent_mail(json_t *lines, const json_t *outbound)
+{
+	const json_t *bounces = field_object(outbound, "recent_bounces");
+	long long messages = field_integer(outbound, "recent_messages");
+	long long bounced = field_integer(bounces, "count");
+
+	if (messages > 0 || bounced > 0)
+		add_line(lines,
+		        json_sprintf(
+		                ngettext("Last 7 days: %lld message, %lld bounced.",
+		                        "Last 7 days: %lld messages, %lld bounced.", (unsigned long)messages),
+		                messages, bounced),
+		        NULL);
+	if (bounced > 0)
+		add_line(lines, json_sprintf(_("The last bounce arrived %s:"), ago(bounces, "age_s").text),
+		        bounces);
 }
 
 static void add_server(json_t *paragraphs, const json_t *outbound)
@@ -76,6 +94,7 @@ static void add_server(json_t *paragraphs, const json_t *outbound)
 		        json_sprintf(_("Deferrals since then: %lld. The last was %s:"),
 		                field_integer(deferrals, "count"), ago(deferrals, "age_s").text),
 		        deferrals);
+	add_recent_mail(lines, outbound);
 	if (field_integer(failed, "count") > 0)
 		add_line(lines,
 		        json_sprintf(_("Failed logins: %lld. The last was %s, from %s."),
@@ -151,16 +170,13 @@ static void add_report(json_t *lines, const json_t *report)
 static void add_exit(json_t *paragraphs, const json_t *exit)
 {
 	const json_t *report = field_object(exit, "report");
+	/* A probe shows only that the exit accepts mail, so a working exit gets facts but no verdict. */
 	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("The exit %s"), field_word(exit, "name")),
-	        field_text(exit, "state"));
+	        field_equals(exit, "state", "broken") ? "broken" : "");
 
 	add_answers(lines, exit);
 	if (report != NULL)
 		add_report(lines, report);
-	else if (field_flag(field_object(exit, "probe"), "is_accepted"))
-		add_sentence(
-		        lines, _("It reports nothing, like version 1.0. So mail that is stuck there can't be "
-		                 "seen, and it carries no bounces."));
 	json_decref(lines);
 }
 
@@ -261,8 +277,7 @@ void print_outbound(FILE *out, const json_t *view)
 	json_t *paragraphs = outbound_paragraphs_new(view);
 
 	if (json_array_size(paragraphs) > 0)
-		fprintf(out, _("The way out: %s\n"),
-		        evidence_word(field_text(field_object(view, "outbound"), "state")));
+		fprintf(out, "%s\n", _("Outbound mail"));
 	for (size_t i = 0; i < json_array_size(paragraphs); i++)
 		print_paragraph(out, json_array_get(paragraphs, i));
 	json_decref(paragraphs);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The way out, as `meshctl status` and the page word it: the server's last message, each exit, and SPF.
+ * Outbound mail, as `meshctl status` and the page word it: the server's last message, each exit, and SPF.
  * `view` is meshd's answer to `status`.
  */
 #pragma once
@@ -9,8 +9,9 @@
 #include <stdio.h>
 
 /*
- * Returns a new array of paragraphs; an empty one if the way out is not set up. Each has a "title", a "state"
- * of evidence, and "lines". Each line has a "text", and a "quotation" of another party, which may be "".
+ * Returns a new array of paragraphs; an empty one if outbound mail is not set up. Each has a "title", a
+ * "state" of evidence, and "lines". Each line has a "text", and a "quotation" of another party, which may be
+ * "".
  */
 json_t *outbound_paragraphs_new(const json_t *view);
 

@@ -18,11 +18,14 @@ static const struct code_text state_texts[] = {
         {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
         {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
         {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
-        {"sent", N_("Sent: your server handed it over, and the exit %s accepted it.")},
+        {"handed_over", N_("Handed over: the exit %s accepted it into its queue. If delivery fails, the "
+                           "sender gets a bounce.")},
+        {"send-bounced", N_("Bounced: the exit %s could not deliver it.")},
         {"send-deferred", N_("Not sent yet: your server was told to try again later.")},
         {"send-refused", N_("Not sent: it was refused, so your server returns it to its sender.")},
         {"queued", N_("Queued at %s.")},
-        {"queued_outbound", N_("On its way out: the exit %s has it, and tries for five days.")},
+        {"queued_outbound",
+                N_("Not delivered yet: it is queued at the exit %s, which retries for five days.")},
         {"on_hold", N_("On hold at %s.")},
         {NULL, NULL},
 };
@@ -54,7 +57,7 @@ static void print_message(FILE *out, const json_t *message)
 	print_state(out, INDENT, state_texts, message);
 	if (is_queued)
 		fprintf(out, _("  Its queue ID there: %s\n"), id);
-	if (client[0] != '\0')
+	if (client[0] != '\0' && strcmp(state, "send-bounced") != 0)
 		fprintf(out, _("  The client was %s.\n"), client);
 	if (field_equals(message, "cause", "rewritten"))
 		fprintf(out, "%*s%s\n", INDENT, "",

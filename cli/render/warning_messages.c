@@ -70,16 +70,45 @@ const struct message_template warning_templates[] = {
                              "alert_to and alert_command in meshd.conf.\nThen run: meshctl check"),
         },
         {
+                .code = "outbound_bounces",
+                .headline = N_("OUTBOUND MAIL IS BOUNCING"),
+                .text = N_("Your exits have returned {count} messages as undeliverable. The last was for "
+                           "{host}."),
+                .quote = N_("The reason given:"),
+                .remedy = N_("fix the cause, then send another message to {host}. That clears this warning, "
+                             "as do three days without a bounce.\n"
+                             "To list the messages, run: meshctl trace {host}"),
+        },
+        {
                 .code = "outbound_stuck",
-                .headline = N_("MAIL THAT YOU SEND IS STUCK"),
-                .text = N_("Your mail server can't hand mail from {domain} to the friends who send it out. "
-                           "Messages in its queue: {count}. After some days they bounce."),
+                .detail = "no_smarthost",
+                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
+                .text = N_("Your mail server's smarthost setting no longer points to port 925, so outbound "
+                           "mail bypasses your exits."),
+        },
+        {
+                .code = "outbound_stuck",
+                .detail = "login",
+                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
+                .text = N_("The last {count} logins at port 925 failed. Your mail server can't send until it "
+                           "logs in."),
+        },
+        {
+                .code = "outbound_stuck",
+                .detail = "deferred",
+                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
+                .text = N_("The last {count} attempts to hand mail to an exit were deferred. Your mail "
+                           "server will bounce that mail after a few days."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("{if no_smarthost}ask those friends to type: meshctl doctor\n"
-                             "{if no_smarthost}They need a running relay, and an outbound_limit that is not "
-                             "used up.\n"
-                             "{if smarthost}apply the settings printed by: meshctl setup outbound\n"
-                             "Then type: sendmail -q; meshctl check"),
+        },
+        {
+                .code = "outbound_stuck",
+                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
+                .text = N_("Outbound mail is stuck in your mail server's queue ({count} waiting) and will "
+                           "bounce after a few days."),
+                .quote = N_("The last attempt ended with:"),
+                .remedy = N_("apply the settings printed by: meshctl setup outbound\n"
+                             "Then flush your server's queue. For Postfix and Exim, run: sendmail -q"),
         },
         {
                 .code = "outbound_incomplete",

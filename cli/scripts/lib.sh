@@ -578,7 +578,7 @@ member_name() {
 	printf '%.16s.%s\n' "$key" "${pools%% *}"
 }
 
-# --- The way out ---
+# --- Outbound mail ---
 
 named_exits() {
 	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs

@@ -60,7 +60,7 @@ remove_relay() {
 	info "The relay is removed. Port 25 is closed now."
 }
 
-# --- The way out ---
+# --- Outbound mail ---
 
 # warn_of_closing: the server's own settings are the operator's to change. At a terminal, asks.
 warn_of_closing() {

@@ -33,9 +33,7 @@ void page_write_outbound(FILE *out, const json_t *status)
 	json_t *paragraphs = outbound_paragraphs_new(status);
 
 	if (json_array_size(paragraphs) > 0) {
-		html(out, "<section id='outbound'><h2>%s", _("The way out"));
-		write_state(out, field_text(field_object(status, "outbound"), "state"));
-		html(out, "</h2><div class='columns'>\n");
+		html(out, "<section id='outbound'><h2>%s</h2><div class='columns'>\n", _("Outbound mail"));
 		for (size_t i = 0; i < json_array_size(paragraphs); i++)
 			write_paragraph(out, json_array_get(paragraphs, i));
 		html(out, "</div></section>\n");

@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/outbound.h"
 
-enum { STUCK_WARNED_S = 3600 }; /* longer than greylisting takes */
+#include "proto/ingress/bounces.h"
+
+enum {
+	STUCK_WARNED_S = 3600,        /* longer than greylisting takes */
+	FAILURES_WARNED = 3,          /* consecutive deferrals or failed logins at the smarthost port */
+	FAILURES_RECENT_S = 7 * 3600, /* Exim retries at least every 6 hours */
+};
 
 static const struct smarthost_status *port_of(const struct health_inputs *inputs)
 {
@@ -129,15 +135,43 @@ static enum evidence_state best_exit_state(const struct context *ctx, const stru
 	return best;
 }
 
-static enum evidence_state port_state(const struct health_inputs *inputs)
+/* Why the server's mail is not reaching an exit. */
+struct stoppage {
+	const char *detail; /* for FINDING_OUTBOUND_STUCK; NULL: nothing is known to be wrong */
+	uint64_t count;
+	const struct reason *reason; /* may be NULL */
+};
+
+/* Only a Postfix on this host shows us its queue. For other servers, the smarthost port is the evidence. */
+static struct stoppage find_stoppage(const struct context *ctx, const struct health_inputs *inputs)
 {
 	const struct smarthost_status *port = port_of(inputs);
+	const struct queue_monitor *queue = inputs->own_queue;
+	int64_t recent_s = ctx->now.wall_ms / 1000 - FAILURES_RECENT_S;
+
+	if (queue->leaving_count > 0)
+		return (struct stoppage){"queued", queue->leaving[0].count, &queue->leaving[0].reason};
+	/* Without an earlier login from this host, setup is unfinished or the sender is in a container. */
+	if (queue->lacks_smarthost && address_is_loopback(&port->login_client))
+		return (struct stoppage){"no_smarthost", 0, NULL};
+	if (port->failed_logins >= FAILURES_WARNED && port->failed_login_s >= recent_s)
+		return (struct stoppage){"login", port->failed_logins, NULL};
+	if (port->deferrals >= FAILURES_WARNED && port->deferred_s >= recent_s)
+		return (struct stoppage){"deferred", port->deferrals, &port->deferred_reason};
+	return (struct stoppage){.detail = NULL};
+}
+
+static enum evidence_state port_state(const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct smarthost_status *port = port_of(inputs);
+	int64_t now_s = ctx->now.wall_ms / 1000;
+	struct outbound_day recent = bounces_recent(&port->bounces, now_s);
 
 	if (!outbound_is_listening(inputs))
 		return inputs->ingress->is_known ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
-	if (inputs->own_queue->outbound.count > 0)
+	if (find_stoppage(ctx, inputs).detail != NULL || bounces_are_repeated(&port->bounces, now_s))
 		return EVIDENCE_BROKEN;
-	return port->sent_s != 0 && port->deferrals == 0 ? EVIDENCE_PROVEN : EVIDENCE_UNTESTED;
+	return recent.messages > recent.bounces && port->deferrals == 0 ? EVIDENCE_PROVEN : EVIDENCE_UNTESTED;
 }
 
 static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
@@ -147,7 +181,7 @@ static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
 
 enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs)
 {
-	enum evidence_state state = worse(port_state(inputs), best_exit_state(ctx, inputs));
+	enum evidence_state state = worse(port_state(ctx, inputs), best_exit_state(ctx, inputs));
 
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
 		state = worse(state, outbound_spf(ctx, inputs, ctx->settings->domains[i].text).state);
@@ -215,24 +249,37 @@ static void check_spf(struct survey *survey, const char *domain)
 	finding->address = health.address;
 }
 
-static void check_own_queue(struct survey *survey)
+static void check_server(struct survey *survey)
 {
-	const struct queue_stats *queued = &survey->inputs->own_queue->outbound;
+	const struct stoppage stoppage = find_stoppage(survey->ctx, survey->inputs);
 	struct finding *finding;
 
-	if (queued->count == 0)
+	if (stoppage.detail == NULL)
 		return;
-	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, &queued->reason);
-	finding_set_name(finding->domain, queued->domain);
-	finding->count = queued->count;
+	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, stoppage.reason);
+	finding->detail = stoppage.detail;
+	finding->count = stoppage.count;
+}
+
+static void check_bounces(struct survey *survey)
+{
+	const struct bounces *bounces = &port_of(survey->inputs)->bounces;
+	struct finding *finding;
+
+	if (!bounces_are_repeated(bounces, survey->ctx->now.wall_ms / 1000))
+		return;
+	finding = survey_add(survey, FINDING_OUTBOUND_BOUNCES, NULL, &bounces->reason);
+	finding_set_name(finding->host, mail_address_domain(bounces->recipient).text);
+	finding->count = bounces->series;
 }
 
 void outbound_warnings_add(struct survey *survey)
 {
-	check_own_queue(survey);
 	if (!outbound_is_set_up(survey->ctx, survey->inputs))
 		return;
 	check_port(survey);
+	check_server(survey);
+	check_bounces(survey);
 	for (unsigned i = 0; i < survey->settings->exit_count; i++)
 		check_exit(survey, i);
 	for (unsigned i = 0; i < survey->settings->domain_count; i++)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The way out: whether the mail that the home's server sends can leave through our exits (SPEC 9.11).
+ * Judges whether outbound mail from the home's server can leave through our exits (SPEC 9.11).
  *
  * No single test proves that. An exit accepts a message before it knows that the receiver will, and a
  * message to ourselves never leaves the exit. So the parts are judged and shown separately: the smarthost
@@ -47,10 +47,10 @@ struct spf_health outbound_spf(
 bool outbound_is_listening(const struct health_inputs *inputs);
 
 /*
- * Judges the whole. It is broken if the port, all exits or an SPF record is. It is proven only once an exit
- * has taken a message of the server, and none has been deferred since.
+ * Judges the whole. It is broken if the port, all exits or an SPF record is, or if mail is stuck or keeps
+ * bouncing. It is proven only if a recent message has not bounced, and the latest was not deferred.
  */
 enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs);
 
-/* Adds the warnings about the way out, also about that which version 1.0 has set up. */
+/* Adds the warnings about outbound mail. */
 void outbound_warnings_add(struct survey *survey);

@@ -125,6 +125,14 @@ static bool is_sent(const struct exchange_result *result)
 	return result->step == STEP_MESSAGE && exit_reply_code(result) == EXIT_ACCEPTED;
 }
 
+bool exits_is_notification(
+        const struct smarthost_status *status, const uint8_t relay[KEY_SIZE], const struct envelope *envelope)
+{
+	/* A message that the exit received over SMTP has a client, so an outsider cannot forge this. */
+	return envelope->sender[0] == '\0' && envelope->origin.address.length == 0 &&
+	       find_contact(status, relay) < status->exit_count;
+}
+
 void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
         const struct exchange_result *result, int64_t now_s)
 {

@@ -59,6 +59,10 @@ unsigned exit_reply_code(const struct exchange_result *result);
  */
 bool exit_reply_prevails(const struct exchange_result *result, const struct exchange_result *earlier);
 
+/* Tests whether a message that `relay` delivers is a notification written by one of our exits. */
+bool exits_is_notification(const struct smarthost_status *status, const uint8_t relay[KEY_SIZE],
+        const struct envelope *envelope);
+
 /* Notes how the exit with this key has answered, unless `status` has no entry for it. */
 void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
         const struct exchange_result *result, int64_t now_s);

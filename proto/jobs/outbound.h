@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The requests and results of the jobs that test the way out (health/outbound.h). Pure.
+ * The requests and results of the jobs that test outbound mail (health/outbound.h). Pure.
  */
 #pragma once
 

@@ -11,6 +11,23 @@ static const struct field exit_contact_fields[] = {
 };
 static const struct schema exit_contact_schema = {SCHEMA(struct exit_contact, exit_contact_fields)};
 
+static const struct field day_fields[] = {
+        FIELD(FIELD_UINT, struct outbound_day, day, UINT32_MAX),
+        FIELD(FIELD_UINT, struct outbound_day, messages, UINT32_MAX),
+        FIELD(FIELD_UINT, struct outbound_day, bounces, UINT32_MAX),
+};
+static const struct schema day_schema = {SCHEMA(struct outbound_day, day_fields)};
+
+static const struct field bounces_fields[] = {
+        ARRAY_FIELD(struct bounces, days, day_count, OUTBOUND_DAYS, &day_schema),
+        FIELD(FIELD_UINT, struct bounces, series, UINT32_MAX),
+        FIELD(FIELD_UINT, struct bounces, last_s, INT64_MAX),
+        FREE_TEXT_FIELD(struct bounces, recipient),
+        REASON_FIELD(struct bounces, reason),
+        FIELD(FIELD_UINT, struct bounces, retried_s, INT64_MAX),
+};
+static const struct schema bounces_schema = {SCHEMA(struct bounces, bounces_fields)};
+
 static const struct field smarthost_status_fields[] = {
         FLAG_FIELD(struct smarthost_status, is_open),
         REASON_FIELD(struct smarthost_status, listen_reason),
@@ -24,5 +41,7 @@ static const struct field smarthost_status_fields[] = {
         FIELD(FIELD_UINT, struct smarthost_status, deferred_s, INT64_MAX),
         REASON_FIELD(struct smarthost_status, deferred_reason),
         ARRAY_FIELD(struct smarthost_status, exits, exit_count, EXITS_MAX, &exit_contact_schema),
+        FIELD(FIELD_RECORD, struct smarthost_status, bounces, 0, .element = &bounces_schema,
+                .is_appended = true),
 };
 const struct schema smarthost_status_schema = {SCHEMA(struct smarthost_status, smarthost_status_fields)};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the ingress reports about the way out (SPEC 9.11): its smarthost port, the server's use of it, and the
- * exits. It is part of struct ingress_status. Times are seconds since 1970; 0 means never.
+ * What the ingress reports about outbound mail (SPEC 9.11): its smarthost port, the server's use of it, and
+ * the exits. It is part of struct ingress_status. Times are seconds since 1970; 0 means never.
  */
 #pragma once
 
@@ -17,6 +17,25 @@ struct exit_contact {
 	bool is_unreachable;  /* it gave no reply */
 	struct reason answer; /* its reply, or why there was none */
 	int64_t sent_s;       /* when it last took a message */
+};
+
+enum { OUTBOUND_DAYS = 7 };
+
+struct outbound_day {
+	uint32_t day;      /* since 1970, in UTC */
+	uint32_t messages; /* accepted by an exit */
+	uint32_t bounces;  /* returned by an exit */
+};
+
+/* See ingress/bounces.h. */
+struct bounces {
+	struct outbound_day days[OUTBOUND_DAYS]; /* indexed by the day modulo OUTBOUND_DAYS */
+	unsigned day_count;
+	uint32_t series; /* bounces in the latest series */
+	int64_t last_s;
+	char recipient[REASON_SIZE]; /* in the last bounce */
+	struct reason reason;
+	int64_t retried_s; /* the first message to that recipient's domain since then */
 };
 
 struct smarthost_status {
@@ -37,6 +56,8 @@ struct smarthost_status {
 	/* Each exit that can be used: it is named and allowed, and its pin is known. */
 	struct exit_contact exits[EXITS_MAX];
 	unsigned exit_count;
+
+	struct bounces bounces;
 };
 
 extern const struct schema smarthost_status_schema;

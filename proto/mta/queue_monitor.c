@@ -60,8 +60,8 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domain_count = count;
 	drop_unmonitored(queue);
 	if (count == 0) { /* without domains no listing runs, so these would stay stale */
-		queue->lacks_space = queue->is_failing = queue->is_blind = false;
-		queue->outbound.count = queue->leaving_count = queue->lost_count = 0;
+		queue->lacks_smarthost = queue->lacks_space = queue->is_failing = queue->is_blind = false;
+		queue->leaving_count = queue->lost_count = 0;
 		queue->lost_s = 0;
 	}
 }
@@ -104,8 +104,7 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	queue->list = array_copy(listing->domains, listing->count, sizeof *queue->list);
 	queue->count = sorted_dedupe(queue->list, listing->count, sizeof *queue->list, by_name);
 	drop_unmonitored(queue);
-	queue->outbound =
-	        listing->outbound_count > 0 ? listing->outbound[0] : (struct queue_stats){.count = 0};
+	queue->lacks_smarthost = listing->lacks_smarthost;
 	free(queue->leaving);
 	queue->leaving = array_copy(listing->outbound, listing->outbound_count, sizeof *queue->leaving);
 	queue->leaving_count = listing->outbound_count;

@@ -21,11 +21,10 @@
 struct queue_monitor {
 	struct queue_stats *list; /* sorted by domain; only domains with queued mail */
 	unsigned count;
-	/* Mail of one domain that is deferred on its way out through friends; count 0: none. */
-	struct queue_stats outbound;
 	struct queue_stats *leaving; /* all deferred outbound mail, by the sender's domain */
 	unsigned leaving_count;
 	uint64_t lifetime_s;  /* for how long the MTA keeps mail; 0: unknown */
+	bool lacks_smarthost; /* see struct queue_result */
 	bool lacks_space;     /* the file system of the queue is nearly full */
 	bool is_failing;      /* the latest listing failed or was incomplete: `list` may miss mail */
 	bool is_blind;        /* the latest listing failed altogether, so no quota can be enforced */

@@ -12,7 +12,7 @@ NOW = int(time.time())
 HOUR = 3600
 ANA = {"name": "ana", "key": "a" * 58, "is_self": False, "is_friend": True}
 QUEUED = {"id": "Q1", "time": NOW - 60, "age_s": 60, "sender": "", "recipient": "marta@luz.example"}
-SENDING = ["send-deferred", "send-deferred", "send-refused", "sent"]
+SENDING = ["send-deferred", "send-deferred", "send-refused", "sent", "send-bounced"]
 
 
 def record(number, hours_ago, outcome, recipient="marta@luz.example"):
@@ -99,4 +99,5 @@ def test_why_does_not_advise_to_claim_the_domain_of_an_address(server, daemon):
 
 
 def test_mail_that_the_server_has_sent_is_listed_too(trace):
-    assert [state for state in trace("eva@luz.example") if state != "queued"] == SENDING[1:]
+    states = [state for state in trace("eva@luz.example") if state != "queued"]
+    assert states == ["send-deferred", "send-refused", "handed_over", "send-bounced"]

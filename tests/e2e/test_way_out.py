@@ -145,13 +145,13 @@ def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
     wait_for_message(community, "by Postfix")
 
 
-def test_the_screens_show_the_way_out(community, luz):
+def test_the_screens_show_outbound_mail(community, luz):
     wait_until("it is proven", lambda: community.check("luz")["outbound"]["state"] == "proven", SECONDS, 2)
     schema.check("status", luz.sh("meshctl --json status"))
     schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
     screen = luz.sh("meshctl status")
-    assert "An exit took its last message" in screen and "PTR and HELO name are right" in screen
-    assert "the exit vps accepted it" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
+    assert "Last 7 days: 1 message, 0 bounced" in screen and "PTR and HELO name are right" in screen
+    assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
     community.wait_for_status("luz", "You have used 1 of your 200 recipients")  # and the probes none
     assert luz.sh("meshctl setup outbound --dry-run") == "Nothing is missing.\n"
 
@@ -167,6 +167,41 @@ def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
     wait_for_message(community, "stuck")
 
 
+def test_a_mistyped_address_is_reported_without_a_warning(community, luz):
+    luz.run("sendmail", "-f", MARTA, "nadie@outside.example", input=message("mistyped"))
+    screen = community.wait_for_status("luz", "3 messages, 1 bounced")
+    assert "550 5.1.1" in screen and "kept" not in screen
+    assert "outbound_bounces" not in findings(community)
+    assert "Bounced: the exit vps" in luz.sh("meshctl trace nadie@outside.example")
+
+
+@pytest.mark.remedy("outbound_bounces")
+def test_a_receiver_rejects_everything(community, luz):
+    community.external.sh("postconf -e smtpd_data_restrictions=reject; postfix reload")
+    for _ in range(3):
+        send_by_postfix(community, luz, "rejected")
+    community.wait_for_status("luz", "6 messages, 4 bounced")
+    luz.sh(f"systemctl restart {INGRESS}")
+    finding = check_for(community, "outbound_bounces")
+    assert "554 5.7.1" in finding["reason"] and community.status("luz")["outbound"]["state"] == "broken"
+    assert luz.sh(re.search(r"run: (.*)", finding["remedy"])[1]).count("Bounced:") == 4
+    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    send_by_postfix(community, luz, "accepted again")
+    wait_for_message(community, "accepted again")
+    check_until_gone(community, "outbound_bounces")
+
+
+def test_a_suite_resets_relayhost(community, luz):
+    luz.sh("postconf -X relayhost; systemctl reload postfix")
+    check_for(community, "outbound_stuck/no_smarthost")
+    luz.run("sendmail", "-f", "cron@other.example", EXTERNAL_SENDER, input=signed_message(luz, "reset"))
+    check_for(community, "outbound_stuck/queued")
+    way_out.set_up(community, "luz")
+    luz.sh("sendmail -q")
+    wait_for_message(community, "reset")
+    check_until_gone(community, "outbound_stuck")
+
+
 @pytest.mark.remedy("outbound_stuck")
 def test_a_wrong_password_keeps_the_mail(community, luz):
     luz.sh("sed -i s/mesh:/mesh:x/ /etc/postfix/smarthost; systemctl reload postfix")
@@ -174,7 +209,7 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     remedy = check_for(community, "outbound_stuck")["remedy"]
     community.wait_for_status("luz", "Failed logins: 1.")
     way_out.type_commands(luz, community.type("luz", re.search(r"printed by: (.*)", remedy)[1]))
-    community.type("luz", re.search(r"Then type: (.*)", remedy)[1])
+    community.type("luz", re.search(r"run: (.*)", remedy)[1])
     wait_for_message(community, "wrong password")
 
 
@@ -343,5 +378,5 @@ def test_undo_asks_before_it_closes_the_port(community, luz):
     assert luz.sh("ss -Hlnt 'sport = :925'")
     assert "First remove that smarthost" in luz.sh("meshctl undo outbound </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
-    wait_until("status has no way out", lambda: "outbound" not in community.status("luz"), SECONDS, 2)
+    wait_until("status omits outbound mail", lambda: "outbound" not in community.status("luz"), SECONDS, 2)
     assert "nothing to undo" in luz.sh("meshctl undo outbound", check=False)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/ingress/admission.h"
+#include "proto/ingress/dsn.h"
 #include "proto/ingress/verdict.h"
 #include "proto/wire/canary.h"
 #include "tests/fuzz/fuzz.h"
@@ -136,6 +137,7 @@ static void check_message(struct bytes spooled)
 	uint8_t *stream = allocate(2 * spooled.length + sizeof ".\r\n", 1);
 	uint8_t *decoded = allocate(2 * spooled.length + sizeof ".\r\n", 1), token[CANARY_TOKEN_SIZE];
 	struct header_counter passes = {.line = "X-Loop: a\n"};
+	struct dsn_failure failure;
 	enum data_state state = DATA_LINE_START;
 	bool is_line_start = true;
 	size_t length = data_encode(&is_line_start, spooled, stream);
@@ -150,6 +152,8 @@ static void check_message(struct bytes spooled)
 	INVARIANT(state == DATA_END && rest.length == 0 && bytes_equal(bytes_of(decoded, length), spooled));
 	header_counter_feed(&passes, spooled);
 	canary_find_token(spooled, token);
+	for (struct bytes report = dsn_find_report(spooled); dsn_next_failure(&report, &failure);)
+		INVARIANT(strchr(failure.diagnostic.text, '\n') == NULL);
 	free(stream);
 	free(decoded);
 }

@@ -84,7 +84,7 @@ class TestPostfix(HomeSuite):
         assert len(wait_until("one counts as stuck", lambda: listing()["stuck"]["times_s"])) == 1
         assert listing()["lifetime_s"] > 0 and listing()["free_kib"] > 0
 
-    def test_the_driver_counts_mail_that_is_stuck_on_its_way_out_through_friends(self, mta):
+    def test_the_driver_counts_mail_that_is_not_reaching_an_exit(self, mta):
         def outbound():
             return mta.driver("list-home-queue", "rosa.test")["outbound"]
 
@@ -94,8 +94,13 @@ class TestPostfix(HomeSuite):
         mta.sendmail("x@sender.example", "x@far.example")
         wait_until("all are deferred", lambda: run("postqueue", "-j").stdout.count("delay_reason") >= 3)
         assert outbound() == []
-        mta.configure(relayhost="[127.0.0.25]:925")
-        assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 1)]
+        write(f"{ETC}/smarthost-password", "secret")
+        assert [(each["domain"], each["count"]) for each in outbound()] == [("rosa.test", 2)]
+        assert mta.driver("list-home-queue", "rosa.test")["lacks_smarthost"]
+        write("/etc/postfix/senders", "@rosa.test [127.0.0.25]:925\n")
+        mta.configure(sender_dependent_relayhost_maps="texthash:/etc/postfix/senders")
+        assert "lacks_smarthost" not in mta.driver("list-home-queue", "rosa.test")
+        run("rm", f"{ETC}/smarthost-password")
 
     def test_the_driver_finds_recipients_in_all_address_classes(self, mta):
         write("/etc/postfix/more", "luna.test\nmar.test # not other.test\n")

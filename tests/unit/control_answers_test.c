@@ -11,6 +11,7 @@
 #include "agent/agent.h"
 #include "agent/control/commands.h"
 #include "agent/control/json.h"
+#include "proto/ingress/bounces.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 
@@ -379,7 +380,7 @@ static void a_signed_pool_has_its_records_and_its_days(void **state)
 	        " 'step': 'remove-ds', 'records': [{'ds': '*', 'member': null}]}]}");
 }
 
-/* --- The way out --- */
+/* --- Outbound mail --- */
 
 static struct {
 	bool is_refused, is_unlisted, do_jobs_fail;
@@ -448,6 +449,7 @@ static void outbound_mail_is_proven_only_by_a_message(void **state)
 	        " 'problem': '-', 'last_message': '-'}],"
 	        " 'spf': [{'domain': 'luz.test', 'state': 'proven', 'wanted': '-'}]}");
 	port->sent_s = port->login_s = cluster.now.wall_ms / 1000 - 10;
+	bounces_record_message(&port->bounces, NULL, 0, port->sent_s);
 	port->exits[0] = (struct exit_contact){.answered_s = port->sent_s, .has_accepted = true};
 	memcpy(port->exits[port->exit_count++].key, cluster.nodes[EVA].person.key, KEY_SIZE);
 	expect_outbound("", "{'state': 'proven', 'sent_age_s': 30, 'login_age_s': 30,"
@@ -460,6 +462,11 @@ static void outbound_mail_is_proven_only_by_a_message(void **state)
 	port->failed_logins = 3;
 	expect_outbound(
 	        "", "{'state': 'untested', 'deferrals': {'count': 2}, 'failed_logins': {'count': 3}}");
+	port->deferred_s = port->sent_s;
+	port->deferrals = 3;
+	expect_outbound("outbound_stuck/deferred 3", "{'state': 'broken'}");
+	port->failed_login_s = port->sent_s;
+	expect_outbound("outbound_stuck/login 3", "{'state': 'broken'}");
 }
 
 static void each_part_of_outbound_mail_can_break_it(void **state)

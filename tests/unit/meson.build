@@ -11,6 +11,7 @@ foreach name : [
   'announce',
   'assert',
   'beacon',
+  'bounces',
   'buffer',
   'calm',
   'canary',

@@ -411,7 +411,8 @@ static void what_jobs_find_about_a_domain_names_it(void **state)
 {
 	(void)state;
 	cluster.tamper = find_faults;
-	assert_warnings(LUZ, "outbound_stuck luz.test 3 451 No; dns_self_hosted_only luz.test");
+	/* Deferred outbound mail is not a warning, because luz uses no exit. */
+	assert_warnings(LUZ, "dns_self_hosted_only luz.test");
 	core_report_deferred(cluster.nodes[EVA].core, cluster.now, "new.test");
 	assert_warnings(EVA, "domain_unclaimed new.test");
 }

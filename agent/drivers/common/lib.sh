@@ -31,6 +31,11 @@ requested_domains() {
 	jq -r '.domains[]' | read_domains
 }
 
+# has_smarthost_port: succeeds if the operator has run `meshctl setup outbound`.
+has_smarthost_port() {
+	[ -e "$etc/smarthost-password" ]
+}
+
 # list_no_queue: answers list-home-queue for a server whose queue meshd cannot see.
 list_no_queue() {
 	cat >/dev/null

@@ -10,6 +10,7 @@
 # result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
 # "deferred-ids" has only the IDs in the deferred queue, and "held-ages" each held message's age in seconds.
 # "stuck" prints the member of that name of list-home-queue.
+# "home-outbound" includes mail from any sender, and counts all of it for the first domain.
 # ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
 #
 # Members may come in any order and unknown ones are ignored. If a member that is
@@ -43,6 +44,10 @@ def domain_of:
 # Tests whether an exit has deferred this recipient on its way out; the relay's main.cf makes the mark.
 def is_marked_outbound:
 	.delay_reason // "" | startswith("outbound: ");
+
+# Tests whether delivery to a mailbox or an LMTP socket on this machine has deferred this recipient.
+def is_deferred_locally:
+	.delay_reason // "" | test("^maildir delivery failed|^(host|connect to) [^ ]*\\[private/");
 
 # Returns a delay reason without prefixes and without control characters.
 def own_words:
@@ -95,6 +100,7 @@ def sending_domain($message):
 		or ($message.queue_name == "active" and now - $message.arrival_time > 60))
 	| select([counted_domain] | length == 0)
 	| if $message.sender == "MAILER-DAEMON" and is_marked_outbound then "null-sender.invalid"
+	elif $output == "home-outbound" then select(is_deferred_locally | not) | $first_domain
 	else $message.sender // "" | domain_of | select($is_wanted[.])
 	end;
 
@@ -105,7 +111,8 @@ def entries:
 	| . as $message
 	| [
 		.recipients[]
-		| (if $output == "outbound" then sending_domain($message) else counted_domain end) as $domain
+		| (if $output | endswith("outbound") then sending_domain($message) else counted_domain end)
+			as $domain
 		| {domain: $domain, bytes: recipient_bytes, reason: .delay_reason}
 	]
 	| group_by(.domain)[]

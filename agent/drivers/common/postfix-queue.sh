@@ -11,7 +11,7 @@ read_queue() {
 
 	request=$(cat)
 	listing=$(postqueue -j) || fail "cannot read the Postfix queue: postqueue -j failed"
-	if [[ ($1 == stats || $1 == outbound) && -z $listing ]]; then
+	if [[ ($1 == stats || $1 == *outbound) && -z $listing ]]; then
 		echo '[]' # jq takes longer to start than all the rest
 		return
 	fi
