@@ -107,6 +107,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		expired_mail_restore(&core->expired_mail, value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
 		quarantine_notice_restore(&core->notice, value);
+	} else if (has_prefix(name, PERSIST_EXIT_ADDRESS)) {
+		exit_monitor_restore(&core->exits, value);
 	} else if (has_prefix(name, PERSIST_POOL_KEYS)) {
 		dnssec_monitor_restore(&core->dnssec, value);
 	} else if (has_prefix(name, PERSIST_ROUTE)) {

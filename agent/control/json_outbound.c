@@ -23,12 +23,11 @@ static json_t *events_object(const struct node_view *node, uint64_t count, int64
 
 json_t *json_exit_addresses(const struct member_view *member)
 {
-	struct address addresses[EXIT_ADDRESSES_MAX];
-	unsigned count = exit_addresses(member->card, member->exit, member->is_connected, addresses);
+	struct address address = exit_address(member->card, member->exit);
 	json_t *list = json_array();
 
-	for (unsigned i = 0; i < count; i++)
-		append(list, json_string(address_text(&addresses[i]).text));
+	if (address.length > 0)
+		append(list, json_string(address_text(&address).text));
 	return list;
 }
 

@@ -201,8 +201,10 @@ static enum exit_status set_consent(const struct cli *cli, bool is_allowed)
 		status = save_friend(&edit, &friend);
 		if (status == EXIT_OK)
 			print_consent(&friend);
-		if (status == EXIT_OK && is_withdrawn)
+		if (status == EXIT_OK && is_withdrawn) {
 			dependents_print_ours(&dependents, friend.name);
+			print_exit_removal(&edit.config.settings, &friend);
+		}
 		dependents_fini(&dependents);
 	}
 	edit_fini(&edit);
@@ -275,6 +277,10 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 		return EXIT_FAILED;
 	memcpy(friend.key, line->key, KEY_SIZE);
 	snprintf(friend.name, sizeof friend.name, "%s", known != NULL ? known->name : line->name);
+	if (known == NULL && settings_is_exit(&edit->config.settings))
+		print(_("This server is an exit. As your friend, %s can send mail from its address,\n"
+		        "up to your daily limit of %u. Spam would damage that address's reputation.\n"),
+		        line->name, (unsigned)edit->config.settings.outbound_limit);
 	if (consent == REPLY_NONE && known == NULL && may_ask)
 		consent = ask_consent(line->name);
 	friend.is_allowed = consent == REPLY_NONE ? known != NULL && known->is_allowed : consent == REPLY_YES;

@@ -10,6 +10,7 @@
 
 #include "cli/commands/lifecycle.h"
 #include "cli/control_client.h"
+#include "cli/net_option.h"
 #include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
@@ -155,6 +156,18 @@ void dependents_print_ours(const struct dependents *dependents, const char *name
 		        name);
 }
 
+void print_exit_removal(const struct settings *settings, const struct friend *friend)
+{
+	for (unsigned i = 0; i < settings->exit_count; i++) {
+		if (strcmp(settings->exits[i].text, friend->name) == 0)
+			print(_("%s was one of your exits. Remove its address from your SPF records, or\n"
+			        "whoever has that address can send mail in your name. To see the address, "
+			        "run:\n"
+			        "  %s check\n"),
+			        friend->name, net_option_command());
+	}
+}
+
 static void print_theirs(const struct dependents *dependents, const char *name)
 {
 	for (unsigned i = 0; i < dependents->routed.count; i++)
@@ -195,6 +208,7 @@ enum exit_status parting_save(struct edit *edit, const struct friend *friend, co
 	}
 	if (had_quota)
 		print(_("Your queue_quota for %s is removed.\n"), friend->name);
+	print_exit_removal(settings, friend);
 	return EXIT_OK;
 }
 

@@ -34,3 +34,6 @@ enum exit_status parting_save(struct edit *edit, const struct friend *friend, co
 
 /* Returns true if no mail needs the link to this former friend any more. meshd may be down. */
 bool parting_is_over(const struct cli *cli, const struct former_friend *former);
+
+/* Reminds the operator of SPF if `friend` is an exit in `settings`, which predate its removal. */
+void print_exit_removal(const struct settings *settings, const struct friend *friend);

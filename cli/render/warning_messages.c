@@ -187,6 +187,13 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("make this the domain's only SPF record in DNS:\n{spf}"),
         },
         {
+                .code = "spf_lists_former_exit",
+                .text = N_("The SPF record for {domain} still lists {address}, which is no longer one of "
+                           "your exits. Whoever has that address, now or later, can send mail in your name."),
+                .remedy = N_("remove ip4:{address} from that record. If that machine is yours and still "
+                             "sends mail, list it by name instead (a:HOST).\nThen run: meshctl check"),
+        },
+        {
                 .code = "exit_port_blocked",
                 .headline = N_("YOUR FRIENDS CANNOT SEND THROUGH YOU"),
                 .text = N_("This machine cannot connect to port 25 of other mail servers. Most providers "

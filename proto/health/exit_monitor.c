@@ -3,23 +3,93 @@
 
 #include <stdio.h>
 
+#include "proto/relay/persist.h"
 #include "proto/util/sorted.h"
 
-_Static_assert((EXITS_MAX * EXIT_ADDRESSES_MAX) <= SPF_SENDERS_MAX, "one lookup covers all exits");
+/* --- Addresses --- */
 
-unsigned exit_addresses(const struct card *card, const struct exit_report *report, bool is_connected,
-        struct address addresses[EXIT_ADDRESSES_MAX])
+struct address exit_address(const struct card *card, const struct exit_report *report)
 {
-	const struct address *address4 =
-	        report != NULL && report->source.length > 0 ? &report->source : &card->public4;
-	unsigned count = 0;
-
-	if (address4->length > 0)
-		addresses[count++] = *address4;
-	if (report == NULL && is_connected && card->offers_outbound && card->public6.length > 0)
-		addresses[count++] = card->public6;
-	return count;
+	return report != NULL && report->source.length > 0 ? report->source : card->public4;
 }
+
+/* Returns true if the address was added. */
+static bool add_used(struct exit_monitor *monitor, const struct address *address)
+{
+	if (address->length == 0 || monitor->used_count == USED_ADDRESSES_MAX)
+		return false;
+	for (unsigned i = 0; i < monitor->used_count; i++) {
+		if (address_compare(&monitor->used[i], address) == 0)
+			return false;
+	}
+	monitor->used[monitor->used_count++] = *address;
+	return true;
+}
+
+void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value)
+{
+	struct address address = {.length = 0};
+
+	if (persist_decode(value, &address_schema, &address))
+		add_used(monitor, &address);
+}
+
+bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address)
+{
+	for (unsigned i = 0; i < monitor->count; i++) {
+		if (address_compare(&monitor->targets[i].address, address) == 0)
+			return false;
+	}
+	return true;
+}
+
+const struct spf_sender *exit_monitor_spf_sender(
+        const struct context *ctx, const char *domain, const struct address *address)
+{
+	const struct observation *seen = task_get(ctx, JOB_SPF_LOOKUP, text_bytes(domain));
+	const struct spf_result *found = seen->failures == 0 ? seen->value : NULL;
+
+	for (unsigned i = 0; found != NULL && i < found->count; i++) {
+		if (address_compare(&found->senders[i].address, address) == 0)
+			return &found->senders[i];
+	}
+	return NULL;
+}
+
+static bool may_forget(const struct context *ctx, const struct address *former)
+{
+	if (address_compare(former, &ctx->settings->public4) == 0)
+		return true; /* the home has moved to that machine */
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		const struct spf_sender *sender =
+		        exit_monitor_spf_sender(ctx, ctx->settings->domains[i].text, former);
+
+		if (sender == NULL || !sender->is_former || sender->is_listed)
+			return false;
+	}
+	return true;
+}
+
+static void update_used(struct exit_monitor *monitor, struct context *ctx)
+{
+	for (unsigned i = monitor->used_count; i-- > 0;) {
+		struct address *address = &monitor->used[i];
+
+		if (exit_monitor_is_former(monitor, address) && may_forget(ctx, address)) {
+			persist_delete(ctx, PERSIST_EXIT_ADDRESS, bytes_of(address->bytes, address->length));
+			*address = monitor->used[--monitor->used_count];
+		}
+	}
+	for (unsigned i = 0; i < monitor->count; i++) {
+		const struct address *address = &monitor->targets[i].address;
+
+		if (add_used(monitor, address))
+			persist_put(ctx, PERSIST_EXIT_ADDRESS, bytes_of(address->bytes, address->length),
+			        &address_schema, address);
+	}
+}
+
+/* --- Exits --- */
 
 static struct exit_target target_of(
         const struct friend *friend, const struct card *card, const struct exit_monitor_inputs *inputs)
@@ -33,10 +103,10 @@ static struct exit_target target_of(
 	        .is_port_blocked = report != NULL && report->port == EXIT_PORT_BLOCKED,
 	        .is_at_limit = report != NULL && report->used >= report->limit,
 	        .is_dynamic = card->has_dynamic_address,
+	        .address = exit_address(card, report),
 	};
 
 	memcpy(target.key, friend->key, KEY_SIZE);
-	target.address_count = exit_addresses(card, report, target.is_connected, target.addresses);
 	return target;
 }
 
@@ -70,18 +140,18 @@ static bool answers_alike(const struct exit_target *a, const struct exit_target 
 
 static bool sends_alike(const struct exit_target *a, const struct exit_target *b)
 {
-	return a->is_dynamic == b->is_dynamic && memcmp(a->addresses, b->addresses, sizeof a->addresses) == 0;
+	return a->is_dynamic == b->is_dynamic && address_compare(&a->address, &b->address) == 0;
 }
 
 void exit_monitor_run(
-        struct exit_monitor *monitor, const struct context *ctx, const struct exit_monitor_inputs *inputs)
+        struct exit_monitor *monitor, struct context *ctx, const struct exit_monitor_inputs *inputs)
 {
 	const struct settings *settings = ctx->settings;
 	struct subject subjects[EXITS_MAX];
 	struct exit_monitor found;
 	bool have_senders_changed;
 
-	if (settings->exit_count == 0 && monitor->count == 0)
+	if (settings->exit_count == 0 && monitor->count == 0 && monitor->used_count == 0)
 		return;
 	found = find_targets(settings, inputs);
 	have_senders_changed = found.count != monitor->count;
@@ -100,7 +170,9 @@ void exit_monitor_run(
 	}
 	for (unsigned i = 0; have_senders_changed && i < settings->domain_count; i++)
 		task_refresh(ctx, JOB_SPF_LOOKUP, text_bytes(settings->domains[i].text));
-	*monitor = found;
+	memcpy(monitor->targets, found.targets, sizeof found.targets);
+	monitor->count = found.count;
+	update_used(monitor, ctx);
 }
 
 const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE])
@@ -121,7 +193,6 @@ bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct
 	if (target == NULL || !target->has_offer || ctx->settings->first_domain.text[0] == '\0')
 		return false;
 	probe->next_hop = target->next_hop;
-	probe->names_recipient = target->has_report;
 	memcpy(probe->domain, ctx->settings->first_domain.text, sizeof probe->domain);
 	return true;
 }
@@ -139,9 +210,14 @@ bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct c
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct exit_target *target = &monitor->targets[i];
 
-		for (unsigned k = 0; k < target->address_count; k++)
+		if (target->address.length > 0)
 			spf->senders[spf->count++] = (struct spf_sender){
-			        .address = target->addresses[k], .is_dynamic = target->is_dynamic};
+			        .address = target->address, .is_dynamic = target->is_dynamic};
+	}
+	for (unsigned i = 0; i < monitor->used_count; i++) {
+		if (exit_monitor_is_former(monitor, &monitor->used[i]))
+			spf->senders[spf->count++] =
+			        (struct spf_sender){.address = monitor->used[i], .is_former = true};
 	}
 	return spf->count > 0;
 }

@@ -3,6 +3,10 @@
  * Exit monitor: has each exit that the operator has named probed, and each own domain's SPF record compared
  * with their addresses. The scheduler keeps the results, and outbound.h judges them.
  *
+ * It remembers each address until no SPF record lists it, because the next tenant of a former exit's address
+ * could otherwise send mail in our name.
+ *
+ * Effects: EFFECT_PERSIST.
  * Tasks: JOB_EXIT_PROBE, whose subjects are the exits' keys, and JOB_SPF_LOOKUP.
  * No I/O, clock or global state.
  */
@@ -12,7 +16,9 @@
 #include "proto/reports/relay_status.h"
 #include "proto/task.h"
 
-enum { EXIT_ADDRESSES_MAX = 2 };
+#define PERSIST_EXIT_ADDRESS "exit-address "
+
+enum { USED_ADDRESSES_MAX = SPF_SENDERS_MAX - EXITS_MAX }; /* one lookup covers these and all exits */
 
 /* All pointers are borrowed. */
 struct exit_monitor_inputs {
@@ -26,29 +32,36 @@ struct exit_target {
 	uint8_t key[KEY_SIZE];
 	struct next_hop next_hop;
 	bool has_offer, is_connected, has_report, is_port_blocked, is_at_limit, is_dynamic;
-	struct address addresses[EXIT_ADDRESSES_MAX]; /* see exit_addresses() */
-	unsigned address_count;
+	struct address address; /* see exit_address() */
 };
 
 /* All zeroes: no exits. */
 struct exit_monitor {
 	struct exit_target targets[EXITS_MAX]; /* sorted by key; only those whose card we have */
 	unsigned count;
+	struct address used[USED_ADDRESSES_MAX]; /* by current and former exits */
+	unsigned used_count;
 };
 
-/*
- * Stores the addresses from which a friend with this card sends as an exit, and returns their number.
- * `report` may be NULL. A connected exit without one has version 1.0, and uses IPv6 too.
- */
-unsigned exit_addresses(const struct card *card, const struct exit_report *report, bool is_connected,
-        struct address addresses[EXIT_ADDRESSES_MAX]);
+/* Returns the address from which an exit sends; length 0: unknown. `report` may be NULL. */
+struct address exit_address(const struct card *card, const struct exit_report *report);
+
+/* Restores a record of the kind PERSIST_EXIT_ADDRESS. */
+void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value);
 
 /* Follows the settings, the exits' cards and their reports. */
 void exit_monitor_run(
-        struct exit_monitor *monitor, const struct context *ctx, const struct exit_monitor_inputs *inputs);
+        struct exit_monitor *monitor, struct context *ctx, const struct exit_monitor_inputs *inputs);
 
 /* Returns the exit with this key, or NULL. */
 const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE]);
+
+/* Tests whether one of the used addresses no longer belongs to an exit. */
+bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
+
+/* Returns what the last SPF lookup for `domain` found for `address`, or NULL if it has no answer. */
+const struct spf_sender *exit_monitor_spf_sender(
+        const struct context *ctx, const char *domain, const struct address *address);
 
 /* Fill in the requests; see struct task_hooks. */
 bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct context *ctx,

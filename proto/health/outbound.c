@@ -85,15 +85,6 @@ struct exit_health outbound_exit(
 
 /* --- An SPF record --- */
 
-static enum evidence_state sender_state(const struct spf_result *found, const struct address *address)
-{
-	for (unsigned i = 0; i < found->count; i++) {
-		if (address_compare(&found->senders[i].address, address) == 0)
-			return found->senders[i].is_listed ? EVIDENCE_PROVEN : EVIDENCE_BROKEN;
-	}
-	return EVIDENCE_UNTESTED;
-}
-
 struct spf_health outbound_spf(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
@@ -101,20 +92,16 @@ struct spf_health outbound_spf(
 	struct spf_health health = {.state = EVIDENCE_UNTESTED, .reason = seen->reason};
 	unsigned senders = 0, listed = 0;
 
-	if (seen->value == NULL || seen->failures > 0)
-		return health;
 	for (unsigned i = 0; i < inputs->exits->count; i++) {
 		const struct exit_target *target = &inputs->exits->targets[i];
+		const struct spf_sender *sender = exit_monitor_spf_sender(ctx, domain, &target->address);
 
-		for (unsigned k = 0; k < target->address_count; k++) {
-			enum evidence_state state = sender_state(seen->value, &target->addresses[k]);
-
-			if (state == EVIDENCE_BROKEN)
-				return (struct spf_health){
-				        state, seen->value, target, target->addresses[k], seen->reason};
-			senders++;
-			listed += state == EVIDENCE_PROVEN;
-		}
+		senders += target->address.length > 0;
+		if (sender == NULL || sender->is_former)
+			continue;
+		if (!sender->is_listed)
+			return (struct spf_health){EVIDENCE_BROKEN, seen->value, target, seen->reason};
+		listed++;
 	}
 	if (senders > 0 && listed == senders)
 		health.state = EVIDENCE_PROVEN;
@@ -246,7 +233,25 @@ static void check_spf(struct survey *survey, const char *domain)
 		return;
 	finding = survey_add(survey, FINDING_SPF_LACKS_EXIT, health.lacked->key, NULL);
 	finding_set_name(finding->domain, domain);
-	finding->address = health.address;
+	finding->address = health.lacked->address;
+}
+
+static void check_former_exits(struct survey *survey, const char *domain)
+{
+	const struct exit_monitor *exits = survey->inputs->exits;
+
+	for (unsigned i = 0; i < exits->used_count; i++) {
+		const struct address *address = &exits->used[i];
+		const struct spf_sender *sender = exit_monitor_spf_sender(survey->ctx, domain, address);
+		struct finding *finding;
+
+		if (sender == NULL || !sender->is_former || !sender->is_listed ||
+		        !exit_monitor_is_former(exits, address))
+			continue;
+		finding = survey_add(survey, FINDING_SPF_LISTS_FORMER_EXIT, NULL, NULL);
+		finding_set_name(finding->domain, domain);
+		finding->address = *address;
+	}
 }
 
 static void check_server(struct survey *survey)
@@ -275,6 +280,8 @@ static void check_bounces(struct survey *survey)
 
 void outbound_warnings_add(struct survey *survey)
 {
+	for (unsigned i = 0; i < survey->settings->domain_count; i++)
+		check_former_exits(survey, survey->settings->domains[i].text);
 	if (!outbound_is_set_up(survey->ctx, survey->inputs))
 		return;
 	check_port(survey);

@@ -28,7 +28,6 @@ struct spf_health {
 	enum evidence_state state;
 	const struct spf_result *found;   /* if it is broken */
 	const struct exit_target *lacked; /* if it is broken: the first exit that it lacks */
-	struct address address;           /* and that exit's address */
 	const struct reason *reason;      /* why the last lookup failed; else empty */
 };
 

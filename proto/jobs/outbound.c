@@ -4,7 +4,6 @@
 static const struct field probe_request_fields[] = {
         RECORD_FIELD(struct exit_probe_request, next_hop, &next_hop_schema),
         DOMAIN_FIELD(struct exit_probe_request, domain),
-        FLAG_FIELD(struct exit_probe_request, names_recipient),
 };
 const struct schema exit_probe_request_schema = {SCHEMA(struct exit_probe_request, probe_request_fields)};
 
@@ -17,6 +16,7 @@ const struct schema exit_probe_result_schema = {SCHEMA(struct exit_probe_result,
 static const struct field sender_fields[] = {
         FIELD(FIELD_ADDRESS, struct spf_sender, address, 0),
         FIELD(FIELD_FLAG, struct spf_sender, is_dynamic, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_former, 0, .is_optional = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_listed, 0, .is_optional = true),
 };
 static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fields)};

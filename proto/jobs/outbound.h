@@ -12,8 +12,6 @@
 struct exit_probe_request {
 	struct next_hop next_hop; /* its address in the VPN, and its pins. The port is RELAY_OUTBOUND_PORT */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the sender */
-	/* The probe goes on to RCPT. An exit of version 1.0 would count that against our limit. */
-	bool names_recipient;
 };
 
 struct exit_probe_result {
@@ -34,6 +32,7 @@ enum {
 struct spf_sender {
 	struct address address;
 	bool is_dynamic; /* it may change */
+	bool is_former;  /* it is no longer an exit's, so only an "ip4:" with exactly this address counts */
 	bool is_listed;  /* only in a result: the SPF record lets it send */
 };
 

@@ -101,3 +101,17 @@ def test_a_pool_that_lists_a_dynamic_address_stands_for_it(look_up, include, ter
 def test_a_failed_address_lookup_does_not_mean_unlisted(net, look_up):
     net.tamper[RESOLVER] = failing("A")
     assert look_up(f"v=spf1 a:vps.{DOMAIN} -all") == "SERVFAIL\n"
+
+
+@pytest.mark.parametrize(
+    "terms, is_listed",
+    [
+        (f"ip4:{EXIT} -all", True),
+        (f"mx +IP4:{EXIT}/32", True),
+        (f"-ip4:{EXIT} ip4:{EXIT}/24 ip4:203.0.113.7 a:vps.{DOMAIN}", False),
+    ],
+)
+def test_a_former_exit_is_found_by_its_address_and_never_added(look_up, terms, is_listed):
+    found = look_up(f"v=spf1 {terms}", senders=[{"address": EXIT, "is_former": True}, {"address": EXIT6}])
+    assert found["senders"][0].get("is_listed", False) == is_listed
+    assert found["wanted"] == f"v=spf1 ip6:{EXIT6} {terms}"

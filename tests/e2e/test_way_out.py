@@ -370,6 +370,18 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     wait_for_message(community, f"by {suite}")
 
 
+def test_adding_a_friend_at_an_exit_explains_that_it_can_send(community):
+    key_line = join(community, "sol", 23).sh("meshctl key")
+    assert "sol can send mail from its address" in community["vps"].run(
+        "meshctl", "friend", "add", input=key_line
+    )
+
+
+def test_dropping_an_exit_mentions_spf(community, luz):
+    assert "Remove its address from your SPF records" in luz.sh("meshctl friend deny vps")
+    assert "Remove its address from your SPF records" in luz.sh("meshctl block vps")
+
+
 def test_undo_asks_before_it_closes_the_port(community, luz):
     with luz.terminal("meshctl", "undo", "outbound") as terminal:
         assert "First remove that smarthost" in terminal.read_until("[y/N]")
@@ -380,3 +392,11 @@ def test_undo_asks_before_it_closes_the_port(community, luz):
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
     wait_until("status omits outbound mail", lambda: "outbound" not in community.status("luz"), SECONDS, 2)
     assert "nothing to undo" in luz.sh("meshctl undo outbound", check=False)
+
+
+@pytest.mark.remedy("spf_lists_former_exit")
+def test_a_former_exit_is_a_warning_until_spf_drops_it(community, luz):
+    luz.sh(f"systemctl restart meshd@{NET}")
+    term = re.search(r"remove (ip4:\S+)", check_for(community, "spf_lists_former_exit")["remedy"])[1]
+    community.set_zone(LUZ, community.zones[LUZ].replace(term, ""))
+    check_until_gone(community, "spf_lists_former_exit")

@@ -251,6 +251,23 @@ static bool uses_mx(const struct policy *policy, const char *domain)
 	return false;
 }
 
+/* Tests whether the record itself authorizes this single address, as opposed to a network or a host. */
+static bool has_ip4_term(const struct policy *policy, const struct address *address)
+{
+	char term[TERM_SIZE];
+
+	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		const char *argument = argument_of(term, "ip4"), *length = strchr(term, '/');
+
+		if (argument == NULL || strchr("-~?", term[0]) != NULL ||
+		        (length != NULL && strcmp(length, "/32") != 0))
+			continue;
+		if (match_ip(&(struct evaluation){.address = address}, argument) == PASS)
+			return true;
+	}
+	return false;
+}
+
 /* --- The record that is wanted --- */
 
 /* Appends " TERM" unless `record` has it. */
@@ -309,7 +326,7 @@ static bool merge(const struct dns_client *client, const struct spf_request *req
 	for (unsigned i = 0; i < found->count; i++) {
 		const struct spf_sender *sender = &found->senders[i];
 
-		if (sender->is_listed)
+		if (sender->is_listed || sender->is_former)
 			continue;
 		if (sender->is_dynamic && is_listed_by_pool(client, request, &sender->address))
 			add_term(&record, "include:", request->include);
@@ -362,13 +379,18 @@ void job_spf_lookup(const struct worker *worker, const struct job_request *reque
 		struct spf_sender *sender = &found->senders[found->count];
 		struct dns_client own_budget = client;
 		struct evaluation evaluation = {&own_budget, &wanted->senders[found->count].address, 0};
-		enum outcome outcome = evaluate(&evaluation, wanted->domain, &policy);
+		enum outcome outcome;
 
+		*sender = wanted->senders[found->count];
+		if (sender->is_former) {
+			sender->is_listed = has_ip4_term(&policy, &sender->address);
+			continue;
+		}
+		outcome = evaluate(&evaluation, wanted->domain, &policy);
 		if (outcome == NO_ANSWER) {
 			job_result_fail(result, JOB_ERROR_FAILED, own_budget.error);
 			return;
 		}
-		*sender = wanted->senders[found->count];
 		sender->is_listed = outcome == PASS;
 		lacks_sender |= !sender->is_listed;
 	}

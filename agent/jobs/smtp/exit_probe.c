@@ -27,8 +27,7 @@ static bool probe(
 	if (smtp_hello(session, own_name) != SMTP_OK ||
 	        smtp_command(session, "MAIL FROM:<mesh-probe@%s>", exit->domain) != SMTP_OK)
 		return false;
-	return !exit->names_recipient ||
-	       smtp_command(session, "RCPT TO:<mesh-probe@exit.invalid>") == SMTP_OK;
+	return smtp_command(session, "RCPT TO:<mesh-probe@exit.invalid>") == SMTP_OK;
 }
 
 void job_exit_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
