@@ -24,6 +24,7 @@ struct call {
 	struct address *lacking;
 	unsigned record_count, lacking_count;
 	struct reason refusal;
+	struct address unvalidating;
 	char helo_name[DOMAIN_LENGTH_MAX + 1];
 };
 
@@ -173,6 +174,21 @@ static int smtp_check(const struct worker *worker, struct call *call)
 	return has_answered ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* --- dnssec-check --- */
+
+enum { DNSSEC_TIMEOUT_MS = 15000 };
+
+static const struct field dnssec_result[] = {FIELD(FIELD_OPTIONAL_ADDRESS, struct call, unvalidating, 0)};
+
+static int dnssec_check(const struct worker *worker, struct call *call)
+{
+	struct dns_client client;
+
+	dns_client_init(&client, worker->config, DNSSEC_TIMEOUT_MS);
+	return dns_test_validation(&client, &call->unvalidating) ? EXIT_SUCCESS
+	                                                         : fail("no resolver answered");
+}
+
 /* --- helo-name --- */
 
 static const struct field helo_result[] = {FIELD(FIELD_STRING, struct call, helo_name, 0)};
@@ -188,6 +204,7 @@ static int tell_helo_name(const struct worker *worker, struct call *call)
 static const struct script_tool tools[] = {
         {"helo-name", tell_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
         {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
+        {"dnssec-check", dnssec_check, {.size = sizeof(struct call)}, {SCHEMA(struct call, dnssec_result)}},
         {"tlsa-check", tlsa_check, {SCHEMA(struct call, tlsa_request)}, {SCHEMA(struct call, tlsa_result)}},
         {"smtp-check", smtp_check, {SCHEMA(struct call, smtp_request)}, {SCHEMA(struct call, smtp_result)}},
 };

@@ -5,6 +5,7 @@
  *
  * helo-name     {} -> {helo_name}: see helo_name_get().
  * txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
+ * dnssec-check  {} -> {unvalidating}: see dns_test_validation().
  * tlsa-check    {domain, pin} -> {lacking}: the IPv4 addresses of the name servers that do not serve the
  *               TLSA record "3 1 1 PIN" for port 25 of that host.
  * smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at one of

@@ -121,6 +121,12 @@ const struct message_template fact_templates[] = {
                 .text = N_("MTA-STS for {domain} needs {least} relays with a valid certificate."),
         },
         {
+                .code = "exit_without_dane",
+                .text = N_("Note: the resolver {address} doesn't validate DNSSEC, so this exit delivers mail "
+                           "without checking DANE."),
+                .remedy = "{steps}",
+        },
+        {
                 .code = "ntp_off",
                 .text = N_("The clock is not synchronised (no NTP). It says: {time}"),
                 .remedy = "{steps}",

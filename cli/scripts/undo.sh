@@ -62,10 +62,52 @@ remove_relay() {
 
 # --- Outbound mail ---
 
+# postconf reads the file that the commands from `setup outbound` saved. Those from 1.1 saved none.
+print_postfix_removal() {
+	info "To remove it from %s, run:" Postfix
+	cat <<END
+  cd $postfix_config_dir
+  postconf -X relayhost
+  [ ! -e smarthost.undo ] || { xargs -d '\\n' postconf -e <smarthost.undo && rm smarthost smarthost.undo; }
+  systemctl reload postfix
+END
+}
+
+print_exim_removal() {
+	info "To remove it from %s, run:" Exim
+	cat <<END
+  cd $exim_config_dir
+  sed -i "/^dc_eximconfig_configtype=/s/=.*/='internet'/; /^dc_smarthost=/s/=.*/=''/" update-exim4.conf.conf
+  sed -i '/^127.0.0.25:/d' passwd.client
+  update-exim4.conf && systemctl restart exim4
+END
+}
+
+# print_smarthost_removal: covers every server unless it can see which one has the setting.
+print_smarthost_removal() {
+	if grep -qs '^relayhost.*:925' "$postfix_config_dir/main.cf"; then
+		print_postfix_removal
+	elif grep -qs '^dc_smarthost.*:925' "$exim_config_dir/update-exim4.conf.conf"; then
+		print_exim_removal
+	else
+		! in_image || { print_postfix_removal && print_exim_removal; }
+		info "If you use one of these servers, delete these settings and restart it:"
+		cat <<END
+  OpenSMTPD          smtpd.conf: "table mesh ...", "host smtp+tls://mesh@... no-verify"
+  mox                domains.conf: Routes; mox.conf: "mesh:", "local:"
+  docker-mailserver  mailserver.env: DEFAULT_RELAY_HOST, RELAY_USER, RELAY_PASSWORD
+  Mailu              mailu.env: RELAYHOST, RELAYUSER, RELAYPASSWORD
+  mailcow            data/conf/postfix/extra.cf: relayhost, smtp_sasl_password_maps
+END
+	fi
+	info "In your SPF records, replace the exits with the address that will send your mail."
+}
+
 # warn_of_closing: the server's own settings are the operator's to change. At a terminal, asks.
 warn_of_closing() {
 	info "This closes port 925. First remove that smarthost from the settings of your mail server. \
 		Otherwise the mail that it sends waits in its queue, and bounces after some days."
+	print_smarthost_removal
 	[ -t 0 ] || return 0
 	printf '%s ' "$(info "Close the port now? [y/N]")"
 	read -r answer || answer=''

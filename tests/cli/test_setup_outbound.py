@@ -107,6 +107,8 @@ def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
     [
         (["ana", "paz"], {}, "Ask paz to type: meshctl setup exit"),
         (["--server", "sendmail"], {}, "takes one of: Postfix"),
+        (["--server", "stalwart"], {}, "not supported for Stalwart"),
+        (["--server", "maddy"], {}, "or for maddy"),
         ([], {"domains": ""}, "Claim your domain first"),
         ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
     ],
@@ -162,7 +164,7 @@ def test_no_lines_are_printed_until_an_exit_works(setup, fault):
 @pytest.mark.parametrize(
     "server, line",
     [
-        ("postfix", "echo '[127.0.0.25]:925 mesh:{}' >"),
+        ("postfix", "echo '127.0.0.25 mesh:{}' >"),
         ("opensmtpd", "echo 'mesh mesh:{}' >"),
         ("mox", "\n  \t\t\t\tPassword: {}\n"),
         (
@@ -196,7 +198,7 @@ def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
     )
     output = setup.run("--server", "postfix")
     assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
-    assert "-X smtp_tls_wrappermode" in output and "-X default_transport" in output
+    assert "-X smtp_tls_wrappermode default_transport\n" in output
 
 
 @pytest.mark.parametrize("before, after", [("", "may"), ("dane", "dane"), ("secure", "may")])
@@ -208,15 +210,28 @@ def test_postfix_keeps_a_tls_level_that_works(setup, before, after):
     assert f"'smtp_tls_security_level = {after}'" in output and "-X smtp_sasl_mechanism_filter" in output
 
 
-def test_exim_gets_only_what_it_lacks(setup):
-    setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='true'\n")
-    output = setup.run("--server", "exim")
-    assert "HOSTS = !127.0.0.25 : *' >>conf.d/main/" in output and "_smarthost_dkim" in output
-    setup.server_file("exim4/update-exim4.conf.conf", "dc_use_split_config='false'\n")
-    setup.server_file("exim4/exim4.conf.template", "remote_smtp_smarthost:\n  dkim_domain = x\n")
-    setup.server_file("exim4/exim4.conf.localmacros", "REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *\n")
-    output = setup.run("--server", "exim")
-    assert "HOSTS == !127.0.0.25 : *' >>exim4.conf.localmacros" in output and "DKIM" not in output
+def test_what_is_lost_is_said_once_before_the_question(setup):
+    plan = setup.run("--dry-run", "--server", "mox")
+    rest = setup.run("--server", "mox", MESHD_PLAN=plan)
+    for loss in ("MTA-STS", "TLS policies", "DANE", "REQUIRETLS"):
+        assert loss in plan and loss not in rest
+
+
+@pytest.mark.parametrize(
+    "greeting, helo, is_safe",
+    [
+        ("name", "vps.luz.example", True),
+        ("name", "vps.notluz.example", False),
+        ("literal", "vps.luz.example", False),
+        ("unknown", "vps.luz.example", False),
+    ],
+)
+def test_the_helo_name_gets_spf_only_if_no_other_friend_can_use_it(setup, greeting, helo, is_safe):
+    exits = [{"name": "ana", "report": {"bounce_helo": greeting, "helo": helo}}]
+    setup.write(spf={"wanted": "", "has_record": False}, **{"answer.status": {"outbound": {"exits": exits}}})
+    output = setup.run("ana")
+    assert (f'{helo}. TXT "v=spf1 a -all"' in output) == is_safe
+    assert ("need DKIM" in output) != is_safe
 
 
 def test_containers_get_a_rule_if_the_firewall_needs_one(setup):

@@ -14,10 +14,10 @@ import pytest
 
 from tests.e2e import homes, way_out
 from tests.e2e.way_out import SETUP
-from tests.support import schema
+from tests.support import dnssec, schema
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, hoster_name
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, hoster_name
 
 pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
 
@@ -118,7 +118,8 @@ def check_until_gone(community, code):
 def test_without_an_offer_it_says_what_to_ask_for(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
     assert "takes one of: Postfix" in output
-    community.type("vps", re.search(r"Ask a friend to type: (.*)", output)[1])
+    output = community.type("vps", re.search(r"Ask a friend to type: (.*)", output)[1])
+    assert "InternalHosts" in output and "without checking DANE" in output
 
 
 def test_spf_comes_before_any_change(community, luz):
@@ -213,6 +214,37 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     wait_for_message(community, "wrong password")
 
 
+def undo_instructions(luz):
+    with luz.terminal("meshctl", "undo", "outbound") as terminal:
+        output = terminal.read_until("[y/N]")
+        terminal.type("\n")
+        terminal.read_until("Nothing was changed")
+    return output
+
+
+EARLIER_SMARTHOSTS = {
+    "static login": ["smtp_sasl_password_maps=static:me:secret", "smtp_tls_wrappermode=yes"],
+    "per-sender login": [
+        "smtp_sender_dependent_authentication=yes",
+        f"smtp_sasl_password_maps=inline:{{{MARTA}=me:secret}}",
+        f"sender_dependent_relayhost_maps=inline:{{@{LUZ}=[old.example]:587}}",
+    ],
+}
+
+
+def test_postfix_replaces_an_earlier_smarthost_and_undo_restores_it(community, luz):
+    way_out.type_commands(luz, undo_instructions(luz))
+    for name, settings in EARLIER_SMARTHOSTS.items():
+        luz.run("postconf", "-e", "relayhost=[old.example]:465", *settings)
+        before = luz.sh("postconf | grep -v ^process_id")
+        way_out.set_up(community, "luz")
+        send_by_postfix(community, luz, name)
+        wait_for_message(community, name)
+        way_out.type_commands(luz, undo_instructions(luz))
+        assert luz.sh("postconf | grep -v ^process_id") == before
+    way_out.set_up(community, "luz")
+
+
 @pytest.mark.remedy("exit_fails")
 def test_an_exit_that_has_ended(community, luz):
     community.type("vps", "meshctl undo exit")
@@ -237,6 +269,16 @@ def test_an_exit_with_a_wrong_helo_name(community):
     assert "helo_name NAME" in " ".join(vps.sh(re.search(r"ask vps to type: (.*)", remedy)[1]).split())
     vps.sh(f"meshctl config set helo_name {hoster_name(vps.public)}; meshctl check")
     check_until_gone(community, "exit_needs_attention")
+
+
+def test_a_helo_name_in_our_domain_gets_an_spf_record(community, luz):
+    vps, record = community["vps"], f'vps.{LUZ}. TXT "v=spf1 a -all"'
+    assert "vps greets with an address literal" in luz.sh(SETUP)
+    community.add_records(LUZ, f"vps A {vps.public}")
+    vps.sh(f"meshctl config set helo_name vps.{LUZ}; meshctl check")
+    wait_until("setup prints the record", lambda: record in luz.sh(SETUP), SECONDS, interval=2)
+    community.add_records(LUZ, record)
+    assert not way_out.spf_records(luz.sh(SETUP))
 
 
 @pytest.mark.remedy("spf_lacks_exit")
@@ -282,9 +324,16 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     )
     luz.sh(f"sed -i \"/^dc_use_split/s/=.*/='{is_split}'/\" /etc/exim4/update-exim4.conf.conf")
     luz.sh("meshctl config set mta exim; systemctl start exim4")
+    if is_split == "true":  # left by an earlier smarthost
+        luz.sh(f"echo 'REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *' >>/etc/exim4/{macros}")
+        luz.sh("echo '*:me:secret' >>/etc/exim4/passwd.client")
     way_out.set_up(community, "luz")
     way_out.set_up(community, "luz")  # the lines do no harm the second time
     send_by_exim(community, f"by Exim, {is_split}")
+    check_until_gone(community, "outbound_stuck")
+    way_out.type_commands(luz, undo_instructions(luz))
+    assert "router = dnslookup" in luz.run("exim4", "-bt", EXTERNAL_SENDER)
+    check_for(community, "outbound_stuck/no_smarthost")
 
 
 def test_opensmtpd_sends(community, luz):
@@ -354,7 +403,8 @@ SUITES = {
 @pytest.mark.parametrize("suite", SUITES)
 def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
-    *firewall, (_, settings), _ = way_out.printed_blocks(luz.sh(f"{SETUP} --server {suite}"))
+    output = luz.sh(f"{SETUP} --server {suite}")
+    *firewall, (_, settings), _ = way_out.printed_blocks(output.partition("Your exits are ready")[2])
     assert bool(firewall) == (suite == "docker-mailserver"), "the first rule serves the others too"
     for _, commands in firewall:
         luz.run("sh", "-ec", "\n".join(commands))
@@ -383,10 +433,7 @@ def test_dropping_an_exit_mentions_spf(community, luz):
 
 
 def test_undo_asks_before_it_closes_the_port(community, luz):
-    with luz.terminal("meshctl", "undo", "outbound") as terminal:
-        assert "First remove that smarthost" in terminal.read_until("[y/N]")
-        terminal.type("\n")
-        terminal.read_until("Nothing was changed")
+    assert "extra.cf: relayhost" in undo_instructions(luz)
     assert luz.sh("ss -Hlnt 'sport = :925'")
     assert "First remove that smarthost" in luz.sh("meshctl undo outbound </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
@@ -400,3 +447,20 @@ def test_a_former_exit_is_a_warning_until_spf_drops_it(community, luz):
     term = re.search(r"remove (ip4:\S+)", check_for(community, "spf_lists_former_exit")["remedy"])[1]
     community.set_zone(LUZ, community.zones[LUZ].replace(term, ""))
     check_until_gone(community, "spf_lists_former_exit")
+
+
+@pytest.mark.remedy("doctor:exit_without_dane")
+def test_stock_systemd_resolved_does_not_validate(community):
+    vps = community["vps"]
+    dnssec.sign_world(community)
+    assert "DNSSEC" not in vps.sh("meshctl doctor", check=False)
+    vps.add_packages("systemd-resolved")
+    vps.write("/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
+    anchor = community.signer.ds(".").split()[-4:]
+    vps.write("/etc/dnssec-trust-anchors.d/lab.positive", f". IN DS {' '.join(anchor)}\n")
+    vps.sh("getent passwd systemd-resolve || useradd -r -U systemd-resolve")
+    vps.sh("[ -s /etc/machine-id ] || systemd-machine-id-setup; systemctl start systemd-resolved")
+    vps.write("/etc/resolv.conf", "nameserver 127.0.0.53\n")
+    output = community.wait_for_output("vps", "meshctl doctor", "127.0.0.53 doesn't validate")
+    vps.sh(re.search(r"mkdir .*restart systemd-resolved", output, re.S)[0])
+    wait_until("it validates", lambda: "DNSSEC" not in vps.sh("meshctl doctor", check=False), SECONDS, 2)

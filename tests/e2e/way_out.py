@@ -28,7 +28,10 @@ def printed_blocks(output):
 def type_commands(machine, output):
     """Types all commands that the output asks for, in one shell. Fails if one does."""
     lines = [
-        line for sentence, lines in printed_blocks(output) if sentence.endswith("ype:") for line in lines
+        line
+        for sentence, lines in printed_blocks(output)
+        if sentence.endswith(("ype:", "run:"))
+        for line in lines
     ]
     assert lines, output
     machine.run("sh", "-ec", "\n".join(lines))
@@ -37,7 +40,7 @@ def type_commands(machine, output):
 def set_up(community, name):
     """Types `meshctl setup outbound`, and does what it says."""
     output = community[name].sh(SETUP, check=False)
-    if spf_records(output):
+    if "Nothing was changed" in output:
         community.on_command(name, SETUP, output)
         publish_spf(community, output)
     output = community.type(name, SETUP)

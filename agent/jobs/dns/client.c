@@ -371,6 +371,8 @@ static void read_resolv_conf(struct dns_client *client)
 		add_resolver(client, strsep(&line, " \t\r"));
 	}
 	free(text);
+	if (client->resolver_count == 0) /* the default of resolv.conf(5) */
+		client->resolvers[client->resolver_count++].address = loopback_address;
 }
 
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms)
@@ -385,8 +387,6 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 		client->resolvers[client->resolver_count++].address = config->resolvers[i];
 	if (client->resolver_count == 0)
 		read_resolv_conf(client);
-	if (client->resolver_count == 0) /* the default of resolv.conf(5) */
-		client->resolvers[client->resolver_count++].address = loopback_address;
 }
 
 /* Returns the response with any rcode, or NULL. */
@@ -460,6 +460,30 @@ ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_
 	}
 	ldns_pkt_free(query);
 	return response;
+}
+
+/* Sends the same query as Postfix's dnssec_probe. */
+bool dns_test_validation(struct dns_client *client, struct address *unvalidating)
+{
+	ldns_pkt *query = create_query(client, ".", LDNS_RR_TYPE_NS, true);
+	bool has_answer = false;
+
+	ldns_pkt_set_edns_udp_size(query, EDNS_UDP_SIZE);
+	ldns_pkt_set_edns_do(query, true);
+	client->resolver_count = 0;
+	read_resolv_conf(client);
+	unvalidating->length = 0;
+	for (unsigned i = 0; i < client->resolver_count && unvalidating->length == 0; i++) {
+		const struct address *resolver = &client->resolvers[i].address;
+		ldns_pkt *response = query_server(client, resolver, DNS_UDP, query);
+
+		has_answer |= response != NULL;
+		if (response != NULL && !ldns_pkt_ad(response))
+			*unvalidating = *resolver;
+		ldns_pkt_free(response);
+	}
+	ldns_pkt_free(query);
+	return has_answer;
 }
 
 /* --- Authoritative servers --- */

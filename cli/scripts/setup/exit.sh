@@ -4,6 +4,8 @@
 # meshctl setup exit [LIMIT]: makes this server an exit, through which friends send their own mail
 # (SPEC 8.15). An exit is a relay, so this is relay.sh with one more step.
 set -eu
+# shellcheck source=cli/scripts/resolver.sh
+. "$share/resolver.sh"
 
 DEFAULT_LIMIT=200
 LIMIT_MAX=100000 # as in store/config_settings.c
@@ -24,6 +26,23 @@ print_what_is_lent() {
 		If that gets your address on a blocklist, your own mail suffers too.
 		You can read their mail. To stop, type: meshctl config set outbound_limit no" \
 		"$outbound_limit"
+	announce "This applies to every friend, including those you add later."
+}
+
+warn_of_dkim_signer() {
+	announce "If you sign mail with DKIM, make sure that the signer doesn't trust this machine's
+		public address (OpenDKIM: InternalHosts; rspamd: sign_networks, local_addrs).
+		Otherwise a friend could get mail signed as you. The defaults are safe."
+}
+
+advise_resolver() {
+	if ! resolver=$(find_unvalidating_resolver); then
+		announce "DNSSEC validation was not tested, because no resolver answered."
+	elif [ -n "$resolver" ]; then
+		announce "Note: the resolver %s doesn't validate DNSSEC, so this exit delivers
+			mail without checking DANE.
+			%s" "$resolver" "$(print_resolver_fix "$resolver")"
+	fi
 }
 
 wait_for_outbound_port() {
@@ -52,9 +71,11 @@ set_up_exit() {
 	ensure_setting outbound_limit "$outbound_limit"
 	ensure_setting outbound_bounces yes
 	part=relay
-	[ "$missing" = yes ] || return 0
+	[ "$missing" = yes ] || [ "$check" = no ] || return 0
 	print_what_is_lent
-	[ "$check" = no ] || return 0
+	warn_of_dkim_signer
+	advise_resolver
+	[ "$missing" = yes ] && [ "$check" = no ] || return 0
 	meshctl --net "$net" relay-config
 	wait_for_outbound_port
 	advise_firewall

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
 #
-# Sets up the way out (SPEC 9.11), and changes nothing in any mail server:
+# Sets up outbound mail (SPEC 9.11), and changes nothing in any mail server:
 #
 #   meshctl setup outbound [EXIT...] [--server NAME]
 #
@@ -147,10 +147,25 @@ warn_of_dynamic_addresses() {
 
 # --- The settings ---
 
+print_what_is_lost() {
+	announce "Sending through an exit differs from sending directly:
+		- MTA-STS and your server's own TLS policies no longer apply.
+		- DANE applies only if the exit runs version 2.0 or later and its resolver
+		  validates DNSSEC.
+		- At a friend's exit, strict receivers reject your bounces and auto-replies
+		  unless your server signs them with DKIM."
+	[ "$server" != mox ] || warn_of_requiretls
+}
+
 ensure_exits() {
 	[ "$exits" != "$(named_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
 	plan_change "%s in %s: your mail leaves through these friends. They can read it, and send mail in \
 		your name." "exit $exits" "$conf" || return 0
+	for exit in $(named_exits); do
+		has_word "$exits" "$exit" ||
+			info "%s is no longer your exit. Remove its address from your SPF records. To see \
+				the address, run: meshctl check" "$exit"
+	done
 	# shellcheck disable=SC2086 # one name a word
 	write_exits "$conf" $exits
 }
@@ -175,7 +190,7 @@ outbound_works() {
 
 require_working_exit() {
 	if [ "$missing" = no ] && outbound_works status; then return 0; fi
-	info "Now meshd tests the way out. That takes some seconds."
+	info "Testing the exits. This takes a few seconds."
 	# Without systemd, meshd notices the change within seconds.
 	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 	! retry $EXIT_WAIT_S outbound_works check || return 0
@@ -184,12 +199,55 @@ require_working_exit() {
 		Then type again: %s" "$this_command"
 }
 
+# --- Bounces and auto-replies ---
+
+is_in_own_domain() {
+	for domain in $domains; do
+		case .$1 in *."$domain") return 0 ;; esac
+	done
+	return 1
+}
+
+# advise_helo_spf NAME ADDRESS: prints an SPF record for an exit's HELO name, unless it has one that passes.
+advise_helo_spf() {
+	found=$(jq -n --arg domain "$1" --arg address "$2" '{$domain, senders: [{$address}]}' |
+		meshd_job spf-lookup 2>/dev/null) || found='{}'
+	wanted=$(printf %s "$found" | jq -r 'if .has_record then .wanted else "v=spf1 a -all" end')
+	[ -n "$wanted" ] || return 0
+	info "For bounces and auto-replies, receivers check SPF for the exit's HELO name.
+		Make this the SPF record for that name:"
+	echo "  $(meshctl spf-line -- "$1" "$wanted")"
+}
+
+# A 1.1 exit greets with its name for every friend, so an SPF record there would let them all pass as us.
+advise_null_sender() {
+	status=$(ask_meshd status || :)
+	for exit in $exits; do
+		report=$(printf %s "$status" |
+			jq --arg exit "$exit" '.outbound.exits[]? | select(.name == $exit).report')
+		greeting=$(printf %s "$report" | jq -r .bounce_helo)
+		helo=$(printf %s "$report" | jq -r .helo | grep -m 1 -xE '[a-z0-9.-]+' || :)
+		if [ "$greeting" = name ] && is_in_own_domain "$helo"; then
+			advise_helo_spf "$helo" "$(printf %s "$report" | jq -r .address)"
+		elif [ "$greeting" = literal ]; then
+			info "%s greets with an address literal for your bounces and auto-replies, so they
+				need DKIM. If it is your own VPS, you can instead give it a PTR record and a
+				helo_name in your domain, then run this command again." "$exit"
+		else
+			info "Bounces and auto-replies through %s need DKIM. Don't publish SPF for its HELO
+				name yet: that is safe only with version 2.0, which it hasn't reported." \
+				"$exit"
+		fi
+	done
+}
+
 # --- Main ---
 
 [ "$check" = no ] || shift
 this_command="$meshctl setup outbound${1:+ $*}"
 if [ "${1:-}" = --server ]; then
-	named_server=$(echo "$SMARTHOST_SERVERS" | tr ' ' '\n' | grep -iFx -e "$2") ||
+	named_server=$(echo "$SMARTHOST_SERVERS $UNSUPPORTED_SERVERS" | tr ' ' '\n' |
+		grep -iFx -e "$2") ||
 		die "The option --server takes one of: %s" "$SMARTHOST_SERVERS"
 	shift 2
 fi
@@ -199,6 +257,7 @@ chosen=$*
 find_sending_server
 choose_exits
 set +f
+[ "$check" = yes ] || print_what_is_lost
 warn_of_dynamic_addresses
 if [ "$check" = no ]; then
 	require_spf
@@ -207,8 +266,10 @@ fi
 ensure_exits
 ensure_password
 if [ "$check" = yes ]; then
+	[ "$missing" = no ] || print_what_is_lost
 	finish
 else
 	require_working_exit
+	advise_null_sender
 	print_smarthost_lines "$(head -n 1 "$password_file")"
 fi

@@ -5,9 +5,11 @@
 # its files say now, if we can read them; in the image we can't. Each line to type or to copy begins with two
 # blanks. tests/e2e/test_way_out.py applies them as they are.
 #
-# To add a server: a name in SMARTHOST_SERVERS, a function, and a case in print_smarthost_lines.
+# To add a server: a name in SMARTHOST_SERVERS, a function, a case in print_smarthost_lines, and a line in
+# print_smarthost_removal (undo.sh).
 
 SMARTHOST_SERVERS='Postfix Exim OpenSMTPD mox docker-mailserver mailcow Mailu container other'
+UNSUPPORTED_SERVERS='Stalwart maddy'
 # Exim takes an address of an interface for its own, and freezes the mail. 127.0.0.25 is none.
 HOST_ADDRESS=127.0.0.25
 CONTAINER_ADDRESS=169.254.25.25
@@ -33,13 +35,22 @@ find_sending_server() {
 	'?/exim') server=Exim ;;
 	'?/postfix') ! has_own_postfix || server=Postfix ;;
 	esac
+	if has_word "$UNSUPPORTED_SERVERS" "$server"; then
+		print_unsupported >&2
+		die "Nothing was changed."
+	fi
 	has_word "$SMARTHOST_SERVERS" "$server" || server=other
+}
+
+print_unsupported() {
+	info "Sending through an exit is not supported for Stalwart, which bounces mail for a
+		loopback smarthost, or for maddy, which can't skip the certificate check."
 }
 
 # --- Servers on this machine ---
 
 begin_commands() {
-	info "To make %s send this way, type:" "$server"
+	info "To make %s send through your exits, run:" "$server"
 }
 
 # postfix_value PARAMETER: prints nothing in the image, whose postconf knows only the relay.
@@ -53,67 +64,69 @@ has_sasl_plain() {
 	! in_image && [ -e "$1" ]
 }
 
+# postfix_conflicts: prints the parameters that an earlier smarthost may have left, and that override ours.
+postfix_conflicts() {
+	for parameter in smtp_tls_wrappermode smtp_sasl_mechanism_filter smtp_sasl_tls_security_options \
+		smtp_sender_dependent_authentication sender_dependent_relayhost_maps \
+		sender_dependent_default_transport_maps; do
+		case $(postfix_value $parameter) in
+		'' | no | \$smtp_sasl_security_options) ! in_image || echo $parameter ;;
+		*) echo $parameter ;;
+		esac
+	done
+	case $(postfix_value default_transport) in error* | *:?*) echo default_transport ;; esac
+}
+
+# The password's key is the bare address, because Postfix looks that up in every table before it tries the
+# relayhost, and a "static:" table would answer. undo.sh restores the saved values.
 print_postfix() {
-	table=texthash:$postfix_config_dir/smarthost
+	file=$postfix_config_dir/smarthost
 	level=$(postfix_value smtp_tls_security_level)
 	has_word 'encrypt dane' "${level:-none}" || level=may # the others want no TLS, or a CA's certificate
-	other_tables=$(postfix_value smtp_sasl_password_maps | sed "s|$table,* *||; s/'/'\\\\''/g")
+	other_tables=$(postfix_value smtp_sasl_password_maps | sed "s|texthash:$file,* *||; s/'/'\\\\''/g")
+	conflicts=$(postfix_conflicts | xargs)
+	changed="relayhost smtp_tls_security_level smtp_sasl_auth_enable smtp_sasl_security_options"
+	changed="$changed smtp_sasl_password_maps${conflicts:+ $conflicts}"
+	case $conflicts in *sender_dependent*)
+		info "These commands also turn off any per-sender smarthosts, transports and logins."
+		;;
+	esac
 	begin_commands
 	has_sasl_plain || echo "  apt install libsasl2-modules"
 	cat <<END
-  (umask 077; echo '[$HOST_ADDRESS]:925 mesh:$password' >$postfix_config_dir/smarthost)
+  [ -e $file ] || (umask 077; postconf $changed >$file.undo)
+  (umask 077; echo '$HOST_ADDRESS mesh:$password' >$file)
   postconf -e 'relayhost = [$HOST_ADDRESS]:925' 'smtp_tls_security_level = $level'
   postconf -e 'smtp_sasl_auth_enable = yes' 'smtp_sasl_security_options = noanonymous'
-  postconf -e 'smtp_sasl_password_maps = $table${other_tables:+, $other_tables}'
+  postconf -e 'smtp_sasl_password_maps = texthash:$file${other_tables:+, $other_tables}'
 END
-	# An earlier smarthost may have left these.
-	[ "$(postfix_value smtp_tls_wrappermode)" != yes ] || echo "  postconf -X smtp_tls_wrappermode"
-	[ -z "$(postfix_value smtp_sasl_mechanism_filter)" ] ||
-		echo "  postconf -X smtp_sasl_mechanism_filter"
-	case $(postfix_value default_transport) in
-	error* | *:?*) echo "  postconf -X default_transport" ;;
-	esac
+	[ -z "$conflicts" ] || echo "  postconf -X $conflicts"
 	echo "  systemctl reload postfix"
-}
-
-# exim_is_split: succeeds if Exim reads conf.d.
-exim_is_split() {
-	grep -qs "^dc_use_split_config='true'" "$exim_config_dir/update-exim4.conf.conf"
-}
-
-# exim_smarthost_signs FILE...: succeeds if the transport for smarthosts has an option for DKIM.
-exim_smarthost_signs() {
-	cat "$@" 2>/dev/null | sed -n '/^remote_smtp_smarthost:/,/^[a-z_]*:$/p' | grep -q '^ *dkim_domain'
-}
-
-# Debian's transport for smarthosts ignores the DKIM macros, so it gets the lines of the usual transport.
-print_exim_dkim() {
-	dkim_lines='/^[.]ifdef DKIM_/,/^[.]endif/'
-	transport=conf.d/transport/30_exim4-config_remote_smtp
-	if ! exim_is_split; then
-		exim_smarthost_signs "$exim_config_dir/exim4.conf.template" ||
-			echo "  grep -A3 '^  multi_domain' exim4.conf.template | grep -q DKIM_ ||" \
-				"sed -i '${dkim_lines}H; /^  multi_domain/G' exim4.conf.template"
-	elif ! exim_smarthost_signs "$exim_config_dir/$transport"_smarthost*; then
-		echo "  sed -n '${dkim_lines}p' $transport >${transport}_smarthost_dkim"
+	if in_image || [ -n "$(postfix_value transport_maps)" ]; then
+		info "Entries in transport_maps override this. Remove any that send mail to the Internet."
 	fi
 }
 
-# Without the macro, Exim does not trust our certificate, and so never logs in.
-print_exim_macro() {
-	macro=REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS file=exim4.conf.localmacros
-	! exim_is_split || file=conf.d/main/00_smarthost
-	set -- "$exim_config_dir/$file"
-	# Exim reads these in order, and refuses a second plain definition.
-	! exim_is_split || set -- "$exim_config_dir"/conf.d/main/00*
-	definitions=$(grep -hs "^$macro *=" "$@" || :)
-	case $definitions in
-	*"!$HOST_ADDRESS"*) ;;
-	*) echo "  grep -qs $HOST_ADDRESS $file ||" \
-		"echo '$macro ${definitions:+=}= !$HOST_ADDRESS : *' >>$file" ;;
-	esac
+# Debian's smarthost transport ignores the DKIM macros, so it gets the options from the usual transport.
+print_exim_dkim() {
+	options='/^[.]ifdef DKIM_/,/^[.]endif/' transport=conf.d/transport/30_exim4-config_remote_smtp
+	echo "  sed -n '/^remote_smtp_smarthost:/,/^[a-z_]*:\$/p' exim4.conf.template |" \
+		"grep -q '^ *dkim_domain' || sed -i '${options}H; /^  multi_domain/G' exim4.conf.template"
+	echo "  grep -q '^ *dkim_domain' ${transport}_smarthost* ||" \
+		"sed -n '${options}p' $transport >${transport}_smarthost_dkim"
 }
 
+# Without the macro, Exim rejects our certificate and never logs in. "==" extends an existing definition.
+print_exim_macro() {
+	cat <<END
+  m=REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS
+  printf '\\n.ifndef %s\\n%s = *\\n.endif\\n%s == !$HOST_ADDRESS : %s\\n' \$m \$m \$m \$m \
+>conf.d/main/99_smarthost
+  grep -qs $HOST_ADDRESS exim4.conf.localmacros || cat conf.d/main/99_smarthost >>exim4.conf.localmacros
+END
+}
+
+# The commands edit both the single-file and the split configuration, since the image can't see which is used.
 print_exim() {
 	if [ -e "$exim_config_dir/exim4.conf" ] ||
 		{ ! in_image && [ ! -e "$exim_config_dir/update-exim4.conf.conf" ]; }; then
@@ -152,11 +165,34 @@ print_opensmtpd() {
 	echo "  systemctl restart opensmtpd"
 }
 
-# mox does not start with an address as Host. Without Mechanisms it bounces the mail.
+warn_of_requiretls() {
+	announce "Exits don't support REQUIRETLS, so mox bounces messages that ask for it. Its
+		webmail selects that option automatically for some recipients. Tell your users
+		to set TLS to \"Default\" when they compose a message."
+}
+
+# mox doesn't start with an address as Host, and bounces mail without Mechanisms. It delivers mail between
+# its own users over SMTP too, so the first route keeps that mail on this machine.
 print_mox() {
-	info "Add this to mox.conf. Indent with tabs, and leave out the first two blanks:"
+	info "Add this under Listeners in mox.conf. Indent with tabs, and omit the first two spaces:"
+	sed "s/^/  /; s/>/$tab/g" <<END
+>local:
+>>IPs:
+>>>- 127.0.0.1
+>>SMTP:
+>>>Enabled: true
+>>>Port: 926
+>>>NoSTARTTLS: true
+>>>FirstTimeSenderDelay: 0s
+END
+	info "Add this at the end of mox.conf:"
 	sed "s/^/  /; s/>/$tab/g" <<END
 Transports:
+>local:
+>>SMTP:
+>>>Host: localhost
+>>>Port: 926
+>>>NoSTARTTLS: true
 >mesh:
 >>Submission:
 >>>Host: localhost
@@ -168,9 +204,16 @@ Transports:
 >>>>Mechanisms:
 >>>>>- PLAIN
 END
-	info "Add this to domains.conf, and restart mox:"
-	printf '  Routes:\n  \t-\n  \t\tTransport: mesh\n'
-	info "mox then bounces a message that its sender has marked REQUIRETLS."
+	info "Add this to domains.conf, with all of mox's domains under ToDomain, and restart mox:"
+	sed "s/^/  /; s/>/$tab/g" <<END
+Routes:
+>-
+>>ToDomain:
+$(echo "$domains" | tr ' ' '\n' | sed 's/^/>>>- /')
+>>Transport: local
+>-
+>>Transport: mesh
+END
 }
 
 # print_other ADDRESS
@@ -239,7 +282,7 @@ print_smarthost_lines() {
 			type again: meshctl setup outbound" "$password_file"
 		;;
 	esac
-	info "The way out is ready."
+	info "Your exits are ready."
 	! is_container || print_container_firewall
 	case $server in
 	Postfix) print_postfix ;;
@@ -252,7 +295,10 @@ print_smarthost_lines() {
 	container) print_other $CONTAINER_ADDRESS ;;
 	*) print_other $HOST_ADDRESS ;;
 	esac
+	[ "$server" = Postfix ] ||
+		info "Remove any settings for an earlier smarthost, including per-sender ones."
 	case $server in container | other)
+		print_unsupported
 		info "For the lines of a known server, type: meshctl setup outbound --server NAME
 			The names: %s" "${SMARTHOST_SERVERS% other}"
 		;;
