@@ -10,7 +10,6 @@
 
 #include "cli/commands/lifecycle.h"
 #include "cli/control_client.h"
-#include "cli/net_option.h"
 #include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
@@ -163,8 +162,8 @@ void print_exit_removal(const struct settings *settings, const struct friend *fr
 			print(_("%s was one of your exits. Remove its address from your SPF records, or\n"
 			        "whoever has that address can send mail in your name. To see the address, "
 			        "run:\n"
-			        "  %s check\n"),
-			        friend->name, net_option_command());
+			        "  meshctl check\n"),
+			        friend->name);
 	}
 }
 

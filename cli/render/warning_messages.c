@@ -75,8 +75,8 @@ const struct message_template warning_templates[] = {
                 .text = N_("Your exits have returned {count} messages as undeliverable. The last was for "
                            "{host}."),
                 .quote = N_("The reason given:"),
-                .remedy = N_("fix the cause, then send another message to {host}. That clears this warning, "
-                             "as do three days without a bounce.\n"
+                .remedy = N_("fix the cause, then send another message to {host}.\n"
+                             "That clears this warning, as do three days without a bounce.\n"
                              "To list the messages, run: meshctl trace {host}"),
         },
         {
@@ -190,8 +190,9 @@ const struct message_template warning_templates[] = {
                 .code = "spf_lists_former_exit",
                 .text = N_("The SPF record for {domain} still lists {address}, which is no longer one of "
                            "your exits. Whoever has that address, now or later, can send mail in your name."),
-                .remedy = N_("remove ip4:{address} from that record. If that machine is yours and still "
-                             "sends mail, list it by name instead (a:HOST).\nThen run: meshctl check"),
+                .remedy = N_("remove ip4:{address} from that record.\n"
+                             "If that machine still sends your mail, list it by name (a:HOST).\n"
+                             "Then run: meshctl check"),
         },
         {
                 .code = "exit_port_blocked",

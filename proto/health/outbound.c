@@ -139,7 +139,7 @@ static struct stoppage find_stoppage(const struct context *ctx, const struct hea
 	if (queue->leaving_count > 0)
 		return (struct stoppage){"queued", queue->leaving[0].count, &queue->leaving[0].reason};
 	/* Without an earlier login from this host, setup is unfinished or the sender is in a container. */
-	if (queue->lacks_smarthost && address_is_loopback(&port->login_client))
+	if (queue->lacks_smarthost && !queue->is_blind && address_is_loopback(&port->login_client))
 		return (struct stoppage){"no_smarthost", 0, NULL};
 	if (port->failed_logins >= FAILURES_WARNED && port->failed_login_s >= recent_s)
 		return (struct stoppage){"login", port->failed_logins, NULL};

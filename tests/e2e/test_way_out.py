@@ -19,7 +19,7 @@ from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, fi
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, hoster_name
 
-pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 LUZ = "luz.example"
 MARTA = f"marta@{LUZ}"

@@ -174,6 +174,8 @@ warn_of_requiretls() {
 # mox doesn't start with an address as Host, and bounces mail without Mechanisms. It delivers mail between
 # its own users over SMTP too, so the first route keeps that mail on this machine.
 print_mox() {
+	info "In each of your SPF records, insert \"?ip4:127.0.0.1\" after \"v=spf1\". It authorizes
+		nobody, but without it mox defers mail between your own users."
 	info "Add this under Listeners in mox.conf. Indent with tabs, and omit the first two spaces:"
 	sed "s/^/  /; s/>/$tab/g" <<END
 >local:
