@@ -149,9 +149,11 @@ static bool open_parent(struct maildir *maildir)
 		if (*rest == '\0')
 			return true;
 		int child = open_directory(maildir->parent, maildir->name, O_PATH);
+		int error = child < 0 ? errno : 0;
 
 		close(maildir->parent);
 		maildir->parent = child;
+		errno = error;
 	}
 	return false;
 }
