@@ -169,9 +169,10 @@ def test_both_are_green_after_few_commands(story):
     assert story.typed == step(STORY) and len(story.typed) <= COMMANDS_MAX
 
 
-def test_the_doctor_finds_nothing(story):
-    for member in story.members.values():
-        member.type("meshctl doctor", "Nothing is wrong")
+def test_the_doctor_only_notes_the_exits_stock_resolver(story):
+    story["home"].type("meshctl doctor", "Nothing is wrong")
+    output = story["vps"].type("meshctl doctor; echo exit=$?", "doesn't validate DNSSEC", "exit=0")
+    assert output.count("To do:") == 1
 
 
 def write(story, recipient, subject):
