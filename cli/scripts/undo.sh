@@ -62,11 +62,11 @@ remove_relay() {
 
 # --- Outbound mail ---
 
-# postconf reads the file that the commands from `setup outbound` saved. Those from 1.1 saved none.
+# The commands from `setup outbound` saved the old values in smarthost.undo, except in version 1.1.
 print_postfix_removal() {
 	info "To remove it from %s, run:" Postfix
 	cat <<END
-  cd $postfix_config_dir
+  cd ${postfix_config_dir:?}
   postconf -X relayhost
   [ ! -e smarthost.undo ] || { xargs -d '\\n' postconf -e <smarthost.undo && rm smarthost smarthost.undo; }
   systemctl reload postfix
@@ -76,7 +76,7 @@ END
 print_exim_removal() {
 	info "To remove it from %s, run:" Exim
 	cat <<END
-  cd $exim_config_dir
+  cd ${exim_config_dir:?}
   sed -i "/^dc_eximconfig_configtype=/s/=.*/='internet'/; /^dc_smarthost=/s/=.*/=''/" update-exim4.conf.conf
   sed -i '/^127.0.0.25:/d' passwd.client
   update-exim4.conf && systemctl restart exim4

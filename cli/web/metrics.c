@@ -104,6 +104,8 @@ static const struct metric {
                 "Messages that our exits accepted in the last 7 days."},
         {SERVER, "outbound_recent_bounces", "outbound.recent_bounces.count", NULL,
                 "Bounces that our exits returned in the last 7 days."},
+        {SERVER, "outbound_bounce_age_seconds", "outbound.recent_bounces.age_s", NULL,
+                "Time since an exit last returned a bounce."},
         {SERVER, "smarthost_up", "outbound.is_listening", NULL, "1 if the smarthost port is open."},
         {SERVER, "smarthost_login_age_seconds", "outbound.login_age_s", NULL,
                 "Time since our server logged in there."},

@@ -60,7 +60,7 @@ void relay_status_fini(struct relay_status *status);
 const struct relay_report *relay_status_get(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
 /*
- * Returns what this friend reports as an exit. NULL: it is none, is not our relay, or has version 1.0. Valid
+ * Returns what this friend reports as an exit. NULL: it is not an exit, or is not our relay. Valid
  * until the next non-const call.
  */
 const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
