@@ -36,7 +36,8 @@ SPFSelfValidate true
 SPFIgnoreResults true
 PublicSuffixList /etc/suffixes
 """
-_EXIM_MACROS = f"""DKIM_DOMAIN = ${{if match{{${{lc:$h_from:}}}}{{{"|".join(_SIGNED_AUTHORS)}}}{{luz.example}}}}
+_EXIM_MACROS = f"""
+DKIM_DOMAIN = ${{if match{{${{lc:$h_from:}}}}{{{"|".join(_SIGNED_AUTHORS)}}}{{luz.example}}}}
 DKIM_SELECTOR = mail
 DKIM_PRIVATE_KEY = {DKIM_KEY}
 CHECK_DATA_LOCAL_ACL_FILE = /etc/exim4/dmarc.acl

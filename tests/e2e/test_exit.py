@@ -209,7 +209,7 @@ def test_mail_waits_rather_than_leave_over_ipv6_and_both_ends_show_it(community)
     assert f"Queued here on its way out, from {LUZ}" in community.type("ana", "meshctl queue")
     assert f"ana has yet to send out, from {LUZ}" in community.type("luz", "meshctl queue")
     for name in ("ana", "luz"):
-        assert "the exit ana has it" in community.type(name, "meshctl trace x@far.example")
+        assert "queued at the exit ana" in community.type(name, "meshctl trace x@far.example")
 
 
 def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community):

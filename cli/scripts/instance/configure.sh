@@ -191,7 +191,7 @@ put() {
 	printf '%s\n' "$text" >"$file.new"
 	touch -d '-9 seconds' "$file.new" # Postfix's programs would wait until it is 2 seconds old
 	mv "$file.new" "$file"
-	[ $action = restart ] || action=reload
+	[ "$action" = restart ] || action=reload
 }
 
 # copy_tls_key: the milter's user cannot read the original.
@@ -401,10 +401,10 @@ else
 fi
 
 exec 9<&-
-if [ $action != none ] && { relay_is_running || runs_without_its_queue; }; then
+if [ "$action" != none ] && { relay_is_running || runs_without_its_queue; }; then
 	if has_systemd; then
 		systemctl "$action" --no-block "$relay_unit"
-	elif [ $action = reload ]; then
+	elif [ "$action" = reload ]; then
 		kill -HUP "$(relay_pid)"
 	else
 		kill "$(relay_pid)" # its supervisor starts it again
