@@ -5,6 +5,7 @@ eva has the image, and is the only relay of paz, who has the package and is behi
 options, and the image under podman.
 """
 
+import contextlib
 import re
 import shutil
 import tarfile
@@ -13,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in
-from tests.support import dnssec, sandbox
+from tests.support import dnssec, sandbox, smtp
 from tests.support.build import SOURCE
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -227,6 +228,12 @@ class TestExim(InFront):
 @pytest.mark.ordered
 class TestPostfix(InFront):
     host, vpn, program = ImageMember, "tinc", "tincd"
+
+    def test_the_guard_frees_a_session_for_a_waiting_client(self, world, eva, paz):
+        with contextlib.ExitStack() as stack:
+            for machine in 34 * [world.external, world.registrar, paz]:
+                session = smtp.Session(eva.public, machine=machine)
+                assert stack.enter_context(session).greeting.startswith("220")
 
 
 @pytest.mark.sandbox(seconds=400)

@@ -4,6 +4,7 @@
 The system is --debian, or else the host's own, under an overlay. It must have Postfix.
 """
 
+import contextlib
 import json
 import shutil
 import time
@@ -165,6 +166,13 @@ def test_a_sender_hears_the_mail_server_through_the_relay(debian):
 
     wait_until("postmaster is accepted", lambda: reply_to("postmaster@ana.example").startswith("250"))
     assert reply_to("nadie@ana.example").startswith("550 5.1.1")
+
+
+def test_the_sandboxed_guard_frees_a_session_for_a_waiting_client(debian):
+    with contextlib.ExitStack() as stack:
+        for number in range(101):
+            session = smtp.Session("10.66.0.11", source=f"10.66.0.{100 + number}", machine=debian)
+            assert stack.enter_context(session).greeting.startswith("220")
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
