@@ -36,7 +36,10 @@ def test_later_values_are_skipped_in_every_message(ana):
     luz = ana.open(LUZ)
     for name, (verdict, data) in vectors("messages").items():
         if verdict == "valid" and type(message := messages.decode(data)) is not messages.Refuse:
-            luz.send_bytes(array(wire.pack(messages.NUMBERS[type(message)]), *packed_values(message), *LATER))
+            values = packed_values(message)
+            if type(message) is messages.ExitStatus:
+                values.append(wire.pack(0))  # the appended value 12, which pymesh does not know
+            luz.send_bytes(array(wire.pack(messages.NUMBERS[type(message)]), *values, *LATER))
             assert luz.errors() == [], name
 
 
