@@ -7,8 +7,8 @@ from pathlib import Path
 
 from tests.support import sandbox
 
-PROGRAMS = """awk cat cksum cmp cut find fold getent grep head ip jq mv openssl paste perl postconf sed setpriv
-sort ss stat tac tail touch tr xargs""".split()
+PROGRAMS = """awk cat cksum cmp cut find fold getent grep head ip jq mv openssl paste perl postconf sed
+setpriv sort ss stat tac tail touch tr xargs""".split()
 WRAPPER = """#!/bin/sh
 printf '%s\\0' "{name} $*" >>{log}
 [ "{name} $*" != "$VICTIM" ] || kill -KILL $$

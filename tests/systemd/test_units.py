@@ -44,7 +44,7 @@ def community(build):
             lambda: ana.sh("systemctl --failed; journalctl --namespace=+meshd-relay -n 80", check=False)
         )
         ana.configure_postfix(DOMAIN)
-        ana.sh("systemctl enable postfix tinc")  # as their packages do
+        ana.sh("systemctl enable postfix")  # as its package does
         c.host_domains("ana", DOMAIN, system_users=True)
         yield c
     finally:
