@@ -42,7 +42,7 @@ def test_the_internet_connection_is_down(community):
     luz.sh("ip link set wan down")
     screen = community.wait_for_output("luz", "meshctl check", "OFFLINE")
     luz.sh("ip link set wan up")
-    assert screen.count("To do:") == 1 and len(screen.split()) < 70
+    assert screen.count("To do:") == 1 and len(screen.partition("OFFLINE")[2].split()) < 60
     community.wait_until_mail_arrives("luz")
 
 
