@@ -298,6 +298,8 @@ stand_in_front() {
 		info "Port 25 is closed until the relay runs."
 	choose_server
 	[ "$server_port" = 25 ] || [ -e "$way_back" ] || update_way_back # the operator has moved it unasked
+	# A relay that gets a mail server later can't add a domain while `home` still points to port 25.
+	[ -n "$domains" ] || ! relay_is_set_up || adopt_home
 	choose_domains
 	choose_certificate
 	wait_for_move
