@@ -23,7 +23,7 @@ from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered, pytest.mark.essential]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 STORY = "## One person and a VPS"
 GUIDE = "doc/replace-vps.md"
@@ -113,7 +113,8 @@ class Story(World):
         what = f"the outside account gets {text!r}"
         (message,) = wait_until(what, lambda: [each for each in self.mail.inbox() if text in each], SECONDS)
         vps = self["vps"].public
-        assert f"Received: from {hoster_name(vps)} ({hoster_name(vps)} [{vps}])" in message
+        helo = f"[{vps}]" if message.startswith("Return-Path: <>") else hoster_name(vps)  # SPEC 8.15
+        assert f"Received: from {helo} ({hoster_name(vps)} [{vps}])" in message
         return message
 
 
@@ -191,6 +192,7 @@ def test_a_bounce_leaves(story):
     assert story.wait_for_message("to bounce").startswith("Return-Path: <>")
 
 
+@pytest.mark.essential  # the short run includes all steps up to this one
 def test_an_alert_leaves_while_the_server_is_down(story):
     home = story["home"]
     home.sh("systemctl stop postfix postfix@-")
