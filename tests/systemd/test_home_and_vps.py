@@ -227,6 +227,7 @@ def test_replace_the_vps(story):
     (record,) = records_in(home.type_until(check[1], f" A {new.public}"))
     story.set_zone(DOMAIN, re.sub(rf".* A {old.public}", record, story.zones[DOMAIN]))
     story.type([setup])
+    story.set_zone(DOMAIN, story.zones[DOMAIN].replace(f" ip4:{old.public}", ""))
 
     story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
     write(story, MARTA, "moved")
