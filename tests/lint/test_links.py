@@ -25,5 +25,6 @@ def test_the_spanish_pages_have_the_commands_that_the_tests_type():
     def commands(name):
         return re.findall(r"^```console\n(.*?)^```", (SOURCE / name).read_text("utf-8"), re.M | re.S)
 
-    for english, spanish in (("README.md", "README.es.md"), ("doc/pool.md", "doc/es/pool.md"), ("doc/replace-vps.md", "doc/es/replace-vps.md")):
+    guides = [(f"doc/{name}.md", f"doc/es/{name}.md") for name in ("pool", "mail-clients", "replace-vps")]
+    for english, spanish in (("README.md", "README.es.md"), *guides):
         assert commands(english) and commands(spanish) == commands(english)

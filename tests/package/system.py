@@ -36,6 +36,15 @@ _HOSTS_OWN = (
     "var/log/journal/*",
     "var/spool/meshd*",
 )
+_EARLY_UNIT = """[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Install]
+WantedBy=sysinit.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+"""
 
 
 def forget_the_host(root):
@@ -48,10 +57,23 @@ def forget_the_host(root):
     os.makedirs(f"{root}/var/home", exist_ok=True)
 
 
+def add_unpacked(root, package):
+    """Adds the files of a package from dev/packages.beside. Its maintainer scripts do not run."""
+    for directory in (UNPACKED / package).iterdir():  # one by one: /lib and /sbin are links
+        sandbox.run("cp", "-a", f"{directory}/.", f"{root}/{directory.name}/")
+
+
+def allow_network_sysctls(root, *commands):
+    """Makes /proc/sys/net writable early in each boot, then runs the commands."""
+    mounts = ("mount --bind /proc/sys/net /proc/sys/net", "mount -o remount,bind,rw /proc/sys/net")
+    starts = "".join(f"ExecStart={command}\n" for command in (*mounts, *commands))
+    sandbox.write(f"{root}/etc/systemd/system/network-sysctls.service", _EARLY_UNIT + starts)
+    sandbox.run("systemctl", f"--root={root}", "enable", "network-sysctls")
+
+
 def add_resolved(root):
     """Adds systemd-resolved as Debian ships it, with the World's resolver as if from DHCP."""
-    for directory in (UNPACKED / "systemd-resolved").iterdir():  # one by one: /lib and /sbin are links
-        sandbox.run("cp", "-a", f"{directory}/.", f"{root}/{directory.name}/")
+    add_unpacked(root, "systemd-resolved")
     sandbox.write(f"{root}/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
     sandbox.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", f"{root}/etc/resolv.conf")
     sandbox.run("systemd-sysusers", f"--root={root}")

@@ -6,7 +6,7 @@ ana's relay stands in front of her own Postfix, so each message needs her WireGu
 
 import pytest
 
-from tests.package.system import System, add_resolved, forget_the_host
+from tests.package.system import System, add_resolved, allow_network_sysctls, forget_the_host
 from tests.support import sandbox
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
@@ -16,25 +16,12 @@ pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
 
 DOMAIN, RECIPIENT = "ana.example", "marta@ana.example"
 SWITCH_OFF = "sysctl -qw net.ipv6.conf.all.disable_ipv6=1"
-# A System has a read-only /proc/sys, so systemd-sysctl does not run there.
-UNIT = f"""[Unit]
-DefaultDependencies=no
-Before=sysinit.target
-[Service]
-Type=oneshot
-ExecStart=mount --bind /proc/sys/net /proc/sys/net
-ExecStart=mount -o remount,bind,rw /proc/sys/net
-ExecStart={SWITCH_OFF}
-[Install]
-WantedBy=sysinit.target
-"""
 
 
 def prepare(root):
     forget_the_host(root)
     add_resolved(root)
-    sandbox.write(f"{root}/etc/systemd/system/ipv6-off.service", UNIT)
-    sandbox.run("systemctl", f"--root={root}", "enable", "ipv6-off")
+    allow_network_sysctls(root, SWITCH_OFF)
 
 
 def connect(ana):
