@@ -83,6 +83,12 @@ class InFront:
         wait_until_healthy(eva)
         assert "vpn_address" in re.sub(".\b", "", eva.beside_meshd("man meshd.conf"))
 
+    def test_it_refuses_a_volume_with_a_setup_from_1_0(self, eva):
+        eva.sh("install -D /dev/null /root/old/etc/meshd/undo/out")
+        files, name = eva.sh("find /root/old"), eva.sh("docker inspect -f '{{.Image}}' correomesh")
+        output = eva.sh(f"! docker run --rm --network host --cap-add NET_ADMIN -v /root/old:/data {name}")
+        assert "meshctl undo out" in output and eva.sh("find /root/old") == files
+
     def test_two_friends_connect(self, eva, paz):
         eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
         paz.type("apt install ./meshd_*.deb")
