@@ -172,10 +172,14 @@ def test_a_postfix_that_has_lost_its_way_to_friends_is_reported(community, luz):
 
 
 def test_a_server_that_was_first_at_port_25_gets_no_mail(community, luz):
+    def relay_answers():
+        with contextlib.suppress(ConnectionRefusedError):  # the guard is waiting for the relay
+            return replies_for_ana(community) == {"2"}
+
     luz.sh(f"systemctl stop {RELAY} postfix")
     with other_program(luz, "0.0.0.0", 25):
         luz.sh(f"systemctl start {RELAY}")
-        wait_until("the relay gets all connections", lambda: replies_for_ana(community) == {"2"})
+        wait_until("the relay gets all connections", relay_answers)
         assert check_for(community, "luz", "relay_mta_down")["failure"] == "port-shared"
         check_for(community, "ana", "relay_fails/mta_down")
         assert "Move it to port 26" in luz.sh("meshctl setup relay --yes", check=False)
