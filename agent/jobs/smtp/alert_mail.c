@@ -47,7 +47,8 @@ struct delivery {
 	struct alert_message message;
 	struct domain_name literal; /* of our address */
 	char id[2 * MESSAGE_ID_BYTES + 1];
-	uint16_t port; /* of the servers that are tried */
+	uint16_t port;   /* of the servers that are tried */
+	bool uses_proxy; /* they expect the PROXY protocol */
 	bool skips_local_mta;
 	int64_t deadline_ms;
 	struct reason reason; /* why the last attempt failed */
@@ -97,12 +98,14 @@ static enum smtp_status run_session(
         struct delivery *delivery, const struct address *address, const char *helo_name)
 {
 	int64_t timeout_ms = min_ms(SESSION_TIMEOUT_MS, delivery->deadline_ms - blocking_now_ms());
+	const struct endpoint server = {*address, delivery->port};
 	struct smtp_session session;
 	enum smtp_status status;
 
 	if (timeout_ms <= 0)
 		return SMTP_FAILED;
-	status = smtp_open(&session, NULL, &(struct endpoint){*address, delivery->port}, timeout_ms);
+	status = delivery->uses_proxy ? smtp_open_with_proxy_header(&session, &server, timeout_ms)
+	                              : smtp_open(&session, NULL, &server, timeout_ms);
 	if (status == SMTP_OK)
 		status = submit(&session, helo_name, &delivery->message);
 	smtp_close(&session);
@@ -221,6 +224,7 @@ static void deliver(
 	bool is_delivered;
 
 	delivery->port = SMTP_PORT;
+	delivery->uses_proxy = false;
 	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
 	bool has_resolver = dns_test_resolvers(&dns);
 
@@ -277,9 +281,10 @@ static bool deliver_to_home_server(struct delivery *delivery, const struct confi
 	struct address address;
 	struct dns_client dns;
 
-	if (home->host[0] == '\0' || home->uses_proxy)
-		return false;
-	delivery->port = home->port;
+	delivery->port = home->port != 0 ? home->port : SMTP_PORT;
+	delivery->uses_proxy = home->uses_proxy;
+	if (home->host[0] == '\0')
+		return deliver_to_address(delivery, &loopback_address);
 	if (address_parse(home->host, strlen(home->host), &address) == RESULT_OK)
 		return deliver_to_address(delivery, &address);
 	dns_client_init(&dns, config, delivery->deadline_ms - blocking_now_ms());
@@ -290,17 +295,13 @@ static bool deliver_to_home_server(struct delivery *delivery, const struct confi
 static bool deliver_to_postmaster(const struct worker *worker, const char *subject, const char *text)
 {
 	const struct settings *settings = &worker->config->settings;
-	const struct home_server *home = &settings->home_server;
 	struct delivery delivery = {.deadline_ms = blocking_now_ms() + POSTMASTER_MS};
 	char to[sizeof "postmaster@" + DOMAIN_LENGTH_MAX];
 
 	snprintf(to, sizeof to, "postmaster@%s", settings->first_domain.text);
 	compose(&delivery, worker, to, text);
 	delivery.message.subject = text_bytes(subject);
-	if (home->host[0] != '\0')
-		return deliver_to_home_server(&delivery, worker->config);
-	delivery.port = home->port != 0 && !home->uses_proxy ? home->port : SMTP_PORT;
-	return deliver_to_address(&delivery, &loopback_address);
+	return deliver_to_home_server(&delivery, worker->config);
 }
 
 /* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
@@ -422,7 +423,8 @@ void job_quarantine_notice(
 	text = get_text(worker->paths, (const char *[]){"quarantine-notice", NULL},
 	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
 	compose(&delivery, worker, to, text);
-	if (!deliver_to_home_server(&delivery, worker->config))
+	if (worker->config->settings.home_server.host[0] == '\0' ||
+	        !deliver_to_home_server(&delivery, worker->config))
 		deliver(&delivery, worker->config, request->domains.names[0], result);
 	free(text);
 }

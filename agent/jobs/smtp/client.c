@@ -186,6 +186,20 @@ enum smtp_status smtp_command(struct smtp_session *session, const char *format, 
 	return send_and_read_reply(session, bytes_of(line, (size_t)length));
 }
 
+enum smtp_status smtp_open_with_proxy_header(
+        struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms)
+{
+	struct endpoint own;
+
+	if (!smtp_connect(session, NULL, to, timeout_ms))
+		return SMTP_FAILED;
+	if (!smtp_get_own_end(session, &own))
+		return fail(session, sockaddr_error(errno));
+	return smtp_command(session, "PROXY TCP%d %s %s %u %u",
+	        own.address.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&own.address).text,
+	        address_text(&to->address).text, own.port, to->port);
+}
+
 enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
 {
 	enum smtp_status status = smtp_command(session, "EHLO %s", own_name);

@@ -63,6 +63,10 @@ bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
 /* Reads the greeting, after smtp_connect() or smtp_implicit_tls(). */
 enum smtp_status smtp_read_greeting(struct smtp_session *session);
 
+/* Works like smtp_open(), for a server that expects the PROXY protocol. It names us as the client. */
+enum smtp_status smtp_open_with_proxy_header(
+        struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms);
+
 /* Gets the address and the port from which we have connected. Returns false if that fails. */
 bool smtp_get_own_end(const struct smtp_session *session, struct endpoint *own);
 

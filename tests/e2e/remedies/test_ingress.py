@@ -149,3 +149,9 @@ def test_the_server_is_on_another_machine(community, operator):
     operator.by_hand("client_hidden_remote", use_proxy_protocol)
     operator.repair("luz")
     assert_client_is_visible(community)
+
+    # That server also gets the postmaster's copy of an alert that cannot leave.
+    request = '{"subjects": ["no_role"], "kind": "firing", "wants_local_copy": true}'
+    assert "postmaster-only" in community["luz"].sh(
+        f"echo '{request}' | meshd --net {NET} --job alert 2>&1", check=False
+    )
