@@ -459,7 +459,9 @@ static void run_calm(struct core *core)
 
 static void run_alerts(struct core *core)
 {
-	alerts_run(&core->alerts, &core->ctx, &core->path_checks, &core->warnings);
+	struct health_inputs inputs = core_health_inputs(core);
+
+	alerts_run(&core->alerts, &core->ctx, &inputs, &core->path_checks, &core->warnings);
 }
 
 static void run_quarantine_notice(struct core *core)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/health/outbound.h"
 #include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
@@ -47,6 +48,16 @@ static struct alert *get_or_insert(struct alerts *alerts, const char *subject)
 static struct domain_name name_of(const struct alert *alert)
 {
 	return domain_name_of(bytes_of(alert->subject, strcspn(alert->subject, " ")));
+}
+
+static bool was_reported(const struct alert *alert)
+{
+	return alert->is_raised || alert->has_local_copy;
+}
+
+static bool is_about(const struct alert *alert, const uint8_t member[KEY_SIZE])
+{
+	return strstr(alert->subject, key16_text(member).text) != NULL;
 }
 
 void alerts_restore(struct alerts *alerts, struct bytes value)
@@ -117,7 +128,13 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 {
 	struct alert *alert = get_or_insert(alerts, subject);
 	uint64_t now_s = (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
+	int64_t unseen_ms = ctx->now.mono_ms - max_ms(alert->failing_ms, ctx->started_ms);
 
+	/* Evidence of a recovery may never come, and that must not silence every later failure. */
+	if (alert->is_hidden && unseen_ms >= ALERT_HIDDEN_MS) {
+		alert->since_s = 0;
+		alert->is_raised = alert->has_local_copy = false;
+	}
 	alert->is_failing = true;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
 	if (alert->since_s == 0 || alert->since_s > now_s) { /* new, or the clock was set back */
@@ -156,10 +173,14 @@ static void note_finding(struct alerts *alerts, struct context *ctx, const struc
 	note_failing(alerts, ctx, finding->has_member ? subject : name);
 }
 
+/* Tests whether the domain is waiting for a test result. With split-horizon DNS, none will ever come. */
 static bool is_pending(const struct path_check *check)
 {
-	return check->diagnosis.code != FINDING_NONE &&
-	       finding_type(check->diagnosis.code)->severity == SEVERITY_INFO;
+	const struct finding *diagnosis = &check->diagnosis;
+
+	if (diagnosis->detail != NULL && strcmp(diagnosis->detail, "inside_view") == 0)
+		return false;
+	return diagnosis->code != FINDING_NONE && finding_type(diagnosis->code)->severity == SEVERITY_INFO;
 }
 
 /* Tests whether the domain's relays have been reached from the Internet since `alert` began. */
@@ -170,6 +191,34 @@ static bool is_reached_since(
 	int64_t tested_s = (ctx->now.wall_ms - (ctx->now.mono_ms - evidence.at_ms)) / 1000;
 
 	return evidence.state == EVIDENCE_PROVEN && tested_s >= (int64_t)alert->since_s;
+}
+
+/* Tests whether `alert` is about one of our relays that is no longer sending reports. */
+static bool is_relay_silent(
+        const struct alert *alert, const struct context *ctx, const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
+		const struct friend *friend = &ctx->settings->friends[i];
+		const struct member *relay = members_find(inputs->members, friend->key);
+
+		if (relay != NULL && friend->is_allowed && is_about(alert, friend->key))
+			return !health_has_current_report(ctx, inputs, relay);
+	}
+	return false;
+}
+
+/* Tests whether the source of a warning has gone silent, so that the warning's absence proves nothing. */
+static bool lacks_evidence(
+        const struct alert *alert, const struct context *ctx, const struct health_inputs *inputs)
+{
+	enum finding_code code = finding_code_named(name_of(alert).text);
+
+	if (code == FINDING_PORT25_UNREACHABLE)
+		return ctx->settings->relay && !health_is_reached(ctx, inputs, inputs->members->self);
+	if (code == FINDING_MESSAGES_ON_HOLD || code == FINDING_QUOTA_USED_UP ||
+	        code == FINDING_HOME_UNREACHABLE || code == FINDING_MTA_DEFERS)
+		return is_relay_silent(alert, ctx, inputs);
+	return outbound_lacks_evidence(ctx, inputs, code);
 }
 
 /* Tests whether the problem may still exist, and is just untested or hidden by another finding. */
@@ -194,15 +243,14 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 		const struct finding *cause = &warnings->list[i];
 
 		if (finding_code_explains(cause->code, code) &&
-		        (!cause->has_member ||
-		                strstr(alert->subject, key16_text(cause->member).text) != NULL))
+		        (!cause->has_member || is_about(alert, cause->member)))
 			return true;
 	}
 	return false;
 }
 
-static void follow_findings(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
-        const struct warnings *warnings)
+static void follow_findings(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct warnings *warnings)
 {
 	for (unsigned i = 0; i < alerts->count; i++)
 		alerts->list[i].is_failing = false;
@@ -219,7 +267,9 @@ static void follow_findings(struct alerts *alerts, struct context *ctx, const st
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		alert->is_hidden = !alert->is_failing && may_be_hidden(alert, ctx, checks, warnings);
+		alert->is_hidden = !alert->is_failing &&
+		                   (may_be_hidden(alert, ctx, checks, warnings) ||
+		                           (was_reported(alert) && lacks_evidence(alert, ctx, inputs)));
 	}
 }
 
@@ -240,34 +290,29 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 
 /* --- Telling the operator --- */
 
-static bool was_reported(const struct alert *alert)
-{
-	return alert->is_raised || alert->has_local_copy;
-}
-
-/* Tests whether the same finding is still present for another member, so that it must not be called resolved.
- */
+/* Tests whether the same finding is still present for another member, and so is not resolved. */
 static bool continues_elsewhere(const struct alerts *alerts, const struct alert *alert)
 {
 	struct domain_name name = name_of(alert);
+	bool covers_all = strcmp(alert->subject, name.text) == 0; /* version 1.1 stored no member */
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *other = &alerts->list[i];
 
-		if (other->is_failing && was_reported(other) && strcmp(name_of(other).text, name.text) == 0)
+		if (other->is_failing && (covers_all || was_reported(other)) &&
+		        strcmp(name_of(other).text, name.text) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* Tests whether the warning can end without being fixed: it ages out, a restart forgets it, or the mail
- * expires. */
+/* Tests whether the warning can end without a fix, for example because the mail expires. */
 static bool can_lapse(const struct alert *alert)
 {
 	enum finding_code code = finding_code_named(name_of(alert).text);
 
 	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
-	       code == FINDING_FRIEND_LEFT;
+	       code == FINDING_BLOCKED_MAIL_ON_HOLD || code == FINDING_FRIEND_LEFT;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
@@ -327,13 +372,13 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 	return joint->subjects.count > 0 || is_test_due(alerts, ctx);
 }
 
-void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
-        const struct warnings *warnings)
+void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct warnings *warnings)
 {
 	bool is_wanted = settings_want_alerts(ctx->settings);
 
 	if (is_wanted)
-		follow_findings(alerts, ctx, checks, warnings);
+		follow_findings(alerts, ctx, inputs, checks, warnings);
 	else
 		set_proven(alerts, ctx, &nowhere);
 	if (is_test_due(alerts, ctx))

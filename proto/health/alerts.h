@@ -33,10 +33,11 @@
 #define PERSIST_ALERT_DESTINATION "alert-destination "
 
 enum {
-	ALERT_DELAY_S = 600,           /* outlasts a reboot or a restart of the VPN */
-	ALERT_START_MS = 60 * 1000,    /* after a start, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000, /* after a start, the slowest warnings reappear within this time */
-	ALERT_CLEAR_MS = 60 * 1000,    /* a fault must be gone for this long to count as over */
+	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
+	ALERT_START_MS = 60 * 1000,     /* after a start, other services may still be coming up */
+	ALERT_RELEARN_MS = 600 * 1000,  /* after a start, the slowest warnings reappear within this time */
+	ALERT_CLEAR_MS = 60 * 1000,     /* a fault must be gone for this long to count as over */
+	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that reappears after this long counts as new */
 };
 
 struct alert {
@@ -77,8 +78,8 @@ void alerts_restore(struct alerts *alerts, struct bytes value);
 void alerts_restore_destination(struct alerts *alerts, struct bytes value);
 
 /* Notes which subjects fail, and asks for an alert if one is due. Call it after each warnings_run(). */
-void alerts_run(struct alerts *alerts, struct context *ctx, const struct path_checks *checks,
-        const struct warnings *warnings);
+void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct warnings *warnings);
 
 /*
  * Fills in all due alerts of one kind (failure or recovery); or else a test. Returns false

@@ -292,3 +292,26 @@ void outbound_warnings_add(struct survey *survey)
 	for (unsigned i = 0; i < survey->settings->domain_count; i++)
 		check_spf(survey, survey->settings->domains[i].text);
 }
+
+static bool is_any_spf_unknown(const struct context *ctx)
+{
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		if (task_get(ctx, JOB_SPF_LOOKUP, text_bytes(ctx->settings->domains[i].text))->failures > 0)
+			return true;
+	}
+	return false;
+}
+
+bool outbound_lacks_evidence(
+        const struct context *ctx, const struct health_inputs *inputs, enum finding_code code)
+{
+	if (code == FINDING_SPF_LACKS_EXIT || code == FINDING_SPF_LISTS_FORMER_EXIT)
+		return is_any_spf_unknown(ctx);
+	if (ctx->settings->exit_count == 0)
+		return false;
+	const struct smarthost_status *port = port_of(inputs);
+
+	if (code == FINDING_OUTBOUND_STUCK)
+		return port->failed_logins >= FAILURES_WARNED || port->deferrals >= FAILURES_WARNED;
+	return code == FINDING_OUTBOUND_BOUNCES && port->sent_s <= port->bounces.last_s;
+}

@@ -53,3 +53,7 @@ enum evidence_state outbound_state(const struct context *ctx, const struct healt
 
 /* Adds the warnings about outbound mail. */
 void outbound_warnings_add(struct survey *survey);
+
+/* Tests whether `code` is one of those warnings, and could have ended only for lack of a new test. */
+bool outbound_lacks_evidence(
+        const struct context *ctx, const struct health_inputs *inputs, enum finding_code code);

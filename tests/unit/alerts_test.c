@@ -97,7 +97,7 @@ static enum sent run_after(int64_t ms, enum job_error error)
 {
 	ctx.now.mono_ms += ms;
 	ctx.now.wall_ms += ms;
-	alerts_run(&alerts, &ctx, &checks, &warnings);
+	alerts_run(&alerts, &ctx, &(struct health_inputs){.members = &members}, &checks, &warnings);
 	tasks_run(&ctx);
 	return take_effects(error);
 }
@@ -317,8 +317,46 @@ static void lost_mail_is_alerted_and_never_called_resolved(void **state)
 	assert_int_equal(alerts.count, 0);
 }
 
+static void an_outage_ends_even_if_dns_can_never_be_tested(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis = finding_pending("inside_view", NULL);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void a_domain_that_stays_broken_does_not_silence_later_failures(void **state)
+{
+	(void)state;
+	break_domain(1);
+	for (unsigned i = 0; i < 2; i++) {
+		warn(FINDING_RENEWAL_OVERDUE);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+		warnings.count = 0;
+		assert_int_equal(run_after(ALERT_HIDDEN_MS, JOB_OK), NOTHING);
+	}
+}
+
+static void an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member(void **state)
+{
+	struct finding dead = finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL);
+
+	(void)state;
+	warn(FINDING_RELAY_WITHDRAWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	restart();
+	warnings = (struct warnings){.list = &dead, .count = 1};
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(lost_mail_is_alerted_and_never_called_resolved),
+UNIT_MAIN(TEST(an_outage_ends_even_if_dns_can_never_be_tested),
+        TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
+        TEST(an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member),
+        TEST(lost_mail_is_alerted_and_never_called_resolved),
         TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
         TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
         TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/core_state.h"
 #include "proto/ingress/admission.h"
 #include "proto/ingress/canary_token.h"
 #include "proto/pool/zone_record.h"
@@ -425,6 +426,32 @@ const struct finding *cluster_warning(enum node_index node, enum finding_code co
 			return &view.warnings[i];
 	}
 	return NULL;
+}
+
+static bool is_alert_raised(enum node_index node, enum finding_code code)
+{
+	const struct alerts *alerts = &cluster.nodes[node].core->alerts;
+
+	for (unsigned i = 0; i < alerts->count; i++) {
+		if (strstr(alerts->list[i].subject, finding_type(code)->name) != NULL)
+			return alerts->list[i].is_raised;
+	}
+	return false;
+}
+
+void cluster_raise_alert(enum node_index node, enum finding_code code)
+{
+	strcpy(cluster.nodes[node].settings.alert_command, "/bin/true");
+	cluster_configure(node);
+	cluster_run(1800);
+	assert_true(is_alert_raised(node, code));
+}
+
+bool cluster_resolves(enum node_index node, enum finding_code code)
+{
+	cluster_run(900);
+	assert_null(cluster_warning(node, code));
+	return !is_alert_raised(node, code);
 }
 
 void cluster_assert_finding(const struct finding *finding, const char *name)

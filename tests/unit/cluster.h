@@ -116,6 +116,12 @@ struct node_view cluster_view(enum node_index node);
 /* Returns the node's first warning with this code, or NULL. */
 const struct finding *cluster_warning(enum node_index node, enum finding_code code);
 
+/* Enables the node's alerts, and waits until it has sent one for this warning. */
+void cluster_raise_alert(enum node_index node, enum finding_code code);
+
+/* Waits until the warning has ended. Returns true if its alert has ended too. */
+bool cluster_resolves(enum node_index node, enum finding_code code);
+
 /* Checks a finding by its name: "CODE", or "CODE/DETAIL" to check its detail too. */
 void cluster_assert_finding(const struct finding *finding, const char *name);
 

@@ -469,6 +469,26 @@ static void outbound_mail_is_proven_only_by_a_message(void **state)
 	expect_outbound("outbound_stuck/login 3", "{'state': 'broken'}");
 }
 
+static void outbound_alerts_are_resolved_only_by_new_evidence(void **state)
+{
+	struct smarthost_status *port = set_up_outbound();
+
+	(void)state;
+	exit_world.is_unlisted = true;
+	port->deferrals = port->bounces.series = 9;
+	port->deferred_s = port->bounces.last_s = cluster.now.wall_ms / 1000;
+	cluster_raise_alert(LUZ, FINDING_SPF_LACKS_EXIT);
+	exit_world.do_jobs_fail = true;
+	port->deferred_s = port->bounces.last_s = 1;
+	assert_false(cluster_resolves(LUZ, FINDING_SPF_LACKS_EXIT));
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_CLEARED], 0);
+	exit_world.do_jobs_fail = exit_world.is_unlisted = false;
+	port->deferrals = 0;
+	port->sent_s = cluster.now.wall_ms / 1000;
+	assert_true(cluster_resolves(LUZ, FINDING_SPF_LACKS_EXIT));
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_CLEARED], 3);
+}
+
 static void each_part_of_outbound_mail_can_break_it(void **state)
 {
 	struct smarthost_status *port = set_up_outbound();
@@ -546,6 +566,7 @@ static void an_exit_is_probed_seldom_but_at_once_when_it_changes(void **state)
 
 UNIT_MAIN(CLUSTER_TEST(an_exits_report_can_outweigh_its_probe),
         CLUSTER_TEST(outbound_mail_is_proven_only_by_a_message),
+        CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
         CLUSTER_TEST(each_part_of_outbound_mail_can_break_it), CLUSTER_TEST(one_exit_that_works_is_enough),
         CLUSTER_TEST(an_exit_is_probed_seldom_but_at_once_when_it_changes),
         CLUSTER_TEST(status_of_a_home_whose_mail_arrives), CLUSTER_TEST(status_has_the_details_of_each_fault),

@@ -439,6 +439,32 @@ static void settings_that_stop_a_relays_work_are_warnings(void **state)
 	assert_int_equal(cluster_view(PAZ).health.cause->code, FINDING_LEAVING);
 }
 
+static void held_mail_is_not_resolved_by_the_relays_silence(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued = (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_HELD};
+	cluster_raise_alert(LUZ, FINDING_MESSAGES_ON_HOLD);
+	eva->is_offline = true;
+	assert_false(cluster_resolves(LUZ, FINDING_MESSAGES_ON_HOLD));
+	eva->is_offline = false;
+	eva->queued.count = 0;
+	assert_true(cluster_resolves(LUZ, FINDING_MESSAGES_ON_HOLD));
+}
+
+static void a_closed_port_is_not_resolved_by_the_publishers_silence(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].stranger_seen_by = 1U << ANA;
+	cluster_raise_alert(EVA, FINDING_PORT25_UNREACHABLE);
+	cluster.nodes[ANA].is_offline = true;
+	assert_false(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
+	cluster.nodes[ANA].is_offline = false;
+	cluster.nodes[EVA].stranger_seen_by = 0;
+	assert_true(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
+}
+
 static void a_relays_report_is_passed_on_with_all_its_details(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
@@ -518,5 +544,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
         CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
         CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
+        CLUSTER_TEST(held_mail_is_not_resolved_by_the_relays_silence),
+        CLUSTER_TEST(a_closed_port_is_not_resolved_by_the_publishers_silence),
         CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),
         CLUSTER_TEST(nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address))
