@@ -8,8 +8,7 @@
 
 enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten intervals */
 
-/* A home can be away for as long as its mail would have been kept. */
-enum { LOSS_SHOWN_S = QUEUE_LIFETIME_MIN_DAYS * 86400, EMPTY_LOSS_SHOWN_S = 86400 };
+enum { EMPTY_LOSS_SHOWN_S = 86400 };
 
 void queue_monitor_fini(struct queue_monitor *queue)
 {
@@ -115,7 +114,8 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 
 static void store_loss(struct queue_monitor *queue, const struct queue_result *listing, int64_t now_s)
 {
-	int64_t shown_s = listing->lost_count > 0 ? LOSS_SHOWN_S : EMPTY_LOSS_SHOWN_S;
+	/* A home can be down for as long as its mail would have been kept. */
+	int64_t shown_s = listing->lost_count > 0 ? (int64_t)queue->lifetime_s : EMPTY_LOSS_SHOWN_S;
 	bool is_shown = now_s - listing->lost_s < shown_s;
 
 	free(queue->lost);

@@ -136,7 +136,18 @@ static void the_owner_gets_one_alert(void **state)
 	assert_int_equal(luz->events[EVENT_ALERT_RAISED], 1);
 }
 
-UNIT_MAIN(EXPIRY_TEST(warns_three_days_ahead_until_the_lifetime_is_raised),
+static void a_deleted_queue_is_reported_for_the_whole_lifetime(void **state)
+{
+	(void)state;
+	lifetime_days = 100;
+	cluster.nodes[EVA].lost_s = days_ago_s(99);
+	cluster.nodes[EVA].lost[0] = (struct queue_stats){.domain = "luz.test", .count = 7};
+	cluster_run(120);
+	assert_non_null(cluster_warning(LUZ, FINDING_QUEUED_MAIL_LOST));
+}
+
+UNIT_MAIN(EXPIRY_TEST(a_deleted_queue_is_reported_for_the_whole_lifetime),
+        EXPIRY_TEST(warns_three_days_ahead_until_the_lifetime_is_raised),
         EXPIRY_TEST(held_mail_does_not_hide_the_expiry_of_later_mail),
         EXPIRY_TEST(both_sides_show_an_expiry_and_no_deleted_queue), EXPIRY_TEST(a_former_relay_reports_too),
         EXPIRY_TEST(the_week_of_warnings_starts_when_the_home_returns), EXPIRY_TEST(the_owner_gets_one_alert))
