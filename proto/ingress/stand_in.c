@@ -15,7 +15,7 @@ enum { PIECE_SIZE = 4096, INVITATIONS_MAX = 2 };
 _Static_assert((int)MARK_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
 
 /* Relays quote it in their reports, where stand_in_has_deferred() finds it. So it must never change. */
-static const char deferral[] = "451 4.3.2 Kept in the queue during meshctl rescue";
+#define DEFERRAL "451 4.3.2 Kept in the queue during meshctl rescue"
 
 struct stand_in_relay {
 	uint8_t key[KEY_SIZE];
@@ -192,7 +192,7 @@ static void answer_command(struct relay_session *smtp, enum decision decision)
 {
 	INVARIANT(smtp->request != REQUEST_DELIVERY);
 	if (decision == DEFER)
-		relay_session_quote(smtp, deferral);
+		relay_session_quote(smtp, DEFERRAL);
 	else
 		relay_session_answer(smtp, decision == GO_ON ? ANSWER_OK : ANSWER_SERVER_DOWN);
 }
@@ -248,7 +248,7 @@ struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now
 		break;
 	case REQUEST_DELIVERY:
 		step.copy = finish_copy(session);
-		relay_session_quote(smtp, deferral);
+		relay_session_quote(smtp, DEFERRAL);
 		break;
 	case REQUEST_NONE:
 		if (smtp->envelope.domain[0] != '\0' &&
@@ -256,6 +256,7 @@ struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now
 			step.skipped = smtp->envelope.recipient;
 			smtp->envelope.domain[0] = '\0'; /* so that it is reported once */
 			smtp->errors = 0;                /* as in decide_on_recipient() */
+			smtp->output = DEFERRAL "\r\n";  /* or the home would later blame its mail server */
 		}
 		break;
 	}
@@ -304,5 +305,5 @@ const struct friend *stand_in_find_friend(const struct settings *settings, const
 
 bool stand_in_has_deferred(const struct queue_stats *queued)
 {
-	return queued->deferral == DEFERRAL_REPLY && strcmp(queued->reason.text, deferral) == 0;
+	return queued->deferral == DEFERRAL_REPLY && strcmp(queued->reason.text, DEFERRAL) == 0;
 }
