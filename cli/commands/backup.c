@@ -77,8 +77,7 @@ static void print_instructions(const char *archive, bool has_vpn)
 	        archive);
 }
 
-/* Waits until the next program has read our output, or has exited. Until then it may be asking for a
- * passphrase. */
+/* Waits until the next program, which may be asking for a passphrase, has read our output or has exited. */
 static void wait_for_reader(void)
 {
 	enum { INTERVAL_MS = 100 };
@@ -383,8 +382,7 @@ static bool attach_terminal(const struct cli *cli)
 	return is_attached;
 }
 
-/* Asks at a terminal. The unpacked keys are removed in the meantime, so that Ctrl-C works and leaves nothing.
- */
+/* Asks at a terminal. The unpacked keys are removed meanwhile, so that Ctrl-C works and leaves nothing. */
 static bool confirm_restore(const struct cli *cli, struct backup_file *backup)
 {
 	if (cli_option(cli, "--yes") != NULL || !attach_terminal(cli))

@@ -76,8 +76,7 @@ static enum exit_status add_domains(const struct cli *cli, char *name, struct do
 	return EXIT_OK;
 }
 
-/* Warns and asks if releasing the mail in the driver's `request` could bounce it. Returns true to go ahead.
- */
+/* Warns and asks if releasing the mail in `request` could bounce it. Returns true to proceed. */
 static bool confirm_release(const struct cli *cli, const char *request)
 {
 	json_t *overdue = script_query_driver(cli, "count-overdue", request);

@@ -287,6 +287,13 @@ const struct message_template warning_templates[] = {
                 .remedy = "meshctl domain add {domain}",
         },
         {
+                .code = "domain_unclaimed",
+                .detail = "queued",
+                .text = N_("{member} reports queued mail for {domain}, which is not in your list of domains. "
+                           "This can happen after restoring an old backup. If the domain is yours, add it "
+                           "before that mail expires."),
+        },
+        {
                 .code = "certificate_unusable",
                 .text = N_("The relay cannot load your TLS certificate. A file is missing, or the key does "
                            "not match. The relay is using the last working certificate, or a self-signed one "

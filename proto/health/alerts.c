@@ -158,6 +158,8 @@ static bool deserves_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
+	if (warning->code == FINDING_DOMAIN_UNCLAIMED)
+		return warning->has_member; /* that relay has mail that will expire */
 	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
 		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
@@ -312,7 +314,8 @@ static bool can_lapse(const struct alert *alert)
 	enum finding_code code = finding_code_named(name_of(alert).text);
 
 	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
-	       code == FINDING_BLOCKED_MAIL_ON_HOLD || code == FINDING_FRIEND_LEFT;
+	       code == FINDING_DOMAIN_UNCLAIMED || code == FINDING_BLOCKED_MAIL_ON_HOLD ||
+	       code == FINDING_FRIEND_LEFT;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)

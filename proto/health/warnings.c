@@ -326,6 +326,25 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 	}
 }
 
+/* Warns if `relay` has mail for a domain that we no longer claim, as after restoring an old backup. */
+static void check_stranded_mail(struct survey *survey, const struct member *relay)
+{
+	const struct relay_report *report = health_report_of(survey->inputs, relay);
+
+	for (unsigned i = 0; i < report->queued_count; i++) {
+		const struct queue_stats *stats = &report->queued[i];
+		struct finding *finding;
+
+		if (stats->count == 0 || stats->deferral != DEFERRAL_REPLY ||
+		        settings_claims(survey->settings, stats->domain))
+			continue;
+		finding = survey_add(survey, FINDING_DOMAIN_UNCLAIMED, relay->key, NULL);
+		finding->detail = "queued";
+		finding_set_name(finding->domain, stats->domain);
+		return;
+	}
+}
+
 /* Warns if our quota at `relay` is used up. */
 static void check_own_quota(struct survey *survey, const struct member *relay)
 {
@@ -355,6 +374,7 @@ static void check_own_mail(struct survey *survey)
 			continue;
 		check_own_quota(survey, friend);
 		check_reported_loss(survey, friend);
+		check_stranded_mail(survey, friend);
 		is_selected = member_selects(survey->inputs->members->self, friend);
 		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, &reason))
 			survey_add(survey, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =

@@ -415,8 +415,7 @@ static void identify_former_owner(struct pass *pass, struct route *route)
 	route_persist(pass->ctx, route);
 }
 
-/* Returns true if the route leads to somebody who is no longer a friend. Such a route has no lease
- * (SPEC 7.6). */
+/* Returns true if the route points to a former friend, and so has no lease (SPEC 7.6). */
 static bool has_owner_parted(const struct pass *pass, const struct route *route)
 {
 	if (!route_has_owner(route))

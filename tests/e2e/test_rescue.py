@@ -22,6 +22,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
 
 MARTA, PEPE = "marta@luz.example", "pepe@luz.example"
+NEWER = "artesania.example"  # added after the backup
 FIREWALL = """table inet own { chain input { type filter hook input priority 0; policy drop;
     ct state established,related accept; }; }"""
 TRACES = """ip -o link | cut -d : -f 2; nft list tables; ls -A /etc /etc/tinc /etc/wireguard /var/lib /tmp
@@ -75,11 +76,14 @@ class Scenario:
             community.type(name, f"meshctl --net {NET} init --yes --name {name} {options}")
         community.befriend("luz", "ana")
         community["ana"].unconfigure_postfix()
-        community.host_domains("luz", "luz.example")
+        community.host_domains("luz", "luz.example", NEWER)
         community.type("luz", "meshctl domain add luz.example")
         host = f"{community.status('luz')['mx_label']}.luz.example."
         addresses = "".join(f"{host} A {community[name].public}\n" for name in ("ana", "luz"))
         community.set_zone("luz.example", f"{addresses}@ MX 50 {host}")
+        community.set_zone(NEWER, f"@ MX 50 {host}")
+        community.old_backup = community.backup("luz")
+        community.type("luz", f"meshctl domain add {NEWER}")
         for name in ("ana", "luz"):
             community.setup_relay(name)
         community.wait_for_output("luz", "meshctl check", "MAIL ARRIVES")
@@ -93,7 +97,7 @@ class Scenario:
         laptop.install(community.build)
         laptop.sh(f"mount -t tmpfs shm /dev/shm -o noexec; install -d -o {READER} {DESK}")
         laptop.run("nft", "-f", "-", input=FIREWALL)
-        Path(laptop.path(f"{DESK}/luz.tar")).write_bytes(community.backup("luz").data)
+        Path(laptop.path(f"{DESK}/luz.tar")).write_bytes(community.old_backup.data)
         laptop.traces = laptop.sh(TRACES)
         return laptop
 
@@ -124,8 +128,10 @@ class Scenario:
         luz = community["luz"]
         luz.sh(f"ip link set wan down; systemctl stop {RELAY} {UNITS} {self.unit}")
         old = hand_to(community, "ana", MARTA, PEPE, MARTA)
+        hand_to(community, "ana", f"marta@{NEWER}")
         rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
         rescue.wait_for_copies(old)
+        rescue.wait_for(f"Skipping mail for {NEWER} at ana: that domain is not in the backup")
         new = hand_to(community, "ana", PEPE, body=LARGE_BODY)
         rescue.wait_for_copies(new)
         assert "meshd" not in processes_of(laptop)
@@ -182,6 +188,16 @@ class Scenario:
 @pytest.mark.ordered
 class TestTinc(Scenario):
     kind, unit = "tinc", f"tinc@{NET}"
+
+    def test_a_home_that_has_lost_a_domain_learns_of_its_queued_mail(self, community):
+        community.type("luz", "meshctl service stop ingress")
+        numbers = hand_to(community, "ana", f"marta@{NEWER}")
+        community.type("luz", f"meshctl domain remove {NEWER}; meshctl service restart ingress")
+        community.wait_for_status("luz", f"ana reports queued mail for {NEWER}")
+        community.type("luz", community.wait_for_finding("luz", "domain_unclaimed")["remedy"])
+        community.wait_for_output("luz", "meshctl check", "MAIL ARRIVES")
+        community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
+        community.mail.wait(numbers)
 
 
 @pytest.mark.sandbox(seconds=150)

@@ -465,6 +465,18 @@ static void a_closed_port_is_not_resolved_by_the_publishers_silence(void **state
 	assert_true(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
 }
 
+static void mail_for_a_domain_that_an_old_backup_lacks_is_alerted(void **state)
+{
+	static struct domain_name older = {"older.test"};
+
+	(void)state;
+	cluster.nodes[EVA].queued =
+	        (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_REPLY};
+	cluster.nodes[LUZ].settings.domains = &older;
+	cluster_raise_alert(LUZ, FINDING_DOMAIN_UNCLAIMED);
+	assert_string_equal(expect_warning(LUZ, FINDING_DOMAIN_UNCLAIMED, EVA)->domain, "luz.test");
+}
+
 static void a_relays_report_is_passed_on_with_all_its_details(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
@@ -546,5 +558,6 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
         CLUSTER_TEST(held_mail_is_not_resolved_by_the_relays_silence),
         CLUSTER_TEST(a_closed_port_is_not_resolved_by_the_publishers_silence),
+        CLUSTER_TEST(mail_for_a_domain_that_an_old_backup_lacks_is_alerted),
         CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),
         CLUSTER_TEST(nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address))
