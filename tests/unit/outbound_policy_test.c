@@ -287,8 +287,8 @@ static void each_friend_is_told_of_its_own_mail_only(void **state)
 	(void)state;
 	rig.world.exit_port.port = EXIT_PORT_OPEN;
 	rig.world.exit_names = (struct exit_names_result){EXIT_NAMES_HELO_ELSEWHERE, "a.luz.test", "b.test"};
-	rig.world.leaving =
-	        (struct queue_stats){"luz.test", 2, 1, 77, DEFERRAL_REPLY, 450, {.text = "450 No"}};
+	rig.world.leaving = (struct queue_stats){
+	        "luz.test", 2, 1, 77, DEFERRAL_REPLY, .reply_code = 450, .reason = {.text = "450 No"}};
 	allow_outbound(10);
 	rig_connect(&luz);
 	rig_connect(&paz);
