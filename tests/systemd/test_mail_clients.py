@@ -36,11 +36,14 @@ service auth {
 }
 """
 SUBMISSION = "587/inet=587 inet n - y - - smtpd -o smtpd_sasl_auth_enable=yes"
+# Debian 13's stock filter does not recognize the log lines of Dovecot 2.4.
 JAILS = """[sshd]
 enabled = false
 [dovecot]
 enabled = true
 backend = polling
+filter =
+failregex = auth failed.* rip=<ADDR>,
 logpath = /var/log/dovecot.log
 banaction = nftables
 maxretry = 1
