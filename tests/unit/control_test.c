@@ -43,7 +43,8 @@ static void each_malformed_request_has_an_error_code(void **state)
 	expect_error("{\"command\":\"nothing\"}", "unknown_command");
 	expect_error("{\"command\":\"why\"}", "bad_arguments");
 	expect_error("{\"command\":\"why\",\"arguments\":[1]}", "bad_arguments");
-	expect_error("{\"command\":\"policy\",\"arguments\":[\"a\",\"b\",\"c\",\"d\"]}", "bad_arguments");
+	expect_error("{\"command\":\"policy\",\"arguments\":[\"a\",\"b\",\"c\",\"d\",\"e\",\"f\"]}",
+	        "bad_arguments");
 	expect_error("{\"command\":\"why\",\"arguments\":[\"other.test\"]}", "unknown_domain");
 }
 
