@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+#
+# The `mta` setting doesn't hide the Postfix that receives our mail. If it does, status can't see stuck mail.
+
+run_check() {
+	[ -n "$domains" ] && [ -z "$home_host" ] && is_postfix_ignored || return 0
+	listeners_at "$((home_port == 0 ? 25 : home_port))" | grep -q ' master$' || return 0
+	not_run "%s" "$(print_postfix_ignored)"
+}
