@@ -182,6 +182,8 @@ static const struct field queue_result_fields[] = {
         FIELD(FIELD_UINT, struct queue_result, free_kib, INT64_MAX, .is_optional = true),
         FIELD(FIELD_RECORD, struct queue_result, stuck, 0, .element = &message_times_schema,
                 .is_appended = true),
+        FIELD(FIELD_RECORD, struct queue_result, others, 0, .element = &message_times_schema,
+                .is_appended = true),
 };
 static const struct schema queue_result_schema = {SCHEMA(struct queue_result, queue_result_fields)};
 

@@ -240,7 +240,8 @@ struct queue_stats {
  * job_result.rejected is 0.
  */
 struct queue_result {
-	struct message_times stuck; /* only of JOB_HOME_QUEUE: when deferred and held mail arrived */
+	struct message_times stuck;  /* only of JOB_HOME_QUEUE: when deferred and held mail arrived */
+	struct message_times others; /* likewise for the rest of that queue */
 	struct queue_stats *domains;
 	unsigned count;
 	/* Deferred outbound mail, by the sender's domain: at a home for its exits, at an exit for the

@@ -149,6 +149,7 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mta_queue_held",
+                .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
                 .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
                            "put some of it on hold. Messages in its own queue: {count}."),
                 .remedy = N_("look at them with mailq, and release them: with Postfix by postsuper -H ID, "

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/home_findings.h"
 
+#include <string.h>
+
 #include "proto/ingress/streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
 
 enum {
 	STUCK_IN_A_ROW = 2, /* one message doesn't speak for the whole server */
-	TRANSFER_S =
-	        30, /* Postfix dates a message from the start of its transfer, the ingress from the end */
+	TRANSFER_S = 30,    /* Postfix dates a message from its start, the ingress from its end */
 };
 
 /* What the diagnosis of one domain reads. */
@@ -151,41 +152,71 @@ static bool is_mailbox_problem(const struct queue_stats *queued)
 	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX;
 }
 
-/* Counts the messages that the server accepted from the ingress between `since_s` and the queue listing. */
+/* Tests whether the server can't reach its content filter or mailbox store, which no message can cause. */
+static bool is_service_down(const struct queue_stats *queued)
+{
+	static const char prefix[] = "connect to ";
+
+	return queued->deferral == DEFERRAL_CONNECTION &&
+	       strncmp(queued->reason.text, prefix, strlen(prefix)) == 0;
+}
+
+/*
+ * Counts the messages that the server accepted from the ingress between `since_s` and the queue listing, and
+ * that are now either stuck or delivered. Any other queued message, such as one for root, proves nothing.
+ */
 static unsigned count_accepted(const struct home_facts *facts, int64_t since_s)
 {
 	const struct message_times *accepted = &facts->report->streaks.accepted;
+	const struct message_times *others = &facts->inputs->own_queue->others;
 	struct timestamp now = facts->ctx->now;
 	int64_t listed_s = (now.wall_ms - (now.mono_ms - facts->inputs->own_queue->listed_ms)) / 1000;
-	unsigned count = 0;
+	unsigned count = 0, other = 0;
 
-	for (unsigned i = 0; i < accepted->count; i++)
-		count += accepted->times_s[i] >= since_s && accepted->times_s[i] <= listed_s;
+	for (unsigned i = 0; i < accepted->count; i++) {
+		int64_t time_s = accepted->times_s[i];
+
+		while (other < others->count && others->times_s[other] < time_s - TRANSFER_S)
+			other++;
+		if (other < others->count && others->times_s[other] <= time_s)
+			other++;
+		else if (time_s >= since_s && time_s <= listed_s)
+			count++;
+	}
 	return count;
 }
 
 /*
- * Tests whether the server's queue stops all mail, not just some. Takes the latest few stuck messages: if the
- * server has accepted more than those since the first of them arrived, the others were delivered.
+ * Returns a finding if the server's queue stops all mail, not just some. Takes the latest few stuck messages:
+ * if the server has accepted more than those since the first of them arrived, the rest were delivered.
  */
-static bool is_all_mail_stuck(const struct home_facts *facts, const struct queue_stats *queued)
+static struct finding find_blocked_queue(const struct home_facts *facts, const struct queue_stats *queued)
 {
 	const struct message_times *stuck = &facts->inputs->own_queue->stuck;
+	struct finding blocked = quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
+	unsigned in_a_row = is_service_down(queued) ? 1 : STUCK_IN_A_ROW;
 
 	if (queued->deferral == DEFERRAL_NONE)
-		return facts->now_s - QUEUE_STALLED_S >= queued->oldest_s;
-	if (stuck->count < STUCK_IN_A_ROW || is_mailbox_problem(queued))
-		return false;
-	unsigned first = stuck->count - STUCK_IN_A_ROW;
+		return facts->now_s - QUEUE_STALLED_S >= queued->oldest_s ? blocked : plain(FINDING_NONE);
+	if (stuck->count < in_a_row || is_mailbox_problem(queued))
+		return plain(FINDING_NONE);
+	unsigned first = stuck->count - in_a_row;
 
 	while (first > 0 && stuck->times_s[first] - stuck->times_s[first - 1] <= TRANSFER_S)
 		first--;
 	unsigned accepted = count_accepted(facts, stuck->times_s[first]);
+	int64_t last_s = stuck->times_s[stuck->count - 1];
 
-	/* Filters routinely hold spam, so held mail that bypassed the ingress proves nothing. */
-	if (queued->deferral == DEFERRAL_HELD && accepted < STUCK_IN_A_ROW)
-		return false;
-	return accepted <= stuck->count - first;
+	/* A message accepted long after the last stuck one was delivered, however the stuck ones arrived. */
+	if (accepted > stuck->count - first || count_accepted(facts, last_s + QUEUE_STALLED_S) > 0)
+		return plain(FINDING_NONE);
+	if (queued->deferral != DEFERRAL_HELD)
+		return blocked;
+	/* If mail bypasses the ingress, a filter that holds only spam looks like one that holds everything.
+	 */
+	if (accepted < in_a_row)
+		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
+	return finding_with_detail(blocked, "held");
 }
 
 static struct finding diagnose_queue(const struct home_facts *facts)
@@ -199,11 +230,7 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 		return plain(FINDING_PENDING);
 	if (queue->is_failing)
 		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, &queue->reason);
-	if (queued == NULL || !is_all_mail_stuck(facts, queued))
-		return plain(FINDING_NONE);
-	if (queued->deferral == DEFERRAL_HELD)
-		return finding_with_detail(quoting(FINDING_MTA_QUEUE_STUCK, NULL, queued->count), "held");
-	return quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
+	return queued != NULL ? find_blocked_queue(facts, queued) : plain(FINDING_NONE);
 }
 
 /*
@@ -246,7 +273,8 @@ static struct finding find_stuck_messages(const struct home_facts *facts)
 {
 	const struct queue_stats *queued = queue_monitor_get(facts->inputs->own_queue, facts->domain);
 
-	if (queued == NULL || queued->deferral == DEFERRAL_NONE || is_all_mail_stuck(facts, queued))
+	if (queued == NULL || queued->deferral == DEFERRAL_NONE ||
+	        find_blocked_queue(facts, queued).code != FINDING_NONE)
 		return plain(FINDING_NONE);
 	if (queued->deferral == DEFERRAL_HELD)
 		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);

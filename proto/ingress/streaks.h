@@ -14,7 +14,7 @@
 #include "proto/ingress/exchange.h"
 #include "proto/jobs/ingress_status.h"
 
-enum { STREAK_GAP_S = 3600 }; /* a longer pause ends a streak; senders retry at least hourly */
+enum { STREAK_GAP_S = 2 * 3600 }; /* a longer pause ends a streak; Postfix retries every 70 minutes */
 
 /* Records the server's answer to a message, or a negative one to a recipient. `now_s` is the wall clock. */
 void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);

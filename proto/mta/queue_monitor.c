@@ -99,6 +99,7 @@ bool queue_monitor_prepare(const struct queue_monitor *queue, struct job_request
 static void store_listing(struct queue_monitor *queue, const struct queue_result *listing)
 {
 	queue->stuck = listing->stuck;
+	queue->others = listing->others;
 	free(queue->list);
 	queue->list = array_copy(listing->domains, listing->count, sizeof *queue->list);
 	queue->count = sorted_dedupe(queue->list, listing->count, sizeof *queue->list, by_name);

@@ -37,7 +37,7 @@ struct queue_monitor {
 	struct queue_stats *lost; /* what the last listing before it had */
 	unsigned lost_count;
 
-	struct message_times stuck; /* see struct queue_result */
+	struct message_times stuck, others; /* see struct queue_result */
 
 	char **domains; /* to be listed */
 	unsigned domain_count;

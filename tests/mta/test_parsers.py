@@ -87,6 +87,22 @@ class TestPostfixQueue:
         assert (bounces["domain"], bounces["count"]) == ("null-sender.invalid", 1)
         assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
 
+    def test_the_newest_failure_at_a_home_gives_the_cause(self, read):
+        refused = {"delay_reason": "connect to filter: Connection refused"}
+        text = "\n".join(
+            json.dumps({**self.MESSAGE, "queue_name": queue, "arrival_time": time, "recipients": [to]})
+            for queue, time, to in (
+                ("deferred", 2, {"address": "a@luz.test", **refused}),
+                ("deferred", 3, {"address": "root@luz.test", **refused}),
+                ("deferred", 4, {"address": "forward@far.test", **refused}),
+                ("hold", 1, {"address": "a@luz.test"}),
+            )
+        )
+        home = read(text, "home")
+        (stats,) = home["domains"]
+        assert (stats["deferral"], stats["count"], stats["oldest_s"]) == ("connection", 3, 1)
+        assert (home["stuck"]["times_s"], home["others"]["times_s"]) == ([1, 2], [3, 4])
+
     def test_lists_each_message_once(self, read):
         assert read(listing("postfix-3.7.json"), "ids") == ["0417A63", "4E76D68", "53A5B56", "A46DF5E"]
 

@@ -257,6 +257,7 @@ static void answer_queue(const struct node *node, struct queue_result *result)
 		*(struct queue_stats *)array_add(&result->lost, &result->lost_count, sizeof *node->lost) =
 		        node->lost[i];
 	result->stuck = node->stuck;
+	result->others = node->others;
 	if (node->queued.count > 0)
 		*(struct queue_stats *)array_add(&result->domains, &result->count, sizeof node->queued) =
 		        node->queued;

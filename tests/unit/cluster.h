@@ -41,6 +41,7 @@ struct node {
 	bool defers_from[NODES];      /* by that file, its ingress defers luz.test from these relays */
 	enum home_status home_status; /* that its probes of luz's home find */
 	struct message_times stuck;   /* in its own server's queue */
+	struct message_times others;  /* the rest of that queue */
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
 	int64_t lost_s;               /* when its queue was found deleted; 0: never */
 	struct queue_stats lost[2];   /* what was in it; count 0: nothing */

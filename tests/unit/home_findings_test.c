@@ -143,6 +143,52 @@ static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_HELD));
 }
 
+static void queued_mail_for_root_is_not_a_delivery(void **state)
+{
+	(void)state;
+	set_queue(DEFERRAL_HELD, "");
+	queue_message();
+	queue_message();
+	deliver_message();
+	luz->others = (struct message_times){{cluster.now.wall_ms / 1000 - 1}, 1};
+	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void one_message_reveals_a_dead_filter(void **state)
+{
+	(void)state;
+	queue_message();
+	set_queue(DEFERRAL_CONNECTION, "maildir delivery failed: Permission denied");
+	expect("ok", EVIDENCE_PROVEN);
+	set_queue(DEFERRAL_CONNECTION, "connect to 127.0.0.1[127.0.0.1]:10024: Connection refused");
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void holding_all_direct_mail_is_not_green(void **state)
+{
+	int64_t now_s = cluster.now.wall_ms / 1000;
+
+	(void)state;
+	set_queue(DEFERRAL_HELD, "");
+	luz->stuck = (struct message_times){{now_s - 100, now_s}, 2};
+	expect("mta_queue_held", EVIDENCE_UNTESTED);
+	cluster_wait(QUEUE_STALLED_S);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void a_streak_outlasts_the_retry_interval_of_postfix(void **state)
+{
+	struct streak streak = {.count = 6, .last_s = 1};
+
+	(void)state;
+	assert_int_equal(streak_count(&streak, 4300), 6);
+}
+
 static void a_full_mailbox_is_only_a_warning(void **state)
 {
 	(void)state;
@@ -205,6 +251,9 @@ UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accep
         CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
         CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
         CLUSTER_TEST(stuck_mail_is_red_only_while_nothing_gets_through),
+        CLUSTER_TEST(queued_mail_for_root_is_not_a_delivery), CLUSTER_TEST(one_message_reveals_a_dead_filter),
+        CLUSTER_TEST(holding_all_direct_mail_is_not_green),
+        CLUSTER_TEST(a_streak_outlasts_the_retry_interval_of_postfix),
         CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
         CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),

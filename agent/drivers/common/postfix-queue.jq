@@ -9,7 +9,7 @@
 # "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
 # result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
 # "deferred-ids" has only the IDs in the deferred queue, and "held-ages" each held message's age in seconds.
-# "stuck" prints the member of that name of list-home-queue.
+# "home" prints the members `domains`, `stuck` and `others` of list-home-queue.
 # "home-outbound" includes mail from any sender, and counts all of it for the first domain.
 # ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
 #
@@ -104,10 +104,9 @@ def sending_domain($message):
 	else $message.sender // "" | domain_of | select($is_wanted[.])
 	end;
 
-# Yields one entry per message and wanted domain.
+# Yields one entry for each wanted domain of a message.
 def entries:
-	inputs
-	| checked_message
+	checked_message
 	| . as $message
 	| [
 		.recipients[]
@@ -124,6 +123,7 @@ def entries:
 		id: $message.queue_id,
 		arrival_time: $message.arrival_time,
 		is_deferred: ($message.queue_name == "deferred"),
+		is_stalled: ($message.queue_name == "incoming" and now - $message.arrival_time > 600),
 		is_held: ($message.queue_name == "hold")
 	};
 
@@ -188,16 +188,30 @@ def is_stuck:
 	(.queue_name == "hold" or any(.recipients[]; .delay_reason) or now - .arrival_time > 60)
 	and any(.recipients[] | select(.address | test("^root@"; "i") | not); counted_domain);
 
+# At a home the newest failure gives the cause, so that old spam on hold doesn't hide a dead filter.
+def home_stats:
+	map(select(.is_held or .reason or .is_stalled)) as $failed
+	| ([($failed | max_by(.arrival_time)) // .[0]] | domain_stats)
+	+ (domain_stats | {count, kib, oldest_s});
+
+def arrival_times:
+	{times_s: map(.arrival_time) | sort[-32:]}; # MESSAGE_TIMES_MAX
+
 if $output == "messages" then
 	[listed_messages] | {total: length, list: sort_by(.arrival_s, .id)[-100:]} # QUEUED_MESSAGES_MAX
-elif $output == "stuck" then
-	{times_s: [inputs | checked_message | select(is_stuck).arrival_time] | sort[-32:]} # MESSAGE_TIMES_MAX
+elif $output == "home" then
+	[inputs | checked_message]
+	| {
+		domains: map(entries) | group_by(.domain) | map(home_stats),
+		stuck: map(select(is_stuck)) | arrival_times,
+		others: map(select(is_stuck | not)) | arrival_times
+	}
 elif $output == "ids" then
-	[entries | .id] | unique[]
+	[inputs | entries | .id] | unique[]
 elif $output == "deferred-ids" then
-	[entries | select(.is_deferred).id] | unique[]
+	[inputs | entries | select(.is_deferred).id] | unique[]
 elif $output == "held-ages" then
-	entries | select(.is_held) | now - .arrival_time
+	inputs | entries | select(.is_held) | now - .arrival_time
 else
-	[entries] | group_by(.domain) | map(domain_stats)
+	[inputs | entries] | group_by(.domain) | map(domain_stats)
 end
