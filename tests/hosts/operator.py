@@ -128,6 +128,8 @@ class Operator:
         self.codes.update(finding_names(finding), [finding.get("explained_by")])
         if not _is_expected(finding):
             self.remedies.append(finding["code"])
+        if not self._host.is_reachable and "only if senders can reach" in finding["text"]:
+            self._host.records = [each for each in self._host.records if each[1] != "MX"]
         self._follow(finding["remedy"], cause=finding["text"])
 
     # --- following advice ---
