@@ -26,8 +26,6 @@ enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE =
  */
 enum { GRACE_S = 60 };
 
-enum { SESSION_CHECK_INTERVAL_S = 5 }; /* a waiting client gets a session within two intervals */
-
 struct guard {
 	const struct paths *paths;
 	struct steering steering;
@@ -178,13 +176,12 @@ void guard_main(const struct paths *paths)
 	struct guard guard = {.paths = paths, .steering = NO_STEERING, .grace_left_s = GRACE_S};
 	struct session_pool inbound = {.port = RELAY_PORT}, outbound = {.port = RELAY_OUTBOUND_PORT};
 
-	for (unsigned seconds = 0;; seconds++) {
+	for (;;) {
 		long master = find_master(paths);
 
 		update_filter(&guard, master);
-		if (master != 0)
+		if (master != 0) {
 			shedding_check_disk(paths->relay_queue);
-		if (master != 0 && seconds % SESSION_CHECK_INTERVAL_S == 0) {
 			shedding_check_sessions(&inbound);
 			shedding_check_sessions(&outbound);
 		}

@@ -9,7 +9,6 @@
 
 #include "agent/net/socket_table.h"
 #include "proto/settings.h"
-#include "proto/util/alloc.h"
 
 /* Resets the evicted sessions. Logs no client addresses, because this log is stored on disk. */
 static void disconnect(const struct client_session *sessions, unsigned count, const char *reason)
@@ -43,20 +42,23 @@ static bool was_connected(const struct session_pool *pool, const struct endpoint
 
 void shedding_check_sessions(struct session_pool *pool)
 {
-	unsigned waiting = socket_table_backlog(pool->port), count = 0, lasting_count = 0;
-	struct client_session *sessions = waiting > 0 ? socket_table_copy_sessions(pool->port, &count) : NULL;
-	struct client_session *lasting = allocate(count, sizeof *lasting);
+	unsigned waiting = socket_table_backlog(pool->port), count;
 
-	for (unsigned i = 0; i < count; i++) {
-		if (was_connected(pool, &sessions[i].client))
-			lasting[lasting_count++] = sessions[i];
+	pool->waited_s = waiting > 0 ? pool->waited_s + 1 : 0;
+	if (pool->waited_s == 1) {
+		free(pool->previous);
+		pool->previous = socket_table_copy_sessions(pool->port, &pool->previous_count);
 	}
-	overload_free_sessions(lasting, lasting_count, waiting);
-	disconnect(lasting, lasting_count, "sessions-exhausted");
-	free(lasting);
-	free(pool->previous);
-	pool->previous = sessions;
-	pool->previous_count = count;
+	if (pool->waited_s <= OVERLOAD_WAIT_S)
+		return;
+	struct client_session *sessions = socket_table_copy_sessions(pool->port, &count);
+
+	for (unsigned i = 0; i < count; i++)
+		sessions[i].is_recent = !was_connected(pool, &sessions[i].client);
+	overload_free_sessions(sessions, count, waiting);
+	disconnect(sessions, count, "sessions-exhausted");
+	free(sessions);
+	pool->waited_s = 0;
 }
 
 void shedding_check_disk(const char *queue_directory)

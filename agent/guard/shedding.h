@@ -10,11 +10,12 @@
 /* One of the relay's ports. Each has its own pool of smtpd processes. */
 struct session_pool {
 	uint16_t port;
-	struct client_session *previous; /* owned: the sessions at the last call, if clients were waiting */
+	unsigned waited_s;               /* how long clients have been waiting without a break */
+	struct client_session *previous; /* owned: the sessions when that wait began */
 	unsigned previous_count;
 };
 
-/* Makes room for waiting clients. Only considers sessions that kept clients waiting at the last call too. */
+/* Makes room for clients that have been waiting too long. Call it once a second. */
 void shedding_check_sessions(struct session_pool *pool);
 
 /* Frees disk space if the file system of `queue_directory` is so full that Postfix defers all mail. */

@@ -6,7 +6,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum { DAY_S = 86400, MIB = 1024 * 1024, NETWORK_V4_BYTES = 3, NETWORK_V6_BYTES = 6 };
+enum { DAY_S = 86400, MIB = 1024 * 1024 };
 
 struct network_usage {
 	struct address network;
@@ -21,15 +21,6 @@ static int compare_networks(const void *a, const void *b)
 static int compare_ids(const void *a, const void *b)
 {
 	return strcmp(a, b);
-}
-
-static struct address network_of(const struct address *client)
-{
-	struct address network = {.length = client->length};
-
-	memcpy(network.bytes, client->bytes,
-	        client->length == ADDRESS_V4_BYTES ? NETWORK_V4_BYTES : NETWORK_V6_BYTES);
-	return network;
 }
 
 static struct network_usage *usage_of(struct quarantine_index *index, const struct address *network)
@@ -61,7 +52,7 @@ void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTI
 	struct network_usage *usage;
 
 	memcpy(item->id, id, sizeof item->id);
-	item->network = network_of(client);
+	item->network = address_network(client);
 	item->time_s = time_s;
 	item->bytes = (size + QUARANTINE_BLOCK_BYTES - 1) / QUARANTINE_BLOCK_BYTES * QUARANTINE_BLOCK_BYTES;
 	item->recipients = recipients;

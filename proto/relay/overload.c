@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/overload.h"
 
-#include <string.h>
-
-enum {
-	NETWORK_V4_BYTES = 3,
-	NETWORK_V6_BYTES = 6,
-	LARGE_BYTES = 1 << 20, /* 100 smaller messages together fit into one of the maximum size */
-};
+enum { LARGE_BYTES = 1 << 20 }; /* 100 smaller messages together fit into one of the maximum size */
 
 struct usage {
 	unsigned sessions;
@@ -18,14 +12,13 @@ struct usage {
 static struct usage network_usage(
         const struct client_session *sessions, unsigned count, const struct address *client)
 {
-	size_t prefix_bytes = client->length == ADDRESS_V4_BYTES ? NETWORK_V4_BYTES : NETWORK_V6_BYTES;
+	const struct address network = address_network(client);
 	struct usage usage = {0, 0};
 
 	for (unsigned i = 0; i < count; i++) {
-		const struct address *other = &sessions[i].client.address;
+		const struct address other = address_network(&sessions[i].client.address);
 
-		if (!sessions[i].is_evicted && other->length == client->length &&
-		        memcmp(other->bytes, client->bytes, prefix_bytes) == 0) {
+		if (!sessions[i].is_evicted && address_compare(&other, &network) == 0) {
 			usage.sessions++;
 			usage.bytes += sessions[i].received_bytes;
 		}
@@ -35,21 +28,25 @@ static struct usage network_usage(
 
 void overload_free_sessions(struct client_session *sessions, unsigned count, unsigned waiting)
 {
-	for (; waiting > 0; waiting--) {
-		struct client_session *victim = NULL;
-		unsigned most = 1;
+	unsigned most = 0, freed = 0;
 
-		for (unsigned i = 0; i < count; i++) {
-			unsigned held = network_usage(sessions, count, &sessions[i].client.address).sessions;
+	for (unsigned i = 0; i < count; i++) {
+		unsigned held = network_usage(sessions, count, &sessions[i].client.address).sessions;
 
-			if (!sessions[i].is_evicted && held > most) {
-				victim = &sessions[i];
-				most = held;
-			}
+		if (held > most)
+			most = held;
+		if (sessions[i].is_recent)
+			freed++; /* this slot is changing hands without our help */
+	}
+	unsigned allowance = (most + 1) / 2;
+
+	for (unsigned i = 0; i < count && freed < waiting; i++) {
+		unsigned held = network_usage(sessions, count, &sessions[i].client.address).sessions;
+
+		if (!sessions[i].is_recent && held > allowance) {
+			sessions[i].is_evicted = true;
+			freed++;
 		}
-		if (victim == NULL)
-			return;
-		victim->is_evicted = true;
 	}
 }
 

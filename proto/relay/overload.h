@@ -10,13 +10,23 @@
 
 #include "proto/types/address.h"
 
+/*
+ * How long clients must wait before any session is evicted. A busy home can take many seconds to scan a
+ * message, and a sender that is disconnected during the scan delivers the message twice.
+ */
+enum { OVERLOAD_WAIT_S = 30 };
+
 struct client_session {
 	struct endpoint client, server;
 	uint64_t received_bytes; /* an upper bound on the size of its unfinished message */
+	bool is_recent;          /* it began within the last OVERLOAD_WAIT_S */
 	bool is_evicted;
 };
 
-/* Evicts a session for each of `waiting` clients, but never a network's last one. */
+/*
+ * Evicts old sessions to make room for `waiting` clients. An attacker can inflate that number, so every
+ * network may keep half as many sessions as the largest one holds.
+ */
 void overload_free_sessions(struct client_session *sessions, unsigned count, unsigned waiting);
 
 /* Evicts sessions with large messages to free `missing_bytes`. One always remains, so that it can finish. */

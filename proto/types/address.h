@@ -53,6 +53,9 @@ struct address_text address_text(const struct address *address);
 /* Compares like memcmp(); the empty address sorts first, then IPv4, then IPv6. */
 int address_compare(const struct address *a, const struct address *b);
 
+/* Returns the /24 or /48 of an address. One client can easily control that many addresses. */
+struct address address_network(const struct address *address);
+
 /* Returns true for 127.0.0.0/8 and ::1. */
 bool address_is_loopback(const struct address *address);
 

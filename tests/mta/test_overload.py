@@ -51,7 +51,7 @@ def connect():
         yield connect
 
 
-@pytest.mark.sandbox(seconds=30)
+@pytest.mark.sandbox(seconds=50)
 class TestOverload:
     mta_class = SmallRelay
 
@@ -71,11 +71,11 @@ class TestOverload:
         smtp.send(home.user, **FROM_INTERNET)
         assert len(home.messages) == 1
 
-    def test_two_addresses_cannot_keep_other_clients_waiting(self, home, connect):
+    def test_idle_clients_lose_their_sessions_but_bystanders_do_not(self, home, connect):
         home.route("active")
-        bystander = connect(servers.CLIENT)
-        for number in range(SESSIONS - 1):
-            connect(f"192.0.2.{1 + number % 2}")
-        connect(servers.CLIENT).sendmail(smtp.SENDER, home.user, "Subject: x\r\n\r\nx")
-        assert bystander.noop()[0] == 250
-        assert "count=1 reason=sessions-exhausted" in read(f"/var/log/{GUARD}.log")
+        bystanders = [connect(servers.CLIENT) for _ in range(2)]
+        attackers = [f"192.0.2.{1 + number}" for number in range(2 * SESSIONS - len(bystanders))]
+        smtp.idle_until_reset(smtp.connect(PUBLIC, source) for source in attackers)
+        wait_until("the guard has finished", lambda: "sessions-exhausted" in read(f"/var/log/{GUARD}.log"))
+        for client in bystanders:
+            client.sendmail(smtp.SENDER, home.user, "Subject: x\r\n\r\nx")

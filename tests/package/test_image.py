@@ -5,7 +5,6 @@ eva has the image, and is the only relay of paz, who has the package and is behi
 options, and the image under podman.
 """
 
-import contextlib
 import re
 import shutil
 import tarfile
@@ -236,10 +235,8 @@ class TestPostfix(InFront):
     host, vpn, program = ImageMember, "tinc", "tincd"
 
     def test_the_guard_frees_a_session_for_a_waiting_client(self, world, eva, paz):
-        with contextlib.ExitStack() as stack:
-            for machine in 34 * [world.external, world.registrar, paz]:
-                session = smtp.Session(eva.public, machine=machine)
-                assert stack.enter_context(session).greeting.startswith("220")
+        machines = 40 * [world.external, world.registrar, paz]
+        smtp.idle_until_reset(smtp.connect(eva.public, machine=machine) for machine in machines)
 
 
 @pytest.mark.sandbox(seconds=400)

@@ -4,7 +4,6 @@
 The system is --debian, or else the host's own, under an overlay. It must have Postfix.
 """
 
-import contextlib
 import json
 import shutil
 import time
@@ -169,10 +168,8 @@ def test_a_sender_hears_the_mail_server_through_the_relay(debian):
 
 
 def test_the_sandboxed_guard_frees_a_session_for_a_waiting_client(debian):
-    with contextlib.ExitStack() as stack:
-        for number in range(101):
-            session = smtp.Session("10.66.0.11", source=f"10.66.0.{100 + number}", machine=debian)
-            assert stack.enter_context(session).greeting.startswith("220")
+    sources = [f"10.66.0.{100 + number}" for number in range(120)]
+    smtp.idle_until_reset(smtp.connect("10.66.0.11", source, machine=debian) for source in sources)
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])

@@ -5,12 +5,32 @@ All functions take the keyword arguments of Session.
 """
 
 import contextlib
+import errno
 import socket
 import ssl
+
+from tests.support.sandbox import wait_until
 
 HELO_NAME = "sender.example"
 SENDER = f"x@{HELO_NAME}"
 REPLY_SECONDS = 60
+
+
+def connect(to, source=None, port=25, machine=None):
+    """Returns a socket, without waiting for the greeting."""
+    with machine.network() if machine else contextlib.nullcontext():
+        return socket.create_connection((to, port), REPLY_SECONDS, source and (source, 0))
+
+
+def idle_until_reset(sockets):
+    """Holds connections until one is reset, then closes them all. Postfix's own timeout causes no reset."""
+    with contextlib.ExitStack() as stack:
+        held = [stack.enter_context(each) for each in sockets]
+        wait_until(
+            "a connection is reset",
+            lambda: errno.ECONNRESET
+            in [each.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) for each in held],
+        )
 
 
 class Session:
@@ -20,8 +40,7 @@ class Session:
     """
 
     def __init__(self, to, source=None, port=25, machine=None):
-        with machine.network() if machine else contextlib.nullcontext():
-            self._socket = socket.create_connection((to, port), REPLY_SECONDS, source and (source, 0))
+        self._socket = connect(to, source, port, machine)
         self._stream = self._socket.makefile("rb")
         self.greeting = self._read_reply()
 

@@ -25,19 +25,44 @@ static void assert_evicted(const struct client_session *sessions, const char *ex
 		assert_int_equal(sessions[i].is_evicted, expected[i] == 'x');
 }
 
-static void takes_sessions_from_the_largest_network_but_leaves_each_one(void **state)
+static void takes_at_most_half_of_the_largest_network_and_spares_small_ones(void **state)
 {
-	struct client_session sessions[] = {session("192.0.3.1", 0), session("192.0.2.1", 0),
-	        session("192.0.2.2", 0), session("2001:db8:0:100::1", 0), session("2001:db8:0:200::1", 0),
-	        session("2001:db8::1", 0), session("2001:db8:1::1", 0)};
+	static const char *const expected[] = {".......", "..x....", "..xx...", "..xx..."};
 
 	(void)state;
-	overload_free_sessions(sessions, 7, 0);
-	assert_evicted(sessions, ".......");
-	overload_free_sessions(sessions, 7, 1);
-	assert_evicted(sessions, "...x...");
-	overload_free_sessions(sessions, 7, 100);
-	assert_evicted(sessions, ".x.xx..");
+	for (unsigned waiting = 0; waiting < 4; waiting++) {
+		struct client_session sessions[] = {session("192.0.2.1", 0), session("192.0.2.2", 0),
+		        session("2001:db8:0:100::1", 0), session("2001:db8:0:200::1", 0),
+		        session("2001:db8::1", 0), session("2001:db8::1", 0), session("2001:db8:1::1", 0)};
+
+		overload_free_sessions(sessions, 7, waiting);
+		assert_evicted(sessions, expected[waiting]);
+	}
+}
+
+static void an_attacker_who_keeps_reconnecting_cannot_get_others_evicted(void **state)
+{
+	struct client_session sessions[6] = {session("192.0.2.1", 0), session("192.0.2.1", 0)};
+
+	(void)state;
+	for (unsigned i = 2; i < 6; i++) {
+		sessions[i] = session("192.0.3.1", 0);
+		sessions[i].is_recent = true;
+	}
+	overload_free_sessions(sessions, 6, 100);
+	assert_evicted(sessions, "......");
+}
+
+static void evicts_nobody_while_sessions_end_fast_enough(void **state)
+{
+	struct client_session sessions[] = {session("192.0.2.1", 0), session("192.0.2.1", 0)};
+
+	(void)state;
+	sessions[0].is_recent = true;
+	overload_free_sessions(sessions, 2, 1);
+	assert_evicted(sessions, "..");
+	overload_free_sessions(sessions, 2, 2);
+	assert_evicted(sessions, ".x");
 }
 
 static void frees_only_the_missing_space_and_lets_one_large_message_finish(void **state)
@@ -53,5 +78,7 @@ static void frees_only_the_missing_space_and_lets_one_large_message_finish(void 
 	assert_evicted(sessions, "x.x.");
 }
 
-UNIT_MAIN(T(takes_sessions_from_the_largest_network_but_leaves_each_one),
+UNIT_MAIN(T(takes_at_most_half_of_the_largest_network_and_spares_small_ones),
+        T(an_attacker_who_keeps_reconnecting_cannot_get_others_evicted),
+        T(evicts_nobody_while_sessions_end_fast_enough),
         T(frees_only_the_missing_space_and_lets_one_large_message_finish))
