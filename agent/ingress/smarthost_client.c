@@ -79,7 +79,8 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 		for (unsigned i = 0; i < client->accepted_count; i++)
 			log_recipient(client, client->accepted[i].text, answer);
 	}
-	if (session->request == SUBMIT_END && is_accepted)
+	/* Null-sender mail never bounces, so counting it would make a failure look like a success. */
+	if (session->request == SUBMIT_END && is_accepted && session->envelope.sender[0] != '\0')
 		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
 		        client->accepted_count, time(NULL));
 	exits_note_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));

@@ -182,6 +182,9 @@ def test_a_receiver_rejects_everything(community, luz):
     for _ in range(3):
         send_by_postfix(community, luz, "rejected")
     community.wait_for_status("luz", "6 messages, 4 bounced")
+    # Anyone can provoke an auto-reply. It cannot bounce, so it must not pass for a successful retry.
+    luz.run("sendmail", "-f", "<>", "provoked@outside.example", input=message("auto-reply"))
+    community.wait_for_output("luz", "meshctl trace provoked@outside.example", "the exit vps")
     luz.sh(f"systemctl restart {INGRESS}")
     finding = check_for(community, "outbound_bounces")
     assert "554 5.7.1" in finding["reason"] and community.status("luz")["outbound"]["state"] == "broken"

@@ -91,6 +91,17 @@ static void only_a_retry_to_the_same_domain_ends_a_series(void **state)
 	assert_int_equal(bounces.series, 1);
 }
 
+static void correcting_a_typo_elsewhere_does_not_clear_the_warning(void **state)
+{
+	struct bounces bounces = after_bounces(&rejection, 3);
+
+	(void)state;
+	bounces_record(&bounces, &(struct dsn_failure){"aan@small.test", {.text = "550"}, true}, NOW_S);
+	bounces_record_message(&bounces, &(struct mailbox){"ana@small.test"}, 1, NOW_S);
+	assert_true(bounces_are_repeated(&bounces, NOW_S));
+	assert_string_equal(bounces.reason.text, rejection.diagnostic.text);
+}
+
 static void totals_cover_seven_days(void **state)
 {
 	struct bounces bounces = after_bounces(&rejection, 3);
@@ -104,4 +115,5 @@ static void totals_cover_seven_days(void **state)
 
 UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
         T(warns_from_the_third_bounce_for_three_days), T(one_mistyped_address_is_never_a_warning),
-        T(only_a_retry_to_the_same_domain_ends_a_series), T(totals_cover_seven_days))
+        T(only_a_retry_to_the_same_domain_ends_a_series),
+        T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days))
