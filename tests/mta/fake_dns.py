@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A resolver at 127.0.0.1 that knows a few A and MX records, and answers NXDOMAIN for all other names."""
+"""A resolver at 127.0.0.1 that knows a few A, AAAA and MX records, and answers NXDOMAIN for other names."""
 
 import socket
 import struct
 import threading
+from ipaddress import ip_address
 
 from tests.support import sandbox
 
-A, MX = 1, 15
+A, MX, AAAA = 1, 15, 28
 _HEADER_BYTES = 12
 _NXDOMAIN = 3
 
@@ -28,12 +29,12 @@ def _answer(query, records):
     reply = query[:2] + struct.pack(">HHHHH", 0x8580 | rcode, 1, value is not None, 0, 0) + question
     if value is None:
         return reply
-    data = socket.inet_aton(value) if record_type == A else struct.pack(">H", 10) + _encode_name(value)
+    data = struct.pack(">H", 10) + _encode_name(value) if record_type == MX else ip_address(value).packed
     return reply + struct.pack(">HHHIH", 0xC000 | _HEADER_BYTES, record_type, 1, 60, len(data)) + data
 
 
 def serve(records):
-    """Serves {(name, A or MX): value} until the sandbox ends, and points /etc/resolv.conf there."""
+    """Serves {(name, type): value} until the sandbox ends, and points /etc/resolv.conf there."""
     server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     server.bind(("127.0.0.1", 53))
 

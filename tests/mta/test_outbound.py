@@ -9,11 +9,13 @@ import ssl
 import pytest
 
 from tests.mta import fake_smtp, servers
-from tests.mta.fake_dns import MX, A
+from tests.mta.fake_dns import AAAA, MX, A
 from tests.mta.servers import FRIEND, OUTBOUND_PORT, UNKNOWN_PIN, VPN
 from tests.support import smtp
 from tests.support.control import ControlSocket
-from tests.support.sandbox import wait_until, write
+from tests.support.sandbox import run, wait_until, write
+
+PUBLIC_FRIEND = "25.0.0.12"  # in a VPN that uses a public range
 
 
 @pytest.mark.sandbox(seconds=15)
@@ -25,6 +27,8 @@ class TestOutboundRelay:
     @pytest.fixture(scope="class", autouse=True)
     def domains(self, relay):
         write(f"{servers.ETC}/domains", "rosa.test\n")
+        write(f"{servers.ETC}/friends", f"luz {servers.VALID_KEY} {PUBLIC_FRIEND}\n")
+        run("ip", "address", "add", PUBLIC_FRIEND, "dev", "lo")
         relay.configure("home localhost 26")
         relay.reload()
         relay.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
@@ -76,6 +80,14 @@ class TestOutboundRelay:
         assert self.submit(session, f"From: {author}") == 250
         sender_mx.wait_for_message()
 
+    def test_accepts_and_can_bounce_deeply_nested_mime(self, session, home, sender_mx):
+        """Postfix would reply 550, and the home's retries of such a forward would use up its daily limit."""
+        parts = (f"Content-Type: multipart/mixed; boundary={n}b\r\n\r\n--{n}b" for n in range(110))
+        home.route("active")
+        sender_mx.replies = {"end of DATA": "554 5.6.0 Too deep"}
+        session.sendmail(home.user, smtp.SENDER, "\r\n".join(parts))
+        assert "Too deep" in home.wait_for_message().text
+
     @pytest.mark.parametrize("user", ['"x@rosa.test"', "x@rosa.test", r"x\@rosa.test", '"x@rosa.test>"'])
     def test_rejects_a_sender_that_hides_another_domain(self, session, user):
         """SPEC 8.15"""
@@ -93,7 +105,7 @@ class TestOutboundRelay:
     def test_connects_to_no_private_address(self, relay, meshd, session, verdict):
         """SPEC 8.15"""
         private = FRIEND, "0.0.0.0", "127.0.1.1", "192.168.1.1", "172.17.0.2", "100.64.0.1", "169.254.25.25"
-        records = [(A, address) for address in private]
+        records = [(A, address) for address in (*private, PUBLIC_FRIEND)]
         records += [(MX, host) for host in ("evil0.test", FRIEND, "10.66.0.0xc", "0x0a42000c")]
         for number, (kind, value) in enumerate(records):
             servers.RECORDS[f"evil{number}.test", kind] = value
@@ -104,6 +116,26 @@ class TestOutboundRelay:
         queue = relay.postfix("postqueue", "-j")
         relay.empty_queue()
         assert not inside.commands and queue.count("DNS reply filter") == len(records), queue
+
+    def test_sends_its_own_bounces_to_no_private_ipv6_address(self, relay, session):
+        """Friends' mail never uses IPv6, but bounces can. Yggdrasil VPNs use 200::/7."""
+        private = "::1", "::", f"::ffff:{FRIEND}", "fd00::1", "fe80::1", "64:ff9b::a42:c", "200::1"
+        addresses = *private, "2001:db8:dead::1"
+        for number, address in enumerate(addresses):
+            servers.RECORDS[f"six{number}.test", AAAA] = address
+            session.sendmail(f"x@six{number}.test", "x@nowhere.test", "\r\n")
+
+        def deferred():
+            queue = relay.postfix("postqueue", "-j")
+            return queue.count('"deferred"') == len(addresses) and queue
+
+        queue = wait_until("the bounces are deferred", deferred, 60)
+        relay.empty_queue()
+        assert re.findall(r"connect to \S+\[(.*?)]", queue) == [addresses[-1]], queue
+
+    def test_admits_a_friend_whose_vpn_address_is_public(self):
+        with socket.create_connection((VPN, OUTBOUND_PORT), 20, (PUBLIC_FRIEND, 0)) as client:
+            assert client.makefile().readline().startswith("220 ")
 
     def test_disconnects_a_client_from_the_internet(self):
         with socket.create_connection((servers.PUBLIC, OUTBOUND_PORT), 20, (servers.CLIENT, 0)) as client:
