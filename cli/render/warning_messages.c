@@ -107,7 +107,8 @@ const struct message_template warning_templates[] = {
                 .text = N_("Outbound mail is stuck in your mail server's queue ({count} waiting) and will "
                            "bounce after a few days."),
                 .quote = N_("The last attempt ended with:"),
-                .remedy = N_("apply the settings printed by: meshctl setup outbound\n"
+                .remedy = N_("if an exit reports a daily limit, wait or ask its operator to raise it.\n"
+                             "Otherwise apply the settings printed by: meshctl setup outbound\n"
                              "Then flush your server's queue. For Postfix and Exim, run: sendmail -q"),
         },
         {

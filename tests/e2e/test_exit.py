@@ -296,7 +296,7 @@ def test_queued_outbound_mail_fills_the_quota(community):
 
 def test_a_blocked_friends_queued_mail_does_not_leave(community):
     """SPEC 8.15"""
-    assert "will be returned" in community.type("rosa", "meshctl block luz")
+    assert "will bounce" in community.type("rosa", "meshctl block luz")
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
