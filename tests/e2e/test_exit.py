@@ -301,4 +301,10 @@ def test_a_blocked_friends_queued_mail_does_not_leave(community):
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
     assert MARTA in community.wait_for_output("rosa", f"postqueue -c {RELAY_CONFIG} -j", "route on hold")
+    community.type("rosa", "meshctl queue release luz")
+    # For 30 seconds, the queue manager remembers that its last recipient was on hold.
+    community.wait_for_output(
+        "rosa", f"postqueue -c {RELAY_CONFIG} -f; postqueue -c {RELAY_CONFIG} -p", "is empty"
+    )
+    assert "Action: failed" in str(wait_for_message(community["luz"], "spam"))
     assert not any("Subject: spam" in text for text in community.mail.inbox())
