@@ -96,6 +96,7 @@ def hostile_peer(community, name, victim, *arguments):
         yield output.startswith("accepted")
     finally:
         print(machine.sh(f"kill {pid}; cat /run/hostile.log", check=False))
+        wait_until("hostile-peer has exited", lambda: not os.path.exists(f"/proc/{pid}"))
 
 
 # --- lying relays ---
