@@ -16,7 +16,8 @@ class Terminal:
         self._leader, follower = pty.openpty()
         environment = {"PATH": os.environ["PATH"], "TERM": "xterm", **environment}
         streams = {"stdin": follower, "stdout": follower, "stderr": follower}
-        self._process = subprocess.Popen(["setsid", "--ctty", *argv], env=environment, **streams)
+        launcher = ["setsid", "--ctty", "env", "--default-signal"]  # a background job ignores Ctrl-C
+        self._process = subprocess.Popen([*launcher, *argv], env=environment, **streams)
         os.close(follower)
 
     def __enter__(self):

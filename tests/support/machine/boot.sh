@@ -10,7 +10,7 @@ here=$(dirname "$(readlink -f "$0")")
 source=${here%/tests/support/machine}
 
 mount --make-rprivate /
-mount --bind "$source" /mnt # the mounts below may cover the sources
+mount --rbind "$source" /mnt # the mounts below may cover the sources
 for name in etc var; do
 	mkdir "$directory/$name" "$directory/.$name"
 	mount -t overlay overlay "/$name" \
