@@ -5,7 +5,8 @@
 # must be the same in each image: add new ones at the end. No distribution gives these to a host's users.
 set -eu
 id=60900
-for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd meshd-keys meshd-tinc; do
+for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd meshd-keys meshd-tinc \
+	meshd-bounce; do
 	id=$((id + 1))
 	echo "$name:*:$id:" >>"$1/etc/group"
 	echo "$name:*:$id:$id::/nonexistent:/usr/sbin/nologin" >>"$1/etc/passwd"

@@ -89,6 +89,7 @@ class Mta:
     def _install_meshd(self):
         run("useradd", "-o", "-u", MESHD_UID, "meshd", check=False)
         run("useradd", "--system", "--user-group", "meshd-milter", check=False)
+        run("useradd", "--system", "--user-group", "meshd-bounce", check=False)
         run("groupadd", "--force", "--users", "meshd", "meshd-keys")
         run("useradd", "-m", "ana", check=False)
         run("install", "-d", "-o", MESHD_UID, "-m", "755", os.path.dirname(VAR), VAR)

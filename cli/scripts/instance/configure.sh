@@ -272,8 +272,8 @@ update_hairpin() {
 # create_expiry_log: creates the file that minimal-dsn.awk appends to and the driver reads.
 create_expiry_log() {
 	file=$relay_queue/expired
-	[ "$(stat -c %U:%G:%a "$file" 2>/dev/null)" != nobody:postdrop:640 ] || return 0
-	touch "$file" && chown nobody:postdrop "$file" && chmod 640 "$file"
+	[ "$(stat -c %U:%G:%a "$file" 2>/dev/null)" != meshd-bounce:postdrop:640 ] || return 0
+	touch "$file" && chown meshd-bounce:postdrop "$file" && chmod 640 "$file"
 }
 
 # postpone_missed_retries: after a long shutdown, Postfix would retry everything before the VPN is up, and

@@ -37,14 +37,15 @@ ip link set lo up
 
 rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* /etc/wireguard/* \
 	/etc/systemd/system/*.d /etc/nsd/nsd.conf.d/*
-sed -i '/^meshd\(-ingress\|-milter\|-keys\|-tinc\)\?:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
+sed -i '/^meshd[-a-z]*:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
 printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd meshd-milter:x:64323: meshd-keys:x:64324:meshd \
-	meshd-tinc:x:64325: >>/etc/group
+	meshd-tinc:x:64325: meshd-bounce:x:64326: >>/etc/group
 cat >>/etc/passwd <<END
 meshd:x:64321:64321::/var/lib/meshd:/usr/sbin/nologin
 meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin
 meshd-milter:x:64323:64323::/:/usr/sbin/nologin
 meshd-tinc:x:64325:64325::/:/usr/sbin/nologin
+meshd-bounce:x:64326:64326::/:/usr/sbin/nologin
 END
 
 # No public CA signs anything here, and OpenSSL 3.0 takes long to load them all. An empty file is an error.
