@@ -55,7 +55,8 @@ struct exit_report exit_reporter_describe(
 
 	add_names(&report, ctx);
 	if (friend != NULL && report.helo.text[0] != '\0')
-		report.bounce_helo = outbound_policy_bounce_helo(inputs->routes, friend, report.helo.text);
+		report.bounce_helo =
+		        (uint8_t)outbound_policy_bounce_helo(inputs->routes, friend, report.helo.text);
 	add_usage(&report, ctx, inputs, friend);
 	add_stuck_mail(&report, inputs, friend);
 	return report;
