@@ -102,7 +102,7 @@ def join(world, build):
         member.install(build)
         member.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
         member.sh("ufw allow 25,655,2525,10655/tcp && ufw allow 655/udp")
-        member.sh("ufw --force enable && systemctl enable ufw tinc")  # as their packages do
+        member.sh("ufw --force enable && systemctl enable ufw")  # as its package does
         member.type(f"meshctl init --yes --name {member.name} --vpn tinc --public-address '{address}'")
     vps.run("meshctl", "friend", "add", "--deny", home.key_line)
     home.run("meshctl", "friend", "add", "--allow", vps.key_line)

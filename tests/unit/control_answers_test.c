@@ -497,6 +497,7 @@ static void each_part_of_outbound_mail_can_break_it(void **state)
 	exit_world.is_unlisted = true;
 	cluster_run(20);
 	cluster_assert_finding(cluster_warning(LUZ, FINDING_SPF_LACKS_EXIT), "spf_lacks_exit");
+	assert_int_equal(cluster_warning(LUZ, FINDING_SPF_LACKS_EXIT)->address.length, ADDRESS_V4_BYTES);
 	expect(LUZ, "status", "[]", "{'outbound': {'state': 'broken', 'spf': [{'wanted': 'v=spf1'}]}}");
 	exit_world.is_refused = true;
 	expect_outbound(

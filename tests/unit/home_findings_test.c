@@ -84,6 +84,10 @@ static void one_deferred_spam_changes_nothing(void **state)
 static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 {
 	(void)state;
+	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
 	for (unsigned i = 0; i < 100; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
 	expect("mta_rejects_messages/refused", EVIDENCE_UNTESTED);

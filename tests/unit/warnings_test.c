@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "proto/health/survey.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 
@@ -18,6 +19,20 @@ static const struct finding *expect_warning(
 	assert_non_null(warning);
 	assert_memory_equal(warning->member, cluster.nodes[member].person.key, KEY_SIZE);
 	return warning;
+}
+
+static void expiries_at_eight_relays_are_all_listed(void **state)
+{
+	struct survey survey = {.count = 0};
+
+	(void)state;
+	for (unsigned i = 0; i < 8; i++) {
+		survey_add(&survey, FINDING_MAIL_EXPIRED, NULL, NULL);
+		survey_add(&survey, FINDING_MTA_DEFERS, NULL, NULL);
+	}
+	assert_int_equal(survey.per_code[FINDING_MAIL_EXPIRED], 8);
+	assert_int_equal(survey.per_code[FINDING_MTA_DEFERS], WARNINGS_PER_CODE_MAX);
+	free(survey.list);
 }
 
 static void a_working_mesh_has_no_warning(void **state)
@@ -556,6 +571,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
         CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
         CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
+        CLUSTER_TEST(expiries_at_eight_relays_are_all_listed),
         CLUSTER_TEST(held_mail_is_not_resolved_by_the_relays_silence),
         CLUSTER_TEST(a_closed_port_is_not_resolved_by_the_publishers_silence),
         CLUSTER_TEST(mail_for_a_domain_that_an_old_backup_lacks_is_alerted),
