@@ -16,7 +16,7 @@
 #include "proto/core.h"
 #include "proto/event.h"
 #include "proto/health/host_status.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 #include "store/event_history.h"
 
 struct agent {

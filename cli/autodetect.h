@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "store/config_parse.h"
+#include "store/config/config_parse.h"
 #include "store/paths.h"
 
 struct net_list {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cli/render/text.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 #include "store/identity.h"
 
 #define BACKUP_DATE_FILE ".last-backup"

@@ -8,7 +8,7 @@
 
 #include "cli/i18n.h"
 #include "cli/output.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 enum { COMMAND_OPTIONS_MAX = 4 };
 

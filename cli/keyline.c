@@ -8,7 +8,7 @@
 
 #include "cli/i18n.h"
 #include "proto/util/assert.h"
-#include "store/config_parse.h"
+#include "store/config/config_parse.h"
 #include "store/lines.h"
 
 #define MAGIC_FAMILY "correomesh"

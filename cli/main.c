@@ -19,7 +19,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
-#include "store/spelling.h"
+#include "store/config/spelling.h"
 
 struct invocation {
 	const char *net; /* NULL: not given */

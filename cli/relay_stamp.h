@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 enum { RELAY_STAMP_PERIOD_S = 15 * 60 };
 

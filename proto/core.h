@@ -13,8 +13,8 @@
 #pragma once
 
 #include "proto/effect.h"
+#include "proto/outbound/outbound_verdict.h"
 #include "proto/peer/disconnect.h"
-#include "proto/relay/outbound_verdict.h"
 #include "proto/settings.h"
 #include "proto/util/clock.h"
 

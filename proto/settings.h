@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The operator's configuration, as far as the core needs it, as one value. store/config_parse.c fills it
- * in, and meshd.conf(5) describes it. The core keeps its own copy, so a reload is atomic. Pure.
+ * The operator's configuration, as far as the core needs it, as one value. store/config/config_parse.c fills
+ * it in, and meshd.conf(5) describes it. The core keeps its own copy, so a reload is atomic. Pure.
  */
 #pragma once
 

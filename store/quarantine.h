@@ -11,8 +11,8 @@
  */
 #pragma once
 
-#include "proto/ingress/envelope.h"
 #include "proto/ingress/eviction.h"
+#include "proto/smtp/envelope.h"
 #include "proto/util/reason.h"
 #include "store/paths.h"
 #include "store/record_json.h"

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 /* The values of `meshctl init --vpn`, which are also the names of the VPN scripts; "" for VPN_OWN. */
 extern const char *const vpn_kind_names[VPN_KINDS];

@@ -11,7 +11,7 @@
 
 #include "proto/core_view.h"
 #include "proto/event.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 /* What the agent adds to the core's view of this server. The pointers are borrowed. */
 struct instance {

@@ -2,7 +2,7 @@
 #include "agent/control/json_outbound.h"
 
 #include "agent/control/json_fields.h"
-#include "proto/ingress/bounces.h"
+#include "proto/outbound/bounces.h"
 
 /* Sets the age of `time_s`, which is on a wall clock. Sets nothing if that is 0. */
 static void set_age(json_t *object, const char *name, const struct node_view *node, int64_t time_s)

@@ -5,12 +5,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/ingress/domain_survey.h"
-#include "agent/ingress/server_monitor.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transaction.h"
+#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/server_monitor.h"
 #include "agent/net/tls.h"
-#include "proto/ingress/occupancy.h"
+#include "proto/upstream/occupancy.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 

@@ -30,12 +30,12 @@
 #include "proto/event_limit.h"
 #include "proto/ingress/admission.h"
 #include "proto/ingress/eviction.h"
-#include "proto/ingress/identity.h"
-#include "proto/ingress/probe_schedule.h"
-#include "proto/ingress/submission.h"
 #include "proto/ingress/verdict.h"
-#include "proto/ingress/way.h"
 #include "proto/jobs/ingress_status.h"
+#include "proto/outbound/submission.h"
+#include "proto/upstream/identity.h"
+#include "proto/upstream/probe_schedule.h"
+#include "proto/upstream/way.h"
 #include "store/paths.h"
 
 enum { SMARTHOST_ADDRESSES = 3 };

@@ -17,7 +17,7 @@
 #include "proto/ingress/admission.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 #include "store/ingress_relays.h"
 #include "store/lines.h"
 #include "store/rescue.h"

@@ -8,14 +8,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/ingress/domain_survey.h"
 #include "agent/ingress/records.h"
-#include "agent/ingress/server_monitor.h"
-#include "agent/ingress/transparent.h"
-#include "proto/ingress/bounces.h"
-#include "proto/ingress/exits.h"
+#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/server_monitor.h"
+#include "agent/ingress/upstream/transparent.h"
 #include "proto/ingress/public_clients.h"
 #include "proto/ingress/streaks.h"
+#include "proto/outbound/bounces.h"
+#include "proto/outbound/exits.h"
 #include "proto/util/alloc.h"
 #include "store/message_log.h"
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "proto/jobs.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 /* The job runner kills a worker after this time. The timeouts within each job must add up to less. */
 enum { WORKER_TIMEOUT_MS = 60000 };

@@ -10,7 +10,7 @@
 #include <uv.h>
 
 #include "proto/jobs.h"
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 struct job_runner;
 

@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "store/config_files.h"
+#include "store/config/config_files.h"
 
 /* Runs the job with this name, and returns the exit status. */
 int worker_main(const struct paths *paths, const char *name);

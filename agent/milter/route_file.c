@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "proto/ingress/envelope.h"
+#include "proto/smtp/envelope.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 

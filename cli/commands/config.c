@@ -8,9 +8,9 @@
 
 #include "cli/config_edit.h"
 #include "proto/util/alloc.h"
+#include "store/config/spelling.h"
 #include "store/file.h"
 #include "store/lines.h"
-#include "store/spelling.h"
 
 enum { LINE_SIZE = 1024 };
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Turns the "config_error" object of meshd's answers into sentences, with the texts of store/config_error.h.
+ * Turns the "config_error" object of meshd's answers into sentences, with the texts of
+ * store/config/config_error.h.
  */
 #pragma once
 
 #include <jansson.h>
 
-#include "store/config_error.h"
+#include "store/config/config_error.h"
 
 struct rendered_config_error {
 	struct config_message message; /* "PATH, line N: REASON" */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/outbound.h"
 
-#include "proto/ingress/bounces.h"
+#include "proto/outbound/bounces.h"
 
 enum {
 	STUCK_WARNED_S = 3600,        /* longer than greylisting takes */

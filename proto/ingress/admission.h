@@ -5,9 +5,9 @@
  */
 #pragma once
 
-#include "proto/ingress/envelope.h"
 #include "proto/jobs/admitted_relay.h"
 #include "proto/settings.h"
+#include "proto/smtp/envelope.h"
 
 /*
  * Returns the relay whose TLS key has this pin, or NULL. The relay must be a friend or a recent former

@@ -8,10 +8,10 @@
  */
 #pragma once
 
-#include "proto/ingress/envelope.h"
 #include "proto/jobs/admitted_relay.h"
 #include "proto/jobs/ingress_status.h"
 #include "proto/settings.h"
+#include "proto/smtp/envelope.h"
 
 /*
  * Records the client of a message that `relay` has brought, if it is waiting there and has a public IPv4

@@ -6,7 +6,7 @@
 
 #include <sodium.h>
 
-#include "proto/ingress/relay_session.h"
+#include "proto/smtp/relay_session.h"
 #include "proto/util/buffer.h"
 #include "proto/util/sorted.h"
 

@@ -11,9 +11,9 @@
  */
 #pragma once
 
-#include "proto/ingress/envelope.h"
 #include "proto/jobs.h"
 #include "proto/settings.h"
+#include "proto/smtp/envelope.h"
 
 enum {
 	MARK_SIZE = 32,

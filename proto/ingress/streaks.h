@@ -11,8 +11,8 @@
  */
 #pragma once
 
-#include "proto/ingress/exchange.h"
 #include "proto/jobs/ingress_status.h"
+#include "proto/smtp/exchange.h"
 
 enum { STREAK_GAP_S = 2 * 3600 }; /* a longer pause ends a streak; Postfix retries every 70 minutes */
 

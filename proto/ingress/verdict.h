@@ -12,8 +12,8 @@
  */
 #pragma once
 
-#include "proto/ingress/exchange.h"
-#include "proto/ingress/relay_session.h"
+#include "proto/smtp/exchange.h"
+#include "proto/smtp/relay_session.h"
 #include "proto/types/key.h"
 
 enum {

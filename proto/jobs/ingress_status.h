@@ -97,7 +97,7 @@ struct streaks {
 	struct message_times accepted;
 };
 
-/* The times at which the server has refused to relay through a port proxy (proto/ingress/open_relay.h). */
+/* The times at which the server has refused to relay through a port proxy (proto/upstream/open_relay.h). */
 struct proxy_refusals {
 	struct proxy_refusal {
 		uint32_t listener; /* the id of the proxy's listening socket; a new container has a new one */
@@ -118,7 +118,7 @@ struct public_clients {
 	unsigned count;
 };
 
-/* The relay that has most of many connections to the server (proto/ingress/occupancy.h). */
+/* The relay that has most of many connections to the server (proto/upstream/occupancy.h). */
 struct occupant {
 	uint8_t relay[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
 	unsigned connections;    /* open or awaited; 0: there is no such relay */

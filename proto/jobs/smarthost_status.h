@@ -27,7 +27,7 @@ struct outbound_day {
 	uint32_t bounces;  /* returned by an exit */
 };
 
-/* See ingress/bounces.h. */
+/* See outbound/bounces.h. */
 struct bounces {
 	struct outbound_day days[OUTBOUND_DAYS]; /* indexed by the day modulo OUTBOUND_DAYS */
 	unsigned day_count;

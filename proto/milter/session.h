@@ -8,13 +8,13 @@
  */
 #pragma once
 
-#include "proto/ingress/envelope.h"
 #include "proto/milter/packet.h"
 #include "proto/milter/policy.h"
+#include "proto/smtp/envelope.h"
 #include "proto/wire/smtp_reply.h"
 
 /*
- * The ingress answers within these times (agent/ingress/upstream.c). Postfix waits longer for us
+ * The ingress answers within these times (agent/ingress/upstream/upstream.c). Postfix waits longer for us
  * (cli/scripts/instance/main.cf), and the client longer for Postfix (RFC 5321 4.5.3.2).
  */
 enum {

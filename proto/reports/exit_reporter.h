@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "proto/relay/outbound_policy.h"
+#include "proto/outbound/outbound_policy.h"
 #include "proto/reports/feeds.h"
 
 /* All zeroes: this server has not been an exit since meshd started. */

@@ -30,7 +30,7 @@ struct domain_name {
 	char text[DOMAIN_LENGTH_MAX + 1];
 };
 
-/* Every rule that a domain must meet. store/config_error.c has the texts. */
+/* Every rule that a domain must meet. store/config/config_error.c has the texts. */
 enum domain_error {
 	DOMAIN_VALID,
 	DOMAIN_EMPTY,

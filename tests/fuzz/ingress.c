@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "proto/ingress/admission.h"
-#include "proto/ingress/dsn.h"
 #include "proto/ingress/verdict.h"
+#include "proto/smtp/dsn.h"
 #include "proto/wire/canary.h"
 #include "tests/fuzz/fuzz.h"
 

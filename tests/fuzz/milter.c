@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "agent/milter/route_file.h"
-#include "proto/ingress/relay_session.h"
 #include "proto/milter/session.h"
+#include "proto/smtp/relay_session.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { SMTP_CLOSING = 421 };

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "proto/ingress/exits.h"
-#include "proto/ingress/submission.h"
+#include "proto/outbound/exits.h"
+#include "proto/outbound/submission.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { PIECE_SIZE = 7 }; /* small, so that lines are split everywhere */
@@ -14,7 +14,7 @@ static const struct settings settings = {
         .domains = &claimed, .domain_count = 1, .first_domain = {"luz.test"}};
 static const struct smarthost_password password = {"0123456789abcdef"};
 
-/* What agent/ingress/exit_link.c keeps, and the exit's side. */
+/* What agent/ingress/outbound/exit_link.c keeps, and the exit's side. */
 struct link {
 	struct exchange exchange;
 	bool has_exit, is_lost, is_verified;

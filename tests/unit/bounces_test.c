@@ -4,8 +4,8 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/bounces.h"
-#include "proto/ingress/exits.h"
+#include "proto/outbound/bounces.h"
+#include "proto/outbound/exits.h"
 
 enum { NOW_S = 1800000000, DAY_S = 86400 };
 

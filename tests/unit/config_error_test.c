@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "store/config_error.h"
+#include "store/config/config_error.h"
 
 static const struct paths paths = {.etc = "/etc/meshd/libre"};
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
-#include "store/config_parse.h"
+#include "store/config/config_parse.h"
 
 #define MINIMAL "name luz\nvpn_address 10.66.0.21\n"
 #define ANA_KEY "5pph6s2ksmbi7fhi3nql3qwxogwbyabc7ajyd2fawkmuqfkbzv3cbqzki4"

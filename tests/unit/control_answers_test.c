@@ -11,7 +11,7 @@
 #include "agent/agent.h"
 #include "agent/control/commands.h"
 #include "agent/control/json.h"
-#include "proto/ingress/bounces.h"
+#include "proto/outbound/bounces.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/cluster.h"
 

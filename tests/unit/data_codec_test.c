@@ -4,7 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/data_codec.h"
+#include "proto/smtp/data_codec.h"
 
 /* Decodes byte by byte. Returns the spooled form, followed by "|" and the rest if the message has ended. */
 static const char *decode(const char *stream)

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/ingress/envelope.h"
+#include "proto/smtp/envelope.h"
 
 static struct envelope envelope;
 

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/ingress/exchange.h"
+#include "proto/smtp/exchange.h"
 
 static const struct mailbox accepted[] = {{"luz@luz.test"}, {"paz@luz.test"}};
 static const struct exchange_plan first_recipient = {

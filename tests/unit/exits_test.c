@@ -4,7 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/exits.h"
+#include "proto/outbound/exits.h"
 
 enum { NOW_S = 1800000000 };
 

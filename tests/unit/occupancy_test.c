@@ -4,7 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/occupancy.h"
+#include "proto/upstream/occupancy.h"
 
 static const uint8_t ana[KEY_SIZE] = {1}, eva[KEY_SIZE] = {2}, own[KEY_SIZE] = {0};
 static struct server_use uses[100];

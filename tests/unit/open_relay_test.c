@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/ingress/open_relay.h"
+#include "proto/upstream/open_relay.h"
 
 static enum relay_answer answer_to(const char *reply, bool is_relay_denied)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/probe_schedule.h"
+#include "proto/upstream/probe_schedule.h"
 
 enum { MINUTE_S = 60, SOCKET = 7 };
 

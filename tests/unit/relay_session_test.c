@@ -4,7 +4,7 @@
  */
 #include "tests/unit/unit.h"
 
-#include "proto/ingress/relay_session.h"
+#include "proto/smtp/relay_session.h"
 
 static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/ingress/submission.h"
+#include "proto/outbound/submission.h"
 
 #define RIGHT_LOGIN "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZg==" /* NUL mesh NUL 0123456789abcdef */
 

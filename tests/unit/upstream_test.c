@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "agent/ingress/upstream.h"
+#include "agent/ingress/upstream/upstream.h"
 #include "agent/net/sockaddr.h"
 #include "tests/unit/loop.h"
 #include "tests/unit/scratch.h"

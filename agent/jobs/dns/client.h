@@ -18,7 +18,7 @@
 
 #include "proto/jobs.h"
 #include "proto/util/reason.h"
-#include "store/config_parse.h"
+#include "store/config/config_parse.h"
 
 enum {
 	DNS_PORT = 53,

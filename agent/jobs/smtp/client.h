@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The SMTP client (RFC 5321) of all jobs: probes, canaries, alert mail and smtp-check. The ingress cannot
- * block, so it uses proto/ingress/exchange.h; both parse replies with proto/wire/smtp_reply.h.
+ * block, so it uses proto/smtp/exchange.h; both parse replies with proto/wire/smtp_reply.h.
  *
  * Blocking, for worker processes. A server cannot stall us: each step and the whole
  * session have a deadline, and lines and replies are bounded. TLS authenticates

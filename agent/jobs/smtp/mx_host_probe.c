@@ -6,7 +6,7 @@
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
-#include "proto/ingress/exchange.h"
+#include "proto/smtp/exchange.h"
 #include "proto/util/reason.h"
 
 enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };

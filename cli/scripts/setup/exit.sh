@@ -8,7 +8,7 @@ set -eu
 . "$share/resolver.sh"
 
 DEFAULT_LIMIT=200
-LIMIT_MAX=100000 # as in store/config_settings.c
+LIMIT_MAX=100000 # as in store/config/config_settings.c
 
 [ "$check" = no ] || shift
 [ "$outbound_limit" != 0 ] || outbound_limit=$DEFAULT_LIMIT

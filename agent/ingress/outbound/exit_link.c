@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/outbound/exit_link.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <sodium.h>
+
+#include "agent/ingress/stream.h"
+#include "agent/ingress/upstream/transparent.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/tls.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+
+/* Each is below what the server grants us (RFC 5321 4.5.3.2), so that it hears why we defer. */
+enum {
+	STEP_TIMEOUT_MS = 5000,       /* for each step up to MAIL, while another exit is left to try */
+	PATIENT_TIMEOUT_MS = 15000,   /* at the last exit; and for RCPT, at which an exit may test its port */
+	TRANSFER_TIMEOUT_MS = 100000, /* once an exit has the transaction: for a reply, or for a write */
+	FINAL_DOT_TIMEOUT_MS = 240000, /* giving up here may cause a duplicate */
+	READS_PER_TURN = 16,           /* before other connections get their turn */
+};
+
+enum phase {
+	PHASE_IDLE, /* the owner is to call next */
+	PHASE_CONNECTING,
+	PHASE_HANDSHAKE,
+	PHASE_DIALOGUE,
+	PHASE_WRITING, /* a piece of the message */
+};
+
+struct exit_link {
+	struct ingress *ingress;
+	exit_link_fn *callback;
+	void *context;
+	uv_timer_t start_timer;
+	enum submission_request request;
+	struct exchange_plan plan;
+
+	struct exit_list exits; /* in the order in which they are tried for this recipient */
+	unsigned tried;
+	struct exit_answer answer; /* the one that prevails so far */
+	bool has_exit;             /* the last that was tried has accepted a recipient */
+	bool is_lost;              /* `answer` stands for the rest of the transaction */
+
+	struct stream *stream;
+	enum phase phase;
+	struct exchange exchange;
+	bool is_line_start;
+	struct bytes pending; /* to be written before anything else happens */
+	uint8_t buffer[2 * EXIT_PIECE_MAX];
+};
+
+static void on_stream(void *owner, bool has_timed_out);
+
+/* --- Results --- */
+
+/* Closes the connection. Says QUIT if the exit waits for a command, but does not wait for the reply. */
+static void disconnect(struct exit_link *link)
+{
+	struct bytes quit = text_bytes("QUIT\r\n");
+
+	if (link->stream != NULL && link->exchange.result.code != 0)
+		(void)stream_write(link->stream, &quit);
+	stream_close(link->stream);
+	link->stream = NULL;
+	link->pending.length = 0;
+}
+
+static void report(struct exit_link *link, const struct exit_answer *answer)
+{
+	link->phase = PHASE_IDLE;
+	if (link->stream != NULL)
+		stream_set_timeout(link->stream, 0);
+	link->callback(link->context, answer);
+}
+
+static const struct exit *current_exit(const struct exit_link *link)
+{
+	return &link->exits.list[link->tried - 1];
+}
+
+/* Takes the result of the exchange as the current exit's answer. Closes a connection that is of no more use.
+ */
+static void take_result(struct exit_link *link)
+{
+	const struct exchange_result *result = &link->exchange.result;
+	bool is_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
+
+	exits_note_answer(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
+	link->has_exit |= is_accepted;
+	if (link->has_exit || link->tried == 1 || exit_reply_prevails(result, &link->answer.result))
+		link->answer = (struct exit_answer){*current_exit(link), *result};
+	if (link->has_exit && exchange_can_continue(&link->exchange))
+		return;
+	disconnect(link);
+	link->is_lost = link->has_exit;
+}
+
+static void take_failure(struct exit_link *link, struct reason reason)
+{
+	struct exchange_result *result = &link->exchange.result;
+
+	*result = (struct exchange_result){.step = result->step, .failure = reason.failure};
+	memcpy(result->text, reason.text, sizeof reason.text);
+	take_result(link);
+}
+
+/* --- Trying the exits --- */
+
+static void restart_timeout(struct exit_link *link)
+{
+	enum exchange_step step = link->exchange.result.step;
+	uint64_t timeout_ms = STEP_TIMEOUT_MS;
+
+	if (link->request == SUBMIT_END)
+		timeout_ms = FINAL_DOT_TIMEOUT_MS;
+	else if (link->has_exit)
+		timeout_ms = TRANSFER_TIMEOUT_MS;
+	else if (step == STEP_RCPT || link->tried == link->exits.count)
+		timeout_ms = PATIENT_TIMEOUT_MS;
+	stream_set_timeout(link->stream, timeout_ms);
+}
+
+/* Starts to connect to the next exit. Returns false if that fails at once. */
+static bool connect_next(struct exit_link *link)
+{
+	const struct address *own = &link->ingress->settings->vpn.address;
+	const struct address *address = &link->exits.list[link->tried++].address;
+	const struct address any = {.length = 0};
+	int fd;
+
+	exchange_init(&link->exchange, &link->plan);
+	fd = plain_connect(own->length == address->length ? own : &any, address, RELAY_OUTBOUND_PORT);
+	if (fd < 0) {
+		take_failure(link, sockaddr_error(errno));
+		return false;
+	}
+	link->stream = stream_open(&link->ingress->loop, fd, on_stream, link);
+	link->phase = PHASE_CONNECTING;
+	restart_timeout(link);
+	stream_wait_writable(link->stream);
+	return true;
+}
+
+/* Goes on after a result: tries the next exit, or reports the answer. */
+static void proceed(struct exit_link *link)
+{
+	while (!link->has_exit && link->tried < link->exits.count) {
+		if (connect_next(link))
+			return;
+	}
+	/* If no exit answers, the server need not wait for each further recipient as long. */
+	link->is_lost |= link->answer.result.code == 0;
+	report(link, &link->answer);
+}
+
+static void try_exits(struct exit_link *link)
+{
+	struct ingress *ingress = link->ingress;
+	uint8_t seed[RNG_SEED_SIZE];
+	struct rng rng;
+
+	randombytes_buf(seed, sizeof seed);
+	rng_init(&rng, seed);
+	link->exits = exits_list(ingress->settings, &ingress->roster);
+	exits_order(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
+	link->tried = 0;
+	link->answer = (struct exit_answer){.result.code = 0};
+	proceed(link);
+}
+
+/* --- The dialogue. Each step returns true if another can follow at once --- */
+
+static bool fail(struct exit_link *link, struct reason reason)
+{
+	bool was_writing = link->phase == PHASE_WRITING;
+
+	take_failure(link, reason);
+	if (was_writing)
+		report(link, NULL);
+	else
+		proceed(link);
+	return false;
+}
+
+static bool act(struct exit_link *link, enum exchange_action action)
+{
+	switch (action) {
+	case ACTION_READ:
+		return true;
+	case ACTION_SEND_COMMAND:
+		link->pending = text_bytes(link->exchange.line);
+		link->phase = PHASE_DIALOGUE;
+		break;
+	case ACTION_START_TLS:
+		stream_start_tls(link->stream, SSL_new(link->ingress->smarthost.tls));
+		SSL_set_connect_state(stream_tls(link->stream));
+		link->phase = PHASE_HANDSHAKE;
+		break;
+	case ACTION_SEND_MESSAGE:
+		link->answer.result = (struct exchange_result){.step = STEP_DATA, .code = EXIT_ACCEPTED};
+		report(link, &link->answer);
+		return false;
+	case ACTION_DONE:
+		take_result(link);
+		proceed(link);
+		return false;
+	}
+	restart_timeout(link);
+	return true;
+}
+
+static bool step_connect(struct exit_link *link)
+{
+	int error = stream_connect_error(link->stream);
+
+	if (error != 0)
+		return fail(link, sockaddr_error(error));
+	link->phase = PHASE_DIALOGUE;
+	return true;
+}
+
+static bool step_handshake(struct exit_link *link)
+{
+	int result = stream_handshake(link->stream);
+	uint8_t pin[PIN_SIZE];
+
+	if (result == STREAM_AGAIN)
+		return false;
+	if (result == STREAM_FAILED)
+		return fail(link, failure_reason(FAILURE_TLS_FAILED));
+	if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(link->stream)), pin) ||
+	        memcmp(pin, current_exit(link)->pin, PIN_SIZE) != 0)
+		return fail(link, failure_reason(FAILURE_WRONG_TLS_KEY));
+	return act(link, exchange_tls_ready(&link->exchange));
+}
+
+/* Writes what is pending, and then reads the reply, unless that was a piece of the message. */
+static bool step_transfer(struct exit_link *link)
+{
+	int result = stream_write(link->stream, &link->pending);
+
+	if (result == 0 && link->phase == PHASE_WRITING) {
+		report(link, NULL);
+		return false;
+	}
+	if (result == 0)
+		result = stream_read(link->stream, link->buffer, sizeof link->buffer);
+	if (result == STREAM_AGAIN)
+		return false;
+	if (result == STREAM_FAILED)
+		return fail(link, failure_reason(FAILURE_CLOSED));
+	return act(link, exchange_feed(&link->exchange, bytes_of(link->buffer, (size_t)result)));
+}
+
+static bool step(struct exit_link *link)
+{
+	if (link->phase == PHASE_CONNECTING)
+		return step_connect(link);
+	if (link->phase == PHASE_HANDSHAKE)
+		return step_handshake(link);
+	return link->phase != PHASE_IDLE && step_transfer(link);
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct exit_link *link = owner;
+
+	if (has_timed_out) {
+		fail(link,
+		        failure_reason(link->phase == PHASE_CONNECTING ? FAILURE_TIMEOUT : FAILURE_SILENT));
+		return;
+	}
+	for (unsigned i = 0; i < READS_PER_TURN; i++) {
+		if (!step(link))
+			return;
+	}
+	stream_wait_writable(link->stream);
+}
+
+/* --- The owner's calls --- */
+
+static void on_start(uv_timer_t *timer)
+{
+	struct exit_link *link = timer->data;
+
+	if (link->is_lost) {
+		link->answer.result.code = 0; /* a refusal was about another recipient */
+		report(link, &link->answer);
+		return;
+	}
+	if (!link->has_exit) {
+		try_exits(link);
+		return;
+	}
+	if (link->request == SUBMIT_END) {
+		link->pending = text_bytes(".\r\n"); /* a decoded message ends with a line */
+		link->phase = PHASE_DIALOGUE;
+		restart_timeout(link);
+	} else {
+		act(link, exchange_continue(&link->exchange, &link->plan));
+	}
+	stream_wait_writable(link->stream);
+}
+
+struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback, void *context)
+{
+	struct exit_link *link = allocate(1, sizeof *link);
+
+	link->ingress = ingress;
+	link->callback = callback;
+	link->context = context;
+	link->plan = (struct exchange_plan){.helo = EXIT_HELO_NAME, .needs_tls = true};
+	link->is_line_start = true;
+	uv_timer_init(&ingress->loop, &link->start_timer);
+	link->start_timer.data = link;
+	return link;
+}
+
+void exit_link_ask(struct exit_link *link, enum submission_request request, const struct envelope *envelope)
+{
+	INVARIANT(link->phase == PHASE_IDLE && (request == SUBMIT_RECIPIENT || link->has_exit));
+	link->request = request;
+	link->plan.envelope = *envelope;
+	link->plan.has_message = request != SUBMIT_RECIPIENT;
+	uv_timer_start(&link->start_timer, on_start, 0, 0);
+}
+
+bool exit_link_write(struct exit_link *link, struct bytes piece)
+{
+	int result;
+
+	INVARIANT(link->phase == PHASE_IDLE && piece.length <= EXIT_PIECE_MAX);
+	if (link->is_lost)
+		return true;
+	link->pending = bytes_of(link->buffer, data_encode(&link->is_line_start, piece, link->buffer));
+	result = stream_write(link->stream, &link->pending);
+	if (result == STREAM_FAILED)
+		take_failure(link, failure_reason(FAILURE_CLOSED));
+	if (result != STREAM_AGAIN)
+		return true;
+	link->phase = PHASE_WRITING;
+	restart_timeout(link);
+	return false;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+void exit_link_close(struct exit_link *link)
+{
+	if (link == NULL)
+		return;
+	disconnect(link);
+	uv_close((uv_handle_t *)&link->start_timer, on_timer_closed);
+}

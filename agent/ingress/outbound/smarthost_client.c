@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/outbound/smarthost_client.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "agent/ingress/outbound/exit_link.h"
+#include "agent/ingress/records.h"
+#include "agent/ingress/stream.h"
+#include "proto/outbound/bounces.h"
+#include "proto/util/alloc.h"
+#include "store/message_log.h"
+
+enum {
+	/* Clients that have not logged in. At the pace of smarthost.c each stays for a third of a second. */
+	STRANGERS_PER_SOURCE_MAX = 256,
+	STRANGERS_MAX = 512,
+	LOGGED_IN_MAX = 128,         /* Postfix opens 20 connections to a smarthost */
+	LOGIN_TIMEOUT_MS = 20000,    /* from the connect, whatever the client sends */
+	COMMAND_TIMEOUT_MS = 300000, /* RFC 5321 4.5.3.2.7 */
+	INPUT_SIZE = EXIT_PIECE_MAX - 1,
+	STEPS_PER_TURN = 16, /* before other connections get their turn */
+};
+
+struct smarthost_client {
+	struct smarthost_client *next;
+	struct ingress *ingress;
+	struct stream *stream;
+	struct address source;
+	struct submission session;
+	struct bytes input, output; /* input not yet consumed; output not yet sent */
+	uint8_t buffer[INPUT_SIZE];
+
+	/* The transaction, from its first recipient on. */
+	struct exit_link *link;
+	bool awaits_link; /* nothing is read, and no timeout runs, until the link calls back */
+	char id[QUARANTINE_ID_SIZE];
+	struct mailbox *accepted; /* grown by array_add() */
+	unsigned accepted_count;
+	uint64_t size; /* of the message so far, in bytes */
+};
+
+/* --- The transaction --- */
+
+static void log_recipient(
+        const struct smarthost_client *client, const char *recipient, const struct exit_answer *answer)
+{
+	const struct submission *session = &client->session;
+	struct message_record record = {.time_s = time(NULL), .client = client->source, .size = client->size};
+	unsigned class = exit_reply_code(&answer->result) / 100;
+	const char *not_sent = class == 5 ? MESSAGE_SEND_REFUSED : MESSAGE_SEND_DEFERRED;
+
+	memcpy(record.id, client->id, sizeof record.id);
+	memcpy(record.sender, session->given_sender, MAILBOX_SIZE);
+	memcpy(record.recipient, recipient, MAILBOX_SIZE);
+	memcpy(record.relay, answer->exit.name, sizeof record.relay);
+	if (answer->exit.name[0] != '\0')
+		snprintf(record.relay_key, sizeof record.relay_key, "%s", key_text(answer->exit.key).text);
+	snprintf(record.outcome, sizeof record.outcome, "%s", class == 2 ? MESSAGE_SENT : not_sent);
+	if (strcmp(session->given_sender, session->envelope.sender) != 0)
+		snprintf(record.cause, sizeof record.cause, MESSAGE_REWRITTEN);
+	memcpy(record.reply, reason_as_text(exchange_reason(&answer->result)).text, sizeof record.reply);
+	records_log(client->ingress, &record);
+}
+
+/* Logs each recipient whose fate `answer` decides, or remembers one that was accepted. */
+static void record_answer(struct smarthost_client *client, const struct exit_answer *answer)
+{
+	const struct submission *session = &client->session;
+	bool is_accepted = exit_reply_code(&answer->result) == EXIT_ACCEPTED;
+
+	if (session->request == SUBMIT_RECIPIENT && is_accepted) {
+		memcpy(array_add(&client->accepted, &client->accepted_count, sizeof *client->accepted),
+		        session->envelope.recipient, MAILBOX_SIZE);
+	} else if (session->request == SUBMIT_RECIPIENT) {
+		log_recipient(client, session->envelope.recipient, answer);
+	} else if (session->request == SUBMIT_END || !is_accepted) {
+		for (unsigned i = 0; i < client->accepted_count; i++)
+			log_recipient(client, client->accepted[i].text, answer);
+	}
+	/* Null-sender mail never bounces, so counting it would make a failure look like a success. */
+	if (session->request == SUBMIT_END && is_accepted && session->envelope.sender[0] != '\0')
+		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
+		        client->accepted_count, time(NULL));
+	exits_note_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));
+	client->ingress->is_status_dirty = true;
+}
+
+/* Has the event loop resume the session. */
+static void on_link(void *context, const struct exit_answer *answer)
+{
+	struct smarthost_client *client = context;
+
+	if (answer != NULL) {
+		struct reason reason = exchange_reason(&answer->result);
+
+		record_answer(client, answer);
+		submission_answer(
+		        &client->session, exit_reply_code(&answer->result), answer->exit.name, &reason);
+	}
+	client->awaits_link = false;
+	stream_set_timeout(client->stream, COMMAND_TIMEOUT_MS);
+	stream_wait_writable(client->stream);
+}
+
+static int await_link(struct smarthost_client *client)
+{
+	client->awaits_link = true;
+	stream_set_timeout(client->stream, 0);
+	return STREAM_AGAIN;
+}
+
+static int ask_exit(struct smarthost_client *client)
+{
+	if (client->link == NULL) {
+		client->link = exit_link_open(client->ingress, on_link, client);
+		quarantine_new_id(time(NULL), client->id);
+	}
+	exit_link_ask(client->link, client->session.request, &client->session.envelope);
+	return await_link(client);
+}
+
+static void end_transaction(struct smarthost_client *client)
+{
+	exit_link_close(client->link);
+	free(client->accepted);
+	client->link = NULL;
+	client->accepted = NULL;
+	client->accepted_count = 0;
+	client->size = 0;
+}
+
+/* --- The login --- */
+
+static unsigned count_logged_in(const struct ingress *ingress)
+{
+	unsigned count = 0;
+
+	for (const struct smarthost_client *at = ingress->smarthost.clients; at != NULL; at = at->next)
+		count += at->session.is_logged_in;
+	return count;
+}
+
+static void note_login(struct smarthost_client *client)
+{
+	struct ingress *ingress = client->ingress;
+	struct smarthost_status *status = &ingress->status.smarthost;
+
+	ingress->is_status_dirty = true;
+	if (client->session.attempt == LOGIN_FAILED) {
+		status->failed_logins++;
+		status->failed_login_s = time(NULL);
+		status->failed_client = client->source;
+		ingress_log(ingress, &(struct event){.code = EVENT_LOGIN_FAILED, .address = &client->source});
+		return;
+	}
+	status->failed_logins = 0;
+	status->login_s = time(NULL);
+	status->login_client = client->source;
+	if (count_logged_in(ingress) > LOGGED_IN_MAX)
+		submission_turn_away(&client->session);
+}
+
+/* --- The socket. Each step returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED --- */
+
+static void close_client(struct smarthost_client *client)
+{
+	struct smarthost_client **link = &client->ingress->smarthost.clients;
+
+	while (*link != client)
+		link = &(*link)->next;
+	*link = client->next;
+	end_transaction(client);
+	stream_close(client->stream);
+	free(client);
+}
+
+static int step_handshake(struct smarthost_client *client)
+{
+	int result;
+
+	if (stream_tls(client->stream) == NULL) {
+		stream_start_tls(client->stream, SSL_new(client->ingress->smarthost.tls));
+		SSL_set_accept_state(stream_tls(client->stream));
+	}
+	result = stream_handshake(client->stream);
+	if (result == 0)
+		submission_tls_ready(&client->session);
+	return result;
+}
+
+static int step_input(struct smarthost_client *client)
+{
+	struct ingress *ingress = client->ingress;
+	const struct submission_rules rules = {ingress->settings, &ingress->smarthost.password};
+	uint8_t data[INPUT_SIZE + 1];
+	size_t length;
+
+	if (client->input.length == 0) {
+		int count = stream_read(client->stream, client->buffer, sizeof client->buffer);
+
+		if (count < 0)
+			return count;
+		client->input = bytes_of(client->buffer, (size_t)count);
+	}
+	length = submission_feed(&client->session, rules, &client->input, data);
+	if (client->session.attempt != LOGIN_NONE)
+		note_login(client);
+	if (client->session.is_logged_in)
+		stream_set_timeout(client->stream, COMMAND_TIMEOUT_MS);
+	client->size += length;
+	if (length > 0 && !exit_link_write(client->link, bytes_of(data, length)))
+		return await_link(client);
+	return 0;
+}
+
+static int step(struct smarthost_client *client)
+{
+	struct submission *session = &client->session;
+
+	if (client->awaits_link)
+		return STREAM_AGAIN;
+	if (session->state == SUBMISSION_READY)
+		end_transaction(client);
+	if (session->output != NULL) {
+		client->output = text_bytes(session->output);
+		session->output = NULL;
+	}
+	if (client->output.length > 0)
+		return stream_write(client->stream, &client->output);
+	if (session->state == SUBMISSION_CLOSED)
+		return STREAM_FAILED;
+	if (session->request == SUBMIT_START_TLS)
+		return step_handshake(client);
+	return session->request == SUBMIT_NOTHING ? step_input(client) : ask_exit(client);
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct smarthost_client *client = owner;
+	int result = has_timed_out ? STREAM_FAILED : 0;
+
+	for (unsigned i = 0; i < STEPS_PER_TURN && result == 0; i++)
+		result = step(client);
+	if (result == STREAM_FAILED)
+		close_client(client);
+	else if (result == 0)
+		stream_wait_writable(client->stream);
+}
+
+/* Closes the oldest client that has not logged in, if `source` has too many of them, or all together have. */
+static void make_room(struct ingress *ingress, const struct address *source)
+{
+	struct smarthost_client *oldest = NULL, *oldest_of_source = NULL;
+	unsigned all = 0, of_source = 0;
+
+	for (struct smarthost_client *at = ingress->smarthost.clients; at != NULL; at = at->next) {
+		if (at->session.is_logged_in)
+			continue;
+		oldest = at; /* the newest is first in the list */
+		all++;
+		if (address_compare(&at->source, source) == 0) {
+			oldest_of_source = at;
+			of_source++;
+		}
+	}
+	if (of_source >= STRANGERS_PER_SOURCE_MAX)
+		close_client(oldest_of_source);
+	else if (all >= STRANGERS_MAX)
+		close_client(oldest);
+}
+
+void smarthost_client_accept(struct ingress *ingress, int fd, const struct address *source)
+{
+	struct smarthost_client *client = allocate(1, sizeof *client);
+
+	make_room(ingress, source);
+	client->next = ingress->smarthost.clients;
+	ingress->smarthost.clients = client;
+	client->ingress = ingress;
+	client->source = *source;
+	submission_init(&client->session);
+	client->stream = stream_open(&ingress->loop, fd, on_stream, client);
+	stream_set_timeout(client->stream, LOGIN_TIMEOUT_MS);
+	stream_wait_writable(client->stream);
+}
+
+void smarthost_clients_dismiss(struct ingress *ingress)
+{
+	for (struct smarthost_client *at = ingress->smarthost.clients, *next; at != NULL; at = next) {
+		next = at->next;
+		close_client(at);
+	}
+}

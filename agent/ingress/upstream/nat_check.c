@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/nat_check.h"
+
+#include <unistd.h>
+
+#include "agent/ingress/upstream/transparent.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
+#include "proto/upstream/way.h"
+
+/* Returns true if a datagram from `client` to this machine arrives with another source address. */
+static bool rewrites_datagram(const struct address *client)
+{
+	int sender = transparent_open(SOCK_DGRAM, client, 0);
+	int receiver = transparent_open(SOCK_DGRAM, &way_targets[way_family_of(client)], 0);
+	struct sockaddr_storage target, source;
+	socklen_t target_length = sizeof target, source_length = sizeof source;
+	struct endpoint seen;
+	char byte = 0;
+	/* Loopback delivers within the call that sends. */
+	bool has_arrived = sender >= 0 && receiver >= 0 &&
+	                   getsockname(receiver, (struct sockaddr *)&target, &target_length) == 0 &&
+	                   sendto(sender, &byte, 1, 0, (struct sockaddr *)&target, target_length) == 1 &&
+	                   recvfrom(receiver, &byte, 1, 0, (struct sockaddr *)&source, &source_length) == 1 &&
+	                   sockaddr_address(&source, &seen.address, &seen.port) == RESULT_OK;
+
+	if (sender >= 0)
+		close(sender);
+	if (receiver >= 0)
+		close(receiver);
+	return has_arrived && address_compare(&seen.address, client) != 0;
+}
+
+bool nat_check_rewrites(const struct endpoint *client, const struct endpoint *server)
+{
+	uid_t user;
+
+	if (socket_table_find_connection(client, server, &user))
+		return false;
+	/* NAT may change our source port, but keeps it privileged. */
+	return socket_table_has_privileged_local_client(server->port) || rewrites_datagram(&client->address);
+}

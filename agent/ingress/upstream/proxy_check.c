@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/proxy_check.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agent/net/socket_table.h"
+
+/* Returns true if `path`, a /proc/PID/comm, is that of the port proxy of podman or Docker, run by `user`. */
+static bool is_rootless_proxy(const char *path, uid_t user)
+{
+	char name[32] = "";
+	struct stat file;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_users;
+
+	if (fd < 0)
+		return false;
+	is_users = fstat(fd, &file) == 0 && file.st_uid == user && read(fd, name, sizeof name - 1) > 0;
+	close(fd);
+	return is_users && (strcmp(name, "rootlessport\n") == 0 || strcmp(name, "rootlesskit\n") == 0);
+}
+
+static bool runs_rootless_proxy(uid_t user)
+{
+	glob_t processes = {.gl_pathc = 0};
+	bool is_running = false;
+
+	glob("/proc/[0-9]*/comm", GLOB_NOSORT, NULL, &processes);
+	for (size_t i = 0; i < processes.gl_pathc && !is_running; i++)
+		is_running = is_rootless_proxy(processes.gl_pathv[i], user);
+	globfree(&processes);
+	return is_running;
+}
+
+enum passage proxy_check_passage(const struct proxy_check *check, uint32_t plain_listener)
+{
+	uid_t user;
+
+	if (!socket_table_find_connection(&check->client, &check->server, &user))
+		return PASSAGE_FORWARDED;
+	if (check->is_container)
+		return PASSAGE_PROXY;
+	if (plain_listener != 0 && plain_listener == socket_table_listener(&check->server))
+		return PASSAGE_HOST;
+	if (socket_table_has_greeted_client(user, check->greeting_bytes, check->server.port))
+		return PASSAGE_PROXY;
+	return runs_rootless_proxy(user) ? PASSAGE_PROXY : PASSAGE_HOST;
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/relay_test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <sodium.h>
+
+#include "agent/ingress/upstream/transparent.h"
+#include "agent/ingress/upstream/upstream.h"
+#include "agent/net/socket_table.h"
+#include "proto/upstream/open_relay.h"
+#include "proto/util/alloc.h"
+
+struct relay_test {
+	struct ingress *ingress;
+	struct relay_test_plan plan;
+	relay_test_done_fn *done;
+	void *context;
+
+	struct local_networks networks;
+	unsigned next;              /* index in `networks` */
+	unsigned first_new_refusal; /* index in `plan.refusals` */
+	struct address address;     /* being asked */
+	struct proxy_refusal proxy; /* what listens there */
+	uint32_t hung_listener;     /* it has accepted and then kept silent, so it is not asked again */
+	bool is_without_dns;        /* the second recipient is being asked for */
+	enum relay_answer best;     /* the answer that `result.reason` quotes */
+	struct relay_test_result result;
+};
+
+static void on_result(void *context, const struct exchange_result *result);
+
+static void ask(struct relay_test *test, bool is_without_dns)
+{
+	struct upstream_request request = {
+	        .plan.wants_tls = true,
+	        .client = way_stranger(way_family_of(&test->address), randombytes_random()),
+	        .server = test->address,
+	};
+
+	test->is_without_dns = is_without_dns;
+	snprintf(request.plan.envelope.recipient, sizeof request.plan.envelope.recipient, "%s",
+	        is_without_dns ? OPEN_RELAY_RECIPIENT_WITHOUT_DNS : OPEN_RELAY_RECIPIENT);
+	upstream_start(test->ingress, &request, on_result, test);
+}
+
+/* Returns true if the proxy at the current address has refused in this test, or often enough before. */
+static bool has_refused(const struct relay_test *test)
+{
+	return proxy_refusals_count(test->plan.refusals, test->first_new_refusal, &test->proxy) > 0 ||
+	       proxy_refusals_count(test->plan.refusals, 0, &test->proxy) >= test->plan.refusals_max;
+}
+
+static void ask_next(struct relay_test *test)
+{
+	while (test->next < test->networks.count) {
+		struct endpoint server = {test->networks.prefixes[test->next++].address,
+		        upstream_port(test->ingress->settings)};
+		enum way_family family = way_family_of(&server.address);
+
+		if (!test->plan.families[family] || !open_relay_is_exposed(&server.address))
+			continue;
+		test->address = server.address;
+		test->proxy = (struct proxy_refusal){.listener = socket_table_listener(&server),
+		        .is_ipv6 = family == WAY_IPV6,
+		        .time_s = time(NULL)};
+		if (has_refused(test)) {
+			test->result.refused_count++;
+		} else if (test->hung_listener == 0 || test->proxy.listener != test->hung_listener) {
+			ask(test, false);
+			return;
+		}
+	}
+	test->done(test->context, &test->result);
+	free(test->result.relaying);
+	free(unconst(test->networks.prefixes));
+	free(test);
+}
+
+static void on_result(void *context, const struct exchange_result *result)
+{
+	struct relay_test *test = context;
+	struct relay_test_result *total = &test->result;
+	enum relay_answer answer = open_relay_answer(result);
+
+	if (answer == RELAY_ANSWER_UNKNOWN_DOMAIN && !test->is_without_dns) {
+		ask(test, true);
+		return;
+	}
+	if (answer >= test->best) {
+		test->best = answer;
+		total->reason = exchange_reason(result);
+	}
+	if (answer == RELAY_ANSWER_RELAYS) {
+		*(struct address *)array_add(&total->relaying, &total->relaying_count, sizeof test->address) =
+		        test->address;
+	} else if (answer != RELAY_ANSWER_NONE) {
+		total->refused_count++;
+		if (result->passage == PASSAGE_PROXY)
+			proxy_refusals_add(test->plan.refusals, &test->proxy);
+	} else if (result->passage != PASSAGE_NONE || test->proxy.listener != 0) {
+		total->unanswered_count++;
+		if (result->is_silent)
+			test->hung_listener = test->proxy.listener;
+	}
+	ask_next(test);
+}
+
+void relay_test_start(
+        struct ingress *ingress, const struct relay_test_plan *plan, relay_test_done_fn *done, void *context)
+{
+	struct relay_test *test = allocate(1, sizeof *test);
+
+	proxy_refusals_prune(plan->refusals, time(NULL));
+	*test = (struct relay_test){
+	        .ingress = ingress,
+	        .plan = *plan,
+	        .done = done,
+	        .context = context,
+	        .networks = local_networks_read(),
+	        .first_new_refusal = plan->refusals->count,
+	};
+	ask_next(test);
+}

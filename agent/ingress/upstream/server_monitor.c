@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/server_monitor.h"
+
+#include <time.h>
+
+#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/relay_test.h"
+#include "agent/ingress/upstream/transparent.h"
+#include "agent/ingress/upstream/way_finder.h"
+#include "agent/net/socket_table.h"
+#include "proto/util/calm.h"
+#include "proto/util/clock.h"
+#include "store/helo_name.h"
+#include "store/ingress_status.h"
+
+/* A survey may leave a refusal in the server's log, so it is rare. After a fault it is repeated sooner. */
+enum { SURVEY_RETRY_MS = 5000, SURVEY_INTERVAL_MS = 10 * 60000 };
+
+static enum server_state state_of(const struct exchange_result *result)
+{
+	if (result->code / 100 == 2)
+		return SERVER_STATE_OK;
+	if (result->code == 0)
+		return SERVER_STATE_DOWN;
+	if (result->code / 100 == 4 || result->step < STEP_MAIL)
+		return SERVER_STATE_DEFERS;
+	return SERVER_STATE_NO_POSTMASTER;
+}
+
+void server_monitor_record(struct ingress *ingress, const struct exchange_result *result)
+{
+	struct ingress_status *status = &ingress->status;
+	enum server_state state = state_of(result);
+
+	status->server_reason = state == SERVER_STATE_OK ? NO_REASON : exchange_reason(result);
+	if (result->step >= STEP_MAIL)
+		status->size_limit = result->size_limit;
+	if (state == status->server)
+		return;
+	ingress->wants_survey |= state == SERVER_STATE_NO_POSTMASTER;
+	status->server = state;
+	ingress->is_status_dirty = true;
+	ingress_log(ingress, &(struct event){
+	                             .code = state == SERVER_STATE_OK ? EVENT_SERVER_OK : EVENT_SERVER_FAILED,
+	                             .cause = state == SERVER_STATE_OK ? NULL : server_state_names[state],
+	                             .reason = status->server_reason,
+	                     });
+}
+
+static enum client_visibility visibility_of(const struct ingress *ingress)
+{
+	const struct settings *settings = ingress->settings;
+	struct address any_client = way_stranger(WAY_IPV4, 0);
+
+	if (!upstream_is_local(settings))
+		return settings->home_server.uses_proxy ? CLIENT_VISIBLE : CLIENT_REMOTE;
+	if (!settings->home_server.uses_proxy && !transparent_is_ready(&any_client, upstream_port(settings)))
+		return CLIENT_NO_RULE;
+	return way_visibility(&ingress->ways[WAY_IPV4], settings->home_server.is_hidden, ingress->is_blocked);
+}
+
+bool server_monitor_check_transparency(struct ingress *ingress)
+{
+	enum client_visibility visibility = visibility_of(ingress);
+
+	if (visibility != ingress->status.visibility) {
+		ingress->status.visibility = visibility;
+		ingress->is_status_dirty = true;
+		if (visibility == CLIENT_NO_RULE)
+			ingress_log(ingress, &(struct event){.code = EVENT_ROUTING_RULE_MISSING});
+	}
+	return !visibility_stops_mail(visibility);
+}
+
+static bool has_fault(const struct ingress *ingress)
+{
+	const struct ingress_status *status = &ingress->status;
+
+	return status->server != SERVER_STATE_OK || visibility_stops_mail(status->visibility) ||
+	       ingress_status_rejects(status, NULL);
+}
+
+void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context)
+{
+	struct upstream_request request = upstream_probe_of(domain);
+
+	upstream_start(ingress, &request, done, context);
+}
+
+/* --- A round: the way by IPv4, postmaster, the way by IPv6, the open relay, and the domains --- */
+
+static void finish_round(struct ingress *ingress)
+{
+	server_monitor_check_transparency(ingress);
+	ingress->is_status_dirty = true;
+	ingress->status.probed_ms = ingress->round_started_ms;
+	ingress->is_monitor_busy = false;
+}
+
+static void on_reprobe(void *context, const struct exchange_result *result)
+{
+	server_monitor_record(context, result);
+	finish_round(context);
+}
+
+static void on_surveyed(struct ingress *ingress)
+{
+	bool is_lacking = ingress_status_rejects(&ingress->status, NULL);
+
+	ingress->survey_backoff_ms =
+	        is_lacking ? backoff_next(ingress->survey_backoff_ms, SURVEY_RETRY_MS, SURVEY_INTERVAL_MS)
+	                   : 0;
+	ingress->surveyed_ms = ingress->schedule.probed_ms;
+	/* The survey may have found a domain that works, in place of the one that was probed. */
+	if (ingress->status.server == SERVER_STATE_NO_POSTMASTER && ingress->settings->domain_count > 0)
+		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_reprobe, ingress);
+	else
+		finish_round(ingress);
+}
+
+static bool is_survey_due(const struct ingress *ingress)
+{
+	int64_t interval_ms =
+	        ingress->survey_backoff_ms != 0 ? ingress->survey_backoff_ms : SURVEY_INTERVAL_MS;
+
+	return ingress->wants_survey || ingress->schedule.probed_ms >= ingress->surveyed_ms + interval_ms;
+}
+
+static void survey_if_due(struct ingress *ingress)
+{
+	enum server_state state = ingress->status.server;
+	unsigned count = ingress->settings->domain_count;
+	bool is_useful =
+	        (state == SERVER_STATE_OK && count > 0) || (state == SERVER_STATE_NO_POSTMASTER && count > 1);
+
+	if (!is_useful || !server_monitor_check_transparency(ingress) || !is_survey_due(ingress)) {
+		finish_round(ingress);
+		return;
+	}
+	ingress->wants_survey = false;
+	domain_survey_start(ingress, on_surveyed);
+}
+
+static void on_relay_result(void *context, const struct relay_test_result *result)
+{
+	struct ingress *ingress = context;
+
+	if (result->relaying_count > 0)
+		ingress->status.open_relay = result->relaying[0];
+	else if (result->unanswered_count == 0)
+		ingress->status.open_relay = (struct address){.length = 0};
+	survey_if_due(ingress);
+}
+
+/* Only a port proxy is tested for an open relay, so that other servers have no refusals in their logs. */
+static void on_ipv6_way(struct ingress *ingress)
+{
+	struct relay_test_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
+
+	ingress->status.accepts_ipv6 =
+	        way_is_open(&ingress->ways[WAY_IPV6], ingress->settings->home_server.is_hidden);
+	for (enum way_family family = 0; family < WAY_FAMILIES; family++)
+		plan.families[family] = ingress->ways[family].state == WAY_PROXY;
+	relay_test_start(ingress, &plan, on_relay_result, ingress);
+}
+
+static void search_ipv6(struct ingress *ingress)
+{
+	const struct settings *settings = ingress->settings;
+
+	if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
+		ingress->status.accepts_ipv6 = true;
+		ingress->status.open_relay = (struct address){.length = 0};
+		survey_if_due(ingress);
+	} else {
+		way_finder_start(ingress, WAY_IPV6, on_ipv6_way);
+	}
+}
+
+static void probe_postmaster(struct ingress *ingress);
+
+static void on_probe(void *context, const struct exchange_result *result)
+{
+	struct ingress *ingress = context;
+	const struct way *way = &ingress->ways[WAY_IPV4];
+	bool was_in_doubt = ingress->doubts_way;
+
+	ingress->doubts_way = result->passage != PASSAGE_NONE && way_is_unanswered(way);
+	if (ingress->doubts_way && !was_in_doubt) {
+		/* The server may have started between the search and this probe. */
+		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+		return;
+	}
+	ingress->is_blocked = ingress->doubts_way;
+	ingress->status.blocked_reason = ingress->is_blocked ? way->reason : NO_REASON;
+	server_monitor_check_transparency(ingress);
+	server_monitor_record(ingress, result);
+	if (result->code == 0 || result->step < STEP_MAIL || ingress->is_round_brief)
+		finish_round(ingress);
+	else
+		search_ipv6(ingress);
+}
+
+static void probe_postmaster(struct ingress *ingress)
+{
+	if (ingress->settings->domain_count > 0)
+		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_probe, ingress);
+	else
+		finish_round(ingress);
+}
+
+static void start_round(struct ingress *ingress)
+{
+	struct timespec now;
+
+	if (ingress->settings->domain_count == 0)
+		return;
+	clock_gettime(CLOCK_REALTIME, &now);
+	ingress->round_started_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	ingress->is_monitor_busy = true;
+	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
+	if (upstream_is_local(ingress->settings) && !ingress->is_round_brief)
+		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+	else
+		probe_postmaster(ingress);
+}
+
+/* --- When a round is due --- */
+
+/* Returns the id of the server's listening socket; 0 if this machine shows none. */
+static uint32_t server_socket(const struct ingress *ingress)
+{
+	const struct endpoint server = {ingress->ways[WAY_IPV4].address, upstream_port(ingress->settings)};
+
+	return upstream_is_local(ingress->settings) && server.address.length > 0
+	               ? socket_table_listener(&server)
+	               : 0;
+}
+
+bool server_monitor_tick(struct ingress *ingress)
+{
+	struct probe_schedule *schedule = &ingress->schedule;
+	int64_t now_ms = ingress_now_ms(ingress);
+
+	if (!probe_schedule_tick(schedule, now_ms, server_socket(ingress), has_fault(ingress)) ||
+	        ingress->is_monitor_busy)
+		return false;
+	ingress->wants_survey |= schedule->is_wanted;
+	probe_schedule_begin(schedule, now_ms);
+	ingress->is_round_brief = is_calm_since(schedule->changed_ms, now_ms) && !is_survey_due(ingress);
+	start_round(ingress);
+	return true;
+}
+
+void server_monitor_refresh(struct ingress *ingress)
+{
+	probe_schedule_refresh(&ingress->schedule, ingress_now_ms(ingress));
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/server_test.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <sodium.h>
+
+#include "agent/ingress/upstream/relay_test.h"
+#include "agent/ingress/upstream/upstream.h"
+#include "agent/ingress/upstream/way_finder.h"
+#include "store/json_file.h"
+
+/* Root's own memory of the proxies that have refused: one refusal for setup, and one for doctor. */
+#define REFUSALS_FILE "meshd-proxy-refusals.json"
+enum { REFUSALS_MAX = 2 };
+
+static const char *result_word(bool has_run, bool has_passed)
+{
+	if (!has_run)
+		return "not_run";
+	return has_passed ? "passed" : "failed";
+}
+
+static json_t *test_way(struct ingress *ingress, enum way_family family)
+{
+	const struct way *way = &ingress->ways[family];
+	const struct address *address;
+	bool has_run;
+
+	way_finder_run(ingress, family);
+	address = way->state == WAY_PROXY ? &way->proxy : &way->address;
+	/* The rule for IPv6 cannot be added where that is switched off. */
+	has_run = way->state != WAY_UNTESTED && !(family == WAY_IPV6 && way->state == WAY_NO_RULE);
+	return json_pack("{s:s, s:s, s:s, s:s}", "result",
+	        result_word(has_run, way_is_open(way, ingress->settings->home_server.is_hidden)), "address",
+	        way->state >= WAY_PROXY ? address_text(address).text : "", "cause",
+	        has_run && way->state != WAY_DIRECT ? way_state_names[way->state] : "", "reason",
+	        reason_as_text(way->reason).text);
+}
+
+static void on_recipient(void *context, const struct exchange_result *result)
+{
+	*(json_t **)context = json_pack("{s:s, s:i, s:s}", "result",
+	        result_word(result->code != 0, result->code / 100 == 2), "code", (int)result->code, "reason",
+	        reason_as_text(exchange_reason(result)).text);
+}
+
+static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool is_stranger)
+{
+	struct upstream_request request = upstream_probe_of(domain);
+	json_t *result = NULL;
+
+	if (is_stranger) {
+		request.client = way_stranger(WAY_IPV4, randombytes_random());
+		request.server = way_for_message(&ingress->ways[WAY_IPV4], WAY_IPV4, true);
+	}
+	upstream_start(ingress, &request, on_recipient, &result);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	return result;
+}
+
+struct relaying {
+	bool is_server_up;
+	json_t *report;
+};
+
+static void on_relay_result(void *context, const struct relay_test_result *result)
+{
+	struct relaying *relaying = context;
+	bool is_open = result->relaying_count > 0;
+	/* A server that listens only at loopback has passed. */
+	bool has_run = is_open || (result->unanswered_count == 0 &&
+	                                  (result->refused_count > 0 || relaying->is_server_up));
+	json_t *addresses = json_array();
+
+	for (unsigned i = 0; i < result->relaying_count; i++)
+		json_array_append_new(addresses, json_string(address_text(&result->relaying[i]).text));
+	relaying->report = json_pack("{s:s, s:o, s:i, s:s}", "result", result_word(has_run, !is_open),
+	        "addresses", addresses, "unanswered", (int)result->unanswered_count, "reason",
+	        reason_as_text(result->reason).text);
+}
+
+static json_t *test_relaying(struct ingress *ingress)
+{
+	struct proxy_refusals refusals = {.count = 0};
+	struct relay_test_plan plan = {{true, true}, &refusals, REFUSALS_MAX};
+	struct relaying relaying = {.is_server_up = way_is_open(&ingress->ways[WAY_IPV4], true)};
+
+	(void)json_file_read_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals);
+	relay_test_start(ingress, &plan, on_relay_result, &relaying);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	if (refusals.count > 0)
+		(void)json_file_write_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals, 0600);
+	return relaying.report;
+}
+
+bool server_test_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count)
+{
+	struct settings *settings = ingress->settings;
+	json_t *report = json_object(), *results = json_array();
+	bool is_printed;
+
+	if (upstream_port(settings) != port || !upstream_is_local(settings)) {
+		settings->home_server = (struct home_server){.port = port};
+		settings->relay = false; /* the caller knows who has port 25 now */
+	}
+	json_object_set_new(report, "ipv4", test_way(ingress, WAY_IPV4));
+	json_object_set_new(report, "ipv6", test_way(ingress, WAY_IPV6));
+	for (unsigned i = 0; i < domain_count; i++) {
+		json_t *stranger = test_postmaster(ingress, domains[i], true);
+		json_t *trusted = test_postmaster(ingress, domains[i], false);
+
+		json_array_append_new(results, json_pack("{s:s, s:o, s:o}", "domain", domains[i], "stranger",
+		                                       stranger, "postmaster", trusted));
+	}
+	json_object_set_new(report, "domains", results);
+	json_object_set_new(report, "open_relay", test_relaying(ingress));
+	is_printed = json_dumpf(report, stdout, JSON_COMPACT) == 0 && puts("") >= 0 && fflush(stdout) == 0;
+	json_decref(report);
+	return is_printed;
+}

@@ -1,0 +1,750 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/ingress/upstream/upstream.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/ingress/stream.h"
+#include "agent/ingress/upstream/nat_check.h"
+#include "agent/ingress/upstream/proxy_check.h"
+#include "agent/ingress/upstream/transparent.h"
+#include "agent/net/sockaddr.h"
+#include "agent/net/socket_table.h"
+#include "agent/net/tls.h"
+#include "proto/util/alloc.h"
+#include "proto/util/assert.h"
+#include "proto/util/reason.h"
+#include "store/local_addresses.h"
+
+enum {
+	ADDRESSES_MAX = 8,
+	CONNECT_TIMEOUT_MS = 10000,
+	TEST_CONNECT_TIMEOUT_MS = 2000, /* within this machine, for one of many addresses: two SYN */
+	/* For a whole exchange. proto/milter/session.h adds them up; some servers delay a refusal by 25 s. */
+	RECIPIENT_TIMEOUT_MS = 50000,
+	MESSAGE_TIMEOUT_MS = 300000,
+	HOLD_TIMEOUT_MS =
+	        90000, /* between exchanges; a server would log a longer silence against the client */
+	/* Time for the server to close first; otherwise TIME_WAIT would tie up our few source ports. */
+	QUIT_TIMEOUT_MS = 2000,
+	PIECE_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
+	STEPS_PER_TURN = 64,       /* before other connections get their turn */
+	PROXY_SOURCE_PORT = 25025, /* the original port isn't known */
+};
+
+enum phase {
+	PHASE_CONNECTING, /* also while there is no connection */
+	PHASE_DIALOGUE,
+	PHASE_HANDSHAKE,
+	PHASE_MESSAGE,
+	PHASE_DOT,
+	PHASE_HELD, /* the connection waits for the next exchange */
+	PHASE_QUITTING,
+};
+
+/* What the caller must do after a step. */
+enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
+
+struct upstream {
+	struct ingress *ingress;
+	upstream_done_fn *done; /* NULL once it was called */
+	void *context;
+	bool is_closed; /* by its owner: it is freed when the connection has ended */
+	struct upstream_request request;
+	struct home_server server; /* a copy: the settings may be reloaded */
+	bool is_local;
+	struct address client, fallback; /* those of `request`, until the fallback is taken */
+
+	uv_timer_t start_timer;
+	uv_getaddrinfo_t lookup;
+	struct address addresses[ADDRESSES_MAX]; /* of the server; only a host name has several */
+	unsigned address_count, tried;
+	struct address source; /* to bind, unless we connect from `client`; length 0: any */
+
+	enum identity identity; /* of a probe */
+	unsigned tried_identities;
+	struct exchange_result first_result; /* of that probe; code 0: none yet */
+
+	struct stream *stream;
+	int fd;                  /* of `stream` */
+	struct proxy_check ends; /* of `stream` */
+	enum phase phase;
+	struct exchange exchange;
+	off_t message_offset;
+	bool is_line_start;
+	struct bytes pending; /* to be written before anything else happens */
+	uint8_t buffer[2 * PIECE_SIZE];
+};
+
+bool upstream_is_local(const struct settings *settings)
+{
+	const struct home_server *server = &settings->home_server;
+	struct address address;
+
+	if (settings_home_is_local(settings) || server->is_container)
+		return true;
+	return address_parse(server->host, strlen(server->host), &address) == RESULT_OK &&
+	       sockaddr_is_local(&address);
+}
+
+uint16_t upstream_port(const struct settings *settings)
+{
+	return settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
+}
+
+struct upstream_request upstream_probe_of(const char *domain)
+{
+	struct upstream_request request = {.plan.wants_tls = true};
+	struct envelope *envelope = &request.plan.envelope;
+
+	snprintf(envelope->recipient, sizeof envelope->recipient, "postmaster@%s", domain);
+	return request;
+}
+
+static bool is_probe(const struct upstream *upstream)
+{
+	return upstream->request.plan.helo[0] == '\0';
+}
+
+static bool connects_transparently(const struct upstream *upstream)
+{
+	return upstream->is_local && !upstream->server.uses_proxy && upstream->client.length > 0;
+}
+
+/* --- Finishing --- */
+
+static bool changes_identity(struct upstream *upstream);
+static void connect_anew(struct upstream *upstream);
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+static void report(struct upstream *upstream)
+{
+	upstream_done_fn *done = upstream->done;
+
+	upstream->done = NULL;
+	if (done != NULL)
+		done(upstream->context, &upstream->exchange.result);
+}
+
+static void disconnect(struct upstream *upstream)
+{
+	stream_close(upstream->stream);
+	upstream->stream = NULL;
+	upstream->phase = PHASE_CONNECTING;
+	upstream->pending.length = 0;
+}
+
+/*
+ * Ends the connection, and frees `upstream` if its owner has closed it. If no result was reported yet,
+ * reports one with `reason`.
+ */
+static enum progress end(struct upstream *upstream, struct reason reason)
+{
+	struct exchange_result *result = &upstream->exchange.result;
+
+	result->failure = reason.failure;
+	memcpy(result->text, reason.text, sizeof reason.text);
+	if (upstream->done != NULL && changes_identity(upstream)) {
+		connect_anew(upstream);
+		return PROGRESS_ENDED;
+	}
+	disconnect(upstream);
+	report(upstream);
+	if (upstream->is_closed)
+		uv_close((uv_handle_t *)&upstream->start_timer, on_timer_closed);
+	return PROGRESS_ENDED;
+}
+
+static void quit(struct upstream *upstream)
+{
+	upstream->phase = PHASE_QUITTING;
+	upstream->pending = text_bytes("QUIT\r\n");
+	stream_set_timeout(upstream->stream, QUIT_TIMEOUT_MS);
+	stream_wait_writable(upstream->stream);
+}
+
+static void start_exchange_timeout(struct upstream *upstream)
+{
+	stream_set_timeout(upstream->stream,
+	        upstream->request.plan.has_message ? MESSAGE_TIMEOUT_MS : RECIPIENT_TIMEOUT_MS);
+}
+
+/* --- Checking the way --- */
+
+/* Tells the way what a real client has met, unless the setting `home` has changed meanwhile. */
+static void learn_way(struct upstream *upstream)
+{
+	struct ingress *ingress = upstream->ingress;
+	struct way_route route = {upstream->client, upstream->ends.server.address};
+
+	if (!is_probe(upstream) && settings_home_equal(&upstream->server, &ingress->settings->home_server))
+		way_learn(&ingress->ways[way_family_of(&route.source)], &route, &upstream->exchange.result);
+}
+
+/*
+ * Finds out who has passed the greeting on, before we send anything. `is_open`: the greeting was positive, so
+ * a proxy still has its own connection. Returns false if this one is of no use.
+ */
+static bool check_passage(struct upstream *upstream, bool is_open)
+{
+	const struct proxy_check *ends = &upstream->ends;
+	struct exchange_result *result = &upstream->exchange.result;
+	uint32_t *plain_listener = &upstream->ingress->plain_listeners[way_family_of(&ends->server.address)];
+	bool is_test = upstream->request.server.length > 0;
+	uid_t user;
+
+	if (!connects_transparently(upstream)) {
+		result->passage = socket_table_find_connection(&ends->client, &ends->server, &user)
+		                          ? PASSAGE_HOST
+		                          : PASSAGE_FORWARDED;
+		return true;
+	}
+	result->passage = proxy_check_passage(ends, is_test ? 0 : *plain_listener);
+	if (result->passage == PASSAGE_PROXY)
+		*plain_listener = 0;
+	else if (result->passage == PASSAGE_HOST && is_open)
+		*plain_listener = socket_table_listener(&ends->server);
+	learn_way(upstream);
+	return result->passage != PASSAGE_PROXY || is_test || upstream->server.is_hidden;
+}
+
+static enum progress leave_proxy(struct upstream *upstream)
+{
+	upstream->exchange.result =
+	        (struct exchange_result){.failure = FAILURE_PORT_PROXY, .passage = PASSAGE_PROXY};
+	quit(upstream);
+	report(upstream);
+	return PROGRESS_BLOCKED;
+}
+
+/* --- Who a probe says it is --- */
+
+static bool has_helo_name(const struct ingress *ingress)
+{
+	return domain_check(ingress->helo_name.text, strlen(ingress->helo_name.text)) == RESULT_OK;
+}
+
+static void choose_helo(struct upstream *upstream)
+{
+	const struct address *own =
+	        upstream->client.length > 0 ? &upstream->client : &upstream->ends.client.address;
+	char *helo = upstream->exchange.plan.helo;
+
+	if (upstream->identity == IDENTITY_NAME && has_helo_name(upstream->ingress))
+		snprintf(helo, HELO_SIZE, "%s", upstream->ingress->helo_name.text);
+	else
+		snprintf(helo, HELO_SIZE, "[%s%s]", own->length == ADDRESS_V6_BYTES ? "IPv6:" : "",
+		        address_text(own).text);
+}
+
+/*
+ * Returns true if this machine's probe is to be repeated with another identity. If all fail, the result is
+ * the first refusal.
+ */
+static bool changes_identity(struct upstream *upstream)
+{
+	struct ingress *ingress = upstream->ingress;
+	struct exchange_result *result = &upstream->exchange.result;
+	const struct identity_options options = {
+	        .has_name = has_helo_name(ingress),
+	        .has_public_address = upstream->is_local && ingress->settings->public4.length > 0 &&
+	                              ingress->ways[WAY_IPV4].state == WAY_DIRECT &&
+	                              ingress->ways[WAY_IPV4].is_forwarded,
+	};
+
+	if (!is_probe(upstream) || upstream->request.client.length > 0)
+		return false;
+	if (upstream->first_result.code == 0)
+		upstream->first_result = *result;
+	if (identity_next(
+	            &ingress->identities, &upstream->tried_identities, &upstream->identity, options, result))
+		return true;
+	if (result->code / 100 != 2)
+		*result = upstream->first_result;
+	return false;
+}
+
+/* --- The dialogue --- */
+
+static void start_tls(struct upstream *upstream)
+{
+	SSL *tls = SSL_new(upstream->ingress->server_tls);
+	char *host = upstream->server.host;
+
+	MEMORY(tls != NULL);
+	SSL_set_connect_state(tls);
+	if (domain_check(host, strlen(host)) == RESULT_OK)
+		SSL_set_tlsext_host_name(tls, host);
+	if (upstream->request.plan.needs_tls)
+		MEMORY(SSL_set1_host(tls, host) == 1);
+	stream_start_tls(upstream->stream, tls);
+	upstream->phase = PHASE_HANDSHAKE;
+}
+
+/* Returns true if the server's key matches a configured pin or, without pins, its certificate is valid. */
+static bool is_verified(const struct upstream *upstream)
+{
+	SSL *tls = stream_tls(upstream->stream);
+	uint8_t pin[PIN_SIZE];
+
+	if (!tls_pin_of(SSL_get0_peer_certificate(tls), pin))
+		return false;
+	for (unsigned i = 0; i < upstream->server.pin_count; i++) {
+		if (memcmp(upstream->server.pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return upstream->server.pin_count == 0 && SSL_get_verify_result(tls) == X509_V_OK;
+}
+
+static enum progress act(struct upstream *upstream, enum exchange_action action)
+{
+	switch (action) {
+	case ACTION_READ:
+		break;
+	case ACTION_SEND_COMMAND:
+		upstream->pending = text_bytes(upstream->exchange.line);
+		break;
+	case ACTION_START_TLS:
+		start_tls(upstream);
+		break;
+	case ACTION_SEND_MESSAGE:
+		upstream->phase = PHASE_MESSAGE;
+		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
+		break;
+	case ACTION_DONE:
+		if (changes_identity(upstream)) {
+			upstream->pending = text_bytes("QUIT\r\n");
+			(void)stream_write(upstream->stream, &upstream->pending);
+			connect_anew(upstream);
+			return PROGRESS_ENDED;
+		}
+		if (upstream->is_closed || !exchange_can_continue(&upstream->exchange)) {
+			quit(upstream);
+		} else {
+			upstream->phase = PHASE_HELD;
+			stream_set_timeout(upstream->stream, HOLD_TIMEOUT_MS);
+		}
+		report(upstream);
+		return PROGRESS_BLOCKED;
+	}
+	return PROGRESS_MADE;
+}
+
+static enum progress step_handshake(struct upstream *upstream)
+{
+	int result = stream_handshake(upstream->stream);
+
+	if (result == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED && !upstream->request.plan.needs_tls) {
+		upstream->request.plan.wants_tls = false; /* as a sender would */
+		connect_anew(upstream);
+		return PROGRESS_ENDED;
+	}
+	if (result == STREAM_FAILED)
+		return end(upstream, failure_reason(FAILURE_TLS_FAILED));
+	if (upstream->request.plan.needs_tls && !is_verified(upstream))
+		return end(upstream, upstream->server.pin_count > 0
+		                             ? failure_reason(FAILURE_WRONG_TLS_KEY)
+		                             : failure_reason(FAILURE_BAD_CERTIFICATE));
+	upstream->phase = PHASE_DIALOGUE;
+	return act(upstream, exchange_tls_ready(&upstream->exchange));
+}
+
+static enum progress step_message(struct upstream *upstream)
+{
+	uint8_t piece[PIECE_SIZE];
+	ssize_t length = pread(upstream->request.message_fd, piece, sizeof piece, upstream->message_offset);
+
+	if (length < 0)
+		return end(upstream, text_reason(strerror(errno)));
+	upstream->message_offset += length;
+	if (length > 0) {
+		size_t encoded = data_encode(
+		        &upstream->is_line_start, bytes_of(piece, (size_t)length), upstream->buffer);
+
+		upstream->pending = bytes_of(upstream->buffer, encoded);
+	} else {
+		upstream->pending = text_bytes(upstream->is_line_start ? ".\r\n" : "\r\n.\r\n");
+		upstream->phase = PHASE_DOT;
+	}
+	return PROGRESS_MADE;
+}
+
+static enum progress step_read(struct upstream *upstream)
+{
+	int length = stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer);
+	const struct exchange_result *result = &upstream->exchange.result;
+	bool awaits_greeting = result->step == STEP_GREETING;
+	enum exchange_action action;
+
+	if (length == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (length == STREAM_FAILED)
+		return end(upstream, failure_reason(FAILURE_CLOSED));
+	if (upstream->phase == PHASE_QUITTING)
+		return PROGRESS_MADE;
+	action = exchange_feed(&upstream->exchange, bytes_of(upstream->buffer, (size_t)length));
+	if (awaits_greeting && upstream->is_local) {
+		bool has_greeting = result->step != STEP_GREETING || result->code != 0;
+
+		upstream->ends.greeting_bytes += (size_t)length;
+		if (has_greeting && !check_passage(upstream, result->code < 400))
+			return leave_proxy(upstream);
+	}
+	return act(upstream, action);
+}
+
+static enum progress step(struct upstream *upstream)
+{
+	int result = stream_write(upstream->stream, &upstream->pending);
+
+	if (result == STREAM_AGAIN)
+		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED) {
+		/* A server that refuses in the middle of the message may have said why before it closed. */
+		upstream->pending.length = 0;
+		upstream->phase = upstream->phase == PHASE_QUITTING ? PHASE_QUITTING : PHASE_DIALOGUE;
+	}
+	if (upstream->phase == PHASE_DOT) {
+		stream_set_cork(upstream->stream, false);
+		upstream->phase = PHASE_DIALOGUE;
+	}
+	if (upstream->phase == PHASE_HANDSHAKE)
+		return step_handshake(upstream);
+	return upstream->phase == PHASE_MESSAGE ? step_message(upstream) : step_read(upstream);
+}
+
+/* --- Connecting --- */
+
+/* Writes the header of the PROXY protocol, version 1. Both addresses must be of one family. */
+static struct bytes proxy_header(struct upstream *upstream)
+{
+	const struct address *server = &upstream->ends.server.address;
+	struct address source =
+	        upstream->client.length > 0 ? upstream->client : upstream->ends.client.address;
+	char *header = (char *)upstream->buffer;
+
+	if (source.length != server->length)
+		server = &way_targets[way_family_of(&source)];
+	snprintf(header, sizeof upstream->buffer, "PROXY TCP%d %s %s %d %u\r\n",
+	        source.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&source).text,
+	        address_text(server).text, PROXY_SOURCE_PORT, upstream->server.port);
+	return text_bytes(header);
+}
+
+static void on_stream(void *owner, bool has_timed_out);
+
+/* Returns the next address of the server, or NULL. After the last one, starts again with the fallback client.
+ */
+static const struct address *next_address(struct upstream *upstream)
+{
+	if (upstream->tried == upstream->address_count && upstream->fallback.length > 0) {
+		upstream->client = upstream->fallback;
+		upstream->exchange.result.saw_fallback = true;
+		upstream->fallback = (struct address){.length = 0};
+		upstream->tried = 0;
+	}
+	return upstream->tried < upstream->address_count ? &upstream->addresses[upstream->tried++] : NULL;
+}
+
+/*
+ * The configuration cannot tell where a host name leads. The relay would pass each recipient back to us, even
+ * a probe's, until all its processes are taken.
+ */
+static bool is_own_relay(const struct upstream *upstream, const struct address *server)
+{
+	const struct settings *settings = upstream->ingress->settings;
+
+	return settings->relay && settings_is_relay_port(upstream->server.port) &&
+	       (sockaddr_is_local(server) || address_compare(server, &settings->public4) == 0);
+}
+
+/* Tries the next address. `error` is the errno of the last attempt. */
+static void connect_next(struct upstream *upstream, int error)
+{
+	bool is_transparent = connects_transparently(upstream);
+	const struct address *server;
+
+	disconnect(upstream);
+	if (is_transparent && !transparent_is_ready(&upstream->client, upstream->server.port)) {
+		end(upstream, failure_reason(FAILURE_NO_ROUTING_RULE));
+		return;
+	}
+	while ((server = next_address(upstream)) != NULL) {
+		int fd;
+
+		if (is_own_relay(upstream, server)) {
+			end(upstream, failure_reason(FAILURE_OWN_RELAY));
+			return;
+		}
+		if (is_transparent && server->length != upstream->client.length)
+			continue;
+		fd = is_transparent ? transparent_connect(&upstream->client, server, upstream->server.port)
+		                    : plain_connect(&upstream->source, server, upstream->server.port);
+		if (fd >= 0) {
+			upstream->fd = fd;
+			upstream->stream = stream_open(&upstream->ingress->loop, fd, on_stream, upstream);
+			stream_set_timeout(upstream->stream, upstream->request.server.length > 0
+			                                             ? TEST_CONNECT_TIMEOUT_MS
+			                                             : CONNECT_TIMEOUT_MS);
+			stream_wait_writable(upstream->stream);
+			return;
+		}
+		error = errno;
+	}
+	end(upstream, sockaddr_error(error));
+}
+
+/*
+ * Gives up a connection whose source the firewall has rewritten, before anything is sent: the server may
+ * trust the new address. A rule for one network, such as a LAN, leaves the fallback client usable.
+ */
+static void abandon_rewritten(struct upstream *upstream)
+{
+	if (upstream->fallback.length > 0) {
+		upstream->tried = upstream->address_count;
+		connect_next(upstream, ENETUNREACH);
+		return;
+	}
+	upstream->exchange.result.failure = FAILURE_SOURCE_REWRITTEN;
+	learn_way(upstream);
+	end(upstream, failure_reason(FAILURE_SOURCE_REWRITTEN));
+}
+
+/* Reads the addresses of the connected socket. Returns false if it has been reset. */
+static bool read_ends(struct upstream *upstream)
+{
+	struct proxy_check *ends = &upstream->ends;
+	struct sockaddr_storage own, peer;
+	socklen_t own_length = sizeof own, peer_length = sizeof peer;
+
+	*ends = (struct proxy_check){.is_container = upstream->server.is_container};
+	return getsockname(upstream->fd, (struct sockaddr *)&own, &own_length) == 0 &&
+	       getpeername(upstream->fd, (struct sockaddr *)&peer, &peer_length) == 0 &&
+	       sockaddr_address(&own, &ends->client.address, &ends->client.port) == RESULT_OK &&
+	       sockaddr_address(&peer, &ends->server.address, &ends->server.port) == RESULT_OK;
+}
+
+/* Returns false if the connection is of no use; then the next address is being tried, if there is one. */
+static bool finish_connect(struct upstream *upstream, bool has_timed_out)
+{
+	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
+
+	if (error == 0 && !read_ends(upstream))
+		error = ECONNRESET;
+	if (error != 0) {
+		connect_next(upstream, error);
+		return false;
+	}
+	if (connects_transparently(upstream) &&
+	        nat_check_rewrites(&upstream->ends.client, &upstream->ends.server)) {
+		abandon_rewritten(upstream);
+		return false;
+	}
+	if (is_probe(upstream))
+		choose_helo(upstream);
+	upstream->phase = PHASE_DIALOGUE;
+	if (upstream->server.uses_proxy)
+		upstream->pending = proxy_header(upstream);
+	start_exchange_timeout(upstream);
+	return true;
+}
+
+static void on_stream(void *owner, bool has_timed_out)
+{
+	struct upstream *upstream = owner;
+
+	if (upstream->phase == PHASE_HELD) {
+		if (has_timed_out)
+			quit(upstream);
+		return;
+	}
+	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
+		return;
+	if (has_timed_out) {
+		upstream->exchange.result.is_silent = true;
+		end(upstream, failure_reason(FAILURE_SILENT));
+		return;
+	}
+	for (unsigned i = 0; i < STEPS_PER_TURN; i++) {
+		if (step(upstream) != PROGRESS_MADE)
+			return;
+	}
+	stream_wait_writable(upstream->stream);
+}
+
+/* --- Finding the server --- */
+
+static void add_address(struct upstream *upstream, const struct address *address)
+{
+	if (upstream->address_count < ADDRESSES_MAX)
+		upstream->addresses[upstream->address_count++] = *address;
+}
+
+/* Chooses the one address of a server on this machine. `named` is that of the setting `home`, or empty. */
+static struct way_route choose_route(const struct upstream *upstream, const struct address *named)
+{
+	const struct home_server *server = &upstream->server;
+	enum way_family family = server->uses_proxy ? WAY_IPV4 : way_family_of(&upstream->client);
+	const struct way *way = &upstream->ingress->ways[family];
+	struct way_route route = {.server = upstream->request.server};
+
+	if (route.server.length > 0)
+		return route;
+	if (upstream->client.length > 0) {
+		route.server = way_for_message(way, family, server->is_hidden);
+	} else {
+		struct way_listeners listeners = {
+		        socket_table_has_listener(&(struct endpoint){loopback_address, server->port}),
+		        socket_table_has_listener(&(struct endpoint){way_targets[WAY_IPV4], server->port}),
+		};
+
+		route = way_for_this_machine(way, listeners);
+	}
+	if (named->length > 0)
+		route.server = *named;
+	return route;
+}
+
+static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *results)
+{
+	struct upstream *upstream = lookup->data;
+
+	for (const struct addrinfo *result = results; result != NULL; result = result->ai_next) {
+		struct address address = local_address_of(result->ai_addr);
+
+		if (address.length > 0)
+			add_address(upstream, &address);
+	}
+	uv_freeaddrinfo(results);
+	if (status != 0)
+		end(upstream, text_reason(uv_strerror(status)));
+	else
+		connect_next(upstream, ENETUNREACH);
+}
+
+static void connect_anew(struct upstream *upstream)
+{
+	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	uv_loop_t *loop = &upstream->ingress->loop;
+	const char *host = upstream->server.host;
+	struct address address = {.length = 0};
+
+	disconnect(upstream);
+	exchange_init(&upstream->exchange, &upstream->request.plan);
+	upstream->client = upstream->identity == IDENTITY_PUBLIC ? upstream->ingress->settings->public4
+	                                                         : upstream->request.client;
+	upstream->fallback = upstream->request.fallback;
+	upstream->address_count = upstream->tried = 0;
+	if (host[0] != '\0' && address_parse(host, strlen(host), &address) != RESULT_OK) {
+		upstream->lookup.data = upstream;
+		if (uv_getaddrinfo(loop, &upstream->lookup, on_resolved, host, NULL, &hints) != 0)
+			end(upstream, failure_reason(FAILURE_NO_ADDRESS));
+		return;
+	}
+	if (upstream->is_local) {
+		struct way_route route = choose_route(upstream, &address);
+
+		upstream->source = route.source;
+		address = route.server;
+	}
+	add_address(upstream, &address);
+	connect_next(upstream, ENETUNREACH);
+}
+
+/* --- Exchanges --- */
+
+/* Returns true if there is a held connection, and the server has neither closed it nor spoken out of turn. */
+static bool can_reuse_connection(struct upstream *upstream)
+{
+	return upstream->phase == PHASE_HELD &&
+	       stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer) == STREAM_AGAIN;
+}
+
+/* Does what the owner has asked for last. It runs from the loop, so that `done` may ask for anything. */
+static void on_start(uv_timer_t *timer)
+{
+	struct upstream *upstream = timer->data;
+
+	if (upstream->done == NULL) {
+		if (upstream->phase == PHASE_HELD)
+			quit(upstream);
+		else if (upstream->stream == NULL)
+			end(upstream, NO_REASON);
+	} else if (can_reuse_connection(upstream)) {
+		upstream->phase = PHASE_DIALOGUE;
+		start_exchange_timeout(upstream);
+		stream_wait_writable(upstream->stream);
+		act(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
+	} else {
+		connect_anew(upstream);
+	}
+}
+
+struct upstream *upstream_open(struct ingress *ingress)
+{
+	struct upstream *upstream = allocate(1, sizeof *upstream);
+
+	upstream->ingress = ingress;
+	upstream->server = ingress->settings->home_server;
+	upstream->server.port = upstream_port(ingress->settings);
+	upstream->is_local = upstream_is_local(ingress->settings);
+	uv_timer_init(&ingress->loop, &upstream->start_timer);
+	upstream->start_timer.data = upstream;
+	return upstream;
+}
+
+void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
+        void *context)
+{
+	INVARIANT(upstream->done == NULL && !upstream->is_closed);
+	if (upstream->phase != PHASE_HELD)
+		disconnect(upstream); /* the end of a QUIT must not pass for the result */
+	upstream->done = done;
+	upstream->context = context;
+	upstream->request = *request;
+	upstream->request.plan.needs_tls = !upstream->is_local;
+	upstream->is_line_start = true;
+	upstream->identity = is_probe(upstream) && request->client.length == 0
+	                             ? upstream->ingress->identities.usual
+	                             : IDENTITY_LITERAL;
+	upstream->tried_identities = 0;
+	upstream->first_result.code = 0;
+	if (upstream->stream != NULL)
+		stream_set_timeout(upstream->stream, 0);
+	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}
+
+bool upstream_is_busy(const struct upstream *upstream)
+{
+	return upstream->done != NULL;
+}
+
+bool upstream_is_held(const struct upstream *upstream)
+{
+	return upstream->phase == PHASE_HELD;
+}
+
+void upstream_close(struct upstream *upstream)
+{
+	if (upstream == NULL)
+		return;
+	upstream->is_closed = true;
+	uv_timer_start(&upstream->start_timer, on_start, 0, 0);
+}
+
+void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
+        void *context)
+{
+	struct upstream *upstream = upstream_open(ingress);
+
+	upstream_ask(upstream, request, done, context);
+	upstream_close(upstream);
+}

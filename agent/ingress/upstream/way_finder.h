@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Runs the search for the way to a server on this machine (proto/upstream/way.h).
+ */
+#pragma once
+
+#include "agent/ingress/ingress.h"
+
+typedef void way_finder_done_fn(struct ingress *ingress);
+
+/* Sets `ingress->ways[family]`, and then calls `done`, perhaps from within this call. */
+void way_finder_start(struct ingress *ingress, enum way_family family, way_finder_done_fn *done);
+
+/* Does the same, and runs the loop until it is idle. Not for the daemon. */
+void way_finder_run(struct ingress *ingress, enum way_family family);

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/outbound/bounces.h"
+
+enum { DAY_S = 86400 };
+
+static struct outbound_day *get_today(struct bounces *bounces, int64_t now_s)
+{
+	uint32_t day = (uint32_t)(now_s / DAY_S);
+	struct outbound_day *today = &bounces->days[day % OUTBOUND_DAYS];
+
+	bounces->day_count = OUTBOUND_DAYS;
+	if (today->day != day)
+		*today = (struct outbound_day){.day = day};
+	return today;
+}
+
+static bool has_series_ended(const struct bounces *bounces, int64_t now_s)
+{
+	return bounces->last_s < now_s - BOUNCE_SERIES_GAP_S ||
+	       (bounces->retried_s != 0 && bounces->retried_s < now_s - BOUNCE_DELAY_S);
+}
+
+void bounces_record_message(
+        struct bounces *bounces, const struct mailbox *recipients, unsigned count, int64_t now_s)
+{
+	const struct domain_name bounced = mail_address_domain(bounces->recipient);
+
+	get_today(bounces, now_s)->messages++;
+	for (unsigned i = 0; i < count && bounces->retried_s == 0; i++) {
+		if (strcmp(mail_address_domain(recipients[i].text).text, bounced.text) == 0)
+			bounces->retried_s = now_s;
+	}
+}
+
+void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s)
+{
+	bool is_same_typo = failure->is_bad_address && strcmp(failure->recipient, bounces->recipient) == 0;
+
+	get_today(bounces, now_s)->bounces++;
+	/* Otherwise the warning would move to the typo's domain, and the corrected message would clear it. */
+	if (failure->is_bad_address && bounces_are_repeated(bounces, now_s))
+		return;
+	if (has_series_ended(bounces, now_s))
+		bounces->series = 1;
+	else if (!is_same_typo)
+		bounces->series++;
+	bounces->last_s = now_s;
+	bounces->retried_s = 0;
+	bounces->reason = failure->diagnostic;
+	memcpy(bounces->recipient, failure->recipient, sizeof bounces->recipient);
+}
+
+struct outbound_day bounces_recent(const struct bounces *bounces, int64_t now_s)
+{
+	struct outbound_day total = {.messages = 0};
+
+	for (unsigned i = 0; i < bounces->day_count; i++) {
+		if (bounces->days[i].day <= now_s / DAY_S - OUTBOUND_DAYS)
+			continue;
+		total.messages += bounces->days[i].messages;
+		total.bounces += bounces->days[i].bounces;
+	}
+	return total;
+}
+
+bool bounces_are_repeated(const struct bounces *bounces, int64_t now_s)
+{
+	return bounces->series >= BOUNCES_WARNED && bounces->retried_s == 0 &&
+	       !has_series_ended(bounces, now_s);
+}

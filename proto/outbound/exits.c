@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/outbound/exits.h"
+
+enum {
+	SMTP_NO_STORAGE = 452,
+	SMTP_BAD_SYNTAX = 501,
+	SMTP_REJECTED = 550,
+	SMTP_TOO_LARGE = 552,
+};
+
+/* --- Which exits, and in what order --- */
+
+static const uint8_t *find_pin(const struct roster_request *roster, const uint8_t key[KEY_SIZE])
+{
+	for (unsigned i = 0; i < roster->exit_count; i++) {
+		if (memcmp(roster->exits[i].key, key, KEY_SIZE) == 0)
+			return roster->exits[i].pin;
+	}
+	return NULL;
+}
+
+struct exit_list exits_list(const struct settings *settings, const struct roster_request *roster)
+{
+	struct exit_list exits = {.count = 0};
+
+	for (unsigned i = 0; i < settings->exit_count; i++) {
+		const struct friend *friend = settings_exit(settings, i);
+		const uint8_t *pin = friend != NULL ? find_pin(roster, friend->key) : NULL;
+		struct exit *exit = &exits.list[exits.count];
+
+		if (pin == NULL)
+			continue;
+		memcpy(exit->key, friend->key, KEY_SIZE);
+		memcpy(exit->name, friend->name, sizeof exit->name);
+		memcpy(exit->pin, pin, PIN_SIZE);
+		exit->address = friend->endpoint.address;
+		exits.count++;
+	}
+	return exits;
+}
+
+/* Returns the index of the exit's entry, or `status->exit_count` if it has none. */
+static unsigned find_contact(const struct smarthost_status *status, const uint8_t key[KEY_SIZE])
+{
+	unsigned index = 0;
+
+	while (index < status->exit_count && memcmp(status->exits[index].key, key, KEY_SIZE) != 0)
+		index++;
+	return index;
+}
+
+static bool is_avoided(const struct exit *exit, const struct smarthost_status *status, int64_t now_s)
+{
+	unsigned index = find_contact(status, exit->key);
+
+	if (index == status->exit_count || !status->exits[index].is_unreachable)
+		return false;
+	int64_t failed_s = status->exits[index].answered_s;
+
+	return failed_s <= now_s && failed_s > now_s - EXIT_AVOIDED_S;
+}
+
+void exits_order(
+        struct exit_list *exits, const struct smarthost_status *status, int64_t now_s, struct rng *rng)
+{
+	struct exit_list rest = *exits;
+	unsigned front = 0, back = exits->count;
+
+	while (rest.count > 0) {
+		struct exit *drawn = &rest.list[rng_uniform(rng, rest.count)];
+
+		exits->list[is_avoided(drawn, status, now_s) ? --back : front++] = *drawn;
+		*drawn = rest.list[--rest.count];
+	}
+}
+
+bool exits_follow(struct smarthost_status *status, const struct exit_list *exits)
+{
+	const struct smarthost_status before = *status;
+	bool has_changed = exits->count != before.exit_count;
+
+	status->exit_count = exits->count;
+	for (unsigned i = 0; i < exits->count; i++) {
+		unsigned index = find_contact(&before, exits->list[i].key);
+		bool is_new = index == before.exit_count;
+
+		status->exits[i] = is_new ? (struct exit_contact){.answered_s = 0} : before.exits[index];
+		memcpy(status->exits[i].key, exits->list[i].key, KEY_SIZE);
+		has_changed |= is_new;
+	}
+	return has_changed;
+}
+
+/* --- Their replies --- */
+
+unsigned exit_reply_code(const struct exchange_result *result)
+{
+	unsigned code = result->code;
+	bool is_about_address = result->step == STEP_MAIL || result->step == STEP_RCPT;
+
+	if (code / 100 == 2)
+		return EXIT_ACCEPTED;
+	if (code == SMTP_BAD_SYNTAX && is_about_address)
+		return code;
+	/* Only a 1.1 exit replies 550 here, by a check of the From header that also hits legitimate mail. */
+	if (code / 100 == 5 && code != SMTP_REJECTED && result->step == STEP_MESSAGE)
+		return code;
+	if ((code == SMTP_TOO_LARGE || code == SMTP_NO_STORAGE) && result->step >= STEP_MAIL)
+		return code;
+	return EXIT_DEFERRED;
+}
+
+static bool is_refusal(const struct exchange_result *result)
+{
+	return exit_reply_code(result) / 100 == 5;
+}
+
+bool exit_reply_prevails(const struct exchange_result *result, const struct exchange_result *earlier)
+{
+	return is_refusal(earlier) || (result->code != 0 && !is_refusal(result));
+}
+
+static bool is_sent(const struct exchange_result *result)
+{
+	return result->step == STEP_MESSAGE && exit_reply_code(result) == EXIT_ACCEPTED;
+}
+
+bool exits_is_notification(
+        const struct smarthost_status *status, const uint8_t relay[KEY_SIZE], const struct envelope *envelope)
+{
+	/* A message that the exit received over SMTP has a client, so an outsider cannot forge this. */
+	return envelope->sender[0] == '\0' && envelope->origin.address.length == 0 &&
+	       find_contact(status, relay) < status->exit_count;
+}
+
+void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
+        const struct exchange_result *result, int64_t now_s)
+{
+	unsigned index = find_contact(status, key);
+	struct exit_contact *contact;
+
+	if (index == status->exit_count)
+		return;
+	contact = &status->exits[index];
+	contact->answered_s = now_s;
+	contact->has_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
+	contact->is_unreachable = result->code == 0;
+	contact->answer = exchange_reason(result);
+	if (is_sent(result))
+		contact->sent_s = now_s;
+}
+
+void exits_note_outcome(struct smarthost_status *status, const struct exchange_result *result, int64_t now_s)
+{
+	if (is_sent(result)) {
+		status->sent_s = now_s;
+		status->deferrals = 0;
+	} else if (exit_reply_code(result) / 100 == 4) {
+		status->deferrals++;
+		status->deferred_s = now_s;
+		status->deferred_reason = exchange_reason(result);
+	}
+}

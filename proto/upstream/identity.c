@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/upstream/identity.h"
+
+/* Returns true if the server has turned the probe away, and the reason may be who it is. */
+static bool may_concern_client(const struct exchange_result *result)
+{
+	struct smtp_reply reply = {.code = 0};
+
+	if (result->code == 0) /* as after fail2ban has banned a container's gateway */
+		return result->step == STEP_GREETING && !result->is_silent;
+	smtp_reply_add_line(&reply, text_bytes(result->text));
+	return result->code >= 400 && result->step <= STEP_RCPT && !result->is_unknown_user &&
+	       !result->is_relay_denied && !smtp_reply_is_system_fault(&reply);
+}
+
+bool identity_next(struct identities *identities, unsigned *tried, enum identity *identity,
+        struct identity_options options, const struct exchange_result *result)
+{
+	const bool is_possible[IDENTITIES] = {
+	        [IDENTITY_LITERAL] = true,
+	        [IDENTITY_NAME] = options.has_name && result->step != STEP_GREETING,
+	        [IDENTITY_PUBLIC] = options.has_public_address && !identities->is_public_refused,
+	};
+
+	if (result->code / 100 == 2)
+		identities->usual = *identity;
+	if (!may_concern_client(result))
+		return false;
+	*tried |= 1U << *identity;
+	if (*identity == IDENTITY_PUBLIC && identities->usual != IDENTITY_PUBLIC && result->code != 0)
+		identities->is_public_refused = true;
+	for (enum identity next = 0; next < IDENTITIES; next++) {
+		if (is_possible[next] && (*tried & 1U << next) == 0) {
+			*identity = next;
+			return true;
+		}
+	}
+	return false;
+}

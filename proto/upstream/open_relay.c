@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/upstream/open_relay.h"
+
+enum {
+	SMTP_LOCAL_ERROR = 451,
+	BAD_DESTINATION_SYSTEM = 2, /* X.1.2 (RFC 3463 3.2) */
+};
+
+bool open_relay_is_exposed(const struct address *address)
+{
+	return address_is_usable_host(address) &&
+	       address_compare(address, &way_targets[way_family_of(address)]) != 0;
+}
+
+enum relay_answer open_relay_answer(const struct exchange_result *result)
+{
+	struct smtp_reply reply = {.code = 0};
+
+	if (result->code / 100 == 2)
+		return RELAY_ANSWER_RELAYS;
+	if (result->is_relay_denied)
+		return RELAY_ANSWER_REFUSED;
+	smtp_reply_add_line(&reply, text_bytes(result->text));
+	if (result->code == 0 || result->code == SMTP_LOCAL_ERROR || smtp_reply_is_system_fault(&reply))
+		return RELAY_ANSWER_NONE;
+	if (reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_ADDRESSING &&
+	        reply.detail == BAD_DESTINATION_SYSTEM)
+		return RELAY_ANSWER_UNKNOWN_DOMAIN;
+	return RELAY_ANSWER_REFUSED;
+}
+
+unsigned proxy_refusals_count(
+        const struct proxy_refusals *refusals, unsigned first, const struct proxy_refusal *proxy)
+{
+	unsigned count = 0;
+
+	for (unsigned i = first; i < refusals->count; i++) {
+		const struct proxy_refusal *refusal = &refusals->entries[i];
+
+		count += refusal->listener == proxy->listener && refusal->is_ipv6 == proxy->is_ipv6;
+	}
+	return count;
+}
+
+void proxy_refusals_prune(struct proxy_refusals *refusals, int64_t now_s)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < refusals->count; i++) {
+		int64_t time_s = refusals->entries[i].time_s;
+		bool is_recent = time_s <= now_s && now_s - time_s < PROXY_REFUSAL_MEMORY_S;
+
+		if (is_recent && refusals->count - i <= PROXY_REFUSALS_MAX / 2)
+			refusals->entries[count++] = refusals->entries[i];
+	}
+	refusals->count = count;
+}
+
+void proxy_refusals_add(struct proxy_refusals *refusals, const struct proxy_refusal *refusal)
+{
+	if (refusals->count < PROXY_REFUSALS_MAX)
+		refusals->entries[refusals->count++] = *refusal;
+}
