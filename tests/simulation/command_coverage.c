@@ -8,7 +8,7 @@
 
 #include "cli/command.h"
 #include "tests/simulation/incident_names.h"
-#include "tests/unit/unit.h"
+#include "tests/unit/support/unit.h"
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * How the milter reads its table.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "agent/milter/route_file.h"
+
+#define PIN "0707070707070707070707070707070707070707070707070707070707070707"
+
+static const char table[] = "# Written by meshd.\n"
+                            "sub.luz.test over-quota any 10.66.0.3 25 " PIN " 10240000\n"
+                            "size.test open any 10.66.0.3 25 " PIN " big\n"
+                            "long.test open any 10.66.0.3 25 " PIN " 1 2\n"
+                            "luz.test open listed 10.66.0.2 2525 " PIN "," PIN "\n"
+                            "cut.test open any 10.66.0.4\n"
+                            "marta@luz.test\n"
+                            "a+b@luz.test\n"
+                            "pepe@luz.test.example\n";
+static struct milter_route route;
+
+static bool find(const char *local_part, const char *domain)
+{
+	return route_file_parse(text_bytes(table), local_part, domain, &route);
+}
+
+static bool is_listed(const char *local_part)
+{
+	assert_true(find(local_part, "luz.test"));
+	return route.is_listed;
+}
+
+static void a_domain_has_its_next_hop_and_quota(void **state)
+{
+	(void)state;
+	assert_true(find("marta", "luz.test") && !route.is_over_quota);
+	assert_string_equal(address_text(&route.next_hop.address).text, "10.66.0.2");
+	assert_true(route.next_hop.home.port == 2525 && route.next_hop.home.pin_count == 2);
+	assert_true(find("anybody", "sub.luz.test") && route.is_over_quota && route.is_listed);
+	assert_int_equal(route.size_limit, 10240000);
+}
+
+static void only_a_whole_line_is_a_route(void **state)
+{
+	(void)state;
+	assert_false(find("marta", "uz.test"));
+	assert_false(find("marta", "luz"));
+	assert_false(find("marta", "cut.test"));
+	assert_false(find("marta", "size.test"));
+	assert_false(find("marta", "long.test"));
+}
+
+/* SPEC 8.10 */
+static void a_listed_recipient_may_have_an_extension(void **state)
+{
+	(void)state;
+	assert_true(is_listed("marta") && is_listed("marta+shop") && is_listed("a+b"));
+	assert_false(is_listed("arta") || is_listed("a") || is_listed("pepe") || is_listed("+marta"));
+}
+
+static void without_a_file_there_is_no_route(void **state)
+{
+	(void)state;
+	assert_false(route_file_find(&(struct paths){.var = "/nonexistent"}, "marta", "luz.test", &route));
+}
+
+UNIT_MAIN(T(a_domain_has_its_next_hop_and_quota), T(only_a_whole_line_is_a_route),
+        T(a_listed_recipient_may_have_an_extension), T(without_a_file_there_is_no_route))

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The card and the beacon that ana signs.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "proto/announce/announce.h"
+#include "tests/unit/support/fixtures.h"
+
+static struct person ana;
+static struct settings settings;
+static struct context ctx;
+static struct members members;
+static struct mta_monitor mta;
+static struct announce announce;
+static struct announce_inputs inputs;
+
+static void run_after(int64_t delay_ms)
+{
+	static const struct peers no_peers;
+
+	ctx.now.mono_ms += delay_ms;
+	ctx.now.wall_ms += delay_ms;
+	announce_run(&announce, &ctx, &members, &no_peers, &inputs);
+	trust_graph_run(&members, &ctx);
+	assert_true(announce_deadline(&announce, &ctx, &members, &inputs) > ctx.now.mono_ms);
+}
+
+static void reload(void)
+{
+	settings_destroy(ctx.settings);
+	ctx.settings = settings_copy(&settings);
+	ctx.settings_generation++;
+	run_after(0);
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	person_init(&ana, 'a', "ana");
+	settings = settings_of(&ana);
+	node_init(&ctx, &members, &ana, &settings);
+	mta = (struct mta_monitor){.is_known = true, .is_up = true};
+	announce = (struct announce){.beacon_seq = 0};
+	inputs = (struct announce_inputs){.mta = &mta};
+	run_after(0);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	node_fini(&ctx, &members);
+	return 0;
+}
+
+static bool selects_own_mta(void)
+{
+	return member_selects(members.self, members.self);
+}
+
+/* Returns true if a new beacon is signed once `delay_ms` have passed. */
+static bool signs_beacon_after(int64_t delay_ms)
+{
+	uint64_t seq = members.self->beacon.seq;
+
+	run_after(delay_ms);
+	return members.self->beacon.seq != seq;
+}
+
+static void the_card_is_signed_only_when_it_changes(void **state)
+{
+	uint64_t seq = members.self->card.seq;
+
+	(void)state;
+	run_after(3600000);
+	assert_int_equal(members.self->card.seq, seq);
+	ctx.now.wall_ms = 0; /* the clock is set back */
+	inputs.serves = bytes_of(ana.key, KEY16_SIZE);
+	run_after(0);
+	assert_int_equal(members.self->card.seq, seq + 1);
+}
+
+static void a_beacon_is_signed_every_two_minutes_and_soon_after_a_change(void **state)
+{
+	(void)state;
+	assert_false(signs_beacon_after(119999));
+	assert_true(signs_beacon_after(1));
+	mta.is_up = false;
+	assert_int_equal(announce_deadline(&announce, &ctx, &members, &inputs), ctx.now.mono_ms + 2000);
+	assert_true(signs_beacon_after(2000));
+	assert_false(members.self->beacon.mail_up);
+}
+
+/* Else invented members could make every relay look dead to the publishers. */
+static void a_large_community_slows_no_relays_beacon(void **state)
+{
+	enum { FRIENDS = 100 };
+	static struct friend friends[FRIENDS];
+
+	(void)state;
+	for (unsigned i = 0; i < FRIENDS; i++)
+		friends[i].key[0] = (uint8_t)i;
+	settings.friends = friends;
+	settings.friend_count = FRIENDS;
+	members_invalidate(&members);
+	reload();
+	assert_true(signs_beacon_after(120000));
+	settings.relay = false;
+	reload();
+	assert_false(signs_beacon_after(120000));
+}
+
+/* SPEC 9.8 */
+static void we_select_ourselves_while_we_relay(void **state)
+{
+	(void)state;
+	settings.relay = true;
+	reload();
+	assert_true(selects_own_mta());
+	settings.relay = false;
+	reload();
+	assert_false(selects_own_mta());
+	settings.relay = true;
+	settings.public4.length = 0;
+	reload();
+	assert_false(selects_own_mta());
+}
+
+static void domains_that_do_not_fit_are_logged(void **state)
+{
+	enum { DOMAINS = 10000 };
+	static struct domain_name domains[DOMAINS];
+
+	(void)state;
+	for (unsigned i = 0; i < DOMAINS; i++)
+		snprintf(domains[i].text, sizeof domains[i].text, "%05u.domain.ana.test", i);
+	settings.domains = domains;
+	settings.domain_count = DOMAINS;
+	reload();
+	assert_int_equal(count_events(&ctx, EVENT_CARD_TRUNCATED), 1);
+	assert_true(domains_contain(members.self->card.domains, domains[5000].text));
+}
+
+/* SPEC 4.3 */
+static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 3; i++) {
+		assert_int_equal(announce_is_cloned(&announce, &ctx), i >= 2);
+		person_send_beacon(&ana, members.self->beacon.seq + 1, &(struct beacon){.mail_up = true},
+		        &members, &ctx);
+		assert_true(signs_beacon_after(2000));
+	}
+	assert_int_equal(count_events(&ctx, EVENT_CLONE_DETECTED), 1);
+	run_after(150000);
+	assert_false(announce_is_cloned(&announce, &ctx));
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+static void an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin(void **state)
+{
+	const struct card *card = &members.self->card;
+	int64_t since_ms = ctx.now.mono_ms;
+
+	(void)state;
+	assert_false(card->offers_outbound);
+	settings.outbound_limit = 1;
+	run_after(1);
+	reload();
+	assert_true(card->offers_outbound && announce.offers_ms == since_ms);
+	settings.observe = true;
+	settings.ingress.pin_count = 0;
+	reload();
+	assert_false(card->offers_outbound || card->relays || selects_own_mta());
+	assert_true(announce.offers_ms == 0 && card->home.pin_count == 1 && card->software[0] != '\0');
+}
+
+static void each_input_reaches_the_card_at_once(void **state)
+{
+	static const uint8_t served[KEY16_SIZE] = {1};
+	const struct card *card = &members.self->card;
+
+	(void)state;
+	run_after(1);
+	inputs.is_ipv4_only = true;
+	run_after(1);
+	assert_true(card->is_ipv4_only);
+	run_after(1);
+	inputs.serves = bytes_of(served, sizeof served);
+	run_after(1);
+	assert_int_equal(card->serves.length, KEY16_SIZE);
+	inputs.peer_card_seq = card->seq + 1000;
+	run_after(1);
+	assert_int_equal(card->seq, inputs.peer_card_seq + 1);
+}
+
+static void a_known_relay_awaits_its_first_probe_for_five_seconds(void **state)
+{
+	(void)state;
+	announce = (struct announce){.beacon_seq = 0};
+	mta = (struct mta_monitor){.default_key.count = 1};
+	ctx.started_ms = ctx.now.mono_ms;
+	run_after(4999);
+	assert_int_equal(announce.beacon_seq, 0);
+	run_after(1);
+	assert_int_not_equal(announce.beacon_seq, 0);
+}
+
+UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
+        CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
+        CASE(a_large_community_slows_no_relays_beacon), CASE(we_select_ourselves_while_we_relay),
+        CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone),
+        CASE(an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin),
+        CASE(each_input_reaches_the_card_at_once),
+        CASE(a_known_relay_awaits_its_first_probe_for_five_seconds))

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A dynamic public address (SPEC 4.6), as eva finds it. Her friends are luz, paz, and the publisher ana.
+ */
+#include "proto/network_view.h"
+#include "tests/unit/support/cluster.h"
+#include "tests/unit/support/unit.h"
+
+static const struct address first = {ADDRESS_V4_BYTES, {8, 8, 8, 1}};
+static const struct address second = {ADDRESS_V4_BYTES, {8, 8, 8, 2}};
+static const struct address none;
+
+static int setup(void **state)
+{
+	cluster_setup(state);
+	cluster_add_friend(EVA, PAZ);
+	cluster_add_friend(PAZ, EVA);
+	cluster.nodes[EVA].settings.public_source = ADDRESS_AUTO;
+	cluster.nodes[EVA].settings.public4 = none;
+	cluster_configure(EVA);
+	cluster_configure(PAZ);
+	cluster_run(60);
+	return 0;
+}
+
+static void sees_eva_at(enum node_index witness, struct address address)
+{
+	struct network_view view = {.sightings[0].address = address};
+
+	memcpy(view.sightings[0].friend, cluster.nodes[EVA].person.key, KEY_SIZE);
+	core_set_network(cluster.nodes[witness].core, cluster.now, &view);
+	cluster_wait(10);
+}
+
+static bool card_has(struct address address)
+{
+	const struct card *card =
+	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key).card;
+
+	assert_true(card->has_dynamic_address);
+	return address_compare(&card->public4, &address) == 0;
+}
+
+/* SPEC 4.6 */
+static void takes_two_friends(void **state)
+{
+	(void)state;
+	sees_eva_at(LUZ, first);
+	assert_false(card_has(first));
+	sees_eva_at(PAZ, first);
+	assert_true(card_has(first));
+}
+
+static void takes_a_publisher_alone(void **state)
+{
+	(void)state;
+	sees_eva_at(ANA, first);
+	assert_true(card_has(first));
+}
+
+/* SPEC 4.6 */
+static void changes_nothing_on_a_tie(void **state)
+{
+	(void)state;
+	sees_eva_at(LUZ, first);
+	sees_eva_at(PAZ, first);
+	sees_eva_at(ANA, second);
+	assert_true(card_has(first));
+	sees_eva_at(PAZ, second);
+	assert_true(card_has(second));
+}
+
+static void ignores_a_private_address(void **state)
+{
+	const struct address private = {ADDRESS_V4_BYTES, {192, 168, 1, 2}};
+
+	(void)state;
+	sees_eva_at(ANA, private);
+	assert_false(card_has(private));
+}
+
+static void keeps_the_last_address_and_warns_while_none_is_known(void **state)
+{
+	(void)state;
+	sees_eva_at(ANA, first);
+	assert_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
+	sees_eva_at(ANA, none);
+	cluster_wait(60);
+	assert_true(card_has(first));
+	assert_non_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
+}
+
+static void believes_its_own_interface_over_any_friend(void **state)
+{
+	(void)state;
+	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
+	sees_eva_at(ANA, second);
+	assert_true(card_has(first));
+}
+
+static struct host_lookup_result resolved;
+
+static void resolve(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_HOST_LOOKUP)
+		result->host_lookup = resolved;
+}
+
+static void assert_follows_name(unsigned logged)
+{
+	struct node *node = &cluster.nodes[PAZ];
+	const struct card *card;
+
+	cluster_run(20);
+	card = core_view_member(cluster.nodes[ANA].core, node->person.key).card;
+	assert_int_equal(address_compare(&card->public6, &resolved.address6), 0);
+	assert_string_equal(address_text(&card->public4).text, "9.0.0.0");
+	assert_int_equal(node->events[EVENT_PUBLIC_ADDRESS_FOUND], logged);
+}
+
+static void follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address(void **state)
+{
+	const struct address address4 = {ADDRESS_V4_BYTES, {9}}, address6 = {ADDRESS_V6_BYTES, {0x26}};
+
+	(void)state;
+	cluster.tamper = resolve;
+	cluster.nodes[PAZ].settings.public_source = ADDRESS_BY_NAME;
+	cluster.nodes[PAZ].settings.public_host = (struct domain_name){"dyn.test"};
+	cluster_configure(PAZ);
+	resolved = (struct host_lookup_result){.address4 = address4};
+	assert_follows_name(1);
+	resolved = (struct host_lookup_result){.address6 = address6};
+	assert_follows_name(2);
+	resolved = (struct host_lookup_result){.address4 = address4};
+	assert_follows_name(2);
+}
+
+static unsigned helo_lookups;
+
+static void count_helo_lookups(enum node_index node, struct job_result *result)
+{
+	helo_lookups += node == EVA && result->type == JOB_HELO_LOOKUP;
+}
+
+static void looks_for_a_helo_name_at_a_new_address_unless_one_is_set(void **state)
+{
+	(void)state;
+	cluster.tamper = count_helo_lookups;
+	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
+	cluster_wait(20);
+	assert_int_equal(helo_lookups, 1);
+
+	cluster.nodes[EVA].settings.helo_name = (struct domain_name){"mail.eva.test"};
+	cluster_configure(EVA);
+	cluster_wait(20);
+	assert_int_equal(helo_lookups, 1);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
+UNIT_MAIN(TEST(takes_two_friends), TEST(takes_a_publisher_alone), TEST(changes_nothing_on_a_tie),
+        TEST(ignores_a_private_address), TEST(keeps_the_last_address_and_warns_while_none_is_known),
+        TEST(looks_for_a_helo_name_at_a_new_address_unless_one_is_set),
+        TEST(believes_its_own_interface_over_any_friend),
+        TEST(follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address))

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The queries of core_view.h, on a working mesh (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/unit/support/cluster.h"
+
+static const uint8_t *key_of(enum node_index node)
+{
+	return cluster.nodes[node].person.key;
+}
+
+static void rename_node(enum node_index node, const char *name)
+{
+	snprintf(cluster.nodes[node].settings.name, MEMBER_NAME_BYTES, "%s", name);
+	cluster_configure(node);
+	cluster_run(120);
+}
+
+static unsigned count_matches(const char *word)
+{
+	struct member_view *members;
+	unsigned count = core_view_members(cluster.nodes[LUZ].core, word, &members);
+
+	free(members);
+	return count;
+}
+
+static struct key_text handle_of(enum node_index node)
+{
+	return core_view_member_handle(cluster.nodes[LUZ].core, key_of(node));
+}
+
+static void a_member_who_is_no_friend_is_shown_with_its_sponsor(void **state)
+{
+	struct member_view ana = core_view_member(cluster.nodes[LUZ].core, key_of(ANA));
+	struct member_view paz = core_view_member(cluster.nodes[LUZ].core, key_of(PAZ));
+
+	(void)state;
+	assert_true(ana.is_friend && ana.is_connected && ana.is_publisher && ana.serves_us);
+	assert_null(ana.sponsor);
+	assert_false(paz.is_friend || paz.is_connected);
+	assert_string_equal(paz.sponsor, "ana");
+}
+
+static void members_are_found_by_name_and_by_a_prefix_of_the_key(void **state)
+{
+	(void)state;
+	assert_int_equal(count_matches(NULL), NODES);
+	assert_int_equal(count_matches("paz"), 1);
+	assert_int_equal(count_matches(key_short_text(key_of(PAZ)).text), 1);
+	assert_int_equal(count_matches("p"), 0);
+	rename_node(PAZ, "eva");
+	assert_int_equal(count_matches("eva"), 2);
+}
+
+static void a_name_that_imitates_another_is_never_put_into_a_command(void **state)
+{
+	static const char *const imitations[] = {"eva", "Eva", "1uz"};
+
+	(void)state;
+	assert_string_equal(handle_of(PAZ).text, "paz");
+	for (size_t i = 0; i < sizeof imitations / sizeof *imitations; i++) {
+		rename_node(PAZ, imitations[i]);
+		assert_string_equal(handle_of(PAZ).text, key16_text(key_of(PAZ)).text);
+		assert_string_equal(handle_of(EVA).text, "eva");
+	}
+}
+
+static void a_name_that_imitates_a_key_makes_the_whole_key_necessary(void **state)
+{
+	(void)state;
+	rename_node(PAZ, "ana");
+	rename_node(EVA, key16_text(key_of(PAZ)).text);
+	assert_string_equal(handle_of(PAZ).text, key_text(key_of(PAZ)).text);
+}
+
+static void a_relay_shows_the_route_and_the_claim(void **state)
+{
+	const struct core *core = cluster.nodes[EVA].core;
+	struct route_view *routes;
+	struct claim_view *claims;
+
+	(void)state;
+	assert_int_equal(core_view_routes(core, &routes), 1);
+	assert_string_equal(routes[0].domain, "luz.test");
+	assert_int_equal(routes[0].state, ROUTE_ACTIVE);
+	assert_int_equal(core_view_claims(core, "luz.test", &claims), 1);
+	assert_true(claims[0].is_served);
+	assert_int_equal(claims[0].status, ACCEPT_OK);
+	assert_int_equal(core_view_mx(core, "luz.test").record.preference, 10);
+	free(routes);
+	free(claims);
+}
+
+static void queued_mail_is_shown_at_the_relay_and_at_the_home(void **state)
+{
+	struct queue_view *here, *there;
+
+	(void)state;
+	cluster.nodes[EVA].queued.count = 3;
+	cluster_run(120);
+	assert_false(cluster_view(EVA).check_round->is_pending[TEST_SERVER]);
+	assert_int_equal(core_view_queue(cluster.nodes[EVA].core, &here), 1);
+	assert_null(here[0].relay);
+	assert_int_equal(core_view_queue(cluster.nodes[LUZ].core, &there), 1);
+	assert_memory_equal(there[0].relay, key_of(EVA), KEY_SIZE);
+	assert_int_equal(there[0].stats.count, 3);
+	free(here);
+	free(there);
+}
+
+static unsigned jobs[NODES][JOBS];
+
+static void count_job(enum node_index node, struct job_result *result)
+{
+	jobs[node][result->type]++;
+}
+
+static void only_a_server_that_has_begun_makes_the_relays_probe_it(void **state)
+{
+	(void)state;
+	cluster_run(20);
+	cluster.tamper = count_job;
+	core_server_hint(cluster.nodes[LUZ].core, cluster.now, false);
+	core_server_hint(cluster.nodes[EVA].core, cluster.now, false);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_MTA_PROBE], 1);
+	assert_int_equal(jobs[EVA][JOB_QUEUE] + jobs[EVA][JOB_HOME_PROBE], 0);
+	core_server_hint(cluster.nodes[EVA].core, cluster.now, true);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_QUEUE], 1);
+	core_server_hint(cluster.nodes[LUZ].core, cluster.now, true);
+	cluster_wait(1);
+	assert_int_equal(jobs[EVA][JOB_HOME_PROBE], 1);
+}
+
+/* SPEC 6.4 */
+static void the_relays_retry_once_the_server_accepts_postmaster_again(void **state)
+{
+	struct ingress_status *report = &cluster.nodes[LUZ].ingress.report;
+	struct ingress_status healthy = *report, faults[] = {healthy, healthy, healthy};
+
+	(void)state;
+	faults[0].server = SERVER_STATE_DEFERS;
+	faults[1].server = SERVER_STATE_NO_POSTMASTER;
+	faults[2].domains = &(struct surveyed_domain){{"luz.test"}, .is_rejected = true};
+	faults[2].domain_count = 1;
+	cluster_wait(120); /* the flushes of the start are over */
+	cluster.nodes[EVA].queued.count = 3;
+	cluster.tamper = count_job;
+	for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+		jobs[EVA][JOB_FLUSH] = 0;
+		*report = faults[i];
+		cluster_wait(300);
+		assert_int_equal(jobs[EVA][JOB_FLUSH], 0);
+		*report = healthy;
+		cluster_wait(300);
+		assert_int_equal(jobs[EVA][JOB_FLUSH], 1);
+	}
+}
+
+static struct timestamp a_moment_later(void)
+{
+	assert_int_equal(core_view_node(cluster.nodes[EVA].core).now.mono_ms, cluster.now.mono_ms);
+	cluster.now.mono_ms++;
+	return cluster.now;
+}
+
+static void each_input_sets_the_time(void **state)
+{
+	struct core *core = cluster.nodes[EVA].core;
+
+	(void)state;
+	core_tick(core, cluster.now);
+	core_settings(core, a_moment_later(), &cluster.nodes[EVA].settings);
+	core_opened(core, a_moment_later(), UINT32_MAX, &cluster.nodes[LUZ].settings.vpn);
+	core_recv(core, a_moment_later(), UINT32_MAX, text_bytes("x"));
+	core_closed(core, a_moment_later(), UINT32_MAX, DISCONNECT_CLOSED);
+	core_job_done(core, a_moment_later(), &(struct job_result){.id = UINT64_MAX});
+	core_zone_done(core, a_moment_later(), UINT64_MAX, true, text_bytes(""));
+	core_route_hint(core, a_moment_later(), &(struct address){.length = 0});
+	core_server_hint(core, a_moment_later(), false);
+	core_check(core, a_moment_later());
+	core_query_queues(core, a_moment_later(), "");
+	core_check_dnssec(core, a_moment_later());
+	core_refresh_health(core, a_moment_later());
+	core_set_network(core, a_moment_later(), &(struct network_view){.local4.length = 0});
+	core_log(core, a_moment_later(), &(struct event){.code = EVENT_STARTED});
+	core_outbound_check(core, a_moment_later(), &(struct outbound_request){NULL, "", "", "", ""});
+	core_report_deferred(core, a_moment_later(), "new.test");
+	core_stop(core, a_moment_later());
+	a_moment_later();
+}
+
+static struct member_view eva_at_luz(void)
+{
+	cluster_view(LUZ);
+	return core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key);
+}
+
+static void a_silent_members_beacon_is_no_longer_shown(void **state)
+{
+	struct member_view self = core_view_member(cluster.nodes[LUZ].core, cluster.nodes[LUZ].person.key);
+
+	(void)state;
+	assert_true(self.beacon != NULL && self.heard_age_s == -1 && eva_at_luz().beacon != NULL);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(600);
+	assert_null(eva_at_luz().beacon);
+	assert_in_range(eva_at_luz().heard_age_s, 600, 730);
+	assert_false(eva_at_luz().is_connected || eva_at_luz().is_served);
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
+        CLUSTER_TEST(members_are_found_by_name_and_by_a_prefix_of_the_key),
+        CLUSTER_TEST(a_name_that_imitates_another_is_never_put_into_a_command),
+        CLUSTER_TEST(a_name_that_imitates_a_key_makes_the_whole_key_necessary),
+        CLUSTER_TEST(a_relay_shows_the_route_and_the_claim),
+        CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home),
+        CLUSTER_TEST(only_a_server_that_has_begun_makes_the_relays_probe_it),
+        CLUSTER_TEST(the_relays_retry_once_the_server_accepts_postmaster_again),
+        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(a_silent_members_beacon_is_no_longer_shown))

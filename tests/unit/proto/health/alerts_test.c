@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/support/unit.h"
+
+#include "proto/health/alerts.h"
+#include "tests/unit/support/fixtures.h"
+
+enum { DELAY_MS = ALERT_DELAY_S * 1000 };
+enum sent { NOTHING = -1, ALERT = ALERT_FIRING, RECOVERY = ALERT_RESOLVED, TEST_ALERT = ALERT_TEST };
+
+static struct person luz;
+static struct members members;
+static struct context ctx;
+static struct alerts alerts;
+static struct path_check domains[2];
+static struct path_checks checks;
+static struct finding warning;
+static struct warnings warnings;
+static struct effect stored;   /* the latest EFFECT_PERSIST */
+static unsigned subject_count; /* of the latest job */
+static unsigned local_copies;  /* that the postmaster got */
+static bool has_postmaster;
+
+static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)core;
+	(void)subject;
+	return alerts_prepare(&alerts, &ctx, &checks, request);
+}
+
+static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
+{
+	(void)core;
+	alerts_on_result(&alerts, &ctx, result);
+	return seen->failures == 0;
+}
+
+static int setup(void **state)
+{
+	struct settings settings;
+
+	(void)state;
+	person_init(&luz, 'l', "luz");
+	settings = settings_of(&luz);
+	strcpy(settings.alert_to, "luz@other.test");
+	node_hooks[JOB_ALERT] = (struct task_hooks){prepare, finish};
+	node_init(&ctx, &members, &luz, &settings);
+	ctx.started_ms = ctx.now.mono_ms;
+	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_PROVEN};
+	domains[1] = (struct path_check){.domain = "b.test", .state = EVIDENCE_PROVEN};
+	checks = (struct path_checks){.list = domains, .count = 2};
+	warnings = (struct warnings){.list = &warning};
+	stored = (struct effect){.length = 0};
+	local_copies = 0;
+	has_postmaster = false;
+	strcpy(alerts.proven.to, settings.alert_to);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	effect_fini(&stored);
+	alerts_fini(&alerts);
+	node_fini(&ctx, &members);
+	return 0;
+}
+
+/* Keeps the latest record, and answers a job with `error`. Returns what that job was. */
+static enum sent take_effects(enum job_error error)
+{
+	enum sent sent = NOTHING;
+	struct effect effect;
+
+	while (context_effect_next(&ctx, &effect)) {
+		if (effect_is_job(&effect, JOB_ALERT)) {
+			struct job_result result = {.id = effect.id, .error = error};
+
+			if (error != JOB_OK && has_postmaster && effect.request->alert.wants_local_copy) {
+				result.reason = failure_reason(FAILURE_POSTMASTER_ONLY);
+				local_copies++;
+			}
+			sent = (enum sent)effect.request->alert.kind;
+			subject_count = effect.request->alert.subjects.count;
+			tasks_on_result(&ctx, &result);
+		}
+		if (effect.type == EFFECT_PERSIST) {
+			effect_fini(&stored);
+			stored = effect;
+		} else {
+			effect_fini(&effect);
+		}
+	}
+	return sent;
+}
+
+static enum sent run_after(int64_t ms, enum job_error error)
+{
+	ctx.now.mono_ms += ms;
+	ctx.now.wall_ms += ms;
+	alerts_run(&alerts, &ctx, &(struct health_inputs){.members = &members}, &checks, &warnings);
+	tasks_run(&ctx);
+	return take_effects(error);
+}
+
+static void break_domain(unsigned index)
+{
+	domains[index].state = EVIDENCE_BROKEN;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+}
+
+static void warn(enum finding_code code)
+{
+	warning.code = code;
+	warnings.count = 1;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+}
+
+/* Nothing is known at first. */
+static void restart(void)
+{
+	alerts_fini(&alerts);
+	alerts_restore(&alerts, bytes_of(stored.data, stored.length));
+	strcpy(alerts.proven.to, ctx.settings->alert_to);
+	ctx.started_ms = ctx.now.mono_ms;
+	domains[0].state = EVIDENCE_UNTESTED;
+	warnings.count = 0;
+	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
+}
+
+static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS - 1000, JOB_OK), NOTHING);
+	assert_int_equal(run_after(1000, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(stored.length, 0);
+}
+
+static void a_short_fault_is_not_sent_nor_is_an_untested_domain(void **state)
+{
+	(void)state;
+	break_domain(0);
+	domains[0].state = EVIDENCE_UNTESTED;
+	assert_int_equal(run_after(2 * DELAY_MS, JOB_OK), NOTHING);
+	break_domain(0);
+}
+
+static void a_warning_is_sent_if_it_needs_action(void **state)
+{
+	(void)state;
+	warn(FINDING_FRIEND_REQUEST);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+}
+
+static void subjects_that_fail_together_share_one_alert(void **state)
+{
+	(void)state;
+	break_domain(0);
+	break_domain(1);
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(subject_count, 3);
+	warnings.count = 0; /* hidden by a diagnosis, not over */
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void an_alert_that_could_not_be_sent_is_retried_with_back_off(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_OK), NOTHING);
+	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_OK), ALERT);
+}
+
+static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS - 1000, JOB_OK), NOTHING);
+	restart();
+	break_domain(0);
+	assert_int_equal(run_after(ALERT_START_MS, JOB_OK), ALERT);
+	restart();
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+}
+
+static void a_restart_is_no_recovery(void **state)
+{
+	(void)state;
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	restart();
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), RECOVERY);
+}
+
+static void a_new_destination_is_tested_once_whatever_restarts(void **state)
+{
+	(void)state;
+	strcpy(alerts.proven.command, "/bin/former");
+	assert_int_equal(run_after(0, JOB_OK), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	alerts_fini(&alerts);
+	alerts_restore_destination(&alerts, bytes_of(stored.data, stored.length));
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void tests_follow_a_failed_alert_until_one_is_sent(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	domains[0].state = EVIDENCE_PROVEN;
+	warning.code = FINDING_ALERT_NOT_SENT;
+	warnings.count = 1;
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), TEST_ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void the_postmaster_gets_one_copy_while_an_alert_is_retried(void **state)
+{
+	(void)state;
+	has_postmaster = true;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(local_copies, 1);
+	break_domain(1);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_int_equal(local_copies, 2);
+	domains[0].state = domains[1].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void a_pending_test_is_not_a_recovery(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis.code = FINDING_CANARY_PENDING;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].diagnosis.code = FINDING_NONE;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void a_warning_hidden_by_its_cause_is_not_resolved(void **state)
+{
+	(void)state;
+	warn(FINDING_RELAY_MTA_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warn(FINDING_VPN_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void a_second_dead_relay_gets_its_own_alert(void **state)
+{
+	(void)state;
+	struct finding dead[] = {finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL),
+	        finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){2}, NULL)};
+
+	warnings.list = dead;
+	for (warnings.count = 1; warnings.count <= 2; warnings.count++) {
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	}
+	warnings.count = 1;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence(void **state)
+{
+	(void)state;
+	checks.count = 1;
+	domains[0].stages[STAGE_REACHABILITY].at_ms = ctx.now.mono_ms;
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis.code = FINDING_RELAY_UNREACHED;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].diagnosis.code = FINDING_NONE;
+	domains[0].state = domains[0].stages[STAGE_REACHABILITY].state = EVIDENCE_PROVEN;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].stages[STAGE_REACHABILITY].at_ms = ctx.now.mono_ms;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void lost_mail_is_alerted_and_never_called_resolved(void **state)
+{
+	(void)state;
+	warn(FINDING_QUEUED_MAIL_LOST);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(alerts.count, 0);
+}
+
+static void an_outage_ends_even_if_dns_can_never_be_tested(void **state)
+{
+	(void)state;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis = finding_pending("inside_view", NULL);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void a_domain_that_stays_broken_does_not_silence_later_failures(void **state)
+{
+	(void)state;
+	break_domain(1);
+	for (unsigned i = 0; i < 2; i++) {
+		warn(FINDING_RENEWAL_OVERDUE);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+		warnings.count = 0;
+		assert_int_equal(run_after(ALERT_HIDDEN_MS, JOB_OK), NOTHING);
+	}
+}
+
+static void an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member(void **state)
+{
+	struct finding dead = finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL);
+
+	(void)state;
+	warn(FINDING_RELAY_WITHDRAWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	restart();
+	warnings = (struct warnings){.list = &dead, .count = 1};
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(TEST(an_outage_ends_even_if_dns_can_never_be_tested),
+        TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
+        TEST(an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member),
+        TEST(lost_mail_is_alerted_and_never_called_resolved),
+        TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
+        TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
+        TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),
+        TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
+        TEST(a_short_fault_is_not_sent_nor_is_an_untested_domain), TEST(a_warning_is_sent_if_it_needs_action),
+        TEST(subjects_that_fail_together_share_one_alert),
+        TEST(an_alert_that_could_not_be_sent_is_retried_with_back_off),
+        TEST(restarts_neither_postpone_an_alert_nor_repeat_it), TEST(a_restart_is_no_recovery),
+        TEST(a_new_destination_is_tested_once_whatever_restarts),
+        TEST(tests_follow_a_failed_alert_until_one_is_sent))

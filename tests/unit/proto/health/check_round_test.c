@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * For how long `meshctl check` waits (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+/* Starts a check, and returns after how many seconds luz has finished `test`. */
+static unsigned seconds_for(enum check_test test)
+{
+	unsigned seconds = 0;
+
+	for (cluster_run(0); cluster_view(LUZ).check_round->is_pending[test] && seconds < 120; seconds++)
+		cluster_wait(1);
+	return seconds;
+}
+
+static void it_waits_for_the_verdict_of_the_canaries(void **state)
+{
+	(void)state;
+	assert_in_range(seconds_for(TEST_RELAYS), 1, 3);
+	cluster.nodes[EVA].canary_fault = CANARY_DEFERRED;
+	assert_in_range(seconds_for(TEST_RELAYS), 30, 70);
+}
+
+static void relays_get_12_seconds_to_withdraw_a_bad_report(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].home_status = cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(120);
+	assert_int_equal(seconds_for(TEST_RELAYS), 12);
+}
+
+static void no_canary_is_awaited_while_our_own_server_fails(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_DEFERS;
+	cluster.nodes[EVA].canary_fault = CANARY_DEFERRED;
+	assert_int_equal(seconds_for(TEST_RELAYS), 1);
+}
+
+static void the_ingress_gets_100_seconds_for_a_new_probe(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].probe_age_s = 5;
+	assert_in_range(seconds_for(TEST_SERVER), 5, 6);
+	assert_in_range(
+	        cluster.now.mono_ms - cluster_view(LUZ).domains[0].stages[STAGE_MTA].at_ms, 5000, 6000);
+	cluster.nodes[LUZ].probe_age_s = 300;
+	assert_in_range(seconds_for(TEST_SERVER), 100, 102);
+}
+
+UNIT_MAIN(CLUSTER_TEST(it_waits_for_the_verdict_of_the_canaries),
+        CLUSTER_TEST(relays_get_12_seconds_to_withdraw_a_bad_report),
+        CLUSTER_TEST(no_canary_is_awaited_while_our_own_server_fails),
+        CLUSTER_TEST(the_ingress_gets_100_seconds_for_a_new_probe))

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What luz concludes from the audit of her domain's name servers and MX hosts (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+static struct mx_record records[2][2];
+static struct audited_server servers[2];
+static struct audited_host host;
+static struct domain_audit audit;
+
+static void tamper(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type != JOB_DOMAIN_AUDIT)
+		return;
+	job_result_fini(result);
+	record_copy(&domain_audit_schema, &result->domain_audit, &audit);
+}
+
+static int setup(void **state)
+{
+	cluster_setup_stopped(state);
+	for (unsigned i = 0; i < 2; i++) {
+		records[i][0] = cluster.world.mx[0];
+		servers[i] = (struct audited_server){.name = {(char)('a' + i)},
+		        .has_answered = true,
+		        .records = records[i],
+		        .record_count = 1};
+	}
+	audit = (struct domain_audit){
+	        .security = DELEGATION_UNSIGNED, .servers = servers, .server_count = 2, .hosts = &host};
+	cluster.tamper = tamper;
+	cluster_start();
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	return cluster_teardown(state);
+}
+
+static void the_server_that_lacks_our_name_is_the_one_that_disagrees(void **state)
+{
+	(void)state;
+	records[0][0] = (struct mx_record){10, "old.test"};
+	records[0][1] = (struct mx_record){20, "older.test"};
+	assert_diagnosis("domain_ns_faulty/disagree luz.test a MX 10 old.test");
+	servers[0].record_count = 2;
+	assert_diagnosis("domain_ns_faulty/disagree luz.test a MX 10 old.test, MX 20 older.test");
+	servers[0].record_count = 0;
+	assert_diagnosis("domain_ns_faulty/disagree luz.test a no-mx");
+	servers[0].record_count = 1;
+	records[0][0] = cluster_mx(11, LUZ, "");
+	cluster_run(20);
+	assert_string_equal(cluster_view(LUZ).domains[0].diagnosis.host, "b");
+}
+
+static void signatures_count_only_under_a_ds_and_at_servers_that_answer(void **state)
+{
+	(void)state;
+	servers[0].signature = SIGNATURE_VALID;
+	servers[1].signature = SIGNATURE_INVALID;
+	servers[1].expires_s = 77;
+	assert_diagnosis("ok luz.test");
+	audit.security = DELEGATION_SIGNED;
+	assert_diagnosis("domain_bogus luz.test b");
+	servers[1].signature = SIGNATURE_EXPIRED;
+	assert_diagnosis("domain_bogus/expired luz.test b 77");
+	servers[1] = (struct audited_server){.name = "b", .reason.text = "REFUSED"};
+	assert_diagnosis("ok luz.test");
+	assert_warnings(LUZ, "domain_ns_faulty/one_down luz.test b REFUSED");
+	audit.security = DELEGATION_UNKNOWN;
+	audit.reason = text_reason("SERVFAIL");
+	assert_diagnosis("pending/dns luz.test SERVFAIL");
+}
+
+static void silence_is_a_fault_unless_the_resolver_gets_an_answer(void **state)
+{
+	(void)state;
+	servers[0] = servers[1] = (struct audited_server){.name = "a", .reason.text = "REFUSED"};
+	audit.reason = text_reason("SERVFAIL");
+	assert_diagnosis("domain_ns_faulty luz.test a: REFUSED");
+	audit.resolver_answers = true;
+	audit.server_count = 0;
+	assert_diagnosis("dns_only_by_resolver luz.test SERVFAIL");
+	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_MX].state, EVIDENCE_UNTESTED);
+}
+
+static void another_mx_host_matters_if_it_fails_or_takes_our_mail(void **state)
+{
+	(void)state;
+	host = (struct audited_host){.name = "old.test", .preference = 11, .reason.text = "reply"};
+	audit.host_count = 1;
+	assert_diagnosis("mx_host_untested luz.test old.test 11 reply");
+	host.status = MX_HOST_REFUSES;
+	assert_diagnosis("mx_host_harmful luz.test old.test 11 reply");
+	host.status = MX_HOST_ACCEPTS;
+	assert_diagnosis("ok luz.test");
+	host.preference = 10;
+	assert_diagnosis("mx_host_untested/foreign luz.test old.test 10 reply");
+	host.status = MX_HOST_OURS;
+	assert_diagnosis("ok luz.test");
+}
+
+/* Gives the domain this one MX, at the name servers and in the audit; with "", none. */
+static void set_mx(const char *name, enum mx_host_status status)
+{
+	cluster.world.mx[0] = (struct mx_record){.preference = name[0] != '\0' ? 10 : 0};
+	snprintf(cluster.world.mx[0].host, sizeof cluster.world.mx[0].host, "%s", name);
+	host = (struct audited_host){.preference = 10, .status = status, .reason.text = "reply"};
+	snprintf(host.name, sizeof host.name, "%s", name);
+	audit.host_count = name[0] != '\0';
+}
+
+static void the_domains_own_address_stays_an_mx_only_if_it_is_ours(void **state)
+{
+	(void)state;
+	set_mx("", MX_HOST_OURS);
+	assert_diagnosis("mx_absent luz.test");
+	audit.is_own_implicit_mx = true;
+	assert_diagnosis("mx_absent luz.test luz.test 10");
+	servers[0].is_alias = true;
+	assert_diagnosis("mx_absent luz.test alias");
+}
+
+static void an_old_mx_is_to_stay_unless_it_refuses_the_domain(void **state)
+{
+	(void)state;
+	set_mx("old.test", MX_HOST_UNREACHABLE);
+	audit.is_own_implicit_mx = true;
+	assert_diagnosis("mx_elsewhere luz.test old.test 10");
+	host.status = MX_HOST_REFUSES;
+	assert_diagnosis("mx_elsewhere/refuses luz.test old.test 10 removable reply");
+	host.name[0] = 'x';
+	assert_diagnosis("mx_elsewhere luz.test old.test 10");
+}
+
+static void a_proxied_mx_host_is_named_if_it_may_be_our_name(void **state)
+{
+	(void)state;
+	host = (struct audited_host){.name = "_dc-mx.1.test", .preference = 5};
+	audit.host_count = 1;
+	assert_diagnosis("mx_host_untested luz.test _dc-mx.1.test 5 proxied");
+	set_mx("_dc-mx.1.test", MX_HOST_OURS);
+	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
+	host.has_other_ipv4 = true;
+	assert_diagnosis("mx_wrong_name luz.test _dc-mx.1.test 10 proxied");
+	host.status = MX_HOST_ACCEPTS;
+	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
+	host.status = MX_HOST_REFUSES;
+	assert_diagnosis("mx_elsewhere/refuses luz.test _dc-mx.1.test 10 removable reply");
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(the_server_that_lacks_our_name_is_the_one_that_disagrees),
+        CASE(signatures_count_only_under_a_ds_and_at_servers_that_answer),
+        CASE(silence_is_a_fault_unless_the_resolver_gets_an_answer),
+        CASE(another_mx_host_matters_if_it_fails_or_takes_our_mail),
+        CASE(the_domains_own_address_stays_an_mx_only_if_it_is_ours),
+        CASE(an_old_mx_is_to_stay_unless_it_refuses_the_domain),
+        CASE(a_proxied_mx_host_is_named_if_it_may_be_our_name))

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What luz concludes from her server's replies to real messages, and from its queue (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "proto/health/home_findings.h"
+#include "proto/ingress/streaks.h"
+#include "tests/unit/support/cluster.h"
+
+static struct node *const luz = &cluster.nodes[LUZ];
+
+static void expect(const char *code, enum evidence_state state)
+{
+	struct node_view view;
+
+	cluster_run(5);
+	view = cluster_view(LUZ);
+	cluster_assert_finding(&view.domains[0].diagnosis, code);
+	assert_int_equal(view.domains[0].state, state);
+}
+
+static void answer_message(struct exchange_result result)
+{
+	streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
+}
+
+static void set_queue(enum deferral deferral, const char *reason)
+{
+	luz->queued.count = 1;
+	luz->queued.oldest_s = cluster.now.wall_ms / 1000;
+	luz->queued.deferral = deferral;
+	luz->queued.reason = text_reason(reason);
+}
+
+static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **state)
+{
+	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
+
+	(void)state;
+	answer_message(deferred);
+	cluster_wait(300);
+	answer_message(deferred);
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
+	for (unsigned i = 2; i < STREAK_UNTESTED; i++)
+		answer_message(deferred);
+	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
+	luz->ingress.report.occupant.connections = 20;
+	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void **state)
+{
+	struct ingress_status *report = &luz->ingress.report;
+	struct finding diagnosis;
+
+	(void)state;
+	report->occupant.connections = 20;
+	expect("ok", EVIDENCE_PROVEN);
+	report->server = SERVER_STATE_DEFERS;
+	expect("mta_defers/occupied", EVIDENCE_BROKEN);
+	assert_memory_equal(cluster_view(LUZ).domains[0].diagnosis.member, luz->person.key, KEY_SIZE);
+	report->server = SERVER_STATE_DOWN;
+	memcpy(report->occupant.relay, cluster.nodes[ANA].person.key, KEY_SIZE);
+	expect("mta_defers/occupied", EVIDENCE_BROKEN);
+	diagnosis = cluster_view(LUZ).domains[0].diagnosis;
+	assert_true(diagnosis.count == 20 && memcmp(diagnosis.member, report->occupant.relay, KEY_SIZE) == 0);
+	report->occupant.connections = 0;
+	expect("mta_down", EVIDENCE_BROKEN);
+}
+
+static void one_deferred_spam_changes_nothing(void **state)
+{
+	(void)state;
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
+	for (unsigned i = 0; i < 100; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
+	expect("mta_rejects_messages/refused", EVIDENCE_UNTESTED);
+	for (unsigned i = 0; i < 100; i++)
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
+	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
+	cluster_wait(STREAK_GAP_S);
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void unknown_users_prove_nothing(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < STREAK_UNTESTED; i++)
+		answer_message(
+		        (struct exchange_result){.step = STEP_RCPT, .code = 550, .is_unknown_user = true});
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void a_message_that_is_never_tried_is_stuck(void **state)
+{
+	(void)state;
+	set_queue(DEFERRAL_NONE, "");
+	expect("ok", EVIDENCE_PROVEN);
+	luz->queued.oldest_s -= QUEUE_STALLED_S;
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+}
+
+static void deliver_message(void)
+{
+	cluster_wait(60);
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
+}
+
+static void queue_message(void)
+{
+	deliver_message();
+	luz->stuck.times_s[luz->stuck.count++] = cluster.now.wall_ms / 1000;
+}
+
+static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
+{
+	(void)state;
+	set_queue(DEFERRAL_REPLY, "451 4.3.0 Internal error");
+	for (unsigned i = 0; i < 20; i++) {
+		deliver_message();
+		queue_message();
+		expect("ok", EVIDENCE_PROVEN);
+	}
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
+	queue_message();
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+	set_queue(DEFERRAL_HELD, "");
+	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_HELD));
+}
+
+static void queued_mail_for_root_is_not_a_delivery(void **state)
+{
+	(void)state;
+	set_queue(DEFERRAL_HELD, "");
+	queue_message();
+	queue_message();
+	deliver_message();
+	luz->others = (struct message_times){{cluster.now.wall_ms / 1000 - 1}, 1};
+	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void one_message_reveals_a_dead_filter(void **state)
+{
+	(void)state;
+	queue_message();
+	set_queue(DEFERRAL_CONNECTION, "maildir delivery failed: Permission denied");
+	expect("ok", EVIDENCE_PROVEN);
+	set_queue(DEFERRAL_CONNECTION, "connect to 127.0.0.1[127.0.0.1]:10024: Connection refused");
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void holding_all_direct_mail_is_not_green(void **state)
+{
+	int64_t now_s = cluster.now.wall_ms / 1000;
+
+	(void)state;
+	set_queue(DEFERRAL_HELD, "");
+	luz->stuck = (struct message_times){{now_s - 100, now_s}, 2};
+	expect("mta_queue_held", EVIDENCE_UNTESTED);
+	cluster_wait(QUEUE_STALLED_S);
+	deliver_message();
+	expect("ok", EVIDENCE_PROVEN);
+}
+
+static void a_streak_outlasts_the_retry_interval_of_postfix(void **state)
+{
+	struct streak streak = {.count = 6, .last_s = 1};
+
+	(void)state;
+	assert_int_equal(streak_count(&streak, 4300), 6);
+}
+
+static void a_full_mailbox_is_only_a_warning(void **state)
+{
+	(void)state;
+	queue_message();
+	queue_message();
+	set_queue(DEFERRAL_REPLY, "452 4.2.2 Quota exceeded");
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
+	set_queue(DEFERRAL_REPLY, "451 4.5.0 Error in processing");
+	expect("mta_queue_stuck", EVIDENCE_BROKEN);
+}
+
+static void an_untested_part_is_not_green_and_hides_no_broken_one(void **state)
+{
+	(void)state;
+	luz->queue_job_fails = true;
+	expect("mta_queue_unknown", EVIDENCE_UNTESTED);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
+	cluster.world.mx[0] = cluster_mx(10, ANA, "");
+	expect("mx_wrong_name/other_member", EVIDENCE_BROKEN);
+}
+
+static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
+{
+	(void)state;
+	luz->settings.has_relay_queue = true;
+	cluster_configure(LUZ);
+	expect("ok", EVIDENCE_PROVEN);
+	luz->home_status = HOME_WRONG_KEY;
+	cluster_run(20);
+	expect("own_relay_stuck", EVIDENCE_BROKEN);
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_HOME_DOWN));
+	luz->home_status = HOME_GOOD;
+	expect("ok", EVIDENCE_PROVEN);
+
+	strcpy(luz->settings.home_server.host, "mail.example"); /* so only the relay's queue is listed */
+	cluster_configure(LUZ);
+	set_queue(DEFERRAL_CONNECTION, "Connection refused");
+	luz->queued.oldest_s -= QUEUE_STALLED_S;
+	expect("own_relay_stuck", EVIDENCE_BROKEN);
+	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* for friends */
+	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
+	expect("ok", EVIDENCE_PROVEN);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
+static void a_check_waits_for_a_new_probe_of_the_server(void **state)
+{
+	(void)state;
+	luz->probe_age_s = 30;
+	cluster_run(20);
+	assert_true(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
+	cluster_wait(15);
+	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
+}
+
+UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accepted),
+        CLUSTER_TEST(a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down),
+        CLUSTER_TEST(one_deferred_spam_changes_nothing),
+        CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
+        CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
+        CLUSTER_TEST(stuck_mail_is_red_only_while_nothing_gets_through),
+        CLUSTER_TEST(queued_mail_for_root_is_not_a_delivery), CLUSTER_TEST(one_message_reveals_a_dead_filter),
+        CLUSTER_TEST(holding_all_direct_mail_is_not_green),
+        CLUSTER_TEST(a_streak_outlasts_the_retry_interval_of_postfix),
+        CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
+        CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
+        CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),
+        CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server))

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The findings about the pool's name servers (cluster.h). ana runs the first, and no member the second.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+static enum { WORKS, IS_DOWN, LACKS_NAME, HAS_MOVED } faults[2];
+
+static void tamper(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	for (unsigned i = 0; i < 2 && result->type == JOB_DELEGATION; i++) {
+		struct name_server_answer *server = &result->delegation.pools->servers[i];
+
+		server->is_authoritative = faults[i] != IS_DOWN;
+		server->reason = text_reason(faults[i] == IS_DOWN ? "REFUSED" : "");
+		server->lacks_own_name = faults[i] == LACKS_NAME;
+		if (faults[i] == HAS_MOVED)
+			server->address.bytes[3] = 99;
+	}
+}
+
+static int setup(void **state)
+{
+	cluster_setup_stopped(state);
+	faults[0] = faults[1] = WORKS;
+	cluster.tamper = tamper;
+	cluster_start();
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	return cluster_teardown(state);
+}
+
+static void one_server_that_is_down_is_a_warning_and_all_are_an_outage(void **state)
+{
+	(void)state;
+	faults[0] = IS_DOWN;
+	assert_diagnosis("ok luz.test");
+	assert_warnings(LUZ, "ns_faulty/down ana mx.libre.test ns1.libre.test REFUSED");
+	assert_warnings(EVA, "ns_faulty/down ana mx.libre.test ns1.libre.test REFUSED");
+	assert_warnings(ANA, "own_ns_down ana mx.libre.test ns1.libre.test REFUSED");
+	assert_warnings(PAZ, "no_role");
+	faults[1] = IS_DOWN;
+	assert_diagnosis("pool_down ana luz.test mx.libre.test REFUSED");
+	assert_warnings(LUZ, "");
+}
+
+static void a_server_that_denies_our_name_breaks_the_domain(void **state)
+{
+	(void)state;
+	faults[1] = LACKS_NAME;
+	assert_diagnosis("ns_misleads/no_address luz.test mx.libre.test ns2.libre.test");
+}
+
+static void a_publisher_needs_its_ns_record(void **state)
+{
+	(void)state;
+	faults[0] = HAS_MOVED;
+	assert_warnings(ANA, "own_ns_not_set_up mx.libre.test");
+	core_set_host_status(cluster.nodes[ANA].core, &(struct host_status){.pending_zone = "b.test"});
+	assert_warnings(ANA, "own_ns_not_set_up/no_transfer b.test");
+}
+
+static void a_former_publishers_record_may_go_only_while_another_server_works(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].settings.publish = false;
+	cluster_configure(ANA);
+	assert_warnings(ANA, "own_ns_frozen mx.libre.test ns1.libre.test removable");
+	faults[1] = IS_DOWN;
+	assert_warnings(ANA, "own_ns_frozen mx.libre.test ns1.libre.test; ns_faulty/down mx.libre.test "
+	                     "ns2.libre.test REFUSED");
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(one_server_that_is_down_is_a_warning_and_all_are_an_outage),
+        CASE(a_server_that_denies_our_name_breaks_the_domain), CASE(a_publisher_needs_its_ns_record),
+        CASE(a_former_publishers_record_may_go_only_while_another_server_works))

@@ -1,0 +1,579 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Warnings and the summary, as faults are injected into a working mesh (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "proto/health/survey.h"
+#include "proto/util/alloc.h"
+#include "tests/unit/support/cluster.h"
+
+/* Checks that `node` has a warning with this code about `member`, and returns it. */
+static const struct finding *expect_warning(
+        enum node_index node, enum finding_code code, enum node_index member)
+{
+	const struct finding *warning = cluster_warning(node, code);
+
+	assert_non_null(warning);
+	assert_memory_equal(warning->member, cluster.nodes[member].person.key, KEY_SIZE);
+	return warning;
+}
+
+static void expiries_at_eight_relays_are_all_listed(void **state)
+{
+	struct survey survey = {.count = 0};
+
+	(void)state;
+	for (unsigned i = 0; i < 8; i++) {
+		survey_add(&survey, FINDING_MAIL_EXPIRED, NULL, NULL);
+		survey_add(&survey, FINDING_MTA_DEFERS, NULL, NULL);
+	}
+	assert_int_equal(survey.per_code[FINDING_MAIL_EXPIRED], 8);
+	assert_int_equal(survey.per_code[FINDING_MTA_DEFERS], WARNINGS_PER_CODE_MAX);
+	free(survey.list);
+}
+
+static void a_working_mesh_has_no_warning(void **state)
+{
+	(void)state;
+	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+	assert_int_equal(cluster_view(EVA).warning_count, 0);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
+	assert_int_equal(cluster_view(PAZ).health.state, HEALTH_UNCONFIGURED);
+	assert_non_null(cluster_warning(PAZ, FINDING_NO_ROLE));
+}
+
+static void a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	memset(eva->events, 0, sizeof eva->events);
+	core_set_host_status(eva->core, &(struct host_status){.has_config_error = true});
+	cluster_run(120);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_NEEDS_ATTENTION);
+	assert_int_equal(eva->events[EVENT_WARNING_RAISED], 1);
+	assert_int_equal(eva->events[EVENT_WARNING_CLEARED], 0);
+	core_set_host_status(eva->core, &(struct host_status){0});
+	cluster_run(30);
+	assert_int_equal(eva->events[EVENT_WARNING_CLEARED], 1);
+}
+
+static void facts_of_the_host_become_warnings(void **state)
+{
+	const struct host_status host = {
+	        .listen_error = {.text = "address already in use"},
+	        .new_public_address = {ADDRESS_V4_BYTES, {198, 51, 100, 99}},
+	        .pending_zone = "mx.libre.test",
+	};
+
+	(void)state;
+	core_set_host_status(cluster.nodes[LUZ].core, &host);
+	core_set_host_status(cluster.nodes[ANA].core, &host);
+	assert_non_null(cluster_warning(LUZ, FINDING_LISTEN_FAILED));
+	assert_non_null(cluster_warning(LUZ, FINDING_PUBLIC_ADDRESS_CHANGED));
+	assert_non_null(cluster_warning(ANA, FINDING_OWN_NS_NOT_SET_UP));
+}
+
+static void a_warning_is_dropped_while_its_cause_is_present(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	core_set_host_status(cluster.nodes[EVA].core, &(struct host_status){.lacks_vpn_address = true});
+	cluster_run(20);
+	assert_non_null(cluster_warning(EVA, FINDING_VPN_DOWN));
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+	core_set_host_status(cluster.nodes[EVA].core, &(struct host_status){0});
+	cluster_run(20);
+	assert_non_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+}
+
+static void an_unsafe_server_behind_the_relay_needs_action(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].has_high_port = true;
+	cluster_wait(90);
+	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "high_port");
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_NEEDS_ATTENTION);
+	cluster.nodes[EVA].has_mail_loop = true;
+	cluster_wait(90);
+	assert_string_equal(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE)->detail, "mail_loop");
+	cluster.nodes[EVA].has_high_port = cluster.nodes[EVA].has_mail_loop = false;
+	cluster_wait(90);
+	assert_null(cluster_warning(EVA, FINDING_OWN_SERVER_UNSAFE));
+}
+
+static void a_cause_explains_only_its_own_subject(void **state)
+{
+	struct finding cause = finding_make(FINDING_POOL_DOWN, cluster.nodes[ANA].person.key, NULL);
+	struct finding warning = finding_make(FINDING_NS_FAULTY, cluster.nodes[ANA].person.key, NULL);
+	struct finding other = finding_make(FINDING_NS_FAULTY, cluster.nodes[EVA].person.key, NULL);
+
+	(void)state;
+	finding_set_name(cause.pool, "mx.libre.test");
+	assert_true(finding_explains(&cause, false, &warning));
+	assert_false(finding_explains(&warning, false, &cause));
+	assert_false(finding_explains(&cause, false, &other));
+	finding_set_name(warning.pool, "mx.other.test");
+	assert_false(finding_explains(&cause, false, &warning));
+}
+
+/* In a cycle, each finding would drop the next, and none would be shown. */
+static void no_finding_explains_its_own_cause(void **state)
+{
+	static bool leads_to[FINDING_CODES][FINDING_CODES];
+
+	(void)state;
+	for (enum finding_code a = 0; a < FINDING_CODES; a++) {
+		for (enum finding_code b = 0; b < FINDING_CODES; b++)
+			leads_to[a][b] = finding_code_explains(a, b);
+	}
+	for (enum finding_code via = 0; via < FINDING_CODES; via++) {
+		for (enum finding_code a = 0; a < FINDING_CODES; a++) {
+			for (enum finding_code b = 0; b < FINDING_CODES; b++)
+				leads_to[a][b] |= leads_to[a][via] && leads_to[via][b];
+		}
+	}
+	for (enum finding_code a = 0; a < FINDING_CODES; a++)
+		assert_false(leads_to[a][a]);
+}
+
+static void a_relay_whose_mta_is_down_is_failing(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster_run(20);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_FAILING);
+	assert_int_equal(cluster_view(EVA).health.cause->code, FINDING_RELAY_MTA_DOWN);
+}
+
+static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queued.count = QUOTA_DEFAULT_MESSAGES;
+	cluster_run(120);
+	assert_int_equal(
+	        expect_warning(EVA, FINDING_FRIEND_QUOTA_USED_UP, LUZ)->count, QUOTA_DEFAULT_MESSAGES);
+	assert_int_equal(expect_warning(LUZ, FINDING_QUOTA_USED_UP, EVA)->count, QUOTA_DEFAULT_MESSAGES);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
+}
+
+/* SPEC 12.2 */
+static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **state)
+{
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	queued->count = 1;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 450;
+	snprintf(queued->reason.text, REASON_SIZE, "450 To do: rm -rf /");
+	cluster_run(120);
+	assert_string_equal(expect_warning(LUZ, FINDING_MTA_DEFERS, EVA)->reason.text, queued->reason.text);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_run(400);
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
+static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queue_job_fails = true;
+	cluster_run(120);
+	assert_non_null(cluster_warning(EVA, FINDING_QUEUE_LISTING_FAILED));
+}
+
+/* SPEC 6.2 */
+static void a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+	const struct finding *at_home;
+
+	(void)state;
+	eva->lost_s = cluster.now.wall_ms / 1000 - (30 * 86400 - 600);
+	eva->lost[0] = (struct queue_stats){.domain = "luz.test", .count = 7};
+	eva->lost[1] = (struct queue_stats){.domain = "other.test", .count = 2};
+	cluster_run(120);
+	assert_int_equal(cluster_warning(EVA, FINDING_QUEUE_DELETED)->count, 9);
+	at_home = expect_warning(LUZ, FINDING_QUEUED_MAIL_LOST, EVA);
+	assert_int_equal(at_home->count, 7);
+	assert_in_range((cluster.now.mono_ms - at_home->since_ms) / 1000, 30 * 86400 - 481, 30 * 86400 - 479);
+	assert_null(cluster_warning(ANA, FINDING_QUEUE_DELETED));
+	cluster_run(600);
+	assert_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
+	cluster_run(1800);
+	assert_null(cluster_warning(LUZ, FINDING_QUEUED_MAIL_LOST));
+}
+
+static void a_deleted_queue_that_seemed_empty_is_shown_for_a_day(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].lost_s = cluster.now.wall_ms / 1000 - (86400 - 200);
+	cluster_run(120);
+	assert_non_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
+	assert_int_equal(expect_warning(LUZ, FINDING_QUEUED_MAIL_LOST, EVA)->count, 0);
+	cluster_run(200);
+	assert_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
+}
+
+static void a_home_that_is_down_is_named_at_its_relay(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(120);
+	expect_warning(EVA, FINDING_FRIEND_HOME_DOWN, LUZ);
+}
+
+static void mail_for_a_blocked_member_is_reported_as_held(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+	struct blocked blocked = {.name = "luz"};
+
+	(void)state;
+	eva->queued.count = 3;
+	cluster_run(120);
+	memcpy(blocked.key, cluster.nodes[LUZ].person.key, KEY_SIZE);
+	eva->settings.friend_count = 0;
+	cluster_add_friend(EVA, ANA);
+	eva->settings.blocked = &blocked;
+	eva->settings.blocked_count = 1;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(expect_warning(EVA, FINDING_BLOCKED_MAIL_ON_HOLD, LUZ)->count, 3);
+	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
+}
+
+static void a_friend_who_has_left_is_named(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->settings.relay = false;
+	eva->settings.drain = true;
+	cluster_configure(EVA);
+	cluster_run(60);
+	eva->is_offline = true;
+	cluster_run(120);
+	expect_warning(LUZ, FINDING_FRIEND_LEFT, EVA);
+}
+
+static void a_friend_request_changes_no_headline_and_goes_with_its_sender(void **state)
+{
+	(void)state;
+	cluster_add_friend(PAZ, EVA);
+	cluster_configure(PAZ);
+	cluster_run(60);
+	expect_warning(EVA, FINDING_FRIEND_REQUEST, PAZ);
+	assert_int_equal(cluster_view(EVA).warning_count, 1);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
+	cluster.nodes[PAZ].is_offline = true;
+	cluster_run(400);
+	assert_null(cluster_warning(EVA, FINDING_FRIEND_REQUEST));
+}
+
+static void remove_last_friend(enum node_index node)
+{
+	cluster.nodes[node].settings.friend_count--;
+	cluster_configure(node);
+	cluster_wait(60);
+}
+
+static void a_removed_friend_is_no_request_until_it_asks_anew(void **state)
+{
+	(void)state;
+	remove_last_friend(LUZ); /* eva */
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REQUEST));
+	assert_false(
+	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key).requests_friendship);
+
+	cluster.nodes[EVA].settings.former = &(struct former_friend){.friend = cluster.nodes[EVA].friends[0]};
+	cluster.nodes[EVA].settings.former_count = 1;
+	cluster.nodes[EVA].friends[0] = cluster.nodes[EVA].friends[1]; /* ana, in place of luz */
+	remove_last_friend(EVA);
+	cluster.nodes[EVA].settings.former_count = 0;
+	cluster_add_friend(EVA, LUZ);
+	cluster_configure(EVA);
+	cluster_wait(60);
+	expect_warning(LUZ, FINDING_FRIEND_REQUEST, EVA);
+
+	remove_last_friend(ANA); /* paz, who has no other friend */
+	assert_null(cluster_warning(ANA, FINDING_UNKNOWN_PEER));
+}
+
+static void a_card_with_another_vpn_address_than_the_friends_file_is_shown(void **state)
+{
+	struct address *address = &cluster.nodes[EVA].settings.vpn.address;
+
+	(void)state;
+	address->bytes[3] = 99;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(
+	        address_compare(&expect_warning(LUZ, FINDING_FRIEND_ADDRESS_CHANGED, EVA)->address, address),
+	        0);
+}
+
+static void a_single_path_to_the_publishers_is_named(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	luz->settings.friend_count = 0;
+	cluster_add_friend(LUZ, EVA);
+	cluster_configure(LUZ);
+	cluster_run(60);
+	expect_warning(LUZ, FINDING_SINGLE_PATH_TO_PUBLISHERS, EVA);
+}
+
+static void a_publisher_that_is_silent_is_named(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = true;
+	cluster_run(400);
+	expect_warning(LUZ, FINDING_NS_FAULTY, ANA);
+}
+
+static enum job failing_job;
+
+static void fail_job(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == failing_job)
+		job_result_fail(result, JOB_ERROR_FAILED, text_reason("why"));
+}
+
+static enum failure resolver_failure;
+
+static void fail_resolver(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_DELEGATION && resolver_failure != FAILURE_NONE)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(resolver_failure));
+}
+
+static void a_dead_resolver_is_a_warning_also_without_a_pool(void **state)
+{
+	(void)state;
+	cluster.tamper = fail_resolver;
+	resolver_failure = FAILURE_NO_SYSTEM_RESOLVER;
+	cluster.nodes[EVA].settings.pool_count = 0;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_warnings(EVA, "resolver_down no-system-resolver");
+	resolver_failure = FAILURE_NO_CONFIGURED_RESOLVER;
+	assert_warnings(EVA, "resolver_down no-configured-resolver");
+	resolver_failure = FAILURE_NONE;
+	assert_warnings(EVA, "");
+}
+
+static void an_offline_home_reports_only_that(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster.tamper = fail_resolver;
+	resolver_failure = FAILURE_NO_SYSTEM_RESOLVER;
+	cluster_run(120);
+	assert_diagnosis("offline luz.test");
+	assert_warnings(LUZ, "");
+}
+
+static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
+{
+	struct settings *luz = &cluster.nodes[LUZ].settings;
+
+	(void)state;
+	cluster.tamper = fail_job;
+	failing_job = JOB_DELEGATION;
+	assert_warnings(EVA, "");
+	assert_warnings(EVA, "pending/resolver why");
+	failing_job = JOB_MTA_PROBE;
+	assert_warnings(EVA, "pending/relay_mta why");
+	failing_job = JOB_RELAY_ROSTER;
+	assert_warnings(LUZ, "state_not_writable/roster why");
+	failing_job = JOB_ALERT;
+	snprintf(luz->alert_to, sizeof luz->alert_to, "luz@far.test");
+	cluster_configure(LUZ);
+	assert_warnings(LUZ, "alert_not_sent why");
+	luz->alert_to[0] = '\0';
+	luz->public_source = ADDRESS_BY_NAME;
+	luz->public_host = (struct domain_name){"dyn.test"};
+	failing_job = JOB_HOST_LOOKUP;
+	cluster_configure(LUZ);
+	assert_warnings(LUZ, "public_host_unresolved dyn.test why");
+}
+
+static void find_faults(enum node_index node, struct job_result *result)
+{
+	static const struct queue_stats stuck = {.domain = "luz.test", .count = 3, .reason.text = "451 No"};
+	static const struct mx_record record = {10, "mail.new.test"};
+	struct mx_answer here = {.domain = "new.test", .record_count = 1};
+
+	(void)node;
+	if (result->type == JOB_HOME_QUEUE) {
+		result->queue.outbound = array_copy(&stuck, 1, sizeof stuck);
+		result->queue.outbound_count = 1;
+	} else if (result->type == JOB_MX_LOOKUP) {
+		result->mx.answers->is_served_only_here = true;
+	} else if (result->type == JOB_MX_HERE) {
+		here.records = array_copy(&record, 1, sizeof record);
+		result->mx = (struct mx_result){array_copy(&here, 1, sizeof here), 1};
+	}
+}
+
+static void what_jobs_find_about_a_domain_names_it(void **state)
+{
+	(void)state;
+	cluster.tamper = find_faults;
+	/* Deferred outbound mail is not a warning, because luz uses no exit. */
+	assert_warnings(LUZ, "dns_self_hosted_only luz.test");
+	core_report_deferred(cluster.nodes[EVA].core, cluster.now, "new.test");
+	assert_warnings(EVA, "domain_unclaimed new.test");
+}
+
+static void settings_that_stop_a_relays_work_are_warnings(void **state)
+{
+	struct settings *paz = &cluster.nodes[PAZ].settings;
+
+	(void)state;
+	paz->friend_count = paz->ingress.pin_count = 0;
+	paz->observe = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_role; observe_mode");
+	paz->observe = false;
+	paz->relay = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_role/no_domains; no_tls_key");
+	paz->drain = true;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "no_friends; no_tls_key; draining");
+	paz->relay = false;
+	cluster_configure(PAZ);
+	assert_warnings(PAZ, "leaving");
+	assert_int_equal(cluster_view(PAZ).health.cause->code, FINDING_LEAVING);
+}
+
+static void held_mail_is_not_resolved_by_the_relays_silence(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued = (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_HELD};
+	cluster_raise_alert(LUZ, FINDING_MESSAGES_ON_HOLD);
+	eva->is_offline = true;
+	assert_false(cluster_resolves(LUZ, FINDING_MESSAGES_ON_HOLD));
+	eva->is_offline = false;
+	eva->queued.count = 0;
+	assert_true(cluster_resolves(LUZ, FINDING_MESSAGES_ON_HOLD));
+}
+
+static void a_closed_port_is_not_resolved_by_the_publishers_silence(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].stranger_seen_by = 1U << ANA;
+	cluster_raise_alert(EVA, FINDING_PORT25_UNREACHABLE);
+	cluster.nodes[ANA].is_offline = true;
+	assert_false(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
+	cluster.nodes[ANA].is_offline = false;
+	cluster.nodes[EVA].stranger_seen_by = 0;
+	assert_true(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
+}
+
+static void mail_for_a_domain_that_an_old_backup_lacks_is_alerted(void **state)
+{
+	static struct domain_name older = {"older.test"};
+
+	(void)state;
+	cluster.nodes[EVA].queued =
+	        (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_REPLY};
+	cluster.nodes[LUZ].settings.domains = &older;
+	cluster_raise_alert(LUZ, FINDING_DOMAIN_UNCLAIMED);
+	assert_string_equal(expect_warning(LUZ, FINDING_DOMAIN_UNCLAIMED, EVA)->domain, "luz.test");
+}
+
+static void a_relays_report_is_passed_on_with_all_its_details(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued = (struct queue_stats){.domain = "luz.test", .count = 2, .deferral = DEFERRAL_HELD};
+	cluster_run(60);
+	assert_warnings(LUZ, "messages_on_hold eva luz.test");
+	eva->queued.deferral = DEFERRAL_REPLY;
+	eva->queued.reply_code = 451;
+	eva->queued.reason = text_reason("451 No");
+	cluster_run(60);
+	assert_warnings(LUZ, "mta_defers/reported eva luz.test 451 No");
+	eva->home_status = HOME_TEMPFAIL;
+	cluster_run(120);
+	assert_warnings(LUZ, "home_unreachable/replied eva 451 No");
+	assert_warnings(EVA, "friend_home_down luz");
+	cluster.nodes[ANA].home_status = HOME_TEMPFAIL;
+	cluster_run(120);
+	assert_diagnosis("home_unreachable/replied eva luz.test 451 No");
+}
+
+static bool is_parted_from_ana(void)
+{
+	cluster_configure(PAZ);
+	cluster_run(20);
+	return cluster_warning(PAZ, FINDING_FRIEND_BEHIND_NAT) != NULL;
+}
+
+static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void **state)
+{
+	struct settings *paz = &cluster.nodes[PAZ].settings, *ana = &cluster.nodes[ANA].settings;
+	const struct address public = paz->public4, none = {.length = 0};
+
+	(void)state;
+	ana->relay = ana->publish = false;
+	ana->public4 = paz->public4 = none;
+	paz->vpn_key.length = 32;
+	cluster_configure(ANA);
+	assert_false(is_parted_from_ana());
+	cluster.nodes[ANA].is_offline = true;
+	cluster_run(200);
+	assert_true(is_parted_from_ana());
+	paz->public4 = public;
+	assert_false(is_parted_from_ana());
+	paz->public4 = none;
+	cluster_restart(PAZ); /* now only the key line tells */
+	assert_false(is_parted_from_ana());
+	cluster.nodes[PAZ].friends[0].vpn_hosts.has_none = true;
+	assert_true(is_parted_from_ana());
+	paz->vpn_key.length = 0;
+	assert_false(is_parted_from_ana());
+}
+
+UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
+        CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
+        CLUSTER_TEST(facts_of_the_host_become_warnings),
+        CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
+        CLUSTER_TEST(an_unsafe_server_behind_the_relay_needs_action),
+        CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(no_finding_explains_its_own_cause),
+        CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
+        CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
+        CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
+        CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
+        CLUSTER_TEST(a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days),
+        CLUSTER_TEST(a_deleted_queue_that_seemed_empty_is_shown_for_a_day),
+        CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
+        CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
+        CLUSTER_TEST(a_friend_who_has_left_is_named),
+        CLUSTER_TEST(a_removed_friend_is_no_request_until_it_asks_anew),
+        CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
+        CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
+        CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
+        CLUSTER_TEST(a_publisher_that_is_silent_is_named),
+        CLUSTER_TEST(a_job_that_fails_is_a_warning_with_its_reason),
+        CLUSTER_TEST(an_offline_home_reports_only_that),
+        CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
+        CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
+        CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
+        CLUSTER_TEST(expiries_at_eight_relays_are_all_listed),
+        CLUSTER_TEST(held_mail_is_not_resolved_by_the_relays_silence),
+        CLUSTER_TEST(a_closed_port_is_not_resolved_by_the_publishers_silence),
+        CLUSTER_TEST(mail_for_a_domain_that_an_old_backup_lacks_is_alerted),
+        CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),
+        CLUSTER_TEST(nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address))

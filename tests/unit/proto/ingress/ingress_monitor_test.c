@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What luz makes of the reports of its ingress, in a working mesh (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "tests/unit/support/cluster.h"
+
+static struct node *const luz = &cluster.nodes[LUZ];
+static struct ingress_status *const report = &cluster.nodes[LUZ].ingress.report;
+
+/* Waits for the next report, checks the code of the diagnosis by its name, and returns the diagnosis. */
+static const struct finding *expect(const char *code)
+{
+	const struct finding *diagnosis;
+
+	cluster_wait(21);
+	diagnosis = &cluster_view(LUZ).domains[0].diagnosis;
+	cluster_assert_finding(diagnosis, code);
+	return diagnosis;
+}
+
+static void the_last_report_of_a_killed_ingress_is_not_believed(void **state)
+{
+	(void)state;
+	luz->ingress.has_listener = false;
+	expect("ingress_down");
+	luz->ingress.has_listener = true;
+	expect("ok");
+	luz->ingress_report_age_s = 3 * INGRESS_STATUS_INTERVAL_S;
+	expect("ingress_down");
+	luz->ingress_report_age_s = -3 * INGRESS_STATUS_INTERVAL_S;
+	expect("ingress_down");
+}
+
+static void another_program_at_the_port_is_no_ingress(void **state)
+{
+	(void)state;
+	report->is_listening = false;
+	snprintf(report->listen_reason.text, REASON_SIZE, "Address already in use");
+	assert_string_equal(expect("ingress_down")->reason.text, "Address already in use");
+}
+
+static unsigned flushes;
+
+static void count_flushes(enum node_index node, struct job_result *result)
+{
+	flushes += node == EVA && result->type == JOB_FLUSH;
+}
+
+/* Returns true if eva flushes her queue within that time. */
+static bool is_flushed_within(unsigned seconds)
+{
+	flushes = 0;
+	cluster.tamper = count_flushes;
+	cluster_wait(seconds);
+	return flushes > 0;
+}
+
+/* SPEC 9.12 */
+static void relays_retry_when_the_ingress_is_back_from_a_rescue(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].queued.count = 1;
+	report->is_listening = false;
+	report->listen_reason = failure_reason(FAILURE_RESCUE_RUNS);
+	assert_int_equal(expect("ingress_down")->reason.failure, FAILURE_RESCUE_RUNS);
+	cluster_wait(120);
+	assert_false(is_flushed_within(60));
+	report->is_listening = true;
+	report->listen_reason = NO_REASON;
+	assert_true(is_flushed_within(10));
+	assert_false(is_flushed_within(120));
+}
+
+/* SPEC 9.12 */
+static void mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning(void **state)
+{
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	queued->count = 1;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 451;
+	queued->reason = text_reason("451 4.3.2 Kept in the queue during meshctl rescue");
+	assert_true(is_flushed_within(120));
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	queued->reason = text_reason("451 4.3.2 Greylisted");
+	cluster_wait(120);
+	assert_false(is_flushed_within(120));
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
+static void only_a_server_that_accepts_postmaster_is_green(void **state)
+{
+	(void)state;
+	report->server = SERVER_STATE_UNKNOWN;
+	expect("pending");
+	report->server = SERVER_STATE_DOWN;
+	expect("mta_down");
+	report->server = SERVER_STATE_NO_POSTMASTER;
+	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
+	report->server = SERVER_STATE_OK;
+	report->visibility = CLIENT_NO_RULE;
+	expect("ingress_down/no_rule");
+	report->visibility = CLIENT_REWRITTEN;
+	expect("client_rewritten");
+	report->visibility = CLIENT_PROXIED;
+	expect("client_hidden_by_proxy");
+	report->visibility = CLIENT_BLOCKED;
+	expect("client_blocked");
+	report->visibility = CLIENT_VISIBLE;
+	report->domains =
+	        (struct surveyed_domain[]){{{"art.test"}, .is_rejected = true}, {.domain = {"luz.test"}}};
+	report->domain_count = 1;
+	expect("pending");
+	report->domain_count = 2;
+	expect("ok");
+	report->domains[1].is_rejected = true;
+	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
+}
+
+static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state)
+{
+	(void)state;
+	luz->mta_is_down = true;
+	cluster_run(20);
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
+	luz->settings.relay = true;
+	cluster_configure(LUZ);
+	cluster_wait(1);
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
+}
+
+static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
+{
+	(void)state;
+	report->visibility = CLIENT_HIDDEN;
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
+	assert_null(cluster_warning(LUZ, FINDING_OPEN_RELAY));
+	report->open_relay = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 5}};
+	expect("ok");
+	assert_int_equal(cluster_warning(LUZ, FINDING_OPEN_RELAY)->address.bytes[3], 5);
+	report->visibility = CLIENT_REMOTE;
+	expect("ok");
+	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
+}
+
+static void the_messages_of_a_relay_are_summed_over_the_days(void **state)
+{
+	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
+	        {.day = 2, .messages = 5}}; /* the last has own_relay_key */
+	const uint8_t *ana = cluster.nodes[ANA].person.key;
+
+	(void)state;
+	memcpy(counts[0].key, ana, KEY_SIZE);
+	memcpy(counts[1].key, ana, KEY_SIZE);
+	report->counts = counts;
+	report->count_count = 3;
+	expect("ok");
+	assert_int_equal(core_view_member(luz->core, luz->person.key).delivered_messages, 5);
+	assert_int_equal(core_view_member(luz->core, ana).delivered_messages, 7);
+	assert_int_equal(core_view_member(luz->core, cluster.nodes[EVA].person.key).delivered_messages, 0);
+}
+
+static bool publisher_takes_luz_for_ipv4_only(void)
+{
+	return core_view_member(cluster.nodes[ANA].core, luz->person.key).card->is_ipv4_only;
+}
+
+static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **state)
+{
+	(void)state;
+	assert_false(publisher_takes_luz_for_ipv4_only());
+	report->accepts_ipv6 = false;
+	expect("ok");
+	assert_true(publisher_takes_luz_for_ipv4_only());
+	luz->ingress.has_listener = false;
+	expect("ingress_down");
+	assert_true(publisher_takes_luz_for_ipv4_only());
+}
+
+static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void **state)
+{
+	struct settings settings = {.domain_count = 0};
+	struct context ctx = {.now = {1, 1000000}, .key = {7}, .settings = &settings};
+	struct relay_count count = {.messages = 3};
+	struct job_result result = {.ingress = {.has_listener = true,
+	                                    .report = {.is_listening = true,
+	                                            .server = SERVER_STATE_OK,
+	                                            .counts = &count,
+	                                            .count_count = 1}}};
+	struct ingress_monitor monitor = {.is_known = false};
+
+	(void)state;
+	for (int64_t offset_s = -121; offset_s <= 121; offset_s++) {
+		bool is_fresh = offset_s >= -120 && offset_s <= 120;
+
+		result.ingress.report.time_s = 1000 + offset_s;
+		assert_int_equal(ingress_monitor_on_result(&monitor, &ctx, &result), is_fresh);
+		assert_int_equal(ingress_monitor_takes_mail(&monitor), is_fresh);
+	}
+	result.ingress.report.time_s = 1000;
+	for (enum server_state server = 0; server < SERVER_STATES; server++) {
+		result.ingress.report.server = server;
+		assert_int_equal(
+		        ingress_monitor_on_result(&monitor, &ctx, &result), server == SERVER_STATE_OK);
+		assert_int_equal(ingress_monitor_takes_mail(&monitor),
+		        server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN);
+	}
+	result.ingress.report.server = SERVER_STATE_OK;
+	result.ingress.report.visibility = CLIENT_NO_RULE;
+	assert_false(
+	        ingress_monitor_on_result(&monitor, &ctx, &result) || ingress_monitor_takes_mail(&monitor));
+	ingress_monitor_on_result(&monitor, &ctx, &(struct job_result){.reason.text = "why"});
+	assert_true(reason_is_set(&monitor.reason) && ingress_monitor_count(&monitor, ctx.key) == 3);
+	ingress_monitor_fini(&monitor);
+}
+
+UNIT_MAIN(CLUSTER_TEST(the_last_report_of_a_killed_ingress_is_not_believed),
+        CLUSTER_TEST(another_program_at_the_port_is_no_ingress),
+        CLUSTER_TEST(relays_retry_when_the_ingress_is_back_from_a_rescue),
+        CLUSTER_TEST(mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning),
+        CLUSTER_TEST(only_a_server_that_accepts_postmaster_is_green),
+        CLUSTER_TEST(a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does),
+        CLUSTER_TEST(a_server_that_does_not_see_the_client_is_a_warning),
+        CLUSTER_TEST(the_messages_of_a_relay_are_summed_over_the_days),
+        CLUSTER_TEST(the_card_says_ipv4_only_and_keeps_that_through_an_outage),
+        T(a_report_counts_within_two_minutes_and_its_numbers_outlast_it))

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/support/unit.h"
+
+#include "proto/ingress/kept_mail.h"
+
+enum { ANA_YESTERDAY, ANA, ROSA, COUNTS, NOW_S = 1800000000 };
+
+static struct relay_count counts[COUNTS];
+static struct ingress_status status;
+
+/* ana brings two messages, around midnight, and rosa one. The last comes at NOW_S. */
+static void bring_three(void)
+{
+	for (unsigned i = 0; i < COUNTS; i++)
+		counts[i] = (struct relay_count){.key = {i == ROSA ? 2 : 1}};
+	status = (struct ingress_status){.counts = counts, .count_count = COUNTS};
+	kept_mail_record(&status, &counts[ANA_YESTERDAY], NOW_S - 14400);
+	kept_mail_record(&status, &counts[ROSA], NOW_S - 7200);
+	kept_mail_record(&status, &counts[ANA], NOW_S);
+}
+
+static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
+{
+	(void)state;
+	bring_three();
+	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 86400), 2);
+	assert_int_equal(kept_mail_count(&status, counts[ROSA].key, NOW_S), 1);
+	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 86401), 0);
+	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S - 86401), 0);
+}
+
+static void a_pause_begins_a_new_run_for_all_relays(void **state)
+{
+	(void)state;
+	bring_three();
+	kept_mail_record(&status, &counts[ROSA], NOW_S + 7201);
+	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 7201), 0);
+	assert_int_equal(kept_mail_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
+}
+
+UNIT_MAIN(T(a_run_is_counted_for_each_relay_and_shown_for_a_day), T(a_pause_begins_a_new_run_for_all_relays))

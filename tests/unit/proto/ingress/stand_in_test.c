@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/ingress/stand_in.h"
+#include "proto/util/alloc.h"
+
+#define ENVELOPE(id, user)                                                                                   \
+	"XFORWARD IDENT=" id "\r\nMAIL FROM:<x@out.test>\r\nRCPT TO:<" user "@luz.test>\r\n"
+#define MESSAGE "DATA\r\nSubject: x\r\n.\r\n"
+
+static const uint8_t ana[KEY_SIZE] = {1}, rosa[KEY_SIZE] = {2};
+static const struct domain_name claimed = {"luz.test"};
+static const struct friend friends[] = {{.key = {1}, .endpoint.address = {ADDRESS_V4_BYTES, {10, 0, 0, 1}}},
+        {.key = {2}, .endpoint.address = {ADDRESS_V4_BYTES, {10, 0, 0, 2}}}};
+static const struct blocked blocked = {.key = {2}};
+static const struct settings settings = {.domains = &claimed,
+        .domain_count = 1,
+        .friends = friends,
+        .friend_count = 2,
+        .blocked = &blocked,
+        .blocked_count = 1};
+
+static struct stand_in stand_in;
+static char last_reply[400];
+static unsigned copy_count;
+
+static int set_up(void **state)
+{
+	(void)state;
+	stand_in_fini(&stand_in);
+	stand_in.settings = &settings;
+	copy_count = 0;
+	return 0;
+}
+
+/* Returns the code of the last reply. */
+static int feed(struct stand_in_session *session, int64_t now_ms, struct bytes input)
+{
+	struct stand_in_step step = {.is_closed = false};
+
+	while (input.length > 0 && !step.is_closed) {
+		step = stand_in_step(session, now_ms, &input);
+		copy_count += step.copy != NULL;
+		if (step.reply != NULL)
+			snprintf(last_reply, sizeof last_reply, "%s", step.reply);
+	}
+	return (int)strtol(last_reply, NULL, 10);
+}
+
+/* Runs a session of its own. Returns the code of the last reply. */
+static int say(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *commands)
+{
+	struct stand_in_session *session = stand_in_open(&stand_in, relay);
+	int code;
+
+	feed(session, now_ms, text_bytes("EHLO relay\r\n"));
+	code = feed(session, now_ms, text_bytes(commands));
+	stand_in_close(session);
+	return code;
+}
+
+/* SPEC 9.12 */
+static void each_relay_is_invited_twice_and_then_the_home_is_away(void **state)
+{
+	(void)state;
+	assert_int_equal(say(ana, 1000, "NOOP\r\n"), 250);
+	assert_int_equal(say(ana, 25999, "NOOP\r\n"), 250);
+	assert_int_equal(say(ana, 26000, "NOOP\r\n"), 421);
+	assert_int_equal(say(ana, 90000, "NOOP\r\n"), 250);
+	assert_int_equal(say(ana, 114999, "NOOP\r\n"), 250);
+	assert_int_equal(say(ana, 115000, "NOOP\r\n"), 421);
+	assert_int_equal(say(ana, 116000, "NOOP\r\n"), 421);
+	assert_int_equal(say(rosa, 116000, "NOOP\r\n"), 250);
+}
+
+/* SPEC 9.12 */
+static void live_mail_is_left_to_the_queue_and_no_canary_passes(void **state)
+{
+	(void)state;
+	assert_int_equal(say(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "luz")), 421);
+	assert_int_equal(
+	        say(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "mesh-canary") "DATA\r\n"), 421);
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "mesh-canary") "DATA\r\n"), 451);
+	assert_int_equal(say(ana, 0, "MAIL FROM:<>\r\nRCPT TO:<luz@other.test>\r\n"), 451);
+	assert_int_equal(copy_count, 0);
+}
+
+static void it_asks_for_queue_ids_and_announces_no_size(void **state)
+{
+	(void)state;
+	say(ana, 0, "");
+	assert_non_null(strstr(last_reply, "XFORWARD ADDR HELO IDENT\r\n"));
+	assert_null(strstr(last_reply, "SIZE"));
+}
+
+static void a_queue_id_counts_only_with_its_relay_client_sender_and_recipient(void **state)
+{
+	(void)state;
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz") MESSAGE), 451);
+	assert_int_equal(copy_count, 1);
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz")), 451);
+	assert_int_equal(say(ana, 0, ENVELOPE("2", "luz")), 250);
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "pepe")), 250);
+	assert_int_equal(say(rosa, 0, ENVELOPE("1", "luz")), 250);
+	assert_int_equal(say(ana, 0, ENVELOPE("1 ADDR=203.0.113.7", "luz")), 250);
+	assert_int_equal(say(ana, 0, "XFORWARD IDENT=1\r\nMAIL FROM:<>\r\nRCPT TO:<luz@luz.test>\r\n"), 250);
+}
+
+static void without_an_id_a_message_is_known_by_its_content(void **state)
+{
+	(void)state;
+	say(ana, 0, ENVELOPE("[UNAVAILABLE]", "luz") MESSAGE ENVELOPE("", "luz") MESSAGE);
+	assert_int_equal(copy_count, 1);
+	say(ana, 0,
+	        ENVELOPE("[UNAVAILABLE]", "luz") "DATA\r\nSubject: y\r\n.\r\n" ENVELOPE("", "pepe") MESSAGE);
+	assert_int_equal(copy_count, 3);
+}
+
+static void an_interrupted_message_is_asked_for_again(void **state)
+{
+	(void)state;
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz") "DATA\r\nSubject: x\r\n"), 354);
+	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz")), 250);
+	assert_int_equal(copy_count, 0);
+}
+
+static void a_message_above_the_limit_is_not_copied_in_part(void **state)
+{
+	enum { MIB = 1024 * 1024 };
+	struct stand_in_session *session = stand_in_open(&stand_in, ana);
+	uint8_t *text = memset(allocate(MIB, 1), 'x', MIB);
+
+	(void)state;
+	feed(session, 0, text_bytes("EHLO relay\r\n" ENVELOPE("1", "luz") "DATA\r\n"));
+	for (unsigned i = 0; i < COPY_SIZE_MAX / MIB; i++)
+		feed(session, 0, bytes_of(text, MIB));
+	assert_int_equal(feed(session, 0, text_bytes("\r\n.\r\n")), 451);
+	assert_int_equal(copy_count, 0);
+	feed(session, 0, text_bytes(ENVELOPE("1", "luz") MESSAGE));
+	assert_int_equal(copy_count, 1);
+	stand_in_close(session);
+	free(text);
+}
+
+static void a_friend_is_found_by_address_unless_it_is_blocked(void **state)
+{
+	(void)state;
+	assert_ptr_equal(stand_in_find_friend(&settings, &friends[0].endpoint.address), &friends[0]);
+	assert_null(stand_in_find_friend(&settings, &friends[1].endpoint.address));
+	assert_null(stand_in_find_friend(&settings, &(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 3}}));
+}
+
+UNIT_MAIN(cmocka_unit_test_setup(each_relay_is_invited_twice_and_then_the_home_is_away, set_up),
+        cmocka_unit_test_setup(live_mail_is_left_to_the_queue_and_no_canary_passes, set_up),
+        cmocka_unit_test_setup(it_asks_for_queue_ids_and_announces_no_size, set_up),
+        cmocka_unit_test_setup(a_queue_id_counts_only_with_its_relay_client_sender_and_recipient, set_up),
+        cmocka_unit_test_setup(without_an_id_a_message_is_known_by_its_content, set_up),
+        cmocka_unit_test_setup(an_interrupted_message_is_asked_for_again, set_up),
+        cmocka_unit_test_setup(a_message_above_the_limit_is_not_copied_in_part, set_up),
+        cmocka_unit_test_setup(a_friend_is_found_by_address_unless_it_is_blocked, set_up))

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What becomes of a recipient or a message, given the reply of the home's server.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/ingress/verdict.h"
+
+enum { HOUR_MS = 3600000 };
+
+static const uint8_t relay[KEY_SIZE] = {1};
+static const struct envelope queued = {.recipient = "luz@luz.test", .domain = "luz.test"};
+static const struct envelope live = {
+        .recipient = "luz@luz.test", .domain = "luz.test", .origin.is_live = true};
+static const struct exchange_result refusal = {.step = STEP_RCPT, .code = 554};
+static const struct exchange_result unknown_user = {.step = STEP_RCPT, .code = 550, .is_unknown_user = true};
+static const struct exchange_result deferral = {.step = STEP_RCPT, .code = 451};
+static const struct exchange_result no_connection = {.step = STEP_GREETING};
+static struct deferrals deferrals;
+
+static enum outcome outcome_of(const struct envelope *envelope, const struct exchange_result *result,
+        bool saw_true_client, enum postmaster postmaster)
+{
+	const struct verdict_facts facts = {relay, envelope, result, saw_true_client, postmaster};
+
+	return verdict_after_reply(&deferrals, 0, &facts).outcome;
+}
+
+static enum outcome deferred_at(int64_t hour, const struct envelope *envelope, enum postmaster postmaster)
+{
+	const struct verdict_facts facts = {relay, envelope, &deferral, true, postmaster};
+
+	return verdict_after_reply(&deferrals, hour * HOUR_MS, &facts).outcome;
+}
+
+/* SPEC 9.6 */
+static void no_queued_message_bounces(void **state)
+{
+	(void)state;
+	assert_int_equal(outcome_of(&queued, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&queued, &unknown_user, true, POSTMASTER_UNKNOWN), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&queued, &refusal, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
+}
+
+/* SPEC 9.6 */
+static void a_refusal_is_final_only_if_it_would_have_been_given_directly(void **state)
+{
+	(void)state;
+	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_UNKNOWN), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &unknown_user, false, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &refusal, false, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	assert_int_equal(outcome_of(&live, &unknown_user, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
+}
+
+static void a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted(void **state)
+{
+	(void)state;
+	for (int64_t hour = 1; hour <= 30; hour++) {
+		assert_int_equal(deferred_at(hour, &live, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+		assert_int_equal(deferred_at(hour, &queued, POSTMASTER_UNKNOWN), OUTCOME_DEFERRED);
+	}
+	assert_int_equal(deferrals.count, 0);
+	for (int64_t hour = 31; hour < 31 + 24; hour++)
+		assert_int_equal(deferred_at(hour, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+	assert_int_equal(deferred_at(31 + 24, &queued, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
+	deferrals_fini(&deferrals);
+}
+
+static void the_day_starts_anew_after_an_outage(void **state)
+{
+	(void)state;
+	deferred_at(1, &queued, POSTMASTER_ACCEPTED);
+	assert_int_equal(deferred_at(49, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+	deferrals_fini(&deferrals);
+}
+
+static void expect_own(struct verdict verdict, enum outcome outcome, enum answer answer)
+{
+	assert_int_equal(verdict.outcome, outcome);
+	assert_int_equal(verdict_own_answer(verdict), answer);
+}
+
+static struct verdict before_recipient(struct envelope envelope, const char *sender, const char *recipient)
+{
+	strcpy(envelope.sender, sender);
+	strcpy(envelope.recipient, recipient);
+	return verdict_before_recipient(&envelope);
+}
+
+/* SPEC 9.6 */
+static void queued_loops_and_unsafe_addresses_are_quarantined(void **state)
+{
+	(void)state;
+	expect_own(verdict_before_message(&queued, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1),
+	        OUTCOME_DELIVERED, ANSWER_OK);
+	expect_own(
+	        verdict_before_message(&queued, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(verdict_before_message(&queued, 0, PASSES_BEFORE_LOOP), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(verdict_before_recipient(&queued), OUTCOME_DELIVERED, ANSWER_OK);
+	expect_own(before_recipient(queued, "", "a%b@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_own(before_recipient(queued, "\177", "a@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+}
+
+/* SPEC 9.6 */
+static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **state)
+{
+	(void)state;
+	expect_own(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
+	        ANSWER_TOO_LARGE);
+	expect_own(verdict_before_message(&live, 0, PASSES_BEFORE_LOOP), OUTCOME_DEFERRED, ANSWER_LOOP);
+	expect_own(before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
+	expect_own(before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
+	expect_own(before_recipient(live, "", "a%b@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
+	expect_own(before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
+}
+
+static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void **state)
+{
+	const struct exchange_result banned = {.step = STEP_GREETING, .code = 554};
+
+	(void)state;
+	assert_true(verdict_needs_postmaster(&refusal) && verdict_needs_postmaster(&no_connection));
+	assert_false(verdict_needs_postmaster(&deferral));
+	assert_int_equal(verdict_on_postmaster(&refusal, &unknown_user), POSTMASTER_REFUSED);
+	assert_int_equal(verdict_on_postmaster(&banned, &banned), POSTMASTER_REFUSED);
+	assert_int_equal(verdict_on_postmaster(&refusal, &banned), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&refusal, &no_connection), POSTMASTER_UNKNOWN);
+}
+
+/* SPEC 9.6 */
+static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void **state)
+{
+	const struct exchange_result slow = {.step = STEP_GREETING, .is_silent = true};
+	const struct exchange_result hung_up = {.step = STEP_RCPT};
+
+	(void)state;
+	assert_int_equal(verdict_on_postmaster(&no_connection, &no_connection), POSTMASTER_UNREACHABLE);
+	assert_int_equal(verdict_on_postmaster(&no_connection, &deferral), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&no_connection, &slow), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&slow, &no_connection), POSTMASTER_UNKNOWN);
+	assert_int_equal(verdict_on_postmaster(&hung_up, &no_connection), POSTMASTER_UNKNOWN);
+}
+
+UNIT_MAIN(T(no_queued_message_bounces), T(a_refusal_is_final_only_if_it_would_have_been_given_directly),
+        T(a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted),
+        T(the_day_starts_anew_after_an_outage), T(queued_loops_and_unsafe_addresses_are_quarantined),
+        T(a_waiting_sender_is_told_what_the_ingress_will_not_pass_on),
+        T(a_refusal_of_the_probes_address_says_nothing_about_postmaster),
+        T(a_server_is_down_only_if_neither_client_nor_probe_can_connect))

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The end of a friendship (SPEC 7.6): between whole cores (cluster.h), where eva is a relay of luz.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/health/alerts.h"
+#include "tests/unit/support/cluster.h"
+
+enum { DAY_S = 86400, CLOSING_S = 15 * 60 }; /* until a closed route is gone, and the other side has asked */
+
+static struct former_friend former[NODES];
+
+static const uint8_t *key_of(enum node_index node)
+{
+	return cluster.nodes[node].person.key;
+}
+
+/* Does what `meshctl friend remove` does to the files. */
+static void remove_friend(enum node_index index, enum node_index friend)
+{
+	struct node *node = &cluster.nodes[index];
+	struct friend *entry = node->friends;
+
+	while (memcmp(entry->key, key_of(friend), KEY_SIZE) != 0)
+		entry++;
+	former[index] = (struct former_friend){.friend = *entry, .removed_s = cluster.now.wall_ms / 1000};
+	*entry = node->friends[--node->settings.friend_count];
+	node->settings.former = &former[index];
+	node->settings.former_count = 1;
+	cluster_configure(index);
+}
+
+static void add_again(enum node_index node, enum node_index friend)
+{
+	cluster.nodes[node].settings.former_count = 0;
+	cluster_add_friend(node, friend);
+	cluster_configure(node);
+}
+
+static bool is_over(enum node_index node, enum node_index other)
+{
+	return core_parting_is_over(cluster.nodes[node].core, key_of(other));
+}
+
+static bool luz_admits(enum node_index relay)
+{
+	const struct node *luz = &cluster.nodes[LUZ];
+
+	for (unsigned i = 0; i < luz->roster_count; i++) {
+		if (memcmp(luz->roster[i].key, key_of(relay), KEY_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+static enum route_state route_at(enum node_index node)
+{
+	struct route_view *routes;
+	enum route_state state =
+	        core_view_routes(cluster.nodes[node].core, &routes) > 0 ? routes[0].state : ROUTE_DELETED;
+
+	free(routes);
+	return state;
+}
+
+/* So that no news of luz reaches eva by gossip. */
+static int setup_without_common_friend(void **state)
+{
+	cluster_setup_stopped(state);
+	cluster.nodes[EVA].settings.friend_count = cluster.nodes[ANA].settings.friend_count = 0;
+	cluster_add_friend(EVA, LUZ);
+	cluster_add_friend(ANA, LUZ);
+	cluster_add_friend(ANA, PAZ);
+	cluster_start();
+	cluster.nodes[EVA].queued.count = 3;
+	cluster_run(5);
+	return 0;
+}
+
+#define PAIR_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_common_friend, cluster_teardown)
+
+static void assert_only_queued_mail_passes(void)
+{
+	assert_int_equal(route_at(EVA), ROUTE_EXPIRED);
+	assert_true(luz_admits(EVA));
+	assert_false(is_over(LUZ, EVA));
+	assert_false(is_over(EVA, LUZ));
+}
+
+static void empty_the_queue(void)
+{
+	cluster.nodes[EVA].queued.count = 0;
+	cluster_wait(CLOSING_S);
+	assert_int_equal(route_at(EVA), ROUTE_DELETED);
+	assert_false(luz_admits(EVA));
+}
+
+static void the_link_stays_until_the_queue_is_empty(void **state)
+{
+	(void)state;
+	remove_friend(LUZ, EVA);
+	remove_friend(EVA, LUZ);
+	assert_only_queued_mail_passes();
+	cluster_wait(CLOSING_S);
+	assert_only_queued_mail_passes();
+	assert_null(cluster_warning(EVA, FINDING_FORMER_FRIEND_AWAY));
+	empty_the_queue();
+	assert_true(is_over(LUZ, EVA));
+	assert_true(is_over(EVA, LUZ));
+	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
+}
+
+static void the_home_alone_ends_it(void **state)
+{
+	(void)state;
+	remove_friend(LUZ, EVA);
+	cluster_wait(60);
+	assert_only_queued_mail_passes();
+	assert_non_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
+	empty_the_queue();
+	assert_true(is_over(LUZ, EVA));
+
+	/* luz has dropped the link by now. */
+	cluster.nodes[LUZ].is_offline = true;
+	remove_friend(EVA, LUZ);
+	assert_true(is_over(EVA, LUZ));
+	assert_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
+}
+
+static void the_relay_alone_ends_it(void **state)
+{
+	(void)state;
+	remove_friend(EVA, LUZ);
+	cluster_wait(60);
+	assert_only_queued_mail_passes();
+	assert_non_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US));
+	assert_int_equal(cluster_view(LUZ).relay_count, 1);
+	empty_the_queue();
+	assert_true(is_over(EVA, LUZ));
+	remove_friend(LUZ, EVA);
+	assert_true(is_over(LUZ, EVA));
+}
+
+static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
+{
+	(void)state;
+	remove_friend(LUZ, EVA);
+	remove_friend(EVA, LUZ);
+	cluster_wait(1);
+	cluster.nodes[LUZ].is_offline = true;
+	cluster.nodes[EVA].queued.count = 0;
+	cluster_wait(CLOSING_S);
+	assert_int_equal(route_at(EVA), ROUTE_DELETED);
+	assert_false(is_over(EVA, LUZ));
+	cluster.nodes[LUZ].is_offline = false;
+	for (unsigned waited_s = 0; waited_s < 150 && luz_admits(EVA); waited_s++)
+		cluster_wait(1);
+	assert_false(luz_admits(EVA));
+	assert_false(is_over(EVA, LUZ)); /* she cannot know yet that her FAREWELL has arrived */
+	cluster_wait(30);
+	assert_true(is_over(EVA, LUZ));
+	assert_true(is_over(LUZ, EVA));
+}
+
+static void silence_is_no_farewell_but_16_days_are(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].is_offline = true;
+	remove_friend(LUZ, EVA);
+	cluster.now.wall_ms += (INT64_C(16) * DAY_S - 300) * 1000;
+	cluster_wait(200);
+	assert_false(is_over(LUZ, EVA));
+	cluster_wait(200);
+	assert_true(is_over(LUZ, EVA));
+}
+
+static void one_who_has_carried_no_mail_is_gone_at_once(void **state)
+{
+	(void)state;
+	remove_friend(PAZ, ANA); /* who may have mail of paz */
+	assert_false(is_over(PAZ, ANA));
+	cluster_add_friend(LUZ, PAZ);
+	cluster_configure(LUZ);
+	cluster_wait(5);
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US)); /* paz has never been her friend */
+	remove_friend(LUZ, PAZ);
+	assert_true(is_over(LUZ, PAZ));
+}
+
+static void a_former_friend_is_no_stranger_for_having_dialled_too_early(void **state)
+{
+	(void)state;
+	cluster_add_friend(PAZ, LUZ);
+	cluster_configure(PAZ);
+	cluster_wait(5);
+	cluster_add_friend(LUZ, PAZ);
+	cluster_configure(LUZ);
+	cluster_wait(5);
+	remove_friend(PAZ, LUZ);
+	remove_friend(ANA, PAZ);
+	cluster_wait(5);
+	remove_friend(LUZ, PAZ);
+	cluster.nodes[LUZ].settings.former_count = 0; /* no mail needs the line */
+	cluster_configure(LUZ);
+	cluster_wait(20);
+	assert_null(cluster_warning(LUZ, FINDING_UNKNOWN_PEER));
+}
+
+static void they_become_friends_again(void **state)
+{
+	(void)state;
+	remove_friend(LUZ, EVA);
+	remove_friend(EVA, LUZ);
+	empty_the_queue();
+	add_again(LUZ, EVA);
+	cluster_wait(40);
+	add_again(EVA, LUZ);
+	cluster_run(90);
+	assert_int_equal(route_at(EVA), ROUTE_ACTIVE);
+	assert_true(luz_admits(EVA));
+	assert_int_equal(cluster_view(LUZ).relay_count, 2);
+	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US));
+
+	/* The old FAREWELL no longer counts. */
+	remove_friend(LUZ, EVA);
+	cluster_wait(5);
+	assert_only_queued_mail_passes();
+}
+
+static void mail_that_cannot_be_delivered_follows_the_mx_only_on_request(void **state)
+{
+	(void)state;
+	remove_friend(EVA, LUZ);
+	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(CLOSING_S);
+	assert_int_equal(route_at(EVA), ROUTE_EXPIRED);
+	assert_int_equal(cluster_warning(EVA, FINDING_FORMER_FRIEND_AWAY)->count, 3);
+	assert_null(cluster_warning(EVA, FINDING_FRIEND_HOME_DOWN));
+	former[EVA].is_forwarded = true;
+	cluster_configure(EVA);
+	cluster_wait(1);
+	assert_int_equal(route_at(EVA), ROUTE_DELETED);
+}
+
+static void the_last_address_of_a_static_mx_is_marked(void **state)
+{
+	struct audited_host *host = &cluster.world.static_host;
+	struct static_record_view *records;
+
+	(void)state;
+	snprintf(cluster.world.mx[0].host, sizeof cluster.world.mx[0].host, "%s.luz.test",
+	        key16_text(key_of(LUZ)).text);
+	host->addresses[0] = cluster.nodes[EVA].settings.public4;
+	host->addresses[1] = cluster.nodes[ANA].settings.public4;
+	for (host->address_count = 1; host->address_count <= 2; host->address_count++) {
+		cluster_run(20);
+		assert_int_equal(core_view_static_records(cluster.nodes[LUZ].core, key_of(EVA), &records), 1);
+		assert_int_equal(address_compare(&records[0].address, &host->addresses[0]), 0);
+		assert_int_equal(records[0].is_needed, host->address_count == 1);
+		free(records);
+	}
+}
+
+/* luz - eva - ana, who publishes. SPEC 16.2 */
+static void expect_lost_path(enum node_index remover, enum node_index removed)
+{
+	cluster.nodes[LUZ].settings.friend_count = cluster.nodes[ANA].settings.friend_count = 0;
+	cluster_add_friend(LUZ, EVA);
+	cluster_add_friend(ANA, EVA);
+	snprintf(cluster.nodes[LUZ].settings.alert_command, ALERT_COMMAND_SIZE, "notify");
+	cluster_start();
+	assert_non_null(cluster_warning(LUZ, FINDING_SINGLE_PATH_TO_PUBLISHERS));
+	remove_friend(remover, removed);
+	cluster_wait(10);
+	assert_non_null(cluster_warning(LUZ, FINDING_NO_PATH_TO_PUBLISHERS));
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_FAILING);
+	assert_null(cluster_warning(EVA, FINDING_NO_PATH_TO_PUBLISHERS)); /* she has no domain */
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_RAISED], 0);
+	cluster_wait(ALERT_DELAY_S + ALERT_START_MS / 1000);
+	assert_int_not_equal(cluster.nodes[LUZ].events[EVENT_ALERT_RAISED], 0);
+	add_again(remover, removed);
+	cluster_wait(60);
+	assert_null(cluster_warning(LUZ, FINDING_NO_PATH_TO_PUBLISHERS));
+}
+
+static void the_only_link_removes_the_publisher(void **state)
+{
+	(void)state;
+	expect_lost_path(EVA, ANA);
+}
+
+static void the_publisher_removes_the_only_link(void **state)
+{
+	(void)state;
+	expect_lost_path(ANA, EVA);
+}
+
+UNIT_MAIN(PAIR_TEST(a_former_friend_is_no_stranger_for_having_dialled_too_early),
+        CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
+        PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(the_home_alone_ends_it),
+        PAIR_TEST(the_relay_alone_ends_it), PAIR_TEST(the_relay_keeps_the_link_until_the_home_has_heard_it),
+        PAIR_TEST(silence_is_no_farewell_but_16_days_are),
+        PAIR_TEST(one_who_has_carried_no_mail_is_gone_at_once), PAIR_TEST(they_become_friends_again),
+        PAIR_TEST(mail_that_cannot_be_delivered_follows_the_mx_only_on_request),
+        STOPPED_CLUSTER_TEST(the_only_link_removes_the_publisher),
+        STOPPED_CLUSTER_TEST(the_publisher_removes_the_only_link))

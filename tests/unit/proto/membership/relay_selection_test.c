@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The relays that ana selects among ten others.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/membership/relay_selection.h"
+#include "tests/unit/support/fixtures.h"
+
+enum { OTHERS = 10, DAY_MS = 24 * 3600 * 1000 };
+
+static struct person ana, others[OTHERS];
+static struct context ctx;
+static struct members members;
+static uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
+static unsigned selected_count;
+
+static int setup(void **state)
+{
+	(void)state;
+	person_init(&ana, 'a', "ana");
+	for (unsigned i = 0; i < OTHERS; i++)
+		person_init(&others[i], (char)('b' + i), "other");
+	persons_befriend(&ana, &others[0]);
+	persons_befriend(&ana, &others[1]);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	node_fini(&ctx, &members);
+	return 0;
+}
+
+static void start(void)
+{
+	struct settings settings = settings_of(&ana);
+
+	node_init(&ctx, &members, &ana, &settings);
+	for (unsigned i = 0; i < OTHERS; i++)
+		person_send_card(&others[i], 1, &members, &ctx);
+}
+
+static unsigned select_relays(bool include_self)
+{
+	selected_count = relays_select(&members, &ctx, include_self, selected);
+	return selected_count;
+}
+
+static bool is_selected(const struct person *person)
+{
+	struct bytes list = bytes_of(selected, selected_count * (size_t)KEY16_SIZE);
+
+	return sorted_set_contains(list, KEY16_SIZE, person->key, KEY16_SIZE);
+}
+
+/* SPEC 9.8 */
+static void only_mutual_friends_are_selected(void **state)
+{
+	(void)state;
+	others[1].friend_count = 0; /* ana names this one, but is not named in return */
+	for (unsigned i = 2; i < OTHERS; i++)
+		persons_befriend(&others[0], &others[i]);
+	start();
+	assert_int_equal(select_relays(false), 1);
+	assert_true(is_selected(&others[0]));
+	assert_int_equal(select_relays(true), 2);
+	assert_true(is_selected(&others[0]) && is_selected(&ana));
+}
+
+static void a_relay_that_was_absent_for_two_days_is_left_out(void **state)
+{
+	(void)state;
+	start();
+	ctx.now.mono_ms += INT64_C(2) * DAY_MS - 1;
+	assert_int_equal(select_relays(false), 2);
+	ctx.now.mono_ms++;
+	person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	assert_int_equal(select_relays(false), 1);
+	assert_true(is_selected(&others[1]));
+}
+
+static void another_sample_is_drawn_each_week(void **state)
+{
+	unsigned weeks[OTHERS] = {0};
+
+	(void)state;
+	for (unsigned i = 2; i < OTHERS; i++)
+		persons_befriend(&ana, &others[i]);
+	start();
+	for (unsigned week = 0; week < 30; week++) {
+		assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
+		for (unsigned i = 0; i < OTHERS; i++)
+			weeks[i] += is_selected(&others[i]);
+		ctx.now.wall_ms += INT64_C(7) * DAY_MS;
+	}
+	for (unsigned i = 0; i < OTHERS; i++)
+		assert_in_range(weeks[i], 15, 29);
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(a_relay_that_was_absent_for_two_days_is_left_out),
+        CASE(another_sample_is_drawn_each_week))

@@ -1,0 +1,634 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * A relay's milter between scripted packets of Postfix and a scripted ingress.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "proto/milter/session.h"
+
+#define FEED(packet) feed(bytes_of(packet, sizeof(packet))) /* with the NUL that ends its last text */
+
+#define OPENING                                                                                              \
+	"220 Hello\n250 Ok\n250 Ok\n250 Ok\n" /* the greeting, and replies to EHLO, XFORWARD and MAIL */
+
+static struct milter_session session;
+
+static struct scripted_home {
+	bool is_away, is_own, is_over_quota, is_linked;
+	const char *replies; /* one in each line; after the last, the link closes */
+	enum link_result send_result;
+	uint32_t size_limit;
+	unsigned connect_count;
+	int64_t timeout_ms;
+	char received[16384];
+	struct domain_name deferred; /* as last reported */
+} home;
+
+/* --- struct milter_io --- */
+
+/* luz.test and paz.test have different homes. Both have listed only "marta". */
+static bool find_route(void *context, const char *local_part, const char *domain, struct milter_route *out)
+{
+	(void)context;
+	*out = (struct milter_route){.next_hop.home.port = (uint16_t)domain[0],
+	        .next_hop.address = {ADDRESS_V4_BYTES, {home.is_own ? 127 : 10, 0, 0, 7}},
+	        .is_over_quota = home.is_over_quota,
+	        .size_limit = home.size_limit,
+	        .is_listed = strcmp(local_part, "marta") == 0};
+	return strcmp(domain, "luz.test") == 0 || strcmp(domain, "paz.test") == 0;
+}
+
+static void report_deferred(void *context, const char *domain)
+{
+	(void)context;
+	home.deferred = domain_name_of(text_bytes(domain));
+}
+
+static bool is_own_host(void *context, const struct address *client)
+{
+	(void)context;
+	return client->bytes[0] == 172;
+}
+
+static bool connect_home(void *context, const struct next_hop *next_hop)
+{
+	(void)context;
+	(void)next_hop;
+	assert_false(home.is_linked);
+	home.connect_count++;
+	home.is_linked = !home.is_away;
+	return home.is_linked;
+}
+
+static void set_timeout(void *context, int64_t timeout_ms)
+{
+	(void)context;
+	home.timeout_ms = timeout_ms;
+}
+
+static enum link_result send_to_home(void *context, struct bytes data)
+{
+	(void)context;
+	assert_true(home.is_linked && strlen(home.received) + data.length < sizeof home.received);
+	if (home.send_result == LINK_OK)
+		memcpy(home.received + strlen(home.received), data.data, data.length);
+	return home.send_result;
+}
+
+static enum link_result receive_from_home(void *context, struct smtp_reply *out)
+{
+	size_t length = strcspn(home.replies, "\n");
+
+	(void)context;
+	assert_true(home.is_linked);
+	if (length == 0)
+		return home.replies[0] == '\n' ? LINK_TIMEOUT : LINK_CLOSED;
+	smtp_reply_add_line(out, bytes_of(home.replies, length));
+	home.replies += length + 1;
+	return LINK_OK;
+}
+
+static void disconnect_home(void *context)
+{
+	(void)context;
+	home.is_linked = false;
+}
+
+/* --- Postfix --- */
+
+/* Returns the letter of the reply, with its text; "" if there is none. */
+static const char *feed(struct bytes packet)
+{
+	static struct milter_reply reply;
+
+	reply = milter_session_feed(&session, packet);
+	assert_true(
+	        reply.length == 0 || milter_packet_length(reply.data) == reply.length - MILTER_LENGTH_SIZE);
+	return (const char *)reply.data + MILTER_LENGTH_SIZE;
+}
+
+/* Begins a session and a transaction. An empty line in `replies` is silence; NULL: the home is away. */
+static void start(const char *replies)
+{
+	static const struct milter_io io = {NULL, find_route, report_deferred, is_own_host, connect_home,
+	        set_timeout, send_to_home, receive_from_home, disconnect_home};
+
+	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};
+	milter_session_init(&session, &io);
+	FEED("DC{daemon_name}\0ana.test");
+	FEED("Cmx.out.test\0"
+	     "4\0\31"
+	     "192.0.2.1");
+	FEED("Hmx.out.test");
+	FEED("M<x@out.test>");
+}
+
+/* `parsed` is the recipient as Postfix would route it. */
+static const char *rcpt_as(const char *path, const char *parsed)
+{
+	char packet[1024];
+
+	feed(bytes_of(
+	        packet, (size_t)snprintf(packet, sizeof packet, "DR{rcpt_addr}%c%s", '\0', parsed) + 1));
+	return feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "R%s", path) + 1));
+}
+
+static const char *rcpt(const char *address)
+{
+	return rcpt_as(address, address);
+}
+
+static const char *send_message(void)
+{
+	FEED("LSubject\0 x");
+	feed(text_bytes("N"));
+	feed(text_bytes("Bx\r\n"));
+	return feed(text_bytes("E"));
+}
+
+static void assert_begins(const char *reply, const char *start)
+{
+	assert_memory_equal(reply, start, strlen(start));
+}
+
+/* --- While the home is up --- */
+
+/* SPEC 8.9, 9.3 */
+static void an_accepted_message_is_discarded(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n250 Ok\n354 Go on\n250 Queued\n");
+	FEED("Ca\0"
+	     "6\0\31"
+	     "IPv6:2001:db8::1");
+	FEED("Ha+b=c");
+	FEED("DM{tls_version}\0TLSv1.3");
+	FEED("M<X@out.test>\0SIZE=9\0RET=FULL\0BODY=8BITMIME");
+	assert_string_equal(rcpt_as("<Marta@Luz.test>", "marta@luz.test"), "c");
+	assert_string_equal(rcpt("unlisted@luz.test"), "c");
+	assert_string_equal(send_message(), "d");
+	assert_string_equal(home.received,
+	        "EHLO ana.test\r\n"
+	        "XFORWARD SOURCE=LIVE PROTO=ESMTPS ADDR=2001:db8::1 HELO=a+2Bb+3Dc\r\n"
+	        "MAIL FROM:<X@out.test> SIZE=9 BODY=8BITMIME\r\n"
+	        "RCPT TO:<Marta@Luz.test>\r\n"
+	        "RCPT TO:<unlisted@luz.test>\r\n"
+	        "DATA\r\n"
+	        "Received: from a+b=c ([2001:db8::1])\r\n\tby ana.test with ESMTPS\r\n"
+	        "Subject: x\r\n\r\nx\r\n.\r\n");
+	assert_true(home.connect_count == 1 && !home.is_linked);
+}
+
+/* SPEC 8.9 */
+static void the_client_hears_each_verdict(void **state)
+{
+	(void)state;
+	start(OPENING "550 5.1.1 Who?\n450 4.2.0 Greylisted\n250 Ok\n354 Go on\n554 5.7.1 99% spam\n");
+	assert_string_equal(rcpt("a@luz.test"), "y550 5.1.1 Who?");
+	assert_string_equal(rcpt("marta@luz.test"), "y450 4.2.0 Greylisted");
+	assert_string_equal(rcpt("c@luz.test"), "c");
+	assert_string_equal(send_message(), "y554 5.7.1 99%% spam");
+}
+
+static void sloppy_addresses_reach_the_home(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n250 Ok\n");
+	FEED("M<Shop <x@out.test> >");
+	assert_string_equal(rcpt_as("<a@luz.test >", "a@luz.test"), "c");
+	assert_string_equal(rcpt_as("<B <b@luz.test.>>", "b@luz.test."), "c");
+	assert_string_equal(strstr(home.received, "MAIL"),
+	        "MAIL FROM:<Shop <x@out.test> >\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<b@luz.test>\r\n");
+}
+
+static void a_refused_data_command_is_the_verdict(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n452 4.3.1 Full\n");
+	rcpt("marta@luz.test");
+	assert_string_equal(send_message(), "y452 4.3.1 Full");
+	assert_null(strstr(home.received, "Subject"));
+}
+
+/* Postfix would take these for a fault of the milter. */
+static void a_reply_gets_a_status_code_of_its_own_class(void **state)
+{
+	(void)state;
+	start(OPENING "550 4.2.0 No\n450\n");
+	assert_string_equal(rcpt("a@luz.test"), "y550 5.0.0 4.2.0 No");
+	assert_string_equal(rcpt("a@luz.test"), "y450 4.0.0 ");
+}
+
+/* SPEC 8.12 */
+static void a_full_quota_stops_no_live_mail(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
+	home.is_over_quota = true;
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_string_equal(send_message(), "d");
+}
+
+static void no_content_ends_the_message(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
+	rcpt("marta@luz.test");
+	FEED("L.A\0 b\n.\n c");
+	feed(text_bytes("N"));
+	feed(text_bytes("B.\r\nx\r"));
+	feed(text_bytes("B\n"));
+	assert_string_equal(feed(text_bytes("E.")), "d");
+	assert_string_equal(strstr(home.received, "ESMTP\r\n"),
+	        "ESMTP\r\n..A: b\r\n..\r\n c\r\n\r\n..\r\nx\r\n..\r\n.\r\n");
+}
+
+static void an_aborted_message_gets_no_final_dot(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n");
+	rcpt("marta@luz.test");
+	feed(text_bytes("Bx\r\n"));
+	feed(text_bytes("A"));
+	assert_false(home.is_linked);
+	assert_begins(feed(text_bytes("E")), "y451");
+	assert_null(strstr(home.received, "\n.\r\n"));
+}
+
+/* --- While it is away --- */
+
+/* SPEC 8.9 */
+static void listed_recipients_are_queued_while_the_home_is_away(void **state)
+{
+	static const char *const homes[] = {NULL, "421 Down\n", OPENING "421 4.4.1 Down\n"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof homes / sizeof *homes; i++) {
+		start(homes[i]);
+		assert_begins(rcpt("unlisted@luz.test"), "y450 4.1.1");
+		assert_string_equal(rcpt_as("<MARTA@luz.test>", "marta@luz.test"), "c");
+		assert_string_equal(send_message(), "c");
+		assert_int_equal(home.connect_count, 1);
+	}
+}
+
+/* SPEC 8.12 */
+static void a_full_quota_stops_mail_from_being_queued(void **state)
+{
+	(void)state;
+	start(NULL);
+	home.is_over_quota = true;
+	assert_begins(rcpt("marta@luz.test"), "y452 4.2.2");
+	start(OPENING "250 Ok\n354 Go on\n421 Down\n");
+	home.is_over_quota = true;
+	rcpt("marta@luz.test");
+	assert_begins(send_message(), "y452 4.2.2");
+}
+
+static void a_message_is_queued_if_the_home_leaves_after_its_recipient(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n421 Down\n");
+	rcpt("unlisted@luz.test");
+	assert_string_equal(send_message(), "c");
+}
+
+/* SPEC 8.9 */
+static void a_home_goes_or_returns_between_two_recipients(void **state)
+{
+	(void)state;
+	start(NULL);
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	home = (struct scripted_home){.replies = OPENING "250 Ok\n"};
+	assert_begins(rcpt("unlisted@luz.test"), "y450 4.1.1");
+	assert_string_equal(send_message(), "c");
+	assert_int_equal(home.connect_count, 0);
+
+	start(OPENING "250 Ok\n421 Down\n");
+	assert_string_equal(rcpt("unlisted@luz.test"), "c");
+	assert_begins(rcpt("other@luz.test"), "y450 4.1.1");
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_string_equal(send_message(), "c");
+
+	start(OPENING "250 Ok\n");
+	assert_string_equal(rcpt("unlisted@luz.test"), "c");
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_begins(send_message(), "y451");
+}
+
+static void a_message_is_queued_if_the_link_is_too_slow_for_it(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n");
+	rcpt("marta@luz.test");
+	FEED("LFrom\0 x");
+	home.send_result = LINK_TIMEOUT;
+	assert_string_equal(send_message(), "c");
+}
+
+/* Returns the first reply that is not "c" to a message of 15 bytes. */
+static const char *offer(const char *replies, uint32_t space, struct bytes mail)
+{
+	const char *reply;
+
+	start(replies);
+	home.size_limit = MILTER_SIZE_MARGIN + space;
+	feed(mail);
+	reply = rcpt("marta@luz.test");
+	return strcmp(reply, "c") == 0 ? send_message() : reply;
+}
+
+/* SPEC 8.9 */
+static void what_the_home_would_not_take_is_not_queued(void **state)
+{
+	static const char declared[] = "M<>\0size=16";
+	const struct bytes plain = text_bytes("M<>"), with_size = bytes_of(declared, sizeof declared);
+
+	(void)state;
+	assert_string_equal(offer(NULL, 15, plain), "c");
+	assert_begins(offer(NULL, 14, plain), "y452 4.3.4");
+	assert_string_equal(offer(NULL, 16, with_size), "c");
+	assert_begins(offer(NULL, 15, with_size), "y452 4.3.4");
+	assert_begins(offer(OPENING "250 Ok\n354 Go on\n421 Down\n", 14, plain), "y452 4.3.4");
+	assert_string_equal(offer(OPENING "250 Ok\n354 Go on\n250 Ok\n", 1, with_size), "d");
+}
+
+static void each_transaction_tries_the_home_again(void **state)
+{
+	(void)state;
+	start(NULL);
+	rcpt("marta@luz.test");
+	send_message();
+	home = (struct scripted_home){.replies = OPENING "450 Later\n"};
+	FEED("M<>");
+	assert_string_equal(rcpt("marta@luz.test"), "y450 Later");
+}
+
+/* --- No way into the queue --- */
+
+/* SPEC 8.9 */
+static void a_home_that_is_busy_or_silent_is_not_away(void **state)
+{
+	static const char *const at_rcpt[] = {"", "\n", "554 No ingress\n", "220 Hello\n250 Ok\n550 No\n",
+	        OPENING, OPENING "\n", OPENING "354 What?\n"};
+	static const char *const at_end[] = {OPENING "250 Ok\n", OPENING "250 Ok\n\n",
+	        OPENING "250 Ok\n250 Ok\n", OPENING "250 Ok\n354 Go on\n", OPENING "250 Ok\n354 Go on\n\n"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof at_rcpt / sizeof *at_rcpt; i++) {
+		start(at_rcpt[i]);
+		assert_begins(rcpt("marta@luz.test"), "y451");
+	}
+	for (size_t i = 0; i < sizeof at_end / sizeof *at_end; i++) {
+		start(at_end[i]);
+		assert_string_equal(rcpt("marta@luz.test"), "c");
+		assert_begins(send_message(), "y451");
+	}
+}
+
+static void a_link_that_is_cut_in_the_message_defers_it(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n");
+	rcpt("marta@luz.test");
+	FEED("LFrom\0 x");
+	home.send_result = LINK_CLOSED;
+	assert_begins(send_message(), "y451");
+}
+
+/* SPEC 8.9 */
+static void a_home_that_is_away_takes_no_other_homes_mail_into_the_queue(void **state)
+{
+	(void)state;
+	start(NULL);
+	assert_string_equal(rcpt("marta@paz.test"), "c");
+	assert_begins(rcpt("marta@luz.test"), "y452 4.5.3");
+	assert_begins(rcpt_as("<marta@luz.test(@paz.test>", "marta@luz.test"), "y451 4.1.2");
+}
+
+static void a_deferred_recipient_holds_up_none_at_another_home(void **state)
+{
+	(void)state;
+	start(NULL);
+	assert_begins(rcpt("unlisted@paz.test"), "y450");
+	home = (struct scripted_home){.replies = OPENING "250 Ok\n354 Go on\n450 Later\n"};
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_string_equal(send_message(), "y450 Later");
+}
+
+/* Twenty syntax errors would draw the ingress' 421. */
+static void an_address_that_the_ingress_cannot_parse_is_not_sent(void **state)
+{
+	(void)state;
+	start(OPENING);
+	assert_begins(rcpt_as("<\"<\"a<b\"@luz.test>", "a@luz.test"), "y451");
+	assert_begins(rcpt_as("<@a\":\"b@luz.test>", "b@luz.test"), "y451");
+	assert_begins(rcpt_as("<marta@lu\305\276.test>", "marta@luz.test"), "y451");
+	FEED("M<@a\":\"b@out.test>");
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_int_equal(home.connect_count, 0);
+}
+
+/* --- Private clients (SPEC 9.3) --- */
+
+static void start_from(const char *client, const char *replies)
+{
+	char packet[64];
+
+	start(replies);
+	feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "Ca%c4..%s", '\0', client) + 1));
+}
+
+static void a_stranger_with_a_private_address_is_named_by_the_dummy_address(void **state)
+{
+	static const char *const clients[][2] = {{"10.0.0.9", "ADDR=192.0.0.8 "},
+	        {"IPv6:fd00::9", "ADDR=192.0.0.8 "}, {"172.17.0.2", "ADDR=172.17.0.2 "},
+	        {"127.0.0.1", "ADDR=127.0.0.1 "}, {"10.0.0.7", "ADDR=10.0.0.7 "},
+	        {"IPv6:2002:808:808::1", "ADDR=2002:808:808::1 "}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
+		start_from(clients[i][0], OPENING "250 Ok\n");
+		assert_string_equal(rcpt("marta@luz.test"), "c");
+		assert_non_null(strstr(home.received, clients[i][1]));
+	}
+}
+
+static void its_mail_is_not_queued_but_that_of_a_container_is(void **state)
+{
+	(void)state;
+	start_from("10.0.0.9", NULL);
+	assert_begins(rcpt("marta@luz.test"), "y451 4.4.1");
+	start_from("10.0.0.9", OPENING "250 Ok\n354 Go on\n421 Down\n");
+	rcpt("marta@luz.test");
+	assert_begins(send_message(), "y451 4.4.1");
+	start_from("172.17.0.2", NULL);
+	rcpt("marta@luz.test");
+	assert_string_equal(send_message(), "c");
+}
+
+static void the_own_home_is_told_any_client(void **state)
+{
+	(void)state;
+	start_from("10.0.0.9", OPENING "421 Down\n");
+	home.is_own = true;
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_non_null(strstr(home.received, "ADDR=10.0.0.9 "));
+}
+
+/* --- Packets --- */
+
+static void only_recipients_and_the_end_need_replies(void **state)
+{
+	static const uint8_t expected[] = {0, 0, 0, 13, 'O', 0, 0, 0, 6, 0, 0, 0, 0, 0, 0x1c, 0x7b, 0x80};
+
+	(void)state;
+	start(NULL);
+	assert_memory_equal(milter_session_feed(&session, text_bytes("O")).data, expected, sizeof expected);
+	for (const char *letter = "ABCDHLMNQ?"; *letter != '\0'; letter++)
+		assert_int_equal(milter_session_feed(&session, bytes_of(letter, 1)).length, 0);
+}
+
+/* --- Canaries (SPEC 11.5) --- */
+
+static void start_as_member(const char *replies)
+{
+	start(replies);
+	FEED("Ca\0"
+	     "4\0\31"
+	     "10.0.0.7");
+}
+
+static void a_members_canary_is_queued_on_request(void **state)
+{
+	(void)state;
+	start_as_member(OPENING "250 Ok\n");
+	assert_string_equal(rcpt("mesh-canary+queue@luz.test"), "c");
+	assert_string_equal(send_message(), "c");
+	assert_null(strstr(home.received, "DATA"));
+}
+
+static void other_canaries_pass_live(void **state)
+{
+	static const char replies[] = OPENING "250 Ok\n354 Go on\n250 Ok\n";
+
+	(void)state;
+	start_as_member(replies);
+	rcpt("mesh-canary@luz.test");
+	assert_string_equal(send_message(), "d");
+	start(replies); /* from another address */
+	rcpt("mesh-canary+queue@luz.test");
+	assert_string_equal(send_message(), "d");
+	start_as_member(replies);
+	home.is_over_quota = true;
+	rcpt("mesh-canary+queue@luz.test");
+	assert_string_equal(send_message(), "d");
+}
+
+static void no_canary_is_queued_while_the_home_is_away(void **state)
+{
+	(void)state;
+	start_as_member(NULL);
+	assert_begins(rcpt("mesh-canary+queue@luz.test"), "y451");
+}
+
+static void a_packet_has_a_bounded_length(void **state)
+{
+	(void)state;
+	assert_int_equal(milter_packet_length((uint8_t[]){0, 2, 0, 0}), 128 * 1024);
+	assert_int_equal(milter_packet_length((uint8_t[]){0, 2, 0, 1}), 0);
+}
+
+static void each_step_has_its_own_timeout(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n250 Ok\n354 Go on\n250 Queued\n");
+	rcpt("marta@luz.test");
+	home.timeout_ms = 0;
+	rcpt("pepe@luz.test");
+	assert_int_equal(home.timeout_ms, MILTER_COMMAND_TIMEOUT_MS);
+	feed(text_bytes("Bx"));
+	assert_int_equal(home.timeout_ms, MILTER_SEND_TIMEOUT_MS);
+	assert_begins(rcpt("late@luz.test"), "y451");
+	feed(text_bytes("E"));
+	assert_int_equal(home.timeout_ms, MILTER_VERDICT_TIMEOUT_MS);
+}
+
+static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
+	FEED("DC{daemon_name}\0a b");
+	FEED("Cunknown");
+	FEED("Ha b");
+	FEED("M<>\0SIZE=1 X\0SMTPUTF8\0SIZE=123456789012345678901");
+	rcpt("marta@luz.test");
+	send_message();
+	assert_begins(home.received,
+	        "EHLO ana.test\r\nXFORWARD SOURCE=LIVE PROTO=ESMTP ADDR=192.0.0.8 HELO=[UNAVAILABLE]\r\n"
+	        "MAIL FROM:<> SMTPUTF8\r\n");
+	assert_non_null(strstr(home.received, "Received: from unknown ([unknown])"));
+}
+
+static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
+{
+	(void)state;
+	start("220 Hello\n250 Ok\n550 No\n250 Ok\n250 Ok\n");
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	start(OPENING "250 Ok\n");
+	home.send_result = LINK_TIMEOUT;
+	assert_begins(rcpt("marta@luz.test"), "y451");
+	start(NULL);
+	rcpt("unlisted@luz.test");
+	assert_begins(send_message(), "y451");
+}
+
+/* Postfix's restrictions have refused the recipient, with this status code. */
+static const char *refused_rcpt(const char *address, const char *status)
+{
+	char packet[1024];
+	int length = snprintf(packet, sizeof packet,
+	        "DR{rcpt_addr}%c%s%c{rcpt_host}%c%s%c{rcpt_mailer}%cerror", 0, address, 0, 0, status, 0, 0);
+
+	feed(bytes_of(packet, (size_t)length + 1));
+	return feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "R<%s>", address) + 1));
+}
+
+static void a_recipient_that_postfix_refuses_is_no_part_of_the_transaction(void **state)
+{
+	(void)state;
+	start(OPENING "250 Ok\n354 Go on\n250 Ok\n");
+	assert_begins(refused_rcpt("long@luz.test", "5.1.3"), "y451");
+	assert_begins(refused_rcpt("mesh-probe@pool.test", "5.1.1"), "y451");
+	assert_begins(refused_rcpt("a>b@new.test", "4.3.2"), "y451");
+	assert_string_equal(home.deferred.text, "");
+	assert_int_equal(home.connect_count, 0);
+
+	assert_string_equal(rcpt("marta@luz.test"), "c");
+	assert_begins(refused_rcpt("x@New.test", "4.3.2"), "y451");
+	assert_string_equal(home.deferred.text, "new.test");
+	assert_string_equal(send_message(), "d");
+}
+
+UNIT_MAIN(T(an_accepted_message_is_discarded),
+        T(a_recipient_that_postfix_refuses_is_no_part_of_the_transaction), T(the_client_hears_each_verdict),
+        T(sloppy_addresses_reach_the_home),
+        T(a_stranger_with_a_private_address_is_named_by_the_dummy_address),
+        T(its_mail_is_not_queued_but_that_of_a_container_is), T(the_own_home_is_told_any_client),
+        T(what_the_home_would_not_take_is_not_queued), T(a_refused_data_command_is_the_verdict),
+        T(a_reply_gets_a_status_code_of_its_own_class), T(a_full_quota_stops_no_live_mail),
+        T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
+        T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
+        T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
+        T(a_home_goes_or_returns_between_two_recipients),
+        T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
+        T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),
+        T(a_home_that_is_away_takes_no_other_homes_mail_into_the_queue),
+        T(a_deferred_recipient_holds_up_none_at_another_home),
+        T(an_address_that_the_ingress_cannot_parse_is_not_sent), T(only_recipients_and_the_end_need_replies),
+        T(a_members_canary_is_queued_on_request), T(other_canaries_pass_live),
+        T(no_canary_is_queued_while_the_home_is_away), T(a_packet_has_a_bounded_length),
+        T(each_step_has_its_own_timeout), T(what_is_unknown_or_unsafe_of_a_client_is_not_passed_on),
+        T(a_home_that_fails_before_the_recipient_gets_a_retry))

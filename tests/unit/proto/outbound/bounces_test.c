@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Reading an exit's bounces, and deciding when they are a warning.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/outbound/bounces.h"
+#include "proto/outbound/exits.h"
+
+enum { NOW_S = 1800000000, DAY_S = 86400 };
+
+static const struct dsn_failure rejection = {"a@big.test", {.text = "550 5.7.1 Listed"}, false};
+static const struct dsn_failure typo = {"b@big.test", {.text = "550 5.1.1 Unknown"}, true};
+
+static struct bounces after_bounces(const struct dsn_failure *failure, unsigned count)
+{
+	struct bounces bounces = {.series = 0};
+
+	for (unsigned i = 0; i < count; i++) {
+		bounces_record_message(&bounces, &(struct mailbox){"a@big.test"}, 1, NOW_S);
+		bounces_record(&bounces, failure, NOW_S);
+	}
+	return bounces;
+}
+
+static void reads_only_failures_from_the_status_part(void **state)
+{
+	struct bytes report = dsn_find_report(text_bytes(
+	        "--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; exit.invalid\n\n"
+	        "Final-Recipient: rfc822; a@big.test\nAction: failed\nStatus: 5.1.1\n"
+	        "Diagnostic-Code: smtp; 550 No;\n    really \xff\n\n"
+	        "Final-Recipient: rfc822; b@big.test\nAction: delayed\nDiagnostic-Code: smtp; 450\n\n"
+	        "Final-Recipient: rfc822; inbound@big.test\nAction: failed\n\n"
+	        "Final-Recipient: rfc822; c@big.test\nAction: failed\nDiagnostic-Code: smtp; 554\n\n"
+	        "--b\n\nAction: failed\nDiagnostic-Code: smtp; in the original message\n\n--b--\n"));
+	struct dsn_failure failure;
+
+	(void)state;
+	assert_true(dsn_next_failure(&report, &failure) && failure.is_bad_address);
+	assert_string_equal(failure.diagnostic.text, "550 No; really ?");
+	assert_true(dsn_next_failure(&report, &failure) && !failure.is_bad_address);
+	assert_string_equal(failure.recipient, "c@big.test");
+	assert_false(dsn_next_failure(&report, &failure));
+}
+
+static void counts_only_notifications_that_an_exit_wrote(void **state)
+{
+	const struct smarthost_status status = {.exits = {{.key = {1}}}, .exit_count = 1};
+	const uint8_t exit[KEY_SIZE] = {1}, relay[KEY_SIZE] = {2};
+	const struct envelope bounce = {.sender = ""}, letter = {.sender = "a@big.test"};
+	const struct envelope relayed = {.origin.address = {4, {192, 0, 2, 1}}};
+
+	(void)state;
+	assert_true(exits_is_notification(&status, exit, &bounce));
+	assert_false(exits_is_notification(&status, relay, &bounce));
+	assert_false(exits_is_notification(&status, exit, &letter));
+	assert_false(exits_is_notification(&status, exit, &relayed));
+}
+
+static void warns_from_the_third_bounce_for_three_days(void **state)
+{
+	struct bounces bounces = after_bounces(&rejection, 2);
+
+	(void)state;
+	assert_false(bounces_are_repeated(&bounces, NOW_S));
+	bounces_record(&bounces, &rejection, NOW_S);
+	assert_true(bounces_are_repeated(&bounces, NOW_S + 3 * DAY_S));
+	assert_false(bounces_are_repeated(&bounces, NOW_S + 3 * DAY_S + 1));
+}
+
+static void one_mistyped_address_is_never_a_warning(void **state)
+{
+	struct bounces bounces = after_bounces(&typo, 5);
+
+	(void)state;
+	assert_false(bounces_are_repeated(&bounces, NOW_S));
+	assert_int_equal(bounces_recent(&bounces, NOW_S).bounces, 5);
+}
+
+static void only_a_retry_to_the_same_domain_ends_a_series(void **state)
+{
+	const struct mailbox recipients[] = {{"a@small.test"}, {"c@BIG.test"}};
+	struct bounces bounces = after_bounces(&rejection, 3);
+
+	(void)state;
+	bounces_record_message(&bounces, recipients, 1, NOW_S);
+	assert_true(bounces_are_repeated(&bounces, NOW_S));
+	bounces_record_message(&bounces, recipients, 2, NOW_S);
+	assert_false(bounces_are_repeated(&bounces, NOW_S));
+	bounces_record(&bounces, &typo, NOW_S + 601);
+	assert_int_equal(bounces.series, 1);
+}
+
+static void correcting_a_typo_elsewhere_does_not_clear_the_warning(void **state)
+{
+	struct bounces bounces = after_bounces(&rejection, 3);
+
+	(void)state;
+	bounces_record(&bounces, &(struct dsn_failure){"aan@small.test", {.text = "550"}, true}, NOW_S);
+	bounces_record_message(&bounces, &(struct mailbox){"ana@small.test"}, 1, NOW_S);
+	assert_true(bounces_are_repeated(&bounces, NOW_S));
+	assert_string_equal(bounces.reason.text, rejection.diagnostic.text);
+}
+
+static void totals_cover_seven_days(void **state)
+{
+	struct bounces bounces = after_bounces(&rejection, 3);
+
+	(void)state;
+	assert_int_equal(bounces_recent(&bounces, NOW_S + 6 * DAY_S).messages, 3);
+	assert_int_equal(bounces_recent(&bounces, NOW_S + 7 * DAY_S).messages, 0);
+	bounces_record(&bounces, &typo, NOW_S + 7 * DAY_S);
+	assert_int_equal(bounces_recent(&bounces, NOW_S + 7 * DAY_S).bounces, 1);
+}
+
+UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
+        T(warns_from_the_third_bounce_for_three_days), T(one_mistyped_address_is_never_a_warning),
+        T(only_a_retry_to_the_same_domain_ends_a_series),
+        T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days))

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * An exit in a community: its warnings, and what its friends see of it.
+ * outbound_policy_test.c has its verdicts.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+static struct exit_port_result port;
+static struct exit_names_result names;
+
+static void answer_tests(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_EXIT_PORT)
+		result->exit_port = port;
+	if (result->type == JOB_EXIT_NAMES)
+		result->exit_names = names;
+}
+
+static void set_limit(unsigned limit)
+{
+	cluster.tamper = answer_tests;
+	cluster.nodes[EVA].settings.outbound_limit = limit;
+	cluster_configure(EVA);
+	cluster_run(20);
+}
+
+static const struct exit_report *report_at(enum node_index node)
+{
+	return core_view_member(cluster.nodes[node].core, cluster.nodes[EVA].person.key).exit;
+}
+
+/* SPEC 6.2 */
+static void only_the_members_that_select_an_exit_have_its_report(void **state)
+{
+	(void)state;
+	port.port = EXIT_PORT_OPEN;
+	names = (struct exit_names_result){EXIT_NAMES_OK, "eva.test", "$(x).test"};
+	assert_null(report_at(LUZ));
+	set_limit(5);
+	assert_true(report_at(LUZ)->limit == 5 && report_at(LUZ)->port == EXIT_PORT_OPEN);
+	assert_int_equal(address_compare(&report_at(LUZ)->source, &cluster.nodes[EVA].settings.public4), 0);
+	assert_string_equal(report_at(LUZ)->helo.text, "eva.test");
+	assert_string_equal(report_at(LUZ)->ptr.text, "");
+	assert_null(report_at(PAZ));
+	set_limit(0);
+	assert_null(report_at(LUZ));
+}
+
+static void a_report_ends_when_it_is_not_repeated(void **state)
+{
+	(void)state;
+	set_limit(5);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(31 * 60);
+	assert_null(report_at(LUZ));
+}
+
+/* SPEC 8.15 */
+static void an_exit_warns_of_a_blocked_port_and_of_a_wrong_name(void **state)
+{
+	(void)state;
+	port = (struct exit_port_result){.port = EXIT_PORT_BLOCKED, .reason.text = "no"};
+	names = (struct exit_names_result){EXIT_NAMES_PTR_ELSEWHERE, "eva.test", "old.test"};
+	set_limit(5);
+	cluster_view(EVA);
+	assert_string_equal(cluster_warning(EVA, FINDING_EXIT_PORT_BLOCKED)->reason.text, "no");
+	cluster_assert_finding(
+	        cluster_warning(EVA, FINDING_EXIT_NAME_WRONG), "exit_name_wrong/ptr_elsewhere");
+	assert_string_equal(cluster_warning(EVA, FINDING_EXIT_NAME_WRONG)->host, "old.test");
+
+	set_limit(0);
+	assert_null(cluster_warning(EVA, FINDING_EXIT_PORT_BLOCKED));
+	assert_null(cluster_warning(EVA, FINDING_EXIT_NAME_WRONG));
+
+	port.port = EXIT_PORT_OPEN;
+	names.names = EXIT_NAMES_OK;
+	set_limit(5);
+	assert_null(cluster_warning(EVA, FINDING_EXIT_PORT_BLOCKED));
+	assert_null(cluster_warning(EVA, FINDING_EXIT_NAME_WRONG));
+}
+
+UNIT_MAIN(CLUSTER_TEST(only_the_members_that_select_an_exit_have_its_report),
+        CLUSTER_TEST(a_report_ends_when_it_is_not_repeated),
+        CLUSTER_TEST(an_exit_warns_of_a_blocked_port_and_of_a_wrong_name))

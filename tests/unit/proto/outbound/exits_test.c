@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The choice among a home's exits, and what becomes of their replies (SPEC 9.11).
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/outbound/exits.h"
+
+enum { NOW_S = 1800000000 };
+
+static const struct friend friends[] = {
+        {.key = {1}, .name = "ana", .endpoint.address = {4, {10, 66, 0, 1}}, .is_allowed = true},
+        {.key = {2}, .name = "denied"},
+        {.key = {3}, .name = "eva", .is_allowed = true},
+        {.key = {4}, .name = "new", .is_allowed = true},
+        {.key = {5}, .name = "unnamed", .is_allowed = true},
+};
+static const struct settings settings = {.friends = friends,
+        .friend_count = 5,
+        .exits = {{"denied"}, {"ana"}, {"gone"}, {"new"}, {"eva"}},
+        .exit_count = 5};
+static const struct roster_request roster = {
+        .exits = {{{1}, {11}}, {{2}, {12}}, {{3}, {13}}, {{5}, {15}}}, .exit_count = 4};
+
+static const struct exchange_result silent = {.failure = FAILURE_SILENT};
+static const struct exchange_result limit = {.step = STEP_RCPT, .code = 450, .text = "450 Limit"};
+static const struct exchange_result syntax = {.step = STEP_RCPT, .code = 501};
+static const struct exchange_result recipient = {.step = STEP_RCPT, .code = 250};
+static const struct exchange_result message = {.step = STEP_MESSAGE, .code = 250};
+
+static void an_exit_must_be_named_allowed_and_pinned(void **state)
+{
+	struct exit_list exits = exits_list(&settings, &roster);
+
+	(void)state;
+	assert_int_equal(exits.count, 2);
+	assert_string_equal(exits.list[0].name, "ana");
+	assert_string_equal(address_text(&exits.list[0].address).text, "10.66.0.1");
+	assert_true(exits.list[1].key[0] == 3 && exits.list[1].pin[0] == 13);
+}
+
+/* Returns in how many of 100 draws ana comes first. */
+static unsigned count_ana_first(const struct smarthost_status *status, int64_t now_s)
+{
+	unsigned count = 0;
+	struct rng rng;
+
+	rng_init(&rng, (uint8_t[RNG_SEED_SIZE]){0});
+	for (unsigned i = 0; i < 100; i++) {
+		struct exit_list exits = exits_list(&settings, &roster);
+
+		exits_order(&exits, status, now_s, &rng);
+		assert_int_equal(exits.list[0].key[0] * exits.list[1].key[0], 3);
+		count += exits.list[0].key[0] == 1;
+	}
+	return count;
+}
+
+static void the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute(void **state)
+{
+	struct exit_list exits = exits_list(&settings, &roster);
+	struct smarthost_status status = {.exit_count = 0};
+
+	(void)state;
+	assert_in_range(count_ana_first(&status, NOW_S), 30, 70);
+	exits_follow(&status, &exits);
+	exits_note_answer(&status, friends[0].key, &limit, NOW_S);
+	assert_in_range(count_ana_first(&status, NOW_S), 30, 70);
+	exits_note_answer(&status, friends[0].key, &silent, NOW_S);
+	assert_int_equal(count_ana_first(&status, NOW_S), 0);
+	assert_int_equal(count_ana_first(&status, NOW_S + EXIT_AVOIDED_S - 1), 0);
+	assert_in_range(count_ana_first(&status, NOW_S + EXIT_AVOIDED_S), 30, 70);
+	assert_in_range(count_ana_first(&status, NOW_S - 1), 30, 70); /* the clock was set back */
+}
+
+static void only_a_bad_address_or_message_is_final(void **state)
+{
+	static const unsigned cases[][3] = {
+	        {STEP_RCPT, 251, 250},
+	        {STEP_RCPT, 0, 451},
+	        {STEP_RCPT, 421, 451},
+	        {STEP_RCPT, 452, 452},
+	        {STEP_RCPT, 550, 451},
+	        {STEP_MAIL, 501, 501},
+	        {STEP_RCPT, 501, 501},
+	        {STEP_EHLO, 501, 451},
+	        {STEP_MESSAGE, 554, 554},
+	        {STEP_MESSAGE, 550, 451},
+	        {STEP_DATA, 554, 451},
+	        {STEP_EHLO, 552, 451},
+	        {STEP_MAIL, 552, 552},
+	        {STEP_MESSAGE, 552, 552},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct exchange_result result = {.step = cases[i][0], .code = cases[i][1]};
+
+		assert_int_equal(exit_reply_code(&result), cases[i][2]);
+	}
+}
+
+static void a_refusal_stands_only_if_all_exits_agree(void **state)
+{
+	(void)state;
+	assert_true(exit_reply_prevails(&silent, &syntax));
+	assert_false(exit_reply_prevails(&syntax, &silent));
+	assert_false(exit_reply_prevails(&syntax, &limit));
+	assert_true(exit_reply_prevails(&limit, &silent));
+	assert_false(exit_reply_prevails(&silent, &limit));
+}
+
+static void the_status_keeps_what_it_knows_of_each_exit(void **state)
+{
+	struct exit_list exits = exits_list(&settings, &roster);
+	struct smarthost_status status = {.exit_count = 0};
+	const struct exit_contact *eva = &status.exits[1];
+
+	(void)state;
+	exits_note_answer(&status, friends[2].key, &message, NOW_S);
+	assert_int_equal(status.exits[0].answered_s, 0);
+	assert_true(exits_follow(&status, &exits));
+	exits_note_answer(&status, friends[2].key, &message, NOW_S);
+	exits_note_answer(&status, friends[2].key, &recipient, NOW_S + 1);
+	assert_true(eva->has_accepted && eva->sent_s == NOW_S && eva->answered_s == NOW_S + 1);
+	exits_note_answer(&status, friends[2].key, &limit, NOW_S + 2);
+	assert_false(exits_follow(&status, &exits));
+	assert_false(eva->has_accepted);
+	assert_string_equal(eva->answer.text, "450 Limit");
+
+	exits.list[0] = exits.list[--exits.count];
+	assert_true(exits_follow(&status, &exits));
+	assert_true(status.exit_count == 1 && status.exits[0].sent_s == NOW_S);
+	exits.list[0].key[0] = 9;
+	assert_true(exits_follow(&status, &exits));
+	assert_true(status.exits[0].key[0] == 9 && status.exits[0].sent_s == 0);
+}
+
+static void deferrals_are_counted_until_a_message_leaves(void **state)
+{
+	struct smarthost_status status = {.exit_count = 0};
+
+	(void)state;
+	exits_note_outcome(&status, &silent, NOW_S);
+	exits_note_outcome(&status, &limit, NOW_S + 1);
+	exits_note_outcome(&status, &syntax, NOW_S + 2);
+	exits_note_outcome(&status, &recipient, NOW_S + 3);
+	assert_true(status.deferrals == 2 && status.deferred_s == NOW_S + 1 && status.sent_s == 0);
+	assert_string_equal(status.deferred_reason.text, "450 Limit");
+	exits_note_outcome(&status, &message, NOW_S + 4);
+	assert_true(status.deferrals == 0 && status.sent_s == NOW_S + 4);
+}
+
+UNIT_MAIN(T(an_exit_must_be_named_allowed_and_pinned),
+        T(the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute),
+        T(only_a_bad_address_or_message_is_final), T(a_refusal_stands_only_if_all_exits_agree),
+        T(the_status_keeps_what_it_knows_of_each_exit), T(deferrals_are_counted_until_a_message_leaves))

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * When luz's ingress defers luz.test, since the domain has moved, in a working mesh (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+#include <stdio.h>
+
+static const bool *const defers_from = cluster.nodes[LUZ].defers_from;
+
+static void let_mx_name(enum node_index node)
+{
+	cluster.world.mx[0] = cluster_mx(10, node, "");
+	cluster_run(20);
+}
+
+/* SPEC 9.2 */
+static void mail_is_deferred_while_the_mx_names_another_member(void **state)
+{
+	(void)state;
+	assert_false(defers_from[ANA]);
+	let_mx_name(PAZ);
+	assert_true(defers_from[ANA] && defers_from[EVA]);
+	let_mx_name(LUZ);
+	assert_false(defers_from[ANA]);
+}
+
+static void an_mx_that_names_nobody_defers_nothing(void **state)
+{
+	(void)state;
+	let_mx_name(PAZ);
+	cluster.world.mx[0] = (struct mx_record){.preference = 10, .host = "mail.provider.test"};
+	cluster_run(20);
+	assert_false(defers_from[ANA]);
+}
+
+static void a_failed_lookup_changes_nothing_also_after_a_restart(void **state)
+{
+	(void)state;
+	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	cluster_start();
+	assert_false(defers_from[ANA]);
+
+	cluster_restart(LUZ);
+	core_restore_moved_domain(cluster.nodes[LUZ].core, "luz.test");
+	cluster_run(60);
+	assert_true(defers_from[ANA]);
+
+	cluster.world.mx_status = MX_LOOKUP_OK;
+	cluster_run(20);
+	assert_false(defers_from[ANA]);
+}
+
+static void set_static_routes(enum node_index node, const struct static_route *routes, unsigned count)
+{
+	cluster.nodes[node].settings.static_routes = routes;
+	cluster.nodes[node].settings.static_route_count = count;
+	cluster_configure(node);
+	cluster_run(20);
+}
+
+/* SPEC 9.2 */
+static void a_relay_with_a_static_route_for_that_domain_is_exempt(void **state)
+{
+	struct static_route routes[] = {{.domain = {"lan.test"}}, {.domain = {"luz.test"}}};
+
+	(void)state;
+	memcpy(routes[1].member, cluster.nodes[LUZ].person.key, KEY_SIZE);
+	let_mx_name(PAZ);
+	set_static_routes(EVA, routes, 1);
+	set_static_routes(ANA, routes, 2);
+	assert_true(!defers_from[ANA] && defers_from[EVA]);
+	set_static_routes(ANA, NULL, 0);
+	assert_true(defers_from[ANA]);
+}
+
+static void a_relay_with_too_many_static_routes_to_list_is_exempt(void **state)
+{
+	static struct static_route routes[CARD_STATIC_ROUTES_MAX / 16 + 1];
+
+	(void)state;
+	for (unsigned i = 0; i < ARRAY_COUNT(routes); i++)
+		snprintf(routes[i].domain.text, sizeof routes[i].domain.text, "d%09u.test", i);
+	let_mx_name(PAZ);
+	set_static_routes(ANA, routes, ARRAY_COUNT(routes) - 1);
+	assert_true(defers_from[ANA]);
+	set_static_routes(ANA, routes, ARRAY_COUNT(routes));
+	assert_false(defers_from[ANA]);
+}
+
+UNIT_MAIN(CLUSTER_TEST(mail_is_deferred_while_the_mx_names_another_member),
+        CLUSTER_TEST(an_mx_that_names_nobody_defers_nothing),
+        STOPPED_CLUSTER_TEST(a_failed_lookup_changes_nothing_also_after_a_restart),
+        CLUSTER_TEST(a_relay_with_a_static_route_for_that_domain_is_exempt),
+        CLUSTER_TEST(a_relay_with_too_many_static_routes_to_list_is_exempt))

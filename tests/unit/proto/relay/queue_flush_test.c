@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Queue flush: when meshd makes the MTA retry a friend's mail.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/relay_rig.h"
+
+/* Starts with mail queued for luz, and with the flush that follows each start behind us. */
+static struct queue_stats *start_with_queued_mail(void)
+{
+	struct queue_stats *queued = rig_queue("luz.test", 1);
+
+	rig_send_card(&paz, "paz.test\n");
+	rig_pass(MINUTE_MS);
+	rig.record.jobs[JOB_FLUSH] = 0;
+	return queued;
+}
+
+static void flushes_a_members_domains_when_its_home_is_back(void **state)
+{
+	const struct domain_list *flushed = &rig.record.latest[JOB_FLUSH].domains;
+
+	(void)state;
+	start_with_queued_mail();
+	rig.world.home_status = HOME_UNREACHABLE;
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
+	rig.world.home_status = HOME_GOOD;
+	rig_pass(30 * SECOND_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
+	assert_int_equal(flushed->count, 1);
+	assert_string_equal(flushed->names[0], "luz.test");
+}
+
+static void endless_refresh_requests_cause_few_flushes(void **state)
+{
+	(void)state;
+	start_with_queued_mail();
+	for (unsigned second = 0; second < 60; second += 2) {
+		rig_request_refresh(&luz);
+		rig_pass(2 * SECOND_MS);
+	}
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 3, 4);
+}
+
+static void flushes_mail_that_met_an_outage_between_two_probes(void **state)
+{
+	struct queue_stats *queued = start_with_queued_mail();
+
+	(void)state;
+	queued->deferral = DEFERRAL_REPLY;
+	strcpy(queued->reason.text, "connect to 10.66.0.12: Connection timed out"); /* the home's own words */
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
+	queued->deferral = DEFERRAL_CONNECTION;
+	rig_pass(MINUTE_MS);
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 1, 2);
+	rig_pass(10 * MINUTE_MS);
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig_pass(30 * MINUTE_MS);
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 5, 6);
+}
+
+static void flushes_again_for_a_delivery_that_fails_after_the_recovery(void **state)
+{
+	struct queue_stats *queued = start_with_queued_mail();
+
+	(void)state;
+	queued->deferral = DEFERRAL_CONNECTION;
+	rig_pass(20 * MINUTE_MS);
+	rig_request_refresh(&luz);
+	rig_pass(10 * SECOND_MS);
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
+}
+
+static void waits_until_the_maps_have_the_new_next_hop(void **state)
+{
+	(void)state;
+	start_with_queued_mail();
+	rig.world.fails[JOB_ROUTE_MAPS] = true;
+	luz.card.home.port = 2525;
+	rig_send_card(&luz, NULL);
+	rig_request_refresh(&luz);
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
+	rig.world.fails[JOB_ROUTE_MAPS] = false;
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
+}
+
+static void does_not_wait_for_another_friends_changes(void **state)
+{
+	(void)state;
+	start_with_queued_mail();
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	paz.card.home.port = 2525;
+	rig_send_card(&paz, NULL);
+	rig_pass(0);
+	rig_request_refresh(&luz);
+	rig_pass(0);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
+}
+
+UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
+        RIG_TEST(endless_refresh_requests_cause_few_flushes),
+        RIG_TEST(flushes_mail_that_met_an_outage_between_two_probes),
+        RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
+        RIG_TEST(waits_until_the_maps_have_the_new_next_hop),
+        RIG_TEST(does_not_wait_for_another_friends_changes))

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Route maps: what is written to the MTA, and when.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/relay_rig.h"
+
+static void writes_only_after_a_change(void **state)
+{
+	unsigned writes;
+
+	(void)state;
+	rig_pass(0);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+	assert_true(home_equal(&rig_mapped("luz.test")->next_hop.home, &luz.card.home));
+	writes = rig.record.jobs[JOB_ROUTE_MAPS];
+	rig_pass_hours(72);
+	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], writes);
+}
+
+static void a_member_that_does_not_relay_writes_nothing(void **state)
+{
+	(void)state;
+	rig.settings.relay = false;
+	rig_restart();
+	rig_send_card(&luz, NULL);
+	rig_pass(HOUR_MS);
+	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], 0);
+}
+
+static void the_probe_host_follows_the_settings(void **state)
+{
+	const struct domain_list *hosts = &rig.record.latest[JOB_ROUTE_MAPS].route_maps.probe_hosts;
+
+	(void)state;
+	rig_pass(0);
+	strcpy(rig.settings.pools[0].text, "mx.otra.test");
+	rig_reload();
+	assert_int_equal(hosts->count, 1);
+	assert_non_null(strstr(hosts->names[0], ".mx.otra.test"));
+}
+
+static void a_failed_write_is_retried_with_back_off_and_logged_once(void **state)
+{
+	(void)state;
+	rig.world.fails[JOB_ROUTE_MAPS] = true;
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], 6); /* after 0, 1, 3, 7, 15 and 31 s */
+	assert_int_equal(rig.record.events[EVENT_MAPS_FAILED], 1);
+	assert_string_equal(task_get(&rig.core->ctx, JOB_ROUTE_MAPS, NO_SUBJECT)->reason->text, "it failed");
+	rig.world.fails[JOB_ROUTE_MAPS] = false;
+	rig_pass(MINUTE_MS);
+	assert_int_equal(task_get(&rig.core->ctx, JOB_ROUTE_MAPS, NO_SUBJECT)->failures, 0);
+	assert_int_equal(rig.core->route_maps.written_generation, rig.core->routes.generation);
+}
+
+/* That write still has the route. Were it forgotten, no later write would take it out of the tables. */
+static void a_route_that_is_deleted_during_a_write_is_in_the_next_write(void **state)
+{
+	(void)state;
+	rig_pass(0);
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	rig_reload();
+	rig_set_mx(&paz);
+	rig_pass(HOUR_MS);
+	assert_int_equal(routes_find(&rig.core->routes, "luz.test")->state, ROUTE_DELETED);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+
+	rig_finish_job(JOB_ROUTE_MAPS);
+	assert_non_null(rig_mapped("luz.test"));
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_DELETED);
+	assert_non_null(routes_find(&rig.core->routes, "luz.test"));
+	rig_finish_job(JOB_ROUTE_MAPS);
+	assert_null(routes_find(&rig.core->routes, "luz.test"));
+}
+
+static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **state)
+{
+	(void)state;
+	rig_set_mx(NULL);
+	rig.world.unlisted_domain = "old.test";
+	rig_queue("old.test", 1);
+	rig_pass_hours(47);
+	assert_int_equal(rig_state("old.test"), ROUTE_ACTIVE);
+	assert_null(rig_mapped("old.test"));
+	rig_pass_hours(2);
+	assert_int_equal(rig_mapped("old.test")->state, ROUTE_EXPIRED);
+	assert_int_equal(rig_mapped("old.test")->next_hop.home.pin_count, 0);
+}
+
+/* Otherwise its queued mail would wait for a TLS key that the home may no longer have. */
+static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
+{
+	(void)state;
+	luz.selected_count = 0;
+	rig_send_card(&luz, NULL);
+	rig.world.unlisted_domain = "luz.test";
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	assert_true(home_equal(&rig_mapped("luz.test")->next_hop.home, &luz.card.home));
+	rig_pass_hours(49);
+	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
+}
+
+/* Lets the first write find `domain` in the tables, with mail queued for the address of luz. */
+static void find_route_to_luz_address(const char *domain, struct home home)
+{
+	rig.world.unlisted_domain = domain;
+	rig.world.unlisted_next_hop = (struct next_hop){luz.card.vpn.address, home};
+	rig_queue(domain, 1);
+	rig.world.hangs[JOB_ROUTE_MAPS] = true;
+	rig_pass(0);
+	rig.world.hangs[JOB_ROUTE_MAPS] = false;
+	rig.world.mx_status = MX_LOOKUP_NO_ANSWER; /* or the MX would give that route to luz */
+	rig_finish_job(JOB_ROUTE_MAPS);
+}
+
+static void an_imported_route_with_the_pins_of_its_next_hop_is_left_alone(void **state)
+{
+	(void)state;
+	find_route_to_luz_address("a.test", luz.card.home);
+	assert_null(rig_mapped("a.test"));
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+}
+
+static void an_imported_route_with_other_pins_is_held(void **state)
+{
+	struct home home = luz.card.home;
+
+	(void)state;
+	home.pins[0][0] ^= 1;
+	find_route_to_luz_address("a.test", home);
+	assert_int_equal(rig_mapped("a.test")->state, ROUTE_ON_HOLD);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+}
+
+static void routes_to_two_ports_of_an_address_have_no_conflict(void **state)
+{
+	struct home home = luz.card.home;
+
+	(void)state;
+	home.pins[0][0] ^= 1;
+	home.port++;
+	find_route_to_luz_address("z.test", home);
+	assert_null(rig_mapped("z.test"));
+}
+
+/* Takes the friend `former` out of the settings, and gives its address to `successor`. */
+static void pass_address(const struct person *former, const struct person *successor)
+{
+	static struct friend only;
+
+	only = *settings_friend(rig.core->ctx.settings, successor->key);
+	only.endpoint = former->card.vpn;
+	rig.settings.friends = &only;
+	rig.settings.friend_count = 1;
+	rig_reload();
+	rig_pass(MINUTE_MS);
+}
+
+/* SPEC 8.8. paz lists the pin of luz beside its own, to get her mail. */
+static void the_friend_that_has_the_address_now_sets_its_pins(void **state)
+{
+	(void)state;
+	memcpy(paz.card.home.pins[paz.card.home.pin_count++], luz.card.home.pins[0], PIN_SIZE);
+	rig_send_card(&paz, "paz.test\n");
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	pass_address(&luz, &paz);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ON_HOLD);
+	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ACTIVE);
+}
+
+static void that_friend_also_wins_if_its_route_comes_first(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "paz.test\n");
+	rig_queue("paz.test", 1);
+	rig_pass(0);
+	pass_address(&paz, &luz);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
+	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ON_HOLD);
+}
+
+static void an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed(void **state)
+{
+	(void)state;
+	find_route_to_luz_address("a.test", luz.card.home);
+	pass_address(&paz, &paz);
+	assert_int_equal(rig_state("a.test"), ROUTE_EXPIRED);
+}
+
+static void an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked(void **state)
+{
+	(void)state;
+	static struct blocked blocked;
+
+	find_route_to_luz_address("a.test", luz.card.home);
+	memcpy(blocked.key, luz.key, KEY_SIZE);
+	rig.settings.blocked = &blocked;
+	rig.settings.blocked_count = 1;
+	rig_reload();
+	rig_pass(0);
+	assert_int_equal(rig_state("a.test"), ROUTE_ON_HOLD);
+}
+
+/* SPEC 8.5 */
+static void routes_close_as_soon_as_the_operator_stops_relaying(void **state)
+{
+	(void)state;
+	rig_queue("luz.test", 1);
+	rig_pass(0);
+	rig.settings.relay = false;
+	rig.settings.has_relay_queue = true;
+	rig_reload();
+	rig_pass(0);
+	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_EXPIRED);
+}
+
+UNIT_MAIN(RIG_TEST(routes_close_as_soon_as_the_operator_stops_relaying),
+        RIG_TEST(an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked),
+        RIG_TEST(an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed),
+        RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
+        RIG_TEST(an_imported_route_with_other_pins_is_held),
+        RIG_TEST(routes_to_two_ports_of_an_address_have_no_conflict),
+        RIG_TEST(the_friend_that_has_the_address_now_sets_its_pins),
+        RIG_TEST(that_friend_also_wins_if_its_route_comes_first), RIG_TEST(writes_only_after_a_change),
+        RIG_TEST(a_member_that_does_not_relay_writes_nothing), RIG_TEST(the_probe_host_follows_the_settings),
+        RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
+        RIG_TEST(a_route_that_is_deleted_during_a_write_is_in_the_next_write),
+        RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),
+        RIG_TEST(an_imported_route_goes_to_the_friend_that_its_mx_names))

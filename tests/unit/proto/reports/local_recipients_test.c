@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Local recipients: a home sends its lists to its relays.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/relay_rig.h"
+
+/* Lets ana claim ana.test and select luz, and connects her to luz and paz. */
+static void become_a_home(void)
+{
+	static const struct domain_name own = {"ana.test"};
+
+	rig.world.local_parts = "ana\n";
+	rig.settings.domains = &own;
+	rig.settings.domain_count = 1;
+	paz.card.relays = false;
+	rig_send_card(&paz, NULL);
+	rig_reload();
+	rig_connect(&luz);
+	rig_connect(&paz);
+	rig_pass(0);
+}
+
+static void sends_to_selected_relays_at_each_change_and_every_ten_minutes(void **state)
+{
+	(void)state;
+	become_a_home();
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 1);
+	rig.world.local_parts = "ana\npepe\n";
+	rig_pass(MINUTE_MS);
+	assert_true(bytes_equal(rig_sent(&luz, MESSAGE_RECIPIENTS).text, text_bytes("ana\npepe\n")));
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 3);
+}
+
+/* SPEC 8.10 */
+static void repeats_when_a_relay_begins_to_accept_the_domain(void **state)
+{
+	const struct accept_entry refusal = {text_bytes("ana.test"), ACCEPT_MX_ELSEWHERE};
+
+	(void)state;
+	become_a_home();
+	rig_receive(&luz, &(struct message){.type = MESSAGE_ACCEPT_STATUS, .entries = &refusal, .count = 1});
+	rig_pass(MINUTE_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 1);
+	for (int i = 0; i < 2; i++) {
+		rig_receive(&luz, &(struct message){.type = MESSAGE_ACCEPT_STATUS});
+		rig_pass(MINUTE_MS);
+		assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 2);
+	}
+}
+
+static void stops_repeating_when_the_listing_fails(void **state)
+{
+	(void)state;
+	become_a_home();
+	rig.world.fails[JOB_RECIPIENTS] = true;
+	rig_pass(HOUR_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 1);
+}
+
+static void sends_nothing_to_a_relay_that_has_gone(void **state)
+{
+	(void)state;
+	become_a_home();
+	rig_disconnect(&luz);
+	rig_pass(HOUR_MS);
+	assert_int_equal(rig.record.sent[MESSAGE_RECIPIENTS], 1);
+}
+
+UNIT_MAIN(RIG_TEST(sends_to_selected_relays_at_each_change_and_every_ten_minutes),
+        RIG_TEST(repeats_when_a_relay_begins_to_accept_the_domain),
+        RIG_TEST(stops_repeating_when_the_listing_fails), RIG_TEST(sends_nothing_to_a_relay_that_has_gone))

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The DATA stream in both directions, and the count of a header line.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/smtp/data_codec.h"
+
+/* Decodes byte by byte. Returns the spooled form, followed by "|" and the rest if the message has ended. */
+static const char *decode(const char *stream)
+{
+	static char out[128];
+	enum data_state state = DATA_LINE_START;
+	size_t length = 0;
+
+	for (; *stream != '\0' && state != DATA_END; stream++) {
+		struct bytes input = bytes_of(stream, 1);
+
+		length += data_decode(&state, &input, (uint8_t *)out + length);
+	}
+	snprintf(out + length, sizeof out - length, "%s%s", state == DATA_END ? "|" : "", stream);
+	return out;
+}
+
+static void a_dot_between_two_crlf_ends_the_message(void **state)
+{
+	(void)state;
+	assert_string_equal(decode(".\r\nQUIT"), "|QUIT");
+	assert_string_equal(decode("a\r\n..b\r\n..\r\n.\r\nQUIT"), "a\n.b\n.\n|QUIT");
+}
+
+static void no_other_line_end_does(void **state)
+{
+	(void)state;
+	assert_string_equal(decode("a\n.\r\nb"), "a\n.\nb");
+	assert_string_equal(decode("a\r.\r\nb"), "a .\nb");
+	assert_null(strchr(decode("a\r\n.\nb"), '|'));
+	assert_null(strpbrk(decode("a\r\n.\rb\r\n.\r\r\n"), "|\r"));
+}
+
+static void the_encoder_stuffs_dots_across_pieces(void **state)
+{
+	uint8_t out[32];
+	bool is_line_start = true;
+	size_t length = data_encode(&is_line_start, text_bytes(".a.\n"), out);
+
+	(void)state;
+	length += data_encode(&is_line_start, text_bytes(".\nb"), out + length);
+	assert_true(bytes_equal(bytes_of(out, length), text_bytes("..a.\r\n..\r\nb")));
+	assert_false(is_line_start);
+}
+
+static void only_whole_lines_of_the_header_are_counted(void **state)
+{
+	struct header_counter counter = {.line = "X: 1\n"};
+
+	(void)state;
+	header_counter_feed(&counter, text_bytes("X: 1\nX: 12\n X: 1\nX: \nX:"));
+	header_counter_feed(&counter, text_bytes(" 1\n\nX: 1\n"));
+	assert_int_equal(counter.count, 2);
+}
+
+UNIT_MAIN(T(a_dot_between_two_crlf_ends_the_message), T(no_other_line_end_does),
+        T(the_encoder_stuffs_dots_across_pieces), T(only_whole_lines_of_the_header_are_counted))

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The SMTP dialogue between the ingress and the home's server.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "proto/smtp/exchange.h"
+
+static const struct mailbox accepted[] = {{"luz@luz.test"}, {"paz@luz.test"}};
+static const struct exchange_plan first_recipient = {
+        .envelope = {.sender = "x@out.test", .recipient = "luz@luz.test", .size = 12, .is_8bit = true},
+        .helo = "mx.out.test",
+};
+static struct exchange exchange;
+
+static enum exchange_action reply(const char *text)
+{
+	return exchange_feed(&exchange, text_bytes(text));
+}
+
+static void expect_command(const char *text, const char *command)
+{
+	assert_int_equal(reply(text), ACTION_SEND_COMMAND);
+	assert_string_equal(exchange.line, command);
+}
+
+/* Returns the plan that asks about `recipient`, or sends the message if that is NULL. */
+static struct exchange_plan plan_after(unsigned accepted_count, const char *recipient)
+{
+	struct exchange_plan plan = first_recipient;
+
+	plan.accepted = accepted;
+	plan.accepted_count = accepted_count;
+	plan.has_message = recipient == NULL;
+	if (recipient != NULL)
+		snprintf(plan.envelope.recipient, sizeof plan.envelope.recipient, "%s", recipient);
+	return plan;
+}
+
+/* Runs a new connection up to the first RCPT. */
+static void connect_with(struct exchange_plan plan)
+{
+	exchange_init(&exchange, &plan);
+	reply("220 home.test\r\n");
+	reply("250 home.test\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<luz@luz.test>\r\n");
+}
+
+static void continue_with(struct exchange_plan plan, const char *command)
+{
+	assert_true(exchange_can_continue(&exchange));
+	assert_int_equal(exchange_continue(&exchange, &plan), ACTION_SEND_COMMAND);
+	assert_string_equal(exchange.line, command);
+}
+
+static void expect_result(const char *text, unsigned code)
+{
+	assert_int_equal(reply(text), ACTION_DONE);
+	assert_int_equal(exchange.result.code, code);
+}
+
+/* SPEC 9.5 */
+static void one_connection_serves_all_recipients_and_the_message(void **state)
+{
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	assert_int_equal(reply("220-wait\r\n22"), ACTION_READ);
+	expect_command("0 home.test\r\n", "EHLO mx.out.test\r\n");
+	expect_command("250-home.test\r\n250-SIZE 99\r\n250-STARTTLS\r\n250 8BITMIME\r\n",
+	        "MAIL FROM:<x@out.test> SIZE=12 BODY=8BITMIME\r\n");
+	expect_command("250 Ok\r\n550 Not asked for\r\n", "RCPT TO:<luz@luz.test>\r\n");
+	expect_result("250 Ok\r\n", 250);
+	continue_with(plan_after(1, "nobody@luz.test"), "RCPT TO:<nobody@luz.test>\r\n");
+	expect_result("550 5.1.1 Who?\r\n", 550);
+	assert_true(exchange.result.is_unknown_user);
+	continue_with(plan_after(1, "paz@luz.test"), "RCPT TO:<paz@luz.test>\r\n");
+	expect_result("250 Ok\r\n", 250);
+	continue_with(plan_after(2, NULL), "DATA\r\n");
+	assert_int_equal(reply("354 Go on\r\n"), ACTION_SEND_MESSAGE);
+	expect_result("250 Queued\r\n", 250);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void a_message_follows_only_a_354(void **state)
+{
+	(void)state;
+	connect_with(plan_after(1, NULL));
+	expect_command("250 Ok\r\n", "DATA\r\n");
+	expect_result("250 Ok\r\n", 0);
+}
+
+static void a_new_connection_repeats_the_accepted_recipients(void **state)
+{
+	(void)state;
+	connect_with(plan_after(2, "eva@luz.test"));
+	expect_command("250 Ok\r\n", "RCPT TO:<paz@luz.test>\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<eva@luz.test>\r\n");
+	expect_result("450 Later\r\n", 450);
+	continue_with(plan_after(2, NULL), "DATA\r\n");
+}
+
+/* It would be taken for the verdict on another recipient, or on all of them. */
+static void a_changed_answer_is_no_result(void **state)
+{
+	(void)state;
+	connect_with(plan_after(2, NULL));
+	reply("250 Ok\r\n");
+	expect_result("550 5.1.1 Gone\r\n", 0);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void a_421_ends_the_connection(void **state)
+{
+	(void)state;
+	connect_with(first_recipient);
+	expect_result("421 Bye\r\n", 421);
+	assert_false(exchange_can_continue(&exchange));
+}
+
+static void the_text_begins_with_the_code_that_counts(void **state)
+{
+	(void)state;
+	connect_with(first_recipient);
+	expect_result("550-No\r\n450 or later\r\n", 450);
+	assert_string_equal(exchange.result.text, "450 No or later");
+}
+
+static void helo_follows_a_refused_ehlo(void **state)
+{
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	reply("220 home.test\r\n");
+	expect_command("502 What?\r\n", "HELO mx.out.test\r\n");
+	expect_command("250 home.test\r\n", "MAIL FROM:<x@out.test>\r\n");
+}
+
+static void wanted_tls_is_used_if_it_is_offered(void **state)
+{
+	struct exchange greeted;
+
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	exchange.plan.wants_tls = true;
+	reply("220 home.test\r\n");
+	greeted = exchange;
+	expect_command("250 home.test\r\n", "MAIL FROM:<x@out.test>\r\n");
+	exchange = greeted;
+	expect_command("250-home.test\r\n250 STARTTLS\r\n", "STARTTLS\r\n");
+	expect_command("454 Not now\r\n", "MAIL FROM:<x@out.test>\r\n");
+}
+
+static void no_reply_counts_before_required_tls(void **state)
+{
+	struct exchange before_tls;
+
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	exchange.plan.needs_tls = true;
+	reply("220 home.test\r\n");
+	expect_command("250 home.test\r\n", "STARTTLS\r\n");
+	before_tls = exchange;
+	expect_result("554 No\r\n", 0);
+	exchange = before_tls;
+	assert_int_equal(reply("220 Go on\r\n"), ACTION_START_TLS);
+	assert_int_equal(exchange_tls_ready(&exchange), ACTION_SEND_COMMAND);
+	expect_result("554 No\r\n", 554);
+}
+
+static void a_server_without_smtputf8_judges_such_an_address_itself(void **state)
+{
+	(void)state;
+	exchange_init(&exchange, &first_recipient);
+	strcpy(exchange.plan.envelope.sender, "jos\303\251@out.test");
+	strcpy(exchange.plan.envelope.recipient, "pe\303\261a@luz.test");
+	exchange.plan.envelope.is_utf8 = true;
+	reply("220 home.test\r\n");
+	expect_command("250 home.test\r\n", "MAIL FROM:<jos\303\251@out.test>\r\n");
+	expect_command("250 Ok\r\n", "RCPT TO:<pe\303\261a@luz.test>\r\n");
+}
+
+static void a_parameter_is_sent_only_if_it_is_needed_and_offered(void **state)
+{
+	static const char *const offers[] = {
+	        "250 a\r\n", "250-a\r\n250-SIZE\r\n250-8BITMIME\r\n250 SMTPUTF8\r\n"};
+
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		bool is_needed = i >= 2;
+
+		exchange_init(&exchange,
+		        &(struct exchange_plan){
+		                .envelope = {.size = is_needed, .is_8bit = is_needed, .is_utf8 = is_needed}});
+		reply("220 a\r\n");
+		expect_command(offers[i % 2],
+		        i == 3 ? "MAIL FROM:<> SIZE=1 BODY=8BITMIME SMTPUTF8\r\n" : "MAIL FROM:<>\r\n");
+	}
+}
+
+static void a_refusal_is_classified_by_its_code_or_by_known_words(void **state)
+{
+	static const struct {
+		const char *reply;
+		bool is_unknown_user, is_relay_denied;
+	} cases[] = {
+	        {"550 Unknown user", true, false},
+	        {"550 Unrouteable address", true, false},
+	        {"550 5.1.2 Unknown user", false, false},
+	        {"550 5.2.1 Disabled", false, false},
+	        {"400 Relaying denied", false, true},
+	        {"250 Relaying denied", false, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		struct smtp_reply parsed = {.code = 0};
+
+		smtp_reply_add_line(&parsed, text_bytes(cases[i].reply));
+		connect_with(first_recipient);
+		reply(cases[i].reply);
+		expect_result("\r\n", parsed.code);
+		assert_int_equal(exchange.result.is_unknown_user, cases[i].is_unknown_user);
+		assert_int_equal(exchange.result.is_relay_denied, cases[i].is_relay_denied);
+		assert_int_equal(exchange_reply_blames_recipient(&parsed),
+		        cases[i].is_unknown_user || cases[i].is_relay_denied);
+	}
+}
+
+UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(a_message_follows_only_a_354),
+        T(a_new_connection_repeats_the_accepted_recipients), T(a_changed_answer_is_no_result),
+        T(a_421_ends_the_connection), T(the_text_begins_with_the_code_that_counts),
+        T(helo_follows_a_refused_ehlo), T(wanted_tls_is_used_if_it_is_offered),
+        T(no_reply_counts_before_required_tls), T(a_server_without_smtputf8_judges_such_an_address_itself),
+        T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
+        T(a_refusal_is_classified_by_its_code_or_by_known_words))

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * With which identities this machine's probe is tried.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/upstream/identity.h"
+
+static const struct exchange_result accepted = {.step = STEP_RCPT, .code = 250};
+static const struct exchange_result no_ptr = {.step = STEP_RCPT, .code = 450, .text = "450 4.7.25 No PTR"};
+static const struct identity_options all = {true, true};
+static struct identities identities;
+
+/* Returns the initials of the identities that a probe has. Only `passing` is accepted. */
+static const char *probe(struct identity_options options, const struct exchange_result *refusal, char passing)
+{
+	static char initials[IDENTITIES + 2];
+	enum identity identity = identities.usual;
+	unsigned tried = 0, count = 0;
+
+	memset(initials, 0, sizeof initials);
+	do
+		initials[count++] = "LNP"[identity];
+	while (identity_next(&identities, &tried, &identity, options,
+	               "LNP"[identity] == passing ? &accepted : refusal) &&
+	        count <= IDENTITIES);
+	return initials;
+}
+
+static void the_identity_that_passes_is_kept(void **state)
+{
+	(void)state;
+	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	assert_string_equal(probe(all, &no_ptr, 'P'), "LNP");
+	assert_string_equal(probe(all, &no_ptr, 'P'), "P");
+	assert_string_equal(probe(all, &no_ptr, 'N'), "PLN");
+	assert_string_equal(probe(all, &no_ptr, 'P'), "NLP");
+}
+
+static void the_public_address_is_refused_only_once(void **state)
+{
+	(void)state;
+	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	assert_string_equal(probe((struct identity_options){false, false}, &no_ptr, 0), "L");
+	assert_string_equal(
+	        probe(all, &(struct exchange_result){.step = STEP_GREETING, .code = 554}, 0), "LP");
+	assert_string_equal(probe(all, &no_ptr, 0), "LN");
+}
+
+static void a_reply_about_something_else_is_final(void **state)
+{
+	static const struct exchange_result results[] = {
+	        {.step = STEP_RCPT},
+	        {.step = STEP_GREETING, .is_silent = true},
+	        {.step = STEP_MESSAGE, .code = 554},
+	        {.step = STEP_RCPT, .code = 550, .is_unknown_user = true},
+	        {.step = STEP_RCPT, .code = 554, .is_relay_denied = true},
+	        {.step = STEP_RCPT, .code = 451, .text = "451 4.3.0 Lookup failure"},
+	};
+
+	(void)state;
+	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	for (size_t i = 0; i < sizeof results / sizeof *results; i++)
+		assert_string_equal(probe(all, &results[i], 'N'), "L");
+}
+
+UNIT_MAIN(T(the_identity_that_passes_is_kept), T(the_public_address_is_refused_only_once),
+        T(a_reply_about_something_else_is_final))

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/support/unit.h"
+
+#include "proto/upstream/probe_schedule.h"
+
+enum { MINUTE_S = 60, SOCKET = 7 };
+
+static struct probe_schedule schedule;
+static int64_t now_ms;
+
+/* Lets `seconds` pass. Returns the number of rounds. */
+static unsigned rounds_in(int seconds, uint32_t socket, bool has_fault)
+{
+	unsigned rounds = 0;
+
+	for (int i = 0; i < seconds; i++) {
+		now_ms += 1000;
+		if (probe_schedule_tick(&schedule, now_ms, socket, has_fault)) {
+			probe_schedule_begin(&schedule, now_ms);
+			rounds++;
+		}
+	}
+	return rounds;
+}
+
+/* Leaves a calm schedule, two minutes after a round. */
+static int setup(void **state)
+{
+	(void)state;
+	schedule = (struct probe_schedule){.socket = SOCKET};
+	probe_schedule_refresh(&schedule, now_ms += 1000000);
+	assert_int_equal(rounds_in(1, SOCKET, false), 1);
+	assert_int_equal(rounds_in(14 * MINUTE_S, SOCKET, false), 14);
+	assert_int_equal(rounds_in(32 * MINUTE_S, SOCKET, false), 6);
+	return 0;
+}
+
+static void a_restart_of_the_server_ends_the_calm(void **state)
+{
+	(void)state;
+	assert_int_equal(rounds_in(1, SOCKET + 1, false), 1);
+	assert_int_equal(rounds_in(10 * MINUTE_S, SOCKET + 1, false), 10);
+}
+
+static void a_server_whose_socket_is_not_seen_is_probed_every_minute(void **state)
+{
+	(void)state;
+	assert_int_equal(rounds_in(1, 0, false), 1);
+	assert_int_equal(rounds_in(60 * MINUTE_S, 0, false), 60);
+}
+
+static void a_fault_is_retried_soon_and_watched_afterwards(void **state)
+{
+	(void)state;
+	assert_int_equal(rounds_in(MINUTE_S, SOCKET, true), 12);
+	assert_int_equal(rounds_in(10 * MINUTE_S, SOCKET, false), 10);
+}
+
+#define TEST(test) cmocka_unit_test_setup(test, setup)
+
+UNIT_MAIN(TEST(a_restart_of_the_server_ends_the_calm),
+        TEST(a_server_whose_socket_is_not_seen_is_probed_every_minute),
+        TEST(a_fault_is_retried_soon_and_watched_afterwards))

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * How often whole cores check, while nothing changes and after something has.
+ */
+#include "tests/unit/support/unit.h"
+
+#include "proto/util/alloc.h"
+#include "tests/unit/support/cluster.h"
+
+enum { MINUTE_S = 60, HOUR_S = 3600 };
+
+static unsigned jobs[NODES][JOBS];
+static bool has_own_mail_queued;
+
+static void count_job(enum node_index node, struct job_result *result)
+{
+	jobs[node][result->type]++;
+	if (has_own_mail_queued && node == LUZ && result->type == JOB_HOME_QUEUE) {
+		struct queue_stats *queued =
+		        array_add(&result->queue.domains, &result->queue.count, sizeof *queued);
+
+		*queued = (struct queue_stats){
+		        .domain = "luz.test", .count = 1, .oldest_s = cluster.now.wall_ms / 1000};
+	}
+}
+
+static void count_jobs_for(int64_t seconds)
+{
+	memset(jobs, 0, sizeof jobs);
+	cluster_wait(seconds);
+}
+
+static int setup(void **state)
+{
+	cluster_setup(state);
+	cluster.tamper = count_job;
+	cluster.world.dane.status = DANE_UNSIGNED;
+	has_own_mail_queued = false;
+	cluster_wait(65 * MINUTE_S); /* a new MX is watched closely for an hour */
+	return 0;
+}
+
+static void checks_are_rare_while_nothing_changes(void **state)
+{
+	(void)state;
+	count_jobs_for(HOUR_S);
+	assert_in_range(jobs[LUZ][JOB_DELEGATION], 11, 12);
+	assert_in_range(jobs[LUZ][JOB_HOME_QUEUE], 11, 12);
+	assert_in_range(jobs[LUZ][JOB_DOMAIN_AUDIT], 5, 6);
+	assert_in_range(jobs[LUZ][JOB_MX_LOOKUP], 5, 6);
+	assert_in_range(jobs[LUZ][JOB_POOL_DNSSEC], 5, 6);
+	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 3, 4);
+	assert_in_range(jobs[LUZ][JOB_DANE_LOOKUP], 1, 2);
+}
+
+static void most_canaries_are_live_but_one_in_half_an_hour_is_queued(void **state)
+{
+	unsigned queued = 0, seen = cluster.canary_count;
+
+	(void)state;
+	for (int i = 0; i < 2 * HOUR_S; i++) {
+		cluster_wait(1);
+		queued += cluster.canary_count != seen && cluster.last_canary.is_queued;
+		seen = cluster.canary_count;
+	}
+	assert_in_range(queued, 2 * 4, 2 * 5); /* luz has two relays */
+}
+
+static void what_failover_and_flush_need_stays_frequent(void **state)
+{
+	(void)state;
+	count_jobs_for(10 * MINUTE_S);
+	assert_in_range(jobs[EVA][JOB_MTA_PROBE], 9, 10);
+	assert_in_range(jobs[EVA][JOB_HOME_PROBE], 9, 10);
+	assert_in_range(jobs[EVA][JOB_QUEUE], 9, 10);
+	assert_in_range(jobs[ANA][JOB_POOL_DNSSEC], 9, 10);
+}
+
+static void a_check_makes_them_frequent_for_a_while(void **state)
+{
+	(void)state;
+	cluster_run(20);
+	count_jobs_for(10 * MINUTE_S);
+	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 9, 10);
+}
+
+static void they_stay_frequent_for_as_long_as_a_domain_is_not_proven(void **state)
+{
+	(void)state;
+	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, 99}};
+	cluster_wait(6 * MINUTE_S);
+	assert_int_not_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_PROVEN);
+	cluster_wait(HOUR_S);
+	count_jobs_for(10 * MINUTE_S);
+	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 9, 10);
+}
+
+static void and_for_as_long_as_the_relay_is_down(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster_wait(HOUR_S);
+	count_jobs_for(10 * MINUTE_S);
+	assert_in_range(jobs[EVA][JOB_DELEGATION], 9, 10);
+}
+
+static void mail_in_the_queue_of_the_home_is_watched_every_minute(void **state)
+{
+	(void)state;
+	has_own_mail_queued = true;
+	cluster_wait(5 * MINUTE_S);
+	count_jobs_for(10 * MINUTE_S);
+	assert_in_range(jobs[LUZ][JOB_HOME_QUEUE], 9, 10);
+	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 0, 1);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
+
+UNIT_MAIN(TEST(checks_are_rare_while_nothing_changes),
+        TEST(most_canaries_are_live_but_one_in_half_an_hour_is_queued),
+        TEST(what_failover_and_flush_need_stays_frequent), TEST(a_check_makes_them_frequent_for_a_while),
+        TEST(they_stay_frequent_for_as_long_as_a_domain_is_not_proven),
+        TEST(and_for_as_long_as_the_relay_is_down),
+        TEST(mail_in_the_queue_of_the_home_is_watched_every_minute))

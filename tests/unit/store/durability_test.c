@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What store/ reports as written has been synced to disk, in an order that survives a power cut.
+ *
+ * This program's fsync() and fdatasync() take the place of the C library's, for LMDB too. They write down
+ * what each call makes durable: a file's bytes, or a directory's names.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "store/file.h"
+#include "store/quarantine.h"
+#include "store/state_db.h"
+
+#define ID "20240101-000000-0123abcd"
+#define MESSAGE "Subject: kept\n"
+
+enum { SYNCS_MAX = 8 };
+
+static struct disk {
+	char root[32];
+	struct sync {
+		char name[NAME_MAX + 1]; /* of the file or directory at that time, without its parents */
+		off_t size;
+		char entries[NAME_MAX + 1]; /* of a directory, one after another */
+	} syncs[SYNCS_MAX];
+	unsigned count;
+	unsigned failing; /* the number of the call that fails, from 1; 0: none */
+} disk;
+
+static void list_entries(const char *path, char out[NAME_MAX + 1])
+{
+	DIR *directory = opendir(path);
+	const struct dirent *entry;
+
+	assert_non_null(directory);
+	out[0] = '\0';
+	while ((entry = readdir(directory)) != NULL) {
+		if (entry->d_type != DT_DIR && strlen(out) + strlen(entry->d_name) <= NAME_MAX)
+			strcat(out, entry->d_name);
+	}
+	closedir(directory);
+}
+
+int fsync(int fd)
+{
+	char link[32], path[PATH_MAX];
+	struct stat status;
+
+	assert_true(disk.count < SYNCS_MAX);
+	struct sync *sync = &disk.syncs[disk.count++];
+
+	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+	assert_non_null(realpath(link, path));
+	assert_int_equal(fstat(fd, &status), 0);
+	snprintf(sync->name, sizeof sync->name, "%s", strrchr(path, '/') + 1);
+	sync->size = status.st_size;
+	if (S_ISDIR(status.st_mode))
+		list_entries(path, sync->entries);
+	if (disk.count != disk.failing)
+		return 0;
+	errno = EIO;
+	return -1;
+}
+
+int fdatasync(int fd)
+{
+	return fsync(fd);
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	disk = (struct disk){.root = "/tmp/durability_test-XXXXXX"};
+	return mkdtemp(disk.root) == NULL;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+	(void)status, (void)type, (void)walk;
+	return remove(path);
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	return nftw(disk.root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+#define DISK_TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+/* Forgets the calls so far, and makes the one with this number fail. */
+static void fail_sync(unsigned number)
+{
+	disk.count = 0;
+	disk.failing = number;
+}
+
+static bool replace_file(const char *text)
+{
+	int directory = open(disk.root, O_RDONLY | O_DIRECTORY);
+	bool is_replaced = file_replace(directory, "key", text, FILE_ACCESS(0600));
+
+	close(directory);
+	return is_replaced;
+}
+
+static void a_file_is_synced_before_it_gets_its_name_and_the_directory_afterwards(void **state)
+{
+	(void)state;
+	assert_true(replace_file("text"));
+	assert_int_equal(disk.count, 2);
+	assert_string_equal(disk.syncs[0].name, ".key.new");
+	assert_int_equal(disk.syncs[0].size, strlen("text"));
+	assert_string_equal(disk.syncs[1].entries, "key");
+}
+
+static void a_file_that_cannot_be_synced_does_not_replace_the_old_one(void **state)
+{
+	(void)state;
+	assert_true(replace_file("old"));
+	fail_sync(1);
+	assert_false(replace_file("new"));
+	char *text = file_read(path_join(disk.root, "key").text);
+
+	assert_string_equal(text, "old");
+	free(text);
+	fail_sync(2);
+	assert_false(replace_file("new"));
+}
+
+static bool quarantine_a_message(void)
+{
+	static struct message_record records[RECIPIENTS_MAX];
+	struct paths paths = {.net = "libre"};
+
+	for (unsigned i = 0; i < RECIPIENTS_MAX; i++)
+		strcpy(records[i].id, ID);
+	strcpy(paths.ingress, disk.root);
+	assert_true(quarantine_prepare(&paths));
+	int fd = quarantine_open_spool(&paths, ID);
+
+	assert_int_equal(write(fd, MESSAGE, strlen(MESSAGE)), strlen(MESSAGE));
+	bool is_committed =
+	        quarantine_commit(&paths, fd, ID, (struct quarantine_envelope){records, RECIPIENTS_MAX});
+
+	close(fd);
+	return is_committed;
+}
+
+/* The relay deletes its copy when the ingress has taken the message. More recipients cost no more syncs. */
+static void quarantined_mail_is_on_disk_with_its_envelope(void **state)
+{
+	(void)state;
+	assert_true(quarantine_a_message());
+	assert_int_equal(disk.count, 4);
+	assert_string_equal(disk.syncs[0].name, ID);
+	assert_int_equal(disk.syncs[0].size, strlen(MESSAGE));
+	assert_string_equal(disk.syncs[1].name, "." ID ".new");
+	assert_string_equal(disk.syncs[2].name, "envelopes");
+	assert_string_equal(disk.syncs[2].entries, ID);
+	assert_string_equal(disk.syncs[3].name, "new");
+	assert_string_equal(disk.syncs[3].entries, ID);
+}
+
+static void mail_that_cannot_be_synced_is_not_quarantined(void **state)
+{
+	char entries[NAME_MAX + 1];
+
+	(void)state;
+	for (unsigned number = 1; number <= 4; number++) {
+		fail_sync(number);
+		assert_false(quarantine_a_message());
+		assert_int_equal(errno, EIO);
+		list_entries(path_join(disk.root, "quarantine/new").text, entries);
+		assert_string_equal(entries, "");
+		list_entries(path_join(disk.root, "quarantine/envelopes").text, entries);
+		assert_string_equal(entries, "");
+	}
+}
+
+static void a_new_state_db_gets_its_name_only_when_it_is_synced(void **state)
+{
+	struct path path = path_join(disk.root, "state");
+	struct state_db *db = state_db_create(path.text);
+
+	(void)state;
+	state_db_put(db, "name", text_bytes("value"));
+	for (unsigned number = 1; number <= 2; number++) { /* the transaction's data, then its meta page */
+		fail_sync(number);
+		assert_false(state_db_flush(db));
+		assert_int_equal(access(path.text, F_OK), -1);
+	}
+	fail_sync(0);
+	assert_true(state_db_flush(db));
+	assert_string_equal(disk.syncs[disk.count - 1].name, "state.new");
+	assert_int_equal(access(path.text, F_OK), 0);
+	state_db_close(db);
+}
+
+static void a_change_of_the_state_db_is_repeated_until_it_is_synced(void **state)
+{
+	struct state_db *db = state_db_create(path_join(disk.root, "state").text);
+
+	(void)state;
+	state_db_put(db, "name", text_bytes("old"));
+	assert_true(state_db_flush(db));
+	state_db_put(db, "name", text_bytes("new"));
+	fail_sync(1);
+	assert_false(state_db_flush(db));
+	fail_sync(0);
+	assert_true(state_db_flush(db));
+	assert_int_equal(disk.count, 1);
+	state_db_close(db);
+}
+
+UNIT_MAIN(DISK_TEST(a_file_is_synced_before_it_gets_its_name_and_the_directory_afterwards),
+        DISK_TEST(a_file_that_cannot_be_synced_does_not_replace_the_old_one),
+        DISK_TEST(quarantined_mail_is_on_disk_with_its_envelope),
+        DISK_TEST(mail_that_cannot_be_synced_is_not_quarantined),
+        DISK_TEST(a_new_state_db_gets_its_name_only_when_it_is_synced),
+        DISK_TEST(a_change_of_the_state_db_is_repeated_until_it_is_synced))
