@@ -49,9 +49,9 @@ static inline void context_note_change(struct context *ctx)
 }
 
 /* Returns true while checks may be rare. */
-static inline bool context_is_calm(const struct context *ctx)
+static inline bool context_is_steady(const struct context *ctx)
 {
-	return is_calm_since(ctx->changed_ms, ctx->now.mono_ms);
+	return is_steady_since(ctx->changed_ms, ctx->now.mono_ms);
 }
 
 /*

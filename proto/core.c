@@ -95,8 +95,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		relays_restore_absence(&core->members, value);
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
-	} else if (has_prefix(name, PERSIST_PARTING)) {
-		partings_restore(&core->peers.partings, value);
+	} else if (has_prefix(name, PERSIST_FRIEND_REMOVAL)) {
+		friend_removals_restore(&core->peers.friend_removals, value);
 	} else if (has_prefix(name, PERSIST_ALERT_DESTINATION)) {
 		alerts_restore_destination(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ALERT)) {

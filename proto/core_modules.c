@@ -104,19 +104,19 @@ static int64_t refresh_requests_due(const struct core *core)
 	return deadline_ms;
 }
 
-static struct parting_ties find_ties(const void *data, const uint8_t key[KEY_SIZE])
+static struct friend_removal_ties find_ties(const void *data, const uint8_t key[KEY_SIZE])
 {
 	const struct core *core = data;
 	bool has_route = routes_find_owner(&core->routes, key) != NULL;
 
-	return (struct parting_ties){.has_route = has_route,
+	return (struct friend_removal_ties){.has_route = has_route,
 	        .may_have_route = has_route || routes_have_unknown_owner(&core->routes, core->ctx.settings),
 	        .is_on_roster = relay_roster_has(&core->roster, &core->ctx, key)};
 }
 
 static void run_members(struct core *core)
 {
-	partings_run(&core->peers.partings, &core->ctx, &core->members, find_ties, core);
+	friend_removals_run(&core->peers.friend_removals, &core->ctx, &core->members, find_ties, core);
 	trust_graph_run(&core->members, &core->ctx);
 	former_friends_run(&core->former_friends, &core->ctx, &core->members);
 }
@@ -347,7 +347,7 @@ static int64_t relay_status_due(const struct core *core)
 
 static void run_relay_roster(struct core *core)
 {
-	relay_roster_run(&core->roster, &core->ctx, &core->peers.partings, &core->members);
+	relay_roster_run(&core->roster, &core->ctx, &core->peers.friend_removals, &core->members);
 	moved_domains_run(&core->moved_domains, &core->ctx, &core->members, &core->roster, &core->mx_monitor);
 }
 
@@ -448,7 +448,7 @@ static int64_t warnings_due(const struct core *core)
 static void run_calm(struct core *core)
 {
 	for (unsigned i = 0; i < core->path_checks.count; i++) {
-		if (core->path_checks.list[i].state != EVIDENCE_PROVEN)
+		if (core->path_checks.list[i].state != EVIDENCE_VERIFIED)
 			context_note_change(&core->ctx);
 	}
 	for (unsigned i = 0; i < core->warnings.count; i++) {

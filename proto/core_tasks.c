@@ -51,7 +51,7 @@ static void request_rescued_mail(struct core *core)
 		bool has_any = false;
 
 		for (unsigned k = 0; report != NULL && k < report->queued_count; k++)
-			has_any |= stand_in_has_deferred(&report->queued[k]);
+			has_any |= rescue_server_has_deferred(&report->queued[k]);
 		if (has_any && peer->is_up)
 			peer_send(peer, &core->ctx, &(struct message){.type = MESSAGE_REFRESH});
 	}

@@ -280,9 +280,9 @@ unsigned core_view_static_records(
 	return count;
 }
 
-bool core_parting_is_over(const struct core *core, const uint8_t key[KEY_SIZE])
+bool core_friend_removal_is_over(const struct core *core, const uint8_t key[KEY_SIZE])
 {
-	return partings_is_over(&core->peers.partings, &core->ctx, key);
+	return friend_removals_is_over(&core->peers.friend_removals, &core->ctx, key);
 }
 
 /* --- Domains --- */

@@ -185,4 +185,4 @@ unsigned core_view_static_records(
         const struct core *core, const uint8_t key[KEY_SIZE], struct static_record_view **list);
 
 /* Returns true if `key` is a former friend, and no mail needs the VPN's link to it any more (SPEC 7.6). */
-bool core_parting_is_over(const struct core *core, const uint8_t key[KEY_SIZE]);
+bool core_friend_removal_is_over(const struct core *core, const uint8_t key[KEY_SIZE]);

@@ -400,7 +400,7 @@ static const struct schema absence_request_schema = {SCHEMA(struct absence_reque
 #define HOURS(n) MINUTES(60 * (n))
 
 /*
- * A task that can find that mail fails has a `calm_ms` of 10 minutes at most, so that no screen stays green
+ * A task that can find that mail fails has a `steady_ms` of 10 minutes at most, so that no screen stays green
  * for
  * 15. Those on which failover and the flush of a queue depend have none.
  */
@@ -444,7 +444,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_LISTED,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(5),
-                        .calm_ms = MINUTES(10),
+                        .steady_ms = MINUTES(10),
                         .retry_ms = SECONDS(5),
                         .retry_max_ms = MINUTES(1),
                         .keeps_value = true}},
@@ -453,7 +453,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
-                        .calm_ms = MINUTES(30),
+                        .steady_ms = MINUTES(30),
                         .spacing_ms = SECONDS(3),
                         .retry_ms = SECONDS(15),
                         .retry_max_ms = MINUTES(10),
@@ -488,7 +488,7 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(1),
-                        .calm_ms = MINUTES(5),
+                        .steady_ms = MINUTES(5),
                         .retry_ms = SECONDS(2),
                         .retry_max_ms = SECONDS(15)}},
         [JOB_FLUSH] = {"flush", WHOLE(domains_schema), NOTHING,
@@ -498,11 +498,11 @@ const struct job_type job_types[JOBS] = {
                 .task = {.lane = LANE_NAME_SERVERS,
                         .triggers = ON_RELOAD | ON_CHECK | ON_DNSSEC_CHECK,
                         .interval_ms = MINUTES(1),
-                        .calm_ms = MINUTES(5),
+                        .steady_ms = MINUTES(5),
                         .retry_ms = SECONDS(5)}},
         [JOB_RECIPIENTS] = {"list-recipients", WHOLE(domains_schema),
                 RESULT(recipients, recipient_lists_schema),
-                .task = {.lane = LANE_THIS_MACHINE, .interval_ms = MINUTES(1), .calm_ms = MINUTES(15)}},
+                .task = {.lane = LANE_THIS_MACHINE, .interval_ms = MINUTES(1), .steady_ms = MINUTES(15)}},
         [JOB_LIST_MESSAGES] = {"list-messages", WHOLE(listing_request_schema),
                 RESULT(messages, message_listing_schema),
                 .task = {.lane = LANE_THIS_MACHINE, .subjects = SUBJECTS_LISTED, .jobs_max = 4}},
@@ -535,7 +535,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_POOLS,
                         .triggers = ON_RELOAD | ON_CHECK | ON_DNSSEC_CHECK,
                         .interval_ms = MINUTES(5),
-                        .calm_ms = MINUTES(10),
+                        .steady_ms = MINUTES(10),
                         .jobs_max = DELEGATION_POOLS_MAX}},
         /* Retries are quick: the operator may be waiting for the result before changing the MX. */
         [JOB_DANE_LOOKUP] = {"dane-lookup", WHOLE(domains_schema), RESULT(dane, dane_result_schema),
@@ -543,7 +543,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
-                        .calm_ms = MINUTES(30),
+                        .steady_ms = MINUTES(30),
                         .retry_ms = SECONDS(2),
                         .retry_max_ms = MINUTES(10),
                         .batch_max = DANE_DOMAINS_PER_JOB}},
@@ -579,7 +579,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_OWN_DOMAINS,
                         .triggers = ON_CHECK,
                         .interval_ms = MINUTES(5),
-                        .calm_ms = MINUTES(10),
+                        .steady_ms = MINUTES(10),
                         .spacing_ms = SECONDS(3),
                         .retry_ms = MINUTES(1),
                         .jobs_max = 4}},

@@ -118,19 +118,19 @@ static void make_due(struct schedule *schedule, struct entry *entry, int64_t at_
 }
 
 static void make_due_in(
-        const struct context *ctx, enum job type, struct entry *entry, int64_t wait_ms, int64_t calm_ms)
+        const struct context *ctx, enum job type, struct entry *entry, int64_t wait_ms, int64_t steady_ms)
 {
-	if (calm_ms > wait_ms && context_is_calm(ctx)) {
+	if (steady_ms > wait_ms && context_is_steady(ctx)) {
 		entry->put_off_ms = min_ms(entry->put_off_ms, ctx->now.mono_ms + wait_ms);
 		ctx->tasks->has_put_off = true;
-		wait_ms = calm_ms;
+		wait_ms = steady_ms;
 	}
 	make_due(&ctx->tasks->schedules[type], entry, ctx->now.mono_ms + wait_ms);
 }
 
 static bool has_calm_ended(const struct context *ctx)
 {
-	return ctx->tasks->has_put_off && !context_is_calm(ctx);
+	return ctx->tasks->has_put_off && !context_is_steady(ctx);
 }
 
 static void restore_due_times(struct tasks *tasks)
@@ -517,7 +517,7 @@ static void schedule_next(const struct context *ctx, enum job type, struct entry
 	}
 	entry->job_id = 0;
 	if (wait_ms != 0)
-		make_due_in(ctx, type, entry, wait_ms, is_good ? task->calm_ms : 0);
+		make_due_in(ctx, type, entry, wait_ms, is_good ? task->steady_ms : 0);
 	else
 		make_due(schedule, entry, NEVER_MS);
 }
@@ -639,12 +639,12 @@ void task_schedule(const struct context *ctx, enum job type, struct bytes subjec
 }
 
 void task_poll(
-        const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t calm_ms)
+        const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t steady_ms)
 {
 	struct entry *entry = find(ctx, type, subject);
 
 	if (entry != NULL)
-		make_due_in(ctx, type, entry, wait_ms, calm_ms);
+		make_due_in(ctx, type, entry, wait_ms, steady_ms);
 }
 
 void task_refresh(const struct context *ctx, enum job type, struct bytes subject)

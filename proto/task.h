@@ -10,7 +10,7 @@
  * A subject has one job at a time. If two times are set for its next job, the earlier one wins. A subject
  * that is made due while its job runs gets another job afterwards, since the first may predate the change.
  *
- * A task with `calm_ms` has that longer interval while the context is calm. When the calm ends, each of its
+ * A task with `steady_ms` has that longer interval while the context is calm. When the calm ends, each of its
  * subjects is due as if it had had the short one. So one change or fault has everything checked soon.
  *
  * Jobs wait for other parties, who may be slow on purpose. Two limits keep one from delaying another:
@@ -128,9 +128,9 @@ void task_want(const struct context *ctx, enum job type, struct bytes subject);
 /* Makes the subject due by `at_ms` (monotonic). */
 void task_schedule(const struct context *ctx, enum job type, struct bytes subject, int64_t at_ms);
 
-/* Makes the subject due in `wait_ms`; or in `calm_ms`, if the context is calm and stays so. */
+/* Makes the subject due in `wait_ms`; or in `steady_ms`, if the context is calm and stays so. */
 void task_poll(
-        const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t calm_ms);
+        const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t steady_ms);
 
 /* Makes the subject due now, and resets its back-off. */
 void task_refresh(const struct context *ctx, enum job type, struct bytes subject);

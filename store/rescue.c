@@ -48,7 +48,7 @@ bool rescue_send_marks(int socket, const struct mark *marks, unsigned count)
 	return send_all(socket, &count, sizeof count) && send_all(socket, marks, count * sizeof *marks);
 }
 
-bool rescue_receive_marks(int socket, struct stand_in *stand_in)
+bool rescue_receive_marks(int socket, struct rescue_server *rescue_server)
 {
 	struct mark mark;
 	unsigned count;
@@ -58,7 +58,7 @@ bool rescue_receive_marks(int socket, struct stand_in *stand_in)
 	for (unsigned i = 0; i < count; i++) {
 		if (!receive_all(socket, &mark, sizeof mark))
 			return false;
-		stand_in_add_mark(stand_in, &mark);
+		rescue_server_add_mark(rescue_server, &mark);
 	}
 	return true;
 }

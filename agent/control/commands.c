@@ -90,7 +90,7 @@ static json_t *run_parting(struct agent *agent, const struct call *call)
 
 	if (key_parse(call->arguments[0], strlen(call->arguments[0]), key) != RESULT_OK)
 		return failure("bad_arguments");
-	return success(json_parting(agent->core, key));
+	return success(json_friend_removal(agent->core, key));
 }
 
 static json_t *run_routes(struct agent *agent, const struct call *call)

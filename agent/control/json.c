@@ -373,7 +373,7 @@ static json_t *relay_path_object(
 {
 	INVARIANT(relay->relay != NULL);
 	json_t *object = key_reference(core, relay->relay->key);
-	bool is_outdated = relay->evidence.state == EVIDENCE_PROVEN && !relay->is_connected;
+	bool is_outdated = relay->evidence.state == EVIDENCE_VERIFIED && !relay->is_connected;
 
 	add_relay_host(object, node->settings, relay->relay);
 	set_address(object, "public_address", &relay->relay->public[FAMILY_IPV4]);

@@ -23,7 +23,7 @@ static json_t *json_records(const struct core *core, const uint8_t key[KEY_SIZE]
 	return list;
 }
 
-json_t *json_parting(const struct core *core, const uint8_t key[KEY_SIZE])
+json_t *json_friend_removal(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	struct node_view node = core_view_node(core);
 	bool is_our_relay = false;
@@ -31,7 +31,7 @@ json_t *json_parting(const struct core *core, const uint8_t key[KEY_SIZE])
 
 	for (unsigned i = 0; i < node.relay_count; i++)
 		is_our_relay |= memcmp(node.relays[i].relay->key, key, KEY_SIZE) == 0;
-	set_flag(object, "is_over", core_parting_is_over(core, key));
+	set_flag(object, "is_over", core_friend_removal_is_over(core, key));
 	set_flag(object, "is_only_relay", node.domain_count > 0 && is_our_relay && node.relay_count == 1);
 	set_flag(
 	        object, "is_only_link", node.only_link != NULL && memcmp(node.only_link, key, KEY_SIZE) == 0);

@@ -9,4 +9,4 @@
 #include "proto/core.h"
 
 /* Says what depends on the friend or former friend with this key. Returns a new reference. */
-json_t *json_parting(const struct core *core, const uint8_t key[KEY_SIZE]);
+json_t *json_friend_removal(const struct core *core, const uint8_t key[KEY_SIZE]);

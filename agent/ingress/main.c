@@ -68,7 +68,7 @@ struct service {
 
 static void forget_ways(struct ingress *ingress)
 {
-	memset(ingress->ways, 0, sizeof ingress->ways);
+	memset(ingress->upstream_addrs, 0, sizeof ingress->upstream_addrs);
 	ingress->identities = (struct identities){.usual = IDENTITY_LITERAL};
 	ingress->doubts_way = ingress->is_blocked = false;
 }
@@ -420,7 +420,7 @@ static int test_server(struct ingress *ingress, const char *port_text, char *con
 		if (domain_check(domains[i], strlen(domains[i])) != RESULT_OK)
 			return usage(stderr);
 	}
-	return server_test_run(ingress, (uint16_t)port, domains, count) ? EXIT_SUCCESS : EXIT_FAILURE;
+	return server_check_run(ingress, (uint16_t)port, domains, count) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int main(int argc, char **argv)

@@ -41,7 +41,7 @@ struct rescue {
 	SSL_CTX *tls;
 	uint8_t own_pin[PIN_SIZE];
 	struct roster_request roster; /* only at the home */
-	struct stand_in stand_in;
+	struct rescue_server rescue_server;
 	struct link *links;
 };
 
@@ -52,7 +52,7 @@ struct link {
 	struct stream *stream;
 	struct address source;
 	uint8_t relay[KEY_SIZE];
-	struct stand_in_session *session; /* NULL during the handshake */
+	struct rescue_server_session *session; /* NULL during the handshake */
 	bool is_heard, is_closed;
 	struct bytes input, output; /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
@@ -77,11 +77,11 @@ static int give_up(enum rescue_report_kind kind)
 static const uint8_t *admit(const struct link *link, const uint8_t pin[PIN_SIZE])
 {
 	const struct rescue *rescue = link->rescue;
-	const struct settings *settings = rescue->stand_in.settings;
+	const struct settings *settings = rescue->rescue_server.settings;
 	const struct admitted_relay *relay = admission_find_own(rescue->own_pin, pin, &link->source);
 
 	if (!rescue->is_at_home) {
-		const struct friend *friend = stand_in_find_friend(settings, &link->source);
+		const struct friend *friend = rescue_server_find_friend(settings, &link->source);
 
 		return friend != NULL ? friend->key : NULL;
 	}
@@ -113,8 +113,8 @@ static int step_handshake(struct link *link)
 	        (relay = admit(link, pin)) == NULL || !has_room_for(link->rescue, &link->source))
 		return STREAM_FAILED;
 	memcpy(link->relay, relay, KEY_SIZE);
-	link->session = stand_in_open(&link->rescue->stand_in, relay);
-	link->output = text_bytes(stand_in_step(link->session, 0, &link->input).reply);
+	link->session = rescue_server_open(&link->rescue->rescue_server, relay);
+	link->output = text_bytes(rescue_server_step(link->session, 0, &link->input).reply);
 	return 0;
 }
 
@@ -156,8 +156,8 @@ static int step_read(struct link *link)
  */
 static int step_session(struct link *link)
 {
-	struct stand_in_step step =
-	        stand_in_step(link->session, (int64_t)uv_now(&link->rescue->loop), &link->input);
+	struct rescue_server_step step =
+	        rescue_server_step(link->session, (int64_t)uv_now(&link->rescue->loop), &link->input);
 	int result;
 
 	link->is_closed = step.is_closed;
@@ -188,7 +188,7 @@ static void close_link(struct link *link)
 	while (*at != link)
 		at = &(*at)->next;
 	*at = link->next;
-	stand_in_close(link->session);
+	rescue_server_close(link->session);
 	stream_close(link->stream);
 	free(link);
 }
@@ -279,7 +279,7 @@ static bool listen_for_relays(struct rescue *rescue, uv_poll_t *poll, const stru
 
 static bool open_listeners(struct rescue *rescue, uint16_t port)
 {
-	const struct settings *settings = rescue->stand_in.settings;
+	const struct settings *settings = rescue->rescue_server.settings;
 
 	if (!listen_for_relays(rescue, &rescue->for_friends, &(struct endpoint){settings->vpn.address, port}))
 		return false;
@@ -298,7 +298,7 @@ static uint16_t load(struct rescue *rescue, const struct paths *paths)
 	if (config_load_in_force(paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
 	        rescue->tls != NULL) {
 		config.settings.has_relay_queue = config_has_relay_queue(paths);
-		rescue->stand_in.settings = settings_copy(&config.settings);
+		rescue->rescue_server.settings = settings_copy(&config.settings);
 		port = config.ingress_port;
 	}
 	config_fini(&config);
@@ -350,11 +350,11 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 	uint16_t port;
 
 	if (!field_number(text_bytes(minutes), RESCUE_MINUTES_MAX, &limit) ||
-	        uv_loop_init(&rescue.loop) != 0 || !rescue_receive_marks(MESHCTL, &rescue.stand_in))
+	        uv_loop_init(&rescue.loop) != 0 || !rescue_receive_marks(MESHCTL, &rescue.rescue_server))
 		return EXIT_FAILURE;
 	alarm((unsigned)limit * 60 + GRACE_S);
 	rescue.is_at_home = strcmp(place, "home") == 0;
-	rescue.stand_in.only_recipient = recipient[0] != '\0' ? recipient : NULL;
+	rescue.rescue_server.only_recipient = recipient[0] != '\0' ? recipient : NULL;
 	if (uid == 0) {
 		const struct passwd *user = find_user();
 

@@ -113,7 +113,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
 	edit_line(edit, FILE_BLOCKED, 0, key_text(key).text, entry);
 	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL); /* also that of a former friend */
-	if ((friend != NULL ? parting_save(edit, friend, NULL) : edit_save(edit)) != EXIT_OK ||
+	if ((friend != NULL ? friend_removal_save(edit, friend, NULL) : edit_save(edit)) != EXIT_OK ||
 	        vpn_remove_peer(edit->cli, &edit->config, key) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is blocked. This server accepts no new mail for it.\n"

@@ -377,7 +377,7 @@ static json_t *list_former(const struct cli *cli, const struct settings *setting
 	for (unsigned i = 0; i < settings->former_count; i++) {
 		const struct friend *friend = &settings->former[i].friend;
 
-		if (parting_is_over(cli, &settings->former[i]))
+		if (friend_removal_is_over(cli, &settings->former[i]))
 			continue;
 		print("%-16s %s  %-15s  %s\n", friend->name, key16_text(friend->key).text,
 		        address_text(&friend->endpoint.address).text, _("removed; queued mail still passes"));

@@ -90,7 +90,7 @@ static json_t *ask_parting(const struct cli *cli, const uint8_t key[KEY_SIZE])
 
 struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
-	struct dependents dependents = {.parting = ask_parting(cli, key)};
+	struct dependents dependents = {.friend_removal = ask_parting(cli, key)};
 	json_t *queue, *listings = NULL;
 
 	add_routed_domains(cli, key, &dependents.routed);
@@ -109,7 +109,7 @@ struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SI
 
 void dependents_fini(struct dependents *dependents)
 {
-	json_decref(dependents->parting);
+	json_decref(dependents->friend_removal);
 	domain_list_fini(&dependents->routed);
 }
 
@@ -142,14 +142,14 @@ void dependents_print_ours(const struct dependents *dependents, const char *name
 	if (!dependents->is_known)
 		print("%s", _("meshd doesn't answer, so what depends on this friend is not known. When it "
 		              "runs, type: meshctl status\n"));
-	print_records(json_object_get(dependents->parting, "records"), name);
-	if (field_flag(dependents->parting, "is_only_relay"))
+	print_records(json_object_get(dependents->friend_removal, "records"), name);
+	if (field_flag(dependents->friend_removal, "is_only_relay"))
 		print(_("%s was your only relay. No mail comes through relays until you have another.\n"),
 		        name);
 	if (dependents->queued_there > 0)
 		print(_("Messages queued for you at %s: %lld. This server still takes them.\n"), name,
 		        dependents->queued_there);
-	if (field_flag(dependents->parting, "is_only_link"))
+	if (field_flag(dependents->friend_removal, "is_only_link"))
 		print(_("%s is your only way to the publishers. Without one, your name in the pool ends "
 		        "after 14 days. Exchange keys with another publisher, or with a friend of one.\n"),
 		        name);
@@ -189,7 +189,7 @@ static bool remove_quota(struct edit *edit, const char *name)
 	return edit_line(edit, FILE_CONF, 0, start, NULL);
 }
 
-enum exit_status parting_save(struct edit *edit, const struct friend *friend, const char *line)
+enum exit_status friend_removal_save(struct edit *edit, const struct friend *friend, const char *line)
 {
 	const struct settings *settings = &edit->config.settings;
 	bool had_quota = remove_quota(edit, friend->name);
@@ -211,7 +211,7 @@ enum exit_status parting_save(struct edit *edit, const struct friend *friend, co
 	return EXIT_OK;
 }
 
-bool parting_is_over(const struct cli *cli, const struct former_friend *former)
+bool friend_removal_is_over(const struct cli *cli, const struct former_friend *former)
 {
 	if (!former_friend_is_recent(former, time(NULL)))
 		return true;
@@ -258,13 +258,14 @@ static enum exit_status remove_friend(
 {
 	struct former_friend former = {.friend = *friend, .removed_s = time(NULL)};
 
-	if (forget_old(edit) != EXIT_OK || parting_save(edit, friend, line_of(&former).text) != EXIT_OK)
+	if (forget_old(edit) != EXIT_OK ||
+	        friend_removal_save(edit, friend, line_of(&former).text) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is no longer your friend. Ask there to type: meshctl friend remove %s\n"), friend->name,
 	        edit->config.settings.name);
 	dependents_print_ours(dependents, friend->name);
 	print_theirs(dependents, friend->name);
-	if (parting_is_over(edit->cli, &former))
+	if (friend_removal_is_over(edit->cli, &former))
 		return forget(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
 	if (vpn_config_kind(&edit->cli->paths) == VPN_OWN)
 		print(_("Keep %s in your VPN while mail is queued between you, for 16 days at most.\n"),

@@ -10,7 +10,7 @@
 /* What depends on a friend, as meshd has told it. */
 struct dependents {
 	bool is_known;             /* meshd has answered */
-	json_t *parting;           /* its answer to `parting`, or NULL */
+	json_t *friend_removal;    /* its answer to `parting`, or NULL */
 	struct domain_list routed; /* the friend's domains that we relay */
 	long long queued_here;     /* messages for the friend, without canaries */
 	long long queued_there;    /* messages for us */
@@ -30,10 +30,10 @@ void dependents_print_ours(const struct dependents *dependents, const char *name
  * Removes the friend's static routes and its queue quota, and replaces its line in `friends` by `line`, or
  * deletes it if that is NULL. Saves the files, and prints which routes and quota were removed.
  */
-enum exit_status parting_save(struct edit *edit, const struct friend *friend, const char *line);
+enum exit_status friend_removal_save(struct edit *edit, const struct friend *friend, const char *line);
 
 /* Returns true if no mail needs the link to this former friend any more. meshd may be down. */
-bool parting_is_over(const struct cli *cli, const struct former_friend *former);
+bool friend_removal_is_over(const struct cli *cli, const struct former_friend *former);
 
 /* Reminds the operator of SPF if `friend` is an exit in `settings`, which predate its removal. */
 void print_exit_removal(const struct settings *settings, const struct friend *friend);

@@ -39,7 +39,7 @@ struct run {
 	const char *recipient; /* "": all */
 	int signals;           /* a signalfd */
 	struct maildir maildir;
-	struct helper stand_in, vpn;
+	struct helper rescue_server, vpn;
 	struct progress progress;
 	enum rescue_end end;
 };
@@ -107,7 +107,7 @@ static enum exit_status take_report(struct run *run)
 	static struct rescue_report report; /* it is large */
 	enum exit_status status;
 
-	if (!rescue_receive_report(run->stand_in.socket, &report))
+	if (!rescue_receive_report(run->rescue_server.socket, &report))
 		return fail("", "%s", _("meshd-ingress has ended early. All mail stays queued"));
 	status = act_on(run, &report);
 	free(unconst(report.copy.content.data));
@@ -127,10 +127,10 @@ static enum exit_status on_vpn_end(struct run *run)
 /* Stores what the stand-in reports, and sets `run->end`. */
 static enum exit_status copy_until_end(struct run *run)
 {
-	enum { SIGNALS, VPN, STAND_IN };
+	enum { SIGNALS, VPN, RESCUE_SERVER };
 	struct pollfd inputs[] = {[SIGNALS] = {run->signals, POLLIN, 0},
 	        [VPN] = {run->vpn.pid != 0 ? run->vpn.socket : -1, POLLIN, 0},
-	        [STAND_IN] = {run->stand_in.socket, POLLIN, 0}};
+	        [RESCUE_SERVER] = {run->rescue_server.socket, POLLIN, 0}};
 	int64_t started_s = monotonic_s();
 
 	for (;;) {
@@ -173,14 +173,14 @@ static void call_relays(const struct run *run)
 
 static enum exit_status start_helpers(struct run *run)
 {
-	const struct stand_in_options options = {
+	const struct rescue_server_options options = {
 	        &run->cli.paths, run->backup == NULL, run->minutes, run->recipient};
 	bool is_isolated;
 
-	if (helper_start_stand_in(&run->stand_in, &options, &is_isolated) != EXIT_OK)
+	if (helper_start_rescue_server(&run->rescue_server, &options, &is_isolated) != EXIT_OK)
 		return EXIT_FAILED;
 	/* If that fails, no report comes either. The first says that it listens. */
-	rescue_send_marks(run->stand_in.socket, run->maildir.marks, run->maildir.mark_count);
+	rescue_send_marks(run->rescue_server.socket, run->maildir.marks, run->maildir.mark_count);
 	if (take_report(run) != EXIT_OK)
 		return EXIT_FAILED;
 	if (run->backup == NULL) {
@@ -188,7 +188,7 @@ static enum exit_status start_helpers(struct run *run)
 		return EXIT_OK;
 	}
 	if (helper_start_vpn(&run->vpn, &run->cli, run->config, run->backup->scratch.text,
-	            is_isolated ? run->stand_in.pid : 0) != EXIT_OK)
+	            is_isolated ? run->rescue_server.pid : 0) != EXIT_OK)
 		return EXIT_FAILED;
 	run->backup->scratch.text[0] = '\0'; /* the script removes it */
 
@@ -238,7 +238,7 @@ static enum exit_status rescue_into(struct run *run, const char *directory)
 		progress_begin(&run->progress, run->recipient, run->minutes);
 		status = copy_until_end(run);
 	}
-	helper_stop(&run->stand_in); /* first, so that the relays hear their connections close */
+	helper_stop(&run->rescue_server); /* first, so that the relays hear their connections close */
 	helper_stop(&run->vpn);
 	if (status == EXIT_OK)
 		progress_end(&run->progress, run->end);

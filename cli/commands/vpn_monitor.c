@@ -155,7 +155,7 @@ static void end_links(const struct cli *cli, const struct settings *settings)
 		const struct former_friend *former = &settings->former[i];
 		struct address address = vpn_address_of(former->friend.key);
 
-		if (vpn_config_has_peer(&cli->paths, &address) && parting_is_over(cli, former))
+		if (vpn_config_has_peer(&cli->paths, &address) && friend_removal_is_over(cli, former))
 			end_link(cli, former->friend.key);
 	}
 }

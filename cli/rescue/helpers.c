@@ -25,8 +25,8 @@ static int leave_network(void)
 	return -1;
 }
 
-enum exit_status helper_start_stand_in(
-        struct helper *helper, const struct stand_in_options *options, bool *is_isolated)
+enum exit_status helper_start_rescue_server(
+        struct helper *helper, const struct rescue_server_options *options, bool *is_isolated)
 {
 	char minutes[sizeof "4294967295"];
 	const char *const argv[] = {"meshd-ingress", "--net", options->paths->net, "--prefix",

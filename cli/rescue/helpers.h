@@ -23,7 +23,7 @@ struct helper {
 	int socket;
 };
 
-struct stand_in_options {
+struct rescue_server_options {
 	const struct paths *paths;
 	bool is_at_home;
 	unsigned minutes;
@@ -31,8 +31,8 @@ struct stand_in_options {
 };
 
 /* Starts the stand-in. `*is_isolated`: it has a network namespace of its own. Prints the error. */
-enum exit_status helper_start_stand_in(
-        struct helper *helper, const struct stand_in_options *options, bool *is_isolated);
+enum exit_status helper_start_rescue_server(
+        struct helper *helper, const struct rescue_server_options *options, bool *is_isolated);
 
 /*
  * Starts the VPN of the backup that is unpacked at `unpacked->paths`. The script removes `scratch` at its

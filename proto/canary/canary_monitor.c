@@ -249,7 +249,7 @@ static void advance_round(struct tested_relay *relay, const struct context *ctx)
 {
 	if (relay->round % 2 == 1)
 		relay->queued_ms = ctx->now.mono_ms;
-	else if (context_is_calm(ctx) && ctx->now.mono_ms < relay->queued_ms + QUEUED_CALM_MS)
+	else if (context_is_steady(ctx) && ctx->now.mono_ms < relay->queued_ms + QUEUED_CALM_MS)
 		relay->round++;
 	relay->round++;
 }

@@ -192,7 +192,7 @@ static bool is_reached_since(
 	struct evidence evidence = check->stages[STAGE_REACHABILITY];
 	int64_t tested_s = (ctx->now.wall_ms - (ctx->now.mono_ms - evidence.at_ms)) / 1000;
 
-	return evidence.state == EVIDENCE_PROVEN && tested_s >= (int64_t)alert->since_s;
+	return evidence.state == EVIDENCE_VERIFIED && tested_s >= (int64_t)alert->since_s;
 }
 
 /* Tests whether `alert` is about one of our relays that is no longer sending reports. */
@@ -283,7 +283,8 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 	if (alert->is_failing || alert->is_hidden)
 		return false;
 	/* The notice of an outage's end waits like any other, so that it can count what the relays kept. */
-	if (check != NULL && check->state == EVIDENCE_PROVEN && (!alert->is_raised || alert->failing_ms == 0))
+	if (check != NULL && check->state == EVIDENCE_VERIFIED &&
+	        (!alert->is_raised || alert->failing_ms == 0))
 		return true;
 	if (alert->failing_ms == 0)
 		return ctx->now.mono_ms >= ctx->started_ms + ALERT_RELEARN_MS;

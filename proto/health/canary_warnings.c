@@ -30,7 +30,7 @@ static void check_outside_mail(struct survey *survey, const struct relay_health 
 	bool is_silent =
 	        reachability_get(survey->inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_SILENT;
 
-	if (has_expired && is_silent && health->is_in_dns && health->evidence.state == EVIDENCE_PROVEN)
+	if (has_expired && is_silent && health->is_in_dns && health->evidence.state == EVIDENCE_VERIFIED)
 		finding_set_name(survey_add(survey, FINDING_RELAY_UNREACHED, relay->key, NULL)->domain,
 		        survey->settings->first_domain.text);
 }

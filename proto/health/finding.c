@@ -44,7 +44,7 @@ enum finding_code finding_code_named(const char *name)
 enum evidence_state finding_state(enum finding_code code)
 {
 	if (code == FINDING_NONE)
-		return EVIDENCE_PROVEN;
+		return EVIDENCE_VERIFIED;
 	return finding_type(code)->severity >= SEVERITY_ACTION ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
 }
 

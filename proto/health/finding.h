@@ -84,7 +84,7 @@ const struct finding_type *finding_type(enum finding_code code);
 /* Returns the code with this name, or FINDING_NONE. */
 enum finding_code finding_code_named(const char *name);
 
-/* Returns the state that a diagnosis with `code` gives its stage; EVIDENCE_PROVEN for FINDING_NONE. */
+/* Returns the state that a diagnosis with `code` gives its stage; EVIDENCE_VERIFIED for FINDING_NONE. */
 enum evidence_state finding_state(enum finding_code code);
 
 /* Returns the stage to which a finding belongs, or STAGE_NONE. */

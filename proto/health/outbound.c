@@ -79,7 +79,7 @@ struct exit_health outbound_exit(
 	if (health.problem != NULL)
 		health.state = EVIDENCE_BROKEN;
 	else if (health.probe != NULL && !is_doubtful(health.report))
-		health.state = EVIDENCE_PROVEN;
+		health.state = EVIDENCE_VERIFIED;
 	return health;
 }
 
@@ -104,7 +104,7 @@ struct spf_health outbound_spf(
 		listed++;
 	}
 	if (senders > 0 && listed == senders)
-		health.state = EVIDENCE_PROVEN;
+		health.state = EVIDENCE_VERIFIED;
 	return health;
 }
 
@@ -114,7 +114,7 @@ static enum evidence_state best_exit_state(const struct context *ctx, const stru
 {
 	enum evidence_state best = EVIDENCE_BROKEN;
 
-	for (unsigned i = 0; i < ctx->settings->exit_count && best != EVIDENCE_PROVEN; i++) {
+	for (unsigned i = 0; i < ctx->settings->exit_count && best != EVIDENCE_VERIFIED; i++) {
 		enum evidence_state state = outbound_exit(ctx, inputs, i).state;
 
 		best = state != EVIDENCE_BROKEN ? state : best;
@@ -158,12 +158,13 @@ static enum evidence_state port_state(const struct context *ctx, const struct he
 		return inputs->ingress->is_known ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
 	if (find_stoppage(ctx, inputs).detail != NULL || bounces_are_repeated(&port->bounces, now_s))
 		return EVIDENCE_BROKEN;
-	return recent.messages > recent.bounces && port->deferrals == 0 ? EVIDENCE_PROVEN : EVIDENCE_UNTESTED;
+	return recent.messages > recent.bounces && port->deferrals == 0 ? EVIDENCE_VERIFIED
+	                                                                : EVIDENCE_UNTESTED;
 }
 
 static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
 {
-	return a == EVIDENCE_BROKEN || b == EVIDENCE_PROVEN ? a : b;
+	return a == EVIDENCE_BROKEN || b == EVIDENCE_VERIFIED ? a : b;
 }
 
 enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs)

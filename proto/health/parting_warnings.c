@@ -76,7 +76,7 @@ static void check_path_to_publishers(struct survey *survey)
 		        delegation->list[0].pool);
 }
 
-void parting_warnings_add(struct survey *survey)
+void friend_removal_warnings_add(struct survey *survey)
 {
 	check_friends(survey);
 	check_queued_mail(survey);

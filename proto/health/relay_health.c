@@ -13,9 +13,9 @@ static void describe_trial(struct relay_health *health, const struct context *ct
 	if (trial->is_broken) {
 		health->evidence.state = EVIDENCE_BROKEN;
 	} else if (trial_is_proven(trial, ctx->now.mono_ms)) {
-		health->evidence.state = EVIDENCE_PROVEN;
+		health->evidence.state = EVIDENCE_VERIFIED;
 	}
-	if (health->evidence.state != EVIDENCE_PROVEN && trial->failing_ms != 0)
+	if (health->evidence.state != EVIDENCE_VERIFIED && trial->failing_ms != 0)
 		health->failure = &trial->failure;
 	if (!trial->is_broken && canary_monitor_is_disowned(tested, ctx->now.mono_ms)) {
 		health->evidence.state = EVIDENCE_BROKEN;
@@ -107,7 +107,7 @@ static enum concern concern_of(const struct relay_health *health)
 {
 	if (!health->is_in_dns)
 		return CONCERN_NONE;
-	if (health->evidence.state == EVIDENCE_PROVEN)
+	if (health->evidence.state == EVIDENCE_VERIFIED)
 		return health->is_reached || health->has_recent_outside_mail ? CONCERN_NONE
 		                                                             : CONCERN_UNREACHED;
 	if (health->evidence.state == EVIDENCE_UNTESTED)
@@ -140,7 +140,7 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 
 	for (unsigned i = 0; i < count; i++) {
 		is_any_in_dns |= list[i].is_in_dns;
-		is_any_proven |= list[i].evidence.state == EVIDENCE_PROVEN;
+		is_any_proven |= list[i].evidence.state == EVIDENCE_VERIFIED;
 		if (concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
 			worst = &list[i];
 	}

@@ -277,7 +277,7 @@ static void check_reported_loss(struct survey *survey, const struct member *rela
 
 static bool is_deferred_by_server(const struct queue_stats *stats)
 {
-	return stats->deferral == DEFERRAL_REPLY && !stand_in_has_deferred(stats);
+	return stats->deferral == DEFERRAL_REPLY && !rescue_server_has_deferred(stats);
 }
 
 /* Adds the warning that our server defers the messages that `relay` has queued. */
@@ -589,7 +589,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	pool_warnings_add(&survey);
 	dnssec_warnings_add(&survey);
 	check_friends(&survey);
-	parting_warnings_add(&survey);
+	friend_removal_warnings_add(&survey);
 	canary_warnings_add(&survey);
 	exit_warnings_add(&survey);
 	check_own_mail(&survey);

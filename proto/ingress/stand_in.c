@@ -14,10 +14,10 @@ enum { PIECE_SIZE = 4096, INVITATIONS_MAX = 2 };
 
 _Static_assert((int)MARK_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
 
-/* Relays quote it in their reports, where stand_in_has_deferred() finds it. So it must never change. */
+/* Relays quote it in their reports, where rescue_server_has_deferred() finds it. So it must never change. */
 #define DEFERRAL "451 4.3.2 Kept in the queue during meshctl rescue"
 
-struct stand_in_relay {
+struct rescue_server_relay {
 	uint8_t key[KEY_SIZE];
 	unsigned invitations;     /* that have begun */
 	bool is_invited;          /* the latest has not been ended by a 421 */
@@ -25,8 +25,8 @@ struct stand_in_relay {
 	size_t spooled_bytes;     /* of all its sessions */
 };
 
-struct stand_in_session {
-	struct stand_in *stand_in;
+struct rescue_server_session {
+	struct rescue_server *rescue_server;
 	struct relay_session smtp;
 	struct copy copy;    /* of the current transaction */
 	struct buffer spool; /* its content */
@@ -35,14 +35,15 @@ struct stand_in_session {
 
 /* --- Marks --- */
 
-static bool has_mark(const struct stand_in *stand_in, const struct mark *mark)
+static bool has_mark(const struct rescue_server *rescue_server, const struct mark *mark)
 {
-	return sorted_find(stand_in->marks, stand_in->mark_count, sizeof *mark, mark, by_key) != NULL;
+	return sorted_find(rescue_server->marks, rescue_server->mark_count, sizeof *mark, mark, by_key) !=
+	       NULL;
 }
 
-void stand_in_add_mark(struct stand_in *stand_in, const struct mark *mark)
+void rescue_server_add_mark(struct rescue_server *rescue_server, const struct mark *mark)
 {
-	sorted_get_or_insert(&stand_in->marks, &stand_in->mark_count, sizeof *mark, mark->bytes);
+	sorted_get_or_insert(&rescue_server->marks, &rescue_server->mark_count, sizeof *mark, mark->bytes);
 }
 
 /* Hashes `text` with its NUL, which separates it from the next. */
@@ -52,7 +53,7 @@ static void hash_text(crypto_generichash_state *state, const char *text)
 }
 
 static void begin_mark(
-        crypto_generichash_state *state, const struct stand_in_session *session, const char *kind)
+        crypto_generichash_state *state, const struct rescue_server_session *session, const char *kind)
 {
 	crypto_generichash_init(state, NULL, 0, MARK_SIZE);
 	hash_text(state, kind);
@@ -61,7 +62,7 @@ static void begin_mark(
 }
 
 /* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
-static struct mark mark_of_recipient(const struct stand_in_session *session)
+static struct mark mark_of_recipient(const struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->smtp.envelope;
 	crypto_generichash_state state;
@@ -75,7 +76,7 @@ static struct mark mark_of_recipient(const struct stand_in_session *session)
 	return mark;
 }
 
-static struct mark mark_of_message(const struct stand_in_session *session)
+static struct mark mark_of_message(const struct rescue_server_session *session)
 {
 	const struct copy *copy = &session->copy;
 	crypto_generichash_state state;
@@ -92,15 +93,15 @@ static struct mark mark_of_message(const struct stand_in_session *session)
 
 /* --- The spool --- */
 
-static struct stand_in_relay *relay_of(const struct stand_in_session *session)
+static struct rescue_server_relay *relay_of(const struct rescue_server_session *session)
 {
-	struct stand_in *stand_in = session->stand_in;
+	struct rescue_server *rescue_server = session->rescue_server;
 
-	return sorted_get_or_insert(
-	        &stand_in->relays, &stand_in->relay_count, sizeof *stand_in->relays, session->copy.relay);
+	return sorted_get_or_insert(&rescue_server->relays, &rescue_server->relay_count,
+	        sizeof *rescue_server->relays, session->copy.relay);
 }
 
-static void clear_spool(struct stand_in_session *session)
+static void clear_spool(struct rescue_server_session *session)
 {
 	relay_of(session)->spooled_bytes -= session->spool.length;
 	buffer_fini(&session->spool);
@@ -108,12 +109,12 @@ static void clear_spool(struct stand_in_session *session)
 	session->is_too_large = false;
 }
 
-static void spool(struct stand_in_session *session, struct bytes data)
+static void spool(struct rescue_server_session *session, struct bytes data)
 {
-	struct stand_in_relay *relay = relay_of(session);
+	struct rescue_server_relay *relay = relay_of(session);
 
 	session->is_too_large |= session->spool.length + data.length > COPY_SIZE_MAX ||
-	                         relay->spooled_bytes + data.length > STAND_IN_SPOOL_MAX;
+	                         relay->spooled_bytes + data.length > RESCUE_SERVER_SPOOL_MAX;
 	if (session->is_too_large)
 		return;
 	buffer_append(&session->spool, data.data, data.length);
@@ -134,7 +135,7 @@ enum decision {
  * One that believed the home up sees no recovery in that; so one 421 and a second invitation follow. After
  * that the home is away, as it really is, and the relay will flush again when it returns.
  */
-static enum decision decide_on_probe(struct stand_in_relay *relay, int64_t now_ms)
+static enum decision decide_on_probe(struct rescue_server_relay *relay, int64_t now_ms)
 {
 	if (relay->is_invited) {
 		relay->is_invited = now_ms < relay->invited_until_ms;
@@ -158,10 +159,10 @@ static bool is_wanted(const char *wanted, const char *recipient)
 	       strcasecmp(strrchr(recipient, '@'), domain) == 0;
 }
 
-static enum decision decide_on_recipient(struct stand_in_session *session)
+static enum decision decide_on_recipient(struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->smtp.envelope;
-	const char *wanted = session->stand_in->only_recipient;
+	const char *wanted = session->rescue_server->only_recipient;
 	struct mark mark = mark_of_recipient(session);
 	struct copy *copy = &session->copy;
 
@@ -169,7 +170,8 @@ static enum decision decide_on_recipient(struct stand_in_session *session)
 	session->smtp.errors = 0;
 	if (envelope->origin.is_live)
 		return BE_AWAY;
-	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) || has_mark(session->stand_in, &mark))
+	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) ||
+	        has_mark(session->rescue_server, &mark))
 		return DEFER;
 	if (session->smtp.recipient_count == 0) {
 		copy->recipient_count = 0;
@@ -181,7 +183,7 @@ static enum decision decide_on_recipient(struct stand_in_session *session)
 	return GO_ON;
 }
 
-static enum decision decide_on_data(const struct stand_in_session *session)
+static enum decision decide_on_data(const struct rescue_server_session *session)
 {
 	if (session->smtp.envelope.origin.is_live)
 		return BE_AWAY;
@@ -198,7 +200,7 @@ static void answer_command(struct relay_session *smtp, enum decision decision)
 }
 
 /* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
-static const struct copy *finish_copy(struct stand_in_session *session)
+static const struct copy *finish_copy(struct rescue_server_session *session)
 {
 	struct copy *copy = &session->copy;
 	bool is_new;
@@ -208,29 +210,30 @@ static const struct copy *finish_copy(struct stand_in_session *session)
 	memcpy(copy->sender.text, session->smtp.envelope.sender, MAILBOX_SIZE);
 	copy->content = buffer_bytes(&session->spool);
 	copy->marks[0] = mark_of_message(session);
-	is_new = !has_mark(session->stand_in, &copy->marks[0]);
+	is_new = !has_mark(session->rescue_server, &copy->marks[0]);
 	for (unsigned i = 0; i < copy->mark_count; i++)
-		stand_in_add_mark(session->stand_in, &copy->marks[i]);
+		rescue_server_add_mark(session->rescue_server, &copy->marks[i]);
 	return is_new ? copy : NULL;
 }
 
 /* --- Sessions --- */
 
-static void feed(struct stand_in_session *session, struct bytes *input)
+static void feed(struct rescue_server_session *session, struct bytes *input)
 {
 	size_t offered = input->length < PIECE_SIZE ? input->length : PIECE_SIZE;
 	struct bytes piece = bytes_of(input->data, offered);
 	uint8_t data[PIECE_SIZE + 1];
-	size_t length = relay_session_feed(&session->smtp, session->stand_in->settings, &piece, data);
+	size_t length = relay_session_feed(&session->smtp, session->rescue_server->settings, &piece, data);
 
 	*input = bytes_of(piece.data, input->length - (offered - piece.length));
 	spool(session, bytes_of(data, length));
 }
 
-struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now_ms, struct bytes *input)
+struct rescue_server_step rescue_server_step(
+        struct rescue_server_session *session, int64_t now_ms, struct bytes *input)
 {
 	struct relay_session *smtp = &session->smtp;
-	struct stand_in_step step = {.reply = NULL};
+	struct rescue_server_step step = {.reply = NULL};
 
 	if (smtp->state != RELAY_IN_DATA)
 		clear_spool(session);
@@ -252,7 +255,7 @@ struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now
 		break;
 	case REQUEST_NONE:
 		if (smtp->envelope.domain[0] != '\0' &&
-		        !settings_claims(session->stand_in->settings, smtp->envelope.domain)) {
+		        !settings_claims(session->rescue_server->settings, smtp->envelope.domain)) {
 			step.skipped = smtp->envelope.recipient;
 			smtp->envelope.domain[0] = '\0'; /* so that it is reported once */
 			smtp->errors = 0;                /* as in decide_on_recipient() */
@@ -266,32 +269,33 @@ struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now
 	return step;
 }
 
-struct stand_in_session *stand_in_open(struct stand_in *stand_in, const uint8_t relay[KEY_SIZE])
+struct rescue_server_session *rescue_server_open(
+        struct rescue_server *rescue_server, const uint8_t relay[KEY_SIZE])
 {
-	struct stand_in_session *session = allocate(1, sizeof *session);
+	struct rescue_server_session *session = allocate(1, sizeof *session);
 
-	session->stand_in = stand_in;
+	session->rescue_server = rescue_server;
 	memcpy(session->copy.relay, relay, KEY_SIZE);
 	relay_session_init(&session->smtp);
 	session->smtp.is_stand_in = true;
 	return session;
 }
 
-void stand_in_close(struct stand_in_session *session)
+void rescue_server_close(struct rescue_server_session *session)
 {
 	if (session != NULL)
 		clear_spool(session);
 	free(session);
 }
 
-void stand_in_fini(struct stand_in *stand_in)
+void rescue_server_fini(struct rescue_server *rescue_server)
 {
-	free(stand_in->marks);
-	free(stand_in->relays);
-	*stand_in = (struct stand_in){.settings = NULL};
+	free(rescue_server->marks);
+	free(rescue_server->relays);
+	*rescue_server = (struct rescue_server){.settings = NULL};
 }
 
-const struct friend *stand_in_find_friend(const struct settings *settings, const struct address *source)
+const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source)
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *friend = &settings->friends[i];
@@ -303,7 +307,7 @@ const struct friend *stand_in_find_friend(const struct settings *settings, const
 	return NULL;
 }
 
-bool stand_in_has_deferred(const struct queue_stats *queued)
+bool rescue_server_has_deferred(const struct queue_stats *queued)
 {
 	return queued->deferral == DEFERRAL_REPLY && strcmp(queued->reason.text, DEFERRAL) == 0;
 }

@@ -17,8 +17,9 @@
 
 enum {
 	MARK_SIZE = 32,
-	COPY_SIZE_MAX = 100 * 1024 * 1024,      /* bytes; no relay accepts a larger message */
-	STAND_IN_SPOOL_MAX = 256 * 1024 * 1024, /* bytes in memory for one relay; further messages wait */
+	COPY_SIZE_MAX = 100 * 1024 * 1024, /* bytes; no relay accepts a larger message */
+	RESCUE_SERVER_SPOOL_MAX =
+	        256 * 1024 * 1024, /* bytes in memory for one relay; further messages wait */
 	/* For so long NOOP gets 250. A relay counts one recovery in 20 s, and then probes again (SPEC 8.11).
 	 */
 	INVITATION_MS = 25 * 1000,
@@ -41,19 +42,19 @@ struct copy {
 };
 
 /* What the sessions share. Set the first two fields, and zero the rest. */
-struct stand_in {
+struct rescue_server {
 	const struct settings *settings; /* borrowed */
 	const char *only_recipient;      /* borrowed; also stands for its "+" extensions. NULL: all */
 	struct mark *marks;              /* sorted */
 	unsigned mark_count;
-	struct stand_in_relay *relays; /* sorted by key */
+	struct rescue_server_relay *relays; /* sorted by key */
 	unsigned relay_count;
 };
 
-struct stand_in_session;
+struct rescue_server_session;
 
 /* The result of one step. Its pointers are valid until the session's next step. */
-struct stand_in_step {
+struct rescue_server_step {
 	const char *reply;       /* to be sent; NULL: none */
 	const struct copy *copy; /* to be stored; NULL: none */
 	const char *skipped;     /* a recipient that was deferred because its domain is not ours; or NULL */
@@ -61,25 +62,27 @@ struct stand_in_step {
 };
 
 /* Frees the state. Close all sessions first. */
-void stand_in_fini(struct stand_in *stand_in);
+void rescue_server_fini(struct rescue_server *rescue_server);
 
 /* Notes that there is a copy for this mark, such as from an earlier run. */
-void stand_in_add_mark(struct stand_in *stand_in, const struct mark *mark);
+void rescue_server_add_mark(struct rescue_server *rescue_server, const struct mark *mark);
 
 /*
  * Returns the friend with this VPN address, or NULL if there is none or it is blocked. A backup has no pins
  * of relays, so the managed VPN has to vouch for the address.
  */
-const struct friend *stand_in_find_friend(const struct settings *settings, const struct address *source);
+const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source);
 
 /* Starts a session with an admitted relay. Its first step is the greeting. */
-struct stand_in_session *stand_in_open(struct stand_in *stand_in, const uint8_t relay[KEY_SIZE]);
+struct rescue_server_session *rescue_server_open(
+        struct rescue_server *rescue_server, const uint8_t relay[KEY_SIZE]);
 
 /* Frees a session, and the part of a message that it has got. NULL is allowed. */
-void stand_in_close(struct stand_in_session *session);
+void rescue_server_close(struct rescue_server_session *session);
 
 /* Consumes a command or some data from `*input`, which may be empty, and advances it. Time is monotonic. */
-struct stand_in_step stand_in_step(struct stand_in_session *session, int64_t now_ms, struct bytes *input);
+struct rescue_server_step rescue_server_step(
+        struct rescue_server_session *session, int64_t now_ms, struct bytes *input);
 
 /* Returns true if it was a stand-in, and not the home's server, that has last deferred this queued mail. */
-bool stand_in_has_deferred(const struct queue_stats *queued);
+bool rescue_server_has_deferred(const struct queue_stats *queued);

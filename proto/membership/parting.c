@@ -11,85 +11,90 @@
 enum { FAREWELL_TRANSIT_MS = 5000 };
 
 static const struct field record_fields[] = {
-        FIELD(FIELD_COPY, struct parting, key, 0),
-        FIELD(FIELD_FLAG, struct parting, has_refused_us, 0),
-        FIELD(FIELD_FLAG, struct parting, was_mutual, 0),
-        FIELD(FIELD_FLAG, struct parting, was_removed, 0),
-        FIELD(FIELD_FLAG, struct parting, was_its_relay, 0),
-        FIELD(FIELD_FLAG, struct parting, has_said_farewell, 0),
-        FIELD(FIELD_FLAG, struct parting, is_told, 0),
+        FIELD(FIELD_COPY, struct friend_removal, key, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, has_refused_us, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, was_mutual, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, was_removed, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, was_its_relay, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, has_said_farewell, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, is_told, 0),
 };
-static const struct schema record_schema = {SCHEMA(struct parting, record_fields)};
+static const struct schema record_schema = {SCHEMA(struct friend_removal, record_fields)};
 
 /* --- The list --- */
 
-void partings_fini(struct partings *partings)
+void friend_removals_fini(struct friend_removals *friend_removals)
 {
-	free(partings->list);
-	*partings = (struct partings){.count = 0};
+	free(friend_removals->list);
+	*friend_removals = (struct friend_removals){.count = 0};
 }
 
-static struct parting *find(const struct partings *partings, const uint8_t key[KEY_SIZE])
+static struct friend_removal *find(const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
 {
-	return sorted_find(partings->list, partings->count, sizeof *partings->list, key, by_key);
+	return sorted_find(
+	        friend_removals->list, friend_removals->count, sizeof *friend_removals->list, key, by_key);
 }
 
-const struct parting *partings_get(const struct partings *partings, const uint8_t key[KEY_SIZE])
+const struct friend_removal *friend_removals_get(
+        const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
 {
-	return find(partings, key);
+	return find(friend_removals, key);
 }
 
-static struct parting *get_or_add(struct partings *partings, const uint8_t key[KEY_SIZE])
+static struct friend_removal *get_or_add(struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
 {
-	struct parting *parting = find(partings, key);
+	struct friend_removal *friend_removal = find(friend_removals, key);
 
-	if (parting != NULL)
-		return parting;
-	parting = sorted_get_or_insert(&partings->list, &partings->count, sizeof *parting, key);
-	parting->ties.may_have_route = true; /* until partings_run() has looked */
-	return parting;
+	if (friend_removal != NULL)
+		return friend_removal;
+	friend_removal = sorted_get_or_insert(
+	        &friend_removals->list, &friend_removals->count, sizeof *friend_removal, key);
+	friend_removal->ties.may_have_route = true; /* until friend_removals_run() has looked */
+	return friend_removal;
 }
 
-void partings_restore(struct partings *partings, struct bytes value)
+void friend_removals_restore(struct friend_removals *friend_removals, struct bytes value)
 {
-	struct parting record = {.ties.may_have_route = true};
+	struct friend_removal record = {.ties.may_have_route = true};
 	struct reader reader;
 
 	reader_init(&reader, value);
 	if (schema_read(&reader, &record_schema, &record) && reader_end(&reader) == RESULT_OK)
-		*get_or_add(partings, record.key) = record;
+		*get_or_add(friend_removals, record.key) = record;
 }
 
 /* Stores `value` as the record of `key`. An empty one deletes it. */
 static void store(struct context *ctx, const uint8_t key[KEY_SIZE], struct bytes value)
 {
-	char name[sizeof PERSIST_PARTING + KEY_TEXT_LENGTH];
+	char name[sizeof PERSIST_FRIEND_REMOVAL + KEY_TEXT_LENGTH];
 
-	snprintf(name, sizeof name, PERSIST_PARTING "%s", key_text(key).text);
+	snprintf(name, sizeof name, PERSIST_FRIEND_REMOVAL "%s", key_text(key).text);
 	context_persist(ctx, name, value);
 }
 
 /* Sets `flag`, which is a field of `parting`, and stores the record if that has changed it. */
-static void raise_flag(struct partings *partings, struct context *ctx, struct parting *parting, bool *flag)
+static void raise_flag(struct friend_removals *friend_removals, struct context *ctx,
+        struct friend_removal *friend_removal, bool *flag)
 {
 	struct buffer record = {.max = SIZE_MAX};
 
 	if (*flag)
 		return;
 	*flag = true;
-	partings->generation++;
-	schema_write(&record, &record_schema, parting);
-	store(ctx, parting->key, buffer_bytes(&record));
+	friend_removals->generation++;
+	schema_write(&record, &record_schema, friend_removal);
+	store(ctx, friend_removal->key, buffer_bytes(&record));
 	buffer_fini(&record);
 }
 
-static void forget(struct partings *partings, struct context *ctx, struct parting *parting)
+static void forget(
+        struct friend_removals *friend_removals, struct context *ctx, struct friend_removal *friend_removal)
 {
-	const struct parting *last = &partings->list[--partings->count];
+	const struct friend_removal *last = &friend_removals->list[--friend_removals->count];
 
-	store(ctx, parting->key, text_bytes(""));
-	memmove(parting, parting + 1, (size_t)(last - parting) * sizeof *parting);
-	partings->generation++;
+	store(ctx, friend_removal->key, text_bytes(""));
+	memmove(friend_removal, friend_removal + 1, (size_t)(last - friend_removal) * sizeof *friend_removal);
+	friend_removals->generation++;
 }
 
 /* --- Settings and ties --- */
@@ -100,49 +105,51 @@ static bool is_or_was_friend(const struct context *ctx, const uint8_t key[KEY_SI
 }
 
 /* Notes what the card and the ties say of the friendship, since they end before the parting does. */
-static void note_ties(struct partings *partings, struct context *ctx, struct parting *parting,
-        const struct members *members)
+static void note_ties(struct friend_removals *friend_removals, struct context *ctx,
+        struct friend_removal *friend_removal, const struct members *members)
 {
-	const struct member *member = members_find(members, parting->key);
+	const struct member *member = members_find(members, friend_removal->key);
 	bool is_its_relay =
-	        parting->ties.has_route || (member != NULL && member_selects(member, members->self));
+	        friend_removal->ties.has_route || (member != NULL && member_selects(member, members->self));
 	bool names_us = member != NULL && member_names(member, ctx->key);
 
 	if (is_its_relay)
-		raise_flag(partings, ctx, parting, &parting->was_its_relay);
-	if (is_its_relay || parting->ties.is_on_roster || names_us)
-		raise_flag(partings, ctx, parting, &parting->was_mutual);
-	if (settings_former(ctx->settings, parting->key) != NULL)
-		raise_flag(partings, ctx, parting, &parting->was_removed);
+		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_its_relay);
+	if (is_its_relay || friend_removal->ties.is_on_roster || names_us)
+		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_mutual);
+	if (settings_former(ctx->settings, friend_removal->key) != NULL)
+		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_removed);
 }
 
 /* If our operator has removed the friend and added it again, that is a new request, and no news. */
-static bool has_left(const struct parting *parting)
+static bool has_left(const struct friend_removal *friend_removal)
 {
-	return parting->has_refused_us && parting->was_mutual && !parting->was_removed;
+	return friend_removal->has_refused_us && friend_removal->was_mutual && !friend_removal->was_removed;
 }
 
 /*
  * A new request goes into our card only once the other's card is known to have dropped us. Others may still
  * hold its old one, and would take the two for friends.
  */
-static bool is_unlisted(
-        const struct members *members, const struct member *member, const struct parting *parting)
+static bool is_unlisted(const struct members *members, const struct member *member,
+        const struct friend_removal *friend_removal)
 {
 	bool may_name_us = !member_has_card(member) || member_names(member, members->self->key);
 
-	return has_left(parting) || (parting->has_refused_us && parting->was_mutual && may_name_us);
+	return has_left(friend_removal) ||
+	       (friend_removal->has_refused_us && friend_removal->was_mutual && may_name_us);
 }
 
 /* A FAREWELL that we have said holds until the next session, also if the operator adds the friend again. */
-static void mark_members(const struct partings *partings, struct members *members)
+static void mark_members(const struct friend_removals *friend_removals, struct members *members)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
-		const struct parting *parting = find(partings, member->key);
-		bool has_parted = parting != NULL && (parting->has_refused_us || parting->is_told);
-		bool is_gone = parting != NULL && has_left(parting);
-		bool is_omitted = parting != NULL && is_unlisted(members, member, parting);
+		const struct friend_removal *friend_removal = find(friend_removals, member->key);
+		bool has_parted =
+		        friend_removal != NULL && (friend_removal->has_refused_us || friend_removal->is_told);
+		bool is_gone = friend_removal != NULL && has_left(friend_removal);
+		bool is_omitted = friend_removal != NULL && is_unlisted(members, member, friend_removal);
 
 		members->is_stale |= member->has_parted != has_parted || member->has_left != is_gone ||
 		                     member->is_unlisted != is_omitted;
@@ -152,64 +159,70 @@ static void mark_members(const struct partings *partings, struct members *member
 	}
 }
 
-void partings_run(struct partings *partings, struct context *ctx, struct members *members,
-        parting_ties_fn find_ties, const void *data)
+void friend_removals_run(struct friend_removals *friend_removals, struct context *ctx,
+        struct members *members, friend_removal_ties_fn find_ties, const void *data)
 {
 	const struct settings *settings = ctx->settings;
 
 	for (unsigned i = 0; i < settings->former_count; i++)
-		get_or_add(partings, settings->former[i].friend.key);
-	for (unsigned i = partings->count; i-- > 0;) {
-		struct parting *parting = &partings->list[i];
+		get_or_add(friend_removals, settings->former[i].friend.key);
+	for (unsigned i = friend_removals->count; i-- > 0;) {
+		struct friend_removal *friend_removal = &friend_removals->list[i];
 
-		parting->ties = find_ties(data, parting->key);
-		if (is_or_was_friend(ctx, parting->key))
-			note_ties(partings, ctx, parting, members);
+		friend_removal->ties = find_ties(data, friend_removal->key);
+		if (is_or_was_friend(ctx, friend_removal->key))
+			note_ties(friend_removals, ctx, friend_removal, members);
 		else
-			forget(partings, ctx, parting);
+			forget(friend_removals, ctx, friend_removal);
 	}
-	if (partings->count > 0 || partings->marked_generation != partings->generation)
-		mark_members(partings, members);
-	partings->marked_generation = partings->generation;
+	if (friend_removals->count > 0 || friend_removals->marked_generation != friend_removals->generation)
+		mark_members(friend_removals, members);
+	friend_removals->marked_generation = friend_removals->generation;
 }
 
 /* --- What the two sides say --- */
 
-void partings_on_refusal(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE])
+void friend_removals_on_refusal(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct parting *parting = is_or_was_friend(ctx, key) ? get_or_add(partings, key) : NULL;
+	struct friend_removal *friend_removal =
+	        is_or_was_friend(ctx, key) ? get_or_add(friend_removals, key) : NULL;
 
-	if (parting != NULL)
-		raise_flag(partings, ctx, parting, &parting->has_refused_us);
+	if (friend_removal != NULL)
+		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->has_refused_us);
 }
 
-void partings_on_farewell(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE])
+void friend_removals_on_farewell(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct parting *parting = is_or_was_friend(ctx, key) ? get_or_add(partings, key) : NULL;
+	struct friend_removal *friend_removal =
+	        is_or_was_friend(ctx, key) ? get_or_add(friend_removals, key) : NULL;
 
-	if (parting != NULL)
-		raise_flag(partings, ctx, parting, &parting->has_said_farewell);
+	if (friend_removal != NULL)
+		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->has_said_farewell);
 }
 
-void partings_on_session(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE])
+void friend_removals_on_session(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct parting *parting = find(partings, key);
+	struct friend_removal *friend_removal = find(friend_removals, key);
 
-	if (parting != NULL)
-		forget(partings, ctx, parting);
+	if (friend_removal != NULL)
+		forget(friend_removals, ctx, friend_removal);
 }
 
-bool partings_take_farewell(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE])
+bool friend_removals_take_farewell(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct parting *parting = find(partings, key);
+	struct friend_removal *friend_removal = find(friend_removals, key);
 
-	if (parting == NULL || parting->ties.may_have_route)
+	if (friend_removal == NULL || friend_removal->ties.may_have_route)
 		return false;
-	if (!parting->has_refused_us && settings_former(ctx->settings, key) == NULL)
+	if (!friend_removal->has_refused_us && settings_former(ctx->settings, key) == NULL)
 		return false;
-	if (!parting->is_told)
-		parting->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
-	raise_flag(partings, ctx, parting, &parting->is_told);
+	if (!friend_removal->is_told)
+		friend_removal->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
+	raise_flag(friend_removals, ctx, friend_removal, &friend_removal->is_told);
 	return true;
 }
 
@@ -220,26 +233,28 @@ static bool is_recent(const struct context *ctx, const struct former_friend *for
 	return former_friend_is_recent(former, ctx->now.wall_ms / 1000);
 }
 
-bool partings_await_farewell(
-        const struct partings *partings, const struct context *ctx, const uint8_t key[KEY_SIZE])
+bool friend_removals_await_farewell(
+        const struct friend_removals *friend_removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	const struct former_friend *former = settings_former(ctx->settings, key);
-	const struct parting *parting = find(partings, key);
+	const struct friend_removal *friend_removal = find(friend_removals, key);
 
-	return former != NULL && is_recent(ctx, former) && parting != NULL && parting->ties.is_on_roster &&
-	       !parting->has_said_farewell;
+	return former != NULL && is_recent(ctx, former) && friend_removal != NULL &&
+	       friend_removal->ties.is_on_roster && !friend_removal->has_said_farewell;
 }
 
-bool partings_is_over(const struct partings *partings, const struct context *ctx, const uint8_t key[KEY_SIZE])
+bool friend_removals_is_over(
+        const struct friend_removals *friend_removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	const struct former_friend *former = settings_former(ctx->settings, key);
-	const struct parting *parting = find(partings, key);
+	const struct friend_removal *friend_removal = find(friend_removals, key);
 
-	if (former == NULL || parting == NULL)
+	if (former == NULL || friend_removal == NULL)
 		return false;
 	if (!is_recent(ctx, former))
 		return true;
-	if (parting->ties.may_have_route || partings_await_farewell(partings, ctx, key))
+	if (friend_removal->ties.may_have_route || friend_removals_await_farewell(friend_removals, ctx, key))
 		return false;
-	return !parting->was_its_relay || (parting->is_told && ctx->now.mono_ms >= parting->heard_ms);
+	return !friend_removal->was_its_relay ||
+	       (friend_removal->is_told && ctx->now.mono_ms >= friend_removal->heard_ms);
 }

@@ -10,17 +10,17 @@
  * Silence never counts as FAREWELL: the other side may be switched off with a full queue. A lost record
  * only makes the link stay longer.
  *
- * Effects: EFFECT_PERSIST under PERSIST_PARTING.
+ * Effects: EFFECT_PERSIST under PERSIST_FRIEND_REMOVAL.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
 
 #include "proto/membership/members.h"
 
-#define PERSIST_PARTING "parting "
+#define PERSIST_FRIEND_REMOVAL "parting "
 
 /* What is known of a former friend, or of a friend that refuses us. The next session deletes it. */
-struct parting {
+struct friend_removal {
 	uint8_t key[KEY_SIZE];
 	bool has_refused_us;    /* it has said that we are not its friend */
 	bool was_mutual;        /* it had been our friend too */
@@ -30,7 +30,7 @@ struct parting {
 	bool is_told;           /* we have promised it the same */
 	int64_t heard_ms;       /* monotonic: by then it has got that promise. Not stored */
 
-	struct parting_ties {
+	struct friend_removal_ties {
 		bool has_route;      /* we route a domain to it */
 		bool may_have_route; /* or the MTA's tables may have such a route */
 		bool is_on_roster;   /* our ingress admits it, since it may have our mail */
@@ -38,46 +38,51 @@ struct parting {
 };
 
 /* All zeroes is an empty list. */
-struct partings {
-	struct parting *list; /* sorted by key */
+struct friend_removals {
+	struct friend_removal *list; /* sorted by key */
 	unsigned count;
 	uint64_t generation;        /* grows with each change */
 	uint64_t marked_generation; /* the one that the members' flags follow */
 };
 
 /* Frees the list. */
-void partings_fini(struct partings *partings);
+void friend_removals_fini(struct friend_removals *friend_removals);
 
-/* Restores a record of kind PERSIST_PARTING. Ignores one that it does not understand. */
-void partings_restore(struct partings *partings, struct bytes value);
+/* Restores a record of kind PERSIST_FRIEND_REMOVAL. Ignores one that it does not understand. */
+void friend_removals_restore(struct friend_removals *friend_removals, struct bytes value);
 
 /* Returns the entry for `key`, or NULL. Valid until the next non-const call. */
-const struct parting *partings_get(const struct partings *partings, const uint8_t key[KEY_SIZE]);
+const struct friend_removal *friend_removals_get(
+        const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE]);
 
-/* Returns what still ties us to `key`. `data` is the argument of partings_run(). */
-typedef struct parting_ties (*parting_ties_fn)(const void *data, const uint8_t key[KEY_SIZE]);
+/* Returns what still ties us to `key`. `data` is the argument of friend_removals_run(). */
+typedef struct friend_removal_ties (*friend_removal_ties_fn)(const void *data, const uint8_t key[KEY_SIZE]);
 
 /*
  * Follows the settings and the ties, and sets `has_parted` and `has_left` in the members. Call it before the
  * trust graph is walked with new settings, which drops a former friend's card.
  */
-void partings_run(struct partings *partings, struct context *ctx, struct members *members,
-        parting_ties_fn find_ties, const void *data);
+void friend_removals_run(struct friend_removals *friend_removals, struct context *ctx,
+        struct members *members, friend_removal_ties_fn find_ties, const void *data);
 
 /* Note what `key` has said: that we are not its friend, and FAREWELL. Strangers are ignored. */
-void partings_on_refusal(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE]);
-void partings_on_farewell(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE]);
+void friend_removals_on_refusal(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
+void friend_removals_on_farewell(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Notes that `key` has accepted a session, so that we are friends again. */
-void partings_on_session(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE]);
+void friend_removals_on_session(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is to be sent FAREWELL now, and notes that it is told. */
-bool partings_take_farewell(struct partings *partings, struct context *ctx, const uint8_t key[KEY_SIZE]);
+bool friend_removals_take_farewell(
+        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend whose FAREWELL we wait for. We dial it to ask. */
-bool partings_await_farewell(
-        const struct partings *partings, const struct context *ctx, const uint8_t key[KEY_SIZE]);
+bool friend_removals_await_farewell(const struct friend_removals *friend_removals, const struct context *ctx,
+        const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend, and no mail needs the link to it any more. */
-bool partings_is_over(
-        const struct partings *partings, const struct context *ctx, const uint8_t key[KEY_SIZE]);
+bool friend_removals_is_over(const struct friend_removals *friend_removals, const struct context *ctx,
+        const uint8_t key[KEY_SIZE]);

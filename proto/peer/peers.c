@@ -88,7 +88,7 @@ void peers_fini(struct peers *peers)
 	reap_closed(peers);
 	free(peers->list);
 	dialer_fini(&peers->dialer);
-	partings_fini(&peers->partings);
+	friend_removals_fini(&peers->friend_removals);
 	sodium_memzero(peers, sizeof *peers);
 }
 
@@ -439,7 +439,7 @@ static bool on_authenticated(struct peers *peers, struct context *ctx, struct pe
 
 	if (!peer->is_outgoing) {
 		memcpy(peer->key, peer->session.peer_key, KEY_SIZE);
-		if (partings_take_farewell(&peers->partings, ctx, peer->key))
+		if (friend_removals_take_farewell(&peers->friend_removals, ctx, peer->key))
 			peer_send(peer, ctx, &(struct message){.type = MESSAGE_FAREWELL});
 		return establish(peers, ctx, peer);
 	}
@@ -481,12 +481,12 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 		return PEER_INPUT_NONE;
 	}
 	if (message->type == MESSAGE_FAREWELL) {
-		partings_on_farewell(&peers->partings, ctx, peer->key);
+		friend_removals_on_farewell(&peers->friend_removals, ctx, peer->key);
 		return PEER_INPUT_NONE;
 	}
 	if (message->type == MESSAGE_REFUSE) {
 		if (message->refusal == REFUSAL_UNKNOWN_KEY || message->refusal == REFUSAL_BLOCKED)
-			partings_on_refusal(&peers->partings, ctx, peer->key);
+			friend_removals_on_refusal(&peers->friend_removals, ctx, peer->key);
 		close_peer(peers, ctx, peer, refusals[message->refusal].received);
 		return PEER_INPUT_NONE;
 	}
@@ -501,7 +501,7 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 	if (!peer->is_up)
 		return establish(peers, ctx, peer) ? PEER_INPUT_UP : PEER_INPUT_NONE;
 	/* Not in establish(): a former friend that dials us refuses only after we have accepted it. */
-	partings_on_session(&peers->partings, ctx, peer->key);
+	friend_removals_on_session(&peers->friend_removals, ctx, peer->key);
 	return message->type == MESSAGE_PING ? PEER_INPUT_NONE : PEER_INPUT_MESSAGE;
 }
 
@@ -589,7 +589,7 @@ void peers_run(struct peers *peers, struct context *ctx, const struct members *m
 	bool has_new_settings = peers->settings_generation != ctx->settings_generation;
 
 	peers->settings_generation = ctx->settings_generation;
-	dialer_update(&peers->dialer, ctx, members, &peers->partings);
+	dialer_update(&peers->dialer, ctx, members, &peers->friend_removals);
 	for (unsigned i = 0; i < peers->count; i++)
 		maintain(peers, ctx, peers->list[i], has_new_settings);
 	reap_closed(peers);

@@ -56,7 +56,7 @@ struct peers {
 	struct peer **list;
 	unsigned count;
 	uint64_t generation; /* changes when a session comes up or ends */
-	struct partings partings;
+	struct friend_removals friend_removals;
 	struct dialer dialer;
 	uint64_t settings_generation; /* of the settings against which the sessions were last checked */
 	uint32_t last_id;             /* id of the newest outgoing connection */

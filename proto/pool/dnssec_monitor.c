@@ -306,7 +306,7 @@ static void schedule_lookup(const struct pool_dnssec *pool, struct context *ctx)
 		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + POLL_INTERVAL_MS);
 	else if (pool_has_ds(pool))
 		task_poll(ctx, JOB_POOL_DNSSEC, subject, POLL_INTERVAL_MS,
-		        job_types[JOB_POOL_DNSSEC].task.calm_ms);
+		        job_types[JOB_POOL_DNSSEC].task.steady_ms);
 }
 
 static void store_result(struct pool_dnssec *pool, const struct job_result *result)

@@ -18,12 +18,12 @@ static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
 static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
 /* No SIZE: relays keep the one that the home's server has last announced. */
-static const char reply_stand_in_ehlo[] = "250-ingress.invalid\r\n"
-                                          "250-PIPELINING\r\n"
-                                          "250-8BITMIME\r\n"
-                                          "250-SMTPUTF8\r\n"
-                                          "250-ENHANCEDSTATUSCODES\r\n"
-                                          "250 XFORWARD ADDR HELO IDENT\r\n";
+static const char reply_rescue_ehlo[] = "250-ingress.invalid\r\n"
+                                        "250-PIPELINING\r\n"
+                                        "250-8BITMIME\r\n"
+                                        "250-SMTPUTF8\r\n"
+                                        "250-ENHANCEDSTATUSCODES\r\n"
+                                        "250 XFORWARD ADDR HELO IDENT\r\n";
 static const char *const answer_replies[ANSWERS] = {
         [ANSWER_OK] = reply_ok,
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
@@ -122,7 +122,7 @@ static bool on_ehlo(struct relay_session *session, const struct settings *settin
 	        "250-ENHANCEDSTATUSCODES\r\n"
 	        "250 XFORWARD ADDR HELO\r\n",
 	        has_limit ? session->size_limit : INGRESS_MESSAGE_MAX);
-	session->output = session->is_stand_in ? reply_stand_in_ehlo : session->reply;
+	session->output = session->is_stand_in ? reply_rescue_ehlo : session->reply;
 	return true;
 }
 

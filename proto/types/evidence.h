@@ -11,7 +11,7 @@
 
 enum evidence_state {
 	EVIDENCE_UNTESTED, /* zero, so that nothing is proven by default */
-	EVIDENCE_PROVEN,
+	EVIDENCE_VERIFIED,
 	EVIDENCE_BROKEN,
 };
 
@@ -25,5 +25,5 @@ static inline const char *evidence_state_name(enum evidence_state state)
 {
 	if (state == EVIDENCE_UNTESTED)
 		return "untested";
-	return state == EVIDENCE_PROVEN ? "proven" : "broken";
+	return state == EVIDENCE_VERIFIED ? "proven" : "broken";
 }

@@ -9,7 +9,7 @@ enum {
 bool open_relay_is_exposed(const struct address *address)
 {
 	return address_is_usable_host(address) &&
-	       address_compare(address, &way_targets[way_family_of(address)]) != 0;
+	       address_compare(address, &upstream_targets[upstream_addr_family_of(address)]) != 0;
 }
 
 enum relay_answer open_relay_answer(const struct exchange_result *result)

@@ -3,7 +3,7 @@
 
 #include "proto/util/calm.h"
 
-enum { RETRY_MS = 5000, INTERVAL_MS = 60 * 1000, CALM_INTERVAL_MS = 5 * 60 * 1000 };
+enum { RETRY_MS = 5000, INTERVAL_MS = 60 * 1000, STEADY_INTERVAL_MS = 5 * 60 * 1000 };
 
 void probe_schedule_refresh(struct probe_schedule *schedule, int64_t now_ms)
 {
@@ -18,8 +18,8 @@ bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32
 	if (has_fault || socket == 0 || socket != schedule->socket)
 		schedule->changed_ms = now_ms;
 	schedule->socket = socket;
-	if (is_calm_since(schedule->changed_ms, now_ms))
-		interval_ms = CALM_INTERVAL_MS;
+	if (is_steady_since(schedule->changed_ms, now_ms))
+		interval_ms = STEADY_INTERVAL_MS;
 	return schedule->is_wanted || now_ms >= schedule->probed_ms + interval_ms;
 }
 

@@ -18,32 +18,32 @@
 #include "proto/jobs/ingress_status.h"
 #include "proto/smtp/exchange.h"
 
-enum way_family { WAY_IPV4, WAY_IPV6, WAY_FAMILIES };
+enum upstream_addr_family { UPSTREAM_ADDR_IPV4, UPSTREAM_ADDR_IPV6, UPSTREAM_ADDR_FAMILIES };
 
 /* What a foreign client has met. Of two addresses, a search reports the one that is later in this list. */
-enum way_state {
-	WAY_UNTESTED,
-	WAY_REFUSED,   /* no connection, or it was closed without a greeting */
-	WAY_SILENT,    /* no connection or no greeting in time */
-	WAY_NO_RULE,   /* the routing rule or a capability is missing */
-	WAY_REWRITTEN, /* the firewall gives the client an address of this machine */
-	WAY_PROXY,     /* a port proxy passes the greeting on */
-	WAY_DIRECT,
-	WAY_STATES
+enum upstream_addr_state {
+	UPSTREAM_ADDR_UNTESTED,
+	UPSTREAM_ADDR_REFUSED,   /* no connection, or it was closed without a greeting */
+	UPSTREAM_ADDR_SILENT,    /* no connection or no greeting in time */
+	UPSTREAM_ADDR_NO_RULE,   /* the routing rule or a capability is missing */
+	UPSTREAM_ADDR_REWRITTEN, /* the firewall gives the client an address of this machine */
+	UPSTREAM_ADDR_PROXY,     /* a port proxy passes the greeting on */
+	UPSTREAM_ADDR_DIRECT,
+	UPSTREAM_ADDR_STATES
 };
 
 /* Zeroed, it is untested. */
-struct way {
-	enum way_state state;
+struct upstream_addr {
+	enum upstream_addr_state state;
 	struct reason reason;   /* why there was no greeting */
 	struct address address; /* the last that was direct, or else a guess; length 0: there is none */
 	bool is_forwarded;      /* by DNAT or a route, so the server is not on the host itself */
-	struct address proxy;   /* for WAY_PROXY: where it listens */
+	struct address proxy;   /* for UPSTREAM_ADDR_PROXY: where it listens */
 	struct address witness; /* the last real client that was greeted at `address`; length 0: none */
 };
 
 /* One connection. A source of length 0 is chosen by the kernel. */
-struct way_route {
+struct upstream_route {
 	struct address source, server;
 };
 
@@ -51,37 +51,39 @@ struct way_route {
  * The addresses that ingress-rules.sh puts on `lo`. Unlike 127.0.0.1 and ::1, they are subject to the DNAT
  * rules that forward a port to a container.
  */
-extern const struct address way_targets[WAY_FAMILIES];
+extern const struct address upstream_targets[UPSTREAM_ADDR_FAMILIES];
 
 /* The stable name of each state, such as "no-rule". */
-extern const char *const way_state_names[WAY_STATES];
+extern const char *const upstream_addr_state_names[UPSTREAM_ADDR_STATES];
 
 /* Returns the family of an address. That of none is IPv4. */
-enum way_family way_family_of(const struct address *address);
+enum upstream_addr_family upstream_addr_family_of(const struct address *address);
 
 /*
  * Returns the client of a probe, made from `random`. It is in a range for documentation (RFC 5737, RFC 3849):
  * no sender has it, and fail2ban sees too little of each to ban it.
  */
-struct address way_stranger(enum way_family family, uint32_t random);
+struct address upstream_probe_source(enum upstream_addr_family family, uint32_t random);
 
 /* Returns true if messages may take the way. `allows_proxy` is the word `hidden` of the setting `home`. */
-bool way_is_open(const struct way *way, bool allows_proxy);
+bool upstream_addr_is_open(const struct upstream_addr *upstream_addr, bool allows_proxy);
 
 /* Returns true if the last search has got no greeting at any address, or has found no address. */
-bool way_is_unanswered(const struct way *way);
+bool upstream_addr_is_unanswered(const struct upstream_addr *upstream_addr);
 
 /*
  * Returns what the way by IPv4 means for the relays. `is_blocked`: the server greets this machine, so a way
  * that is unanswered is not explained by a server that is down.
  */
-enum client_visibility way_visibility(const struct way *way, bool allows_proxy, bool is_blocked);
+enum client_visibility upstream_addr_visibility(
+        const struct upstream_addr *upstream_addr, bool allows_proxy, bool is_blocked);
 
 /* Returns the address to which a message of a client in `family` goes. */
-struct address way_for_message(const struct way *way, enum way_family family, bool allows_proxy);
+struct address upstream_addr_for_message(
+        const struct upstream_addr *upstream_addr, enum upstream_addr_family family, bool allows_proxy);
 
 /* Which listening sockets the host has for the server's port. */
-struct way_listeners {
+struct upstream_listeners {
 	bool at_loopback, at_target;
 };
 
@@ -89,21 +91,23 @@ struct way_listeners {
  * Returns how this machine itself reaches the server, from an address that the server trusts and never bans.
  * That is 127.0.0.1; or for a container its gateway, by the port proxy.
  */
-struct way_route way_for_this_machine(const struct way *way, struct way_listeners listeners);
+struct upstream_route upstream_local_route(
+        const struct upstream_addr *upstream_addr, struct upstream_listeners listeners);
 
 /* Returns what the `result` of a foreign client's connection says about its address. */
-enum way_state way_state_of(const struct exchange_result *result);
+enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *result);
 
 /*
  * Learns from the connection of a real client. A failure to connect teaches nothing: the server may have
  * banned that client.
  */
-void way_learn(struct way *way, const struct way_route *route, const struct exchange_result *result);
+void upstream_addr_learn(struct upstream_addr *upstream_addr, const struct upstream_route *route,
+        const struct exchange_result *result);
 
 /* --- The search --- */
 
-struct way_search {
-	struct way way; /* the result so far */
+struct upstream_addr_search {
+	struct upstream_addr upstream_addr; /* the result so far */
 	struct address *candidates;
 	unsigned count, next;
 	bool has_asked_witness;
@@ -114,18 +118,19 @@ struct way_search {
  * the public address, the other addresses in `networks`, and loopback, in that order. With the PROXY protocol
  * any family will do.
  */
-void way_search_init(struct way_search *search, const struct way *last, enum way_family family,
-        const struct settings *settings, struct local_networks networks);
+void upstream_addr_search_init(struct upstream_addr_search *search, const struct upstream_addr *last,
+        enum upstream_addr_family family, const struct settings *settings, struct local_networks networks);
 
 /* Frees the candidates. */
-void way_search_fini(struct way_search *search);
+void upstream_addr_search_fini(struct upstream_addr_search *search);
 
 /*
  * Gives the next connection to try, from `stranger`. The last try is from the witness, since a firewall may
  * drop the ranges for documentation. Returns false if `search->way` is final.
  */
-bool way_search_next(struct way_search *search, const struct address *stranger, struct way_route *route);
+bool upstream_addr_search_next(
+        struct upstream_addr_search *search, const struct address *stranger, struct upstream_route *route);
 
 /* Records the result of that connection. */
-void way_search_record(
-        struct way_search *search, const struct way_route *route, const struct exchange_result *result);
+void upstream_addr_search_record(struct upstream_addr_search *search, const struct upstream_route *route,
+        const struct exchange_result *result);

@@ -11,10 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { CALM_AFTER_MS = 15 * 60 * 1000 };
+enum { STEADY_AFTER_MS = 15 * 60 * 1000 };
 
 /* Returns true if the latest change or fault, at `changed_ms`, is long enough ago. Times are monotonic. */
-static inline bool is_calm_since(int64_t changed_ms, int64_t now_ms)
+static inline bool is_steady_since(int64_t changed_ms, int64_t now_ms)
 {
-	return now_ms - changed_ms >= CALM_AFTER_MS;
+	return now_ms - changed_ms >= STEADY_AFTER_MS;
 }

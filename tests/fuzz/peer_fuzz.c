@@ -207,7 +207,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'l', fuzz_milter},      /* what Postfix tells the milter, and the replies of an ingress */
         {'s', fuzz_smarthost},   /* a client of the smarthost port: STARTTLS, AUTH; an exit's replies */
         {'t', fuzz_smarthost_logged_in}, /* its transactions */
-        {'n', fuzz_stand_in},      /* a relay's SMTP during meshctl rescue: never 250 to a message, or 5xx */
+        {'n', fuzz_rescue_server}, /* a relay's SMTP during meshctl rescue: never 250 to a message, or 5xx */
         {'r', fuzz_rescue_report}, /* what the stand-in then tells meshctl */
         {0, NULL},
 };

@@ -15,7 +15,7 @@ static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {.domains = &claimed, .domain_count = 1};
 
 /* Judges by the replies alone, as a relay does: the one after 354 is the reply to a message. */
-static void check_step(const struct stand_in_step *step, bool *is_in_message)
+static void check_step(const struct rescue_server_step *step, bool *is_in_message)
 {
 	const struct copy *copy = step->copy;
 
@@ -33,31 +33,31 @@ static void check_step(const struct stand_in_step *step, bool *is_in_message)
 	*is_in_message = step->reply[0] == '3';
 }
 
-static void run_connection(struct stand_in *stand_in, struct bytes commands, int64_t *now_ms)
+static void run_connection(struct rescue_server *rescue_server, struct bytes commands, int64_t *now_ms)
 {
-	struct stand_in_session *session = stand_in_open(stand_in, (uint8_t[KEY_SIZE]){1});
-	struct stand_in_step step = {.is_closed = false};
+	struct rescue_server_session *session = rescue_server_open(rescue_server, (uint8_t[KEY_SIZE]){1});
+	struct rescue_server_step step = {.is_closed = false};
 	struct bytes piece = bytes_of(commands.data, 0);
 	bool is_in_message = false;
 
 	while (!step.is_closed &&
 	        (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0)) {
-		step = stand_in_step(session, *now_ms += PIECE_MS, &piece);
+		step = rescue_server_step(session, *now_ms += PIECE_MS, &piece);
 		check_step(&step, &is_in_message);
 	}
-	stand_in_close(session);
+	rescue_server_close(session);
 }
 
-void fuzz_stand_in(struct bytes input)
+void fuzz_rescue_server(struct bytes input)
 {
 	char *recipient = fuzz_string(fuzz_take_section(&input));
-	struct stand_in stand_in = {
+	struct rescue_server rescue_server = {
 	        .settings = &settings, .only_recipient = recipient[0] != '\0' ? recipient : NULL};
 	int64_t now_ms = 0;
 
 	while (input.length > 0)
-		run_connection(&stand_in, fuzz_take_section(&input), &now_ms);
-	stand_in_fini(&stand_in);
+		run_connection(&rescue_server, fuzz_take_section(&input), &now_ms);
+	rescue_server_fini(&rescue_server);
 	free(recipient);
 }
 

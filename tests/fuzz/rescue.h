@@ -7,7 +7,7 @@
 #include "proto/util/bytes.h"
 
 /* Sections: the only recipient, or nothing; then what a relay sends, one connection after the other. */
-void fuzz_stand_in(struct bytes input);
+void fuzz_rescue_server(struct bytes input);
 
 /* The bytes of one report. */
 void fuzz_rescue_report(struct bytes input);

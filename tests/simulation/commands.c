@@ -250,11 +250,11 @@ static void leave_for_a_while(struct world *world, struct node *node)
 }
 
 const struct incident commands[] = {
-        {"remove-friend", 100, partings_remove_friend},
-        {"remove-absent-friend", 100, partings_remove_absent_friend},
-        {"secede", 60, partings_secede},
-        {"forward-queue", 100, partings_forward_queue},
-        {"deny-friend", 100, partings_deny_friend},
+        {"remove-friend", 100, friend_removals_remove_friend},
+        {"remove-absent-friend", 100, friend_removals_remove_absent_friend},
+        {"secede", 60, friend_removals_secede},
+        {"forward-queue", 100, friend_removals_forward_queue},
+        {"deny-friend", 100, friend_removals_deny_friend},
         {"leave", 100, leave_for_a_while},
         {"check", 100, check_now},
         {"restart-service", 100, restart_service},

@@ -220,7 +220,7 @@ static void on_check(struct world *world, void *subject, uint64_t unused)
 	schedule_in(world, MINUTE, on_check, subject, unused);
 }
 
-void parting_checker_init(struct world *world)
+void friend_removal_checker_init(struct world *world)
 {
 	schedule_at(world, MINUTE, on_check, allocate(1, sizeof(struct records)), 0);
 }

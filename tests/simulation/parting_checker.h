@@ -8,4 +8,4 @@
 #include "tests/simulation/world.h"
 
 /* Starts the checks, which run every minute. */
-void parting_checker_init(struct world *world);
+void friend_removal_checker_init(struct world *world);

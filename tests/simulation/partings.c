@@ -58,7 +58,7 @@ static struct node *choose_founder(struct world *world, const struct node *node)
 	                                                    : random_index(world, WORLD_PUBLISHERS)];
 }
 
-void partings_plan_friends(struct world *world)
+void friend_removals_plan_friends(struct world *world)
 {
 	for (struct node *node = world->nodes; node < world->nodes + world->node_count; node++) {
 		struct node *founder;
@@ -77,7 +77,7 @@ static void on_looking_for_friends(struct world *world, void *subject, uint64_t 
 {
 	(void)subject;
 	(void)unused;
-	partings_plan_friends(world);
+	friend_removals_plan_friends(world);
 }
 
 static void look_for_friends_later(struct world *world)
@@ -96,7 +96,7 @@ static void on_vpn_monitor(struct world *world, void *subject, uint64_t index)
 
 	if (node_former(node, other) == NULL || !node->former[index].has_link)
 		return;
-	if (node->core != NULL && core_parting_is_over(node->core, other->key)) {
+	if (node->core != NULL && core_friend_removal_is_over(node->core, other->key)) {
 		trace(world, node, "ends its link to %s", other->name);
 		node->former[index].has_link = false;
 		return;
@@ -137,7 +137,7 @@ static void forward_queue(struct world *world, struct node *relay, const struct 
 	node_reload(world, relay);
 }
 
-void partings_forward_queue(struct world *world, struct node *node)
+void friend_removals_forward_queue(struct world *world, struct node *node)
 {
 	(void)node;
 	for (struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
@@ -174,7 +174,7 @@ static void part(struct world *world, struct node *node, struct node *other)
 	schedule_at(world, world->heal_ms + LAST_RESORT_MS, on_last_resort, other, node->index);
 }
 
-void partings_remove_friend(struct world *world, struct node *node)
+void friend_removals_remove_friend(struct world *world, struct node *node)
 {
 	struct node *other = random_friend(world, node);
 
@@ -198,7 +198,7 @@ static void on_parting_in_absence(struct world *world, void *subject, uint64_t u
 	look_for_friends_later(world);
 }
 
-void partings_remove_absent_friend(struct world *world, struct node *node)
+void friend_removals_remove_absent_friend(struct world *world, struct node *node)
 {
 	static const enum fault absences[] = {FAULT_POWER_OFF, FAULT_VPN_DOWN, FAULT_INGRESS_DOWN};
 	int64_t duration_ms = random_duration(world);
@@ -215,7 +215,7 @@ static void part_from_all_but(struct world *world, struct node *node, const stru
 	}
 }
 
-void partings_secede(struct world *world, struct node *node)
+void friend_removals_secede(struct world *world, struct node *node)
 {
 	struct node *companion = &world->nodes[WORLD_PUBLISHERS];
 
@@ -239,7 +239,7 @@ static void on_friend_allow(struct world *world, void *subject, uint64_t other)
 	node_reload(world, node);
 }
 
-void partings_deny_friend(struct world *world, struct node *node)
+void friend_removals_deny_friend(struct world *world, struct node *node)
 {
 	const struct node *other = random_friend(world, node);
 

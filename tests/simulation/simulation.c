@@ -170,7 +170,7 @@ static void start_commands(struct world *world, const struct simulation_options 
 	if (!world->is_mild)
 		addresses_init(world);
 	if (world->pool_count == 0) /* a relay with a changing address is of no use then */
-		partings_plan_friends(world);
+		friend_removals_plan_friends(world);
 	if (world->seed % 4 == 2 && !swarm.is_dense)
 		schedule_in(world, FIRST_INCIDENT_MS + random_up_to(world, world->heal_ms / 2),
 		        on_address_loss, NULL, 0);
@@ -225,7 +225,7 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	checker_init(world);
 	alert_checker_init(world);
 	status_checker_init(world);
-	parting_checker_init(world);
+	friend_removal_checker_init(world);
 	if (options->dead_relay)
 		dead_relay_init(world);
 

@@ -219,7 +219,7 @@ static bool is_green(const struct domain *domain, enum trouble trouble)
 	}
 	for (unsigned i = 0; i < view.domain_count; i++) {
 		if (strcmp(view.domains[i].domain, domain->name) == 0)
-			return view.domains[i].state == EVIDENCE_PROVEN;
+			return view.domains[i].state == EVIDENCE_VERIFIED;
 	}
 	return false;
 }

@@ -95,7 +95,7 @@ void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done)
 	        .ingress = ingress,
 	        .done = done,
 	        .upstream = upstream_open(ingress),
-	        .client = way_stranger(WAY_IPV4, randombytes_random()),
+	        .client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random()),
 	        .domains = allocate(ingress->settings->domain_count, sizeof *survey->domains),
 	        .count = ingress->settings->domain_count,
 	};

@@ -13,10 +13,10 @@
 #include "proto/upstream/open_relay.h"
 #include "proto/util/alloc.h"
 
-struct relay_test {
+struct open_relay_check {
 	struct ingress *ingress;
-	struct relay_test_plan plan;
-	relay_test_done_fn *done;
+	struct open_relay_check_plan plan;
+	open_relay_check_done_fn *done;
 	void *context;
 
 	struct local_networks networks;
@@ -27,16 +27,17 @@ struct relay_test {
 	uint32_t hung_listener;     /* it has accepted and then kept silent, so it is not asked again */
 	bool is_without_dns;        /* the second recipient is being asked for */
 	enum relay_answer best;     /* the answer that `result.reason` quotes */
-	struct relay_test_result result;
+	struct open_relay_check_result result;
 };
 
 static void on_result(void *context, const struct exchange_result *result);
 
-static void ask(struct relay_test *test, bool is_without_dns)
+static void ask(struct open_relay_check *test, bool is_without_dns)
 {
 	struct upstream_request request = {
 	        .plan.wants_tls = true,
-	        .client = way_stranger(way_family_of(&test->address), randombytes_random()),
+	        .client =
+	                upstream_probe_source(upstream_addr_family_of(&test->address), randombytes_random()),
 	        .server = test->address,
 	};
 
@@ -47,24 +48,24 @@ static void ask(struct relay_test *test, bool is_without_dns)
 }
 
 /* Returns true if the proxy at the current address has refused in this test, or often enough before. */
-static bool has_refused(const struct relay_test *test)
+static bool has_refused(const struct open_relay_check *test)
 {
 	return proxy_refusals_count(test->plan.refusals, test->first_new_refusal, &test->proxy) > 0 ||
 	       proxy_refusals_count(test->plan.refusals, 0, &test->proxy) >= test->plan.refusals_max;
 }
 
-static void ask_next(struct relay_test *test)
+static void ask_next(struct open_relay_check *test)
 {
 	while (test->next < test->networks.count) {
 		struct endpoint server = {test->networks.prefixes[test->next++].address,
 		        upstream_port(test->ingress->settings)};
-		enum way_family family = way_family_of(&server.address);
+		enum upstream_addr_family family = upstream_addr_family_of(&server.address);
 
 		if (!test->plan.families[family] || !open_relay_is_exposed(&server.address))
 			continue;
 		test->address = server.address;
 		test->proxy = (struct proxy_refusal){.listener = socket_table_listener(&server),
-		        .is_ipv6 = family == WAY_IPV6,
+		        .is_ipv6 = family == UPSTREAM_ADDR_IPV6,
 		        .time_s = time(NULL)};
 		if (has_refused(test)) {
 			test->result.refused_count++;
@@ -81,8 +82,8 @@ static void ask_next(struct relay_test *test)
 
 static void on_result(void *context, const struct exchange_result *result)
 {
-	struct relay_test *test = context;
-	struct relay_test_result *total = &test->result;
+	struct open_relay_check *test = context;
+	struct open_relay_check_result *total = &test->result;
 	enum relay_answer answer = open_relay_answer(result);
 
 	if (answer == RELAY_ANSWER_UNKNOWN_DOMAIN && !test->is_without_dns) {
@@ -108,13 +109,13 @@ static void on_result(void *context, const struct exchange_result *result)
 	ask_next(test);
 }
 
-void relay_test_start(
-        struct ingress *ingress, const struct relay_test_plan *plan, relay_test_done_fn *done, void *context)
+void open_relay_check_start(struct ingress *ingress, const struct open_relay_check_plan *plan,
+        open_relay_check_done_fn *done, void *context)
 {
-	struct relay_test *test = allocate(1, sizeof *test);
+	struct open_relay_check *test = allocate(1, sizeof *test);
 
 	proxy_refusals_prune(plan->refusals, time(NULL));
-	*test = (struct relay_test){
+	*test = (struct open_relay_check){
 	        .ingress = ingress,
 	        .plan = *plan,
 	        .done = done,

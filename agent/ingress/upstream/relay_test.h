@@ -7,13 +7,13 @@
 
 #include "agent/ingress/ingress.h"
 
-struct relay_test_plan {
-	bool families[WAY_FAMILIES];     /* which are tested */
-	struct proxy_refusals *refusals; /* is updated; borrowed until the end */
-	unsigned refusals_max;           /* a proxy that has refused this often counts as refusing again */
+struct open_relay_check_plan {
+	bool families[UPSTREAM_ADDR_FAMILIES]; /* which are tested */
+	struct proxy_refusals *refusals;       /* is updated; borrowed until the end */
+	unsigned refusals_max; /* a proxy that has refused this often counts as refusing again */
 };
 
-struct relay_test_result {
+struct open_relay_check_result {
 	struct address *relaying; /* the addresses at which the server said 250 */
 	unsigned relaying_count;
 	unsigned refused_count;
@@ -22,8 +22,8 @@ struct relay_test_result {
 };
 
 /* Receives the result, borrowed. */
-typedef void relay_test_done_fn(void *context, const struct relay_test_result *result);
+typedef void open_relay_check_done_fn(void *context, const struct open_relay_check_result *result);
 
 /* Runs the test, and then calls `done`, perhaps from within this call. */
-void relay_test_start(
-        struct ingress *ingress, const struct relay_test_plan *plan, relay_test_done_fn *done, void *context);
+void open_relay_check_start(struct ingress *ingress, const struct open_relay_check_plan *plan,
+        open_relay_check_done_fn *done, void *context);

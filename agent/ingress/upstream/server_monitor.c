@@ -50,13 +50,14 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 static enum client_visibility visibility_of(const struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
-	struct address any_client = way_stranger(WAY_IPV4, 0);
+	struct address any_client = upstream_probe_source(UPSTREAM_ADDR_IPV4, 0);
 
 	if (!upstream_is_local(settings))
 		return settings->home_server.uses_proxy ? CLIENT_VISIBLE : CLIENT_REMOTE;
 	if (!settings->home_server.uses_proxy && !transparent_is_ready(&any_client, upstream_port(settings)))
 		return CLIENT_NO_RULE;
-	return way_visibility(&ingress->ways[WAY_IPV4], settings->home_server.is_hidden, ingress->is_blocked);
+	return upstream_addr_visibility(&ingress->upstream_addrs[UPSTREAM_ADDR_IPV4],
+	        settings->home_server.is_hidden, ingress->is_blocked);
 }
 
 bool server_monitor_check_transparency(struct ingress *ingress)
@@ -141,7 +142,7 @@ static void survey_if_due(struct ingress *ingress)
 	domain_survey_start(ingress, on_surveyed);
 }
 
-static void on_relay_result(void *context, const struct relay_test_result *result)
+static void on_relay_result(void *context, const struct open_relay_check_result *result)
 {
 	struct ingress *ingress = context;
 
@@ -155,13 +156,13 @@ static void on_relay_result(void *context, const struct relay_test_result *resul
 /* Only a port proxy is tested for an open relay, so that other servers have no refusals in their logs. */
 static void on_ipv6_way(struct ingress *ingress)
 {
-	struct relay_test_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
+	struct open_relay_check_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
 
-	ingress->status.accepts_ipv6 =
-	        way_is_open(&ingress->ways[WAY_IPV6], ingress->settings->home_server.is_hidden);
-	for (enum way_family family = 0; family < WAY_FAMILIES; family++)
-		plan.families[family] = ingress->ways[family].state == WAY_PROXY;
-	relay_test_start(ingress, &plan, on_relay_result, ingress);
+	ingress->status.accepts_ipv6 = upstream_addr_is_open(
+	        &ingress->upstream_addrs[UPSTREAM_ADDR_IPV6], ingress->settings->home_server.is_hidden);
+	for (enum upstream_addr_family family = 0; family < UPSTREAM_ADDR_FAMILIES; family++)
+		plan.families[family] = ingress->upstream_addrs[family].state == UPSTREAM_ADDR_PROXY;
+	open_relay_check_start(ingress, &plan, on_relay_result, ingress);
 }
 
 static void search_ipv6(struct ingress *ingress)
@@ -173,7 +174,7 @@ static void search_ipv6(struct ingress *ingress)
 		ingress->status.open_relay = (struct address){.length = 0};
 		survey_if_due(ingress);
 	} else {
-		way_finder_start(ingress, WAY_IPV6, on_ipv6_way);
+		address_finder_start(ingress, UPSTREAM_ADDR_IPV6, on_ipv6_way);
 	}
 }
 
@@ -182,17 +183,17 @@ static void probe_postmaster(struct ingress *ingress);
 static void on_probe(void *context, const struct exchange_result *result)
 {
 	struct ingress *ingress = context;
-	const struct way *way = &ingress->ways[WAY_IPV4];
+	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4];
 	bool was_in_doubt = ingress->doubts_way;
 
-	ingress->doubts_way = result->passage != PASSAGE_NONE && way_is_unanswered(way);
+	ingress->doubts_way = result->passage != PASSAGE_NONE && upstream_addr_is_unanswered(upstream_addr);
 	if (ingress->doubts_way && !was_in_doubt) {
 		/* The server may have started between the search and this probe. */
-		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
 		return;
 	}
 	ingress->is_blocked = ingress->doubts_way;
-	ingress->status.blocked_reason = ingress->is_blocked ? way->reason : NO_REASON;
+	ingress->status.blocked_reason = ingress->is_blocked ? upstream_addr->reason : NO_REASON;
 	server_monitor_check_transparency(ingress);
 	server_monitor_record(ingress, result);
 	if (result->code == 0 || result->step < STEP_MAIL || ingress->is_round_brief)
@@ -220,7 +221,7 @@ static void start_round(struct ingress *ingress)
 	ingress->is_monitor_busy = true;
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
 	if (upstream_is_local(ingress->settings) && !ingress->is_round_brief)
-		way_finder_start(ingress, WAY_IPV4, probe_postmaster);
+		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
 	else
 		probe_postmaster(ingress);
 }
@@ -230,7 +231,8 @@ static void start_round(struct ingress *ingress)
 /* Returns the id of the server's listening socket; 0 if this machine shows none. */
 static uint32_t server_socket(const struct ingress *ingress)
 {
-	const struct endpoint server = {ingress->ways[WAY_IPV4].address, upstream_port(ingress->settings)};
+	const struct endpoint server = {
+	        ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].address, upstream_port(ingress->settings)};
 
 	return upstream_is_local(ingress->settings) && server.address.length > 0
 	               ? socket_table_listener(&server)
@@ -247,7 +249,7 @@ bool server_monitor_tick(struct ingress *ingress)
 		return false;
 	ingress->wants_survey |= schedule->is_wanted;
 	probe_schedule_begin(schedule, now_ms);
-	ingress->is_round_brief = is_calm_since(schedule->changed_ms, now_ms) && !is_survey_due(ingress);
+	ingress->is_round_brief = is_steady_since(schedule->changed_ms, now_ms) && !is_survey_due(ingress);
 	start_round(ingress);
 	return true;
 }

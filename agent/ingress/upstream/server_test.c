@@ -22,21 +22,27 @@ static const char *result_word(bool has_run, bool has_passed)
 	return has_passed ? "passed" : "failed";
 }
 
-static json_t *test_way(struct ingress *ingress, enum way_family family)
+static json_t *test_way(struct ingress *ingress, enum upstream_addr_family family)
 {
-	const struct way *way = &ingress->ways[family];
+	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[family];
 	const struct address *address;
 	bool has_run;
 
-	way_finder_run(ingress, family);
-	address = way->state == WAY_PROXY ? &way->proxy : &way->address;
+	address_finder_run(ingress, family);
+	address =
+	        upstream_addr->state == UPSTREAM_ADDR_PROXY ? &upstream_addr->proxy : &upstream_addr->address;
 	/* The rule for IPv6 cannot be added where that is switched off. */
-	has_run = way->state != WAY_UNTESTED && !(family == WAY_IPV6 && way->state == WAY_NO_RULE);
+	has_run = upstream_addr->state != UPSTREAM_ADDR_UNTESTED &&
+	          !(family == UPSTREAM_ADDR_IPV6 && upstream_addr->state == UPSTREAM_ADDR_NO_RULE);
 	return json_pack("{s:s, s:s, s:s, s:s}", "result",
-	        result_word(has_run, way_is_open(way, ingress->settings->home_server.is_hidden)), "address",
-	        way->state >= WAY_PROXY ? address_text(address).text : "", "cause",
-	        has_run && way->state != WAY_DIRECT ? way_state_names[way->state] : "", "reason",
-	        reason_as_text(way->reason).text);
+	        result_word(has_run,
+	                upstream_addr_is_open(upstream_addr, ingress->settings->home_server.is_hidden)),
+	        "address", upstream_addr->state >= UPSTREAM_ADDR_PROXY ? address_text(address).text : "",
+	        "cause",
+	        has_run && upstream_addr->state != UPSTREAM_ADDR_DIRECT
+	                ? upstream_addr_state_names[upstream_addr->state]
+	                : "",
+	        "reason", reason_as_text(upstream_addr->reason).text);
 }
 
 static void on_recipient(void *context, const struct exchange_result *result)
@@ -52,8 +58,9 @@ static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool
 	json_t *result = NULL;
 
 	if (is_stranger) {
-		request.client = way_stranger(WAY_IPV4, randombytes_random());
-		request.server = way_for_message(&ingress->ways[WAY_IPV4], WAY_IPV4, true);
+		request.client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random());
+		request.server = upstream_addr_for_message(
+		        &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4], UPSTREAM_ADDR_IPV4, true);
 	}
 	upstream_start(ingress, &request, on_recipient, &result);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
@@ -65,7 +72,7 @@ struct relaying {
 	json_t *report;
 };
 
-static void on_relay_result(void *context, const struct relay_test_result *result)
+static void on_relay_result(void *context, const struct open_relay_check_result *result)
 {
 	struct relaying *relaying = context;
 	bool is_open = result->relaying_count > 0;
@@ -84,18 +91,19 @@ static void on_relay_result(void *context, const struct relay_test_result *resul
 static json_t *test_relaying(struct ingress *ingress)
 {
 	struct proxy_refusals refusals = {.count = 0};
-	struct relay_test_plan plan = {{true, true}, &refusals, REFUSALS_MAX};
-	struct relaying relaying = {.is_server_up = way_is_open(&ingress->ways[WAY_IPV4], true)};
+	struct open_relay_check_plan plan = {{true, true}, &refusals, REFUSALS_MAX};
+	struct relaying relaying = {
+	        .is_server_up = upstream_addr_is_open(&ingress->upstream_addrs[UPSTREAM_ADDR_IPV4], true)};
 
 	(void)json_file_read_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals);
-	relay_test_start(ingress, &plan, on_relay_result, &relaying);
+	open_relay_check_start(ingress, &plan, on_relay_result, &relaying);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
 	if (refusals.count > 0)
 		(void)json_file_write_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals, 0600);
 	return relaying.report;
 }
 
-bool server_test_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count)
+bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count)
 {
 	struct settings *settings = ingress->settings;
 	json_t *report = json_object(), *results = json_array();
@@ -105,8 +113,8 @@ bool server_test_run(struct ingress *ingress, uint16_t port, char *const *domain
 		settings->home_server = (struct home_server){.port = port};
 		settings->relay = false; /* the caller knows who has port 25 now */
 	}
-	json_object_set_new(report, "ipv4", test_way(ingress, WAY_IPV4));
-	json_object_set_new(report, "ipv6", test_way(ingress, WAY_IPV6));
+	json_object_set_new(report, "ipv4", test_way(ingress, UPSTREAM_ADDR_IPV4));
+	json_object_set_new(report, "ipv6", test_way(ingress, UPSTREAM_ADDR_IPV6));
 	for (unsigned i = 0; i < domain_count; i++) {
 		json_t *stranger = test_postmaster(ingress, domains[i], true);
 		json_t *trusted = test_postmaster(ingress, domains[i], false);

@@ -12,4 +12,4 @@
  * setting `home` in `ingress` unless it names that port of this machine. Runs the loop. Returns false if
  * nothing could be printed.
  */
-bool server_test_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count);
+bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count);

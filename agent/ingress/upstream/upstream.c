@@ -181,10 +181,11 @@ static void start_exchange_timeout(struct upstream *upstream)
 static void learn_way(struct upstream *upstream)
 {
 	struct ingress *ingress = upstream->ingress;
-	struct way_route route = {upstream->client, upstream->ends.server.address};
+	struct upstream_route route = {upstream->client, upstream->ends.server.address};
 
 	if (!is_probe(upstream) && settings_home_equal(&upstream->server, &ingress->settings->home_server))
-		way_learn(&ingress->ways[way_family_of(&route.source)], &route, &upstream->exchange.result);
+		upstream_addr_learn(&ingress->upstream_addrs[upstream_addr_family_of(&route.source)], &route,
+		        &upstream->exchange.result);
 }
 
 /*
@@ -195,7 +196,8 @@ static bool check_passage(struct upstream *upstream, bool is_open)
 {
 	const struct proxy_check *ends = &upstream->ends;
 	struct exchange_result *result = &upstream->exchange.result;
-	uint32_t *plain_listener = &upstream->ingress->plain_listeners[way_family_of(&ends->server.address)];
+	uint32_t *plain_listener =
+	        &upstream->ingress->plain_listeners[upstream_addr_family_of(&ends->server.address)];
 	bool is_test = upstream->request.server.length > 0;
 	uid_t user;
 
@@ -253,9 +255,10 @@ static bool changes_identity(struct upstream *upstream)
 	struct exchange_result *result = &upstream->exchange.result;
 	const struct identity_options options = {
 	        .has_name = has_helo_name(ingress),
-	        .has_public_address = upstream->is_local && ingress->settings->public4.length > 0 &&
-	                              ingress->ways[WAY_IPV4].state == WAY_DIRECT &&
-	                              ingress->ways[WAY_IPV4].is_forwarded,
+	        .has_public_address =
+	                upstream->is_local && ingress->settings->public4.length > 0 &&
+	                ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].state == UPSTREAM_ADDR_DIRECT &&
+	                ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].is_forwarded,
 	};
 
 	if (!is_probe(upstream) || upstream->request.client.length > 0)
@@ -432,7 +435,7 @@ static struct bytes proxy_header(struct upstream *upstream)
 	char *header = (char *)upstream->buffer;
 
 	if (source.length != server->length)
-		server = &way_targets[way_family_of(&source)];
+		server = &upstream_targets[upstream_addr_family_of(&source)];
 	snprintf(header, sizeof upstream->buffer, "PROXY TCP%d %s %s %d %u\r\n",
 	        source.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&source).text,
 	        address_text(server).text, PROXY_SOURCE_PORT, upstream->server.port);
@@ -589,24 +592,26 @@ static void add_address(struct upstream *upstream, const struct address *address
 }
 
 /* Chooses the one address of a server on this machine. `named` is that of the setting `home`, or empty. */
-static struct way_route choose_route(const struct upstream *upstream, const struct address *named)
+static struct upstream_route choose_route(const struct upstream *upstream, const struct address *named)
 {
 	const struct home_server *server = &upstream->server;
-	enum way_family family = server->uses_proxy ? WAY_IPV4 : way_family_of(&upstream->client);
-	const struct way *way = &upstream->ingress->ways[family];
-	struct way_route route = {.server = upstream->request.server};
+	enum upstream_addr_family family =
+	        server->uses_proxy ? UPSTREAM_ADDR_IPV4 : upstream_addr_family_of(&upstream->client);
+	const struct upstream_addr *upstream_addr = &upstream->ingress->upstream_addrs[family];
+	struct upstream_route route = {.server = upstream->request.server};
 
 	if (route.server.length > 0)
 		return route;
 	if (upstream->client.length > 0) {
-		route.server = way_for_message(way, family, server->is_hidden);
+		route.server = upstream_addr_for_message(upstream_addr, family, server->is_hidden);
 	} else {
-		struct way_listeners listeners = {
+		struct upstream_listeners listeners = {
 		        socket_table_has_listener(&(struct endpoint){loopback_address, server->port}),
-		        socket_table_has_listener(&(struct endpoint){way_targets[WAY_IPV4], server->port}),
+		        socket_table_has_listener(
+		                &(struct endpoint){upstream_targets[UPSTREAM_ADDR_IPV4], server->port}),
 		};
 
-		route = way_for_this_machine(way, listeners);
+		route = upstream_local_route(upstream_addr, listeners);
 	}
 	if (named->length > 0)
 		route.server = *named;
@@ -650,7 +655,7 @@ static void connect_anew(struct upstream *upstream)
 		return;
 	}
 	if (upstream->is_local) {
-		struct way_route route = choose_route(upstream, &address);
+		struct upstream_route route = choose_route(upstream, &address);
 
 		upstream->source = route.source;
 		address = route.server;

@@ -96,7 +96,7 @@ static void in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend(v
 	const uint8_t stranger[KEY_SIZE] = {9};
 
 	(void)state;
-	assert_int_equal(starts_after(CALM_AFTER_MS, JOB_RECIPIENTS), 1);
+	assert_int_equal(starts_after(STEADY_AFTER_MS, JOB_RECIPIENTS), 1);
 	end_job(JOB_RECIPIENTS, started[0], JOB_OK);
 	context_event(&ctx, &(struct event){.code = EVENT_MEMBER_ADDED, .member = stranger});
 	assert_int_equal(starts_after(15 * MINUTE_MS - 1, JOB_RECIPIENTS), 0);

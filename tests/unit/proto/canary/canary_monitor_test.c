@@ -41,7 +41,7 @@ static enum finding_code diagnosis(void)
 static void each_relay_is_proven_by_a_canary_to_the_domain(void **state)
 {
 	(void)state;
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);
 	assert_true(is_published(ana) && is_published(eva));
 	assert_string_equal(cluster.last_canary.domain, "luz.test");
 	assert_string_equal(cluster.last_canary.host, cluster.world.mx[0].host);
@@ -81,8 +81,8 @@ static void a_flood_of_made_up_and_old_tokens_withdraws_no_relay(void **state)
 	assert_true(cluster.canary_count > 2 * CANARY_ARRIVALS_PER_RELAY);
 	cluster.is_flooded = true;
 	cluster_run(120);
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 	assert_int_equal(cluster.arrived.canary_count, 2 * CANARY_ARRIVALS_PER_RELAY);
 }
 
@@ -164,7 +164,7 @@ static void our_own_relay_is_tested_too(void **state)
 	luz->settings.relay = true;
 	cluster_configure(LUZ);
 	cluster_wait(10);
-	assert_int_equal(health_of(luz).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(luz).evidence.state, EVIDENCE_VERIFIED);
 	assert_true(is_published(luz));
 	luz->canary_fault = CANARY_REFUSED;
 	cluster_wait(DETECTION_S);
@@ -231,7 +231,7 @@ static void after_a_start_only_the_relays_of_the_last_card_need_no_first_canary(
 	eva->canary_fault = CANARY_ACCEPTED; /* its canaries are slow */
 	cluster_restart(LUZ);
 	cluster_wait(15);
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);
 	assert_true(is_published(eva));
 
 	eva->settings.relay = false;
@@ -273,7 +273,7 @@ static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **stat
 	assert_false(is_published(eva));
 	cluster_run(20);
 	assert_int_equal(health_of(eva).decision.standing, STANDING_DRAINING);
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 }
 
 static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
@@ -296,7 +296,7 @@ static void a_relay_that_shares_its_port_is_broken_although_canaries_arrive(void
 		assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "mta_down");
 		cluster_wait(60);
 	}
-	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);
 
 	ana->is_port_shared = true; /* now both stay in DNS */
 	cluster_wait(DETECTION_S);
@@ -304,7 +304,7 @@ static void a_relay_that_shares_its_port_is_broken_although_canaries_arrive(void
 
 	ana->is_port_shared = eva->is_port_shared = false;
 	cluster_wait(60);
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 }
 
 static void a_relay_has_time_to_say_that_it_is_back(void **state)
@@ -314,7 +314,7 @@ static void a_relay_has_time_to_say_that_it_is_back(void **state)
 	while (health_of(eva).decision.standing != STANDING_MTA_DOWN)
 		cluster_run(1);
 	cluster_run(25);
-	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_PROVEN);
+	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 	cluster_run(10);
 	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
 }

@@ -45,8 +45,8 @@ static int setup(void **state)
 	node_hooks[JOB_ALERT] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &luz, &settings);
 	ctx.started_ms = ctx.now.mono_ms;
-	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_PROVEN};
-	domains[1] = (struct path_check){.domain = "b.test", .state = EVIDENCE_PROVEN};
+	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_VERIFIED};
+	domains[1] = (struct path_check){.domain = "b.test", .state = EVIDENCE_VERIFIED};
 	checks = (struct path_checks){.list = domains, .count = 2};
 	warnings = (struct warnings){.list = &warning};
 	stored = (struct effect){.length = 0};
@@ -134,7 +134,7 @@ static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
 	assert_int_equal(run_after(DELAY_MS - 1000, JOB_OK), NOTHING);
 	assert_int_equal(run_after(1000, JOB_OK), ALERT);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].state = EVIDENCE_VERIFIED;
 	assert_int_equal(run_after(0, JOB_OK), NOTHING);
 	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
@@ -195,7 +195,7 @@ static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
 	restart();
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].state = EVIDENCE_VERIFIED;
 	assert_int_equal(run_after(0, JOB_OK), NOTHING);
 	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 }
@@ -226,7 +226,7 @@ static void tests_follow_a_failed_alert_until_one_is_sent(void **state)
 	(void)state;
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
-	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].state = EVIDENCE_VERIFIED;
 	warning.code = FINDING_ALERT_NOT_SENT;
 	warnings.count = 1;
 	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), TEST_ALERT);
@@ -245,7 +245,7 @@ static void the_postmaster_gets_one_copy_while_an_alert_is_retried(void **state)
 	break_domain(1);
 	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
 	assert_int_equal(local_copies, 2);
-	domains[0].state = domains[1].state = EVIDENCE_PROVEN;
+	domains[0].state = domains[1].state = EVIDENCE_VERIFIED;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }
@@ -258,7 +258,7 @@ static void a_pending_test_is_not_a_recovery(void **state)
 	domains[0].state = EVIDENCE_UNTESTED;
 	domains[0].diagnosis.code = FINDING_CANARY_PENDING;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	domains[0].state = EVIDENCE_PROVEN;
+	domains[0].state = EVIDENCE_VERIFIED;
 	domains[0].diagnosis.code = FINDING_NONE;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
@@ -301,7 +301,7 @@ static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	domains[0].diagnosis.code = FINDING_NONE;
-	domains[0].state = domains[0].stages[STAGE_REACHABILITY].state = EVIDENCE_PROVEN;
+	domains[0].state = domains[0].stages[STAGE_REACHABILITY].state = EVIDENCE_VERIFIED;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	domains[0].stages[STAGE_REACHABILITY].at_ms = ctx.now.mono_ms;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);

@@ -43,7 +43,7 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	answer_message(deferred);
 	cluster_wait(300);
 	answer_message(deferred);
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
 	for (unsigned i = 2; i < STREAK_UNTESTED; i++)
 		answer_message(deferred);
@@ -51,7 +51,7 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	luz->ingress.report.occupant.connections = 20;
 	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void **state)
@@ -61,7 +61,7 @@ static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void
 
 	(void)state;
 	report->occupant.connections = 20;
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	report->server = SERVER_STATE_DEFERS;
 	expect("mta_defers/occupied", EVIDENCE_BROKEN);
 	assert_memory_equal(cluster_view(LUZ).domains[0].diagnosis.member, luz->person.key, KEY_SIZE);
@@ -78,7 +78,7 @@ static void one_deferred_spam_changes_nothing(void **state)
 {
 	(void)state;
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
@@ -86,7 +86,7 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 	(void)state;
 	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
 	for (unsigned i = 0; i < 100; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
@@ -95,7 +95,7 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
 	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	cluster_wait(STREAK_GAP_S);
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void unknown_users_prove_nothing(void **state)
@@ -104,14 +104,14 @@ static void unknown_users_prove_nothing(void **state)
 	for (unsigned i = 0; i < STREAK_UNTESTED; i++)
 		answer_message(
 		        (struct exchange_result){.step = STEP_RCPT, .code = 550, .is_unknown_user = true});
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void a_message_that_is_never_tried_is_stuck(void **state)
 {
 	(void)state;
 	set_queue(DEFERRAL_NONE, "");
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	luz->queued.oldest_s -= QUEUE_STALLED_S;
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
 }
@@ -135,7 +135,7 @@ static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
 	for (unsigned i = 0; i < 20; i++) {
 		deliver_message();
 		queue_message();
-		expect("ok", EVIDENCE_PROVEN);
+		expect("ok", EVIDENCE_VERIFIED);
 	}
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
 	queue_message();
@@ -143,7 +143,7 @@ static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
 	set_queue(DEFERRAL_HELD, "");
 	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
 	deliver_message();
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_HELD));
 }
 
@@ -157,7 +157,7 @@ static void queued_mail_for_root_is_not_a_delivery(void **state)
 	luz->others = (struct message_times){{cluster.now.wall_ms / 1000 - 1}, 1};
 	expect("mta_queue_stuck/held", EVIDENCE_BROKEN);
 	deliver_message();
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void one_message_reveals_a_dead_filter(void **state)
@@ -165,11 +165,11 @@ static void one_message_reveals_a_dead_filter(void **state)
 	(void)state;
 	queue_message();
 	set_queue(DEFERRAL_CONNECTION, "maildir delivery failed: Permission denied");
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	set_queue(DEFERRAL_CONNECTION, "connect to 127.0.0.1[127.0.0.1]:10024: Connection refused");
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
 	deliver_message();
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void holding_all_direct_mail_is_not_green(void **state)
@@ -182,7 +182,7 @@ static void holding_all_direct_mail_is_not_green(void **state)
 	expect("mta_queue_held", EVIDENCE_UNTESTED);
 	cluster_wait(QUEUE_STALLED_S);
 	deliver_message();
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 }
 
 static void a_streak_outlasts_the_retry_interval_of_postfix(void **state)
@@ -199,7 +199,7 @@ static void a_full_mailbox_is_only_a_warning(void **state)
 	queue_message();
 	queue_message();
 	set_queue(DEFERRAL_REPLY, "452 4.2.2 Quota exceeded");
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_QUEUE_STUCK));
 	set_queue(DEFERRAL_REPLY, "451 4.5.0 Error in processing");
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
@@ -220,13 +220,13 @@ static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
 	(void)state;
 	luz->settings.has_relay_queue = true;
 	cluster_configure(LUZ);
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	luz->home_status = HOME_WRONG_KEY;
 	cluster_run(20);
 	expect("own_relay_stuck", EVIDENCE_BROKEN);
 	assert_null(cluster_warning(LUZ, FINDING_FRIEND_HOME_DOWN));
 	luz->home_status = HOME_GOOD;
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 
 	strcpy(luz->settings.home_server.host, "mail.example"); /* so only the relay's queue is listed */
 	cluster_configure(LUZ);
@@ -235,7 +235,7 @@ static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
 	expect("own_relay_stuck", EVIDENCE_BROKEN);
 	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* for friends */
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
-	expect("ok", EVIDENCE_PROVEN);
+	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 

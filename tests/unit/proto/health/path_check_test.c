@@ -283,7 +283,7 @@ static void a_publishers_address_is_wrong_while_we_have_relays(void **state)
 	cluster.nodes[EVA].settings.relay = false;
 	cluster_configure(EVA);
 	expect_after(20, "no_relay_offered");
-	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_DNS].state, EVIDENCE_PROVEN);
+	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_DNS].state, EVIDENCE_VERIFIED);
 }
 
 /* SPEC 9.8 */
@@ -473,7 +473,7 @@ static void a_new_home_is_not_green_while_its_relay_holds_earlier_mail(void **st
 	assert_diagnosis("pending/hold ana luz.test");
 	cluster.nodes[ANA].queued.count = 0;
 	cluster_run(900);
-	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_PROVEN);
+	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_VERIFIED);
 }
 
 UNIT_MAIN(CLUSTER_TEST(a_new_home_is_not_green_while_its_relay_holds_earlier_mail),

@@ -23,26 +23,26 @@ static const struct settings settings = {.domains = &claimed,
         .blocked = &blocked,
         .blocked_count = 1};
 
-static struct stand_in stand_in;
+static struct rescue_server rescue_server;
 static char last_reply[400];
 static unsigned copy_count;
 
 static int set_up(void **state)
 {
 	(void)state;
-	stand_in_fini(&stand_in);
-	stand_in.settings = &settings;
+	rescue_server_fini(&rescue_server);
+	rescue_server.settings = &settings;
 	copy_count = 0;
 	return 0;
 }
 
 /* Returns the code of the last reply. */
-static int feed(struct stand_in_session *session, int64_t now_ms, struct bytes input)
+static int feed(struct rescue_server_session *session, int64_t now_ms, struct bytes input)
 {
-	struct stand_in_step step = {.is_closed = false};
+	struct rescue_server_step step = {.is_closed = false};
 
 	while (input.length > 0 && !step.is_closed) {
-		step = stand_in_step(session, now_ms, &input);
+		step = rescue_server_step(session, now_ms, &input);
 		copy_count += step.copy != NULL;
 		if (step.reply != NULL)
 			snprintf(last_reply, sizeof last_reply, "%s", step.reply);
@@ -53,12 +53,12 @@ static int feed(struct stand_in_session *session, int64_t now_ms, struct bytes i
 /* Runs a session of its own. Returns the code of the last reply. */
 static int say(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *commands)
 {
-	struct stand_in_session *session = stand_in_open(&stand_in, relay);
+	struct rescue_server_session *session = rescue_server_open(&rescue_server, relay);
 	int code;
 
 	feed(session, now_ms, text_bytes("EHLO relay\r\n"));
 	code = feed(session, now_ms, text_bytes(commands));
-	stand_in_close(session);
+	rescue_server_close(session);
 	return code;
 }
 
@@ -130,7 +130,7 @@ static void an_interrupted_message_is_asked_for_again(void **state)
 static void a_message_above_the_limit_is_not_copied_in_part(void **state)
 {
 	enum { MIB = 1024 * 1024 };
-	struct stand_in_session *session = stand_in_open(&stand_in, ana);
+	struct rescue_server_session *session = rescue_server_open(&rescue_server, ana);
 	uint8_t *text = memset(allocate(MIB, 1), 'x', MIB);
 
 	(void)state;
@@ -141,16 +141,16 @@ static void a_message_above_the_limit_is_not_copied_in_part(void **state)
 	assert_int_equal(copy_count, 0);
 	feed(session, 0, text_bytes(ENVELOPE("1", "luz") MESSAGE));
 	assert_int_equal(copy_count, 1);
-	stand_in_close(session);
+	rescue_server_close(session);
 	free(text);
 }
 
 static void a_friend_is_found_by_address_unless_it_is_blocked(void **state)
 {
 	(void)state;
-	assert_ptr_equal(stand_in_find_friend(&settings, &friends[0].endpoint.address), &friends[0]);
-	assert_null(stand_in_find_friend(&settings, &friends[1].endpoint.address));
-	assert_null(stand_in_find_friend(&settings, &(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 3}}));
+	assert_ptr_equal(rescue_server_find_friend(&settings, &friends[0].endpoint.address), &friends[0]);
+	assert_null(rescue_server_find_friend(&settings, &friends[1].endpoint.address));
+	assert_null(rescue_server_find_friend(&settings, &(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 3}}));
 }
 
 UNIT_MAIN(cmocka_unit_test_setup(each_relay_is_invited_twice_and_then_the_home_is_away, set_up),

@@ -43,7 +43,7 @@ static void add_again(enum node_index node, enum node_index friend)
 
 static bool is_over(enum node_index node, enum node_index other)
 {
-	return core_parting_is_over(cluster.nodes[node].core, key_of(other));
+	return core_friend_removal_is_over(cluster.nodes[node].core, key_of(other));
 }
 
 static bool luz_admits(enum node_index relay)

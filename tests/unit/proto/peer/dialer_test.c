@@ -25,7 +25,7 @@ static int setup(void **state)
 	node_init(&ctx, &members, &ana, &settings);
 	luz.card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 7, 7}}, 777};
 	person_send_card(&luz, 1, &members, &ctx);
-	dialer_update(&dialer, &ctx, &members, &(struct partings){.count = 0});
+	dialer_update(&dialer, &ctx, &members, &(struct friend_removals){.count = 0});
 	target = dialer_find(&dialer, luz.key);
 	return 0;
 }

@@ -37,8 +37,8 @@ static void loopback_and_our_targets_are_not_exposed(void **state)
 	(void)state;
 	assert_true(open_relay_is_exposed(&(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 1}}));
 	assert_false(open_relay_is_exposed(&(struct address){ADDRESS_V4_BYTES, {127, 0, 0, 1}}));
-	assert_false(open_relay_is_exposed(&way_targets[WAY_IPV4]));
-	assert_false(open_relay_is_exposed(&way_targets[WAY_IPV6]));
+	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_ADDR_IPV4]));
+	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_ADDR_IPV6]));
 }
 
 static void the_refusals_of_a_proxy_are_counted_for_a_week(void **state)

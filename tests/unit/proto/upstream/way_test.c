@@ -24,7 +24,7 @@ static const struct exchange_result forwarded = {.code = 220, .passage = PASSAGE
 static const struct exchange_result proxied = {.code = 220, .passage = PASSAGE_PROXY};
 
 static struct settings settings;
-static struct way way;
+static struct upstream_addr upstream_addr;
 static char tried[512]; /* the addresses of the last search; "+" marks a try from the witness */
 
 static struct address address_of(const char *text)
@@ -41,42 +41,45 @@ static void assert_address(struct address address, const char *expected)
 }
 
 /* Runs a search whose tries have these results. The last one holds for all further tries. */
-static void search_with(enum way_family family, const struct exchange_result *const *results)
+static void search_with(enum upstream_addr_family family, const struct exchange_result *const *results)
 {
 	static const char *const own[] = {"127.0.0.1", "::1", "10.0.0.5", "fe80::1", "fd00::5", PUBLIC,
 	        "2001:db8::5", "10.0.0.5", TARGET, "fd42:6d65:7368:ffff::25"};
 	const struct address stranger = address_of(STRANGER);
 	struct prefix prefixes[ARRAY_COUNT(own)];
-	struct way_search search;
-	struct way_route route;
+	struct upstream_addr_search search;
+	struct upstream_route route;
 	int length = 0;
 
 	for (size_t i = 0; i < ARRAY_COUNT(own); i++)
 		prefixes[i].address = address_of(own[i]);
 	tried[0] = '\0';
-	way_search_init(
-	        &search, &way, family, &settings, (struct local_networks){prefixes, ARRAY_COUNT(own)});
-	while (way_search_next(&search, &stranger, &route)) {
+	upstream_addr_search_init(&search, &upstream_addr, family, &settings,
+	        (struct local_networks){prefixes, ARRAY_COUNT(own)});
+	while (upstream_addr_search_next(&search, &stranger, &route)) {
 		length += snprintf(tried + length, sizeof tried - (size_t)length, "%s%s ",
 		        address_compare(&route.source, &stranger) == 0 ? "" : "+",
 		        address_text(&route.server).text);
-		way_search_record(&search, &route, *results);
+		upstream_addr_search_record(&search, &route, *results);
 		results += results[1] != NULL;
 	}
-	way = search.way;
-	way_search_fini(&search);
+	upstream_addr = search.upstream_addr;
+	upstream_addr_search_fini(&search);
 }
 #define SEARCH(family, ...) search_with(family, (const struct exchange_result *[]){__VA_ARGS__, NULL})
 
 static void meet(const struct exchange_result *result)
 {
-	way_learn(&way, &(struct way_route){address_of(CLIENT), way_for_message(&way, WAY_IPV4, false)},
+	upstream_addr_learn(&upstream_addr,
+	        &(struct upstream_route){address_of(CLIENT),
+	                upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false)},
 	        result);
 }
 
 static void assert_own_route(bool at_loopback, bool at_target, const char *source, const char *server)
 {
-	struct way_route route = way_for_this_machine(&way, (struct way_listeners){at_loopback, at_target});
+	struct upstream_route route =
+	        upstream_local_route(&upstream_addr, (struct upstream_listeners){at_loopback, at_target});
 
 	assert_address(route.source, source);
 	assert_address(route.server, server);
@@ -86,37 +89,37 @@ static int setup(void **state)
 {
 	(void)state;
 	settings = (struct settings){.public4 = address_of(PUBLIC), .public6 = address_of("2001:db8::5")};
-	way = (struct way){.state = WAY_UNTESTED};
+	upstream_addr = (struct upstream_addr){.state = UPSTREAM_ADDR_UNTESTED};
 	return 0;
 }
 
 static void each_address_is_tried_once_and_loopback_last(void **state)
 {
 	(void)state;
-	assert_address(way_for_message(&way, WAY_IPV4, false), TARGET);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), TARGET);
 	assert_own_route(false, false, "", "127.0.0.1");
-	SEARCH(WAY_IPV4, &refused);
+	SEARCH(UPSTREAM_ADDR_IPV4, &refused);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 ");
-	assert_int_equal(way.state, WAY_REFUSED);
-	assert_int_equal(way.reason.failure, FAILURE_CONNECTION_REFUSED);
-	assert_address(way.address, TARGET);
-	SEARCH(WAY_IPV6, &refused);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_REFUSED);
+	assert_int_equal(upstream_addr.reason.failure, FAILURE_CONNECTION_REFUSED);
+	assert_address(upstream_addr.address, TARGET);
+	SEARCH(UPSTREAM_ADDR_IPV6, &refused);
 	assert_string_equal(tried, "fd42:6d65:7368:ffff::25 2001:db8::5 fd00::5 ::1 ");
 }
 
 static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **state)
 {
 	(void)state;
-	SEARCH(WAY_IPV4, &dropped, &proxied, &on_host);
+	SEARCH(UPSTREAM_ADDR_IPV4, &dropped, &proxied, &on_host);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 ");
-	assert_true(way_is_open(&way, false));
-	assert_false(reason_is_set(&way.reason));
-	assert_int_equal(way_visibility(&way, true, true), CLIENT_VISIBLE);
-	assert_address(way_for_message(&way, WAY_IPV4, true), "10.0.0.5");
+	assert_true(upstream_addr_is_open(&upstream_addr, false));
+	assert_false(reason_is_set(&upstream_addr.reason));
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_VISIBLE);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, true), "10.0.0.5");
 	assert_own_route(true, true, "127.0.0.1", "10.0.0.5");
-	SEARCH(WAY_IPV4, &refused);
-	assert_false(way_is_open(&way, true));
-	assert_address(way_for_message(&way, WAY_IPV4, false), "10.0.0.5");
+	SEARCH(UPSTREAM_ADDR_IPV4, &refused);
+	assert_false(upstream_addr_is_open(&upstream_addr, true));
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), "10.0.0.5");
 	assert_own_route(false, false, "", "10.0.0.5");
 	assert_own_route(true, false, "", "127.0.0.1");
 }
@@ -124,67 +127,68 @@ static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **sta
 static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
 {
 	(void)state;
-	SEARCH(WAY_IPV4, &proxied);
+	SEARCH(UPSTREAM_ADDR_IPV4, &proxied);
 	assert_string_equal(tried, TARGET " " PUBLIC " ");
-	SEARCH(WAY_IPV4, &refused, &rewritten, &proxied);
-	assert_false(way_is_open(&way, false));
-	assert_true(way_is_open(&way, true));
-	assert_int_equal(way_visibility(&way, false, true), CLIENT_PROXIED);
-	assert_int_equal(way_visibility(&way, true, true), CLIENT_HIDDEN);
-	assert_address(way_for_message(&way, WAY_IPV4, false), TARGET);
-	assert_address(way_for_message(&way, WAY_IPV4, true), "10.0.0.5");
+	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &rewritten, &proxied);
+	assert_false(upstream_addr_is_open(&upstream_addr, false));
+	assert_true(upstream_addr_is_open(&upstream_addr, true));
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, true), CLIENT_PROXIED);
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_HIDDEN);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), TARGET);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, true), "10.0.0.5");
 	assert_own_route(true, true, "", "10.0.0.5");
 }
 
 static void this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_own(void **state)
 {
 	(void)state;
-	SEARCH(WAY_IPV4, &forwarded);
+	SEARCH(UPSTREAM_ADDR_IPV4, &forwarded);
 	assert_own_route(true, true, "", "127.0.0.1");
 	assert_own_route(false, true, "", TARGET);
-	SEARCH(WAY_IPV4, &refused, &forwarded);
+	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &forwarded);
 	assert_own_route(true, false, "", PUBLIC);
 }
 
 static void an_unanswered_search_is_not_passed(void **state)
 {
 	(void)state;
-	SEARCH(WAY_IPV4, &refused, &dropped, &refused);
-	assert_int_equal(way.state, WAY_SILENT);
-	assert_int_equal(way.reason.failure, FAILURE_TIMEOUT);
-	assert_int_equal(way_visibility(&way, false, true), CLIENT_BLOCKED);
-	assert_int_equal(way_visibility(&way, false, false), CLIENT_VISIBLE); /* the server is down */
-	SEARCH(WAY_IPV4, &hung);
+	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &dropped, &refused);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_SILENT);
+	assert_int_equal(upstream_addr.reason.failure, FAILURE_TIMEOUT);
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, true), CLIENT_BLOCKED);
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, false),
+	        CLIENT_VISIBLE); /* the server is down */
+	SEARCH(UPSTREAM_ADDR_IPV4, &hung);
 	assert_string_equal(tried, TARGET " ");
-	assert_int_equal(way.state, WAY_SILENT);
-	SEARCH(WAY_IPV4, &no_rule);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_SILENT);
+	SEARCH(UPSTREAM_ADDR_IPV4, &no_rule);
 	assert_string_equal(tried, TARGET " ");
-	assert_false(way_is_unanswered(&way));
+	assert_false(upstream_addr_is_unanswered(&upstream_addr));
 }
 
 static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
 {
 	(void)state;
-	SEARCH(WAY_IPV4, &forwarded);
+	SEARCH(UPSTREAM_ADDR_IPV4, &forwarded);
 	meet(&dropped);
 	meet(&no_rule);
-	assert_int_equal(way.state, WAY_DIRECT);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
 	meet(&proxied);
-	assert_int_equal(way.state, WAY_PROXY);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_PROXY);
 	meet(&rewritten);
-	assert_int_equal(way_visibility(&way, true, false), CLIENT_REWRITTEN);
-	assert_address(way.witness, "");
+	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, false), CLIENT_REWRITTEN);
+	assert_address(upstream_addr.witness, "");
 	meet(&on_host);
-	assert_true(way_is_open(&way, false) && !way.is_forwarded);
+	assert_true(upstream_addr_is_open(&upstream_addr, false) && !upstream_addr.is_forwarded);
 }
 
 static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
 {
 	(void)state;
 	meet(&on_host);
-	SEARCH(WAY_IPV4, &dropped, &dropped, &dropped, &dropped, &on_host);
-	assert_int_equal(way.state, WAY_DIRECT);
-	SEARCH(WAY_IPV4, &dropped);
+	SEARCH(UPSTREAM_ADDR_IPV4, &dropped, &dropped, &dropped, &dropped, &on_host);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
+	SEARCH(UPSTREAM_ADDR_IPV4, &dropped);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 +" TARGET " ");
 }
 
@@ -193,21 +197,21 @@ static void the_setting_can_name_the_only_address(void **state)
 	(void)state;
 	meet(&on_host);
 	settings.home_server = (struct home_server){.host = "fd00::9"};
-	SEARCH(WAY_IPV4, &on_host);
+	SEARCH(UPSTREAM_ADDR_IPV4, &on_host);
 	assert_string_equal(tried, "");
-	assert_int_equal(way.reason.failure, FAILURE_NO_ROUTE);
-	assert_address(way.address, "");
+	assert_int_equal(upstream_addr.reason.failure, FAILURE_NO_ROUTE);
+	assert_address(upstream_addr.address, "");
 	settings.home_server.uses_proxy = true;
-	SEARCH(WAY_IPV4, &on_host);
+	SEARCH(UPSTREAM_ADDR_IPV4, &on_host);
 	assert_own_route(true, true, "", "fd00::9");
 }
 
 static void strangers_are_in_the_ranges_for_documentation(void **state)
 {
 	(void)state;
-	assert_address(way_stranger(WAY_IPV4, 253), "192.0.2.254");
-	assert_address(way_stranger(WAY_IPV4, 254), "192.0.2.1");
-	assert_address(way_stranger(WAY_IPV6, 0x07070707), "2001:db8:707:707::1");
+	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV4, 253), "192.0.2.254");
+	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV4, 254), "192.0.2.1");
+	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV6, 0x07070707), "2001:db8:707:707::1");
 }
 
 #define CASE(test) cmocka_unit_test_setup(test, setup)

@@ -89,7 +89,7 @@ static void they_stay_frequent_for_as_long_as_a_domain_is_not_proven(void **stat
 	(void)state;
 	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, 99}};
 	cluster_wait(6 * MINUTE_S);
-	assert_int_not_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_PROVEN);
+	assert_int_not_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_VERIFIED);
 	cluster_wait(HOUR_S);
 	count_jobs_for(10 * MINUTE_S);
 	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 9, 10);
