@@ -9,10 +9,10 @@
 #include "proto/event_limit.h"
 #include "proto/settings.h"
 #include "proto/util/buffer.h"
-#include "proto/util/calm.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
 #include "proto/util/rng.h"
+#include "proto/util/steady_state.h"
 
 struct context {
 	uint8_t key[KEY_SIZE];        /* our public key */
@@ -42,7 +42,7 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 /* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
-/* Notes a change or a fault, so that checks are frequent for some time (util/calm.h). */
+/* Notes a change or a fault, so that checks are frequent for some time (util/steady_state.h). */
 static inline void context_note_change(struct context *ctx)
 {
 	ctx->changed_ms = ctx->now.mono_ms;

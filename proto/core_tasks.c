@@ -4,7 +4,7 @@
  * task that only looks something up needs no entry: its readers call task_get().
  */
 #include "proto/core_state.h"
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 
 static bool prepare_mta(struct core *core, struct bytes subject, struct job_request *request)
 {

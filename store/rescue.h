@@ -14,7 +14,7 @@
 
 #include <sys/types.h>
 
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 #include "store/paths.h"
 
 enum { RESCUE_MINUTES_MAX = 60 };

@@ -6,9 +6,9 @@
 #include "agent/agent.h"
 #include "agent/control/json.h"
 #include "agent/control/json_dnssec.h"
+#include "agent/control/json_friend_removal.h"
 #include "agent/control/json_outage.h"
 #include "agent/control/json_outbound.h"
-#include "agent/control/json_parting.h"
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 

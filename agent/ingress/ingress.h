@@ -8,8 +8,8 @@
  *   transaction.c     one transaction of that session: the spool file, and the way to each verdict
  *   upstream.c        one connection to the home's server
  *   server_monitor.c  probes that server, for the relays and for `meshctl status`
- *   way_finder.c      finds the address at which that server sees the original client
- *   relay_test.c      asks that server whether it relays for strangers
+ *   address_finder.c      finds the address at which that server sees the original client
+ *   open_relay_check.c      asks that server whether it relays for strangers
  *   server_test.c     runs those tests once, for `meshctl setup` and `meshctl doctor`
  *   domain_survey.c   asks that server whether it has each claimed domain
  *   nat_check.c       notices a firewall that rewrites the client's address
@@ -35,7 +35,7 @@
 #include "proto/outbound/submission.h"
 #include "proto/upstream/identity.h"
 #include "proto/upstream/probe_schedule.h"
-#include "proto/upstream/way.h"
+#include "proto/upstream/upstream_addr.h"
 #include "store/paths.h"
 
 enum { SMARTHOST_ADDRESSES = 3 };

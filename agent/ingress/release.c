@@ -9,8 +9,8 @@
 
 #include <sodium.h>
 
+#include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/upstream.h"
-#include "agent/ingress/upstream/way_finder.h"
 #include "store/helo_name.h"
 #include "store/quarantine.h"
 

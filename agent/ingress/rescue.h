@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshd-ingress --rescue`: the sockets and TLS of the stand-in (proto/ingress/stand_in.h). meshctl starts
- * it, with a socket as standard input (store/rescue.h). It has no connection to a mail server, no quarantine
- * and no file of its own.
+ * `meshd-ingress --rescue`: the sockets and TLS of the stand-in (proto/ingress/rescue_server.h). meshctl
+ * starts it, with a socket as standard input (store/rescue.h). It has no connection to a mail server, no
+ * quarantine and no file of its own.
  */
 #pragma once
 

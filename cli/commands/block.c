@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/commands/parting.h"
+#include "cli/commands/friend_removal.h"
 #include "cli/control_client.h"
 #include "cli/render/text.h"
 #include "cli/script.h"

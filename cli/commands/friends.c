@@ -14,7 +14,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "cli/commands/parting.h"
+#include "cli/commands/friend_removal.h"
 #include "cli/control_client.h"
 #include "cli/keyline.h"
 #include "cli/paste.h"

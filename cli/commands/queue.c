@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/commands/parting.h"
+#include "cli/commands/friend_removal.h"
 #include "cli/commands/query.h"
 #include "cli/config_edit.h"
 #include "cli/control_client.h"

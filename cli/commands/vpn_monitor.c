@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/commands/parting.h"
+#include "cli/commands/friend_removal.h"
 #include "cli/control_client.h"
 #include "cli/public_address.h"
 #include "cli/render/text.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The Maildir of `meshctl rescue`. Only its owner can read it. Beside cur, new and tmp it has the file
- * `rescued`, with a mark (proto/ingress/stand_in.h) on each line. So what was copied once is not transferred
- * again, even if the reader has moved or deleted it.
+ * `rescued`, with a mark (proto/ingress/rescue_server.h) on each line. So what was copied once is not
+ * transferred again, even if the reader has moved or deleted it.
  *
  * Nothing is synced: these are copies, and a wait for the disk would hold up the relays.
  * All calls block, and are made with the rights of the owner.
@@ -12,7 +12,7 @@
 #include <time.h>
 
 #include "cli/output.h"
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 
 struct maildir {
 	const char *path; /* borrowed */

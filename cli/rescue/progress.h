@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "cli/cli.h"
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 
 /* Why a run that has not failed is over. */
 enum rescue_end { RESCUE_END_TIME, RESCUE_END_INTERRUPTED, RESCUE_END_LINK_LOST, RESCUE_ENDS };

@@ -3,7 +3,7 @@
 #
 # ingress-rules.sh NET [PORT]: lets meshd-ingress connect to the local mail server from the original
 # client's address. Root runs it before the ingress starts. PORT replaces that of the setting `home`.
-# agent/ingress/upstream/transparent.h explains the ports, and proto/upstream/way.h the addresses. It can be repeated,
+# agent/ingress/upstream/transparent.h explains the ports, and proto/upstream/upstream_addr.h the addresses. It can be repeated,
 # and IPv6 may be missing.
 #
 # ingress-rules.sh --remove: deletes the rules, which all nets share. The IPv4 address stays while a net has

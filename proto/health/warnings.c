@@ -8,13 +8,13 @@
 #include "proto/health/domain_findings.h"
 #include "proto/health/exit_warnings.h"
 #include "proto/health/expiry_warnings.h"
+#include "proto/health/friend_removal_warnings.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/outbound.h"
-#include "proto/health/parting_warnings.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 #include "proto/membership/trust_graph.h"
 #include "proto/util/assert.h"
 
@@ -396,7 +396,7 @@ static void check_homes(struct survey *survey)
 		if (memcmp(home->target.member, survey->ctx->key, KEY_SIZE) == 0)
 			continue; /* home_findings.c diagnoses our own */
 		if (settings_former(survey->settings, home->target.member) != NULL)
-			continue; /* it matters only while mail is queued: see parting_warnings.c */
+			continue; /* it matters only while mail is queued: see friend_removal_warnings.c */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;

@@ -19,7 +19,7 @@
  */
 #pragma once
 
-#include "proto/membership/parting.h"
+#include "proto/membership/friend_removal.h"
 #include "proto/task.h"
 
 /*

@@ -36,7 +36,7 @@ struct task {
 	enum subjects subjects;
 	unsigned triggers;    /* of enum trigger */
 	int64_t interval_ms;  /* from a good result to the next job; 0: only on demand */
-	int64_t steady_ms;    /* takes its place while nothing changes (util/calm.h); 0: it stays */
+	int64_t steady_ms;    /* takes its place while nothing changes (util/steady_state.h); 0: it stays */
 	int64_t spacing_ms;   /* the interval is at least this much for each subject */
 	int64_t pause_ms;     /* after a good result no job starts for this long, even on demand */
 	int64_t retry_ms;     /* after any other result; 0: as after a good one */

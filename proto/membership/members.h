@@ -65,7 +65,7 @@ struct member {
 	struct address
 	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
 
-	/* Set by parting.c */
+	/* Set by friend_removal.c */
 	bool has_parted;  /* it is not our mutual friend, whatever its card says */
 	bool has_left;    /* it has ended the friendship */
 	bool is_unlisted; /* our card leaves it out, although our operator lists it */

@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "proto/membership/parting.h"
+#include "proto/membership/friend_removal.h"
 #include "proto/peer/disconnect.h"
 
 /* For how long a friend whose session has ended still counts as connected. */

@@ -4,9 +4,10 @@
  * answers. The members that run them are the publishers (SPEC 10.1); a member cannot declare itself a
  * publisher.
  *
- * It polls every minute, or every five while all is calm (util/calm.h); every 15 s while a name server is
- * down or has no address for our KEY16.POOL; after 5 s if the lookup failed. A failed lookup changes nothing.
- * A new card of ours may change the answers for our name, so after one the interval starts at 2 s and grows.
+ * It polls every minute, or every five while all is calm (util/steady_state.h); every 15 s while a name
+ * server is down or has no address for our KEY16.POOL; after 5 s if the lookup failed. A failed lookup
+ * changes nothing. A new card of ours may change the answers for our name, so after one the interval starts
+ * at 2 s and grows.
  *
  * Task: JOB_DELEGATION.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -9,8 +9,8 @@
  * that have our DNSKEY set would reject that publisher's answers.
  *
  * It polls when the name servers change, and every minute; a member that does not publish, every five minutes
- * while there is no DS, and every ten while all is calm (util/calm.h). For two minutes after a copy lacks a
- * key or validation fails, it polls every 10 s.
+ * while there is no DS, and every ten while all is calm (util/steady_state.h). For two minutes after a copy
+ * lacks a key or validation fails, it polls every 10 s.
  *
  * Task: JOB_POOL_DNSSEC. Effects: EFFECT_PERSIST under PERSIST_POOL_KEYS.
  * Log events: EVENT_DS_ADDED, EVENT_DS_REMOVED, EVENT_DNSKEY_ADDED.

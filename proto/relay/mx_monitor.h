@@ -11,7 +11,7 @@
  *   new domain, or mx_monitor_refresh()   now, then every 2 min for 1 h
  *   the verdict or the owner changed      every 2 min for 1 h
  *   after that                            hourly; our own domains every 2 min,
- *                                         or every 10 while all is calm (util/calm.h)
+ *                                         or every 10 while all is calm (util/steady_state.h)
  *   lookup failed                         back off from 1 min to 1 h;
  *                                         our own domains every minute
  *

@@ -57,7 +57,7 @@ struct relay_session {
 	const char *output;   /* to be sent before more is fed; valid until the next call; NULL: nothing */
 	struct envelope envelope;
 	uint32_t size_limit;      /* of the home's server, in bytes; 0: none. The caller may set it */
-	bool is_stand_in;         /* EHLO offers what stand_in.h needs. The caller may set it */
+	bool is_stand_in;         /* EHLO offers what rescue_server.h needs. The caller may set it */
 	unsigned recipient_count; /* that were accepted in this transaction */
 	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 11.4) */
 

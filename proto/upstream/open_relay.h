@@ -10,7 +10,7 @@
 #pragma once
 
 #include "proto/jobs/ingress_status.h"
-#include "proto/upstream/way.h"
+#include "proto/upstream/upstream_addr.h"
 
 /*
  * The recipients to name; no message follows. The first has a domain that exists, since a server may refuse

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/upstream/probe_schedule.h"
 
-#include "proto/util/calm.h"
+#include "proto/util/steady_state.h"
 
 enum { RETRY_MS = 5000, INTERVAL_MS = 60 * 1000, STEADY_INTERVAL_MS = 5 * 60 * 1000 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * When the ingress probes the home's server. Each round of probes leaves lines in that server's log, so
- * rounds are rare while nothing changes (util/calm.h).
+ * rounds are rare while nothing changes (util/steady_state.h).
  *
  * An outage still has to show soon. So the ingress watches the server's listening socket, which leaves no
  * line. Where it cannot see that, as on another machine, rounds never become rare. Pure.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The script of `meshctl setup outbound`, with saved answers of meshd, and stubs for the machine's programs.
 
-tests/e2e/test_way_out.py applies the printed lines to real servers.
+tests/e2e/test_outbound.py applies the printed lines to real servers.
 """
 
 import json

@@ -10,7 +10,7 @@ import textwrap
 import time
 import traceback
 
-from tests.e2e import scenario, way_out
+from tests.e2e import scenario, outbound_setup
 from tests.support import sandbox
 from tests.support.browser import Browser
 from tests.support.build import SOURCE, Build
@@ -26,7 +26,7 @@ SHOWN_WITH_OUTPUT = (
     "meshctl setup relay",
     "meshctl setup exit",
     "meshctl dnssec",
-    way_out.SETUP,
+    outbound_setup.SETUP,
     scenario.RESCUE,
     scenario.FORGERY,
     scenario.RELAYED,

@@ -15,7 +15,7 @@ the demo's narration. After the first six steps:
 import re
 import signal
 
-from tests.e2e import way_out
+from tests.e2e import outbound_setup
 from tests.e2e.homes import add_policyd_spf
 from tests.e2e.operator import doctor_findings
 from tests.e2e.rescue import Rescue
@@ -152,7 +152,7 @@ def eva_sends_through_rosa(community):
     eva sets the SPF records that setup prints, and types its lines for Postfix. Her next message leaves from
     rosa's address, and does not reveal her own."""
     community.type("rosa", "meshctl setup exit")
-    way_out.set_up(community, "eva")
+    outbound_setup.set_up(community, "eva")
     community.type("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
 
     def received():

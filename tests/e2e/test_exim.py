@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from tests.e2e import scenario, way_out
+from tests.e2e import scenario, outbound_setup
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS, UNITS, Community
@@ -110,7 +110,7 @@ def test_the_relay_queues_while_the_home_is_down(community):
 def test_exim_sends_through_an_exit(community):
     luz = community["luz"]
     community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
-    way_out.set_up(community, "luz")
+    outbound_setup.set_up(community, "luz")
     luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: from luz\n\n")
 
     def received():

@@ -6,11 +6,11 @@ import socket
 
 import pytest
 
-from tests.e2e import way_out
+from tests.e2e import outbound_setup
 from tests.e2e.clock import Clock
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ
-from tests.e2e.test_way_out import BLOCK_PORT_25, add_vps, join
+from tests.e2e.test_outbound import BLOCK_PORT_25, add_vps, join
 from tests.support.build import SOURCE
 from tests.support.community import SECONDS, UNITS, Community
 from tests.support.sandbox import wait_until
@@ -34,7 +34,7 @@ def community(build):
     community.type("luz", f"meshctl domain add {LUZ}")
     community.type("vps", "meshctl setup exit --yes")
     send_through(community, "vps")
-    way_out.set_up(community, "luz")
+    outbound_setup.set_up(community, "luz")
     return community
 
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 import dkim
 import pytest
 
-from tests.e2e import outbound_lab, way_out
+from tests.e2e import outbound_lab, outbound_setup
 from tests.e2e.outbound_lab import DKIM_KEY, SRS_SENDER
 from tests.support.community import RELAY_CONFIG, SECONDS
 from tests.support.sandbox import wait_until
@@ -213,7 +213,7 @@ def direct(community, server):
 
 @pytest.fixture(scope="module")
 def through_exit(community, server, direct):
-    helo_records = way_out.spf_records(way_out.set_up(community, "luz"))
+    helo_records = outbound_setup.spf_records(outbound_setup.set_up(community, "luz"))
     community.add_records("luz.example", *helo_records)
     community.registrar.sh("systemctl restart unbound")
     community["luz"].sh("iptables -A OUTPUT -o wan -p tcp --dport 25 -j REJECT")

@@ -2,9 +2,9 @@
 #include "tests/simulation/commands.h"
 
 #include "tests/simulation/checker.h"
+#include "tests/simulation/friend_removals.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/partings.h"
 #include "tests/simulation/static_mx.h"
 
 enum {

@@ -49,7 +49,7 @@ enum rule {
 	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */
 	RULE_GREEN_IS_EARNED,
 
-	/* The end of a friendship: parting_checker.h. */
+	/* The end of a friendship: friend_removal_checker.h. */
 	RULE_FORMER_NOT_QUEUED,
 	RULE_NOTHING_STRANDED,
 	RULE_LINK_ENDS,

@@ -15,10 +15,10 @@
 #include "tests/simulation/dead_relay.h"
 #include "tests/simulation/dns.h"
 #include "tests/simulation/faults.h"
+#include "tests/simulation/friend_removal_checker.h"
+#include "tests/simulation/friend_removals.h"
 #include "tests/simulation/incident_names.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/parting_checker.h"
-#include "tests/simulation/partings.h"
 #include "tests/simulation/status_checker.h"
 
 enum {

@@ -16,9 +16,9 @@
  *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
  *   premises.c    what the invariants assume    status_checker.c  green is earned
  *   rules.c       all rules, and their counts   sabotage.c    a fault on purpose for each rule
- *   commands.c    further commands of meshctl   partings.c    friends who part
+ *   commands.c    further commands of meshctl   friend_removals.c    friends who part
  *   addresses.c   addresses that change         static_mx.c   a community without a pool
- *   parting_checker.c  what must hold when friends part
+ *   friend_removal_checker.c  what must hold when friends part
  *   campaign.c    many seeds                    seeds.txt     those of dev/check
  *
  * Each seed runs in a process of its own, so the models never free what lives as long as the world.

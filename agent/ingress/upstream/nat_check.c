@@ -6,7 +6,7 @@
 #include "agent/ingress/upstream/transparent.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
-#include "proto/upstream/way.h"
+#include "proto/upstream/upstream_addr.h"
 
 /* Returns true if a datagram from `client` to this machine arrives with another source address. */
 static bool rewrites_datagram(const struct address *client)

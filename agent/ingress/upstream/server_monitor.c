@@ -3,13 +3,13 @@
 
 #include <time.h>
 
+#include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/domain_survey.h"
-#include "agent/ingress/upstream/relay_test.h"
+#include "agent/ingress/upstream/open_relay_check.h"
 #include "agent/ingress/upstream/transparent.h"
-#include "agent/ingress/upstream/way_finder.h"
 #include "agent/net/socket_table.h"
-#include "proto/util/calm.h"
 #include "proto/util/clock.h"
+#include "proto/util/steady_state.h"
 #include "store/helo_name.h"
 #include "store/ingress_status.h"
 

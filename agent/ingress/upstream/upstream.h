@@ -3,9 +3,9 @@
  * The ingress' connection to the home's server: runs exchanges with it.
  *
  * We connect to a server on this machine or in a container from the original client's address, by the one way
- * that was found (proto/upstream/way.h), and check each connection before we send anything. With any other
- * server we use STARTTLS, verified by pin or by name, after a PROXY header if the setting `home` asks for
- * one.
+ * that was found (proto/upstream/upstream_addr.h), and check each connection before we send anything. With
+ * any other server we use STARTTLS, verified by pin or by name, after a PROXY header if the setting `home`
+ * asks for one.
  */
 #pragma once
 

@@ -3,7 +3,7 @@
 #
 # Prints the lines that make the operator's mail server send through the smarthost port. They depend on what
 # its files say now, if we can read them; in the image we can't. Each line to type or to copy begins with two
-# blanks. tests/e2e/test_way_out.py applies them as they are.
+# blanks. tests/e2e/test_outbound.py applies them as they are.
 #
 # To add a server: a name in SMARTHOST_SERVERS, a function, a case in print_smarthost_lines, and a line in
 # print_smarthost_removal (undo.sh).

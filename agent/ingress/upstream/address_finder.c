@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/ingress/upstream/way_finder.h"
+#include "agent/ingress/upstream/address_finder.h"
 
 #include <stdlib.h>
 

@@ -12,8 +12,8 @@ import sys
 import dkim
 import pytest
 
-from tests.e2e import homes, way_out
-from tests.e2e.way_out import SETUP
+from tests.e2e import homes, outbound_setup
+from tests.e2e.outbound import SETUP
 from tests.support import dnssec, schema
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.sandbox import wait_until
@@ -125,7 +125,7 @@ def test_without_an_offer_it_says_what_to_ask_for(community, luz):
 def test_spf_comes_before_any_change(community, luz):
     before = luz.read(CONF)
     output = luz.sh(f"{SETUP}; echo status $?")
-    assert way_out.spf_records(output) == [
+    assert outbound_setup.spf_records(output) == [
         f'{LUZ}. TXT "v=spf1 ip4:{community["vps"].public} ip4:192.0.2.7 -all"'
     ]
     assert "status 1" in output and "relayhost" not in output
@@ -137,11 +137,11 @@ def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
     with luz.terminal("meshctl", "setup", "outbound") as terminal:
         assert "exit vps in" in terminal.read_until("Make these changes?")
         terminal.type("y\n")
-        way_out.publish_spf(community, terminal.read_until("Setup waits"))
+        outbound_setup.publish_spf(community, terminal.read_until("Setup waits"))
         output = terminal.read_until("To see how it left")
     assert luz.sh("cat /etc/postfix/*.cf") == before
     assert community.status("luz")["outbound"]["state"] == "untested"
-    way_out.type_commands(luz, output)
+    outbound_setup.type_commands(luz, output)
     send_by_postfix(community, luz, "by Postfix")
     wait_for_message(community, "by Postfix")
 
@@ -200,7 +200,7 @@ def test_a_suite_resets_relayhost(community, luz):
     check_for(community, "outbound_stuck/no_smarthost")
     luz.run("sendmail", "-f", "cron@other.example", EXTERNAL_SENDER, input=signed_message(luz, "reset"))
     check_for(community, "outbound_stuck/queued")
-    way_out.set_up(community, "luz")
+    outbound_setup.set_up(community, "luz")
     luz.sh("sendmail -q")
     wait_for_message(community, "reset")
     check_until_gone(community, "outbound_stuck")
@@ -212,7 +212,7 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     send_by_postfix(community, luz, "wrong password")
     remedy = check_for(community, "outbound_stuck")["remedy"]
     community.wait_for_status("luz", "Failed logins: 1.")
-    way_out.type_commands(luz, community.type("luz", re.search(r"printed by: (.*)", remedy)[1]))
+    outbound_setup.type_commands(luz, community.type("luz", re.search(r"printed by: (.*)", remedy)[1]))
     community.type("luz", re.search(r"run: (.*)", remedy)[1])
     wait_for_message(community, "wrong password")
 
@@ -236,16 +236,16 @@ EARLIER_SMARTHOSTS = {
 
 
 def test_postfix_replaces_an_earlier_smarthost_and_undo_restores_it(community, luz):
-    way_out.type_commands(luz, undo_instructions(luz))
+    outbound_setup.type_commands(luz, undo_instructions(luz))
     for name, settings in EARLIER_SMARTHOSTS.items():
         luz.run("postconf", "-e", "relayhost=[old.example]:465", *settings)
         before = luz.sh("postconf | grep -v ^process_id")
-        way_out.set_up(community, "luz")
+        outbound_setup.set_up(community, "luz")
         send_by_postfix(community, luz, name)
         wait_for_message(community, name)
-        way_out.type_commands(luz, undo_instructions(luz))
+        outbound_setup.type_commands(luz, undo_instructions(luz))
         assert luz.sh("postconf | grep -v ^process_id") == before
-    way_out.set_up(community, "luz")
+    outbound_setup.set_up(community, "luz")
 
 
 @pytest.mark.remedy("exit_fails")
@@ -281,13 +281,13 @@ def test_a_helo_name_in_our_domain_gets_an_spf_record(community, luz):
     vps.sh(f"meshctl config set helo_name vps.{LUZ}; meshctl check")
     wait_until("setup prints the record", lambda: record in luz.sh(SETUP), SECONDS, interval=2)
     community.add_records(LUZ, record)
-    assert not way_out.spf_records(luz.sh(SETUP))
+    assert not outbound_setup.spf_records(luz.sh(SETUP))
 
 
 @pytest.mark.remedy("spf_lacks_exit")
 def test_an_spf_record_that_has_lost_the_exit(community):
-    way_out.publish_spf(community, f'{LUZ}. TXT "v=spf1 mx -all"')
-    way_out.publish_spf(community, check_for(community, "spf_lacks_exit")["remedy"])
+    outbound_setup.publish_spf(community, f'{LUZ}. TXT "v=spf1 mx -all"')
+    outbound_setup.publish_spf(community, check_for(community, "spf_lacks_exit")["remedy"])
     check_until_gone(community, "spf_lacks_exit")
 
 
@@ -330,11 +330,11 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     if is_split == "true":  # left by an earlier smarthost
         luz.sh(f"echo 'REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *' >>/etc/exim4/{macros}")
         luz.sh("echo '*:me:secret' >>/etc/exim4/passwd.client")
-    way_out.set_up(community, "luz")
-    way_out.set_up(community, "luz")  # the lines do no harm the second time
+    outbound_setup.set_up(community, "luz")
+    outbound_setup.set_up(community, "luz")  # the lines do no harm the second time
     send_by_exim(community, f"by Exim, {is_split}")
     check_until_gone(community, "outbound_stuck")
-    way_out.type_commands(luz, undo_instructions(luz))
+    outbound_setup.type_commands(luz, undo_instructions(luz))
     assert "router = dnslookup" in luz.run("exim4", "-bt", EXTERNAL_SENDER)
     check_for(community, "outbound_stuck/no_smarthost")
 
@@ -344,7 +344,7 @@ def test_opensmtpd_sends(community, luz):
     luz.add_packages("opensmtpd")
     luz.sh("useradd -r opensmtpd; useradd -r opensmtpq; install -d -m 711 /var/lib/opensmtpd/empty")
     luz.sh("systemctl start opensmtpd")
-    assert "OpenSMTPD" in way_out.set_up(community, "luz")
+    assert "OpenSMTPD" in outbound_setup.set_up(community, "luz")
     text = signed_message(luz, "by OpenSMTPD")
     with luz.network():
         client = smtplib.SMTP("127.0.0.1", local_hostname="localhost", timeout=SECONDS)
@@ -407,7 +407,7 @@ SUITES = {
 def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
     output = luz.sh(f"{SETUP} --server {suite}")
-    *firewall, (_, settings), _ = way_out.printed_blocks(output.partition("Your exits are ready")[2])
+    *firewall, (_, settings), _ = outbound_setup.printed_blocks(output.partition("Your exits are ready")[2])
     assert bool(firewall) == (suite == "docker-mailserver"), "the first rule serves the others too"
     for _, commands in firewall:
         luz.run("sh", "-ec", "\n".join(commands))

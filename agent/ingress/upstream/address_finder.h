@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs the search for the way to a server on this machine (proto/upstream/way.h).
+ * Runs the search for the way to a server on this machine (proto/upstream/upstream_addr.h).
  */
 #pragma once
 

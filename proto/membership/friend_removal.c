@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/membership/parting.h"
+#include "proto/membership/friend_removal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

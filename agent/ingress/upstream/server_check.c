@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/ingress/upstream/server_test.h"
+#include "agent/ingress/upstream/server_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include <sodium.h>
 
-#include "agent/ingress/upstream/relay_test.h"
+#include "agent/ingress/upstream/address_finder.h"
+#include "agent/ingress/upstream/open_relay_check.h"
 #include "agent/ingress/upstream/upstream.h"
-#include "agent/ingress/upstream/way_finder.h"
 #include "store/json_file.h"
 
 /* Root's own memory of the proxies that have refused: one refusal for setup, and one for doctor. */

@@ -3,7 +3,7 @@
  * `meshctl friend remove` and `queue forward`. A removed friend keeps a marked line in the file `friends`,
  * from which the ingress and the VPN's monitor know that queued mail may still pass, and until when.
  */
-#include "cli/commands/parting.h"
+#include "cli/commands/friend_removal.h"
 
 #include <string.h>
 #include <time.h>

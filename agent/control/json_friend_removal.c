@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/control/json_parting.h"
+#include "agent/control/json_friend_removal.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "tests/simulation/parting_checker.h"
+#include "tests/simulation/friend_removal_checker.h"
 
 #include "proto/core_view.h"
 #include "proto/util/alloc.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/ingress/upstream/relay_test.h"
+#include "agent/ingress/upstream/open_relay_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/parting_warnings.h"
+#include "proto/health/friend_removal_warnings.h"
 
 #include "proto/health/path_check.h"
 #include "proto/membership/trust_graph.h"

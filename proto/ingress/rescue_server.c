@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 
 #include <stdlib.h>
 #include <strings.h>

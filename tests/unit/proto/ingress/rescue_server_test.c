@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/ingress/stand_in.h"
+#include "proto/ingress/rescue_server.h"
 #include "proto/util/alloc.h"
 
 #define ENVELOPE(id, user)                                                                                   \

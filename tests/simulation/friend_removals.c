@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "tests/simulation/partings.h"
+#include "tests/simulation/friend_removals.h"
 
 #include "proto/core_view.h"
 #include "tests/simulation/mta.h"

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/upstream/way.h"
+#include "proto/upstream/upstream_addr.h"
 #include "proto/util/alloc.h"
 
 #define TARGET "169.254.25.25"

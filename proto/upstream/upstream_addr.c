@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/upstream/way.h"
+#include "proto/upstream/upstream_addr.h"
 
 #include <stdlib.h>
 
