@@ -10,8 +10,9 @@ export LC_ALL=C PATH=$PATH:/usr/sbin
 
 # shellcheck disable=SC2034 # used by the drivers
 readonly verb=$1 var=$2 etc=${3%/}
-driver_dir=$(realpath "${0%/*}")
-readonly driver_dir common_dir=${driver_dir%/*}/common
+driver_dir=${0%/*}
+[[ $driver_dir == /* ]] || driver_dir=$PWD/$driver_dir
+readonly driver_dir common_dir=$driver_dir/../common
 
 # fail MESSAGE: ends the driver with status 1. meshctl status shows the message.
 fail() {
@@ -20,6 +21,12 @@ fail() {
 }
 
 command -v jq >/dev/null || fail "jq is not installed. Run: apt install jq"
+
+# read_request: reads standard input into $request without starting a process.
+read_request() {
+	# shellcheck disable=SC2034 # used by the caller
+	read -rN $((1 << 30)) request || : # fails at end of file
+}
 
 # read_domains: copies the domains on standard input, sorted. Drops lines that are unsafe in a command.
 read_domains() {
@@ -38,7 +45,7 @@ has_smarthost_port() {
 
 # list_no_queue: answers list-home-queue for a server whose queue meshd cannot see.
 list_no_queue() {
-	cat >/dev/null
+	read_request
 	echo '{"domains": []}'
 }
 

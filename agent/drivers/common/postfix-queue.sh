@@ -9,7 +9,7 @@
 read_queue() {
 	local request listing
 
-	request=$(cat)
+	read_request
 	listing=$(postqueue -j) || fail "cannot read the Postfix queue: postqueue -j failed"
 	if [[ ($1 == stats || $1 == *outbound) && -z $listing ]]; then
 		echo '[]' # jq takes longer to start than all the rest
