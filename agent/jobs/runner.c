@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "agent/jobs/ingress_files.h"
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
 #include "store/job_codec.h"
@@ -13,8 +14,9 @@ struct running_job {
 	struct job_runner *runner;
 	enum job type;
 	uint64_t id;
-	char *input; /* the encoded request */
-	struct process *process;
+	char *input;             /* the encoded request */
+	struct process *process; /* NULL until a worker is started */
+	uv_timer_t timer;        /* defers the fast path until job_runner_start() has returned */
 	job_done_fn *done;
 	void *context;
 };
@@ -22,16 +24,26 @@ struct running_job {
 struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
+	const struct config *config;
 	struct running_job *running; /* a list */
 };
 
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config)
 {
 	struct job_runner *runner = allocate(1, sizeof *runner);
 
 	runner->loop = loop;
 	runner->paths = paths;
+	runner->config = config;
 	return runner;
+}
+
+static void free_job(uv_handle_t *timer)
+{
+	struct running_job *job = timer->data;
+
+	free(job->input);
+	free(job);
 }
 
 void job_runner_destroy(struct job_runner *runner)
@@ -42,9 +54,9 @@ void job_runner_destroy(struct job_runner *runner)
 		return;
 	for (struct running_job *job = runner->running; job != NULL; job = next) {
 		next = job->next;
-		process_abandon(job->process);
-		free(job->input);
-		free(job);
+		if (job->process != NULL)
+			process_abandon(job->process);
+		uv_close((uv_handle_t *)&job->timer, free_job);
 	}
 	free(runner);
 }
@@ -65,22 +77,26 @@ static void unlink_job(const struct running_job *job)
 	*link = job->next;
 }
 
+static void finish_job(struct running_job *job, struct job_result *result)
+{
+	unlink_job(job);
+	job->done(job->context, result);
+	job_result_fini(result);
+	uv_close((uv_handle_t *)&job->timer, free_job);
+}
+
 static void on_worker_done(void *context, const struct process_result *worker)
 {
 	struct running_job *job = context;
 	struct job_result result = {.type = job->type, .id = job->id};
 
-	unlink_job(job);
 	if (process_succeeded(worker))
 		codec_decode_result(bytes_of(worker->output, worker->output_length), &result);
 	else
 		job_result_fail(&result, error_of(worker->outcome),
 		        codec_decode_reason(
 		                bytes_of(worker->output, worker->output_length), worker->message));
-	job->done(job->context, &result);
-	job_result_fini(&result);
-	free(job->input);
-	free(job);
+	finish_job(job, &result);
 }
 
 static void start_worker(const struct job_runner *runner, struct running_job *job)
@@ -98,6 +114,17 @@ static void start_worker(const struct job_runner *runner, struct running_job *jo
 	job->process = process_start(runner->loop, &options, on_worker_done, job);
 }
 
+static void try_fast_path(uv_timer_t *timer)
+{
+	struct running_job *job = timer->data;
+	struct job_result result = {.type = job->type, .id = job->id};
+
+	if (ingress_files_try_status(job->runner->paths, job->runner->config, &result.ingress))
+		finish_job(job, &result);
+	else
+		start_worker(job->runner, job);
+}
+
 void job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
         job_done_fn *done, void *context)
 {
@@ -113,5 +140,10 @@ void job_runner_start(struct job_runner *runner, const struct job_request *reque
 	        .context = context,
 	};
 	runner->running = job;
-	start_worker(runner, job);
+	uv_timer_init(runner->loop, &job->timer);
+	job->timer.data = job;
+	if (job->type == JOB_INGRESS_STATUS)
+		uv_timer_start(&job->timer, try_fast_path, 0, 0);
+	else
+		start_worker(runner, job);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The job runner: runs each job of proto/jobs.h in a worker process (worker.h), so that the daemon's
- * loop never blocks.
+ * loop never blocks. The one exception is the fast path in ingress_files.h.
  *
  * It has no queue and no limit: the core's scheduler decides when a job starts (proto/task.h).
  */
@@ -17,8 +17,8 @@ struct job_runner;
 /* Receives the result of a job, which is valid during the call. */
 typedef void job_done_fn(void *context, const struct job_result *result);
 
-/* Returns an idle runner, never NULL. `loop` and `paths` are borrowed for its life. */
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths);
+/* Returns an idle runner, never NULL. The arguments are borrowed for its life. */
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config);
 
 /* Frees the runner; NULL is allowed. Running jobs finish, without a callback. */
 void job_runner_destroy(struct job_runner *runner);
