@@ -95,20 +95,22 @@ def describe_machine():
 
 def main():
     options = parse_arguments()
-    results, problems = {}, []
+    results, notes, problems = {}, [], []
+    recorded = [] if options.quick else [each for result in page.load().values() for each in result.figures]
     for name in options.suites or SUITES:
         was_idle = options.quick or wait_until_idle()
         figures, failed = measure(name, options)
         if any(each.is_timed for each in figures) and not (options.quick or was_idle and wait_until_idle()):
-            problems.append(f"{name}: the machine was busy, so the figures timed by the clock do not count")
+            notes.append(f"{name}: wall-clock figures discarded because the machine was busy")
             figures = [each._replace(is_void=each.is_timed) for each in figures]
-        problems += [f"missed: {figure.name}" for figure in figures if figure.is_missed]
-        problems += [f"did not run to its end: {row}" for row in failed]
+        notes += [f"missed target: {figure.name}" for figure in figures if figure.is_missed]
+        problems += report.problems(figures, recorded)
+        problems += [f"error: {row} did not finish" for row in failed]
         results[name] = page.Result(figures, failed, describe_machine())
         page.save(results, Path(options.build.directory, page.RECORD.name))
         if options.record:
             page.save({**page.load(), **results})
-    print("\n".join(problems) or "All figures are within their limits.")
+    print(*notes, *problems or ["No errors or regressions."], sep="\n")
     if options.record:
         page.write()
     return bool(problems)

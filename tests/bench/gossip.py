@@ -260,7 +260,7 @@ def run(options):
     def against_serf(name, field, unit, **more):
         our, their = getattr(ours, field), getattr(serf, field)
         note = f"{report.number(our)} {unit} against {report.number(their)} {unit}"
-        return Figure(f"gossip: {name}, against serf", our / their, "times", at_most=1, note=note, **more)
+        return Figure(f"gossip: {name}, against serf", our / their, report.RATIO, at_most=1, note=note, **more)
 
     yield figure("one change reaches all, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
     yield figure("one change reaches all, slowest", "slowest_spread_ms", "ms", is_timed=True)

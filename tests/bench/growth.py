@@ -16,7 +16,7 @@ import dns.message
 import dns.query
 
 from tests.bench.lab import MESHD, seconds_until
-from tests.bench.report import Figure, number
+from tests.bench.report import RATIO, Figure, number
 from tests.bench.usage import private_mib
 from tests.support import sandbox
 from tests.support.community import Community
@@ -98,4 +98,4 @@ def run(options):
     for name in costs[0]:
         values = [cost[name] for cost in costs]
         note, is_timed = " / ".join(map(number, values)), name in (SIGNING, TRANSFER)
-        yield Figure(name, values[2] / values[1], "times", at_most=10, note=note, is_timed=is_timed)
+        yield Figure(name, values[2] / values[1], RATIO, at_most=10, note=note, is_timed=is_timed)

@@ -45,6 +45,21 @@ def start_postfix(machine, domain, server):
     )
 
 
+def start_reusing_postfix(machine, domain, server):
+    """Like start_postfix(), but keeps TLS connections to the home open between messages."""
+    machine.sh(
+        f"postconf -e smtp_tls_connection_reuse=yes smtp_connection_cache_destinations={server} && "
+        "postconf -M 'tlsproxy/unix = tlsproxy unix - - n - 0 tlsproxy'"
+    )
+    start_postfix(machine, domain, server)
+
+
+def reused_share(machine):
+    """Returns the fraction of Postfix's deliveries that reused a connection, according to its log."""
+    deliveries = [line for line in machine.read("/var/log/mail.log").splitlines() if "status=sent" in line]
+    return sum("conn_use=" in line for line in deliveries) / len(deliveries)
+
+
 def start_exim(machine, domain, server):
     """Needs install_exim() first."""
     machine.sh(

@@ -16,14 +16,15 @@ from tests.bench.cgroups import CpuMeter, MemoryLimit
 from tests.bench.disk import Disk
 from tests.bench.lab import MESHD, MESSAGE_BYTES, SESSIONS, Lab, in_parallel, text_of
 from tests.bench.plot import OURS
-from tests.bench.report import Figure, isolated, number, profile
+from tests.bench.report import RATIO, Figure, isolated, number, profile
 from tests.bench.usage import private_mib_by_program
 from tests.support import smtp
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, RELAY_LOG
 from tests.support.world import EXTERNAL_SENDER
 
-POSTFIX, EXIM, DIRECT = "plain Postfix relay", "Exim with cutthrough", "no relay"
-SERVERS = {OURS: "rosa", POSTFIX: "plain", EXIM: "exim", DIRECT: "luz"}
+POSTFIX, REUSING = "stock Postfix", "Postfix with TLS reuse"
+EXIM, DIRECT = "Exim with cutthrough", "no relay"
+SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", DIRECT: "luz"}
 RECIPIENT = "marta@luz.example"
 MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
 RCPT_TO_UNKNOWN = "RCPT TO:<marta@unknown.example>"
@@ -46,6 +47,7 @@ def build_lab(options):
 
     lab = Lab(options.build, {"luz": ["rosa"]}, prepare, options.quick)
     peers.start_postfix(lab.add_machine("plain", 61, "none"), "luz.example", lab["luz"].public)
+    peers.start_reusing_postfix(lab.add_machine("reuse", 63, "none"), "luz.example", lab["luz"].public)
     peers.start_exim(lab.add_machine("exim", 62, "none"), "luz.example", lab["luz"].public)
     # Exim has a connection to the home for each of its own sessions.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
@@ -116,17 +118,20 @@ def cpu_time(lab):
         for kind in reversed(batches) if index % 2 else batches:
             batches[kind].append(send_batch(*kind))
     assert peers.has_only_cut_through(lab["exim"])
+    reused = peers.reused_share(lab["reuse"])
+    assert reused > 0.5 and peers.reused_share(lab["plain"]) == 0, reused
+    yield Figure(f"{REUSING}: deliveries over a reused connection", 100 * reused, "%")
 
     for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.35)):
         totals = {way: [each.total() for each in batches[way, uses_tls]] for way in SERVERS}
         sides = {way: statistics.median(values) for way, values in totals.items()}
         parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
-        for peer, key, at_most in ((POSTFIX, "postfix", limit), (EXIM, "exim", 1)):
+        for peer, key, at_most in ((POSTFIX, "postfix", limit), (REUSING, "reuse", None), (EXIM, "exim", 1)):
             ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
             yield Figure(
                 f"CPU time for a message {'with' if uses_tls else 'without'} STARTTLS, against {peer}",
                 statistics.median(ratios),
-                "times",
+                RATIO,
                 at_most=at_most,
                 note=f"{number(sides[OURS])} ms against {number(sides[peer])} ms; "
                 f"rounds from {number(min(ratios))} to {number(max(ratios))} times",
@@ -181,7 +186,7 @@ def most_memory(lab, way):
 
 def memory(lab):
     ours = most_memory(lab, OURS)
-    others = {way: most_memory(lab, way).total() for way in (POSTFIX, EXIM)}
+    others = {way: most_memory(lab, way).total() for way in (POSTFIX, REUSING, EXIM)}
     yield Figure(
         f"private memory of a relay with {OPEN_SESSIONS} sessions",
         ours.total(),

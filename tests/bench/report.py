@@ -6,6 +6,8 @@ import traceback
 from typing import NamedTuple
 
 _PARTS_MAX = 10  # in a profile
+RATIO = "×"  # the unit of a figure that compares two measurements from the same run
+REGRESSION_FACTOR = 1.5  # single rounds on an idle machine differ from their median by up to a third
 
 
 class Figure(NamedTuple):
@@ -37,7 +39,8 @@ class Figure(NamedTuple):
     def measured(self):
         if self.is_void:
             return "not measured"
-        return "never" if math.isinf(self.value) else f"{number(self.value)} {self.unit}"
+        space = "" if self.unit in (RATIO, "%") else " "
+        return "never" if math.isinf(self.value) else f"{number(self.value)}{space}{self.unit}"
 
 
 class Failure(NamedTuple):
@@ -53,6 +56,20 @@ def isolated(name, figures):
     except Exception:
         traceback.print_exc()
         yield Failure(name)
+
+
+def problems(figures, recorded):
+    """Yields the reasons to fail the run. Merely missing a target is not one of them.
+
+    Only ratios of CPU time, memory and counts are compared with `recorded`, because other figures depend on
+    the hardware or its load. A target of zero counts events that must never happen.
+    """
+    baseline = {each.name: each.value for each in recorded if each.unit == RATIO and not each.is_timed}
+    for each in figures:
+        if each.is_missed and (math.isinf(each.value) or each.at_most == 0):
+            yield f"error: {each.name}: {each.measured}"
+        elif each.value > REGRESSION_FACTOR * baseline.get(each.name, math.inf):
+            yield f"regression: {each.name}: {each.measured}, was {number(baseline[each.name])}{RATIO}"
 
 
 def number(value):

@@ -3,8 +3,8 @@
 
 import math
 
-from tests.bench import page
-from tests.bench.report import Figure
+from tests.bench import page, report
+from tests.bench.report import RATIO, Figure
 from tests.support.build import SOURCE
 
 
@@ -35,3 +35,17 @@ def test_the_page_names_each_miss_with_its_profile():
     misses = text.partition("<!-- misses -->")[2].partition("<!-- end -->")[0]
     assert "**writes**: 70 MB, and the limit is at most 60. Profile: state.db 9." in misses
     assert "**failover**: never" in misses and "`flood` did not run" in misses and "lines" not in misses
+
+
+def test_only_errors_and_clear_regressions_fail_the_benchmark():
+    ratio, latency = Figure("CPU", 1.2, RATIO, at_most=1), Figure("latency", 50, "ms", at_most=40)
+    kills = Figure("OOM kills", 0, "processes", at_most=0)
+
+    def problems(figure, value):
+        return list(report.problems([figure._replace(value=value)], [ratio, latency, kills]))
+
+    assert problems(ratio, 0.5) == problems(ratio, 1.7) == problems(latency, 500) == problems(kills, 0) == []
+    assert "missed" in report.row(ratio)
+    assert problems(ratio, 1.9) == ["regression: CPU: 1.9×, was 1.2×"]
+    assert problems(latency, math.inf) == ["error: latency: never"]
+    assert problems(kills, 2) == ["error: OOM kills: 2 processes"]
