@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the benchmarks, each suite in a sandbox of its own. dev/bench builds the programs, and calls this."""
+"""Runs each benchmark suite in its own sandbox. Called by dev/bench after the build."""
 
 import argparse
 import multiprocessing
@@ -16,22 +16,22 @@ from tests.support import sandbox
 from tests.support.build import Build
 
 SUITES = {"relay": relay, "idle": idle, "mail": mail, "gossip": gossip, "growth": growth, "core": core}
-SILENCE_SECONDS = 600  # a suite that yields no figure for so long is ended
+SILENCE_SECONDS = 600  # kill a suite that reports nothing for this long
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="dev/bench")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"{', '.join(SUITES)}; default: all")
     rows = [*relay.ROWS, *mail.ROWS]
-    parser.add_argument("--only", action="append", default=[], choices=rows, help="a row of relay or mail")
-    parser.add_argument("--quick", action="store_true", help="small sizes, to try the benchmark itself")
-    parser.add_argument("--record", action="store_true", help="write the figures into the documents")
+    parser.add_argument("--only", action="append", default=[], choices=rows, help="run only this row")
+    parser.add_argument("--quick", action="store_true", help="use small sizes, to test the benchmark itself")
+    parser.add_argument("--record", action="store_true", help="save the results and update the docs")
     parser.add_argument("--build", required=True, type=Build, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if unknown := set(options.suites) - set(SUITES):
         parser.error(f"no such suite: {', '.join(unknown)}")
     if options.record and (options.only or options.quick):
-        parser.error("--record excludes --only and --quick")
+        parser.error("--record cannot be combined with --only or --quick")
     if options.only:
         options.suites = [name for name in ("relay", "mail") if set(options.only) & set(SUITES[name].ROWS)]
     return options
@@ -46,11 +46,11 @@ def run_suite(name, options, pipe):
     if has_failed:
         Path(options.build.directory, f"{name}-failure.log").write_text(sandbox.diagnostics())
         print(f"The machines' logs are in {options.build.directory}/{name}-failure.log.", flush=True)
-    os._exit(0)  # without waiting for the threads of a row that has failed
+    os._exit(0)  # do not wait for the threads of a failed row
 
 
 def receive(reader):
-    """Yields what a suite sends, until it ends or hangs."""
+    """Yields a suite's results until it exits or hangs."""
     while reader.poll(SILENCE_SECONDS):
         try:
             yield reader.recv()
@@ -59,7 +59,7 @@ def receive(reader):
 
 
 def measure(name, options):
-    """Prints each figure as it comes. Returns them all, and the names of the rows that have failed."""
+    """Runs a suite, printing figures as they arrive. Returns the figures and the names of failed rows."""
     reader, writer = multiprocessing.Pipe(duplex=False)
     process = multiprocessing.get_context("fork").Process(target=run_suite, args=(name, options, writer))
     began, figures, failed = time.monotonic(), [], []

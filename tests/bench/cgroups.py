@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Control groups, which count CPU time and limit memory.
+"""Control groups for CPU accounting and memory limits.
 
-A group's count also has the processes that nobody waits for, as with Exim. Groups belong to the host and
-outlive a sandbox, so the caller of the sandbox removes them.
+A cgroup also accounts for processes that are never waited for, which Exim creates. Groups belong to the host
+and outlive the sandbox, so the parent process removes them.
 """
 
 import collections
@@ -16,20 +16,20 @@ from pathlib import Path
 from tests.bench.usage import processes_of
 
 _ROOT = Path("/sys/fs/cgroup")
-_IS_HYBRID = not (_ROOT / "cgroup.controllers").exists()  # memory is in a hierarchy of version 1
+_IS_HYBRID = not (_ROOT / "cgroup.controllers").exists()  # the memory controller is cgroup v1
 _UNIFIED = _ROOT / "unified" if _IS_HYBRID else _ROOT
-_PREFIX = f"meshd-bench-{os.getpid()}-"  # of the process that imports this, outside the sandboxes
+_PREFIX = f"meshd-bench-{os.getpid()}-"  # the PID of the parent, outside the sandboxes
 _numbers = itertools.count()
 
 
 def _memory_parent():
-    """Version 2 has no limits below a group with processes, so there it is the root."""
+    """cgroup v2 allows no limits below a group that contains processes, so it uses the root."""
     own = re.search(r"^\d+:memory:/(.*)", Path("/proc/self/cgroup").read_text(), re.M)
     return _ROOT / "memory" / own[1] if _IS_HYBRID else _ROOT
 
 
 def remove_all():
-    """Removes our groups. The kernel needs a moment to end the processes of a sandbox."""
+    """Removes our groups, retrying while the kernel is still killing the sandbox's processes."""
     for group in {*_UNIFIED.glob(f"{_PREFIX}*"), *_memory_parent().glob(f"{_PREFIX}*")}:
         for _ in range(100):
             with contextlib.suppress(OSError):
@@ -59,7 +59,7 @@ class Group:
 
 
 class MemoryLimit(Group):
-    """Has no swap. Memory that a process has before it enters is not counted."""
+    """A memory limit without swap. Memory allocated before a process joins is not counted."""
 
     def __init__(self, limit_bytes):
         super().__init__(_memory_parent())
@@ -73,11 +73,11 @@ class MemoryLimit(Group):
         return self.read_count("memory.oom_control" if _IS_HYBRID else "memory.events", "oom_kill")
 
 
-# The units of a test machine, by their names in a profile.
+# Maps a test machine's units to their labels in a profile.
 _UNITS = {
     "meshd": "meshd",
     "meshd-ingress": "ingress",
-    "meshd-relay": "the relay's Postfix",
+    "meshd-relay": "relay Postfix",
     "meshd-relay-guard": "port guard",
     "postfix": "Postfix",
     "exim4": "Exim",
@@ -86,7 +86,7 @@ _UNITS = {
 
 
 class CpuMeter:
-    """Puts all that runs on a machine into groups: one for each unit, and one for the milter."""
+    """Measures a machine's CPU time, with one cgroup per unit and one for the milter."""
 
     def __init__(self, machine):
         self.groups = collections.defaultdict(Group)

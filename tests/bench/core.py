@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks the core alone, at a relay with 20,000 routes (members_bench.c)."""
+"""Benchmarks the protocol core on a relay with 20,000 routes (members_bench.c)."""
 
 import json
 
@@ -13,5 +13,5 @@ def measure(build):
 
 def run(options):
     times = measure(options.build)
-    yield Figure("CPU time for one more domain, at 20,000 routes", times["change_ms"], "ms")
+    yield Figure("CPU time to add a domain to 20,000 routes", times["change_ms"], "ms")
     yield Figure("CPU time to fetch 1,000 cards, both sides", times["newcomer_ms"], "ms", at_most=5000)

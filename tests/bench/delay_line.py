@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""delay_line.py NEAR FAR MS: creates two TAP devices, and passes each frame to the other after MS ms.
+"""delay_line.py NEAR FAR MS: forwards frames between two new TAP devices with a delay of MS ms.
 
-It stands in for tc-netem(8), which not every kernel has. Prints an empty line when the devices exist.
+Replaces tc-netem(8), which some kernels lack. Prints an empty line once the devices exist.
 """
 
 import collections

@@ -22,7 +22,7 @@ _SECTORS_WRITTEN, _SECTOR_BYTES = 6, 512  # the field of /sys/block/DEVICE/stat,
 
 
 class Disk:
-    """Has all directories in which the mail servers and our programs write, but for /run."""
+    """Holds every directory that the mail servers and our programs write to, except /run."""
 
     def __init__(self, machine, build):
         self._root = machine.path(_MOUNT_POINT)
@@ -39,7 +39,7 @@ class Disk:
             machine.sh(f"mkdir -p {path} {copy} && {fill} && mount --bind {copy} {path}")
 
     def written_bytes(self):
-        """Returns what has reached the device, with the file system's journal."""
+        """Returns the bytes written to the device, including the ext4 journal."""
         fields = Path("/sys/block", os.path.basename(self._device), "stat").read_text().split()
         return int(fields[_SECTORS_WRITTEN]) * _SECTOR_BYTES
 
@@ -50,11 +50,11 @@ class Disk:
         os.close(directory)
 
     def write_back(self):
-        """Writes all dirty pages, as Linux does with those that are 30 s old."""
+        """Flushes dirty pages, as Linux does after 30 s."""
         sandbox.run("sync", "--file-system", self._root)
 
     def change_times(self):
-        """Returns the time of the last change of each file and directory, by its path on the machine."""
+        """Maps each path on the machine to its ctime."""
         times = {}
         for directory, _, files in os.walk(self._root):
             for path in (f"{directory}/", *(f"{directory}/{file}" for file in files)):
@@ -64,7 +64,7 @@ class Disk:
 
 
 def changed_paths(before, after):
-    """Compares two results of change_times(). A directory stands for files that have come or gone."""
+    """Compares two results of change_times(). Created and deleted files count under their directory."""
     changed = {path for path, time in after.items() if before.get(path, time) != time}
     parents = {f"{os.path.dirname(path)}/" for path in changed if not path.endswith("/")}
     return collections.Counter(changed - parents)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * A library to preload, with which all processes of the test machines share one fast clock (fast_clock.py).
+ * A preloaded library that gives all processes on the test machines one accelerated clock (fast_clock.py).
  *
- * It speeds up the clocks, and the waits of event loops. Other waits, and the times of files, stay as they
- * are. A job of meshd begins at the fast clock's time, but goes on at the usual speed: it would otherwise
- * give up on a name server within milliseconds, and ask again.
+ * It speeds up clocks and event loop timeouts, but not other waits or file timestamps. A meshd job starts at
+ * the accelerated time and then runs at normal speed; otherwise its DNS queries would time out within
+ * milliseconds.
  *
- * libfaketime was rejected. It adds to the CPU time of each new process, which is what is being measured,
- * and each of its fast clocks begins with its own process.
+ * libfaketime is unsuitable: it adds to the process startup cost being measured, and it gives each process a
+ * separate clock.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -24,8 +24,8 @@ enum { SECOND_NS = 1000 * 1000 * 1000 };
 
 /* The contents of /etc/fast-clock, which change while the processes run. */
 struct setting {
-	int64_t since_ns; /* on the true CLOCK_MONOTONIC */
-	int64_t speed;    /* 1: as usual */
+	int64_t since_ns; /* on the real CLOCK_MONOTONIC */
+	int64_t speed;    /* 1 is normal speed */
 };
 
 static const struct setting usual = {.speed = 1};
@@ -73,7 +73,7 @@ __attribute__((constructor)) static void start(int argc, char **argv)
 	}
 }
 
-/* --- In place of the C library's functions, whose headers have reserved names for the parameters --- */
+/* --- Overrides for libc, whose headers use reserved parameter names --- */
 /* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
 
 int clock_gettime(clockid_t clock, struct timespec *now)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One clock for several test machines that can run fast. fast_clock.c says what follows it."""
+"""An accelerated clock shared by several test machines. See fast_clock.c for what it affects."""
 
 import contextlib
 import os
@@ -31,7 +31,7 @@ class FastClock:
         self._machines.append(machine)
 
     def speed_up(self, speed):
-        """May be called once. Stopping the processes also ends the long waits that they have begun."""
+        """Call only once. Stopping the processes also interrupts any long waits in progress."""
         self.speed = speed
         self._signal_all(signal.SIGSTOP)
         with open(_SETTING, "r+b") as file:
@@ -45,7 +45,7 @@ class FastClock:
                     os.kill(pid, number)
 
     def now(self):
-        """Returns seconds on the fast clock, of which only differences have a meaning."""
+        """Returns the accelerated time in seconds. Only differences are meaningful."""
         return time.monotonic() * self.speed
 
     def sleep(self, seconds):

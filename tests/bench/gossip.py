@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks gossip among COUNT real meshd processes on this machine.
+"""Benchmarks gossip among COUNT real meshd processes, each with at least three friends.
 
-Each has three friends or more. One changes its card: how long until the last one has it? What do they use
-while idle? The figures come from the packets on the loopback device, so no daemon is queried. The agents of
-serf are measured in the same way, spreading a user event.
+Measures how long a changed card takes to reach every member, and the idle cost. Timings come from a packet
+capture on loopback, so no daemon is queried. serf is measured the same way, with a user event.
 """
 
 import contextlib
@@ -28,8 +27,8 @@ from tests.support import sandbox
 
 COUNT = 100
 SETTLE_SECONDS = 5
-IDLE_SECONDS = 120  # the interval of meshd's beacons
-SERF_IDLE_SECONDS = 30  # it probes each second, and its agents take turns in what is rarer
+IDLE_SECONDS = 120  # meshd's beacon interval
+SERF_IDLE_SECONDS = 30  # serf probes every second and staggers its less frequent work
 QUICK_COUNT, QUICK_IDLE_SECONDS = 10, 5
 CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
@@ -39,13 +38,13 @@ TYPE_A, TYPE_NS = b"\0\1", b"\0\2"
 
 
 class Costs(NamedTuple):
-    """The idle costs are those of one process."""
+    """Idle costs are per process."""
 
     median_spread_ms: float
     slowest_spread_ms: float
     idle_bytes_per_second: float
     idle_cpu_percent: float
-    own_cpu_percent: float  # of that, without children
+    own_cpu_percent: float  # excluding child processes
     memory_mib: float
 
 
@@ -78,7 +77,7 @@ def address(number):
 
 
 def serve_smtp():
-    """Stands in for the MTAs of all daemons. It only sends the SMTP greeting."""
+    """A fake MTA for all daemons. It only sends the SMTP greeting."""
     with socket.create_server(("", 25), backlog=200) as server:
         while True:
             with server.accept()[0] as client:
@@ -107,7 +106,7 @@ def serve_dns():
 
 
 def spread_ms(capture, count, sizes, change):
-    """Calls change(), and returns the time until all others have got a packet of such a size."""
+    """Calls change() and returns the time until every other process receives a packet in `sizes`."""
     arrivals, receivers = {}, {address(number) for number in range(1, count)}
     capture.read()
     began = time.time()
@@ -123,7 +122,7 @@ def spread_ms(capture, count, sizes, change):
 
 
 def measure(capture, pids, sizes, change, idle_seconds):
-    """Returns their Costs. It first waits until a change reaches all processes."""
+    """Waits until changes reach all processes, then measures their Costs."""
     count = len(pids)
     for _ in range(30):
         if spread_ms(capture, count, sizes, change) != float("inf"):
@@ -149,9 +148,9 @@ def measure(capture, pids, sizes, change, idle_seconds):
 
 @contextlib.contextmanager
 def running(commands, environment=None):
-    """Runs the commands, and yields their pids.
+    """Starts the commands and yields their PIDs.
 
-    Each gets a session of its own, like a daemon: Linux shares the CPUs among sessions.
+    Each runs in its own session, like a daemon, because Linux divides CPU time among sessions.
     """
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
     processes = [
@@ -183,7 +182,7 @@ def init_member(build, prefix, number, environment):
 
 
 def friendships(count):
-    """Returns the pairs of a ring, and of two random friends for each member."""
+    """Returns pairs that form a ring, plus two random friends per member."""
     pairs = set()
     for number in range(count):
         for other in ((number + 1) % count, *random.sample(range(count), 2)):
@@ -203,7 +202,7 @@ def measure_meshd(build, count, capture, directory, idle_seconds):
     serials = itertools.count()
 
     def change():
-        """Claims long domains, so that the card is recognised by its size."""
+        """Claims long domains so that the card can be recognized by its size."""
         stem = f"{'a' * 60}.{'b' * 60}.n{next(serials)}"
         domains = "".join(f"{stem}.d{index}.example\n" for index in range(12))
         (prefixes[0] / "etc/meshd/bench/domains").write_text(domains)
@@ -259,13 +258,15 @@ def run(options):
 
     def against_serf(name, field, unit, **more):
         our, their = getattr(ours, field), getattr(serf, field)
-        note = f"{report.number(our)} {unit} against {report.number(their)} {unit}"
-        return Figure(f"gossip: {name}, against serf", our / their, report.RATIO, at_most=1, note=note, **more)
+        note = f"{report.number(our)} {unit} vs. {report.number(their)} {unit}"
+        return Figure(
+            f"{name} vs. serf", our / their, report.RATIO, at_most=1, note=note, **more
+        )
 
-    yield figure("one change reaches all, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
-    yield figure("one change reaches all, slowest", "slowest_spread_ms", "ms", is_timed=True)
-    yield figure("idle traffic of each", "idle_bytes_per_second", "B/s", at_most=250)
+    yield figure("Propagation time, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
+    yield figure("Propagation time, slowest", "slowest_spread_ms", "ms", is_timed=True)
+    yield figure("Idle traffic per member", "idle_bytes_per_second", "B/s", at_most=250)
     own, jobs = map(report.number, (ours.own_cpu_percent, ours.idle_cpu_percent - ours.own_cpu_percent))
-    parts = f"% of a processor: meshd {own}; its jobs {jobs}"
-    yield against_serf("idle CPU time of each", "idle_cpu_percent", "%", profile=parts)
-    yield against_serf("private memory of each", "memory_mib", "MiB")
+    parts = f"% of one core: meshd {own}; jobs {jobs}"
+    yield against_serf("Idle CPU per member", "idle_cpu_percent", "%", profile=parts)
+    yield against_serf("Memory per member", "memory_mib", "MiB")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the costs of a publisher grow with the community: the member that has the most to do.
+"""Measures how a publisher, the busiest kind of member, scales with the community.
 
-Memory and the zone are measured at a real meshd and NSD, whose state DB has the members' cards. Beacons come
-hours apart, so traffic and jobs are counted at its core, in virtual time (idle_bench.c). What jobs cost is
-measured only in a real community (idle.py).
+Memory and zone figures come from a real meshd and NSD, with the cards preloaded into the state DB. Beacons
+are hours apart, so traffic and jobs are counted in the core, in virtual time (idle_bench.c). Only idle.py
+measures the CPU cost of jobs.
 """
 
 import itertools
@@ -24,30 +24,30 @@ from tests.support.world import NET, POOL
 
 SIZES = (10, 100, 1000)
 XFR_PORT, HOUR_SECONDS = 42, 3600
-SIGNING, TRANSFER = "an urgent change is signed, ms", "transfer until NSD serves it, ms"
+SIGNING, TRANSFER = "Time to sign an urgent change, ms", "Zone transfer to NSD, ms"
 
 
 def idle_costs(build, size):
     hour = json.loads(sandbox.run(build.path("tests/bench/idle_bench"), str(size)).stdout)
     return {
-        "idle traffic from each friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
-        "CPU time of the core alone, without jobs, ms an hour": hour["cpu_ms"],
-        "probes and other jobs an hour": hour["jobs"],
+        "Idle traffic per friend, B/s": hour["received_bytes"] / HOUR_SECONDS,
+        "Core CPU time excluding jobs, ms/hour": hour["cpu_ms"],
+        "Jobs per hour": hour["jobs"],
     }
 
 
 class Publisher:
-    """ana, with one real friend: she would wait a minute before publishing if she heard nobody."""
+    """The publisher ana. She needs one real friend, or she would wait a minute before publishing."""
 
     def __init__(self, build):
         self.build, self.community = build, Community(build, vpn="bridge")
         self.ana = self.community.join("ana", 11, "--public-address 203.0.113.11")
         self.community.join("luz", 21, "--public-address 203.0.113.21 --publish no")
         self.community.befriend("ana", "luz")
-        for name in ("ana", "luz"):  # a card never leaves out its only relay
+        for name in ("ana", "luz"):  # a member's only relay is never withdrawn
             self.community.setup_relay(name)
         self.community.setup_publisher("ana", "nsd")
-        # Probes of the invented relays fail at once.
+        # Make probes of the simulated relays fail immediately.
         self.ana.sh("for host in $(seq 100 150); do ip route add unreachable 203.0.113.$host; done")
         self.friends, self.changes = self.ana.read(f"/etc/meshd/{NET}/friends"), itertools.count()
 
@@ -71,7 +71,7 @@ class Publisher:
 
     def time_a_change(self):
         """Returns the ms until meshd has signed a new zone, and from then until NSD serves it."""
-        time.sleep(1.5)  # neither meshd nor NSD takes two changes in a second
+        time.sleep(1.5)  # meshd and NSD each process at most one change per second
         before, change = self.serial(), next(self.changes)
         self.community.configure("ana", "name", f"ana{change}")
         self.community.configure("ana", "drain", "no" if change % 2 else "yes")  # which makes it urgent
@@ -84,8 +84,8 @@ class Publisher:
         self.load(size)
         signed_ms, served_ms = map(statistics.median, zip(*(self.time_a_change() for _ in range(3))))
         return {
-            "private memory of meshd, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
-            "records in the zone": self.count_records(),
+            "meshd memory, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
+            "Records in the zone": self.count_records(),
             SIGNING: signed_ms,
             TRANSFER: served_ms,
         }

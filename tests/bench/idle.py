@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What members pay while no mail comes: paz, a home with four relays, and rosa, a relay for four homes.
+"""Measures the idle cost of a home with four relays (paz) and a relay for four homes (rosa).
 
-Tests are frequent after the setup, and then become rare. So the machines run on a fast clock: for an hour
-in which they settle, and for another that is counted.
+Health checks run often after setup and then back off, so the machines use an accelerated clock: one hour to
+reach steady state and one hour of measurement.
 """
 
 import collections
@@ -26,21 +26,21 @@ from tests.support.build import SOURCE
 from tests.support.community import RELAY_LOG
 from tests.support.world import NET
 
-# A member that has a warning never settles. So each home has two relays or more, and two members publish.
+# A member with a warning never reaches steady state, hence two or more relays per home and two publishers.
 RELAYS_OF = {"paz": ["ana", "rosa", "sol", "teo"], **dict.fromkeys(("luz", "ivo", "eva"), ["ana", "rosa"])}
 MAIL_LOG, MESHD_LOG = "/var/log/mail.log", f"/var/log/{MESHD}.log"
 MINUTE, HOUR, DAY = 60, 3600, 86400
 SPEED, SETTLING_SECONDS, COUNTED_SECONDS = 24, 65 * MINUTE, HOUR
-QUICK = 10, 5 * MINUTE, 10 * MINUTE  # the same for --quick, in which nothing settles
-COMMIT_SECONDS, WRITE_BACK_SECONDS = 5, 30  # the kernel's timers, which the fast clock does not reach
-JOB_SAMPLE_SECONDS = 0.002  # true ones
+QUICK = 10, 5 * MINUTE, 10 * MINUTE  # for --quick; too short to reach steady state
+COMMIT_SECONDS, WRITE_BACK_SECONDS = 5, 30  # kernel timers, which the fast clock does not affect
+JOB_SAMPLE_SECONDS = 0.002  # real time
 
 ETH_P_ALL, ETH_P_IP, SO_RCVBUFFORCE = 0x0003, 0x0800, 33
 DNS_PORT, DNS_HEADER_BYTES, UDP_HEADER_BYTES = 53, 12, 8
 
 
 def start_relay_timer(machine, clock, meter):
-    """Stands in for meshd-relay-config@.timer."""
+    """Emulates meshd-relay-config@.timer."""
     timer, service = (
         (SOURCE / f"agent/systemd/meshd-relay-config@.{kind}.in").read_text() for kind in ("timer", "service")
     )
@@ -51,7 +51,7 @@ def start_relay_timer(machine, clock, meter):
 
 
 def dns_queries_in(packet):
-    """Yields the DNS queries in an IPv4 packet. Over TCP each follows its length."""
+    """Yields the DNS queries in an IPv4 packet. TCP queries have a length prefix."""
     protocol, segment = packet[9], packet[4 * (packet[0] & 0xF) :]
     if int.from_bytes(segment[2:4], "big") != DNS_PORT:
         return
@@ -97,7 +97,7 @@ class Observer:
         self.memory_mib = private_mib_by_program(self._machine)
 
     def _read_log(self, path):
-        """A relay without a mail server of the operator's has no mail log."""
+        """A relay-only machine has no mail log."""
         log = Path(self._machine.path(path))
         return log.read_text().splitlines() if log.exists() else []
 
@@ -112,7 +112,7 @@ class Observer:
 
     def count_queries(self):
         return collections.Counter(
-            f"{dns.rdatatype.to_text(query.question[0].rdtype)} by {transport}"
+            f"{dns.rdatatype.to_text(query.question[0].rdtype)} over {transport}"
             for packet in self._packets
             for transport, query in dns_queries_in(packet)
         )
@@ -125,7 +125,7 @@ class Observer:
         return jobs
 
     def _watch_jobs(self):
-        """Shares the CPU time of meshd's unit among the jobs that are seen running meanwhile."""
+        """Samples the CPU time of meshd's unit and attributes it to the running jobs."""
         group, seconds = self._meter.groups["meshd"], collections.Counter()
         used, jobs = group.cpu_seconds(), set()
         while self._is_running:
@@ -137,7 +137,7 @@ class Observer:
         return seconds
 
     def _watch_disk(self):
-        """Does the work of the kernel's timers. Returns how often each file was found changed."""
+        """Emulates the kernel's writeback timers. Returns how often each file changed."""
         changes, times, elapsed = collections.Counter(), self._disk.change_times(), 0
         while self._is_running:
             elapsed += COMMIT_SECONDS
@@ -151,27 +151,27 @@ class Observer:
 
 
 def figures(role, key, observer, limits):
-    """`limits` has the limit for each kind of figure that has one."""
+    """`limits` maps a kind of figure to its target, if any."""
     per_day, per_hour = DAY / observer.seconds, HOUR / observer.seconds
 
     def figure(kind, name, value, unit, parts):
         limit = limits.get(kind)
-        key_if_aim = f"{key}_{kind}" if limit else ""
-        return Figure(f"{role}: {name}", value, unit, at_most=limit, key=key_if_aim, profile=parts)
+        comparison_key = f"{key}_{kind}" if limit else ""
+        return Figure(f"{role}: {name}", value, unit, at_most=limit, key=comparison_key, profile=parts)
 
     def sum_of(kind, name, counter, factor, unit):
         return figure(kind, name, counter.total() * factor, unit, profile(counter, factor))
 
-    changes = f"changes a day: {profile(observer.changes, per_day)}"
-    yield figure("writes", "disk writes", observer.written_bytes * per_day / 1e6, "MB a day", changes)
+    changes = f"changes/day: {profile(observer.changes, per_day)}"
+    yield figure("writes", "disk writes", observer.written_bytes * per_day / 1e6, "MB/day", changes)
     if "lines" in limits:
-        yield sum_of("lines", "lines in the operator's mail log", observer.log_lines, per_day, "a day")
-    yield sum_of("queries", "DNS queries", observer.count_queries(), per_day, "a day")
-    yield sum_of("cpu", "CPU time", observer.cpu_seconds, per_hour, "s an hour")
-    yield sum_of("memory", "private memory", observer.memory_mib, 1, "MiB")
-    # After an event, tests are frequent again. The other figures would not be those of the settled state.
+        yield sum_of("lines", "mail log", observer.log_lines, per_day, "lines/day")
+    yield sum_of("queries", "DNS queries", observer.count_queries(), per_day, "per day")
+    yield sum_of("cpu", "CPU time", observer.cpu_seconds, per_hour, "s/hour")
+    yield sum_of("memory", "memory", observer.memory_mib, 1, "MiB")
+    # Any event makes checks frequent again, in which case the figures above are not steady-state.
     events = "; ".join(observer.events[:3])
-    yield Figure(f"{role}: lines in meshd's log while counting", len(observer.events), "lines", note=events)
+    yield Figure(f"{role}: meshd log during the measurement", len(observer.events), "lines", note=events)
 
 
 def run(options):
@@ -199,11 +199,11 @@ def run(options):
     relay.stop()
 
     limits = {"writes": 60, "lines": 2500, "queries": 20_000, "cpu": 9}
-    yield from figures("an idle home with four relays", "home", home, limits)
+    yield from figures("Idle home with four relays", "home", home, limits)
     limits = {"writes": 88, "queries": 29_333}
-    yield from figures("an idle relay for four homes", "relay", relay, limits)
+    yield from figures("Idle relay for four homes", "relay", relay, limits)
 
-    # A community that has stopped working would be cheap too.
+    # Make sure the community still works, since a broken one would also look cheap.
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)
     lab.wait_for_status("paz", "MAIL ARRIVES", seconds=5)
     lab.wait_for_status("rosa", "YOU RELAY FOR FRIENDS", seconds=5)

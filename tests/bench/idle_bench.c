@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * idle_bench MEMBERS: what an hour without changes costs a publisher's core in a community of this size.
+ * idle_bench MEMBERS: measures one idle hour of a publisher's core in a community of this size.
  *
- * As in tests/dns/large_community.c, one member in twenty relays, for the 19 others. All sign their beacons
- * at the intervals of SPEC 4. These reach the publisher through one session. Prints JSON, for growth.py.
+ * As in tests/dns/large_community.c, one member in 20 relays for the other 19. All sign beacons at the
+ * intervals in SPEC 4, and the publisher receives them over one session. Prints JSON for growth.py.
  */
 #include <err.h>
 #include <stdio.h>
@@ -77,7 +77,7 @@ static void install_card(unsigned number)
 	node_install_card(&neighbour, &members[number], &card);
 }
 
-/* Has the neighbour accept a new beacon of this member, and forward it. */
+/* Injects a new beacon from this member into the neighbor, which forwards it. */
 static void send_beacon(unsigned number)
 {
 	struct core *core = neighbour.core;

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The community in which the mail is measured, and the instruments.
+"""The test community for the mail benchmarks, with helpers for measuring it.
 
-    member               role                                                  friends
-    ana                  relay without a mail server; publisher                all relays, its homes
-    rosa, sol, teo       relays without a mail server                          all relays, their homes
-    luz, ivo, eva, paz   homes, with Debian's Postfix                          the relays that a suite names
-    r1 to r16            relays that join for the last rows of mail.py         those four; r1 to r4 also paz
+    member               role                                      friends
+    ana                  relay-only machine and publisher          all relays, its homes
+    rosa, sol, teo       relay-only machines                       all relays, their homes
+    luz, ivo, eva, paz   homes running Debian's Postfix            the relays chosen by the suite
+    r1 to r16            extra relays for the failover benchmark   the first four; r1 to r4 also paz
 
-Each is a machine that is set up by the commands of the README. The VPN is a bridge. All files are in memory,
-unless a suite gives a machine a disk.
+Each machine is set up with the documented commands. The VPN is a bridge. Files are in memory unless a suite
+gives the machine a disk.
 """
 
 import collections
@@ -30,7 +30,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
-MESSAGES_PER_COMMAND = 1000  # a command has a time limit
+MESSAGES_PER_COMMAND = 1000  # keeps each command within its timeout
 HOMES = {"luz": 21, "ivo": 22, "paz": 23, "eva": 24}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
 LATE_RELAYS = {f"r{number}": 30 + number for number in range(1, 17)}
@@ -70,9 +70,9 @@ def enable_tls(machine):
 
 
 class Lab(Community):
-    """Has ana, and the members in `relays_of`, which lists the relays of each home.
+    """A community of ana and the members in `relays_of`, which maps each home to its relays.
 
-    Calls `prepare` with each new machine. Returns when each home gets mail through all its relays.
+    Calls `prepare` for each new machine. Returns once every home receives mail through all its relays.
     """
 
     def __init__(self, build, relays_of, prepare=lambda machine: None, is_quick=False):
@@ -99,7 +99,7 @@ class Lab(Community):
 
     def add_machine(self, name, number, vpn):
         machine = super().add_machine(name, number, vpn)
-        # The host's file may prefer a slow curve. Postfix would drop the variable OPENSSL_CONF.
+        # The host's openssl.cnf may prefer a slow curve, and Postfix ignores our OPENSSL_CONF.
         machine.sh("mount --bind /dev/null /usr/lib/ssl/openssl.cnf")
         self._prepare(machine)
         return machine
@@ -111,7 +111,7 @@ class Lab(Community):
         self.delegate(*self._publishers)
 
     def _befriend_at_once(self, pairs):
-        """Each member signs one card. One for each friend would run into the rate limit (SPEC 7.3)."""
+        """Adds all friends in one card per member, to stay under the rate limit (SPEC 7.3)."""
         friends = collections.defaultdict(list)
         for one, other in pairs:
             friends[one].append(other)
@@ -120,14 +120,14 @@ class Lab(Community):
         for name, others in friends.items():
             path = f"/etc/meshd/{NET}/friends"
             self[name].run("tee", "-a", path, input="".join(lines[other] for other in others))
-        for name in filter(friends.get, self.members):  # oldest first, so none meets a friend by hearsay
+        for name in filter(friends.get, self.members):  # oldest first, or gossip would introduce friends
             self[name].sh(f"systemctl reload {MESHD}")
 
     def _join_relay(self, name, number):
         self.join(name, number, f"--public-address 203.0.113.{number}")
 
     def add_late_relays(self):
-        """Makes it a community of 20 relays. Returns when paz has as many in DNS as a member can have."""
+        """Grows the community to 20 relays and waits until paz has the maximum number in DNS."""
         for_paz = list(LATE_RELAYS)[: RELAYS_PER_HOME_MAX - len(self.relays)]
 
         def add(name):
@@ -144,7 +144,7 @@ class Lab(Community):
         self.type(name, f"meshctl domain add {name}.example")
         self.type(name, "meshctl setup home --yes")
 
-    # --- instruments ---
+    # --- Measurements ---
 
     def is_accepted(self, recipient, relay):
         reply = smtp.rcpt(recipient, EXTERNAL_SENDER, to=self[relay].public, machine=self.external)
@@ -164,9 +164,9 @@ class Lab(Community):
         return Wait(time.time() - began, self.take_mail(home, 1) - began)
 
     def inject(self, server, home, count, sender=EXTERNAL_SENDER):
-        """Offers messages for a home to a member's MTA, each in a session of its own.
+        """Sends messages for a home to a member's MTA, one per session.
 
-        Only those of the usual sender have to be accepted.
+        Rejections are ignored unless `sender` is the default.
         """
         options = f"-s {SESSIONS} -l {MESSAGE_BYTES} -M {self.external.host} -t marta@{home}.example".split()
         options += ["-f", sender] if sender == EXTERNAL_SENDER else ["-f", sender, "-A"]
@@ -185,7 +185,7 @@ class Lab(Community):
         return len(os.listdir(directory)) if os.path.exists(directory) else 0
 
     def take_mail(self, home, count, limit_seconds=60):
-        """Waits for so many messages, and deletes them. Returns the time.time() of the last one's arrival."""
+        """Waits for `count` messages and deletes them. Returns the time.time() of the last arrival."""
         if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.1) == math.inf:
             return math.inf
         messages = self._mailbox(home)
@@ -204,13 +204,13 @@ class Lab(Community):
         return sum(f'"queue_name": "{queue}' in line and f"@{home}.example" in line for line in listing)
 
     def count_sessions(self, home):
-        """Counts the connections that a home's own server has."""
+        """Counts the open connections to a home's mail server."""
         return len(self[home].sh("ss -Htn state established sport = :25").splitlines())
 
     def pid(self, name, unit=INGRESS):
         return int(self[name].read(f"/run/{unit}.pid"))
 
-    # --- faults ---
+    # --- Fault injection ---
 
     def unplug(self, name, network=NET):
         """Drops all packets of a machine in this network. Neither side's interface notices."""
@@ -220,13 +220,13 @@ class Lab(Community):
         sandbox.run("ip", "link", "set", "dev", f"{network}-{name}", "master", bridge or network)
 
     def set_sender_rule(self, home, sender, action):
-        """Has the home's own server apply an action of access(5) to a sender."""
+        """Makes the home's mail server apply an access(5) action to a sender."""
         rule = f"smtpd_sender_restrictions = check_sender_access inline:{{ {{ {sender} = {action} }} }}"
         self[home].sh(f"postconf -e '{rule}'; systemctl reload postfix")
 
     @contextlib.contextmanager
     def far_away(self, name, round_trip_ms):
-        """Puts a machine this far from the others in the VPN."""
+        """Adds latency between a machine and the rest of the VPN."""
         script = Path(__file__).with_name("delay_line.py")
         argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2)]
         with subprocess.Popen(argv, stdout=subprocess.PIPE) as delay_line:

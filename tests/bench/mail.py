@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Benchmarks the mail under stress, with real servers (lab.py). Each row of ROWS yields its figures."""
+"""Benchmarks delivery under stress with real servers (lab.py). Each entry in ROWS yields figures."""
 
 import contextlib
 import json
@@ -24,15 +24,15 @@ from tests.support.community import INGRESS, RELAY, UNITS
 from tests.support.world import EXTERNAL_SENDER, NET
 
 RELAYS_OF = {"luz": ["ana"], "ivo": ["ana"], "eva": ["ana"], "paz": ["ana", "rosa", "sol", "teo"]}
-SAMPLES = 7  # of single messages
+SAMPLES = 7  # messages per latency measurement
 SLOW_CLIENTS, DEFERRED, QUEUED = 40, 5000, 3000
 STALLED, OUTAGE_SECONDS, RETURNING = 200, 120, 10
-IDLE_CONNECTIONS_MAX = 8  # that the ingress keeps at the home's server
+IDLE_CONNECTIONS_MAX = 8  # from the ingress to the mail server
 ROUND_TRIP_MS = 50
 CHANGES = 5
 INGRESS_PORT = 2525
 
-# --- Rows that need the processors to themselves ---
+# --- Rows that need an idle CPU ---
 
 
 def sized(lab, count):
@@ -44,19 +44,19 @@ def usual_wait(lab, server, field):
 
 
 def extra_wait(name, seconds, usual_seconds, limit):
-    note = f"{number(seconds)} s against {number(usual_seconds)} s"
+    note = f"{number(seconds)} s vs. {number(usual_seconds)} s"
     return Figure(name, max(seconds - usual_seconds, 0), "s", at_most=limit, note=note, is_timed=True)
 
 
 def distance(lab):
-    """Only the link between relay and home is long. The sender is next to both."""
+    """Only the link between relay and home has added latency."""
     with lab.far_away("luz", ROUND_TRIP_MS):
         relayed, direct = (usual_wait(lab, server, "accepted") for server in ("ana", "luz"))
-    yield extra_wait(f"a sender's extra wait, at a round trip of {ROUND_TRIP_MS} ms", relayed, direct, 0.5)
+    yield extra_wait(f"Added latency with a {ROUND_TRIP_MS} ms round trip to the home", relayed, direct, 0.5)
 
 
 def slow_clients(lab):
-    """Half of them stop within their message. The home's server holds the others in a tarpit."""
+    """Half the clients stall during DATA. The mail server tarpits the rest."""
     half, tarpitted = SLOW_CLIENTS // 2, "slow@outside.example"
     at_relay = {"to": lab["ana"].public, "machine": lab.external}
     commands = f"EHLO {lab.external.host}", f"MAIL FROM:<{EXTERNAL_SENDER}>", "RCPT TO:<pepe@luz.example>"
@@ -71,21 +71,21 @@ def slow_clients(lab):
             replies = [session.command(command) for command in (*commands, "DATA")]
             assert replies[-1].startswith("354"), replies
         sandbox.wait_until(
-            "few idle ones are left", lambda: lab.count_sessions("luz") <= IDLE_CONNECTIONS_MAX
+            "the idle connections are closed", lambda: lab.count_sessions("luz") <= IDLE_CONNECTIONS_MAX
         )
         waiting = [
             threads.submit(smtp.rcpt, "pepe@luz.example", tarpitted, source=address, **at_relay)
             for address in addresses[half:]
         ]
         at_server = half + IDLE_CONNECTIONS_MAX
-        sandbox.wait_until("they are at luz's server", lambda: lab.count_sessions("luz") >= at_server)
+        sandbox.wait_until("the clients reach luz's server", lambda: lab.count_sessions("luz") >= at_server)
         slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
-        assert not any(client.done() for client in waiting), "the tarpit has opened too early"
-    yield extra_wait(f"an honest message's extra time, beside {SLOW_CLIENTS} slow clients", slowest, usual, 1)
+        assert not any(client.done() for client in waiting), "the tarpit released a client too early"
+    yield extra_wait(f"Added latency with {SLOW_CLIENTS} slow clients", slowest, usual, 1)
 
 
 def deferred_junk(lab):
-    """An honest message is sent each second while the junk comes, and one after it."""
+    """Sends one legitimate message per second during the junk, and one afterward."""
     sender, waits = "junk@outside.example", []
     count = sized(lab, DEFERRED)
     lab.set_sender_rule("luz", sender, "450 4.1.8 Domain not found")
@@ -97,13 +97,13 @@ def deferred_junk(lab):
             waits.append(lab.send_one("ana", "luz").delivered)
         flood.result()
     waits.append(lab.send_one("ana", "luz").delivered)
-    name = f"an honest message's extra time, among {count:,} that the home defers"
+    name = f"Added latency during {count:,} deferred junk messages"
     yield extra_wait(name, max(waits), usual, 1)
-    yield Figure("of those, the relay has queued", lab.count_queued("ana", "luz"), "messages", at_most=0)
+    yield Figure("Junk queued on the relay", lab.count_queued("ana", "luz"), "messages", at_most=0)
 
 
 def begin_message(lab, relay, client):
-    """Returns a connection to paz's ingress, as the MTA of `relay` makes it, after the reply to DATA."""
+    """Connects to paz's ingress as `relay` and returns the connection after the reply to DATA."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(lab[relay].path(f"/etc/meshd/{NET}/tls.pem"))
@@ -119,7 +119,7 @@ def begin_message(lab, relay, client):
 
 
 def ingress_memory(lab):
-    """Four relays have 25 clients each, within a message. Six send 50 MB: a relay may spool 256 MiB."""
+    """Four relays each have 25 clients in DATA. Only six send 50 MB, as a relay may spool 256 MiB."""
     megabyte = (b"x" * 998 + b"\r\n") * 1000
 
     def send_50_megabytes(connection):
@@ -149,12 +149,12 @@ def ingress_memory(lab):
     assert all(reply.startswith(b"250") for reply in replies), replies
     lab.take_mail("paz", len(replies))
     note = f"{number(idle_mib)} MiB when idle"
-    name = "the ingress' private memory: 100 connections, messages of 50 MB"
+    name = "Ingress memory with 100 connections and 50 MB messages"
     yield Figure(name, peak_mib, "MiB", at_most=8, note=note)
 
 
 def new_domain(lab):
-    """The same sender has asked for the same recipient before, and each relay's smtpd remembers that."""
+    """Worst case: each relay's smtpd has cached an earlier attempt with the same envelope."""
     domain, recipient = "new.example", "marta@new.example"
     lab.set_zone(domain, f"@ MX 10 mail\nmail A {lab['paz'].public}\n")
     lab["paz"].write(
@@ -169,11 +169,11 @@ def new_domain(lab):
     lab.set_mx(domain, f"10 {lab.mx('paz')}.")
     lab["paz"].sh("meshctl check >/dev/null 2>&1 &")
     seconds = lab.seconds_until_accepted(recipient, lab.relays)
-    yield Figure("four relays accept a new domain, after `check`", seconds, "s", at_most=10, is_timed=True)
+    yield Figure("New domain accepted by four relays after `check`", seconds, "s", at_most=10, is_timed=True)
 
 
 def table_change(lab):
-    """Adds the core's time, which needs 250 friends, to that of the real job that rebuilds the tables."""
+    """Adds the core's time (measured separately, with 250 friends) to the real table rebuild."""
     ana, domains = lab["ana"], 20_000
     routes = [
         f"d{n}.example active 10.66.1.{n % 250} 2525 {n % 250:064x}\n" for n in range(domains + CHANGES)
@@ -191,7 +191,7 @@ def table_change(lab):
         )
 
     def write(count):
-        """Returns the elapsed seconds, and those of CPU time."""
+        """Returns wall-clock and CPU seconds."""
         ana.write("/tmp/request", request(sorted(routes[:count])))  # as meshd does
         cpu_before, began = ended_cpu_seconds(), time.perf_counter()
         ana.sh(f"{job} </tmp/request")
@@ -206,16 +206,16 @@ def table_change(lab):
     ana.sh(f"{job} </tmp/request; kill -CONT {lab.pid('ana', MESHD)}")
 
     in_core = core.measure(lab.build)["change_ms"] / 1000
-    name, note = "one more domain at a relay with 20,000", f"{number(in_core)} s of it in meshd"
+    name, note = "Adding a domain to a relay with 20,000", f"{number(in_core)} s of it in meshd"
     yield Figure(name, in_core + elapsed, "s", at_most=2, note=note, is_timed=True)
-    yield Figure("CPU time for that", in_core + cpu, "s", note=note)
+    yield Figure(f"{name}: CPU time", in_core + cpu, "s", note=note)
 
 
-# --- Rows that mostly wait, and run at the same time ---
+# --- Rows that mostly wait and can run concurrently ---
 
 
 def fill_queues(lab):
-    """A relay queues only while the home is away, so both ingresses are stopped first."""
+    """Stops both ingresses first, because a relay queues only while the home is down."""
 
     def count_deferred(home):
         return lab.count_queued("ana", home, "deferred")
@@ -230,7 +230,7 @@ def fill_queues(lab):
 
 
 def drain(lab):
-    """The time runs from the start of the home's ingress, so it includes the relay's noticing that."""
+    """Timed from the start of the ingress, so it includes the relay's detection delay."""
     count, limit_seconds = sized(lab, QUEUED), 200
     with lab.far_away("luz", ROUND_TRIP_MS):
         lab["luz"].sh(f"systemctl start {INGRESS}")
@@ -241,12 +241,12 @@ def drain(lab):
             count, seconds = lab.count_mail("luz"), time.time() - began
     assert lab.count_mail("eva") == 0, "eva has not stalled"
     yield Figure(
-        f"draining {sized(lab, QUEUED):,} messages over {ROUND_TRIP_MS} ms, while another home stalls",
+        f"Draining {sized(lab, QUEUED):,} messages ({ROUND_TRIP_MS} ms round trip, another home stalled)",
         count / seconds,
-        "a second",
+        "per second",
         at_least=30,
         profile=f"{number(first_seconds)} s until the first arrives; "
-        f"then {number(count / (seconds - first_seconds))} a second",
+        f"then {number(count / (seconds - first_seconds))} per second",
         key="drain",
         is_timed=True,
     )
@@ -266,11 +266,11 @@ def home_returns(lab):
     began = time.time()
     lab.plug("ivo")
     seconds = lab.take_mail("ivo", RETURNING) - began
-    yield Figure("queued mail arrives after the VPN is back", seconds, "s", at_most=3, is_timed=True)
+    yield Figure("Backlog delivery after the VPN recovers", seconds, "s", at_most=3, is_timed=True)
 
 
 def failover(lab):
-    """Watches paz's name in ana's name server, while some of its eight relays fail."""
+    """Watches paz's MX name on ana's name server while some of its eight relays fail."""
     name = lab.mx("paz")
 
     def is_published(relay):
@@ -291,15 +291,15 @@ def failover(lab):
         set_cables(relay, lab.plug)
         withdrawals = int(math.isfinite(min(seconds, seconds_until_withdrawn(relay, 40))))
         yield Figure(
-            "a relay that is silent for 20 s leaves the zone", withdrawals, "times", at_most=0, is_timed=True
+            "Relay unreachable for 20 s", withdrawals, "withdrawals", at_most=0, is_timed=True
         )
 
     def stop(relay):
-        for what, units in (("all its services", f"{UNITS} {RELAY}"), ("only its Postfix", RELAY)):
-            time.sleep(5)  # it has been running for a while
+        for what, units in (("all services", f"{UNITS} {RELAY}"), ("only Postfix", RELAY)):
+            time.sleep(5)  # let it run for a while first
             lab[relay].sh(f"systemctl stop {units} >/dev/null 2>&1 &")
             seconds = seconds_until_withdrawn(relay, 60)
-            yield Figure(f"a relay that stops {what} leaves the zone", seconds, "s", at_most=5, is_timed=True)
+            yield Figure(f"DNS withdrawal: relay stops {what}", seconds, "s", at_most=5, is_timed=True)
             time.sleep(1)
             lab[relay].sh(f"systemctl start {RELAY} {MESHD}")
             sandbox.wait_until(f"{relay} is back in the zone", lambda: is_published(relay))
@@ -307,18 +307,18 @@ def failover(lab):
     def die(relay):
         set_cables(relay, lab.unplug)
         seconds = seconds_until_withdrawn(relay, 90)
-        yield Figure("a dead relay, one of 20, leaves the zone", seconds, "s", at_most=60, is_timed=True)
+        yield Figure("DNS withdrawal: one of 20 relays dies", seconds, "s", at_most=60, is_timed=True)
 
     def drain_relay(relay):
         lab[relay].sh("meshctl drain >/dev/null 2>&1 &")
         seconds = seconds_until_withdrawn(relay, 60)
-        yield Figure("a relay that drains leaves the zone", seconds, "s", at_most=5, is_timed=True)
+        yield Figure("DNS withdrawal: relay is drained", seconds, "s", at_most=5, is_timed=True)
 
     def lose_link(relay):
         """The publisher still reaches the relay, and so do the other members."""
         lab[relay].sh(f"ip route add blackhole {lab['paz'].vpn}")
         seconds = seconds_until_withdrawn(relay, 90)
-        what = "a relay that loses its link to the home leaves the zone"
+        what = "DNS withdrawal: relay loses its link to the home"
         yield Figure(what, seconds, "s", at_most=60, is_timed=True)
 
     yield from stop("teo")
@@ -329,8 +329,8 @@ def failover(lab):
 
 class Row(NamedTuple):
     measure: Callable
-    homes: str  # that it needs
-    prepare: Callable = None  # only for a row that mostly waits: its busy part, which is not timed
+    homes: str  # the homes that the row needs
+    prepare: Callable = None  # untimed setup, for concurrent rows only
 
 
 ROWS = {
@@ -347,12 +347,12 @@ ROWS = {
 
 
 def run_together(lab, rows):
-    """Prepares all these rows, and then measures them at the same time."""
+    """Prepares the rows, then measures them concurrently."""
     with ThreadPoolExecutor(len(ROWS)) as threads:
         preparations = {name: threads.submit(row.prepare, lab) for name, row in rows.items()}
 
     def measure(name):
-        preparations[name].result()  # raises what it has raised
+        preparations[name].result()  # re-raises any exception
         yield from rows[name].measure(lab)
 
     for figures in in_parallel(list, [isolated(name, measure(name)) for name in rows]):

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Benchmarks the core in a community of 1,000 members. One relay has 250 of them as friends, and routes their
- * 20,000 domains. What does one changed card cost the relay, and how long does a newcomer need to fetch all
- * cards from it? Prints the processor times as JSON, for core.py.
+ * Benchmarks the core in a community of 1,000 members, where one relay routes 20,000 domains for 250 friends.
+ * Measures the relay's cost for one changed card, and a new member's cost to fetch all cards. Prints the CPU
+ * times as JSON for core.py.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,11 +17,11 @@
 enum {
 	MEMBERS = 1000,
 	FRIENDS = PAIR_FRIENDS_MAX, /* members 0 to 249; each introduces three others */
-	DOMAINS = 80,               /* of each member */
+	DOMAINS = 80,               /* per member */
 	CHANGES = 15,
 	STEP_MS = 50,
-	FAST_POLLING_MS = 60 * 60 * 1000, /* of the MX of a new domain (SPEC 8.4) */
-	LOOKUPS_PER_S = 4 * 32,           /* of one friend (JOB_MX_LOOKUP) */
+	FAST_POLLING_MS = 60 * 60 * 1000, /* MX polling for a new domain (SPEC 8.4) */
+	LOOKUPS_PER_S = 4 * 32,           /* per friend (JOB_MX_LOOKUP) */
 };
 
 static struct node members[MEMBERS];
@@ -57,7 +57,7 @@ static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 	buffer_fini(&domains);
 }
 
-/* Answers that the MX of each domain names the member whose number is in the domain. */
+/* Points each domain's MX at the member whose number appears in the domain. */
 static void answer_mx_lookup(const struct domain_list *domains, struct mx_result *mx)
 {
 	for (unsigned i = 0; i < domains->count; i++) {
@@ -104,7 +104,7 @@ static double measure_changes(void)
 		double start_ms;
 
 		pair_advance(10000);
-		usleep(200 * 1000); /* as in real life, the processor has been idle */
+		usleep(200 * 1000); /* start from an idle CPU, as in production */
 		start_ms = cpu_ms();
 		install_card(FRIENDS / 2, 2 + i, DOMAINS + 1 + i);
 		core_run_all(measured.core);
@@ -129,7 +129,7 @@ static double measure_newcomer(void)
 	return cpu_ms() - start_ms;
 }
 
-/* Lets so much time pass that the relay looks up the MX of each domain. */
+/* Advances time until the relay has looked up every domain's MX. */
 static void look_up_all(void)
 {
 	for (unsigned seconds = 0; seconds <= FRIENDS * DOMAINS / LOOKUPS_PER_S + 2; seconds++)

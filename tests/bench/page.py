@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the recorded figures into doc/performance.md, its plot and the READMEs.
+"""Writes the recorded figures into the documentation, the plot and the READMEs.
 
-In each document it replaces what stands between <!-- NAME --> and <!-- end -->. To do that without a run:
+Replaces the text between <!-- NAME --> and <!-- end -->. To do so without running the benchmarks:
 python3 -m tests.bench.page
 """
 
@@ -15,13 +15,13 @@ from tests.support.build import SOURCE
 
 RECORD = SOURCE / "tests/bench/figures.json"
 
-# The keys of the figures with which the page begins.
+# Keys of the figures shown in doc/reference/performance.md.
 COMPARISON = """
     cpu_plain_postfix cpu_starttls_postfix cpu_plain_exim cpu_starttls_exim wait drain memory
     flood after_flood home_writes home_lines home_queries home_cpu relay_writes relay_queries
 """.split()
 
-# README: its paragraph, and its separators for thousands and for decimals.
+# For each README: the summary line, and the thousands and decimal separators.
 _SUMMARIES = {
     "README.md": (
         "A message from a sender with STARTTLS costs {cpu_starttls_postfix} times the CPU time that it costs "
@@ -41,11 +41,11 @@ _SUMMARIES = {
 
 
 class Result(NamedTuple):
-    """Of one suite."""
+    """The result of one suite."""
 
     figures: list
-    failed: list  # the names of the rows that have not run to their end
-    machine: str  # a sentence that says when and where
+    failed: list  # names of the rows that did not finish
+    machine: str  # a sentence giving the date and hardware
 
 
 def save(results, path=RECORD):
@@ -68,7 +68,7 @@ def load():
 
 
 def _suite(result):
-    """The figures that have a key stand in the first table."""
+    """Omits figures with a key, which appear in the comparison instead."""
     others = [figure for figure in result.figures if not figure.key]
     return f"{report.table(others)}\n\n{result.machine}" if others else result.machine
 
@@ -90,7 +90,7 @@ def _profiles(figures):
 
 
 def _fill(path, blocks):
-    """Returns the document with these blocks. One that has no figures stays empty."""
+    """Returns the document with its blocks filled in. Blocks without figures are left empty."""
 
     def replace(match):
         text = f"\n{blocks[match[2]]}\n\n" if match[2] in blocks else ""
@@ -100,7 +100,7 @@ def _fill(path, blocks):
 
 
 def documents(results):
-    """Returns the text that each document should have, by its path."""
+    """Maps each document's path to its expected text."""
     figures = [figure for result in results.values() for figure in result.figures]
     by_key = {figure.key: figure for figure in figures if figure.key}
     blocks = {name: _suite(result) for name, result in results.items()}

@@ -11,7 +11,7 @@
 
 #define INCOMING_BIT 0x80000000u
 
-enum { PORT = 10655, OTHER_CORE = PAIR_FRIENDS_MAX }; /* the number whose endpoint each dials the other at */
+enum { PORT = 10655, OTHER_CORE = PAIR_FRIENDS_MAX }; /* OTHER_CORE: the peer's endpoint number */
 
 struct node measured, neighbour;
 struct timestamp pair_now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relays with which ours is compared. Each forwards one domain to its home's own server, with TLS."""
+"""The relays we compare against. Each forwards one domain to the home's mail server over TLS."""
 
 from tests.bench.lab import enable_tls
 
@@ -34,9 +34,9 @@ home:
 
 
 def start_postfix(machine, domain, server):
-    """As Debian's package sets it up, and as a backup MX usually is: it queues each message.
+    """Starts a typical store-and-forward backup MX with Debian's defaults.
 
-    It does not pause in a burst, just as our relay does not.
+    in_flow_delay is disabled, as it is on our relay.
     """
     enable_tls(machine)
     machine.sh(

@@ -5,12 +5,12 @@ from tests.bench.report import number
 
 OURS = "correomesh"
 
-# The key of a figure: the title of its group.
+# Maps a figure's key to the title of its group.
 _TITLES = {
-    "cpu_plain_postfix": "CPU time for a message, at relay and home together (ms)",
-    "cpu_starttls_postfix": "The same, from a sender with STARTTLS (ms)",
-    "wait": "That sender's median wait (ms)",
-    "memory": "Private memory of a relay with 96 sessions (MiB)",
+    "cpu_plain_postfix": "CPU time per message without STARTTLS, relay plus home (ms)",
+    "cpu_starttls_postfix": "CPU time per message with STARTTLS, relay plus home (ms)",
+    "wait": "Median latency with STARTTLS (ms)",
+    "memory": "Relay memory with 96 sessions (MiB)",
 }
 _WIDTH, _LABEL_WIDTH, _BAR_WIDTH, _LINE_HEIGHT = 680, 170, 440, 20  # pixels
 
@@ -25,7 +25,7 @@ def _bar(name, value, longest, y):
 
 
 def draw(figures):
-    """`figures` are by key. Those that are missing or void are left out."""
+    """`figures` maps keys to figures. Missing and discarded figures are skipped."""
     elements, y = [], _LINE_HEIGHT
     for key, title in _TITLES.items():
         if key not in figures or figures[key].is_void:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares our relay with a plain Postfix relay and with Exim (peers.py). All forward to the same home.
+"""Compares our relay with Postfix and Exim relays (peers.py), all forwarding to the same home.
 
-Each of the four machines has a disk that syncs. Each row of ROWS yields its figures.
+Every machine has a disk with a real fsync. Each entry in ROWS yields figures.
 """
 
 import collections
@@ -23,7 +23,7 @@ from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, RELAY_LOG
 from tests.support.world import EXTERNAL_SENDER
 
 POSTFIX, REUSING = "stock Postfix", "Postfix with TLS reuse"
-EXIM, DIRECT = "Exim with cutthrough", "no relay"
+EXIM, DIRECT = "Exim cutthrough", "no relay"
 SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", DIRECT: "luz"}
 RECIPIENT = "marta@luz.example"
 MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
@@ -49,7 +49,7 @@ def build_lab(options):
     peers.start_postfix(lab.add_machine("plain", 61, "none"), "luz.example", lab["luz"].public)
     peers.start_reusing_postfix(lab.add_machine("reuse", 63, "none"), "luz.example", lab["luz"].public)
     peers.start_exim(lab.add_machine("exim", 62, "none"), "luz.example", lab["luz"].public)
-    # Exim has a connection to the home for each of its own sessions.
+    # Exim opens one connection to the home per inbound session.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
     lab["luz"].sh("postconf -e in_flow_delay=0; systemctl reload postfix")
     lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in CLIENT_ADDRESSES))
@@ -57,7 +57,7 @@ def build_lab(options):
 
 
 def open_session(lab, way, uses_tls=True, source=None):
-    """Returns a session after EHLO. It resumes no TLS session."""
+    """Returns a session after EHLO, without TLS resumption."""
     session = smtp.Session(lab[SERVERS[way]].public, source, machine=lab.external)
     session.command(f"EHLO {lab.external.host}")
     if uses_tls:
@@ -73,7 +73,7 @@ def expect(session, code, *commands):
 
 
 def send_message(lab, way, uses_tls):
-    """Sends a message in a session of its own. Returns a Counter with the ms that each step has taken."""
+    """Sends one message in a new session. Returns a Counter of milliseconds per step."""
     steps, began = collections.Counter(), time.perf_counter()
 
     def end_step(name):
@@ -84,7 +84,7 @@ def send_message(lab, way, uses_tls):
         expect(session, "250", MAIL_FROM, RCPT_TO)
         end_step("MAIL and RCPT")
         expect(session, "250", "DATA", f"{text_of(MESSAGE_BYTES)}.")
-        end_step("the message")
+        end_step("DATA")
         session.command("QUIT")
     return steps
 
@@ -94,7 +94,7 @@ def list_sides(sides, unit):
 
 
 def cpu_time(lab):
-    """A ratio is the median of those within each round."""
+    """Reports the median of the per-round ratios."""
     batch, rounds = (20, 2) if lab.is_quick else (BATCH, ROUNDS)
     meters = {name: CpuMeter(lab[name]) for name in SERVERS.values()}
 
@@ -103,7 +103,7 @@ def cpu_time(lab):
         return parts if way == DIRECT else parts + meters[SERVERS[way]].read()
 
     def send_batch(way, uses_tls, count=batch):
-        """Returns the ms for a message, by the parts of relay and home."""
+        """Returns CPU milliseconds per message for each component of the relay and the home."""
         before = read_meters(way)
         with ThreadPoolExecutor(SESSIONS) as threads:
             list(threads.map(lambda _: send_message(lab, way, uses_tls), range(count)))
@@ -113,7 +113,7 @@ def cpu_time(lab):
 
     batches = {(way, uses_tls): [] for uses_tls in (False, True) for way in SERVERS}
     for way in SERVERS:
-        send_batch(way, True, 2 * SESSIONS)  # so that its processes are there
+        send_batch(way, True, 2 * SESSIONS)  # warm up
     for index in range(rounds):
         for kind in reversed(batches) if index % 2 else batches:
             batches[kind].append(send_batch(*kind))
@@ -129,12 +129,12 @@ def cpu_time(lab):
         for peer, key, at_most in ((POSTFIX, "postfix", limit), (REUSING, "reuse", None), (EXIM, "exim", 1)):
             ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
             yield Figure(
-                f"CPU time for a message {'with' if uses_tls else 'without'} STARTTLS, against {peer}",
+                f"CPU per message {'with' if uses_tls else 'without'} STARTTLS vs. {peer}",
                 statistics.median(ratios),
                 RATIO,
                 at_most=at_most,
-                note=f"{number(sides[OURS])} ms against {number(sides[peer])} ms; "
-                f"rounds from {number(min(ratios))} to {number(max(ratios))} times",
+                note=f"{number(sides[OURS])} ms vs. {number(sides[peer])} ms; "
+                f"rounds: {number(min(ratios))} to {number(max(ratios))}",
                 profile=f"mean ms: {parts}",
                 key=f"cpu_{sender}_{key}",
                 sides=sides,
@@ -142,7 +142,7 @@ def cpu_time(lab):
 
 
 def wait(lab):
-    """One delayed acknowledgement, which takes 40 ms, would exceed the limit."""
+    """A single delayed ACK (40 ms) would miss the target."""
     count, waits = 5 if lab.is_quick else WAITS, {}
     for way in SERVERS:
         waits[way] = [send_message(lab, way, True) for _ in range(count)]
@@ -150,7 +150,7 @@ def wait(lab):
     sides = {way: statistics.median(steps.total() for steps in waits[way]) for way in SERVERS}
     medians = {name: statistics.median(steps[name] for steps in waits[OURS]) for name in waits[OURS][0]}
     yield Figure(
-        "a STARTTLS sender's median wait, relay and home side by side",
+        "Median latency for a STARTTLS sender",
         sides[OURS],
         "ms",
         at_most=40,
@@ -163,7 +163,7 @@ def wait(lab):
 
 
 def most_memory(lab, way):
-    """Returns the most private memory, by program, that a relay has while all sessions do the same."""
+    """Returns a relay's peak private memory by program, with all sessions in lockstep."""
     large = text_of(LARGE_BYTES)
     steps = (
         lambda session: expect(session, "250", MAIL_FROM, RCPT_TO),
@@ -188,7 +188,7 @@ def memory(lab):
     ours = most_memory(lab, OURS)
     others = {way: most_memory(lab, way).total() for way in (POSTFIX, REUSING, EXIM)}
     yield Figure(
-        f"private memory of a relay with {OPEN_SESSIONS} sessions",
+        f"Relay memory with {OPEN_SESSIONS} sessions",
         ours.total(),
         "MiB",
         at_most=350,
@@ -200,7 +200,7 @@ def memory(lab):
 
 
 def flood(lab):
-    """All of rosa's services start anew within the limit. Each client holds its session for a while."""
+    """Restarts rosa's services under a memory limit, then floods it with slow sessions."""
     rosa, limit, large = lab["rosa"], MemoryLimit(FLOOD_LIMIT_BYTES), text_of(LARGE_BYTES)
     rosa.sh(f"systemctl stop {RELAY} {MESHD} {INGRESS}")
     rosa.sh(f"{limit.shell_entry} && systemctl start {RELAY} {MESHD}")
@@ -228,17 +228,17 @@ def flood(lab):
             time.sleep(1)
     accepted, most = sum(clients.result()), max(samples, key=collections.Counter.total)
     yield Figure(
-        f"a flood of {FLOOD_CLIENTS} clients at a relay with {FLOOD_LIMIT_BYTES // 10**6} MB kills",
+        f"OOM kills with {FLOOD_CLIENTS} clients and {FLOOD_LIMIT_BYTES // 10**6} MB of RAM",
         limit.count_kills(),
         "processes",
         at_most=0,
-        note=f"{sessions} sessions at once; {number(most.total())} MiB private; {accepted} messages accepted",
+        note=f"{sessions} concurrent sessions; {number(most.total())} MiB private; {accepted} messages accepted",
         profile=f"MiB: {profile(most)}",
         key="flood",
     )
     lab.expect_mail("luz", accepted)
     seconds = lab.send_one("rosa", "luz").delivered
-    yield Figure("after that flood, a message arrives in", seconds, "s", key="after_flood", is_timed=True)
+    yield Figure("Delivery time after that flood", seconds, "s", key="after_flood", is_timed=True)
 
 
 ROWS = {"cpu": cpu_time, "wait": wait, "memory": memory, "flood": flood}
@@ -248,5 +248,5 @@ def run(options):
     lab = build_lab(options)
     for name, row in ROWS.items():
         if name in options.only or not options.only:
-            lab.take_mail("luz", 0)  # what a row that has failed may have left
+            lab.take_mail("luz", 0)  # discard leftovers from a failed row
             yield from isolated(name, row(lab))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A figure of a benchmark, beside its limit."""
+"""Benchmark figures: targets, regression checks and formatting."""
 
 import math
 import traceback
@@ -16,12 +16,12 @@ class Figure(NamedTuple):
     unit: str
     at_most: float = None
     at_least: float = None
-    note: str = ""  # such as the two times of a ratio
-    profile: str = ""  # where it goes: by process, job or file
-    key: str = ""  # only for the rows with which the page begins; see page.COMPARISON
-    sides: dict = None  # for the plot: the value of each program that is compared
-    is_timed: bool = False  # by the clock, so it means nothing on a busy machine
-    is_void: bool = False  # it is timed, and the machine was busy
+    note: str = ""  # for example, both sides of a ratio
+    profile: str = ""  # breakdown by process, job or file
+    key: str = ""  # set only for figures in page.COMPARISON
+    sides: dict = None  # for the plot: each compared program's value
+    is_timed: bool = False  # wall-clock time, meaningless on a busy machine
+    is_void: bool = False  # discarded because the machine was busy
 
     @property
     def is_missed(self):
@@ -44,7 +44,7 @@ class Figure(NamedTuple):
 
 
 class Failure(NamedTuple):
-    """Stands for the figures of a row that has not run to its end."""
+    """Replaces the figures of a row that did not finish."""
 
     name: str
 
@@ -91,4 +91,4 @@ def row(figure):
 
 
 def table(figures):
-    return "\n".join(["| | measured | limit | |", "|---|---|---|---|", *map(row, figures)])
+    return "\n".join(["| Measurement | Result | Target | Notes |", "|---|---|---|---|", *map(row, figures)])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What processes cost, as the kernel has counted it."""
+"""Reads the kernel's accounting of CPU time and memory."""
 
 import collections
 import contextlib
@@ -15,7 +15,7 @@ _TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 class Process(NamedTuple):
     name: str
     parent: int
-    cpu_seconds: float  # its own, and that of the children that have ended
+    cpu_seconds: float  # includes children that have exited
 
 
 def own_cpu_seconds(pid):
@@ -35,7 +35,7 @@ def _pids():
 
 
 def _processes():
-    """Returns all processes by id. Reads again if one ends meanwhile, since its time moves to its parent."""
+    """Maps PIDs to processes. Retries if one exits meanwhile, since its time moves to its parent."""
     while True:
         pids = _pids()
         try:
@@ -57,10 +57,10 @@ def cpu_seconds(*pids):
 
 
 def processes_of(machine):
-    """Returns the processes of a test machine by id, without the one that only holds its namespaces."""
+    """Maps PIDs to a test machine's processes, excluding the one that holds its namespaces."""
     namespace, processes = os.readlink(f"/proc/{machine.pid}/ns/uts"), {}
     for pid in _pids() - {machine.pid}:
-        with contextlib.suppress(OSError):  # it has ended
+        with contextlib.suppress(OSError):  # the process exited
             if os.readlink(f"/proc/{pid}/ns/uts") == namespace:
                 processes[pid] = _read_process(pid)
     return processes
@@ -86,7 +86,7 @@ def private_mib_by_program(machine):
 
 
 def wait_until_idle(limit_seconds=15):
-    """Waits until the processors have had little to do for half a second. Returns whether they have."""
+    """Waits for half a second of mostly idle CPUs. Returns False on timeout."""
 
     def idle_seconds():
         return float(Path("/proc/uptime").read_text().split()[1])
