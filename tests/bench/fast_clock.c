@@ -32,19 +32,19 @@ static const struct setting usual = {.speed = 1};
 static const volatile struct setting *setting = &usual;
 static int64_t job_ahead_ns;
 
-static int64_t true_ns(clockid_t clock)
+static int64_t real_ns(clockid_t clock)
 {
-	static int (*true_gettime)(clockid_t, struct timespec *);
+	static int (*real_gettime)(clockid_t, struct timespec *);
 	struct timespec now;
 
-	if (true_gettime == NULL)
-		*(void **)&true_gettime = dlsym(RTLD_NEXT, "clock_gettime");
-	return true_gettime(clock, &now) == 0 ? (int64_t)now.tv_sec * SECOND_NS + now.tv_nsec : -1;
+	if (real_gettime == NULL)
+		*(void **)&real_gettime = dlsym(RTLD_NEXT, "clock_gettime");
+	return real_gettime(clock, &now) == 0 ? (int64_t)now.tv_sec * SECOND_NS + now.tv_nsec : -1;
 }
 
 static int64_t ahead_ns(void)
 {
-	return job_ahead_ns + (setting->speed - 1) * (true_ns(CLOCK_MONOTONIC) - setting->since_ns);
+	return job_ahead_ns + (setting->speed - 1) * (real_ns(CLOCK_MONOTONIC) - setting->since_ns);
 }
 
 static int shortened_ms(int timeout_ms)
@@ -79,7 +79,7 @@ __attribute__((constructor)) static void start(int argc, char **argv)
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
 	bool is_cpu_time = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
-	int64_t now_ns = true_ns(clock);
+	int64_t now_ns = real_ns(clock);
 
 	if (now_ns < 0)
 		return -1;
@@ -91,7 +91,7 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 
 int gettimeofday(struct timeval *now, void *zone)
 {
-	int64_t now_ns = true_ns(CLOCK_REALTIME) + ahead_ns();
+	int64_t now_ns = real_ns(CLOCK_REALTIME) + ahead_ns();
 
 	(void)zone;
 	*now = (struct timeval){.tv_sec = now_ns / SECOND_NS, .tv_usec = now_ns % SECOND_NS / 1000};
@@ -100,7 +100,7 @@ int gettimeofday(struct timeval *now, void *zone)
 
 time_t time(time_t *now)
 {
-	time_t now_s = (true_ns(CLOCK_REALTIME) + ahead_ns()) / SECOND_NS;
+	time_t now_s = (real_ns(CLOCK_REALTIME) + ahead_ns()) / SECOND_NS;
 
 	if (now != NULL)
 		*now = now_s;
@@ -109,11 +109,11 @@ time_t time(time_t *now)
 
 int epoll_pwait(int epoll, struct epoll_event *events, int count, int timeout_ms, const sigset_t *signals)
 {
-	static int (*true_pwait)(int, struct epoll_event *, int, int, const sigset_t *);
+	static int (*real_pwait)(int, struct epoll_event *, int, int, const sigset_t *);
 
-	if (true_pwait == NULL)
-		*(void **)&true_pwait = dlsym(RTLD_NEXT, "epoll_pwait");
-	return true_pwait(epoll, events, count, shortened_ms(timeout_ms), signals);
+	if (real_pwait == NULL)
+		*(void **)&real_pwait = dlsym(RTLD_NEXT, "epoll_pwait");
+	return real_pwait(epoll, events, count, shortened_ms(timeout_ms), signals);
 }
 
 int epoll_wait(int epoll, struct epoll_event *events, int count, int timeout_ms)

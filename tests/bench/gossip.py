@@ -259,9 +259,7 @@ def run(options):
     def against_serf(name, field, unit, **more):
         our, their = getattr(ours, field), getattr(serf, field)
         note = f"{report.number(our)} {unit} vs. {report.number(their)} {unit}"
-        return Figure(
-            f"{name} vs. serf", our / their, report.RATIO, at_most=1, note=note, **more
-        )
+        return Figure(f"{name} vs. serf", our / their, report.RATIO, at_most=1, note=note, **more)
 
     yield figure("Propagation time, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
     yield figure("Propagation time, slowest", "slowest_spread_ms", "ms", is_timed=True)

@@ -38,7 +38,7 @@ static struct friend_list friends_of(unsigned number)
 
 	if (number < relay_count) {
 		memcpy(friends.keys[friends.count++], measured.key, KEY_SIZE);
-		memcpy(friends.keys[friends.count++], neighbour.key, KEY_SIZE);
+		memcpy(friends.keys[friends.count++], neighbor.key, KEY_SIZE);
 		for (unsigned home = number + relay_count; home < member_count; home += relay_count)
 			memcpy(friends.keys[friends.count++], members[home].key, KEY_SIZE);
 	} else {
@@ -49,7 +49,7 @@ static struct friend_list friends_of(unsigned number)
 }
 
 /* Returns the first `size` bytes of each friend's key as a set, whose storage is `out`. */
-static struct bytes key_starts(const struct friend_list *friends, size_t size, uint8_t *out)
+static struct bytes key_prefixes(const struct friend_list *friends, size_t size, uint8_t *out)
 {
 	for (size_t i = 0; i < friends->count; i++)
 		memcpy(out + i * size, friends->keys[i], size);
@@ -69,18 +69,18 @@ static void install_card(unsigned number)
 	snprintf(card.name, sizeof card.name, "m%u", number);
 	if (card.relays) {
 		card.public4 = (struct address){ADDRESS_V4_BYTES, {93, 184, 0, (uint8_t)(2 + number)}};
-		card.serves = key_starts(&friends, KEY16_SIZE, storage);
+		card.serves = key_prefixes(&friends, KEY16_SIZE, storage);
 	} else {
-		card.selected = key_starts(&friends, KEY16_SIZE, storage);
+		card.selected = key_prefixes(&friends, KEY16_SIZE, storage);
 	}
 	node_install_card(&measured, &members[number], &card);
-	node_install_card(&neighbour, &members[number], &card);
+	node_install_card(&neighbor, &members[number], &card);
 }
 
 /* Injects a new beacon from this member into the neighbor, which forwards it. */
 static void send_beacon(unsigned number)
 {
-	struct core *core = neighbour.core;
+	struct core *core = neighbor.core;
 	uint8_t *document;
 	struct beacon beacon = {
 	        .key = members[number].key, .seq = (uint64_t)pair_now.wall_ms, .mail_up = true};
@@ -137,20 +137,20 @@ int main(int argc, char **argv)
 	pair_start(&measured,
 	        (struct settings){.publish = true, .public4 = {ADDRESS_V4_BYTES, {93, 184, 0, 1}}}, members,
 	        relay_count);
-	pair_start(&neighbour, (struct settings){.publish = false}, members, relay_count);
+	pair_start(&neighbor, (struct settings){.publish = false}, members, relay_count);
 	pair_settle();
 	pretend_sessions(&measured);
-	pretend_sessions(&neighbour);
+	pretend_sessions(&neighbor);
 	run_for(WARM_UP_S);
 	INVARIANT(
 	        measured.core->members.ranked_count == member_count + 2 && measured.core->zone.built_ms != 0);
 
 	measured.cpu_ms = 0;
 	measured.jobs = 0;
-	neighbour.sent_bytes = 0;
+	neighbor.sent_bytes = 0;
 	run_for(MEASURED_S);
 	printf("{\"cpu_ms\": %.1f, \"jobs\": %u, \"received_bytes\": %zu}\n", measured.cpu_ms, measured.jobs,
-	        neighbour.sent_bytes);
+	        neighbor.sent_bytes);
 	pair_fini();
 	return EXIT_SUCCESS;
 }

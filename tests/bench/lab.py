@@ -90,7 +90,7 @@ class Lab(Community):
         in_parallel(self.setup_relay, self.relays)
         self.add_publisher("ana")
         pairs = [(home, relay) for home in homes for relay in relays_of[home]]
-        self._befriend_at_once([*itertools.combinations(self.relays, 2), *pairs])
+        self._befriend_all([*itertools.combinations(self.relays, 2), *pairs])
         for name in homes:
             self._add_home(name)
         for name in homes:
@@ -110,7 +110,7 @@ class Lab(Community):
         self._publishers.append(name)
         self.delegate(*self._publishers)
 
-    def _befriend_at_once(self, pairs):
+    def _befriend_all(self, pairs):
         """Adds all friends in one card per member, to stay under the rate limit (SPEC 7.3)."""
         friends = collections.defaultdict(list)
         for one, other in pairs:
@@ -136,7 +136,7 @@ class Lab(Community):
 
         in_parallel(add, list(LATE_RELAYS))
         pairs = [*itertools.product(self.relays, LATE_RELAYS), *(("paz", name) for name in for_paz)]
-        self._befriend_at_once(pairs)
+        self._befriend_all(pairs)
         self.wait_for_relays("paz", self.relays + for_paz)
 
     def _add_home(self, name):
@@ -225,7 +225,7 @@ class Lab(Community):
         self[home].sh(f"postconf -e '{rule}'; systemctl reload postfix")
 
     @contextlib.contextmanager
-    def far_away(self, name, round_trip_ms):
+    def added_latency(self, name, round_trip_ms):
         """Adds latency between a machine and the rest of the VPN."""
         script = Path(__file__).with_name("delay_line.py")
         argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2)]

@@ -39,20 +39,22 @@ def sized(lab, count):
     return count // 10 if lab.is_quick else count
 
 
-def usual_wait(lab, server, field):
+def median_latency(lab, server, field):
     return statistics.median(getattr(lab.send_one(server, "luz"), field) for _ in range(SAMPLES))
 
 
-def extra_wait(name, seconds, usual_seconds, limit):
+def extra_latency(name, seconds, usual_seconds, limit):
     note = f"{number(seconds)} s vs. {number(usual_seconds)} s"
     return Figure(name, max(seconds - usual_seconds, 0), "s", at_most=limit, note=note, is_timed=True)
 
 
 def distance(lab):
     """Only the link between relay and home has added latency."""
-    with lab.far_away("luz", ROUND_TRIP_MS):
-        relayed, direct = (usual_wait(lab, server, "accepted") for server in ("ana", "luz"))
-    yield extra_wait(f"Added latency with a {ROUND_TRIP_MS} ms round trip to the home", relayed, direct, 0.5)
+    with lab.added_latency("luz", ROUND_TRIP_MS):
+        relayed, direct = (median_latency(lab, server, "accepted") for server in ("ana", "luz"))
+    yield extra_latency(
+        f"Added latency with a {ROUND_TRIP_MS} ms round trip to the home", relayed, direct, 0.5
+    )
 
 
 def slow_clients(lab):
@@ -64,7 +66,7 @@ def slow_clients(lab):
 
     lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in addresses))
     lab.set_sender_rule("luz", tarpitted, "sleep 30")
-    usual = usual_wait(lab, "ana", "delivered")
+    usual = median_latency(lab, "ana", "delivered")
     with ThreadPoolExecutor(half) as threads, contextlib.ExitStack() as stack:
         for address in addresses[:half]:
             session = stack.enter_context(smtp.Session(source=address, **at_relay))
@@ -81,7 +83,7 @@ def slow_clients(lab):
         sandbox.wait_until("the clients reach luz's server", lambda: lab.count_sessions("luz") >= at_server)
         slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
         assert not any(client.done() for client in waiting), "the tarpit released a client too early"
-    yield extra_wait(f"Added latency with {SLOW_CLIENTS} slow clients", slowest, usual, 1)
+    yield extra_latency(f"Added latency with {SLOW_CLIENTS} slow clients", slowest, usual, 1)
 
 
 def deferred_junk(lab):
@@ -89,7 +91,7 @@ def deferred_junk(lab):
     sender, waits = "junk@outside.example", []
     count = sized(lab, DEFERRED)
     lab.set_sender_rule("luz", sender, "450 4.1.8 Domain not found")
-    usual = usual_wait(lab, "ana", "delivered")
+    usual = median_latency(lab, "ana", "delivered")
     with ThreadPoolExecutor(1) as thread:
         flood = thread.submit(lab.inject, "ana", "luz", count, sender)
         while not flood.done():
@@ -98,7 +100,7 @@ def deferred_junk(lab):
         flood.result()
     waits.append(lab.send_one("ana", "luz").delivered)
     name = f"Added latency during {count:,} deferred junk messages"
-    yield extra_wait(name, max(waits), usual, 1)
+    yield extra_latency(name, max(waits), usual, 1)
     yield Figure("Junk queued on the relay", lab.count_queued("ana", "luz"), "messages", at_most=0)
 
 
@@ -181,7 +183,7 @@ def table_change(lab):
     job = f"setpriv --reuid=meshd --regid=meshd --init-groups meshd --net {NET} --job set-routes"
     tables = f"/var/lib/meshd/{NET}/tables"
 
-    def ended_cpu_seconds():
+    def child_cpu_seconds():
         used = resource.getrusage(resource.RUSAGE_CHILDREN)
         return used.ru_utime + used.ru_stime
 
@@ -193,9 +195,9 @@ def table_change(lab):
     def write(count):
         """Returns wall-clock and CPU seconds."""
         ana.write("/tmp/request", request(sorted(routes[:count])))  # as meshd does
-        cpu_before, began = ended_cpu_seconds(), time.perf_counter()
+        cpu_before, began = child_cpu_seconds(), time.perf_counter()
         ana.sh(f"{job} </tmp/request")
-        return time.perf_counter() - began, ended_cpu_seconds() - cpu_before
+        return time.perf_counter() - began, child_cpu_seconds() - cpu_before
 
     ana.sh(f"kill -STOP {lab.pid('ana', MESHD)}")
     before = [line for line in ana.read(f"{tables}/routes").splitlines() if len(line.split()) == 5]
@@ -232,7 +234,7 @@ def fill_queues(lab):
 def drain(lab):
     """Timed from the start of the ingress, so it includes the relay's detection delay."""
     count, limit_seconds = sized(lab, QUEUED), 200
-    with lab.far_away("luz", ROUND_TRIP_MS):
+    with lab.added_latency("luz", ROUND_TRIP_MS):
         lab["luz"].sh(f"systemctl start {INGRESS}")
         began = time.time()
         first_seconds = seconds_until(lambda: lab.count_mail("luz"), limit_seconds)
@@ -290,9 +292,7 @@ def failover(lab):
         seconds = seconds_until_withdrawn(relay, 20)
         set_cables(relay, lab.plug)
         withdrawals = int(math.isfinite(min(seconds, seconds_until_withdrawn(relay, 40))))
-        yield Figure(
-            "Relay unreachable for 20 s", withdrawals, "withdrawals", at_most=0, is_timed=True
-        )
+        yield Figure("Relay unreachable for 20 s", withdrawals, "withdrawals", at_most=0, is_timed=True)
 
     def stop(relay):
         for what, units in (("all services", f"{UNITS} {RELAY}"), ("only Postfix", RELAY)):

@@ -39,7 +39,7 @@ static void install_card(unsigned number, uint64_t seq, unsigned domain_count)
 
 	if (number < FRIENDS) {
 		memcpy(friends[friend_count++], measured.key, KEY_SIZE);
-		memcpy(friends[friend_count++], neighbour.key, KEY_SIZE);
+		memcpy(friends[friend_count++], neighbor.key, KEY_SIZE);
 		for (unsigned i = number + FRIENDS; i < MEMBERS; i += FRIENDS)
 			memcpy(friends[friend_count++], members[i].key, KEY_SIZE);
 		card.selected = bytes_of(measured.key, KEY16_SIZE);
@@ -121,8 +121,8 @@ static double measure_newcomer(void)
 	double start_ms = cpu_ms();
 	int64_t give_up_ms = pair_now.mono_ms + 10000;
 
-	pair_start(&neighbour, (struct settings){.relay = false}, members, FRIENDS);
-	while (count_cards(neighbour.core) < MEMBERS + 2) {
+	pair_start(&neighbor, (struct settings){.relay = false}, members, FRIENDS);
+	while (count_cards(neighbor.core) < MEMBERS + 2) {
 		INVARIANT(pair_now.mono_ms < give_up_ms);
 		pair_advance(STEP_MS);
 	}

@@ -75,7 +75,7 @@ def _suite(result):
 
 def _misses(results, figures):
     lines = [
-        f"- **{each.name}**: {each.measured}, and the limit is {each.limit or 'that it happens'}. "
+        f"- **{each.name}**: {each.measured}, and the limit is {each.target or 'that it happens'}. "
         + (f"Profile: {each.profile}." if each.profile else each.note)
         for each in figures
         if each.is_missed

@@ -13,7 +13,7 @@
 
 enum { PORT = 10655, OTHER_CORE = PAIR_FRIENDS_MAX }; /* OTHER_CORE: the peer's endpoint number */
 
-struct node measured, neighbour;
+struct node measured, neighbor;
 struct timestamp pair_now = {.mono_ms = 1000000, .wall_ms = INT64_C(1800000000000)};
 void (*pair_on_job)(const struct job_request *request, struct job_result *result);
 
@@ -45,20 +45,20 @@ void pair_init(void)
 
 	INVARIANT(sodium_init() >= 0);
 	node_make_key(&measured, UINT32_MAX);
-	node_make_key(&neighbour, UINT32_MAX - 1);
+	node_make_key(&neighbor, UINT32_MAX - 1);
 	measured.core = core_create(measured.secret, seeds[0]);
-	neighbour.core = core_create(neighbour.secret, seeds[1]);
+	neighbor.core = core_create(neighbor.secret, seeds[1]);
 }
 
 void pair_fini(void)
 {
 	core_destroy(measured.core);
-	core_destroy(neighbour.core);
+	core_destroy(neighbor.core);
 }
 
 static struct node *other_than(const struct node *node)
 {
-	return node == &measured ? &neighbour : &measured;
+	return node == &measured ? &neighbor : &measured;
 }
 
 void pair_start(struct node *node, struct settings settings, const struct node *members, unsigned count)
@@ -108,21 +108,21 @@ static void answer_job(struct node *node, const struct effect *effect)
 	job_result_fini(&result);
 }
 
-/* Connects the neighbour to the measured core. All other dials fail. */
+/* Connects the neighbor to the measured core. All other dials fail. */
 static void dial(const struct node *node, const struct effect *effect)
 {
 	struct endpoint other_core = member_endpoint(OTHER_CORE);
 
-	if (node == &neighbour && address_compare(&effect->endpoint.address, &other_core.address) == 0) {
+	if (node == &neighbor && address_compare(&effect->endpoint.address, &other_core.address) == 0) {
 		core_opened(measured.core, pair_now, effect->session | INCOMING_BIT, &effect->endpoint);
-		core_opened(neighbour.core, pair_now, effect->session, &effect->endpoint);
+		core_opened(neighbor.core, pair_now, effect->session, &effect->endpoint);
 	} else {
 		core_closed(node->core, pair_now, effect->session, DISCONNECT_NO_ROUTE);
 	}
 }
 
 /* Carries out the queued effects of `node`. Returns false if there were none. */
-static bool carry_out(struct node *node)
+static bool run_effects(struct node *node)
 {
 	struct effect effect;
 	bool was_busy = false;
@@ -151,7 +151,7 @@ static bool carry_out(struct node *node)
 
 void pair_settle(void)
 {
-	while (carry_out(&measured) || carry_out(&neighbour))
+	while (run_effects(&measured) || run_effects(&neighbor))
 		continue;
 }
 
@@ -169,6 +169,6 @@ void pair_advance(int64_t step_ms)
 	pair_now.mono_ms += step_ms;
 	pair_now.wall_ms += step_ms;
 	tick(&measured);
-	tick(&neighbour);
+	tick(&neighbor);
 	pair_settle();
 }

@@ -21,7 +21,7 @@ struct node {
 	unsigned jobs;
 };
 
-extern struct node measured, neighbour;
+extern struct node measured, neighbor;
 extern struct timestamp pair_now;
 
 /* Optional hook for each job. It may add to `result`, which is preset to success. */

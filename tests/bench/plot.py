@@ -16,10 +16,10 @@ _WIDTH, _LABEL_WIDTH, _BAR_WIDTH, _LINE_HEIGHT = 680, 170, 440, 20  # pixels
 
 
 def _bar(name, value, longest, y):
-    width, colour = _BAR_WIDTH * value / longest, "#0077bb" if name == OURS else "#bbbbbb"
+    width, color = _BAR_WIDTH * value / longest, "#0077bb" if name == OURS else "#bbbbbb"
     return (
         f'<text x="{_LABEL_WIDTH - 8}" y="{y}" text-anchor="end">{name}</text>'
-        f'<rect x="{_LABEL_WIDTH}" y="{y - 12}" width="{width:.0f}" height="15" fill="{colour}"/>'
+        f'<rect x="{_LABEL_WIDTH}" y="{y - 12}" width="{width:.0f}" height="15" fill="{color}"/>'
         f'<text x="{_LABEL_WIDTH + width + 6:.0f}" y="{y}">{number(value)}</text>'
     )
 

@@ -56,9 +56,9 @@ def build_lab(options):
     return lab
 
 
-def open_session(lab, way, uses_tls=True, source=None):
+def open_session(lab, server, uses_tls=True, source=None):
     """Returns a session after EHLO, without TLS resumption."""
-    session = smtp.Session(lab[SERVERS[way]].public, source, machine=lab.external)
+    session = smtp.Session(lab[SERVERS[server]].public, source, machine=lab.external)
     session.command(f"EHLO {lab.external.host}")
     if uses_tls:
         session.start_tls()
@@ -72,14 +72,14 @@ def expect(session, code, *commands):
     assert reply.startswith(code), reply
 
 
-def send_message(lab, way, uses_tls):
+def send_message(lab, server, uses_tls):
     """Sends one message in a new session. Returns a Counter of milliseconds per step."""
     steps, began = collections.Counter(), time.perf_counter()
 
     def end_step(name):
         steps[name] = 1000 * (time.perf_counter() - began) - steps.total()
 
-    with open_session(lab, way, uses_tls) as session:
+    with open_session(lab, server, uses_tls) as session:
         end_step("greeting and TLS")
         expect(session, "250", MAIL_FROM, RCPT_TO)
         end_step("MAIL and RCPT")
@@ -90,7 +90,7 @@ def send_message(lab, way, uses_tls):
 
 
 def list_sides(sides, unit):
-    return "; ".join(f"{way} {number(value)} {unit}" for way, value in sides.items())
+    return "; ".join(f"{server} {number(value)} {unit}" for server, value in sides.items())
 
 
 def cpu_time(lab):
@@ -98,22 +98,22 @@ def cpu_time(lab):
     batch, rounds = (20, 2) if lab.is_quick else (BATCH, ROUNDS)
     meters = {name: CpuMeter(lab[name]) for name in SERVERS.values()}
 
-    def read_meters(way):
+    def read_meters(server):
         parts = collections.Counter({f"{part} at home": s for part, s in meters["luz"].read().items()})
-        return parts if way == DIRECT else parts + meters[SERVERS[way]].read()
+        return parts if server == DIRECT else parts + meters[SERVERS[server]].read()
 
-    def send_batch(way, uses_tls, count=batch):
+    def send_batch(server, uses_tls, count=batch):
         """Returns CPU milliseconds per message for each component of the relay and the home."""
-        before = read_meters(way)
+        before = read_meters(server)
         with ThreadPoolExecutor(SESSIONS) as threads:
-            list(threads.map(lambda _: send_message(lab, way, uses_tls), range(count)))
+            list(threads.map(lambda _: send_message(lab, server, uses_tls), range(count)))
         lab.expect_mail("luz", count)
-        used = read_meters(way) - before
+        used = read_meters(server) - before
         return collections.Counter({part: 1000 * seconds / count for part, seconds in used.items()})
 
-    batches = {(way, uses_tls): [] for uses_tls in (False, True) for way in SERVERS}
-    for way in SERVERS:
-        send_batch(way, True, 2 * SESSIONS)  # warm up
+    batches = {(server, uses_tls): [] for uses_tls in (False, True) for server in SERVERS}
+    for server in SERVERS:
+        send_batch(server, True, 2 * SESSIONS)  # warm up
     for index in range(rounds):
         for kind in reversed(batches) if index % 2 else batches:
             batches[kind].append(send_batch(*kind))
@@ -123,8 +123,8 @@ def cpu_time(lab):
     yield Figure(f"{REUSING}: deliveries over a reused connection", 100 * reused, "%")
 
     for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.35)):
-        totals = {way: [each.total() for each in batches[way, uses_tls]] for way in SERVERS}
-        sides = {way: statistics.median(values) for way, values in totals.items()}
+        totals = {server: [each.total() for each in batches[server, uses_tls]] for server in SERVERS}
+        sides = {server: statistics.median(values) for server, values in totals.items()}
         parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
         for peer, key, at_most in ((POSTFIX, "postfix", limit), (REUSING, "reuse", None), (EXIM, "exim", 1)):
             ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
@@ -144,17 +144,17 @@ def cpu_time(lab):
 def wait(lab):
     """A single delayed ACK (40 ms) would miss the target."""
     count, waits = 5 if lab.is_quick else WAITS, {}
-    for way in SERVERS:
-        waits[way] = [send_message(lab, way, True) for _ in range(count)]
+    for server in SERVERS:
+        waits[server] = [send_message(lab, server, True) for _ in range(count)]
         lab.expect_mail("luz", count)
-    sides = {way: statistics.median(steps.total() for steps in waits[way]) for way in SERVERS}
+    sides = {server: statistics.median(steps.total() for steps in waits[server]) for server in SERVERS}
     medians = {name: statistics.median(steps[name] for steps in waits[OURS]) for name in waits[OURS][0]}
     yield Figure(
         "Median latency for a STARTTLS sender",
         sides[OURS],
         "ms",
         at_most=40,
-        note=list_sides({way: ms for way, ms in sides.items() if way != OURS}, "ms"),
+        note=list_sides({server: ms for server, ms in sides.items() if server != OURS}, "ms"),
         profile=profile(collections.Counter(medians)),
         key="wait",
         sides=sides,
@@ -162,7 +162,7 @@ def wait(lab):
     )
 
 
-def most_memory(lab, way):
+def peak_memory(lab, server):
     """Returns a relay's peak private memory by program, with all sessions in lockstep."""
     large = text_of(LARGE_BYTES)
     steps = (
@@ -174,19 +174,19 @@ def most_memory(lab, way):
     )
     with contextlib.ExitStack() as stack, ThreadPoolExecutor(SESSIONS) as threads:
         sources = itertools.islice(itertools.cycle(CLIENT_ADDRESSES), OPEN_SESSIONS)
-        opened = threads.map(lambda source: open_session(lab, way, source=source), sources)
+        opened = threads.map(lambda source: open_session(lab, server, source=source), sources)
         sessions = [stack.enter_context(session) for session in opened]
         samples = []
         for step in steps:
             list(threads.map(step, sessions))
-            samples.append(private_mib_by_program(lab[SERVERS[way]]))
+            samples.append(private_mib_by_program(lab[SERVERS[server]]))
     lab.expect_mail("luz", OPEN_SESSIONS)
     return max(samples, key=collections.Counter.total)
 
 
 def memory(lab):
-    ours = most_memory(lab, OURS)
-    others = {way: most_memory(lab, way).total() for way in (POSTFIX, REUSING, EXIM)}
+    ours = peak_memory(lab, OURS)
+    others = {server: peak_memory(lab, server).total() for server in (POSTFIX, REUSING, EXIM)}
     yield Figure(
         f"Relay memory with {OPEN_SESSIONS} sessions",
         ours.total(),

@@ -30,7 +30,7 @@ class Figure(NamedTuple):
         return not self.is_void and (math.isinf(self.value) or is_too_high or is_too_low)
 
     @property
-    def limit(self):
+    def target(self):
         if self.at_most is not None:
             return f"at most {number(self.at_most)}"
         return f"at least {number(self.at_least)}" if self.at_least is not None else ""
@@ -87,7 +87,7 @@ def profile(counter, factor=1):
 
 def row(figure):
     measured = f"**{figure.measured}: missed**" if figure.is_missed else figure.measured
-    return f"| {figure.name} | {measured} | {figure.limit} | {'' if figure.is_void else figure.note} |"
+    return f"| {figure.name} | {measured} | {figure.target} | {'' if figure.is_void else figure.note} |"
 
 
 def table(figures):

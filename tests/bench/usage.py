@@ -26,8 +26,8 @@ def _read_process(pid):
     # proc(5) numbers the fields from 1. The first two end with the name's closing parenthesis.
     head, _, rest = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
     field = dict(enumerate(rest.split(), 3))
-    ended_seconds = (int(field[16]) + int(field[17])) / _TICKS_PER_SECOND
-    return Process(head.partition("(")[2], int(field[4]), own_cpu_seconds(pid) + ended_seconds)
+    child_seconds = (int(field[16]) + int(field[17])) / _TICKS_PER_SECOND
+    return Process(head.partition("(")[2], int(field[4]), own_cpu_seconds(pid) + child_seconds)
 
 
 def _pids():
