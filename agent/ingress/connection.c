@@ -107,7 +107,7 @@ void connections_note_occupant(struct ingress *ingress)
 static void restart_timeout(struct connection *connection)
 {
 	stream_set_timeout(connection->stream,
-	        connection->session.state > RELAY_READY ? TRANSACTION_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
+	        connection->session.smtp.state > SMTP_READY ? TRANSACTION_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
 }
 
 /* Has the event loop resume the session, whose request has been answered. */
@@ -231,7 +231,7 @@ static bool turn_away(struct connection *connection)
 	bool is_admitted = admit(connection);
 	bool is_denied = admission_is_denied(connection->ingress->settings, &connection->relay);
 
-	if (is_admitted && is_denied && connection->session.envelope.origin.is_live)
+	if (is_admitted && is_denied && connection->session.smtp.envelope.origin.is_live)
 		answer(connection, ANSWER_DENIED); /* after 421 the relay would queue the message */
 	else if (!is_admitted || (is_denied && is_over_connection_limit(connection)))
 		answer(connection, ANSWER_SERVER_DOWN);
@@ -240,7 +240,7 @@ static bool turn_away(struct connection *connection)
 
 static void add_recipient(struct connection *connection)
 {
-	const char *domain = connection->session.envelope.domain;
+	const char *domain = connection->session.smtp.envelope.domain;
 
 	if (admission_has_moved(&connection->ingress->roster, connection->relay.key, domain))
 		answer(connection, ANSWER_MOVED);
@@ -339,19 +339,19 @@ static int step_input(struct connection *connection)
 	if (length > 0)
 		transaction_write(
 		        connection->transaction, bytes_of(data, length), is_over_spool_limit(connection));
-	if (connection->session.output != NULL)
+	if (connection->session.smtp.output != NULL)
 		restart_timeout(connection);
 	return 0;
 }
 
 static void collect_reply(struct connection *connection)
 {
-	struct bytes reply = text_bytes(connection->session.output);
+	struct bytes reply = text_bytes(connection->session.smtp.output);
 
 	INVARIANT(reply.length <= sizeof connection->replies - connection->replies_length);
 	memcpy(connection->replies + connection->replies_length, reply.data, reply.length);
 	connection->replies_length += reply.length;
-	connection->session.output = NULL;
+	connection->session.smtp.output = NULL;
 }
 
 /*
@@ -362,7 +362,7 @@ static bool can_collect_more(const struct connection *connection)
 {
 	const struct relay_session *session = &connection->session;
 
-	if (session->state == RELAY_CLOSED || connection->replies_length > REPLY_MAX)
+	if (session->smtp.state == SMTP_CLOSED || connection->replies_length > REPLY_MAX)
 		return false;
 	return session->request == REQUEST_SPOOL ||
 	       (session->request == REQUEST_NONE && connection->input.length > 0);
@@ -374,9 +374,9 @@ static int step(struct connection *connection)
 
 	if (!connection->is_admitted)
 		return step_handshake(connection);
-	if (session->output != NULL)
+	if (session->smtp.output != NULL)
 		collect_reply(connection);
-	if (session->state == RELAY_READY)
+	if (session->smtp.state == SMTP_READY)
 		close_transaction(connection);
 	if (connection->replies_length > 0 && !can_collect_more(connection)) {
 		connection->output = bytes_of(connection->replies, connection->replies_length);
@@ -384,7 +384,7 @@ static int step(struct connection *connection)
 	}
 	if (connection->output.length > 0)
 		return stream_write(connection->stream, &connection->output);
-	if (session->state == RELAY_CLOSED)
+	if (session->smtp.state == SMTP_CLOSED)
 		return STREAM_FAILED;
 	if (session->request == REQUEST_NONE)
 		return step_input(connection);

@@ -71,7 +71,7 @@ static struct message_record make_record(const struct transaction *transaction, 
 	memcpy(record.relay, friend != NULL ? friend->name : settings->name, sizeof record.relay);
 	if (friend != NULL)
 		memcpy(record.relay_key, key_text(friend->key).text, sizeof record.relay_key);
-	memcpy(record.sender, transaction->session->envelope.sender, sizeof record.sender);
+	memcpy(record.sender, transaction->session->smtp.envelope.sender, sizeof record.sender);
 	snprintf(record.recipient, sizeof record.recipient, "%s", recipient);
 	snprintf(record.outcome, sizeof record.outcome, "%s", outcome_name(verdict.outcome));
 	snprintf(record.cause, sizeof record.cause, "%s", refusal_cause_name(verdict.cause));
@@ -124,7 +124,7 @@ static void log_bounce(const struct transaction *transaction, const struct dsn_f
 	struct message_record record =
 	        make_record(transaction, failure->recipient, (struct verdict){0}, failure->diagnostic.text);
 
-	memcpy(record.sender, transaction->session->envelope.recipient, sizeof record.sender);
+	memcpy(record.sender, transaction->session->smtp.envelope.recipient, sizeof record.sender);
 	snprintf(record.outcome, sizeof record.outcome, MESSAGE_SEND_BOUNCED);
 	records_log(transaction->ingress, &record);
 }
@@ -155,7 +155,7 @@ static bool has_message(const struct transaction *transaction)
 /* Records a verdict about the pending recipient, or about the message. */
 static void apply_verdict(struct transaction *transaction, struct verdict verdict, const char *reply)
 {
-	const char *recipient = transaction->session->envelope.recipient;
+	const char *recipient = transaction->session->smtp.envelope.recipient;
 
 	if (has_message(transaction)) {
 		for (unsigned i = 0; i < transaction->accepted_count; i++)
@@ -173,12 +173,12 @@ static void apply_verdict(struct transaction *transaction, struct verdict verdic
 static void accept_request(struct transaction *transaction)
 {
 	struct ingress *ingress = transaction->ingress;
-	const struct origin *origin = &transaction->session->envelope.origin;
+	const struct origin *origin = &transaction->session->smtp.envelope.origin;
 	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
 
 	if (transaction->taken_count > 0) {
-		bool is_bounce = exits_is_notification(
-		        &ingress->status.smarthost, transaction->relay->key, &transaction->session->envelope);
+		bool is_bounce = exits_is_notification(&ingress->status.smarthost, transaction->relay->key,
+		        &transaction->session->smtp.envelope);
 
 		if (is_bounce)
 			record_bounce(transaction);
@@ -207,7 +207,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	const struct exchange_result *result = &transaction->result;
 	const struct verdict_facts facts = {
 	        .relay = transaction->relay->key,
-	        .envelope = &transaction->session->envelope,
+	        .envelope = &transaction->session->smtp.envelope,
 	        .result = result,
 	        .saw_true_client = transaction->client.is_true && !result->saw_fallback &&
 	                           result->passage != PASSAGE_PROXY &&
@@ -237,7 +237,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 static struct domain_name asked_domain(const struct transaction *transaction)
 {
 	return mail_address_domain(has_message(transaction) ? transaction->accepted[0].text
-	                                                    : transaction->session->envelope.recipient);
+	                                                    : transaction->session->smtp.envelope.recipient);
 }
 
 static bool is_probe_domain(const struct ingress *ingress, const char *domain)
@@ -287,7 +287,7 @@ static void on_result(void *context, const struct exchange_result *result)
 /* Asks the server about the pending recipient, or sends it the message. */
 static void ask_server(struct transaction *transaction)
 {
-	const struct envelope *envelope = &transaction->session->envelope;
+	const struct envelope *envelope = &transaction->session->smtp.envelope;
 	const struct client *client = &transaction->client;
 	struct upstream_request request = {
 	        .plan = {.envelope = *envelope,
@@ -310,7 +310,7 @@ static void ask_server(struct transaction *transaction)
 void transaction_add_recipient(struct transaction *transaction)
 {
 	const struct exchange_result last = transaction->result;
-	struct verdict verdict = verdict_before_recipient(&transaction->session->envelope);
+	struct verdict verdict = verdict_before_recipient(&transaction->session->smtp.envelope);
 
 	if (transaction->client.address.length == 0) {
 		apply_verdict(transaction, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE}, "");
@@ -406,7 +406,7 @@ static void rename_relays_header(struct transaction *transaction)
 /* Records and discards a canary. */
 static void swallow_canary(struct transaction *transaction)
 {
-	const struct envelope *envelope = &transaction->session->envelope;
+	const struct envelope *envelope = &transaction->session->smtp.envelope;
 	struct message_record record = make_record(transaction, envelope->recipient, (struct verdict){0}, "");
 	uint8_t start[CANARY_SCANNED_MAX], token[CANARY_TOKEN_SIZE];
 	ssize_t length = pread(transaction->spool.fd, start, sizeof start, 0);
@@ -423,8 +423,8 @@ static void swallow_canary(struct transaction *transaction)
 void transaction_deliver(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
-	struct verdict verdict =
-	        verdict_before_message(&transaction->session->envelope, spool->size, spool->passes.count);
+	struct verdict verdict = verdict_before_message(
+	        &transaction->session->smtp.envelope, spool->size, spool->passes.count);
 
 	rename_relays_header(transaction);
 	if (spool->has_failed)
@@ -462,8 +462,8 @@ struct transaction *transaction_open(struct ingress *ingress, const struct admit
 	        .session = session,
 	        .on_answered = on_answered,
 	        .context = context,
-	        .client = admission_choose_client(
-	                ingress->settings, networks, relay, &session->envelope, ingress->status.accepts_ipv6),
+	        .client = admission_choose_client(ingress->settings, networks, relay, &session->smtp.envelope,
+	                ingress->status.accepts_ipv6),
 	        .upstream = upstream_open(ingress),
 	        .spool.fd = -1,
 	};

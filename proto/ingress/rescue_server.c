@@ -27,7 +27,7 @@ struct rescue_server_relay {
 
 struct rescue_server_session {
 	struct rescue_server *rescue_server;
-	struct relay_session smtp;
+	struct relay_session base;
 	struct copy copy;    /* of the current transaction */
 	struct buffer spool; /* its content */
 	bool is_too_large;   /* a part of that content was dropped */
@@ -58,13 +58,13 @@ static void begin_mark(
 	crypto_generichash_init(state, NULL, 0, MARK_SIZE);
 	hash_text(state, kind);
 	crypto_generichash_update(state, session->copy.relay, KEY_SIZE);
-	hash_text(state, session->smtp.envelope.sender);
+	hash_text(state, session->base.smtp.envelope.sender);
 }
 
 /* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
 static struct mark mark_of_recipient(const struct rescue_server_session *session)
 {
-	const struct envelope *envelope = &session->smtp.envelope;
+	const struct envelope *envelope = &session->base.smtp.envelope;
 	crypto_generichash_state state;
 	struct mark mark;
 
@@ -161,19 +161,19 @@ static bool is_wanted(const char *wanted, const char *recipient)
 
 static enum decision decide_on_recipient(struct rescue_server_session *session)
 {
-	const struct envelope *envelope = &session->smtp.envelope;
+	const struct envelope *envelope = &session->base.smtp.envelope;
 	const char *wanted = session->rescue_server->only_recipient;
 	struct mark mark = mark_of_recipient(session);
 	struct copy *copy = &session->copy;
 
 	/* A relay pipelines DATA after recipients that are deferred. That is no reason to hang up. */
-	session->smtp.errors = 0;
+	session->base.errors = 0;
 	if (envelope->origin.is_live)
 		return BE_AWAY;
 	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) ||
 	        has_mark(session->rescue_server, &mark))
 		return DEFER;
-	if (session->smtp.recipient_count == 0) {
+	if (session->base.smtp.recipient_count == 0) {
 		copy->recipient_count = 0;
 		copy->mark_count = 1;
 	}
@@ -185,18 +185,18 @@ static enum decision decide_on_recipient(struct rescue_server_session *session)
 
 static enum decision decide_on_data(const struct rescue_server_session *session)
 {
-	if (session->smtp.envelope.origin.is_live)
+	if (session->base.smtp.envelope.origin.is_live)
 		return BE_AWAY;
-	return session->smtp.is_canary ? DEFER : GO_ON;
+	return session->base.is_canary ? DEFER : GO_ON;
 }
 
-static void answer_command(struct relay_session *smtp, enum decision decision)
+static void answer_command(struct relay_session *base, enum decision decision)
 {
-	INVARIANT(smtp->request != REQUEST_DELIVERY);
+	INVARIANT(base->request != REQUEST_DELIVERY);
 	if (decision == DEFER)
-		relay_session_quote(smtp, DEFERRAL);
+		relay_session_quote(base, DEFERRAL);
 	else
-		relay_session_answer(smtp, decision == GO_ON ? ANSWER_OK : ANSWER_SERVER_DOWN);
+		relay_session_answer(base, decision == GO_ON ? ANSWER_OK : ANSWER_SERVER_DOWN);
 }
 
 /* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
@@ -207,7 +207,7 @@ static const struct copy *finish_copy(struct rescue_server_session *session)
 
 	if (session->is_too_large)
 		return NULL;
-	memcpy(copy->sender.text, session->smtp.envelope.sender, MAILBOX_SIZE);
+	memcpy(copy->sender.text, session->base.smtp.envelope.sender, MAILBOX_SIZE);
 	copy->content = buffer_bytes(&session->spool);
 	copy->marks[0] = mark_of_message(session);
 	is_new = !has_mark(session->rescue_server, &copy->marks[0]);
@@ -223,7 +223,7 @@ static void feed(struct rescue_server_session *session, struct bytes *input)
 	size_t offered = input->length < PIECE_SIZE ? input->length : PIECE_SIZE;
 	struct bytes piece = bytes_of(input->data, offered);
 	uint8_t data[PIECE_SIZE + 1];
-	size_t length = relay_session_feed(&session->smtp, session->rescue_server->settings, &piece, data);
+	size_t length = relay_session_feed(&session->base, session->rescue_server->settings, &piece, data);
 
 	*input = bytes_of(piece.data, input->length - (offered - piece.length));
 	spool(session, bytes_of(data, length));
@@ -232,40 +232,41 @@ static void feed(struct rescue_server_session *session, struct bytes *input)
 struct rescue_server_step rescue_server_step(
         struct rescue_server_session *session, int64_t now_ms, struct bytes *input)
 {
-	struct relay_session *smtp = &session->smtp;
+	struct relay_session *base = &session->base;
 	struct rescue_server_step step = {.reply = NULL};
 
-	if (smtp->state != RELAY_IN_DATA)
+	if (base->smtp.state != SMTP_IN_DATA)
 		clear_spool(session);
-	if (smtp->output == NULL)
+	if (base->smtp.output == NULL)
 		feed(session, input);
-	switch (smtp->request) {
+	switch (base->request) {
 	case REQUEST_HEALTH:
-		answer_command(smtp, decide_on_probe(relay_of(session), now_ms));
+		answer_command(base, decide_on_probe(relay_of(session), now_ms));
 		break;
 	case REQUEST_RECIPIENT:
-		answer_command(smtp, decide_on_recipient(session));
+		answer_command(base, decide_on_recipient(session));
 		break;
 	case REQUEST_SPOOL:
-		answer_command(smtp, decide_on_data(session));
+		answer_command(base, decide_on_data(session));
 		break;
 	case REQUEST_DELIVERY:
 		step.copy = finish_copy(session);
-		relay_session_quote(smtp, DEFERRAL);
+		relay_session_quote(base, DEFERRAL);
 		break;
 	case REQUEST_NONE:
-		if (smtp->envelope.domain[0] != '\0' &&
-		        !settings_claims(session->rescue_server->settings, smtp->envelope.domain)) {
-			step.skipped = smtp->envelope.recipient;
-			smtp->envelope.domain[0] = '\0'; /* so that it is reported once */
-			smtp->errors = 0;                /* as in decide_on_recipient() */
-			smtp->output = DEFERRAL "\r\n";  /* or the home would later blame its mail server */
+		if (base->smtp.envelope.domain[0] != '\0' &&
+		        !settings_claims(session->rescue_server->settings, base->smtp.envelope.domain)) {
+			step.skipped = base->smtp.envelope.recipient;
+			base->smtp.envelope.domain[0] = '\0'; /* so that it is reported once */
+			base->errors = 0;                     /* as in decide_on_recipient() */
+			base->smtp.output =
+			        DEFERRAL "\r\n"; /* or the home would later blame its mail server */
 		}
 		break;
 	}
-	step.reply = smtp->output;
-	step.is_closed = smtp->state == RELAY_CLOSED;
-	smtp->output = NULL;
+	step.reply = base->smtp.output;
+	step.is_closed = base->smtp.state == SMTP_CLOSED;
+	base->smtp.output = NULL;
 	return step;
 }
 
@@ -276,8 +277,8 @@ struct rescue_server_session *rescue_server_open(
 
 	session->rescue_server = rescue_server;
 	memcpy(session->copy.relay, relay, KEY_SIZE);
-	relay_session_init(&session->smtp);
-	session->smtp.is_stand_in = true;
+	relay_session_init(&session->base);
+	session->base.is_stand_in = true;
 	return session;
 }
 

@@ -6,12 +6,13 @@
  * start TLS and log in with AUTH PLAIN (RFC 4954, RFC 4616). Every refusal of our own is 4xx, also for a
  * wrong password, since some servers bounce their mail after a 535.
  *
- * It works like relay_session.h: bytes go in by submission_feed(), replies are left in `output`, and the
+ * It works like relay_session.h: bytes go in by submission_feed(), replies are left in `smtp.output`, and the
  * caller carries out each `request`. No I/O, clock or allocation.
  */
 #pragma once
 
-#include "proto/smtp/relay_session.h"
+#include "proto/settings.h"
+#include "proto/smtp/smtp_server.h"
 #include "proto/util/reason.h"
 
 enum {
@@ -28,20 +29,11 @@ struct smarthost_password {
 /* Reads the content of the password's file: one printable word. Returns false, and zeroes `out`, if not. */
 bool smarthost_password_parse(const char *text, struct smarthost_password *out);
 
-enum submission_state {
-	SUBMISSION_READY,        /* between transactions */
-	SUBMISSION_AWAITS_LOGIN, /* the next line is the response to AUTH */
-	SUBMISSION_HAS_SENDER,
-	SUBMISSION_HAS_RECIPIENT,
-	SUBMISSION_IN_DATA,
-	SUBMISSION_CLOSED, /* send `output`, then close */
-};
-
 enum submission_request {
 	SUBMIT_NOTHING,
-	SUBMIT_START_TLS, /* send `output`, do the handshake, and call submission_tls_ready() */
+	SUBMIT_START_TLS, /* send `smtp.output`, do the handshake, and call submission_tls_ready() */
 	/* These are answered by submission_answer(), with what an exit has said. */
-	SUBMIT_RECIPIENT, /* the one of `envelope` */
+	SUBMIT_RECIPIENT, /* the one of `smtp.envelope` */
 	SUBMIT_DATA,
 	SUBMIT_END, /* the message is complete */
 };
@@ -49,20 +41,14 @@ enum submission_request {
 enum login_attempt { LOGIN_NONE, LOGIN_ACCEPTED, LOGIN_FAILED };
 
 struct submission {
-	enum submission_state state;
+	struct smtp_server smtp;
 	enum submission_request request; /* unanswered; no input is consumed meanwhile */
-	const char *output; /* to be sent before more is fed; valid until the next call; NULL: nothing */
-	enum login_attempt attempt; /* of the last call. MAIL without a login has failed too */
+	enum login_attempt attempt;      /* of the last call. MAIL without a login has failed too */
 	bool has_tls, is_logged_in;
 
-	struct envelope envelope;        /* as it goes to the exit */
 	char given_sender[MAILBOX_SIZE]; /* before it was rewritten */
-	unsigned recipient_count;        /* that were accepted in this transaction */
 
-	enum data_state data_state;
 	unsigned strikes; /* lines before the login; then bad commands */
-	struct command_reader reader;
-	char reply[QUOTED_REPLY_SIZE]; /* holds `output`, unless that is constant */
 };
 
 /* What a session reads. Borrowed for a call. */
@@ -76,7 +62,8 @@ void submission_init(struct submission *session);
 
 /*
  * Consumes one command from `*input`, or message data, and advances `*input`. Call it only while `request`
- * and `output` are clear; the caller clears `output` after sending it. All input after STARTTLS is dropped.
+ * and `smtp.output` are clear; the caller clears `smtp.output` after sending it. All input after STARTTLS is
+ * dropped.
  *
  * Message data is decoded into `data`, which has space for input->length + 1 bytes. Returns how many bytes
  * were written there.
@@ -88,11 +75,11 @@ size_t submission_feed(
 void submission_tls_ready(struct submission *session);
 
 /*
- * Answers any other request with `code`, which is that of exit_reply_code(), and sets `output`. The reply
- * quotes `reason`, as said by the exit `exit_name`; "" if there is no exit.
+ * Answers any other request with `code`, which is that of exit_reply_code(), and sets `smtp.output`. The
+ * reply quotes `reason`, as said by the exit `exit_name`; "" if there is no exit.
  */
 void submission_answer(
         struct submission *session, unsigned code, const char *exit_name, const struct reason *reason);
 
-/* Ends the session with 421, in place of its `output`: too many clients are logged in. */
+/* Ends the session with 421, in place of its `smtp.output`: too many clients are logged in. */
 void submission_turn_away(struct submission *session);

@@ -10,12 +10,6 @@
 #include "proto/wire/canary.h"
 
 static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
-static const char reply_ok[] = "250 2.0.0 Ok\r\n";
-static const char reply_send_data[] = "354 End data with <CR><LF>.<CR><LF>\r\n";
-static const char reply_bye[] = "221 2.0.0 Bye\r\n";
-static const char reply_bad_command[] = "451 4.5.1 Command not understood here\r\n";
-static const char reply_too_many_errors[] = "421 4.7.0 Too many errors\r\n";
-static const char reply_too_many[] = "452 4.5.3 Too many recipients\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
 /* No SIZE: relays keep the one that the home's server has last announced. */
 static const char reply_rescue_ehlo[] = "250-ingress.invalid\r\n"
@@ -25,7 +19,7 @@ static const char reply_rescue_ehlo[] = "250-ingress.invalid\r\n"
                                         "250-ENHANCEDSTATUSCODES\r\n"
                                         "250 XFORWARD ADDR HELO IDENT\r\n";
 static const char *const answer_replies[ANSWERS] = {
-        [ANSWER_OK] = reply_ok,
+        [ANSWER_OK] = SMTP_REPLY_OK,
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
         [ANSWER_NO_CLIENT] = "451 4.4.4 The recipient's server cannot be reached from this address\r\n",
         [ANSWER_DENIED] = "451 4.3.2 The recipient takes no new mail through this relay\r\n",
@@ -93,27 +87,21 @@ static void parse_attributes(struct origin *origin, struct bytes text)
 	}
 }
 
-/* --- Commands; each returns false if it is malformed or out of sequence --- */
+/* --- Commands --- */
 
 static void end_transaction(struct relay_session *session)
 {
-	struct envelope next = {.is_8bit = false};
-
-	memcpy(next.relay_helo, session->envelope.relay_helo, sizeof next.relay_helo);
-	session->envelope = next;
-	session->recipient_count = 0;
+	smtp_server_reset(&session->smtp);
 	session->is_canary = false;
-	session->state = RELAY_READY;
 }
 
-static bool on_ehlo(struct relay_session *session, const struct settings *settings, struct bytes name)
+static void on_ehlo(struct relay_session *session, struct bytes name)
 {
 	bool has_limit = session->size_limit != 0 && session->size_limit < INGRESS_MESSAGE_MAX;
 
-	(void)settings;
-	set_helo(session->envelope.relay_helo, name);
+	set_helo(session->smtp.envelope.relay_helo, name);
 	end_transaction(session);
-	snprintf(session->reply, sizeof session->reply,
+	snprintf(session->smtp.reply, sizeof session->smtp.reply,
 	        "250-ingress.invalid\r\n"
 	        "250-PIPELINING\r\n"
 	        "250-SIZE %" PRIu32 "\r\n"
@@ -122,161 +110,99 @@ static bool on_ehlo(struct relay_session *session, const struct settings *settin
 	        "250-ENHANCEDSTATUSCODES\r\n"
 	        "250 XFORWARD ADDR HELO\r\n",
 	        has_limit ? session->size_limit : INGRESS_MESSAGE_MAX);
-	session->output = session->is_stand_in ? reply_rescue_ehlo : session->reply;
-	return true;
-}
-
-static bool on_xforward(struct relay_session *session, const struct settings *settings, struct bytes text)
-{
-	(void)settings;
-	if (session->state != RELAY_READY)
-		return false;
-	parse_attributes(&session->envelope.origin, text);
-	session->output = reply_ok;
-	return true;
-}
-
-static bool on_mail(struct relay_session *session, const struct settings *settings, struct bytes text)
-{
-	(void)settings;
-	if (session->state != RELAY_READY || !command_parse_mail(text, &session->envelope))
-		return false;
-	session->state = RELAY_HAS_SENDER;
-	session->output = reply_ok;
-	return true;
-}
-
-static void accept_recipient(struct relay_session *session)
-{
-	session->recipient_count++;
-	session->state = RELAY_HAS_RECIPIENT;
-	session->output = reply_ok;
+	session->smtp.output = session->is_stand_in ? reply_rescue_ehlo : session->smtp.reply;
 }
 
 static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
 {
-	struct envelope *envelope = &session->envelope;
+	struct envelope *envelope = &session->smtp.envelope;
 	bool is_canary;
 
-	if ((session->state != RELAY_HAS_SENDER && session->state != RELAY_HAS_RECIPIENT) ||
-	        !command_parse_rcpt(text, envelope))
+	if (!command_parse_rcpt(text, envelope))
 		return false;
 	if (!envelope_set_domain(envelope)) {
-		session->output = reply_not_claimed;
+		session->smtp.output = reply_not_claimed;
 		return true;
 	}
 	is_canary = canary_kind_of(envelope->recipient) != CANARY_KIND_NONE;
 	if (!settings_claims(settings, envelope->domain)) {
-		session->output = reply_not_claimed;
-	} else if (session->recipient_count >= (is_canary || session->is_canary ? 1 : RECIPIENTS_MAX)) {
-		session->output =
-		        reply_too_many; /* a canary stays alone, since it has a verdict of its own */
+		session->smtp.output = reply_not_claimed;
+	} else if (session->smtp.recipient_count >= (is_canary || session->is_canary ? 1 : RECIPIENTS_MAX)) {
+		/* A canary gets its own verdict, so it must be the only recipient. */
+		session->smtp.output = SMTP_REPLY_TOO_MANY_RECIPIENTS;
 	} else if (is_canary) {
 		session->is_canary = true;
-		accept_recipient(session);
+		smtp_server_accept_recipient(&session->smtp, SMTP_REPLY_OK);
 	} else {
 		session->request = REQUEST_RECIPIENT;
 	}
 	return true;
 }
 
-static bool on_data(struct relay_session *session, const struct settings *settings, struct bytes text)
+/* Returns false for an invalid command. */
+static bool dispatch(struct relay_session *session, const struct settings *settings, struct smtp_input input)
 {
-	(void)settings;
-	if (session->state != RELAY_HAS_RECIPIENT || text.length > 0)
+	switch (input.event) {
+	case SMTP_NEED_INPUT:
+		break;
+	case SMTP_EHLO:
+		on_ehlo(session, input.arguments);
+		break;
+	case SMTP_XFORWARD:
+		parse_attributes(&session->smtp.envelope.origin, input.arguments);
+		session->smtp.output = SMTP_REPLY_OK;
+		break;
+	case SMTP_MAIL:
+		if (!command_parse_mail(input.arguments, &session->smtp.envelope))
+			return false;
+		smtp_server_enter(&session->smtp, SMTP_HAS_SENDER, SMTP_REPLY_OK);
+		break;
+	case SMTP_RCPT:
+		return on_rcpt(session, settings, input.arguments);
+	case SMTP_DATA:
+		session->request = REQUEST_SPOOL;
+		break;
+	case SMTP_END_OF_DATA:
+		session->request = REQUEST_DELIVERY;
+		break;
+	case SMTP_NOOP:
+		session->request = REQUEST_HEALTH;
+		break;
+	case SMTP_RSET:
+		if (session->smtp.state != SMTP_NEW)
+			end_transaction(session);
+		session->smtp.output = SMTP_REPLY_OK;
+		break;
+	case SMTP_QUIT:
+		smtp_server_enter(&session->smtp, SMTP_CLOSED, SMTP_REPLY_BYE);
+		break;
+	case SMTP_STARTTLS:
+	case SMTP_AUTH:
+	case SMTP_AUTH_RESPONSE:
+	case SMTP_BAD_COMMAND:
 		return false;
-	session->request = REQUEST_SPOOL;
-	return true;
-}
-
-static bool on_noop(struct relay_session *session, const struct settings *settings, struct bytes text)
-{
-	(void)settings;
-	(void)text;
-	session->request = REQUEST_HEALTH;
-	return true;
-}
-
-static bool on_rset(struct relay_session *session, const struct settings *settings, struct bytes text)
-{
-	(void)settings;
-	(void)text;
-	if (session->state != RELAY_NEW)
-		end_transaction(session);
-	session->output = reply_ok;
-	return true;
-}
-
-static bool on_quit(struct relay_session *session, const struct settings *settings, struct bytes text)
-{
-	(void)settings;
-	(void)text;
-	session->state = RELAY_CLOSED;
-	session->output = reply_bye;
-	return true;
-}
-
-static const struct command {
-	const char *verb;
-	bool (*run)(struct relay_session *session, const struct settings *settings, struct bytes arguments);
-} commands[] = {
-        {"EHLO", on_ehlo},
-        {"XFORWARD", on_xforward},
-        {"MAIL", on_mail},
-        {"RCPT", on_rcpt},
-        {"DATA", on_data},
-        {"RSET", on_rset},
-        {"NOOP", on_noop},
-        {"QUIT", on_quit},
-};
-
-static bool run_command(struct relay_session *session, const struct settings *settings, struct bytes line)
-{
-	struct bytes verb = command_take_word(&line, ' ');
-
-	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
-		if (command_is(verb, commands[i].verb))
-			return commands[i].run(session, settings, line);
 	}
-	return false;
-}
-
-static void feed_command(struct relay_session *session, const struct settings *settings, struct bytes *input)
-{
-	struct bytes line;
-	enum command_line kind = command_read(&session->reader, input, &line);
-
-	if (kind == COMMAND_INCOMPLETE)
-		return;
-	if (kind == COMMAND_MALFORMED || !run_command(session, settings, line))
-		session->output =
-		        ++session->errors < SESSION_ERRORS_MAX ? reply_bad_command : reply_too_many_errors;
-	if (session->errors >= SESSION_ERRORS_MAX)
-		session->state = RELAY_CLOSED;
+	return true;
 }
 
 void relay_session_init(struct relay_session *session)
 {
-	*session = (struct relay_session){.state = RELAY_NEW, .output = reply_greeting};
+	*session = (struct relay_session){.smtp = {.state = SMTP_NEW, .output = reply_greeting}};
 }
 
 size_t relay_session_feed(
         struct relay_session *session, const struct settings *settings, struct bytes *input, uint8_t *data)
 {
-	size_t written;
+	INVARIANT(session->request == REQUEST_NONE);
+	struct smtp_input next = smtp_server_read(&session->smtp, input, data);
 
-	INVARIANT(session->request == REQUEST_NONE && session->output == NULL &&
-	          session->state != RELAY_CLOSED);
-	if (input->length == 0)
-		return 0;
-	if (session->state != RELAY_IN_DATA) {
-		feed_command(session, settings, input);
-		return 0;
-	}
-	written = data_decode(&session->data_state, input, data);
-	if (session->data_state == DATA_END)
-		session->request = REQUEST_DELIVERY;
-	return written;
+	if (dispatch(session, settings, next))
+		return next.data_length;
+	if (++session->errors < SESSION_ERRORS_MAX)
+		session->smtp.output = SMTP_REPLY_BAD_COMMAND;
+	else
+		smtp_server_enter(&session->smtp, SMTP_CLOSED, SMTP_REPLY_TOO_MANY_ERRORS);
+	return 0;
 }
 
 void relay_session_answer(struct relay_session *session, enum answer answer)
@@ -284,17 +210,15 @@ void relay_session_answer(struct relay_session *session, enum answer answer)
 	enum request request = session->request;
 
 	INVARIANT(request != REQUEST_NONE);
-	INVARIANT(answer != ANSWER_HARMFUL_ADDRESS || session->envelope.origin.is_live);
+	INVARIANT(answer != ANSWER_HARMFUL_ADDRESS || session->smtp.envelope.origin.is_live);
 	session->request = REQUEST_NONE;
-	session->output = answer_replies[answer];
+	session->smtp.output = answer_replies[answer];
 	if (answer == ANSWER_SERVER_DOWN) {
-		session->state = RELAY_CLOSED;
+		session->smtp.state = SMTP_CLOSED;
 	} else if (request == REQUEST_RECIPIENT && answer == ANSWER_OK) {
-		accept_recipient(session);
+		smtp_server_accept_recipient(&session->smtp, SMTP_REPLY_OK);
 	} else if (request == REQUEST_SPOOL && answer == ANSWER_OK) {
-		session->state = RELAY_IN_DATA;
-		session->data_state = DATA_LINE_START;
-		session->output = reply_send_data;
+		smtp_server_start_data(&session->smtp);
 	} else if (request == REQUEST_SPOOL || request == REQUEST_DELIVERY) {
 		end_transaction(session);
 	}
@@ -306,8 +230,9 @@ void relay_session_quote(struct relay_session *session, const char *text)
 	const char *code = strncmp(text, "421", CODE_DIGITS) == 0 ? "451" : text;
 
 	INVARIANT(strlen(text) >= CODE_DIGITS);
-	INVARIANT(text[0] == '4' || (text[0] == '5' && session->envelope.origin.is_live));
-	snprintf(session->reply, sizeof session->reply, "%.3s%.*s\r\n", code, TEXT_MAX, text + CODE_DIGITS);
+	INVARIANT(text[0] == '4' || (text[0] == '5' && session->smtp.envelope.origin.is_live));
+	snprintf(session->smtp.reply, sizeof session->smtp.reply, "%.3s%.*s\r\n", code, TEXT_MAX,
+	        text + CODE_DIGITS);
 	relay_session_answer(session, ANSWER_DEFERRED);
-	session->output = session->reply;
+	session->smtp.output = session->smtp.reply;
 }

@@ -2,21 +2,14 @@
  *
  * The SMTP server side of the ingress: one session with a relay, inside TLS (SPEC 9.2, 9.3).
  *
- * Bytes go in by relay_session_feed(). Replies are left in `output`. When the session needs I/O or a
+ * Bytes go in by relay_session_feed(). Replies are left in `smtp.output`. When the session needs I/O or a
  * decision, it sets `request`, which the caller answers with relay_session_answer() or relay_session_quote().
  * No reply to a queued message is 5xx, since the relay would bounce it. No I/O, clock or allocation.
  */
 #pragma once
 
 #include "proto/settings.h"
-#include "proto/smtp/data_codec.h"
-#include "proto/smtp/smtp_command.h"
-
-enum {
-	INGRESS_MESSAGE_MAX = 100 * 1024 * 1024, /* announced as SIZE, unless the server's is lower */
-	SESSION_ERRORS_MAX = 20,                 /* bad commands, before the session is closed */
-	QUOTED_REPLY_SIZE = 400,                 /* RFC 5321 4.5.3.1.5 allows 512 bytes; a relay adds a few */
-};
+#include "proto/smtp/smtp_server.h"
 
 /* The caller's answer to a request. */
 enum answer {
@@ -37,34 +30,19 @@ enum answer {
 enum request {
 	REQUEST_NONE,
 	REQUEST_HEALTH,    /* NOOP: how is the home's server? */
-	REQUEST_RECIPIENT, /* decide about the recipient of `envelope` */
+	REQUEST_RECIPIENT, /* decide about the recipient of `smtp.envelope` */
 	REQUEST_SPOOL,     /* open a file for the message */
 	REQUEST_DELIVERY,  /* the message is complete: decide about it */
 };
 
-enum relay_state {
-	RELAY_NEW,
-	RELAY_READY, /* after EHLO, between transactions */
-	RELAY_HAS_SENDER,
-	RELAY_HAS_RECIPIENT,
-	RELAY_IN_DATA,
-	RELAY_CLOSED, /* send `output`, then close */
-};
-
 struct relay_session {
-	enum relay_state state;
+	struct smtp_server smtp;
 	enum request request; /* unanswered; no input is consumed meanwhile */
-	const char *output;   /* to be sent before more is fed; valid until the next call; NULL: nothing */
-	struct envelope envelope;
-	uint32_t size_limit;      /* of the home's server, in bytes; 0: none. The caller may set it */
-	bool is_stand_in;         /* EHLO offers what rescue_server.h needs. The caller may set it */
-	unsigned recipient_count; /* that were accepted in this transaction */
+	uint32_t size_limit;  /* of the home's server, in bytes; 0: none. The caller may set it */
+	bool is_stand_in;     /* EHLO offers what rescue_server.h needs. The caller may set it */
 	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 11.4) */
 
-	enum data_state data_state;
 	unsigned errors;
-	struct command_reader reader;
-	char reply[QUOTED_REPLY_SIZE]; /* holds `output`, unless that is constant */
 };
 
 /* Starts a session. Its first output is the greeting. */
@@ -72,7 +50,7 @@ void relay_session_init(struct relay_session *session);
 
 /*
  * Consumes one command from `*input`, or message data, and advances `*input`. Call it only while `request`
- * and `output` are clear; the caller clears `output` after sending it.
+ * and `smtp.output` are clear; the caller clears `smtp.output` after sending it.
  *
  * Message data is decoded into `data`, which has space for input->length + 1 bytes. Returns how many bytes
  * were written there. `settings` says which domains are claimed.
@@ -80,7 +58,7 @@ void relay_session_init(struct relay_session *session);
 size_t relay_session_feed(
         struct relay_session *session, const struct settings *settings, struct bytes *input, uint8_t *data);
 
-/* Answers the pending request, and sets `output`. */
+/* Answers the pending request, and sets `smtp.output`. */
 void relay_session_answer(struct relay_session *session, enum answer answer);
 
 /*

@@ -90,7 +90,7 @@ static struct exchange_result ask_server(struct transaction *transaction, const 
 static void decide(struct transaction *transaction, struct relay_session *session)
 {
 	static const struct admitted_relay relay = {.key = {1}, .public4 = {ADDRESS_V4_BYTES, {11, 0, 0, 1}}};
-	const struct envelope *envelope = &session->envelope;
+	const struct envelope *envelope = &session->smtp.envelope;
 	struct client client =
 	        admission_choose_client(&settings, (struct local_networks){NULL, 0}, &relay, envelope, true);
 	struct exchange_plan plan = {.envelope = *envelope,
@@ -128,7 +128,8 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 		relay_session_quote(session, result.text);
 	else
 		relay_session_answer(session, outcome == OUTCOME_DEFERRED ? ANSWER_DEFERRED : ANSWER_OK);
-	INVARIANT(session->state != RELAY_CLOSED && strncmp(session->output, "421", strlen("421")) != 0);
+	INVARIANT(session->smtp.state != SMTP_CLOSED &&
+	          strncmp(session->smtp.output, "421", strlen("421")) != 0);
 }
 
 /* Encoded again, a message has CR and LF only in pairs, and decodes to all of itself: it cannot end early. */
@@ -169,11 +170,11 @@ void fuzz_ingress(struct bytes input)
 	transaction.replies = fuzz_take_section(&input);
 	transaction.needs_tls = input.length > 0;
 	relay_session_init(&session);
-	session.output = NULL;
-	while (session.state != RELAY_CLOSED) {
-		bool is_live = session.envelope.origin.is_live;
+	session.smtp.output = NULL;
+	while (session.smtp.state != SMTP_CLOSED) {
+		bool is_live = session.smtp.envelope.origin.is_live;
 
-		if (session.state <= RELAY_READY) {
+		if (session.smtp.state <= SMTP_READY) {
 			transaction.accepted_count = 0;
 			transaction.is_connected = false;
 		}
@@ -190,9 +191,9 @@ void fuzz_ingress(struct bytes input)
 		else
 			break;
 		/* A relay would bounce a queued message after 5xx. */
-		INVARIANT(session.output == NULL || session.output[0] != '5' || is_live);
-		INVARIANT(!session.is_canary || session.recipient_count == 1);
-		session.output = NULL;
+		INVARIANT(session.smtp.output == NULL || session.smtp.output[0] != '5' || is_live);
+		INVARIANT(!session.is_canary || session.smtp.recipient_count == 1);
+		session.smtp.output = NULL;
 	}
 	free(spool);
 }

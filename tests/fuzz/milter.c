@@ -93,8 +93,8 @@ static enum link_result send_to_home(void *context, struct bytes data)
 		check_commands(data);
 		ingress->is_in_message = bytes_equal(data, text_bytes("DATA\r\n"));
 		if (ingress->is_in_message) {
-			session->state = RELAY_IN_DATA; /* whatever it thinks of the recipients */
-			session->data_state = DATA_LINE_START;
+			session->smtp.state = SMTP_IN_DATA; /* whatever it thinks of the recipients */
+			session->smtp.data_state = DATA_LINE_START;
 			return LINK_OK;
 		}
 	} else if (take_keyword(ingress, "slow")) {
@@ -104,7 +104,7 @@ static enum link_result send_to_home(void *context, struct bytes data)
 	decoded = allocate(data.length + 1, 1);
 	while (data.length > 0) {
 		INVARIANT(ingress->dot_count == 0); /* nothing follows the end of the message */
-		session->output = NULL;
+		session->smtp.output = NULL;
 		relay_session_feed(session, &settings, &data, decoded);
 		ingress->dot_count += session->request == REQUEST_DELIVERY;
 		if (session->request != REQUEST_NONE)

@@ -35,7 +35,7 @@ static void check_command(const struct link *link)
 
 static enum exchange_action begin_request(struct link *link, const struct submission *session)
 {
-	const struct exchange_plan plan = {.envelope = session->envelope,
+	const struct exchange_plan plan = {.envelope = session->smtp.envelope,
 	        .helo = EXIT_HELO_NAME,
 	        .needs_tls = true,
 	        .has_message = session->request != SUBMIT_RECIPIENT};
@@ -92,7 +92,7 @@ static void answer_request(struct link *link, struct submission *session)
 
 static void check_output(const struct submission *session, bool quotes_exit)
 {
-	const char *output = session->output;
+	const char *output = session->smtp.output;
 
 	if (output == NULL)
 		return;
@@ -124,11 +124,11 @@ static void run_session(struct bytes input, bool is_logged_in)
 	free(file);
 	submission_init(&session);
 	session.has_tls = session.is_logged_in = is_logged_in;
-	while (session.state != SUBMISSION_CLOSED) {
+	while (session.smtp.state != SMTP_CLOSED) {
 		bool quotes_exit = session.request >= SUBMIT_RECIPIENT;
 
-		session.output = NULL;
-		if (session.state == SUBMISSION_READY)
+		session.smtp.output = NULL;
+		if (session.smtp.state == SMTP_READY)
 			link.has_exit = link.is_lost = false;
 		if (quotes_exit)
 			answer_request(&link, &session);

@@ -58,7 +58,7 @@ static void log_recipient(
 	if (answer->exit.name[0] != '\0')
 		snprintf(record.relay_key, sizeof record.relay_key, "%s", key_text(answer->exit.key).text);
 	snprintf(record.outcome, sizeof record.outcome, "%s", class == 2 ? MESSAGE_SENT : not_sent);
-	if (strcmp(session->given_sender, session->envelope.sender) != 0)
+	if (strcmp(session->given_sender, session->smtp.envelope.sender) != 0)
 		snprintf(record.cause, sizeof record.cause, MESSAGE_REWRITTEN);
 	memcpy(record.reply, reason_as_text(exchange_reason(&answer->result)).text, sizeof record.reply);
 	records_log(client->ingress, &record);
@@ -72,15 +72,15 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 
 	if (session->request == SUBMIT_RECIPIENT && is_accepted) {
 		memcpy(array_add(&client->accepted, &client->accepted_count, sizeof *client->accepted),
-		        session->envelope.recipient, MAILBOX_SIZE);
+		        session->smtp.envelope.recipient, MAILBOX_SIZE);
 	} else if (session->request == SUBMIT_RECIPIENT) {
-		log_recipient(client, session->envelope.recipient, answer);
+		log_recipient(client, session->smtp.envelope.recipient, answer);
 	} else if (session->request == SUBMIT_END || !is_accepted) {
 		for (unsigned i = 0; i < client->accepted_count; i++)
 			log_recipient(client, client->accepted[i].text, answer);
 	}
 	/* Null-sender mail never bounces, so counting it would make a failure look like a success. */
-	if (session->request == SUBMIT_END && is_accepted && session->envelope.sender[0] != '\0')
+	if (session->request == SUBMIT_END && is_accepted && session->smtp.envelope.sender[0] != '\0')
 		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
 		        client->accepted_count, time(NULL));
 	exits_note_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));
@@ -117,7 +117,7 @@ static int ask_exit(struct smarthost_client *client)
 		client->link = exit_link_open(client->ingress, on_link, client);
 		quarantine_new_id(time(NULL), client->id);
 	}
-	exit_link_ask(client->link, client->session.request, &client->session.envelope);
+	exit_link_ask(client->link, client->session.request, &client->session.smtp.envelope);
 	return await_link(client);
 }
 
@@ -221,15 +221,15 @@ static int step(struct smarthost_client *client)
 
 	if (client->awaits_link)
 		return STREAM_AGAIN;
-	if (session->state == SUBMISSION_READY)
+	if (session->smtp.state == SMTP_READY)
 		end_transaction(client);
-	if (session->output != NULL) {
-		client->output = text_bytes(session->output);
-		session->output = NULL;
+	if (session->smtp.output != NULL) {
+		client->output = text_bytes(session->smtp.output);
+		session->smtp.output = NULL;
 	}
 	if (client->output.length > 0)
 		return stream_write(client->stream, &client->output);
-	if (session->state == SUBMISSION_CLOSED)
+	if (session->smtp.state == SMTP_CLOSED)
 		return STREAM_FAILED;
 	if (session->request == SUBMIT_START_TLS)
 		return step_handshake(client);

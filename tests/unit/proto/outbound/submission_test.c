@@ -21,10 +21,10 @@ static const char *feed(const char *text)
 	struct bytes input = text_bytes(text);
 	uint8_t data[1024];
 
-	session.output = NULL;
+	session.smtp.output = NULL;
 	submission_feed(&session, (struct submission_rules){&settings, &password}, &input, data);
 	assert_int_equal(input.length, 0);
-	return session.output != NULL ? session.output : "";
+	return session.smtp.output != NULL ? session.smtp.output : "";
 }
 
 #define assert_reply(text, start) assert_memory_equal(feed(text), start, strlen(start))
@@ -34,7 +34,7 @@ static const char *answer(unsigned code)
 	struct reason reason = text_reason("said so");
 
 	submission_answer(&session, code, "ana", &reason);
-	return session.output;
+	return session.smtp.output;
 }
 
 static void start(void)
@@ -79,7 +79,7 @@ static void the_login_is_offered_and_taken_only_inside_tls(void **state)
 	(void)state;
 	start();
 	assert_null(strstr(feed("EHLO a\r\n"), "AUTH"));
-	assert_non_null(strstr(session.output, "250-STARTTLS\r\n"));
+	assert_non_null(strstr(session.smtp.output, "250-STARTTLS\r\n"));
 	assert_reply("AUTH PLAIN " RIGHT_LOGIN "\r\n", "451");
 	assert_int_equal(session.attempt, LOGIN_FAILED);
 	assert_reply("STARTTLS\r\nAUTH PLAIN " RIGHT_LOGIN "\r\n", "220");
@@ -130,7 +130,7 @@ static void a_stranger_has_few_lines_and_the_server_few_errors(void **state)
 	for (unsigned i = 0; i < LINES_BEFORE_LOGIN_MAX; i++)
 		assert_reply("NOOP\r\n", "250");
 	assert_reply("NOOP\r\n", "421");
-	assert_int_equal(session.state, SUBMISSION_CLOSED);
+	assert_int_equal(session.smtp.state, SMTP_CLOSED);
 
 	start_logged_in();
 	for (unsigned i = 0; i < SESSION_ERRORS_MAX; i++) {
@@ -159,7 +159,7 @@ static void only_own_senders_and_the_null_sender_stay(void **state)
 	for (size_t i = 0; i < sizeof senders / sizeof *senders; i++) {
 		snprintf(line, sizeof line, "MAIL FROM:<%s>\r\n", senders[i][0]);
 		assert_reply(line, "250");
-		assert_string_equal(session.envelope.sender, senders[i][1]);
+		assert_string_equal(session.smtp.envelope.sender, senders[i][1]);
 		assert_reply(i % 2 == 0 ? "RSET\r\n" : "EHLO a\r\n", "250");
 	}
 	settings.domain_count = 0;
@@ -191,10 +191,10 @@ static void a_transaction_follows_the_exits_answers(void **state)
 	feed(".\r\n");
 	assert_int_equal(session.request, SUBMIT_END);
 	assert_string_equal(answer(250), "250 2.0.0 Exit ana: said so\r\n");
-	assert_true(session.state == SUBMISSION_READY && session.recipient_count == 0);
-	assert_false(session.envelope.is_8bit);
+	assert_true(session.smtp.state == SMTP_READY && session.smtp.recipient_count == 0);
+	assert_false(session.smtp.envelope.is_8bit);
 	assert_reply("QUIT\r\n", "221");
-	assert_int_equal(session.state, SUBMISSION_CLOSED);
+	assert_int_equal(session.smtp.state, SMTP_CLOSED);
 }
 
 UNIT_MAIN(T(a_password_is_one_long_printable_word), T(the_login_is_offered_and_taken_only_inside_tls),

@@ -20,14 +20,14 @@ static const char *talk(const char *text, enum answer answer)
 	size_t length = 0;
 
 	codes[0] = '\0';
-	while (input.length > 0 && session.state != RELAY_CLOSED) {
+	while (input.length > 0 && session.smtp.state != SMTP_CLOSED) {
 		relay_session_feed(&session, &settings, &input, data);
 		if (session.request != REQUEST_NONE)
 			relay_session_answer(&session, session.request == REQUEST_SPOOL ? ANSWER_OK : answer);
-		if (session.output != NULL)
+		if (session.smtp.output != NULL)
 			length += (size_t)snprintf(
-			        codes + length, sizeof codes - length, "%.3s ", session.output);
-		session.output = NULL;
+			        codes + length, sizeof codes - length, "%.3s ", session.smtp.output);
+		session.smtp.output = NULL;
 	}
 	return codes;
 }
@@ -35,7 +35,7 @@ static const char *talk(const char *text, enum answer answer)
 static void start(const char *ehlo)
 {
 	relay_session_init(&session);
-	session.output = NULL;
+	session.smtp.output = NULL;
 	assert_string_equal(talk(ehlo, ANSWER_OK), "250 ");
 }
 
@@ -66,17 +66,17 @@ static void a_transaction_has_at_most_100_recipients(void **state)
 /* SPEC 9.3 */
 static void xforward_holds_for_one_transaction(void **state)
 {
-	const struct origin *origin = &session.envelope.origin;
+	const struct origin *origin = &session.smtp.envelope.origin;
 
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(session.envelope.relay_helo, "ana.test");
+	assert_string_equal(session.smtp.envelope.relay_helo, "ana.test");
 	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test SOURCE=LIVE PROTO=ESMTPS\r\nMAIL FROM:<> "
 	     "BODY=8BITMIME\r\n",
 	        ANSWER_OK);
 	assert_string_equal(address_text(&origin->address).text, "192.0.2.1");
 	assert_string_equal(origin->helo, "a-b.test");
-	assert_true(session.envelope.is_8bit && origin->is_live && origin->has_used_tls);
+	assert_true(session.smtp.envelope.is_8bit && origin->is_live && origin->has_used_tls);
 	talk("RSET\r\n", ANSWER_OK);
 	assert_int_equal(origin->address.length, 0);
 	assert_string_equal(origin->helo, "");
@@ -97,10 +97,10 @@ static const char *quote(const char *text)
 {
 	struct bytes command = text_bytes("RCPT TO:<a@luz.test>\r\n");
 
-	session.output = NULL;
+	session.smtp.output = NULL;
 	relay_session_feed(&session, &settings, &command, NULL);
 	relay_session_quote(&session, text);
-	return session.output;
+	return session.smtp.output;
 }
 
 /* SPEC 9.6 */
@@ -115,7 +115,7 @@ static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state
 	assert_string_equal(quote("421 4.7.0 Too many"), "451 4.7.0 Too many\r\n");
 	snprintf(long_reply, sizeof long_reply, "450 %900s", "x");
 	assert_string_equal(quote(long_reply) + QUOTED_REPLY_SIZE - sizeof "\r\n", "\r\n");
-	assert_int_equal(session.state, RELAY_HAS_SENDER);
+	assert_int_equal(session.smtp.state, SMTP_HAS_SENDER);
 }
 
 /* SPEC 11.4 */
@@ -156,7 +156,8 @@ static void a_command_out_of_order_or_malformed_is_deferred(void **state)
 	assert_string_equal(talk("RCPT TO:<a@luz.test>\r\nMAIL FROM:a\r\n", ANSWER_OK), "451 451 ");
 	assert_string_equal(
 	        talk("MAIL FROM:<> SIZE=1209 SMTPUTF8\r\nMAIL FROM:<>\r\n", ANSWER_OK), "250 451 ");
-	assert_true(session.envelope.size == 1209 && session.envelope.is_utf8 && !session.envelope.is_8bit);
+	assert_true(session.smtp.envelope.size == 1209 && session.smtp.envelope.is_utf8 &&
+	            !session.smtp.envelope.is_8bit);
 	assert_string_equal(talk("RCPT TO:a\r\nRCPT TO:<a>\r\n", ANSWER_OK), "451 451 ");
 }
 
@@ -165,10 +166,10 @@ static void an_unavailable_attribute_replaces_the_earlier_one(void **state)
 	(void)state;
 	start("EHLO ana.test\r\n");
 	talk("XFORWARD ADDR=IPv6:2001:db8::1 HELO=a+zz+4\r\n", ANSWER_OK);
-	assert_string_equal(session.envelope.origin.helo, "a+zz+4");
+	assert_string_equal(session.smtp.envelope.origin.helo, "a+zz+4");
 	talk("XFORWARD ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n", ANSWER_OK);
-	assert_int_equal(session.envelope.origin.address.length, 0);
-	assert_string_equal(session.envelope.origin.helo, "");
+	assert_int_equal(session.smtp.envelope.origin.address.length, 0);
+	assert_string_equal(session.smtp.envelope.origin.helo, "");
 }
 
 UNIT_MAIN(T(each_claimed_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
