@@ -74,5 +74,10 @@ const char *i18n_directory(void)
 
 const char *translate(const char *message)
 {
-	return message[0] != '\0' ? net_option_add(gettext(message), message) : message;
+	return message[0] != '\0' ? net_option_add(gettext(message)) : message;
+}
+
+const char *translate_plural(const char *singular, const char *plural, unsigned long count)
+{
+	return net_option_add(dngettext(TEXT_DOMAIN, singular, plural, count));
 }

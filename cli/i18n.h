@@ -13,6 +13,10 @@
 /* Translates a string literal. */
 #define _(message) translate(message)
 
+/* Plural messages need the same --net handling as the others. */
+#undef ngettext
+#define ngettext(singular, plural, count) translate_plural(singular, plural, count)
+
 /* Marks a string literal in a static table for extraction. Pass it to translate() when it is shown. */
 #define N_(message) message
 
@@ -34,3 +38,7 @@ const char *i18n_directory(void);
  * the result have --net if they need it (net_option.h).
  */
 const char *translate(const char *message) __attribute__((format_arg(1)));
+
+/* Like translate(), but picks the plural form for `count`. */
+const char *translate_plural(const char *singular, const char *plural, unsigned long count)
+        __attribute__((format_arg(1), format_arg(2)));

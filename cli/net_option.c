@@ -10,6 +10,7 @@
 #include "store/paths.h"
 
 #define PROGRAM "meshctl"
+#define REMOTE_MARKER "{remote}"
 
 /* Global, as the language is. */
 static struct {
@@ -28,20 +29,6 @@ void net_option_set(const char *net, is_command_fn *is_command)
 const char *net_option_command(void)
 {
 	return option.command[0] != '\0' ? option.command : PROGRAM;
-}
-
-static bool is_for_another_machine(const char *line)
-{
-	static const char *const phrases[] = {"ask ", "Ask ", "{ask}", "There,", "there:", "prints there",
-	        "other machine", "on a server", "on the publisher", "friend's server", "On each", "That one"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(phrases); i++) {
-		const char *found = strstr(line, phrases[i]);
-
-		if (found != NULL && found < line + strcspn(line, "\n"))
-			return true;
-	}
-	return false;
 }
 
 /* Tests whether `text` begins with "meshctl" and the first word of a command. */
@@ -67,20 +54,20 @@ static const char *keep(char *text)
 	return text;
 }
 
-const char *net_option_add(const char *text, const char *english)
+const char *net_option_add(const char *text)
 {
 	struct buffer out = {.max = SIZE_MAX};
 	size_t length;
 
-	if (option.command[0] == '\0' || strstr(text, PROGRAM " ") == NULL)
+	if (strstr(text, PROGRAM) == NULL)
 		return text;
 	while (*text != '\0') {
-		if (begins_command(text) && !is_for_another_machine(english)) {
+		if (strncmp(text, REMOTE_MARKER PROGRAM, strlen(REMOTE_MARKER PROGRAM)) == 0) {
+			text += strlen(REMOTE_MARKER);
+		} else if (option.command[0] != '\0' && begins_command(text)) {
 			buffer_append_texts(&out, option.command);
 			text += strlen(PROGRAM);
 		}
-		if (*text == '\n' && strchr(english, '\n') != NULL)
-			english = strchr(english, '\n') + 1;
 		buffer_append(&out, text++, 1);
 	}
 	return keep((char *)buffer_take_text(&out, &length));

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * On a server that is in several nets, meshctl refuses a command without --net. So there the commands in our
- * messages get that option when they are translated (i18n.h), and no message has to know of it.
+ * On a machine with several networks, meshctl requires --net. To keep the commands in our messages runnable,
+ * translate() (i18n.h) inserts that option into each of them.
  *
- * A command for another machine stays as it is, since the net may have another name there. A line of an
- * English message is for another machine if it has one of the phrases in net_option.c, such as "ask".
+ * A command meant for another machine must not get the option, because the network may have a different name
+ * there. Write such a command as "{remote}meshctl COMMAND", in translations too. The marker is never printed.
  * translate() in cli/scripts/lib.sh does the same for the scripts.
  */
 #pragma once
@@ -23,8 +23,7 @@ void net_option_set(const char *net, is_command_fn *is_command);
 const char *net_option_command(void);
 
 /*
- * Returns `text` with the option after each "meshctl" that begins a command for this machine. `english` is
- * the message of which `text` is a translation, line by line; with "", all commands are for this machine. The
- * result is `text` itself, or lasts until the process ends.
+ * Returns `text` with --net added to local commands and the {remote} markers removed. Apply it only once: a
+ * second pass would treat remote commands as local. The result is `text` itself or is valid until exit.
  */
-const char *net_option_add(const char *text, const char *english);
+const char *net_option_add(const char *text);

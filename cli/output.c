@@ -176,8 +176,9 @@ __attribute__((format(printf, 3, 0))) static enum exit_status report(
 	char *text;
 
 	MEMORY(vasprintf(&text, format, arguments) >= 0);
-	if (strncmp(remedy, "meshctl ", strlen("meshctl ")) == 0) /* a bare command is not translated */
-		remedy = net_option_add(remedy, "");
+	/* A bare command has not been through translate(), so it may still need --net. */
+	if (strncmp(remedy, "meshctl ", strlen("meshctl ")) == 0 && strchr(remedy, '\n') == NULL)
+		remedy = net_option_add(remedy);
 	if (output.error == ERROR_NONE) {
 		output.error = code;
 		output.text = json_string(text);

@@ -321,7 +321,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	if (field_flag(field_object(finding, "member"), "is_self") &&
 	        strncmp(text.remedy, "meshctl ", strlen("meshctl ")) == 0) {
 		/* After an empty {ask}, the command is for this machine. */
-		char *for_us = strdup(net_option_add(text.remedy, ""));
+		char *for_us = strdup(net_option_add(text.remedy));
 
 		MEMORY(for_us != NULL);
 		free(text.remedy);

@@ -65,7 +65,7 @@ translate() (
 	IFS=$tab format=''
 	for piece in $1; do format=$format$piece; done
 	shift
-	english=$format language=${MESHD_LANGUAGE:-${LANG:-C}}
+	language=${MESHD_LANGUAGE:-${LANG:-C}}
 	case $language in
 	en* | C | C.* | POSIX) ;;
 	*)
@@ -74,10 +74,13 @@ translate() (
 			gettext --domain=meshd -- "$format" 2>/dev/null) && format=$translated
 		;;
 	esac
-	# Commands for this machine get --net; cli/net_option.h has the rule.
-	case ${meshctl:-meshctl}:$english in
-	meshctl:* | *[Aa]sk\ * | *There,* | *:*--net*) ;;
-	*) format=$(printf '%s' "$format" | sed "s/\([:;&] \)meshctl /\1$meshctl /g") ;;
+	# Add --net to every command that is not marked {remote}; see cli/net_option.h.
+	case $format in
+	*meshctl*)
+		format=$(printf '%s.' "$format" | sed "s/{remote}meshctl/{remote}/g
+			s/meshctl \([a-z%]\)/${meshctl:-meshctl} \1/g; s/{remote}/meshctl/g")
+		format=${format%.} # the dot preserved any trailing newlines
+		;;
 	esac
 	# shellcheck disable=SC2059 # the format is a literal of ours, or its translation
 	printf -- "$format\n" "$@"

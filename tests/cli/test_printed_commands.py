@@ -123,7 +123,7 @@ def refusals(server, key_line_of):
 
 
 def test_each_command_in_a_message_is_accepted(refusals):
-    texts = [re.sub(r"\{(if \w+|ask)\}", "", text) for text in catalogue_texts()]
+    texts = [re.sub(r"\{(if \w+|ask|remote)\}", "", text) for text in catalogue_texts()]
     texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
     assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens()])) == {}
 

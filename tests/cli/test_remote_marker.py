@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The {remote} marker, which keeps --net out of commands meant for another machine (cli/net_option.h)."""
+
+import ast
+import re
+
+import pytest
+
+from tests.support import sandbox
+from tests.support.build import SOURCE
+
+MARKER = "{remote}"
+
+
+def catalog_entries():
+    """Yields all forms of each message: the English first, then the translations."""
+    for path in (SOURCE / "po").glob("*.po"):
+        for entry in sandbox.read(path).split("\n\n"):
+            forms = re.findall(r'^msg(?:id|str)\S* ((?:".*"\n)+)', entry + "\n", re.M)
+            yield ["".join(map(ast.literal_eval, form.splitlines())) for form in forms]
+
+
+def test_translations_mark_the_same_commands():
+    for forms in catalog_entries():
+        marked = [sorted(re.findall(r"\{remote\}meshctl [a-z-]*", form)) for form in forms]
+        assert all(commands == marked[0] for commands in marked), forms
+
+
+def test_marker_always_precedes_meshctl():
+    """Anywhere else, it would be printed."""
+    for forms in catalog_entries():
+        assert not any(re.search(r"\{remot\w*\}", form.replace(MARKER + "meshctl", "")) for form in forms)
+
+
+def test_marker_is_not_used_in_messages_that_meshd_prints():
+    assert not [path for path in (SOURCE / "store").rglob("*.c") if MARKER in sandbox.read(path)]
+
+
+def test_marker_is_absent_from_golden_screens_json_alerts_and_pages():
+    paths = [*(SOURCE / "tests/cli/screens").rglob("*.*"), *(SOURCE / "tests/web").rglob("*.html")]
+    assert {".txt", ".json", ".html"} <= {path.suffix for path in paths}
+    assert not [path for path in paths if MARKER in sandbox.read(path)]
+
+
+@pytest.fixture(params=["meshctl", "meshctl --net libre"])
+def local(request, server):
+    """The prefix of a local command, on a machine with one network and with two."""
+    if "--net" in request.param:
+        server.ok("--net=other", "init", "--yes", "--name=luz", "--vpn-address=10.67.0.1", "--public-address=")
+    return request.param
+
+
+def test_scripts_add_net_to_unmarked_commands_only(server, local):
+    message = "Ask there:\n  meshctl check; {remote}meshctl why\nmeshctl --net x undo %s\n"
+    server.stub_script("undo.sh", f'. "$share/lib.sh"\ninfo "{message}" "meshctl key"\n')
+    expected = f"Ask there:\n  {local} check; meshctl why\nmeshctl --net x undo meshctl key\n\n"
+    assert server.ok("--net=libre", "undo") == expected
