@@ -171,7 +171,7 @@ const struct command command_table[] = {
 			"  relay   accept and queue mail for friends\n"
 			"  exit    relay, and send friends' own mail: to 200 recipients a day, or LIMIT\n"
 			"  outbound  send your mail through friends: all who offer it, or NAME...\n"
-			"  dns     publish the pool zone from this machine's name server\n"
+			"  publisher  publish the pool zone from this machine's name server\n"
 			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
 			"  web     serve the status page and the metrics at 127.0.0.1\n"
 			"  mx-key  change the TLS key that senders see at port 25\n"

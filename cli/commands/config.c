@@ -202,7 +202,7 @@ static void print_next_step(const char *setting)
 {
 	static const struct {
 		const char *setting, *part;
-	} parts[] = {{"relay", "relay"}, {"outbound_limit", "exit"}, {"publish", "dns"}};
+	} parts[] = {{"relay", "relay"}, {"outbound_limit", "exit"}, {"publish", "publisher"}};
 
 	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
 		if (strcmp(setting, parts[i].setting) == 0)

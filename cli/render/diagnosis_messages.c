@@ -387,14 +387,14 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("{parent} has no NS records for {pool} yet. Until it has, don't use a name in "
                            "{pool} as an MX. The mail would bounce."),
                 .remedy = N_("check that your friends have the same name in meshd.conf. If so, on a server "
-                             "that publishes it: meshctl setup dns"),
+                             "that publishes it: meshctl setup publisher"),
         },
         {
                 .code = "pool_down",
                 .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
                 .text = N_("Mail for the whole community stays queued at the senders."),
                 .quote = N_("The error was:"),
-                .remedy = N_("{ask}meshctl setup dns\nIf the name servers of {parent} don't answer either, "
+                .remedy = N_("{ask}meshctl setup publisher\nIf the name servers of {parent} don't answer either, "
                              "tell the friend who has that domain."),
                 .unknown_member = N_("the friends who publish the zone"),
         },

@@ -51,7 +51,7 @@ static const struct code_text step_texts[] = {
         {"wait-to-add-ns", N_("Don't add the NS record of this server yet. The other name servers and the "
                               "resolvers first have to learn its key. Type this command again in %s.")},
         {"add-ns", N_("A name server can now be added to %s. For its records, type on the publisher: meshctl "
-                      "setup dns")},
+                      "setup publisher")},
         {"wait-to-remove-ds",
                 N_("Resolvers may still ask a former name server. Keep it running, keep its DS "
                    "record, and type this command again in %s. Was it stolen? Then delete its DS "

@@ -141,7 +141,7 @@ static void print_static_mx(FILE *out, const json_t *view, const json_t *domain)
 	else if (!field_flag(mx, "is_pool_ready"))
 		fprintf(out,
 		        _("  %s is not ready yet. Two relays publish it, and type there:\n  meshctl setup "
-		          "dns\n"),
+		          "publisher\n"),
 		        pool);
 	else
 		fprintf(out,

@@ -442,13 +442,13 @@ const struct message_template warning_templates[] = {
         {
                 .code = "own_ns_not_set_up",
                 .text = N_("{pool} has no NS record for your name server yet."),
-                .remedy = "meshctl setup dns",
+                .remedy = "meshctl setup publisher",
         },
         {
                 .code = "own_ns_frozen",
                 .text = N_("You no longer publish {pool}, but senders still ask your name server {host}. Its "
                            "copy of the zone is getting old."),
-                .remedy = N_("ask a friend who runs a relay to type: meshctl setup dns\nYours is the only "
+                .remedy = N_("ask a friend who runs a relay to type: meshctl setup publisher\nYours is the only "
                              "name server that answers. Keep it and its NS record until another does."),
                 .removal = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
                               "NS {host}."),
@@ -472,7 +472,7 @@ const struct message_template warning_templates[] = {
                 .code = "single_name_server",
                 .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
                            "everybody's mail is deferred, and bounces after some days."),
-                .remedy = N_("ask {member} to type: meshctl setup dns"),
+                .remedy = N_("ask {member} to type: meshctl setup publisher"),
                 .unknown_member = N_("a friend who runs a relay"),
         },
         {
@@ -484,7 +484,7 @@ const struct message_template warning_templates[] = {
                 .code = "own_ns_down",
                 .text = N_("Your name server doesn't answer."),
                 .quote = N_("The error was:"),
-                .remedy = N_("meshctl setup dns\nIf that doesn't help, let port 53 through at your firewall "
+                .remedy = N_("meshctl setup publisher\nIf that doesn't help, let port 53 through at your firewall "
                              "and your router, for UDP and TCP."),
         },
         {

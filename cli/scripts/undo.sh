@@ -169,9 +169,18 @@ list_parts() {
 	done
 }
 
+# part_name JOURNAL: prints the part's name on the command line. Journals keep their names from version 1.1.
+part_name() {
+	case $1 in
+	dns) echo publisher ;;
+	smarthost) echo outbound ;;
+	*) echo "$1" ;;
+	esac
+}
+
 revert_part() {
 	case $1 in */* | .*) die "There is no part %s." "$1" ;; esac
-	[ -e "$journal_dir/$1" ] || die "There is nothing to undo for %s." "$1"
+	[ -e "$journal_dir/$1" ] || die "There is nothing to undo for %s." "$(part_name "$1")"
 
 	entries=$(tac "$journal_dir/$1")
 	services=$(awk -F "$tab" '$1 == "restart" && !seen[$2]++ { print $2 }' "$journal_dir/$1")
@@ -183,7 +192,7 @@ revert_part() {
 			info "Restart %s yourself, please." "$service"
 	done
 	rm "$journal_dir/$1"
-	info "%s: the settings are as they were before." "$1"
+	info "%s: the settings are as they were before." "$(part_name "$1")"
 }
 
 # --- The VPN ---
@@ -216,6 +225,7 @@ is_selected() {
 }
 
 parts=${1:-$(list_parts)}
+[ "$parts" != publisher ] || parts=dns # see part_name
 vpns=''
 case ${1:-} in '' | vpn) vpns=$(list_managed_vpns) ;; esac
 [ "$parts" != vpn ] || [ -e "$journal_dir/vpn" ] || parts=''

@@ -35,7 +35,7 @@ run() { script=$1; shift; . "$share/$script"; }
 """
 SCRIPTS = {
     "setting": "run lib.sh; ensure_setting relay yes",
-    "undo_line": "run undo.sh dns",
+    "undo_line": "run undo.sh publisher",
     "undo_smarthost": "run undo.sh smarthost",
     "tinc_peer": "run vpn.sh add-peer fd00::2 KEY 192.0.2.3",
     "wireguard_peer": "vpn=wireguard; run vpn.sh add-peer fd00::2 two",

@@ -39,8 +39,8 @@ def test_the_setting_holds_for_help_and_usage_errors(server, command):
 
 
 def test_a_setup_script_keeps_the_language_of_meshctl(server):
-    server.stub_script("setup/dns.sh", 'info "Nothing is missing."\n')
-    script = server.ok("setup", "dns", "--print", lang=SPANISH)
+    server.stub_script("setup/publisher.sh", 'info "Nothing is missing."\n')
+    script = server.ok("setup", "publisher", "--print", lang=SPANISH)
     done = subprocess.run(
         ["sh", "-s", "--", "--dry-run"], input=script, capture_output=True, encoding="utf-8"
     )

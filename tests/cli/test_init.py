@@ -154,7 +154,7 @@ def test_init_writes_nothing_after_an_invalid_option(blank, options, message):
     assert not (blank.prefix / "etc").exists()
 
 
-@pytest.mark.parametrize("command", ["status", "key", "domain add luz.example", "setup dns", "doctor"])
+@pytest.mark.parametrize("command", ["status", "key", "domain add luz.example", "setup publisher", "doctor"])
 def test_other_commands_point_to_init(blank, command):
     assert "meshctl init" in blank.fails(*command.split(), status=3 if command in ("status", "doctor") else 1)
 

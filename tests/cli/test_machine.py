@@ -13,9 +13,11 @@ POOL = "mx.libre.example"
 
 def variables(server, *names):
     """Returns the values that a script gets, which are the same whether it is run or printed."""
-    for script in ("undo.sh", "setup/dns.sh"):
+    for script in ("undo.sh", "setup/publisher.sh"):
         server.stub_script(script, "".join(f'echo "${{{name}?}}"\n' for name in names))
-    printed = sandbox.run("sh", "-s", "--", "--dry-run", input=server.ok("setup", "dns", "--print")).stdout
+    printed = sandbox.run(
+        "sh", "-s", "--", "--dry-run", input=server.ok("setup", "publisher", "--print")
+    ).stdout
     assert server.ok("undo") == printed
     return printed.splitlines()
 
@@ -152,7 +154,7 @@ def test_setup_passes_the_place_of_a_home_to_its_script(server):
     assert "a home is: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
     assert server.json("setup home --dry-run new") == {"part": "home", "is_complete": False}
     assert server.json("setup home --dry-run") == {"part": "home", "is_complete": True}
-    for words in ("dns mail.lan", "home --print mail.lan", "home --dry-run --yes"):
+    for words in ("publisher mail.lan", "home --print mail.lan", "home --dry-run --yes"):
         server.refuses("setup", *words.split())
     assert "none of the parts: home, relay, exit, outbound," in " ".join(
         server.refuses("undo", "all").split()

@@ -37,8 +37,8 @@ def test_marker_is_not_used_in_messages_that_meshd_prints():
 
 
 def test_marker_is_absent_from_golden_screens_json_alerts_and_pages():
-    paths = [*(SOURCE / "tests/cli/screens").rglob("*.*"), *(SOURCE / "tests/web").rglob("*.html")]
-    assert {".txt", ".json", ".html"} <= {path.suffix for path in paths}
+    paths = [*(SOURCE / "tests/cli/screens").rglob("*.*"), *(SOURCE / "tests/web").glob("*.txt")]
+    assert {"page.txt", "session.txt"} <= {path.name for path in paths}
     assert not [path for path in paths if MARKER in sandbox.read(path)]
 
 
@@ -46,7 +46,9 @@ def test_marker_is_absent_from_golden_screens_json_alerts_and_pages():
 def local(request, server):
     """The prefix of a local command, on a machine with one network and with two."""
     if "--net" in request.param:
-        server.ok("--net=other", "init", "--yes", "--name=luz", "--vpn-address=10.67.0.1", "--public-address=")
+        server.ok(
+            "--net=other", "init", "--yes", "--name=luz", "--vpn-address=10.67.0.1", "--public-address="
+        )
     return request.param
 
 

@@ -339,7 +339,7 @@ def test_with_several_nets_each_command_for_this_machine_names_the_net(server, r
     assert commands("messages_on_hold") == ["meshctl queue"]
     assert commands("messages_on_hold", member={"is_self": True}) == ["meshctl --net libre queue"]
     assert "meshctl --net libre friend list" in server.run("--net", "libre", "friend", "deny", "x")[1]
-    script = 'info "Type: meshctl check; meshctl why"; info "Ask ana to type: meshctl check"'
+    script = 'info "Type: meshctl check; meshctl why"; info "Ask ana to type: {remote}meshctl check"'
     server.stub_script("undo.sh", f'id() {{ echo 0; }}; . "$share/lib.sh"; {script}')
     assert server.ok("--net", "libre", "undo").splitlines() == [
         "Type: meshctl --net libre check; meshctl --net libre why",

@@ -22,16 +22,16 @@ def pass_for_root(server):
 
 def test_setup_prints_a_script_with_the_settings(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
-    server.stub_script("setup/dns.sh", 'cat\necho "$net|$name|$vpn_address|$pools|$etc"\n')
+    server.stub_script("setup/publisher.sh", 'cat\necho "$net|$name|$vpn_address|$pools|$etc"\n')
     assert (
-        run_script(server.ok("setup", "dns", "--print"))
+        run_script(server.ok("setup", "publisher", "--print"))
         == f"libre|luz|10.66.0.21|mx.libre.example|{server.etc}\n"
     )
 
 
 def test_a_truncated_script_does_nothing(server):
-    server.stub_script("setup/dns.sh", "echo first\necho second\n")
-    script = server.ok("setup", "dns", "--print")
+    server.stub_script("setup/publisher.sh", "echo first\necho second\n")
+    script = server.ok("setup", "publisher", "--print")
     assert run_script(script[: script.index("echo second")]) == ""
 
 
@@ -56,7 +56,7 @@ def test_doctor_and_undo_get_the_settings_and_their_argument(server):
     server.stub_script("doctor.sh", """printf '[{"code": "ntp_off", "steps": "%s"}]' "$net $1 $(cat)" """)
     server.stub_script("undo.sh", 'echo "$net $1"\nexit 1\n')
     assert "libre all null" in server.fails("doctor", status=3)
-    assert server.fails("undo", "dns") == "libre dns\n"
+    assert server.fails("undo", "publisher") == "libre publisher\n"
 
 
 def test_queue_runs_the_relays_driver(server):
@@ -69,25 +69,25 @@ def test_queue_runs_the_relays_driver(server):
 
 @pytest.fixture
 def marker(server):
-    """The file that a stub of `setup dns` plans to create."""
+    """The file that a stub of `setup publisher` plans to create."""
     path = server.prefix / "marker"
     change = f'[ -e {path} ] || ! plan_change "apt-get install x" || touch {path}\n'
-    server.stub_script("setup/dns.sh", change + "meshctl() { :; }\nfinish\n")
+    server.stub_script("setup/publisher.sh", change + "meshctl() { :; }\nfinish\n")
     return path
 
 
 @pytest.mark.parametrize("options, answer", [([], ""), ([], "\n"), ([], "stop\n"), (["--dry-run"], "y\n")])
 def test_setup_shows_its_plan_and_changes_nothing_unasked(server, marker, options, answer):
-    assert "apt-get install x" in server.fails("setup", "dns", *options, stdin=answer)
+    assert "apt-get install x" in server.fails("setup", "publisher", *options, stdin=answer)
     assert not marker.exists()
 
 
 @pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], ""), (["-y"], "")])
 def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answer):
     pass_for_root(server)
-    assert server.ok("setup", "dns", *options, stdin=answer).count("apt-get install x") == 1
+    assert server.ok("setup", "publisher", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
-    assert server.ok("setup", "dns") == "Nothing is missing.\n"
+    assert server.ok("setup", "publisher") == "Nothing is missing.\n"
 
 
 def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):
@@ -164,9 +164,9 @@ def test_the_timer_configures_the_relay_only_after_a_change_or_a_failure(server)
 
 
 def test_a_quote_in_a_setting_stays_inside_its_variable(server):
-    server.stub_script("setup/dns.sh", 'echo "$share"\n')
+    server.stub_script("setup/publisher.sh", 'echo "$share"\n')
     server.share = server.share.rename(server.prefix / "a'b")
-    assert run_script(server.ok("setup", "dns", "--print")) == f"{server.share}\n"
+    assert run_script(server.ok("setup", "publisher", "--print")) == f"{server.share}\n"
 
 
 def test_a_failed_driver_gives_the_only_remedy(server):

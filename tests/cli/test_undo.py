@@ -46,6 +46,19 @@ def test_it_runs_with_the_files_that_a_removed_package_leaves(undo, tmp_path):
     assert done.returncode == 0, done.stderr
 
 
+def test_undo_publisher_replays_the_journal_of_version_1_1(undo, tmp_path):
+    (tmp_path / "zone").touch()
+    (tmp_path / "undo/dns").write_text("file\tzone\n")
+    assert "publisher" in undo.run("publisher").stdout
+    assert not (tmp_path / "zone").exists() and not (tmp_path / "undo/dns").exists()
+
+
+@pytest.mark.parametrize("command", ["setup", "undo"])
+@pytest.mark.parametrize("old, new", [("dns", "publisher"), ("out", "outbound")])
+def test_old_part_name_is_rejected_with_the_new_command(server, command, old, new):
+    assert f"meshctl {command} {new}\n" in server.refuses(command, old)
+
+
 def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):
     edited, created = tmp_path / "edited", tmp_path / "created"
     edited.write_text("first\nnew \\1 $x\nadded\nthe operator's\n\n")

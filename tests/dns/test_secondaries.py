@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""NSD, Knot, BIND and PowerDNS as secondaries of meshd, set up by `meshctl setup dns`.
+"""NSD, Knot, BIND and PowerDNS as secondaries of meshd, set up by `meshctl setup publisher`.
 
 ana, rosa, paz and luz each publish the pool with another of the four. Each machine has a stub resolver at
 port 53, and IPv6 is switched off.
@@ -45,7 +45,7 @@ zone:
 @pytest.fixture(scope="module")
 def c(build):
     community = Community(build, "bridge")
-    community.delegation = {}  # name: the records for the parent zone that its `setup dns` has printed
+    community.delegation = {}  # name: the records for the parent zone that its `setup publisher` has printed
     community.common_records = []  # common_records() of every publisher, once all are delegated
     return community
 
@@ -114,8 +114,8 @@ def has_host(machine, name, *options):
     return any(owner.startswith(f"{name}-") for owner, _, _ in records(machine, *options))
 
 
-def setup_dns(machine):
-    return machine.sh("meshctl setup dns --yes")
+def setup_publisher(machine):
+    return machine.sh("meshctl setup publisher --yes")
 
 
 def has_warning(c, name, code):
@@ -150,7 +150,7 @@ def test_each_secondary_transfers_the_zone(c):
         printed = re.findall(r"^ +(\S+\. (?:NS|A) \S+)$", c.setup_publisher(name, unit), re.M)
         c.delegation[name] = "".join(f"{record}\n" for record in printed)
         wait_until(f"{unit} is in sync", is_in_sync, machine)
-        machine.sh("meshctl setup dns --dry-run")
+        machine.sh("meshctl setup publisher --dry-run")
 
 
 def test_the_printed_records_delegate_the_pool(c):
@@ -168,7 +168,7 @@ def test_the_printed_records_delegate_the_pool(c):
     for machine in c.members.values():
         machine.sh("meshctl check")
         wait_until("the wildcard has the publisher's address", has_own_address, machine)
-        output = setup_dns(machine)
+        output = setup_publisher(machine)
         assert f"{machine.public}   good: this server" in output and "wrong" not in output
     wait_until("all zones are equal", are_equal, interval=1)
 
@@ -333,9 +333,9 @@ def test_a_publisher_is_restored_from_its_backup(c):
     install_powerdns(luz)
     luz.sh(f"tar -C / -xpf /var/home/copy && systemctl enable --now {MESHD}")
     advice = luz.sh("meshctl doctor", check=False)
-    assert "meshctl setup relay" in advice and "meshctl setup dns" in advice
+    assert "meshctl setup relay" in advice and "meshctl setup publisher" in advice
     luz.sh("meshctl setup relay --yes")
-    setup_dns(luz)
+    setup_publisher(luz)
     wait_until("luz's zone is as before", is_restored, c, luz)
 
 
@@ -344,7 +344,7 @@ def test_two_pools_have_the_same_content(c):
     original, printed = c.zones[parent], []
     for machine in c.members.values():
         machine.sh(f"echo pool {second} >>{CONF}")
-        printed += re.findall(rf"^ +(\S*{second}\. (?:NS|A) \S+)$", setup_dns(machine), re.M)
+        printed += re.findall(rf"^ +(\S*{second}\. (?:NS|A) \S+)$", setup_publisher(machine), re.M)
     c.set_zone(parent, original + "\n".join(printed))
 
     def content(machine, zone):
@@ -375,13 +375,13 @@ def test_a_silent_name_server_is_a_warning_until_the_doctors_remedy(c):
     c["paz"].sh("kill -STOP $(cat /run/named.pid)")
     c["ana"].sh("meshctl check")
     wait_until("ana is warned", has_warning, c, "ana", "ns_faulty/down", interval=1)
-    assert "meshctl setup dns" in c["paz"].sh("meshctl doctor", check=False)
-    setup_dns(c["paz"])
+    assert "meshctl setup publisher" in c["paz"].sh("meshctl doctor", check=False)
+    setup_publisher(c["paz"])
     wait_until("the warning ends", lambda: not has_warning(c, "ana", "ns_faulty/down"), interval=1)
 
 
 def corrected_delegation(advice):
-    """Returns the parent's records that result from following `setup dns` line by line."""
+    """Returns the parent's records that result from following `setup publisher` line by line."""
     corrected = set()
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
         replacement = re.search("Write: (.*)", verdict)
@@ -399,12 +399,12 @@ def test_setup_names_each_mistake_in_the_parent_zone(c):
     servers = (host.rstrip("."), f"NAME.{POOL}.", host, "ns.example.")
     mistakes = "".join(f"{POOL}. NS {server}\n" for server in servers) + f"{host} A 203.0.113.99\n"
     c.set_zone(POOL_PARENT, mistakes + c.delegation["rosa"])
-    advice = setup_dns(c["ana"])
+    advice = setup_publisher(c["ana"])
     assert advice.count("wrong:") == 3 and f"Write: {host} A 203.0.113.11" in advice
     assert "203.0.113.12   good" in advice
 
     c.set_zone(POOL_PARENT, corrected_delegation(advice))
-    assert re.findall(r"^  \S+ NS \S+ +\S+ +(\w+)", setup_dns(c["ana"]), re.M) == ["good", "good"]
+    assert re.findall(r"^  \S+ NS \S+ +\S+ +(\w+)", setup_publisher(c["ana"]), re.M) == ["good", "good"]
 
 
 def test_one_server_may_hold_the_pool_and_its_parent(c):
@@ -424,7 +424,7 @@ def test_one_server_may_hold_the_pool_and_its_parent(c):
     referral = f"{POOL_PARENT}. NS ns.{POOL_PARENT}.\nns.{POOL_PARENT}. A {paz.public}"
     c.set_zone("example", c.zones["example"] + referral)
     c.registrar.sh("systemctl restart nsd")
-    wait_until("setup sees it", lambda: "hides the delegation" in setup_dns(paz), interval=2)
+    wait_until("setup sees it", lambda: "hides the delegation" in setup_publisher(paz), interval=2)
 
     serve_parent(paz.public)
     hosts = sorted(c.delegation[name].split()[2] for name in ("paz", "luz"))

@@ -267,7 +267,7 @@ class Operator:
             return self._follow_first(addressee, [Finding("why", remedy) for remedy in remedies])
         output = community[addressee].sh(command, check=not command.startswith(("grep", "sed")))
         records = re.findall(r"^  (\S+\. (?:NS|A|AAAA) \S+)$", output, re.M)
-        if records and "setup dns" in command:
+        if records and "setup publisher" in command:
             community.set_zone(POOL_PARENT, community.zones[POOL_PARENT] + "\n".join(records))
         return True
 

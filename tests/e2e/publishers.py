@@ -33,7 +33,7 @@ def create_community(build):
     community = Community(build, "bridge")
     dnssec.sign_world(community)
     community.resolvers = dnssec.Resolvers(community)
-    community.delegation = {}  # name: the NS and glue records that its `setup dns` has printed
+    community.delegation = {}  # name: the NS and glue records that its `setup publisher` has printed
     community.names = []  # KEY16.POOL of the members
     for number, name in enumerate(UNITS, 11):
         community.add_relay(name, number)
@@ -50,7 +50,7 @@ def printed_delegation(output):
 
 
 def set_up(c, name):
-    """Returns the first output of `setup dns` that has records. It has none after a lookup has timed out."""
+    """Runs `setup publisher` until it prints records, which it omits after a lookup times out."""
 
     def with_records():
         output = c.setup_publisher(name, UNITS[name])

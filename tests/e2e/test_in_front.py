@@ -127,7 +127,7 @@ def test_setup_never_removes_another_mta(community):
 
 def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
     paz, provider = community["paz"], community["provider"]
-    assert "meshctl setup relay" in refused(paz, "meshctl setup dns --yes")
+    assert "meshctl setup relay" in refused(paz, "meshctl setup publisher --yes")
     assert "Done." in paz.sh(SETUP)
     assert paz.sh(SETUP) == "Nothing is missing.\n"
     community.setup_publisher("paz", "nsd")

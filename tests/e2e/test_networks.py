@@ -19,7 +19,7 @@ def ana_relays_and_publishes(community):
     community.setup_relay("ana")
     records = community.setup_publisher("ana", "nsd")
     if f"{POOL}. NS" not in records:  # a lookup has timed out
-        records = community.wait_for_output("ana", "meshctl setup dns --yes", f"{POOL}. NS")
+        records = community.wait_for_output("ana", "meshctl setup publisher --yes", f"{POOL}. NS")
     wait_for_pool(community, "ana")
     community.delegate("ana")
     return records

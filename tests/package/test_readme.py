@@ -37,7 +37,7 @@ SUCCESS = {  # by the beginning of a command: what it prints if it has worked
     "meshctl init": "meshd is running",
     "meshctl friend add": "is your friend now",
     "meshctl setup relay": "Done.",
-    "meshctl setup dns": f"answers for {POOL}",
+    "meshctl setup publisher": f"answers for {POOL}",
     "meshctl backup": "secret key",
     "meshctl restore": "is restored",
 }

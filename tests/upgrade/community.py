@@ -66,7 +66,8 @@ class PackagedCommunity(Community):
     def setup_roles(self, name):
         if name in RELAYS:
             self.setup_relay(name)
-            self.setup_publisher(name, "nsd")
+            parts = self[name].sh("meshctl complete -- setup ''").split()
+            self.setup_publisher(name, "nsd", "dns" if "dns" in parts else "publisher")  # "dns" in 1.1
 
     def plain_status(self, name):
         """Returns the JSON of `status` as a script gets it, without the texts for people."""

@@ -228,7 +228,7 @@ def test_the_last_member_upgrades_with_its_relay_in_front(c, traffic, new_packag
     c.wait_until_well()
     traffic.wait()
     for name in RELAYS:
-        c[name].sh("meshctl setup relay --dry-run && meshctl setup dns --dry-run")
+        c[name].sh("meshctl setup relay --dry-run && meshctl setup publisher --dry-run")
 
 
 def test_every_message_is_in_its_mailbox(c, traffic):

@@ -7,7 +7,7 @@ is_slow=yes
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.
 needed_parts() {
 	[ "$relay" = no ] || echo relay
-	[ "$publish" = no ] || echo dns
+	[ "$publish" = no ] || echo publisher
 	[ -z "$vpn" ] || echo vpn
 }
 

@@ -2,12 +2,12 @@
 # shellcheck shell=sh source-path=SCRIPTDIR
 # shellcheck disable=SC2154 # meshctl sets the inputs that lib.sh lists
 #
-# meshctl setup dns: makes this machine's name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
+# meshctl setup publisher: makes this machine's name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
 # zone. meshd is its hidden primary, at 127.0.0.1 port 42; the name server keeps serving if meshd stops.
 # Then checks the delegation in the parent zone, and prints the records that are missing there.
 set -eu
 # shellcheck disable=SC2034 # for journal, in lib.sh
-part=dns
+part=dns # the journal keeps its name from version 1.1
 
 # --- The name server's configuration ---
 
@@ -324,7 +324,7 @@ diagnose_ns_record() {
 		;;
 	no-answer:*:-:*) info "wrong: the glue record is missing. Add it" ;;
 	no-answer:*) info "no answer from here: %s. Ask who runs that server" "$(explain "$5")" ;;
-	*:unsigned) info "wrong: its zone is not from meshd. There, type: meshctl setup dns" ;;
+	*:unsigned) info "wrong: its zone is not from meshd. There, type: meshctl setup publisher" ;;
 	*) info "good" ;;
 	esac
 }
