@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Prometheus alerting rules for meshd. monitoring.md shows how to load them.
+# Prometheus alerting rules for meshd. how-to/monitoring.md shows how to load them.
 # critical: mail is deferred or at risk now. warning: it can wait until the morning.
 groups:
 - name: meshd

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * meshd's state in Prometheus' text exposition format, version 0.0.4. Never translated.
- * doc/monitoring.md lists the metrics; doc/alerts.yml and doc/grafana.json use them.
+ * doc/how-to/monitoring.md lists the metrics; doc/alerts.yml and doc/grafana.json use them.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # correomesh beside a mail suite such as mailcow or docker-mailserver. Give this file a directory of its own,
-# so that the relay goes on while the suite is down. doc/image.md has the steps.
+# so that the relay goes on while the suite is down. doc/how-to/container.md has the steps.
 services:
   correomesh:
     image: localhost/correomesh

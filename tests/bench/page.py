@@ -27,14 +27,14 @@ _SUMMARIES = {
         "A message from a sender with STARTTLS costs {cpu_starttls_postfix} times the CPU time that it costs "
         "with a plain Postfix relay. A relay with 96 open sessions needs {memory} MiB. An idle mail server "
         "with four relays writes {home_writes} MB a day to its disk. "
-        "[doc/performance.md](doc/performance.md) has the measurements.",
+        "[doc/reference/performance.md](doc/reference/performance.md) has the measurements.",
         ",.",
     ),
     "README.es.md": (
         "Un mensaje de un remitente con STARTTLS cuesta {cpu_starttls_postfix} veces el tiempo de CPU que "
         "cuesta con un relay Postfix común. Un relay con 96 sesiones abiertas necesita {memory} MiB. Un "
         "servidor de correo en reposo, con cuatro relays, escribe {home_writes} MB al día en su disco. "
-        "[doc/performance.md](doc/performance.md) tiene las mediciones (en inglés).",
+        "[doc/reference/performance.md](doc/reference/performance.md) tiene las mediciones (en inglés).",
         ".,",
     ),
 }
@@ -107,7 +107,7 @@ def documents(results):
     if by_key:
         blocks["comparison"] = report.table(by_key[key] for key in COMPARISON if key in by_key)
         blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
-    page = SOURCE / "doc/performance.md"
+    page = SOURCE / "doc/reference/performance.md"
     texts = {page: _fill(page, blocks), page.with_suffix(".svg"): plot.draw(by_key)}
 
     for name, (summary, separators) in _SUMMARIES.items():

@@ -93,7 +93,7 @@ def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
 
 
 def test_the_documented_push_command_delivers_that_alert(community):
-    command = documented("monitoring.md", "meshctl config set alert_command")
+    command = documented("how-to/monitoring.md", "meshctl config set alert_command")
     with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
         service.settimeout(SECONDS)
         community.type("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
@@ -124,4 +124,4 @@ def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):
         ["Enter passphrase", "Confirm"],
         "saved",
     )
-    run(documented("outage.md", "sudo sh -c"), ["Enter passphrase"], "is a backup of this server")
+    run(documented("how-to/outage.md", "sudo sh -c"), ["Enter passphrase"], "is a backup of this server")

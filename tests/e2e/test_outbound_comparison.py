@@ -2,7 +2,7 @@
 """A home sends the same messages directly and then through an exit, and the outcomes are compared.
 
 An outcome says who got the message, which of SPF, DKIM and DMARC passed, who got a bounce, and whether the
-message is still queued. Every difference in differences() must be listed in doc/sending.md.
+message is still queued. Every difference in differences() must be listed in doc/how-to/outbound.md.
 
 --outbound selects the home's server and the kind of exit. `dev/platforms outbound` runs the other three.
 """

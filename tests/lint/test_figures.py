@@ -31,7 +31,9 @@ def test_the_page_names_each_miss_with_its_profile():
         Figure("lines", 60, "a day", at_most=60, key="home_lines"),
         Figure("failover", math.inf, "s"),
     ]
-    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[SOURCE / "doc/performance.md"]
+    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[
+        SOURCE / "doc/reference/performance.md"
+    ]
     misses = text.partition("<!-- misses -->")[2].partition("<!-- end -->")[0]
     assert "**writes**: 70 MB, and the limit is at most 60. Profile: state.db 9." in misses
     assert "**failover**: never" in misses and "`flood` did not run" in misses and "lines" not in misses

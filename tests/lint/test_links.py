@@ -25,6 +25,7 @@ def test_the_spanish_pages_have_the_commands_that_the_tests_type():
     def commands(name):
         return re.findall(r"^```console\n(.*?)^```", (SOURCE / name).read_text("utf-8"), re.M | re.S)
 
-    guides = [(f"doc/{name}.md", f"doc/es/{name}.md") for name in ("pool", "mail-clients", "replace-vps")]
+    names = ("pool", "mail-clients", "replace-vps")
+    guides = [(f"doc/how-to/{name}.md", f"doc/es/how-to/{name}.md") for name in names]
     for english, spanish in (("README.md", "README.es.md"), *guides):
         assert commands(english) and commands(spanish) == commands(english)

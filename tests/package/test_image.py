@@ -77,7 +77,7 @@ class InFront:
 
     def test_the_compose_file_starts_it(self, world, eva):
         world.before = eva.sh(NETWORK_STATE)
-        for line in re.findall(r"^    (docker .*)$", sandbox.read(SOURCE / "doc/image.md"), re.M):
+        for line in re.findall(r"^    (docker .*)$", sandbox.read(SOURCE / "doc/how-to/container.md"), re.M):
             eva.type(line.replace("docker compose", "docker-compose"))  # as Debian 12 names it
         wait_until_healthy(eva)
         assert "vpn_address" in re.sub(".\b", "", eva.beside_meshd("man meshd.conf"))
@@ -163,7 +163,9 @@ class InFront:
         assert eva.beside_meshd(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
 
     def test_one_podman_run_copies_the_mail_of_a_dead_home(self, world, paz, pytestconfig, image):
-        (line,) = re.findall(r"^    (podman run .*\\\n.*)$", sandbox.read(SOURCE / "doc/outage.md"), re.M)
+        (line,) = re.findall(
+            r"^    (podman run .*\\\n.*)$", sandbox.read(SOURCE / "doc/how-to/outage.md"), re.M
+        )
         laptop = ImageMember(world, "laptop", 13, pytestconfig.getoption("--debian")[-1], image, "podman")
         laptop.log_in()
         laptop.install_packages("nftables")  # podman 5 recommends it, and needs it for a network of its own

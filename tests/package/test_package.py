@@ -60,7 +60,7 @@ def test_installing_does_not_change_the_mta(debian):
 
 def test_the_documents_and_the_completions_are_installed(debian):
     files = debian.sh("dpkg -L meshd").split()
-    for name in ("README.md", "doc/spam.md", "doc/es/vpn.md", "doc/meshctl.schema.json"):
+    for name in ("README.md", "doc/reference/spam.md", "doc/es/how-to/vpn.md", "doc/meshctl.schema.json"):
         assert f"/usr/share/doc/meshd/{name}" in files
     assert "/usr/sbin/meshd-milter" in files and "/usr/share/man/man8/meshd-milter.8.gz" in files
     assert "/usr/share/bash-completion/completions/meshctl" in files

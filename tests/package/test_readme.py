@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of the README and of doc/pool.md are read from them, and typed into shells on fresh systems.
+"""Runs the commands for two friends, a pool and a restore from the guides, on fresh systems.
 
 ana and rosa have the package under systemd. luz has the image under podman, in front of a Postfix in another
 container. Only records that meshctl prints go into DNS. A sender who checks DANE writes to all of them from
@@ -26,7 +26,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, POOL, POOL_PARENT, Wo
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=900), pytest.mark.ordered]
 
 NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
-POOL_PAGE = "doc/pool.md"
+POOL_PAGE = "doc/how-to/pool.md"
 PUBLISHERS = ("ana", "rosa")
 COMMANDS_MAX = 7  # different ones, besides the change to one's own mail server that setup prints
 SEND_INTERVAL_SECONDS = 10

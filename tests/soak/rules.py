@@ -41,7 +41,7 @@ _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without 
 # Beyond the usage at the start. The heap keeps some of what a burst of connections has needed.
 _SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
 # A publisher keeps invented members for their grace period, and is never done with probing them.
-_MEMBER_KIB = 32  # doc/performance.md: a publisher of 1,000 members has about 32 MiB
+_MEMBER_KIB = 32  # doc/reference/performance.md: a publisher of 1,000 members has about 32 MiB
 _WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/process.c, proto/task.h
 
 # Where today's design breaks a rule. These cases are counted by name, and do not fail a run.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real Prometheus on a member's machine, set up as doc/monitoring.md says, but without waiting."""
+"""A real Prometheus on a member's machine, set up as doc/how-to/monitoring.md says, but without waiting."""
 
 import json
 import re
@@ -18,7 +18,7 @@ class Prometheus:
         self._machine = machine
 
     def __enter__(self):
-        manual = sandbox.read(SOURCE / "doc/monitoring.md")
+        manual = sandbox.read(SOURCE / "doc/how-to/monitoring.md")
         config = textwrap.dedent(re.search(r"^    rule_files:\n(    .*\n)+", manual, re.M)[0])
         config = config.replace("/usr/share/meshd", _DIRECTORY)
         config += "global: {scrape_interval: 2s, evaluation_interval: 2s}\n"

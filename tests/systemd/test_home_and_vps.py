@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The README's "One person and a VPS": its commands are read from it, and typed at terminals.
-The VPS is then replaced by following doc/replace-vps.md. Questions get Enter, unless the page says otherwise.
+Then replaces the VPS as in doc/how-to/replace-vps.md. Prompts get Enter unless the page says otherwise.
 
 home  has Debian's Postfix, behind a router with NAT. Its provider blocks port 25 in both directions
 vps   has systemd-resolved, a host name without a domain, and no mail server
@@ -26,7 +26,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, m
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 STORY = "## One person and a VPS"
-GUIDE = "doc/replace-vps.md"
+GUIDE = "doc/how-to/replace-vps.md"
 COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
 DOMAIN = "luz.example"
 MARTA = f"marta@{DOMAIN}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows doc/mail-clients.md, with its commands and the installed example files.
+"""Follows doc/how-to/mail-clients.md, with its commands and the installed example files.
 
 home  runs Debian's Dovecot, Postfix and fail2ban behind NAT, and a web server behind DNAT like a container
 vps   is its relay
@@ -145,7 +145,7 @@ def follow(world, title):
     """Runs a section's commands for an installation from source. Returns each machine's last output."""
     return {
         name: world.members[name].sh(line.replace("/usr/share", "/usr/local/share"))
-        for name, line in step(f"### {title}", "doc/mail-clients.md")
+        for name, line in step(f"### {title}", "doc/how-to/mail-clients.md")
     }
 
 

@@ -21,7 +21,7 @@ part=relay
 . "$share/setup/ports.sh"
 
 PORT_IS_CLOSED=3 # exit status of main: the relay runs, and mail does not arrive all the same
-IMAGE_MANUAL=$datadir/doc/meshd/doc/image.md
+IMAGE_MANUAL=$datadir/doc/meshd/doc/how-to/container.md
 
 # --- Programs ---
 

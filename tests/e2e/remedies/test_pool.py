@@ -77,7 +77,7 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
 
 @pytest.mark.remedy("ns_faulty/abandoned", "friend_left")
 def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
-    """rosa follows doc/pool.md, but leaves her NS record."""
+    """rosa follows doc/how-to/pool.md, but leaves her NS record."""
     community.type("luz", "meshctl check")
     community.type("rosa", "systemctl stop nsd")  # or it would go on serving the last zone, which has her
     community.type("rosa", "meshctl config set publish no")  # until then she stays a relay
