@@ -15,6 +15,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
 
 SECONDS = 360
+GETTING_STARTED = "doc/getting-started.md"
 _PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
 _OFFERS_DEFAULT = r"(\[Y/n\]|(?<!Progress)[?:] \[[^]\n]*\]| \[[^]\n]*\]:) \Z"  # but not apt's progress bar
 _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
@@ -25,10 +26,11 @@ def commands_in(text):
     return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
 
 
-def step(title, page="README.md"):
-    """Returns the commands of the page's section or paragraph that begins with `title`."""
-    end = r"^(##|\*\*)" if title.startswith("**") else "^##"
-    text = re.search(rf"^{re.escape(title)}.*?{end}", sandbox.read(SOURCE / page), re.M | re.S)[0]
+def step(title, page=GETTING_STARTED):
+    """Returns the commands under the one heading that starts with `title`, including its subsections."""
+    level = title.index(" ")
+    section = rf"^{re.escape(title)}.*?(?=^#{{1,{level}}} |\Z)"
+    (text,) = re.findall(section, sandbox.read(SOURCE / page), re.M | re.S)
     assert commands_in(text), title
     return commands_in(text)
 

@@ -147,7 +147,7 @@ class System(Machine):
         wait_until(f"{self.name} has booted", has_booted, 300)
 
     def install(self, build):
-        """Installs a Build from source, as README.md says."""
+        """Installs a Build from source."""
         sandbox.run(
             "meson", "install", "--no-rebuild", "-C", build.directory, "--destdir", f"{self.directory}/root"
         )

@@ -15,7 +15,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.package.member import SECONDS, ContainerMember, Member, commands_in, records_in, step
+from tests.package.member import (
+    GETTING_STARTED,
+    SECONDS,
+    ContainerMember,
+    Member,
+    commands_in,
+    records_in,
+    step,
+)
 from tests.support import container, dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
@@ -27,6 +35,8 @@ pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=900), pytest.mark
 
 NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
 POOL_PAGE = "doc/how-to/pool.md"
+CONTAINER_PAGE = "doc/how-to/container.md"
+OPERATIONS_PAGE = "doc/how-to/operations.md"
 PUBLISHERS = ("ana", "rosa")
 COMMANDS_MAX = 7  # different ones, besides the change to one's own mail server that setup prints
 SEND_INTERVAL_SECONDS = 10
@@ -72,7 +82,7 @@ class Friends(World):
             self.recipients.append(f"marta@{name}.example")
 
     def type(self, commands, pasted=()):
-        """Types commands of the README. `pasted` says whose key line each `friend add` gets."""
+        """Runs documented commands. `pasted` says whose key line each `friend add` gets."""
         outputs, pasted = [], iter(pasted)
         for name, line in commands:
             self.typed.add((name, line))
@@ -149,22 +159,22 @@ def friends(pytestconfig):
 
 
 def test_install(friends):
-    friends.type(step("### 1."))
+    friends.type(step("### 1. Install") + step("## Start with", CONTAINER_PAGE))
 
 
 def test_ana_invites_luz(friends):
-    friends.type(step("### 2."), pasted=["luz"])
+    friends.type(step("### 2. Exchange"), pasted=["luz"])
     friends.wait_until_connected()
 
 
 def test_claim_the_domain_and_relay(friends):
-    friends.type(step("### 3."))
+    friends.type(step("### 3. Add domains"))
     friends.wait_for_all_mail()
 
 
 def test_add_the_records(friends):
     addresses = [f" A {member.public}" for member in friends.members.values()]
-    for command in step("### 4."):
+    for command in step("### 4. Publish"):
         output = friends.type_until(command, ". MX 50 ", *addresses)
         friends.add_records(friends[command[0]].domain, *records_in(output))
     friends.wait_until_green()
@@ -180,14 +190,14 @@ def test_ana_is_the_backup_mx_while_the_container_is_replaced(friends):
     luz.type("exit")
     luz.sh("podman stop correomesh && podman rm correomesh")
     friends.wait_until_queued("luz")
-    friends.type([command for command in step("### 1.") if command[0] == "luz"])
+    friends.type(step("## Start with", CONTAINER_PAGE))
     friends.wait_until_green()
     luz.sh("podman healthcheck run correomesh")
 
 
 def test_a_third_friend_joins(friends):
     friends.add("rosa")
-    friends.type(step("### 5."), pasted=["rosa", "rosa", "luz"])
+    friends.type(step("## Add another friend"), pasted=["rosa", "rosa", "luz"])
     friends.wait_until_connected()
     friends.wait_for_all_mail()
 
@@ -196,21 +206,21 @@ def test_a_third_friend_joins(friends):
 
 
 def test_publish_the_pool(friends):
-    output = friends.type([command for command in step("### 1.", POOL_PAGE) if "dnssec" not in command[1]])
+    output = friends.type(step("## 1.", POOL_PAGE))
     friends.add_records(POOL_PARENT, *records_in(output))
     for name in PUBLISHERS:
         friends[name].type_until("meshctl status", f"You publish {POOL}")
 
 
 def test_sign_the_pool(friends):
-    commands = [command for command in step("### 1.", POOL_PAGE) if "dnssec" in command[1]]
+    commands = step("## 2.", POOL_PAGE)
     output = "".join(friends.type_until(command, f"{POOL}. DS ") for command in commands)
     friends.add_records(POOL_PARENT, *dnssec.printed_ds(output))
     friends.wait_for_all_mail()
 
 
 def test_move_the_mx(friends):
-    for command in step("### 2.", POOL_PAGE):
+    for command in step("## 3.", POOL_PAGE):
         domain = friends[command[0]].domain
 
         def printed_mx():
@@ -243,7 +253,7 @@ def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
     friends.wait_for_all_mail()
 
 
-# --- Running it ---
+# --- Operations ---
 
 
 class Beside:
@@ -282,7 +292,7 @@ def drain_postfix(member):
 def test_a_bare_machine_replaces_a_dead_one(friends):
     """What a relay has queued dies with its disk, so the machine dies when its queues are empty."""
     old, saved = friends["ana"], f"{sandbox.SCRATCH}/saved"
-    friends.type(step("**Back up."))
+    friends.type(step("## Back up", OPERATIONS_PAGE))
     old.sh("ip link delete wan")
     wait_until("its relay has no mail", lambda: "marta" not in old.relay_queue())
     drain_postfix(old)
@@ -294,8 +304,8 @@ def test_a_bare_machine_replaces_a_dead_one(friends):
     sandbox.run("tar", "-C", new.path("/"), "-xf", saved)
     new.log_in()
     assert not new.sh("which meshd tincd nft nsd", check=False)
-    *commands, doctor = step("**Replace a dead machine.")
-    friends.type(commands + step("**The server died.", POOL_PAGE))
+    *commands, doctor = step("## Restore", OPERATIONS_PAGE)
+    friends.type(commands + step("### Restore a publisher", POOL_PAGE))
     friends.type_until(doctor, "Nothing is wrong")
     friends.wait_until_green()
 
@@ -322,10 +332,11 @@ def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
             assert f"[{EXTERNAL}]" in re.search(r"^Received: .*", message.text, re.M)[0]
 
 
-def test_these_were_all_commands_of_both_pages(friends):
+def test_every_documented_command_was_run(friends):
     """tests/systemd/test_home_and_vps.py types those of the other story."""
-    commands = commands_in(sandbox.read(SOURCE / "README.md") + sandbox.read(SOURCE / POOL_PAGE))
-    assert friends.typed == set(commands) - set(step("## One person and a VPS"))
+    pages = ("README.md", GETTING_STARTED, CONTAINER_PAGE, OPERATIONS_PAGE, POOL_PAGE)
+    commands = commands_in("".join(sandbox.read(SOURCE / page) for page in pages))
+    assert friends.typed == set(commands) - set(step("## Home server and VPS"))
 
 
 def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):

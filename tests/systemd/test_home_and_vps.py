@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The README's "One person and a VPS": its commands are read from it, and typed at terminals.
+"""Runs the commands of "Home server and VPS" in doc/getting-started.md at real terminals.
 Then replaces the VPS as in doc/how-to/replace-vps.md. Prompts get Enter unless the page says otherwise.
 
 home  has Debian's Postfix, behind a router with NAT. Its provider blocks port 25 in both directions
@@ -25,7 +25,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, m
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
-STORY = "## One person and a VPS"
+STORY = "## Home server and VPS"
 GUIDE = "doc/how-to/replace-vps.md"
 COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
 DOMAIN = "luz.example"
@@ -95,7 +95,7 @@ class Story(World):
         return self.members[name]
 
     def type(self, commands):
-        """Types commands of the README, and pastes the key lines. Returns what the last one prints."""
+        """Runs documented commands and pastes the key lines. Returns what the last one prints."""
         for name, line in commands:
             self.typed.append((name, line))
             other = self["home" if name == "vps" else "vps"]
@@ -133,16 +133,16 @@ def story(build):
 
 
 def test_make_the_vps_a_relay_and_an_exit(story):
-    assert "Done." in story.type(step("**Make the VPS"))
+    assert "Done." in story.type(step("### 1. Set up"))
 
 
 def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
-    assert "luz is your friend now" in story.type(step("**Join the home."))
+    assert "luz is your friend now" in story.type(step("### 2. Connect"))
     story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
 
 
 def test_status_prints_the_records_and_then_asks_for_a_message(story):
-    claim, status, check = step("**Receive.")
+    claim, status, check = step("### 3. Receive")
     story.type([claim, status])
     story.add_records(DOMAIN, *records_in(story["home"].type_until(status[1], ". MX 50 ")))
     story["home"].type_until(check[1], f"delete this record: MX 10 mail.{DOMAIN}")
@@ -156,7 +156,7 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
 
 def test_a_message_leaves(story):
     home = story["home"]
-    lines = re.findall(r"^  (\S.*)$", story.type(step("**Send.")).rpartition("run:\n")[2], re.M)
+    lines = re.findall(r"^  (\S.*)$", story.type(step("### 4. Send")).rpartition("run:\n")[2], re.M)
     assert "ip4:198.51.100.7" in story.zones[DOMAIN] and lines
     for line in lines:
         home.sh(line)
