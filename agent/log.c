@@ -79,7 +79,7 @@ static const struct {
         [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
         [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not sent"},
         [EVENT_ALERT_ADDRESS_CHANGED] = {LOG_INFO, "alert address changed"},
-        [EVENT_ABSENCE_NOTICE] = {LOG_NOTICE, "absence notice mailed"},
+        [EVENT_OUTAGE_NOTICE] = {LOG_NOTICE, "absence notice mailed"},
         [EVENT_QUARANTINE_NOTICE] = {LOG_INFO, "quarantine notice mailed"},
 
         [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening for relays"},

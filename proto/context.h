@@ -78,7 +78,7 @@ bool context_effect_next(struct context *ctx, struct effect *out);
 int64_t context_jitter(struct context *ctx, int64_t ms);
 
 /* Returns true, and clears `*pending_id`, if `id` is the awaited answer. `*pending_id` 0: none is awaited. */
-static inline bool claim_pending(uint64_t *pending_id, uint64_t id)
+static inline bool match_pending_id(uint64_t *pending_id, uint64_t id)
 {
 	if (*pending_id == 0 || *pending_id != id)
 		return false;

@@ -44,12 +44,12 @@ void core_destroy(struct core *core)
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
 	queue_monitor_fini(&core->queue);
-	queue_monitor_fini(&core->own_queue);
+	queue_monitor_fini(&core->home_queue);
 	queue_flush_fini(&core->queue_flush);
 	recipient_maps_fini(&core->recipient_maps);
 	local_recipients_fini(&core->local_recipients);
 	feeds_fini(&core->report_feeds);
-	absence_notices_fini(&core->absences);
+	outage_notices_fini(&core->outages);
 	expired_mail_fini(&core->expired_mail);
 	queue_listings_fini(&core->listings);
 	queue_queries_fini(&core->queries);
@@ -101,8 +101,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		alerts_restore_destination(&core->alerts, value);
 	} else if (has_prefix(name, PERSIST_ALERT)) {
 		alerts_restore(&core->alerts, value);
-	} else if (has_prefix(name, PERSIST_ABSENCE)) {
-		absence_notices_restore(&core->absences, value);
+	} else if (has_prefix(name, PERSIST_OUTAGE)) {
+		outage_notices_restore(&core->outages, value);
 	} else if (has_prefix(name, PERSIST_EXPIRY)) {
 		expired_mail_restore(&core->expired_mail, value);
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
@@ -145,8 +145,8 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	members_invalidate(&core->members);
 	tasks_trigger(&core->ctx, ON_RELOAD);
 	task_restart(&core->ctx, JOB_HOST_LOOKUP, NO_SUBJECT); /* the name may have changed */
-	mta_monitor_follow_settings(&core->mta, copy);
-	queue_monitor_watch_own_domains(&core->own_queue, copy);
+	mta_monitor_apply_settings(&core->mta, copy);
+	queue_monitor_watch_local_domains(&core->home_queue, copy);
 	core_run_all(core);
 }
 
@@ -250,11 +250,11 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 	core_run_all(core);
 }
 
-void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
+void core_server_hint(struct core *core, struct timestamp now, bool is_listening)
 {
 	core->ctx.now = now;
 	tasks_trigger(&core->ctx, ON_SERVER_HINT);
-	if (has_begun)
+	if (is_listening)
 		core_request_retry(core);
 	core_run_all(core);
 }

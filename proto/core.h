@@ -64,10 +64,10 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
 /*
- * Reports that our MTA or our ingress has started (`has_begun`) or stopped listening. Both are then probed
+ * Reports that our MTA or our ingress has started (`is_listening`) or stopped listening. Both are then probed
  * early. After a start, our relays are also asked to retry the mail that they have queued for us.
  */
-void core_server_hint(struct core *core, struct timestamp now, bool has_begun);
+void core_server_hint(struct core *core, struct timestamp now, bool is_listening);
 
 /* Tells the peers that this node stops (SPEC 5.6). Carry out the effects, then destroy the core. */
 void core_stop(struct core *core, struct timestamp now);

@@ -149,9 +149,9 @@ static int64_t gossip_due(const struct core *core)
 
 static void run_delegation(struct core *core)
 {
-	delegation_follow_settings(&core->delegation, core->ctx.settings);
+	delegation_apply_settings(&core->delegation, core->ctx.settings);
 	delegation_find_publishers(&core->delegation, &core->members);
-	delegation_follow_card(&core->delegation, &core->ctx, core->members.self->card.seq);
+	delegation_on_card(&core->delegation, &core->ctx, core->members.self->card.seq);
 }
 
 static void run_dnssec_monitor(struct core *core)
@@ -303,16 +303,16 @@ static int64_t exit_reporter_due(const struct core *core)
 	return feeds_deadline(&core->exit_reporter.feeds);
 }
 
-static void run_absence_notices(struct core *core)
+static void run_outage_notices(struct core *core)
 {
 	struct route_inputs inputs = core_route_inputs(core);
 
-	absence_notices_run(&core->absences, &core->ctx, &core->peers, &core->routes, &inputs);
+	outage_notices_run(&core->outages, &core->ctx, &core->peers, &core->routes, &inputs);
 }
 
-static int64_t absence_notices_due(const struct core *core)
+static int64_t outage_notices_due(const struct core *core)
 {
-	return absence_notices_deadline(&core->absences);
+	return outage_notices_deadline(&core->outages);
 }
 
 static void run_expired_mail(struct core *core)
@@ -394,10 +394,10 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .routes = &core->routes,
 	        .route_maps = &core->route_maps,
 	        .queue = &core->queue,
-	        .own_queue = &core->own_queue,
+	        .home_queue = &core->home_queue,
 	        .home_monitor = &core->home_monitor,
 	        .relay_status = &core->relay_status,
-	        .absences = &core->absences,
+	        .outages = &core->outages,
 	        .expired_mail = &core->expired_mail,
 	        .exit_port = &core->outbound_policy.port,
 	        .exits = &core->exits,
@@ -445,7 +445,7 @@ static int64_t warnings_due(const struct core *core)
 }
 
 /* Keeps checks frequent while mail may be failing. A lesser warning can stand for months, so it does not. */
-static void run_calm(struct core *core)
+static void run_steady_state(struct core *core)
 {
 	for (unsigned i = 0; i < core->path_checks.count; i++) {
 		if (core->path_checks.list[i].state != EVIDENCE_VERIFIED)
@@ -520,7 +520,7 @@ static const struct module {
         {run_relay_list, relay_list_due},
         {run_relay_reporter, relay_reporter_due},
         {run_exit_reporter, exit_reporter_due},
-        {run_absence_notices, absence_notices_due},
+        {run_outage_notices, outage_notices_due},
         {run_expired_mail, expired_mail_due},
         {run_local_recipients, local_recipients_due},
         {run_announce, announce_due},
@@ -532,7 +532,7 @@ static const struct module {
         {run_exit_monitor, relay_status_due},
         {run_path_checks, path_checks_due},
         {run_warnings, warnings_due},
-        {run_calm, warnings_due},
+        {run_steady_state, warnings_due},
         {run_alerts, warnings_due},
         {run_quarantine_notice, never_due},
         {run_event_log, event_log_due},

@@ -37,7 +37,7 @@ struct core {
 	struct public_address public_address;     /* our public address, if it is dynamic */
 	struct mta_monitor mta;                   /* the relay's MTA */
 	struct queue_monitor queue;               /* the relay's queue, by routed domain */
-	struct queue_monitor own_queue;           /* the queue of the home's server, by own domain */
+	struct queue_monitor home_queue;          /* the queue of the home's server, by own domain */
 	struct mx_monitor mx_monitor;             /* which member the MX of each domain names */
 	struct home_monitor home_monitor;         /* health of the next hops */
 	struct routes routes;                     /* the domains that we relay */
@@ -46,7 +46,7 @@ struct core {
 	struct recipient_maps recipient_maps;     /* friends' recipient lists */
 	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
-	struct absence_notices absences;          /* notices to friends whose homes are down */
+	struct outage_notices outages;            /* notices to friends whose homes are down */
 	struct expired_mail expired_mail;         /* here and at our relays */
 	struct queue_listings listings;           /* friends' questions about their queued mail */
 	struct queue_queries queries;             /* our operator's questions about queued mail */

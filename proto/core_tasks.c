@@ -61,16 +61,16 @@ static bool finish_ingress(struct core *core, const struct observation *seen, co
 {
 	bool was_rejecting = ingress_monitor_server_rejects(&core->ingress);
 	bool was_yielding = ingress_monitor_yields_to_rescue(&core->ingress);
-	bool is_well = ingress_monitor_on_result(&core->ingress, &core->ctx, result);
+	bool is_healthy = ingress_monitor_on_result(&core->ingress, &core->ctx, result);
 
 	(void)seen;
 	/* The relays' probes name no recipient, and a stand-in passes them. So they miss these recoveries. */
 	if ((was_rejecting && !ingress_monitor_server_rejects(&core->ingress)) ||
 	        (was_yielding && !ingress_monitor_yields_to_rescue(&core->ingress)))
 		core_request_retry(core);
-	else if (is_well)
+	else if (is_healthy)
 		request_rescued_mail(core);
-	return is_well;
+	return is_healthy;
 }
 
 static bool prepare_roster(struct core *core, struct bytes subject, struct job_request *request)
@@ -96,13 +96,13 @@ static bool finish_queue(struct core *core, const struct observation *seen, cons
 static bool prepare_home_queue(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
-	return queue_monitor_prepare(&core->own_queue, request);
+	return queue_monitor_prepare(&core->home_queue, request);
 }
 
 static bool finish_home_queue(
         struct core *core, const struct observation *seen, const struct job_result *result)
 {
-	return queue_monitor_on_result(&core->own_queue, &core->ctx, seen, result);
+	return queue_monitor_on_result(&core->home_queue, &core->ctx, seen, result);
 }
 
 static bool prepare_flush(struct core *core, struct bytes subject, struct job_request *request)
@@ -238,7 +238,7 @@ static void add_reached_relays(const struct core *core, struct exit_port_request
 		const struct member *relay = core->members.list[i];
 
 		if (member_is_friend(relay) && relay->card.relays && relay->public[FAMILY_IPV4].length > 0 &&
-		        health_is_heard(&core->ctx, &inputs, relay) &&
+		        health_is_online(&core->ctx, &inputs, relay) &&
 		        health_is_reached(&core->ctx, &inputs, relay))
 			request->relays[request->relay_count++] = relay->public[FAMILY_IPV4];
 	}
@@ -249,8 +249,8 @@ static bool prepare_exit_port(struct core *core, struct bytes subject, struct jo
 	const char *notice_address = "";
 
 	(void)subject;
-	for (unsigned i = 0; i < core->absences.count && notice_address[0] == '\0'; i++)
-		notice_address = core->absences.list[i].address;
+	for (unsigned i = 0; i < core->outages.count && notice_address[0] == '\0'; i++)
+		notice_address = core->outages.list[i].address;
 	add_reached_relays(core, &request->exit_port);
 	exit_port_prepare(&core->outbound_policy.port, &core->ctx, notice_address, &request->exit_port);
 	return settings_is_exit(core->ctx.settings);
@@ -310,18 +310,18 @@ static bool finish_quarantine_notice(
 	return quarantine_notice_on_result(&core->notice, &core->ctx, result);
 }
 
-static bool prepare_absence_notice(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_outage_notice(struct core *core, struct bytes subject, struct job_request *request)
 {
 	struct route_inputs inputs = core_route_inputs(core);
 
-	return absence_notices_prepare(
-	        &core->absences, &core->ctx, &core->routes, &inputs, subject.data, request);
+	return outage_notices_prepare(
+	        &core->outages, &core->ctx, &core->routes, &inputs, subject.data, request);
 }
 
-static bool finish_absence_notice(
+static bool finish_outage_notice(
         struct core *core, const struct observation *seen, const struct job_result *result)
 {
-	return absence_notices_on_result(&core->absences, &core->ctx, seen->subject.data, result);
+	return outage_notices_on_result(&core->outages, &core->ctx, seen->subject.data, result);
 }
 
 static bool finish_dane(struct core *core, const struct observation *seen, const struct job_result *result)
@@ -418,5 +418,5 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_EXIT_PROBE] = {prepare_exit_probe, finish_exit_probe},
         [JOB_SPF_LOOKUP] = {prepare_spf, finish_spf},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
-        [JOB_ABSENCE_NOTICE] = {prepare_absence_notice, finish_absence_notice},
+        [JOB_OUTAGE_NOTICE] = {prepare_outage_notice, finish_outage_notice},
 };

@@ -60,7 +60,7 @@ struct node_view core_view_node(const struct core *core)
 		node.ingress = &core->ingress;
 	node.relay_count = relay_health_list(&core->ctx, &inputs, node.relays);
 	for (unsigned i = 0; i < node.relay_count; i++) {
-		if (static_mx_wants(&core->ctx, &inputs, &node.relays[i]))
+		if (static_mx_should_list(&core->ctx, &inputs, &node.relays[i]))
 			node.mx_addresses[node.mx_address_count++] =
 			        node.relays[i].relay->public[FAMILY_IPV4];
 	}
@@ -120,7 +120,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .heard_age_s = -1,
 	        .is_connected = peers_up(&core->peers, key) != NULL,
 	        .delivered_messages = ingress_monitor_count(&core->ingress, key),
-	        .brings_no_mail = canary_monitor_missed(&core->canaries, key) > 0,
+	        .delivers_no_mail = canary_monitor_missed(&core->canaries, key) > 0,
 	        .is_publisher = sorted_set_contains(
 	                delegation_publishers(&core->delegation), KEY_SIZE, key, KEY_SIZE),
 	};
@@ -137,7 +137,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	if (member != NULL) {
 		struct health_inputs inputs = core_health_inputs(core);
 
-		view.is_parted_by_nat = health_is_parted_by_nat(&core->ctx, &inputs, member);
+		view.both_behind_nat = health_both_behind_nat(&core->ctx, &inputs, member);
 		view.is_self = member_is_self(member);
 		view.is_friend = member_is_friend(member);
 		view.requests_friendship = member_is_admitted(member) && member->distance > 1 &&

@@ -56,7 +56,7 @@ struct member_view {
 	unsigned distance;              /* 0: this server; 1: a friend */
 	int64_t heard_age_s; /* since its latest beacon or message; -1: there was none since our start */
 	bool is_self, is_friend, is_connected, is_publisher;
-	bool is_parted_by_nat; /* see health_is_parted_by_nat() */
+	bool both_behind_nat; /* see health_both_behind_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */
 	bool requests_friendship;
 	bool names_us;        /* its card lists us as a friend */
@@ -67,7 +67,7 @@ struct member_view {
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
 	/* It is in DNS as our relay, but real mail arrives only through other relays. */
-	bool brings_no_mail;
+	bool delivers_no_mail;
 	uint64_t delivered_messages; /* messages it brought to our ingress in the last RELAY_COUNT_DAYS */
 };
 

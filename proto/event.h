@@ -84,7 +84,7 @@ enum event_code {
 	EVENT_ALERT_CLEARED, /* `reason` is the alert's subject */
 	EVENT_ALERT_FAILED,
 	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn its address for absence notices */
-	EVENT_ABSENCE_NOTICE,        /* we have mailed `member` that its home is down (SPEC 8.14) */
+	EVENT_OUTAGE_NOTICE,         /* we have mailed `member` that its home is down (SPEC 8.14) */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */

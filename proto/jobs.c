@@ -375,17 +375,19 @@ static const struct field alert_request_fields[] = {
 static const struct schema alert_request_schema = {
         SCHEMA(struct alert_request, alert_request_fields), .is_valid = has_subject};
 
-/* --- JOB_ABSENCE_NOTICE --- */
+/* --- JOB_OUTAGE_NOTICE --- */
 
-const char *const notice_kind_names[NOTICE_KINDS] = {[NOTICE_AWAY] = "away", [NOTICE_EXPIRING] = "expiring"};
+const char *const notice_kind_names[NOTICE_KINDS] = {
+        [NOTICE_HOME_DOWN] = "away", [NOTICE_EXPIRING] = "expiring"};
 
-static const struct field absence_request_fields[] = {
-        KEYWORD_FIELD(struct absence_request, kind, notice_kind_names),
-        FIELD(FIELD_STRING, struct absence_request, name, 0, .check = member_name_check),
-        FIELD(FIELD_STRING, struct absence_request, address, 0, .check = mail_address_check),
-        FIELD(FIELD_UINT, struct absence_request, duration_s, INT64_MAX),
+static const struct field outage_notice_request_fields[] = {
+        KEYWORD_FIELD(struct outage_notice_request, kind, notice_kind_names),
+        FIELD(FIELD_STRING, struct outage_notice_request, name, 0, .check = member_name_check),
+        FIELD(FIELD_STRING, struct outage_notice_request, address, 0, .check = mail_address_check),
+        FIELD(FIELD_UINT, struct outage_notice_request, duration_s, INT64_MAX),
 };
-static const struct schema absence_request_schema = {SCHEMA(struct absence_request, absence_request_fields)};
+static const struct schema outage_notice_request_schema = {
+        SCHEMA(struct outage_notice_request, outage_notice_request_fields)};
 
 /* --- The table of jobs --- */
 
@@ -450,7 +452,7 @@ const struct job_type job_types[JOBS] = {
                         .keeps_value = true}},
         [JOB_SPF_LOOKUP] = {"spf-lookup", REQUEST(spf, spf_request_schema), RESULT(spf, spf_result_schema),
                 .task = {.lane = LANE_NAME_SERVERS,
-                        .subjects = SUBJECTS_OWN_DOMAINS,
+                        .subjects = SUBJECTS_LOCAL_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
                         .steady_ms = MINUTES(30),
@@ -540,7 +542,7 @@ const struct job_type job_types[JOBS] = {
         /* Retries are quick: the operator may be waiting for the result before changing the MX. */
         [JOB_DANE_LOOKUP] = {"dane-lookup", WHOLE(domains_schema), RESULT(dane, dane_result_schema),
                 .task = {.lane = LANE_NAME_SERVERS,
-                        .subjects = SUBJECTS_OWN_DOMAINS,
+                        .subjects = SUBJECTS_LOCAL_DOMAINS,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .interval_ms = MINUTES(10),
                         .steady_ms = MINUTES(30),
@@ -571,12 +573,12 @@ const struct job_type job_types[JOBS] = {
                         .triggers = ON_RELOAD | ON_CHECK,
                         .retry_ms = MINUTES(1),
                         .retry_max_ms = HOURS(1)}},
-        [JOB_ABSENCE_NOTICE] = {"absence-notice", REQUEST(absence, absence_request_schema), NOTHING,
+        [JOB_OUTAGE_NOTICE] = {"absence-notice", REQUEST(outage, outage_notice_request_schema), NOTHING,
                 .task = {.lane = LANE_NOTICES, .subjects = SUBJECTS_LISTED, .retry_ms = HOURS(1)}},
         [JOB_DOMAIN_AUDIT] = {"domain-audit", WHOLE(audit_request_schema),
                 RESULT(domain_audit, domain_audit_schema),
                 .task = {.lane = LANE_NAME_SERVERS,
-                        .subjects = SUBJECTS_OWN_DOMAINS,
+                        .subjects = SUBJECTS_LOCAL_DOMAINS,
                         .triggers = ON_CHECK,
                         .interval_ms = MINUTES(5),
                         .steady_ms = MINUTES(10),

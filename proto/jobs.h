@@ -92,7 +92,7 @@
 	/* `alert` -> nothing: tell the operator */                                                          \
 	X(ALERT, alert)                                                                                      \
 	/* `absence` -> nothing: mail a friend whose home is away (SPEC 8.14) */                             \
-	X(ABSENCE_NOTICE, absence_notice)                                                                    \
+	X(OUTAGE_NOTICE, outage_notice)                                                                    \
 	/* `zone`, `own_label` -> `domain_audit`: test its name servers and MX hosts */                      \
 	X(DOMAIN_AUDIT, domain_audit)                                                                        \
 	/* `own_key` -> nothing: find and store the HELO name (SPEC 8.16). Fails if there is none */         \
@@ -399,18 +399,18 @@ struct alert_request {
 	bool wants_local_copy;
 };
 
-/* --- JOB_ABSENCE_NOTICE --- */
+/* --- JOB_OUTAGE_NOTICE --- */
 
-enum notice_kind { NOTICE_AWAY, NOTICE_EXPIRING, NOTICE_KINDS };
+enum notice_kind { NOTICE_HOME_DOWN, NOTICE_EXPIRING, NOTICE_KINDS };
 
 /* The names of the kinds, in the log and in requests. */
 extern const char *const notice_kind_names[NOTICE_KINDS];
 
-struct absence_request {
+struct outage_notice_request {
 	enum notice_kind kind;
 	char name[MEMBER_NAME_BYTES];       /* our operator's name for the friend */
 	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
-	/* NOTICE_AWAY: since the home went down; NOTICE_EXPIRING: until the oldest message bounces. */
+	/* NOTICE_HOME_DOWN: since the home went down; NOTICE_EXPIRING: until the oldest message bounces. */
 	uint64_t duration_s;
 };
 
@@ -433,7 +433,7 @@ struct job_request {
 	struct alert_request alert;
 	struct pool_dnssec_request pool_dnssec;
 	struct wire_zone unsigned_zone;
-	struct absence_request absence;
+	struct outage_notice_request outage;
 	char listed_address[QUEUED_ADDRESS_SIZE]; /* a sender or recipient, "@DOMAIN", or "" for all */
 	char zone[DOMAIN_LENGTH_MAX + 1];
 	char own_label[KEY_POOL_LENGTH + 1]; /* our KEY16 */

@@ -17,9 +17,9 @@ enum { DURATION_MIN_MS = 1000, HEAD_START_MS = 5 * 60 * 1000 };
 struct entry {
 	struct observation seen; /* owns its subject, and its reason (reason_store()) */
 	uint8_t owner[KEY16_SIZE];
-	uint64_t job_id;    /* the job in flight; 0: none */
-	int64_t due_ms;     /* NEVER_MS: it rests, or the job in flight will set it */
-	int64_t put_off_ms; /* the due time that the calm has put off; NEVER_MS: none */
+	uint64_t job_id;       /* the job in flight; 0: none */
+	int64_t due_ms;        /* NEVER_MS: it rests, or the job in flight will set it */
+	int64_t normal_due_ms; /* the due time that the calm has put off; NEVER_MS: none */
 	int64_t paused_until_ms;
 	int64_t backoff_ms;
 	double share;
@@ -38,7 +38,7 @@ struct schedule {
 };
 
 /* A job in flight. It outlives a subject that is removed or restarted, since it still has a process. */
-struct flight {
+struct running_job {
 	uint64_t id;
 	enum job type;
 	uint8_t owner[KEY16_SIZE];
@@ -51,10 +51,10 @@ struct tasks {
 	const struct task_hooks *hooks;
 	struct core *core;
 	struct schedule schedules[JOBS];
-	struct flight *flights;
-	unsigned flight_count;
-	uint64_t check_id; /* jobs with a greater id began after the latest ON_CHECK */
-	bool has_put_off;  /* an entry may have `put_off_ms` */
+	struct running_job *running_jobs;
+	unsigned running_count;
+	uint64_t check_id;  /* jobs with a greater id began after the latest ON_CHECK */
+	bool has_postponed; /* an entry may have `normal_due_ms` */
 };
 
 /* --- Subjects --- */
@@ -85,11 +85,11 @@ static void entry_fini(struct entry *entry, enum job type)
 	free(unconst(entry->seen.subject.data));
 }
 
-static void flight_fini(struct flight *flight)
+static void running_job_fini(struct running_job *running_job)
 {
-	for (unsigned i = 0; i < flight->subject_count; i++)
-		free(unconst(flight->subjects[i].data));
-	free(flight->subjects);
+	for (unsigned i = 0; i < running_job->subject_count; i++)
+		free(unconst(running_job->subjects[i].data));
+	free(running_job->subjects);
 }
 
 static int by_subject(const void *entry, const void *name)
@@ -121,16 +121,16 @@ static void make_due_in(
         const struct context *ctx, enum job type, struct entry *entry, int64_t wait_ms, int64_t steady_ms)
 {
 	if (steady_ms > wait_ms && context_is_steady(ctx)) {
-		entry->put_off_ms = min_ms(entry->put_off_ms, ctx->now.mono_ms + wait_ms);
-		ctx->tasks->has_put_off = true;
+		entry->normal_due_ms = min_ms(entry->normal_due_ms, ctx->now.mono_ms + wait_ms);
+		ctx->tasks->has_postponed = true;
 		wait_ms = steady_ms;
 	}
 	make_due(&ctx->tasks->schedules[type], entry, ctx->now.mono_ms + wait_ms);
 }
 
-static bool has_calm_ended(const struct context *ctx)
+static bool has_steady_state_ended(const struct context *ctx)
 {
-	return ctx->tasks->has_put_off && !context_is_steady(ctx);
+	return ctx->tasks->has_postponed && !context_is_steady(ctx);
 }
 
 static void restore_due_times(struct tasks *tasks)
@@ -139,16 +139,16 @@ static void restore_due_times(struct tasks *tasks)
 		struct schedule *schedule = &tasks->schedules[type];
 
 		for (unsigned i = 0; i < schedule->count; i++)
-			make_due(schedule, &schedule->entries[i], schedule->entries[i].put_off_ms);
+			make_due(schedule, &schedule->entries[i], schedule->entries[i].normal_due_ms);
 	}
-	tasks->has_put_off = false;
+	tasks->has_postponed = false;
 }
 
 static void entry_init(const struct context *ctx, enum job type, struct entry *entry, struct bytes name)
 {
 	*entry = (struct entry){.seen = {.subject = copy_of(name), .reason = &no_reason},
 	        .due_ms = NEVER_MS,
-	        .put_off_ms = NEVER_MS,
+	        .normal_due_ms = NEVER_MS,
 	        .duration_ms = DURATION_MIN_MS,
 	        .started_ms = ctx->now.mono_ms - HEAD_START_MS};
 	if (job_types[type].task.interval_ms != 0)
@@ -218,9 +218,9 @@ static void set_names(
 	free(list);
 }
 
-static void follow_settings(const struct context *ctx, enum job type)
+static void apply_settings(const struct context *ctx, enum job type)
 {
-	if (job_types[type].task.subjects == SUBJECTS_OWN_DOMAINS)
+	if (job_types[type].task.subjects == SUBJECTS_LOCAL_DOMAINS)
 		set_names(ctx, type, ctx->settings->domains, ctx->settings->domain_count);
 	else if (job_types[type].task.subjects == SUBJECTS_POOLS)
 		set_names(ctx, type, ctx->settings->pools, ctx->settings->pool_count);
@@ -242,9 +242,9 @@ void tasks_fini(struct context *ctx)
 {
 	for (enum job type = 0; type < JOBS; type++)
 		task_set_subjects(ctx, type, NULL, 0);
-	for (unsigned i = 0; i < ctx->tasks->flight_count; i++)
-		flight_fini(&ctx->tasks->flights[i]);
-	free(ctx->tasks->flights);
+	for (unsigned i = 0; i < ctx->tasks->running_count; i++)
+		running_job_fini(&ctx->tasks->running_jobs[i]);
+	free(ctx->tasks->running_jobs);
 	free(ctx->tasks);
 	ctx->tasks = NULL;
 }
@@ -263,9 +263,9 @@ static unsigned jobs_of(const struct tasks *tasks, enum job type, const uint8_t 
 {
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < tasks->flight_count; i++)
-		count += tasks->flights[i].type == type &&
-		         memcmp(tasks->flights[i].owner, owner, KEY16_SIZE) == 0;
+	for (unsigned i = 0; i < tasks->running_count; i++)
+		count += tasks->running_jobs[i].type == type &&
+		         memcmp(tasks->running_jobs[i].owner, owner, KEY16_SIZE) == 0;
 	return count;
 }
 
@@ -275,13 +275,13 @@ static int64_t lane_free_ms(const struct context *ctx, enum lane lane, unsigned 
 	int64_t free_ms = NEVER_MS;
 	unsigned held = 0;
 
-	if (ctx->tasks->flight_count < limit)
+	if (ctx->tasks->running_count < limit)
 		return 0;
-	for (unsigned i = 0; i < ctx->tasks->flight_count; i++) {
-		const struct flight *flight = &ctx->tasks->flights[i];
-		int64_t release_ms = flight->started_ms + WORKER_HELD_MS;
+	for (unsigned i = 0; i < ctx->tasks->running_count; i++) {
+		const struct running_job *running_job = &ctx->tasks->running_jobs[i];
+		int64_t release_ms = running_job->started_ms + WORKER_HELD_MS;
 
-		if (job_types[flight->type].task.lane == lane && release_ms > ctx->now.mono_ms) {
+		if (job_types[running_job->type].task.lane == lane && release_ms > ctx->now.mono_ms) {
 			held++;
 			free_ms = min_ms(free_ms, release_ms);
 		}
@@ -311,7 +311,7 @@ static int64_t task_deadline(const struct context *ctx, enum job type)
 
 int64_t tasks_deadline(const struct context *ctx)
 {
-	int64_t deadline_ms = has_calm_ended(ctx) ? ctx->now.mono_ms : NEVER_MS;
+	int64_t deadline_ms = has_steady_state_ended(ctx) ? ctx->now.mono_ms : NEVER_MS;
 
 	for (enum job type = 0; type < JOBS; type++)
 		deadline_ms = min_ms(deadline_ms, task_deadline(ctx, type));
@@ -376,37 +376,38 @@ static uint64_t emit_job(struct context *ctx, const struct job_request *request)
 static void start_job(struct context *ctx, enum job type, struct turn *turn)
 {
 	struct job_request request = {.type = type};
-	struct flight flight = {.type = type, .started_ms = max_ms(ctx->now.mono_ms, 1)};
+	struct running_job running_job = {.type = type, .started_ms = max_ms(ctx->now.mono_ms, 1)};
 
-	memcpy(flight.owner, turn->entries[0]->owner, KEY16_SIZE);
+	memcpy(running_job.owner, turn->entries[0]->owner, KEY16_SIZE);
 	do {
 		struct entry *entry = *turn->entries++;
 
 		turn->count--;
-		entry->due_ms = entry->put_off_ms = NEVER_MS;
+		entry->due_ms = entry->normal_due_ms = NEVER_MS;
 		entry->is_waiting = false;
 		if (prepare(ctx->tasks, entry->seen.subject, &request)) {
-			entry->started_ms = flight.started_ms;
-			*(struct bytes *)array_add(&flight.subjects, &flight.subject_count,
+			entry->started_ms = running_job.started_ms;
+			*(struct bytes *)array_add(&running_job.subjects, &running_job.subject_count,
 			        sizeof(struct bytes)) = copy_of(entry->seen.subject);
 		} else {
 			entry->backoff_ms = 0;
 			entry->is_unchecked = false;
 		}
-	} while (turn->count > 0 && flight.subject_count < job_types[type].task.batch_max);
+	} while (turn->count > 0 && running_job.subject_count < job_types[type].task.batch_max);
 
-	if (flight.subject_count == 0) {
+	if (running_job.subject_count == 0) {
 		job_request_fini(&request);
 		return;
 	}
-	flight.id = emit_job(ctx, &request);
-	for (unsigned i = 0; i < flight.subject_count; i++) {
-		struct entry *task = find(ctx, type, flight.subjects[i]);
+	running_job.id = emit_job(ctx, &request);
+	for (unsigned i = 0; i < running_job.subject_count; i++) {
+		struct entry *task = find(ctx, type, running_job.subjects[i]);
 
 		INVARIANT(task != NULL);
-		task->job_id = flight.id;
+		task->job_id = running_job.id;
 	}
-	*(struct flight *)array_add(&ctx->tasks->flights, &ctx->tasks->flight_count, sizeof flight) = flight;
+	*(struct running_job *)array_add(
+	        &ctx->tasks->running_jobs, &ctx->tasks->running_count, sizeof running_job) = running_job;
 }
 
 static void take_turn(struct context *ctx, enum job type, struct turn *turn, bool is_round)
@@ -474,7 +475,7 @@ static void run_task(struct context *ctx, enum job type)
 
 void tasks_run(struct context *ctx)
 {
-	if (has_calm_ended(ctx))
+	if (has_steady_state_ended(ctx))
 		restore_due_times(ctx->tasks);
 	for (enum job type = 0; type < JOBS; type++) {
 		if (task_deadline(ctx, type) <= ctx->now.mono_ms)
@@ -484,14 +485,14 @@ void tasks_run(struct context *ctx)
 
 /* --- Results --- */
 
-static void observe(struct observation *seen, const struct context *ctx, const struct flight *flight,
-        const struct job_result *result)
+static void observe(struct observation *seen, const struct context *ctx,
+        const struct running_job *running_job, const struct job_result *result)
 {
-	seen->attempted_ms = flight->started_ms;
+	seen->attempted_ms = running_job->started_ms;
 	if (result->error == JOB_OK) {
-		if (job_types[flight->type].task.keeps_value)
-			set_value(seen, flight->type, job_result_record(result));
-		seen->value_ms = flight->started_ms;
+		if (job_types[running_job->type].task.keeps_value)
+			set_value(seen, running_job->type, job_result_record(result));
+		seen->value_ms = running_job->started_ms;
 		seen->failures = 0;
 		seen->failing_ms = 0;
 		reason_store(&seen->reason, &no_reason);
@@ -522,28 +523,29 @@ static void schedule_next(const struct context *ctx, enum job type, struct entry
 		make_due(schedule, entry, NEVER_MS);
 }
 
-static void finish(struct context *ctx, const struct flight *flight, struct entry *entry,
+static void finish(struct context *ctx, const struct running_job *running_job, struct entry *entry,
         const struct job_result *result)
 {
-	const struct task_hooks *hooks = &ctx->tasks->hooks[flight->type];
+	const struct task_hooks *hooks = &ctx->tasks->hooks[running_job->type];
 	bool is_good = result->error == JOB_OK;
 	/* It decays slowly, so that a subject gains no priority by alternating fast and slow answers. */
 	int64_t least_ms = entry->duration_ms * 3 / 4;
 
-	entry->duration_ms = max_ms(ctx->now.mono_ms - flight->started_ms, max_ms(least_ms, DURATION_MIN_MS));
-	observe(&entry->seen, ctx, flight, result);
-	if (flight->id > ctx->tasks->check_id)
+	entry->duration_ms =
+	        max_ms(ctx->now.mono_ms - running_job->started_ms, max_ms(least_ms, DURATION_MIN_MS));
+	observe(&entry->seen, ctx, running_job, result);
+	if (running_job->id > ctx->tasks->check_id)
 		entry->is_unchecked = false;
 	if (hooks->finish != NULL)
 		is_good = hooks->finish(ctx->tasks->core, &entry->seen, result);
-	schedule_next(ctx, flight->type, entry, is_good);
+	schedule_next(ctx, running_job->type, entry, is_good);
 }
 
-static struct flight *find_flight(const struct tasks *tasks, uint64_t id)
+static struct running_job *find_running_job(const struct tasks *tasks, uint64_t id)
 {
-	for (unsigned i = 0; i < tasks->flight_count; i++) {
-		if (tasks->flights[i].id == id)
-			return &tasks->flights[i];
+	for (unsigned i = 0; i < tasks->running_count; i++) {
+		if (tasks->running_jobs[i].id == id)
+			return &tasks->running_jobs[i];
 	}
 	return NULL;
 }
@@ -551,24 +553,24 @@ static struct flight *find_flight(const struct tasks *tasks, uint64_t id)
 void tasks_on_result(struct context *ctx, const struct job_result *result)
 {
 	struct tasks *tasks = ctx->tasks;
-	struct flight *found = find_flight(tasks, result->id);
+	struct running_job *found = find_running_job(tasks, result->id);
 	struct schedule *schedule;
-	struct flight flight;
+	struct running_job running_job;
 
 	if (found == NULL)
 		return;
-	flight = *found;
-	*found = tasks->flights[--tasks->flight_count];
-	for (unsigned i = 0; i < flight.subject_count; i++) {
-		struct entry *entry = find(ctx, flight.type, flight.subjects[i]);
+	running_job = *found;
+	*found = tasks->running_jobs[--tasks->running_count];
+	for (unsigned i = 0; i < running_job.subject_count; i++) {
+		struct entry *entry = find(ctx, running_job.type, running_job.subjects[i]);
 
-		if (entry != NULL && entry->job_id == flight.id)
-			finish(ctx, &flight, entry, result);
+		if (entry != NULL && entry->job_id == running_job.id)
+			finish(ctx, &running_job, entry, result);
 	}
-	schedule = &tasks->schedules[flight.type];
-	if (schedule->round_ms != NEVER_MS && !job_types[flight.type].task.is_paced)
+	schedule = &tasks->schedules[running_job.type];
+	if (schedule->round_ms != NEVER_MS && !job_types[running_job.type].task.is_paced)
 		schedule->round_ms = ctx->now.mono_ms;
-	flight_fini(&flight);
+	running_job_fini(&running_job);
 }
 
 /* --- Making subjects due --- */
@@ -588,7 +590,7 @@ void tasks_trigger(struct context *ctx, enum trigger trigger)
 		struct schedule *schedule = &ctx->tasks->schedules[type];
 
 		if (trigger == ON_RELOAD)
-			follow_settings(ctx, type);
+			apply_settings(ctx, type);
 		if ((job_types[type].task.triggers & trigger) == 0)
 			continue;
 		for (unsigned i = 0; i < schedule->count; i++) {
@@ -665,12 +667,13 @@ void task_restart(const struct context *ctx, enum job type, struct bytes subject
 	refresh(ctx, type, entry);
 }
 
-void task_overtake(const struct context *ctx, enum job type, struct bytes subject)
+void task_restart_if_stalled(const struct context *ctx, enum job type, struct bytes subject)
 {
 	const struct entry *entry = find(ctx, type, subject);
-	const struct flight *flight = entry != NULL ? find_flight(ctx->tasks, entry->job_id) : NULL;
+	const struct running_job *running_job =
+	        entry != NULL ? find_running_job(ctx->tasks, entry->job_id) : NULL;
 
-	if (flight != NULL && ctx->now.mono_ms >= flight->started_ms + WORKER_HELD_MS &&
+	if (running_job != NULL && ctx->now.mono_ms >= running_job->started_ms + WORKER_HELD_MS &&
 	        jobs_of(ctx->tasks, type, entry->owner) < job_types[type].task.jobs_max)
 		task_restart(ctx, type, subject);
 	else

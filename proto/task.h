@@ -142,7 +142,7 @@ void task_restart(const struct context *ctx, enum job type, struct bytes subject
  * Works like task_restart() if a job in flight is older than WORKER_HELD_MS and another can start beside it;
  * else like task_refresh(). For a job that may be stuck on a network path which has changed since.
  */
-void task_overtake(const struct context *ctx, enum job type, struct bytes subject);
+void task_restart_if_stalled(const struct context *ctx, enum job type, struct bytes subject);
 
 /* Lets no job for the subject start before `until_ms` (monotonic), whatever makes it due. */
 void task_pause(const struct context *ctx, enum job type, struct bytes subject, int64_t until_ms);

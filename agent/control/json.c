@@ -72,7 +72,7 @@ static json_t *member_object(const struct member_view *member)
 
 	set_integer(object, "distance", member->distance);
 	set_flag(object, "connected", member->is_connected || member->is_self);
-	set_flag(object, "is_behind_nat", member->is_parted_by_nat);
+	set_flag(object, "is_behind_nat", member->both_behind_nat);
 	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
 	set_flag(object, "offers_exit", member->offers_exit);
 	if (member->offers_exit)
@@ -83,7 +83,7 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
 	set_count(object, "delivered_messages", member->delivered_messages);
-	set_flag(object, "brings_no_mail", member->brings_no_mail);
+	set_flag(object, "brings_no_mail", member->delivers_no_mail);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
 	if (member->heard_age_s >= 0)

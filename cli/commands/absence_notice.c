@@ -16,7 +16,7 @@ static void print_notice(
 {
 	const char *relay = config->settings.name;
 
-	if (kind == NOTICE_AWAY) {
+	if (kind == NOTICE_HOME_DOWN) {
 		print(_("The mail server of %s is away\n\n"), friend);
 		print(_("The relay %s has not been able to deliver to it for %s.\n"
 		        "While it is down, this relay queues new mail for %u days.\n"
@@ -42,7 +42,7 @@ static void print_notice(
 
 enum exit_status command_absence_notice(struct cli *cli)
 {
-	enum notice_kind kind = NOTICE_AWAY;
+	enum notice_kind kind = NOTICE_HOME_DOWN;
 	struct config config;
 	uint64_t seconds;
 	bool is_loaded;

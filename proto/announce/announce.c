@@ -86,7 +86,7 @@ static void write_static_routes(struct draft *draft, const struct settings *sett
 }
 
 /* Returns those of `selected` that we leave out of DNS, stored in `out`. */
-static struct bytes choose_left_out(const struct announce_inputs *inputs, struct bytes selected,
+static struct bytes list_excluded_relays(const struct announce_inputs *inputs, struct bytes selected,
         uint8_t out[CARD_SELECTED_MAX][KEY16_SIZE])
 {
 	size_t count = 0;
@@ -100,11 +100,11 @@ static struct bytes choose_left_out(const struct announce_inputs *inputs, struct
 	return bytes_of(out, count * KEY16_SIZE);
 }
 
-static bool has_other_left_out(const struct announce_inputs *inputs, const struct card *card)
+static bool exclusions_changed(const struct announce_inputs *inputs, const struct card *card)
 {
 	uint8_t left_out[CARD_SELECTED_MAX][KEY16_SIZE];
 
-	return !bytes_equal(card->left_out, choose_left_out(inputs, card->selected, left_out));
+	return !bytes_equal(card->left_out, list_excluded_relays(inputs, card->selected, left_out));
 }
 
 static void draft_init(struct draft *draft, const struct context *ctx, const struct members *members,
@@ -135,7 +135,7 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	        .mx_pins = mta_announced_pins(mta, settings),
 	        .is_ipv4_only = inputs->is_ipv4_only,
 	        .domains = buffer_bytes(&draft->domains)};
-	card->left_out = choose_left_out(inputs, card->selected, draft->left_out);
+	card->left_out = list_excluded_relays(inputs, card->selected, draft->left_out);
 	write_static_routes(draft, settings);
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
@@ -194,7 +194,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	        announce->absent_relays > 0 && relays_count_absent(members, ctx) < announce->absent_relays;
 	bool may_differ = has_relay_returned || announce->inputs_generation != generation ||
 	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
-	                  has_other_left_out(inputs, &self->card) ||
+	                  exclusions_changed(inputs, &self->card) ||
 	                  !bytes_equal(self->card.serves, inputs->serves);
 	struct draft draft;
 
@@ -210,9 +210,9 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 
 	draft_init(&draft, ctx, members, inputs);
 	if (!draft.card.relays)
-		announce->offers_ms = 0;
-	else if (announce->offers_ms == 0)
-		announce->offers_ms = max_ms(ctx->now.mono_ms, 1);
+		announce->relaying_since_ms = 0;
+	else if (announce->relaying_since_ms == 0)
+		announce->relaying_since_ms = max_ms(ctx->now.mono_ms, 1);
 	if (is_superseded || !equals_installed_card(ctx, self, draft.card)) {
 		draft.card.seq = next_seq(ctx, is_superseded ? inputs->peer_card_seq : self->card.seq);
 		publish_card(ctx, members, peers, &draft.card);

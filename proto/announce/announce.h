@@ -24,7 +24,7 @@ struct announce {
 	uint64_t beacon_seq;        /* its seq */
 	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
 	int64_t conflict_ms;        /* when the latest such beacon was noticed */
-	int64_t offers_ms;          /* since when our card says that we relay */
+	int64_t relaying_since_ms;  /* since when our card says that we relay */
 };
 
 /* What the documents say besides the settings. All is borrowed. The lists are sorted, as in card.h. */

@@ -12,7 +12,7 @@ static bool is_same(const struct address *a, const struct address *b)
 
 /* --- What we tell friends --- */
 
-static struct address sighting_of(const struct network_view *network, const uint8_t friend[KEY_SIZE])
+static struct address observed_address_of(const struct network_view *network, const uint8_t friend[KEY_SIZE])
 {
 	for (unsigned i = 0; i < CARD_FRIENDS_MAX && network->sightings[i].address.length > 0; i++) {
 		if (by_key(network->sightings[i].friend, friend) == 0)
@@ -21,7 +21,7 @@ static struct address sighting_of(const struct network_view *network, const uint
 	return (struct address){.length = 0};
 }
 
-static void tell_friends(const struct network_view *network, struct context *ctx, const struct peers *peers)
+static void send_seen_at(const struct network_view *network, struct context *ctx, const struct peers *peers)
 {
 	for (unsigned i = 0; i < peers->count; i++) {
 		struct peer *peer = peers->list[i];
@@ -29,7 +29,7 @@ static void tell_friends(const struct network_view *network, struct context *ctx
 
 		if (!peer->is_up)
 			continue;
-		message.address = sighting_of(network, peer->key);
+		message.address = observed_address_of(network, peer->key);
 		if (is_same(&message.address, &peer->told_seen_at))
 			continue;
 		peer->told_seen_at = message.address;
@@ -64,7 +64,7 @@ static unsigned count_witnesses(const struct context *ctx, const struct peers *p
 }
 
 /* Returns the public IPv4 address that has enough witnesses, and more than any other; else length 0. */
-static struct address witnessed_address(
+static struct address consensus_address(
         const struct context *ctx, const struct peers *peers, const struct delegation *delegation)
 {
 	static const struct address none;
@@ -98,7 +98,7 @@ bool public_address_prepare(const struct context *ctx, struct job_request *reque
 
 /* --- The addresses in force --- */
 
-static void follow(struct context *ctx, struct address *current, const struct address *found)
+static void update_address(struct context *ctx, struct address *current, const struct address *found)
 {
 	if (found->length > 0 && !is_same(current, found))
 		context_event(ctx, &(struct event){.code = EVENT_PUBLIC_ADDRESS_FOUND, .address = found});
@@ -116,11 +116,11 @@ static void find_addresses(struct public_address *state, struct context *ctx, co
 	bool is_known;
 
 	if (!is_by_name && found4.length == 0)
-		found4 = witnessed_address(ctx, peers, delegation);
+		found4 = consensus_address(ctx, peers, delegation);
 	if (found4.length > 0)
-		follow(ctx, &state->current4, &found4);
+		update_address(ctx, &state->current4, &found4);
 	if (found4.length > 0 || found6.length > 0)
-		follow(ctx, &state->current6, &found6);
+		update_address(ctx, &state->current6, &found6);
 
 	is_known = found4.length > 0 || (found6.length > 0 && !ctx->settings->relay);
 	if (is_known)
@@ -135,7 +135,7 @@ void public_address_run(struct public_address *state, struct context *ctx, const
 	struct settings *settings = ctx->settings;
 	const struct card *last_card = &members->self->card;
 
-	tell_friends(&state->network, ctx, peers);
+	send_seen_at(&state->network, ctx, peers);
 	if (settings->public_source == ADDRESS_FIXED) {
 		state->has_started = false;
 		state->unknown_ms = 0;

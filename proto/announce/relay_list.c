@@ -64,7 +64,7 @@ void relay_list_run(struct relay_list *list, struct context *ctx, const struct m
 		        .is_draining = member->beacon.draining,
 		        .has_no_session = now_ms >= session_fails_ms(&relays[count], peers),
 		        .is_mta_down = member_has_beacon(member) && !member->beacon.mail_up,
-		        .fails_canaries = tested->trial.is_broken,
+		        .fails_canaries = tested->score.is_broken,
 		        .awaits_canary = canary_monitor_awaits_first(canaries, tested)};
 		count++;
 	}

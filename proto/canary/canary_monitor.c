@@ -9,7 +9,8 @@
 enum {
 	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
-	QUEUED_CALM_MS = 20 * 60 * 1000, /* with two more intervals, less than the 30 minutes of SPEC 11.5 */
+	QUEUED_STEADY_INTERVAL_MS =
+	        20 * 60 * 1000, /* with two more intervals, less than the 30 minutes of SPEC 11.5 */
 	/*
 	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are
 	 * selected. By chance that happens at most once in three million times.
@@ -48,12 +49,12 @@ void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes listed)
 	monitor->adopted_count = (unsigned)(listed.length / KEY16_SIZE);
 	memcpy(monitor->adopted, listed.data, listed.length);
 	for (unsigned i = 0; i < monitor->count; i++)
-		monitor->relays[i].trial.was_listed = is_adopted(monitor, monitor->relays[i].key);
+		monitor->relays[i].score.was_listed = is_adopted(monitor, monitor->relays[i].key);
 }
 
 bool canary_monitor_awaits_first(const struct canary_monitor *monitor, const struct tested_relay *relay)
 {
-	return !monitor->lacks_mx && relay->trial.arrived_ms == 0 && !relay->trial.was_listed;
+	return !monitor->lacks_mx && relay->score.arrived_ms == 0 && !relay->score.was_listed;
 }
 
 void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)
@@ -61,13 +62,13 @@ void canary_monitor_refresh(struct canary_monitor *monitor, const struct context
 	for (unsigned i = 0; i < monitor->count; i++) {
 		if (key != NULL && by_key(monitor->relays[i].key, key) != 0)
 			continue;
-		monitor->relays[i].wanted_ms = max_ms(ctx->now.mono_ms, 1);
+		monitor->relays[i].retest_requested_ms = max_ms(ctx->now.mono_ms, 1);
 		task_refresh(ctx, JOB_CANARY, subject_of(&monitor->relays[i]));
 	}
 }
 
 /* Rebuilds the list from the relays that our card selects. Relays that stay keep their state. */
-static void follow_cards(
+static void sync_relays(
         struct canary_monitor *monitor, const struct context *ctx, const struct members *members)
 {
 	const struct member *self = members->self;
@@ -91,10 +92,10 @@ static void follow_cards(
 		entry = &relays[count++];
 		*entry = known != NULL
 		                 ? *known
-		                 : (struct tested_relay){.trial.was_listed = is_adopted(monitor, relay->key)};
+		                 : (struct tested_relay){.score.was_listed = is_adopted(monitor, relay->key)};
 		memcpy(entry->key, relay->key, KEY_SIZE);
 		if (!entry->is_serving)
-			entry->wanted_ms = max_ms(ctx->now.mono_ms, 1);
+			entry->retest_requested_ms = max_ms(ctx->now.mono_ms, 1);
 		entry->is_serving = relay == self || member_serves(relay, self);
 	}
 	memcpy(monitor->relays, relays, count * sizeof *relays);
@@ -109,7 +110,7 @@ static const struct mx_status *own_mx(const struct context *ctx, const struct mx
 	return status != NULL && mx_names_member(status, ctx->key) ? status : NULL;
 }
 
-static void follow_domains(
+static void update_mx_state(
         struct canary_monitor *monitor, const struct context *ctx, const struct mx_monitor *mx)
 {
 	uint64_t generation = mx->generation + ctx->settings_generation;
@@ -192,7 +193,7 @@ bool canary_monitor_is_busy(const struct canary_monitor *monitor)
 	for (unsigned i = 0; i < monitor->count && monitor->can_test; i++) {
 		const struct tested_relay *relay = &monitor->relays[i];
 
-		if (relay->is_serving && relay->evidence_ms < relay->wanted_ms)
+		if (relay->is_serving && relay->evidence_ms < relay->retest_requested_ms)
 			return true;
 	}
 	return false;
@@ -219,8 +220,8 @@ static void report_change(struct canary_monitor *monitor, struct context *ctx,
 	monitor->generation++;
 	context_event(ctx, &(struct event){.code = code,
 	                           .member = relay->key,
-	                           .cause = canary_outcome_names[relay->trial.failure.outcome],
-	                           .reason = relay->trial.failure.reply});
+	                           .cause = canary_outcome_names[relay->score.failure.outcome],
+	                           .reason = relay->score.failure.reply});
 }
 
 /* Closes the attempt, and schedules the next canary for `next_ms`. */
@@ -234,7 +235,7 @@ static void end_attempt(struct tested_relay *relay, const struct context *ctx, i
 /* Returns when a failed canary is repeated. The wait doubles, from the first failure or a later retest. */
 static int64_t retry_ms(const struct tested_relay *relay)
 {
-	int64_t failed_ms = relay->sent_ms - max_ms(relay->trial.failing_ms, relay->wanted_ms);
+	int64_t failed_ms = relay->sent_ms - max_ms(relay->score.failing_ms, relay->retest_requested_ms);
 
 	if (relay->attempt.failure.outcome == CANARY_NONE)
 		return NEVER_MS; /* the job has failed, and the scheduler retries it */
@@ -249,21 +250,21 @@ static void advance_round(struct tested_relay *relay, const struct context *ctx)
 {
 	if (relay->round % 2 == 1)
 		relay->queued_ms = ctx->now.mono_ms;
-	else if (context_is_steady(ctx) && ctx->now.mono_ms < relay->queued_ms + QUEUED_CALM_MS)
+	else if (context_is_steady(ctx) && ctx->now.mono_ms < relay->queued_ms + QUEUED_STEADY_INTERVAL_MS)
 		relay->round++;
 	relay->round++;
 }
 
-static void pass_relay(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
+static void record_arrival(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
-	bool is_news = relay->trial.arrived_ms == 0 || relay->trial.is_broken;
+	bool has_changed = relay->score.arrived_ms == 0 || relay->score.is_broken;
 
-	trial_pass(&relay->trial, ctx);
+	canary_score_pass(&relay->score, ctx);
 	monitor->adopted_count = 0; /* a relay that we select from now on is new, also if we once had it */
-	if (relay->says_down && relay->despite.outcome == CANARY_NONE)
-		relay->despite =
+	if (relay->reports_mta_down && relay->arrival_while_down.outcome == CANARY_NONE)
+		relay->arrival_while_down =
 		        (struct canary_failure){.outcome = CANARY_MTA_DOWN, .at_ms = ctx->now.mono_ms};
-	if (is_news)
+	if (has_changed)
 		report_change(monitor, ctx, relay, EVENT_CANARIES_ARRIVE);
 	relay->evidence_ms = relay->sent_ms;
 	end_attempt(relay, ctx, ctx->now.mono_ms + context_jitter(ctx, CANARY_INTERVAL_MS));
@@ -273,13 +274,13 @@ static void pass_relay(struct canary_monitor *monitor, struct context *ctx, stru
 
 static void fail_attempt(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
-	bool was_broken = relay->trial.is_broken;
+	bool was_broken = relay->score.is_broken;
 
 	relay->attempt.failure.at_ms = ctx->now.mono_ms;
-	trial_fail(&relay->trial, &relay->attempt.failure, relay->sent_ms);
-	if (relay->trial.is_broken && !was_broken)
+	canary_score_fail(&relay->score, &relay->attempt.failure, relay->sent_ms);
+	if (relay->score.is_broken && !was_broken)
 		report_change(monitor, ctx, relay, EVENT_CANARIES_FAIL);
-	if (relay->trial.is_broken || relay->attempt.failure.outcome == CANARY_NONE)
+	if (relay->score.is_broken || relay->attempt.failure.outcome == CANARY_NONE)
 		relay->evidence_ms = relay->sent_ms;
 	end_attempt(relay, ctx, retry_ms(relay));
 }
@@ -332,23 +333,24 @@ static void await_arrival(struct canary_monitor *monitor, struct context *ctx, s
 static void count_real_mail(struct canary_monitor *monitor, const struct canary_inputs *inputs)
 {
 	const struct member *self = inputs->members->self;
-	uint64_t brought[CARD_SELECTED_MAX], total = 0;
+	uint64_t delivered[CARD_SELECTED_MAX], total = 0;
 
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
 		uint64_t messages = ingress_monitor_count(inputs->ingress, relay->key);
 
-		brought[i] = relay->is_counted && messages > relay->messages ? messages - relay->messages : 0;
+		delivered[i] =
+		        relay->is_counted && messages > relay->messages ? messages - relay->messages : 0;
 		relay->messages = messages;
 		relay->is_counted = inputs->ingress->is_running && by_key(relay->key, self->key) != 0;
-		total += brought[i];
+		total += delivered[i];
 	}
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
 		const struct member *member = members_find(inputs->members, relay->key);
 
-		if (brought[i] > 0 || member == NULL || member == self || member_leaves_out(self, member) ||
-		        relay->trial.is_broken)
+		if (delivered[i] > 0 || member == NULL || member == self || member_leaves_out(self, member) ||
+		        relay->score.is_broken)
 			relay->missed = 0;
 		else
 			relay->missed += total;
@@ -367,24 +369,25 @@ uint64_t canary_monitor_missed(const struct canary_monitor *monitor, const uint8
 /* --- What a relay says of itself --- */
 
 /* Notes whether a friend says that its MTA is down, and tests it when that begins. */
-static void follow_beacon(struct canary_monitor *monitor, const struct context *ctx,
+static void check_beacon(struct canary_monitor *monitor, const struct context *ctx,
         const struct members *members, struct tested_relay *relay)
 {
 	const struct member *member = members_find(members, relay->key);
-	bool says_down = member != NULL && member != members->self && member_has_beacon(member) &&
-	                 !member->beacon.mail_up && member_is_alive(member, ctx->now.mono_ms);
+	bool reports_mta_down = member != NULL && member != members->self && member_has_beacon(member) &&
+	                        !member->beacon.mail_up && member_is_alive(member, ctx->now.mono_ms);
 
-	if (says_down == relay->says_down)
+	if (reports_mta_down == relay->reports_mta_down)
 		return;
-	relay->says_down = says_down;
-	relay->despite.outcome = CANARY_NONE;
-	if (says_down)
+	relay->reports_mta_down = reports_mta_down;
+	relay->arrival_while_down.outcome = CANARY_NONE;
+	if (reports_mta_down)
 		canary_monitor_refresh(monitor, ctx, relay->key);
 }
 
-bool canary_monitor_is_disowned(const struct tested_relay *relay, int64_t now_ms)
+bool canary_monitor_has_port_conflict(const struct tested_relay *relay, int64_t now_ms)
 {
-	return relay->despite.outcome != CANARY_NONE && now_ms >= relay->despite.at_ms + CANARY_PATIENCE_MS;
+	return relay->arrival_while_down.outcome != CANARY_NONE &&
+	       now_ms >= relay->arrival_while_down.at_ms + CANARY_BROKEN_AFTER_MS;
 }
 
 /* --- Which relays are tested --- */
@@ -406,22 +409,22 @@ static void list_subjects(const struct canary_monitor *monitor, const struct con
 void canary_monitor_run(
         struct canary_monitor *monitor, struct context *ctx, const struct canary_inputs *inputs)
 {
-	follow_cards(monitor, ctx, inputs->members);
-	follow_domains(monitor, ctx, inputs->mx);
+	sync_relays(monitor, ctx, inputs->members);
+	update_mx_state(monitor, ctx, inputs->mx);
 	monitor->can_test =
 	        monitor->has_mx && !ctx->settings->observe && ingress_monitor_takes_mail(inputs->ingress);
 	list_subjects(monitor, ctx);
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];
 
-		follow_beacon(monitor, ctx, inputs->members, relay);
+		check_beacon(monitor, ctx, inputs->members, relay);
 		if (has_arrived(relay, &inputs->ingress->status))
-			pass_relay(monitor, ctx, relay);
+			record_arrival(monitor, ctx, relay);
 		if (monitor->lacks_mx)
-			relay->trial = (struct trial){.is_broken = false};
+			relay->score = (struct score){.is_broken = false};
 		if (!monitor->can_test || !relay->is_serving) {
 			relay->attempt = (struct canary_attempt){.is_open = false};
-			trial_suspend(&relay->trial);
+			canary_score_suspend(&relay->score);
 		} else if (!relay->attempt.is_open) {
 			task_want(ctx, JOB_CANARY, subject_of(relay));
 		} else if (ctx->now.mono_ms >= due_ms(&relay->attempt)) {

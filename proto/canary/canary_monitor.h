@@ -39,12 +39,13 @@ struct canary_attempt {
 struct tested_relay {
 	uint8_t key[KEY_SIZE];
 	bool is_serving; /* its card says so, or it is our own. Others are not tested */
-	struct trial trial;
-	int64_t wanted_ms;   /* when a retest was last requested */
-	int64_t evidence_ms; /* when the last canary with a conclusive result was sent */
+	struct score score;
+	int64_t retest_requested_ms; /* when a retest was last requested */
+	int64_t evidence_ms;         /* when the last canary with a conclusive result was sent */
 
-	bool says_down;                /* a friend's beacon lacks "mail up" */
-	struct canary_failure despite; /* the first canary that has arrived in spite of that, if any */
+	bool reports_mta_down; /* a friend's beacon lacks "mail up" */
+	struct canary_failure
+	        arrival_while_down; /* the first canary that has arrived in spite of that, if any */
 
 	bool is_counted;   /* `messages` is set */
 	uint64_t messages; /* real messages from this relay, by the ingress' latest count */
@@ -126,4 +127,4 @@ int64_t canary_monitor_deadline(const struct canary_monitor *monitor);
  * server then shares its port, and may get any later connection. A relay that has just come back says so
  * within seconds.
  */
-bool canary_monitor_is_disowned(const struct tested_relay *relay, int64_t now_ms);
+bool canary_monitor_has_port_conflict(const struct tested_relay *relay, int64_t now_ms);

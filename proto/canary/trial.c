@@ -1,32 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/canary/trial.h"
 
-enum { DOUBT_MS = 10 * 1000 }; /* failures for this long end a relay's proven state */
+enum { UNVERIFIED_AFTER_MS = 10 * 1000 }; /* failures for this long end a relay's proven state */
 
-void trial_pass(struct trial *trial, const struct context *ctx)
+void canary_score_pass(struct score *score, const struct context *ctx)
 {
-	*trial = (struct trial){.arrived_ms = max_ms(ctx->now.mono_ms, 1)};
+	*score = (struct score){.arrived_ms = max_ms(ctx->now.mono_ms, 1)};
 }
 
-void trial_fail(struct trial *trial, const struct canary_failure *failure, int64_t sent_ms)
+void canary_score_fail(struct score *score, const struct canary_failure *failure, int64_t sent_ms)
 {
 	if (failure->outcome != CANARY_NONE) {
-		if (trial->failing_ms == 0)
-			trial->failing_ms = sent_ms;
-		trial->failure = *failure;
-		trial->is_broken |= failure->at_ms >= trial->failing_ms + CANARY_PATIENCE_MS;
+		if (score->failing_ms == 0)
+			score->failing_ms = sent_ms;
+		score->failure = *failure;
+		score->is_broken |= failure->at_ms >= score->failing_ms + CANARY_BROKEN_AFTER_MS;
 	}
 }
 
-void trial_suspend(struct trial *trial)
+void canary_score_suspend(struct score *score)
 {
-	if (!trial->is_broken && trial->failing_ms != 0)
-		*trial = (struct trial){.arrived_ms = trial->arrived_ms, .was_listed = trial->was_listed};
+	if (!score->is_broken && score->failing_ms != 0)
+		*score = (struct score){.arrived_ms = score->arrived_ms, .was_listed = score->was_listed};
 }
 
-bool trial_is_proven(const struct trial *trial, int64_t now_ms)
+bool canary_score_is_verified(const struct score *score, int64_t now_ms)
 {
-	bool is_in_doubt = trial->failing_ms != 0 && trial->failure.at_ms >= trial->failing_ms + DOUBT_MS;
+	bool is_in_doubt =
+	        score->failing_ms != 0 && score->failure.at_ms >= score->failing_ms + UNVERIFIED_AFTER_MS;
 
-	return trial->arrived_ms != 0 && now_ms < trial->arrived_ms + CANARY_VALID_MS && !is_in_doubt;
+	return score->arrived_ms != 0 && now_ms < score->arrived_ms + CANARY_VALID_MS && !is_in_doubt;
 }

@@ -3,7 +3,7 @@
  * Trial: what the canaries through one relay have shown (SPEC 11.5).
  *
  * Only an arrival is good news. One failure proves little: the relay may be rewriting its lookup tables. So
- * more canaries follow quickly, and the relay is broken once they have failed for CANARY_PATIENCE_MS.
+ * more canaries follow quickly, and the relay is broken once they have failed for CANARY_BROKEN_AFTER_MS.
  *
  * No effects. All times are monotonic, and 0 means "never" or "not so".
  */
@@ -13,7 +13,7 @@
 
 enum {
 	CANARY_INTERVAL_MS = 200 * 1000, /* through a working relay; up to 250 s with jitter */
-	CANARY_PATIENCE_MS = 30 * 1000,
+	CANARY_BROKEN_AFTER_MS = 30 * 1000,
 	CANARY_VALID_MS = 15 * 60 * 1000, /* an arrival proves the relay for this long */
 };
 
@@ -24,7 +24,7 @@ struct canary_failure {
 };
 
 /* All zeroes is a relay that was never tried. */
-struct trial {
+struct score {
 	int64_t arrived_ms;            /* the latest arrival */
 	int64_t failing_ms;            /* when the first canary was sent that has failed since */
 	struct canary_failure failure; /* the latest of these */
@@ -33,20 +33,20 @@ struct trial {
 };
 
 /* Notes that a canary has arrived, however late. Clears all failures. */
-void trial_pass(struct trial *trial, const struct context *ctx);
+void canary_score_pass(struct score *score, const struct context *ctx);
 
 /*
  * Notes that the canary which was sent at `sent_ms` has not arrived. The outcome
  * CANARY_NONE is a fault of ours, and does not count against the relay.
  */
-void trial_fail(struct trial *trial, const struct canary_failure *failure, int64_t sent_ms);
+void canary_score_fail(struct score *score, const struct canary_failure *failure, int64_t sent_ms);
 
 /*
  * Forgets failures that have not yet made the relay broken. Call it while a fault of ours keeps all canaries
  * from arriving.
  */
-void trial_suspend(struct trial *trial);
+void canary_score_suspend(struct score *score);
 
 /* Returns true if a canary has arrived within CANARY_VALID_MS, and no series of failures casts doubt on it.
  */
-bool trial_is_proven(const struct trial *trial, int64_t now_ms);
+bool canary_score_is_verified(const struct score *score, int64_t now_ms);

@@ -23,7 +23,7 @@ static const struct field destination_fields[] = {
 };
 static const struct schema destination_schema = {SCHEMA(struct alert_destination, destination_fields)};
 
-static const struct alert_destination nowhere;
+static const struct alert_destination no_destination;
 
 void alerts_fini(struct alerts *alerts)
 {
@@ -94,7 +94,7 @@ void alerts_restore_destination(struct alerts *alerts, struct bytes value)
 	struct alert_destination record = {.to = ""};
 
 	if (persist_decode(value, &destination_schema, &record))
-		alerts->proven = record;
+		alerts->verified = record;
 }
 
 /* Returns the destination in `settings`, padded with zeroes. */
@@ -107,19 +107,19 @@ static struct alert_destination destination_of(const struct settings *settings)
 	return destination;
 }
 
-static void set_proven(struct alerts *alerts, struct context *ctx, const struct alert_destination *proven)
+static void set_verified(struct alerts *alerts, struct context *ctx, const struct alert_destination *verified)
 {
-	if (memcmp(&alerts->proven, proven, sizeof *proven) == 0)
+	if (memcmp(&alerts->verified, verified, sizeof *verified) == 0)
 		return;
-	alerts->proven = *proven;
-	persist_put(ctx, PERSIST_ALERT_DESTINATION, text_bytes(""), &destination_schema, proven);
+	alerts->verified = *verified;
+	persist_put(ctx, PERSIST_ALERT_DESTINATION, text_bytes(""), &destination_schema, verified);
 }
 
 static bool is_test_due(const struct alerts *alerts, const struct context *ctx)
 {
 	struct alert_destination wanted = destination_of(ctx->settings);
 
-	return settings_want_alerts(ctx->settings) && memcmp(&alerts->proven, &wanted, sizeof wanted) != 0;
+	return settings_want_alerts(ctx->settings) && memcmp(&alerts->verified, &wanted, sizeof wanted) != 0;
 }
 
 /* --- What fails --- */
@@ -251,8 +251,8 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 	return false;
 }
 
-static void follow_findings(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
-        const struct path_checks *checks, const struct warnings *warnings)
+static void update_from_findings(struct alerts *alerts, struct context *ctx,
+        const struct health_inputs *inputs, const struct path_checks *checks, const struct warnings *warnings)
 {
 	for (unsigned i = 0; i < alerts->count; i++)
 		alerts->list[i].is_failing = false;
@@ -294,7 +294,7 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 /* --- Telling the operator --- */
 
 /* Tests whether the same finding is still present for another member, and so is not resolved. */
-static bool continues_elsewhere(const struct alerts *alerts, const struct alert *alert)
+static bool affects_other_member(const struct alerts *alerts, const struct alert *alert)
 {
 	struct domain_name name = name_of(alert);
 	bool covers_all = strcmp(alert->subject, name.text) == 0; /* version 1.1 stored no member */
@@ -310,7 +310,7 @@ static bool continues_elsewhere(const struct alerts *alerts, const struct alert 
 }
 
 /* Tests whether the warning can end without a fix, for example because the mail expires. */
-static bool can_lapse(const struct alert *alert)
+static bool can_end_unfixed(const struct alert *alert)
 {
 	enum finding_code code = finding_code_named(name_of(alert).text);
 
@@ -322,7 +322,7 @@ static bool can_lapse(const struct alert *alert)
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	if (!alert->is_failing)
-		return was_reported(alert) && !can_lapse(alert) && is_over(alert, ctx, checks);
+		return was_reported(alert) && !can_end_unfixed(alert) && is_over(alert, ctx, checks);
 	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
@@ -356,24 +356,24 @@ static enum alert_kind next_kind(
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
         struct job_request *request)
 {
-	struct alert_request *joint = &request->alert;
+	struct alert_request *batch = &request->alert;
 	struct domain_name previous = {""};
 
-	joint->kind = alerts->kind_in_request = next_kind(alerts, ctx, checks);
+	batch->kind = alerts->kind_in_request = next_kind(alerts, ctx, checks);
 	alerts->in_request = destination_of(ctx->settings);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 		struct domain_name name = name_of(alert);
 
-		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == joint->kind;
+		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == batch->kind;
 		if (!alert->is_in_request)
 			continue;
-		joint->wants_local_copy |= wants_local_copy(alert);
+		batch->wants_local_copy |= wants_local_copy(alert);
 		if (strcmp(name.text, previous.text) != 0)
-			domain_list_add(&joint->subjects, text_bytes(name.text));
+			domain_list_add(&batch->subjects, text_bytes(name.text));
 		previous = name;
 	}
-	return joint->subjects.count > 0 || is_test_due(alerts, ctx);
+	return batch->subjects.count > 0 || is_test_due(alerts, ctx);
 }
 
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
@@ -382,16 +382,16 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 	bool is_wanted = settings_want_alerts(ctx->settings);
 
 	if (is_wanted)
-		follow_findings(alerts, ctx, inputs, checks, warnings);
+		update_from_findings(alerts, ctx, inputs, checks, warnings);
 	else
-		set_proven(alerts, ctx, &nowhere);
+		set_verified(alerts, ctx, &no_destination);
 	if (is_test_due(alerts, ctx))
 		task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
-		bool ends_silently =
-		        !alert->is_in_request && is_over(alert, ctx, checks) &&
-		        (!was_reported(alert) || can_lapse(alert) || continues_elsewhere(alerts, alert));
+		bool ends_silently = !alert->is_in_request && is_over(alert, ctx, checks) &&
+		                     (!was_reported(alert) || can_end_unfixed(alert) ||
+		                             affects_other_member(alerts, alert));
 
 		if (!is_wanted || ends_silently)
 			alert->since_s = 0;
@@ -435,7 +435,7 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 		alerts->list[i].is_in_request = false;
 	}
 	drop_ended(alerts, ctx);
-	set_proven(alerts, ctx, is_sent ? &alerts->in_request : &nowhere);
+	set_verified(alerts, ctx, is_sent ? &alerts->in_request : &no_destination);
 	if (!is_sent)
 		context_event(ctx, &(struct event){.code = EVENT_ALERT_FAILED, .reason = result->reason});
 }

@@ -63,7 +63,7 @@ struct alert_destination {
 struct alerts {
 	struct alert *list; /* sorted by subject */
 	unsigned count;
-	struct alert_destination proven;     /* where the latest alert went; empty if it failed */
+	struct alert_destination verified;   /* where the latest alert went; empty if it failed */
 	struct alert_destination in_request; /* of the pending job; not persisted */
 	enum alert_kind kind_in_request;     /* likewise */
 };

@@ -18,7 +18,7 @@ static const struct member *relay_at(const struct health_inputs *inputs, const s
 	return NULL;
 }
 
-static bool is_a_publishers(const struct health_inputs *inputs, const struct address *address)
+static bool is_publisher_address(const struct health_inputs *inputs, const struct address *address)
 {
 	for (unsigned i = 0; i < inputs->delegation->count; i++) {
 		const struct name_server *server = &inputs->delegation->list[i];
@@ -33,21 +33,21 @@ static bool is_a_publishers(const struct health_inputs *inputs, const struct add
 }
 
 /* Tests whether the answer of `server` is that for a name without relays (SPEC 10.5). */
-static bool gives_only_publishers(const struct health_inputs *inputs, const struct name_server *server)
+static bool returns_only_publishers(const struct health_inputs *inputs, const struct name_server *server)
 {
 	for (unsigned i = 0; i < server->own_address_count; i++) {
-		if (!is_a_publishers(inputs, &server->own_addresses[i]))
+		if (!is_publisher_address(inputs, &server->own_addresses[i]))
 			return false;
 	}
 	return true;
 }
 
 /* Returns what is wrong with the answer of `server`, or FINDING_NONE. */
-static struct finding judge_answer(const struct context *ctx, const struct health_inputs *inputs,
+static struct finding check_answer(const struct context *ctx, const struct health_inputs *inputs,
         const struct name_server *server, const struct relay_health *serving, unsigned serving_count)
 {
 	struct finding finding = finding_make(FINDING_NONE, NULL, NULL);
-	bool has_stand_in = false; /* an address at which our mail is deferred */
+	bool has_fallback_address = false; /* an address at which our mail is deferred */
 	unsigned missing = 0;
 
 	finding_set_name(finding.host, server->name);
@@ -57,22 +57,22 @@ static struct finding judge_answer(const struct context *ctx, const struct healt
 
 		if (relay != NULL
 		                ? health_has_lost_given_address(ctx, inputs, relay, &server->own_addresses[i])
-		                : !gives_only_publishers(inputs, server)) {
+		                : !returns_only_publishers(inputs, server)) {
 			finding.code = FINDING_NS_MISLEADS;
 			finding.address = server->own_addresses[i];
 			return finding;
 		}
-		has_stand_in |= relay == NULL || !health_is_served_by(inputs, relay);
+		has_fallback_address |= relay == NULL || !health_is_served_by(inputs, relay);
 	}
 	for (unsigned i = 0; i < serving_count; i++)
-		missing += !name_server_gives(server, &serving[i].relay->public[FAMILY_IPV4]);
-	if (serving_count > 0 && (has_stand_in || !half_remains(serving_count, missing)))
+		missing += !name_server_returns(server, &serving[i].relay->public[FAMILY_IPV4]);
+	if (serving_count > 0 && (has_fallback_address || !half_remains(serving_count, missing)))
 		finding.code = FINDING_POOL_RELAYS_MISSING;
 	return finding;
 }
 
 /* Tests whether another name server of the pool than that of `wrong` gives a right answer. */
-static bool has_right_peer(const struct context *ctx, const struct health_inputs *inputs,
+static bool other_server_is_correct(const struct context *ctx, const struct health_inputs *inputs,
         const struct finding *wrong, const struct relay_health *serving, unsigned serving_count)
 {
 	for (unsigned i = 0; i < inputs->delegation->count; i++) {
@@ -80,7 +80,7 @@ static bool has_right_peer(const struct context *ctx, const struct health_inputs
 
 		if (strcmp(server->pool, wrong->pool) == 0 && strcmp(server->name, wrong->host) != 0 &&
 		        server->own_address_count > 0 &&
-		        judge_answer(ctx, inputs, server, serving, serving_count).code == FINDING_NONE)
+		        check_answer(ctx, inputs, server, serving, serving_count).code == FINDING_NONE)
 			return true;
 	}
 	return false;
@@ -95,7 +95,7 @@ void answer_audit_run(struct answer_audit *audit, const struct context *ctx,
 	*worst = finding_make(FINDING_NONE, NULL, NULL);
 	for (unsigned i = 0; i < delegation->count && worst->code != FINDING_NS_MISLEADS; i++) {
 		struct finding finding =
-		        judge_answer(ctx, inputs, &delegation->list[i], serving, serving_count);
+		        check_answer(ctx, inputs, &delegation->list[i], serving, serving_count);
 
 		/* A server that gives no address at all has findings of its own. */
 		if (delegation->list[i].own_address_count > 0 && finding.code != FINDING_NONE)
@@ -111,6 +111,6 @@ void answer_audit_run(struct answer_audit *audit, const struct context *ctx,
 		worst->code = FINDING_PENDING;
 		worst->detail = "answers";
 	} else {
-		worst->is_removable = has_right_peer(ctx, inputs, worst, serving, serving_count);
+		worst->is_removable = other_server_is_correct(ctx, inputs, worst, serving, serving_count);
 	}
 }

@@ -5,40 +5,40 @@
 #include "proto/membership/relay_selection.h"
 
 /* Continues the warning about a dead relay after our card has stopped selecting it. */
-static void check_absent_relays(struct survey *survey)
+static void check_absent_relays(struct scan *scan)
 {
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = survey_friend_at(survey, i);
+	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
+		const struct member *friend = scan_friend_at(scan, i);
 		struct finding *finding;
 
-		if (friend == NULL || !relay_is_absent(survey->ctx, friend) ||
-		        member_selects(survey->inputs->members->self, friend))
+		if (friend == NULL || !relay_is_absent(scan->ctx, friend) ||
+		        member_selects(scan->inputs->members->self, friend))
 			continue;
-		if (domain_auditor_lists(survey->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
+		if (domain_auditor_lists(scan->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
 			continue; /* still in a static MX, which is that domain's diagnosis */
-		finding = survey_add(survey, FINDING_RELAY_WITHDRAWN, friend->key, NULL);
+		finding = warning_add(scan, FINDING_RELAY_WITHDRAWN, friend->key, NULL);
 		finding->detail = "absent";
 		finding->is_removable = true;
 	}
 }
 
 /* This is usually the diagnosis too, unless an earlier stage is untested, such as an old MX. */
-static void check_outside_mail(struct survey *survey, const struct relay_health *health)
+static void check_outside_mail(struct scan *scan, const struct relay_health *health)
 {
 	const struct member *relay = health->relay;
 	bool has_expired = health->outside_mail_s != 0 && !health->has_recent_outside_mail;
 	bool is_silent =
-	        reachability_get(survey->inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_SILENT;
+	        reachability_get(scan->inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_SILENT;
 
 	if (has_expired && is_silent && health->is_in_dns && health->evidence.state == EVIDENCE_VERIFIED)
-		finding_set_name(survey_add(survey, FINDING_RELAY_UNREACHED, relay->key, NULL)->domain,
-		        survey->settings->first_domain.text);
+		finding_set_name(warning_add(scan, FINDING_RELAY_UNREACHED, relay->key, NULL)->domain,
+		        scan->settings->first_domain.text);
 }
 
-void canary_warnings_add(struct survey *survey)
+void canary_warnings_add(struct scan *scan)
 {
-	const struct context *ctx = survey->ctx;
-	const struct health_inputs *inputs = survey->inputs;
+	const struct context *ctx = scan->ctx;
+	const struct health_inputs *inputs = scan->inputs;
 	struct relay_health relays[CARD_SELECTED_MAX];
 	unsigned relay_count = relay_health_list(ctx, inputs, relays);
 
@@ -46,12 +46,12 @@ void canary_warnings_add(struct survey *survey)
 		const struct relay_health *health = &relays[i];
 		const uint8_t *key = health->relay->key;
 
-		check_outside_mail(survey, health);
+		check_outside_mail(scan, health);
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
-			survey_put(
-			        survey, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
+			warning_put(
+			        scan, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
 	}
 	/* If no relay is left or no friend is connected, each domain's diagnosis reports that. */
-	if (relay_count > 0 && health_connected_count(inputs) > 0 && survey->settings->domain_count > 0)
-		check_absent_relays(survey);
+	if (relay_count > 0 && health_connected_count(inputs) > 0 && scan->settings->domain_count > 0)
+		check_absent_relays(scan);
 }

@@ -9,4 +9,4 @@
 #include "proto/health/survey.h"
 
 /* Adds the warnings to `survey`. */
-void canary_warnings_add(struct survey *survey);
+void canary_warnings_add(struct scan *scan);

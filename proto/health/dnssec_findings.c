@@ -59,28 +59,28 @@ struct finding dnssec_diagnose(const struct context *ctx, const struct health_in
 
 /* --- Warnings about a pool --- */
 
-static struct finding *add(struct survey *survey, const struct guard_view *view, enum finding_code code,
-        const struct member *member)
+static struct finding *add(
+        struct scan *scan, const struct guard_view *view, enum finding_code code, const struct member *member)
 {
-	struct finding *finding = survey_add(survey, code, member != NULL ? member->key : NULL, NULL);
+	struct finding *finding = warning_add(scan, code, member != NULL ? member->key : NULL, NULL);
 
 	finding_set_name(finding->pool, view->pool->pool);
 	return finding;
 }
 
-static struct finding *add_server(struct survey *survey, const struct guard_view *view,
-        enum finding_code code, const struct name_server *server)
+static struct finding *add_server(struct scan *scan, const struct guard_view *view, enum finding_code code,
+        const struct name_server *server)
 {
-	struct finding *finding = add(survey, view, code, members_find(view->members, server->key));
+	struct finding *finding = add(scan, view, code, members_find(view->members, server->key));
 
 	finding_set_name(finding->host, server->name);
 	return finding;
 }
 
-static void add_expiring(struct survey *survey, const struct guard_view *view,
-        const struct name_server *server, int64_t days_left)
+static void add_expiring(
+        struct scan *scan, const struct guard_view *view, const struct name_server *server, int64_t days_left)
 {
-	struct finding *finding = add_server(survey, view, FINDING_NS_FAULTY, server);
+	struct finding *finding = add_server(scan, view, FINDING_NS_FAULTY, server);
 
 	finding->detail = "expiring";
 	finding->count = (uint64_t)days_left;
@@ -89,7 +89,7 @@ static void add_expiring(struct survey *survey, const struct guard_view *view,
 static bool is_key_exchange_overdue(const struct guard_view *view)
 {
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
-		int64_t since_ms = view->pool->keys[i].lacking_ms;
+		int64_t since_ms = view->pool->keys[i].missing_since_ms;
 
 		if (since_ms != 0 && view->ctx->now.mono_ms > since_ms + KEY_EXCHANGE_GRACE_MS)
 			return true;
@@ -97,32 +97,31 @@ static bool is_key_exchange_overdue(const struct guard_view *view)
 	return false;
 }
 
-static void check_server(
-        struct survey *survey, const struct guard_view *view, const struct name_server *server)
+static void check_server(struct scan *scan, const struct guard_view *view, const struct name_server *server)
 {
 	enum copy_verdict verdict = ds_guard_verdict(view, &server->address);
 	const struct zone_copy *copy = pool_find_copy(view->pool, &server->address);
 
 	if (verdict == COPY_NO_DS)
-		add_server(survey, view, FINDING_DS_WRONG, server)->detail = "missing";
+		add_server(scan, view, FINDING_DS_WRONG, server)->detail = "missing";
 	else if (copy_is_bogus(verdict) || (verdict == COPY_LACKS_KEY && is_key_exchange_overdue(view)))
-		add_server(survey, view, FINDING_NS_FAULTY, server)->detail = copy_verdict_name(verdict);
+		add_server(scan, view, FINDING_NS_FAULTY, server)->detail = copy_verdict_name(verdict);
 	else if (verdict != COPY_NO_ANSWER && copy_days_left(view->ctx, copy) < COPY_DAYS_LEFT_MIN)
-		add_expiring(survey, view, server, copy_days_left(view->ctx, copy));
+		add_expiring(scan, view, server, copy_days_left(view->ctx, copy));
 }
 
-static void check_ds_set(struct survey *survey, const struct guard_view *view)
+static void check_ds_set(struct scan *scan, const struct guard_view *view)
 {
 	struct guard_advice advice = ds_guard_advice(view);
 
 	for (unsigned i = 0; i < view->pool->key_count; i++) {
 		if (!view->pool->keys[i].is_known) {
-			add(survey, view, FINDING_DS_WRONG, NULL)->detail = "unknown_key";
+			add(scan, view, FINDING_DS_WRONG, NULL)->detail = "unknown_key";
 			return;
 		}
 	}
 	for (unsigned i = 0; i < advice.record_count && advice.step == STEP_REMOVE_DS; i++)
-		add(survey, view, FINDING_DS_WRONG, advice.records[i].publisher)->detail = "unused";
+		add(scan, view, FINDING_DS_WRONG, advice.records[i].publisher)->detail = "unused";
 }
 
 /*
@@ -130,32 +129,32 @@ static void check_ds_set(struct survey *survey, const struct guard_view *view)
  * removes stolen ones. So it does if it has not reached the parent zone since the start, and therefore signs
  * nothing. Also tells it when DNSSEC is ready to be turned on.
  */
-static void check_publisher(struct survey *survey, const struct guard_view *view)
+static void check_publisher(struct scan *scan, const struct guard_view *view)
 {
 	const struct pool_dnssec *pool = view->pool;
 
 	if (pool->status == DS_NOT_VALIDATED && (pool_has_ds(pool) || pool->seems_to_have_ds) &&
 	        pool->checked_ms >= pool->failing_ms + VALIDATION_GRACE_MS)
-		add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason = pool->reason;
-	else if (pool->status == DS_UNKNOWN && pool_doubts_clock(pool, view->ctx->now) &&
+		add(scan, view, FINDING_DS_NOT_VALIDATED, NULL)->reason = pool->reason;
+	else if (pool->status == DS_UNKNOWN && pool_clock_is_suspect(pool, view->ctx->now) &&
 	         view->ctx->now.mono_ms >= view->ctx->started_ms + VALIDATION_GRACE_MS)
-		add(survey, view, FINDING_DS_NOT_VALIDATED, NULL)->reason =
+		add(scan, view, FINDING_DS_NOT_VALIDATED, NULL)->reason =
 		        pool->checked_ms != 0 ? pool->reason : view->delegation->reason;
 	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
-		add(survey, view, FINDING_DNSSEC_READY, NULL);
+		add(scan, view, FINDING_DNSSEC_READY, NULL);
 }
 
-static void check_pool(struct survey *survey, const struct guard_view *view)
+static void check_pool(struct scan *scan, const struct guard_view *view)
 {
 	if (view->ctx->settings->publish)
-		check_publisher(survey, view);
+		check_publisher(scan, view);
 	if (!is_validated_with_ds(view->pool))
 		return;
 	for (unsigned i = 0; i < view->delegation->count; i++) {
 		if (ds_guard_server(view, i) != NULL)
-			check_server(survey, view, ds_guard_server(view, i));
+			check_server(scan, view, ds_guard_server(view, i));
 	}
-	check_ds_set(survey, view);
+	check_ds_set(scan, view);
 }
 
 /* --- Warnings about own domains --- */
@@ -180,7 +179,7 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
  * Warns if an MX host of an own domain lacks TLSA records, but only if the operator can expect DANE: another
  * MX host has TLSA records, or the pool is signed.
  */
-static void check_domain(struct survey *survey, const struct context *ctx, const struct health_inputs *inputs,
+static void check_domain(struct scan *scan, const struct context *ctx, const struct health_inputs *inputs,
         const struct dane_answer *answer)
 {
 	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, answer->domain);
@@ -190,23 +189,23 @@ static void check_domain(struct survey *survey, const struct context *ctx, const
 	if (unprotected == NULL || mx == NULL || !mx_names_member(mx, ctx->key) ||
 	        (dane_find_host(answer, true) == NULL && !has_settled_ds(ctx, inputs)))
 		return;
-	finding = survey_add(survey, FINDING_MX_WITHOUT_TLSA, NULL, NULL);
+	finding = warning_add(scan, FINDING_MX_WITHOUT_TLSA, NULL, NULL);
 	finding_set_name(finding->domain, answer->domain);
 	finding_set_name(finding->host, unprotected->name);
 }
 
-void dnssec_warnings_add(struct survey *survey)
+void dnssec_warnings_add(struct scan *scan)
 {
-	const struct context *ctx = survey->ctx;
-	const struct health_inputs *inputs = survey->inputs;
+	const struct context *ctx = scan->ctx;
+	const struct health_inputs *inputs = scan->inputs;
 	const struct settings *settings = ctx->settings;
 	bool depends_on_pool = settings->publish || settings->domain_count > 0 || inputs->routes->count > 0;
 
 	for (unsigned i = 0; i < settings->pool_count && depends_on_pool; i++) {
 		struct guard_view view = dnssec_guard_view(ctx, inputs, i);
 
-		check_pool(survey, &view);
+		check_pool(scan, &view);
 	}
 	for (unsigned i = 0; i < inputs->dane->count; i++)
-		check_domain(survey, ctx, inputs, &inputs->dane->list[i]);
+		check_domain(scan, ctx, inputs, &inputs->dane->list[i]);
 }

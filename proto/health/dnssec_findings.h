@@ -24,7 +24,7 @@ struct guard_view dnssec_guard_view(
  */
 struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs);
 
-struct survey;
+struct scan;
 
 /* Adds the warnings to `survey`. */
-void dnssec_warnings_add(struct survey *survey);
+void dnssec_warnings_add(struct scan *scan);

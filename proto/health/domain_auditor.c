@@ -44,7 +44,7 @@ bool domain_auditor_lists(
 }
 
 /* Rebuilds the list from the configured domains. Domains that remain keep their state. */
-static void follow_settings(struct domain_auditor *auditor, const struct context *ctx)
+static void apply_settings(struct domain_auditor *auditor, const struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;
 	struct audited_domain *list = allocate(settings->domain_count + 1, sizeof *list);
@@ -63,7 +63,8 @@ static void follow_settings(struct domain_auditor *auditor, const struct context
 }
 
 /* Makes the audit due at once if the MX monitor's result for the domain has changed. */
-static void follow_mx(struct audited_domain *entry, const struct context *ctx, const struct mx_status *mx)
+static void refresh_on_mx_change(
+        struct audited_domain *entry, const struct context *ctx, const struct mx_status *mx)
 {
 	bool was_known = entry->mx.verdict != MX_VERDICT_UNKNOWN || entry->mx.last_lookup != MX_LOOKUP_OK;
 
@@ -79,12 +80,12 @@ void domain_auditor_run(
         struct domain_auditor *auditor, const struct context *ctx, const struct mx_monitor *mx_monitor)
 {
 	if (auditor->list == NULL || auditor->settings_generation != ctx->settings_generation)
-		follow_settings(auditor, ctx);
+		apply_settings(auditor, ctx);
 	for (unsigned i = 0; i < auditor->count; i++) {
 		const struct mx_status *mx = mx_monitor_get(mx_monitor, auditor->list[i].domain);
 
 		if (mx != NULL)
-			follow_mx(&auditor->list[i], ctx, mx);
+			refresh_on_mx_change(&auditor->list[i], ctx, mx);
 	}
 }
 

@@ -5,12 +5,12 @@
 
 #include "proto/util/reason.h"
 
-static struct finding plain(enum finding_code code)
+static struct finding plain_finding(enum finding_code code)
 {
 	return finding_make(code, NULL, NULL);
 }
 
-static struct finding about_host(
+static struct finding host_finding(
         enum finding_code code, const char *detail, const char *host, const struct reason *reason)
 {
 	struct finding finding = finding_with_detail(finding_make(code, NULL, reason), detail);
@@ -85,14 +85,15 @@ static bool have_same_records(const struct audited_server *a, const struct audit
  * Tests whether we hear from a friend that relays for us, and all such friends accept the domain. That shows
  * that they have found our name in its MX.
  */
-static bool relays_see_us(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+static bool relays_accept_domain(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	const struct member *relays[CARD_SELECTED_MAX];
 	unsigned count = health_selected_relays(inputs, relays), witnesses = 0;
 
 	for (unsigned i = 0; i < count; i++) {
 		if (member_is_self(relays[i]) || !health_is_served_by(inputs, relays[i]) ||
-		        !health_is_heard(ctx, inputs, relays[i]))
+		        !health_is_online(ctx, inputs, relays[i]))
 			continue;
 		if (relay_status_accepts(inputs->relay_status, relays[i]->key, domain) != ACCEPT_OK)
 			return false;
@@ -101,7 +102,8 @@ static bool relays_see_us(const struct context *ctx, const struct health_inputs 
 	return witnesses > 0;
 }
 
-bool domain_has_inside_view(const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+bool domain_has_split_horizon(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 	bool differs_here = false;
@@ -115,7 +117,7 @@ bool domain_has_inside_view(const struct context *ctx, const struct health_input
 			return false;
 		differs_here = true;
 	}
-	return differs_here && relays_see_us(ctx, inputs, domain);
+	return differs_here && relays_accept_domain(ctx, inputs, domain);
 }
 
 bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain)
@@ -129,7 +131,7 @@ bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *d
 	return first_server(&entry->audit, true) == NULL && !entry->audit.resolver_answers;
 }
 
-static struct finding diagnose_silence(const struct domain_audit *audit)
+static struct finding diagnose_no_response(const struct domain_audit *audit)
 {
 	struct reason reason = audit->reason;
 
@@ -145,7 +147,7 @@ static struct finding diagnose_signatures(const struct domain_audit *audit)
 		return finding_pending("dns", &audit->reason);
 	for (unsigned i = 0; i < audit->server_count && audit->security == DELEGATION_SIGNED; i++) {
 		const struct audited_server *server = &audit->servers[i];
-		struct finding finding = about_host(FINDING_DOMAIN_BOGUS, NULL, server->name, NULL);
+		struct finding finding = host_finding(FINDING_DOMAIN_BOGUS, NULL, server->name, NULL);
 
 		if (!server->has_answered || server->signature == SIGNATURE_VALID)
 			continue;
@@ -155,13 +157,13 @@ static struct finding diagnose_signatures(const struct domain_audit *audit)
 		}
 		return finding;
 	}
-	return plain(FINDING_NONE);
+	return plain_finding(FINDING_NONE);
 }
 
 /* Returns a finding that quotes the MX records of `server`. */
 static struct finding disagreement_of(const struct audited_server *server)
 {
-	struct finding finding = about_host(FINDING_DOMAIN_NS_FAULTY, "disagree", server->name, NULL);
+	struct finding finding = host_finding(FINDING_DOMAIN_NS_FAULTY, "disagree", server->name, NULL);
 
 	if (server->record_count == 0)
 		finding.reason = failure_reason(FAILURE_NO_MX);
@@ -190,7 +192,7 @@ static struct finding diagnose_agreement(const struct context *ctx, const struct
 		if (audit->servers[i].has_answered && !have_same_records(&audit->servers[i], reference))
 			return disagreement_of(&audit->servers[i]);
 	}
-	return plain(FINDING_NONE);
+	return plain_finding(FINDING_NONE);
 }
 
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain)
@@ -200,8 +202,8 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
 	struct finding finding;
 
 	if (silent == NULL || first_server(audit, true) == NULL)
-		return plain(FINDING_NONE);
-	finding = about_host(FINDING_DOMAIN_NS_FAULTY, "one_down", silent->name, &silent->reason);
+		return plain_finding(FINDING_NONE);
+	finding = host_finding(FINDING_DOMAIN_NS_FAULTY, "one_down", silent->name, &silent->reason);
 	finding_set_name(finding.domain, domain);
 	return finding;
 }
@@ -216,8 +218,8 @@ struct finding domain_diagnose_servers(
 	if (entry == NULL || entry->audited_ms == 0)
 		return finding_pending("dns", entry != NULL ? &entry->reason : NULL);
 	if (first_server(&entry->audit, true) == NULL)
-		return diagnose_silence(&entry->audit);
-	if (domain_has_inside_view(ctx, inputs, domain))
+		return diagnose_no_response(&entry->audit);
+	if (domain_has_split_horizon(ctx, inputs, domain))
 		return finding_pending("inside_view", NULL);
 	finding = finding_worse(diagnose_signatures(&entry->audit), diagnose_agreement(ctx, &entry->audit));
 	/* Senders need one name server, but a relay needs two to learn a new MX (SPEC 8.4). */
@@ -239,16 +241,16 @@ static bool is_proxied(const struct audited_host *host)
 	return strncmp(host->name, "_dc-mx.", strlen("_dc-mx.")) == 0;
 }
 
-static struct finding about_proxied(enum finding_code code, const struct audited_host *host)
+static struct finding proxied_host_finding(enum finding_code code, const struct audited_host *host)
 {
 	const struct reason reason = failure_reason(FAILURE_PROXIED);
-	struct finding finding = about_host(code, NULL, host->name, &reason);
+	struct finding finding = host_finding(code, NULL, host->name, &reason);
 
 	finding.preference = host->preference;
 	return finding;
 }
 
-static bool is_relays_address(const struct health_inputs *inputs, const struct address *address)
+static bool is_relay_address(const struct health_inputs *inputs, const struct address *address)
 {
 	const struct member *relays[CARD_SELECTED_MAX];
 	unsigned count = health_selected_relays(inputs, relays);
@@ -261,10 +263,10 @@ static bool is_relays_address(const struct health_inputs *inputs, const struct a
 }
 
 /* Tests whether `host` is another name of our relays, such as the one in a relay's certificate. */
-static bool leads_to_relays(const struct health_inputs *inputs, const struct audited_host *host)
+static bool points_to_relays(const struct health_inputs *inputs, const struct audited_host *host)
 {
 	for (unsigned i = 0; i < host->address_count; i++) {
-		if (!is_relays_address(inputs, &host->addresses[i]))
+		if (!is_relay_address(inputs, &host->addresses[i]))
 			return false;
 	}
 	return host->address_count > 0;
@@ -277,7 +279,7 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		if (strcmp(audit->hosts[i].name, name) == 0)
 			return audit->hosts[i].status != MX_HOST_OURS &&
-			       leads_to_relays(inputs, &audit->hosts[i]);
+			       points_to_relays(inputs, &audit->hosts[i]);
 	}
 	return false;
 }
@@ -286,22 +288,22 @@ static struct finding diagnose_host(
         const struct health_inputs *inputs, const struct audited_host *host, uint16_t our_preference)
 {
 	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	if (host->status == MX_HOST_REFUSES)
-		return about_host(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
-	if (leads_to_relays(inputs, host))
-		return plain(FINDING_NONE); /* canaries test those */
+		return host_finding(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
+	if (points_to_relays(inputs, host))
+		return plain_finding(FINDING_NONE); /* canaries test those */
 	if (host->status == MX_HOST_UNREACHABLE && is_proxied(host))
-		return about_proxied(FINDING_MX_HOST_UNTESTED, host);
+		return proxied_host_finding(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
-		return about_host(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
+		return host_finding(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
 	/*
 	 * The host accepts or defers mail, and we cannot see where that mail goes. Warn only if senders
 	 * prefer it at least as much as our MX: a backup MX gets too little mail to matter.
 	 */
 	if (host->preference > our_preference)
-		return plain(FINDING_NONE);
-	return about_host(FINDING_MX_HOST_UNTESTED, "foreign", host->name, &host->reason);
+		return plain_finding(FINDING_NONE);
+	return host_finding(FINDING_MX_HOST_UNTESTED, "foreign", host->name, &host->reason);
 }
 
 struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain)
@@ -310,7 +312,7 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
-		struct finding finding = about_host(FINDING_MX_WRONG_NAME, "alias", host->name, NULL);
+		struct finding finding = host_finding(FINDING_MX_WRONG_NAME, "alias", host->name, NULL);
 
 		finding.preference = host->preference;
 		if (host->is_member_alias)
@@ -318,13 +320,13 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 		/* A relay defers a domain whose MX names no member. Any other answer is another server's. */
 		if (is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
 		        host->status != MX_HOST_REFUSES)
-			return about_proxied(FINDING_MX_WRONG_NAME, host);
+			return proxied_host_finding(FINDING_MX_WRONG_NAME, host);
 	}
-	return plain(FINDING_NONE);
+	return plain_finding(FINDING_NONE);
 }
 
-struct finding domain_fit_invitation(
-        const struct health_inputs *inputs, const char *domain, struct finding invitation)
+struct finding domain_adjust_mx_advice(
+        const struct health_inputs *inputs, const char *domain, struct finding advice)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 	const struct audited_server *server = first_server(audit, true);
@@ -334,20 +336,20 @@ struct finding domain_fit_invitation(
 
 		return finding_make(FINDING_MX_ABSENT, NULL, &reason);
 	}
-	if (invitation.code == FINDING_MX_ABSENT && audit->is_own_implicit_mx) {
-		invitation.preference = IMPLICIT_MX_PREFERENCE;
-		finding_set_name(invitation.host, domain);
+	if (advice.code == FINDING_MX_ABSENT && audit->is_own_implicit_mx) {
+		advice.preference = IMPLICIT_MX_PREFERENCE;
+		finding_set_name(advice.host, domain);
 	}
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
 
-		if (host->status == MX_HOST_REFUSES && strcmp(host->name, invitation.host) == 0) {
-			invitation.detail = "refuses";
-			invitation.reason = host->reason;
-			invitation.is_removable = true;
+		if (host->status == MX_HOST_REFUSES && strcmp(host->name, advice.host) == 0) {
+			advice.detail = "refuses";
+			advice.reason = host->reason;
+			advice.is_removable = true;
 		}
 	}
-	return invitation;
+	return advice;
 }
 
 struct finding domain_diagnose_hosts(
@@ -355,7 +357,7 @@ struct finding domain_diagnose_hosts(
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 	struct finding diagnosis =
-	        audit->server_count > 0 ? plain(FINDING_NONE) : finding_pending("mx", NULL);
+	        audit->server_count > 0 ? plain_finding(FINDING_NONE) : finding_pending("mx", NULL);
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];

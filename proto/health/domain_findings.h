@@ -31,7 +31,7 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
  * Detects split-horizon DNS: a name server on this machine gives us an MX without our name, while our relays
  * see one with it.
  */
-bool domain_has_inside_view(
+bool domain_has_split_horizon(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Tests whether the domain's MX has our name in `pool`. If no MX names us yet, only the first pool counts. */
@@ -49,8 +49,8 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
  * printed records bounce no mail. The domain's own address stays an MX only if it is our server's, an MX that
  * refuses the domain is to be deleted, and an alias has to go before there can be an MX.
  */
-struct finding domain_fit_invitation(
-        const struct health_inputs *inputs, const char *domain, struct finding invitation);
+struct finding domain_adjust_mx_advice(
+        const struct health_inputs *inputs, const char *domain, struct finding advice);
 
 /* Tests whether the MX host `name` of an own domain is not this server, and has only our relays' addresses.
  */

@@ -131,14 +131,14 @@ static struct exit_monitor find_targets(
 	return found;
 }
 
-static bool answers_alike(const struct exit_target *a, const struct exit_target *b)
+static bool same_probe_inputs(const struct exit_target *a, const struct exit_target *b)
 {
 	return next_hop_equal(&a->next_hop, &b->next_hop) && a->has_offer == b->has_offer &&
 	       a->is_connected == b->is_connected && a->has_report == b->has_report &&
 	       a->is_port_blocked == b->is_port_blocked && a->is_at_limit == b->is_at_limit;
 }
 
-static bool sends_alike(const struct exit_target *a, const struct exit_target *b)
+static bool same_source_address(const struct exit_target *a, const struct exit_target *b)
 {
 	return a->is_dynamic == b->is_dynamic && address_compare(&a->address, &b->address) == 0;
 }
@@ -164,9 +164,9 @@ void exit_monitor_run(
 	for (unsigned i = 0; i < found.count; i++) {
 		const struct exit_target *before = exit_monitor_get(monitor, found.targets[i].key);
 
-		if (before != NULL && !answers_alike(before, &found.targets[i]))
+		if (before != NULL && !same_probe_inputs(before, &found.targets[i]))
 			task_refresh(ctx, JOB_EXIT_PROBE, subjects[i].name);
-		have_senders_changed |= before == NULL || !sends_alike(before, &found.targets[i]);
+		have_senders_changed |= before == NULL || !same_source_address(before, &found.targets[i]);
 	}
 	for (unsigned i = 0; have_senders_changed && i < settings->domain_count; i++)
 		task_refresh(ctx, JOB_SPF_LOOKUP, text_bytes(settings->domains[i].text));

@@ -8,4 +8,4 @@
 #include "proto/health/survey.h"
 
 /* Adds the warnings to `survey`. */
-void exit_warnings_add(struct survey *survey);
+void exit_warnings_add(struct scan *scan);

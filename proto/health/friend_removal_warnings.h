@@ -8,4 +8,4 @@
 #include "proto/health/survey.h"
 
 /* Adds these warnings to `survey`. */
-void friend_removal_warnings_add(struct survey *survey);
+void friend_removal_warnings_add(struct scan *scan);

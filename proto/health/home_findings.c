@@ -21,12 +21,12 @@ struct home_facts {
 	int64_t now_s; /* wall clock */
 };
 
-static struct finding plain(enum finding_code code)
+static struct finding plain_finding(enum finding_code code)
 {
 	return finding_make(code, NULL, NULL);
 }
 
-static struct finding quoting(enum finding_code code, const struct reason *reason, uint64_t count)
+static struct finding finding_with_reason(enum finding_code code, const struct reason *reason, uint64_t count)
 {
 	struct finding finding = finding_make(code, NULL, reason);
 
@@ -41,23 +41,23 @@ static struct finding diagnose_machine(const struct home_facts *facts)
 	 * symptoms.
 	 */
 	if (announce_is_cloned(facts->inputs->announce, facts->ctx))
-		return plain(FINDING_IDENTITY_CLONED);
+		return plain_finding(FINDING_IDENTITY_CLONED);
 	if (facts->inputs->host->lacks_vpn_address)
-		return plain(FINDING_VPN_DOWN);
+		return plain_finding(FINDING_VPN_DOWN);
 	if (facts->ctx->settings->ingress.pin_count == 0)
-		return plain(FINDING_NO_TLS_KEY);
-	return plain(FINDING_NONE);
+		return plain_finding(FINDING_NO_TLS_KEY);
+	return plain_finding(FINDING_NONE);
 }
 
 /* Returns true if the server has failed its probe while the clients of a relay had many of its connections.
  */
-static bool is_occupied(const struct ingress_status *report)
+static bool is_overloaded(const struct ingress_status *report)
 {
 	return report->occupant.connections > 0 &&
 	       (report->server == SERVER_STATE_DOWN || report->server == SERVER_STATE_DEFERS);
 }
 
-static struct finding occupied(
+static struct finding overload_finding(
         enum finding_code code, const struct ingress_status *report, const struct reason *reason)
 {
 	struct finding finding = finding_make(code, report->occupant.relay, reason);
@@ -72,29 +72,29 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 	const struct ingress_status *report = facts->report;
 
 	if (!ingress->is_known)
-		return plain(FINDING_PENDING);
-	if (ingress->is_running && is_occupied(report))
-		return occupied(FINDING_MTA_DEFERS, report, &report->server_reason);
+		return plain_finding(FINDING_PENDING);
+	if (ingress->is_running && is_overloaded(report))
+		return overload_finding(FINDING_MTA_DEFERS, report, &report->server_reason);
 	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
 		return finding_make(FINDING_MTA_DEFERS, NULL, &report->server_reason);
 	/* Without space the ingress can't spool a message, and may be unable to report. */
 	if (ingress->is_disk_full)
-		return plain(FINDING_DISK_FULL);
+		return plain_finding(FINDING_DISK_FULL);
 	if (!ingress->is_running)
 		return finding_make(FINDING_INGRESS_DOWN, NULL, &ingress->reason);
 	if (report->visibility == CLIENT_NO_RULE)
-		return finding_with_detail(plain(FINDING_INGRESS_DOWN), "no_rule");
+		return finding_with_detail(plain_finding(FINDING_INGRESS_DOWN), "no_rule");
 	if (report->visibility == CLIENT_REWRITTEN)
-		return plain(FINDING_CLIENT_REWRITTEN);
+		return plain_finding(FINDING_CLIENT_REWRITTEN);
 	if (report->visibility == CLIENT_PROXIED)
-		return plain(FINDING_CLIENT_HIDDEN_BY_PROXY);
+		return plain_finding(FINDING_CLIENT_HIDDEN_BY_PROXY);
 	if (report->visibility == CLIENT_BLOCKED)
 		return finding_make(FINDING_CLIENT_BLOCKED, NULL, &report->blocked_reason);
 	if (report->server == SERVER_STATE_UNKNOWN)
-		return plain(FINDING_PENDING);
+		return plain_finding(FINDING_PENDING);
 	if (report->server == SERVER_STATE_DOWN)
 		return finding_make(FINDING_MTA_DOWN, NULL, &report->server_reason);
-	return plain(FINDING_NONE);
+	return plain_finding(FINDING_NONE);
 }
 
 static struct finding no_postmaster(const char *domain, const struct reason *reason)
@@ -109,13 +109,13 @@ static struct finding no_postmaster(const char *domain, const struct reason *rea
 static struct finding diagnose_recipients(const struct home_facts *facts)
 {
 	const struct ingress_status *report = facts->report;
-	const struct surveyed_domain *surveyed = ingress_status_domain(report, facts->domain);
+	const struct checked_domain *checked = ingress_status_domain(report, facts->domain);
 
-	if (surveyed != NULL && surveyed->is_rejected)
-		return no_postmaster(facts->domain, &surveyed->reason);
+	if (checked != NULL && checked->is_rejected)
+		return no_postmaster(facts->domain, &checked->reason);
 	if (report->server == SERVER_STATE_NO_POSTMASTER)
 		return no_postmaster(facts->domain, &report->server_reason);
-	return plain(surveyed != NULL ? FINDING_NONE : FINDING_PENDING);
+	return plain_finding(checked != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
 /* Returns a finding if the server has deferred or refused at least this many real messages in a row. */
@@ -126,19 +126,20 @@ static struct finding find_streak(const struct home_facts *facts, unsigned defer
 	bool defers = streak_count(deferred, facts->now_s) >= deferrals;
 
 	if (defers && facts->report->occupant.connections > 0)
-		return occupied(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
+		return overload_finding(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
 	if (defers)
-		return quoting(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
+		return finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
 	if (streak_count(refused, facts->now_s) >= refusals)
 		return finding_with_detail(
-		        quoting(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count), "refused");
-	return plain(FINDING_NONE);
+		        finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count),
+		        "refused");
+	return plain_finding(FINDING_NONE);
 }
 
 /* An outsider can provoke any number of these replies, so they never make the domain broken. */
 static struct finding diagnose_streaks(const struct home_facts *facts)
 {
-	return find_streak(facts, STREAK_UNTESTED, STREAK_UNTESTED);
+	return find_streak(facts, STREAK_UNTESTED_THRESHOLD, STREAK_UNTESTED_THRESHOLD);
 }
 
 /* Tests for a mailbox status (4.2.x), such as "mailbox full". */
@@ -168,9 +169,9 @@ static bool is_service_down(const struct queue_stats *queued)
 static unsigned count_accepted(const struct home_facts *facts, int64_t since_s)
 {
 	const struct message_times *accepted = &facts->report->streaks.accepted;
-	const struct message_times *others = &facts->inputs->own_queue->others;
+	const struct message_times *others = &facts->inputs->home_queue->others;
 	struct timestamp now = facts->ctx->now;
-	int64_t listed_s = (now.wall_ms - (now.mono_ms - facts->inputs->own_queue->listed_ms)) / 1000;
+	int64_t listed_s = (now.wall_ms - (now.mono_ms - facts->inputs->home_queue->listed_ms)) / 1000;
 	unsigned count = 0, other = 0;
 
 	for (unsigned i = 0; i < accepted->count; i++) {
@@ -192,14 +193,15 @@ static unsigned count_accepted(const struct home_facts *facts, int64_t since_s)
  */
 static struct finding find_blocked_queue(const struct home_facts *facts, const struct queue_stats *queued)
 {
-	const struct message_times *stuck = &facts->inputs->own_queue->stuck;
-	struct finding blocked = quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
+	const struct message_times *stuck = &facts->inputs->home_queue->stuck;
+	struct finding blocked = finding_with_reason(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count);
 	unsigned in_a_row = is_service_down(queued) ? 1 : STUCK_IN_A_ROW;
 
 	if (queued->deferral == DEFERRAL_NONE)
-		return facts->now_s - QUEUE_STALLED_S >= queued->oldest_s ? blocked : plain(FINDING_NONE);
+		return facts->now_s - QUEUE_STALLED_S >= queued->oldest_s ? blocked
+		                                                          : plain_finding(FINDING_NONE);
 	if (stuck->count < in_a_row || is_mailbox_problem(queued))
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	unsigned first = stuck->count - in_a_row;
 
 	while (first > 0 && stuck->times_s[first] - stuck->times_s[first - 1] <= TRANSFER_S)
@@ -209,28 +211,28 @@ static struct finding find_blocked_queue(const struct home_facts *facts, const s
 
 	/* A message accepted long after the last stuck one was delivered, however the stuck ones arrived. */
 	if (accepted > stuck->count - first || count_accepted(facts, last_s + QUEUE_STALLED_S) > 0)
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	if (queued->deferral != DEFERRAL_HELD)
 		return blocked;
 	/* If mail bypasses the ingress, a filter that holds only spam looks like one that holds everything.
 	 */
 	if (accepted < in_a_row)
-		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
+		return finding_with_reason(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
 	return finding_with_detail(blocked, "held");
 }
 
 static struct finding diagnose_queue(const struct home_facts *facts)
 {
-	const struct queue_monitor *queue = facts->inputs->own_queue;
+	const struct queue_monitor *queue = facts->inputs->home_queue;
 	const struct queue_stats *queued = queue_monitor_get(queue, facts->domain);
 
 	if (queue->domain_count == 0)
-		return plain(FINDING_NONE); /* the server is not this machine's MTA */
+		return plain_finding(FINDING_NONE); /* the server is not this machine's MTA */
 	if (queue->listed_ms == 0 && !queue->is_failing)
-		return plain(FINDING_PENDING);
+		return plain_finding(FINDING_PENDING);
 	if (queue->is_failing)
 		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, &queue->reason);
-	return queued != NULL ? find_blocked_queue(facts, queued) : plain(FINDING_NONE);
+	return queued != NULL ? find_blocked_queue(facts, queued) : plain_finding(FINDING_NONE);
 }
 
 /*
@@ -245,13 +247,14 @@ static struct finding diagnose_own_relay(const struct home_facts *facts)
 	const struct route *route = routes_find_owned(inputs->routes, facts->domain, facts->ctx->key);
 
 	if (route == NULL || !route_state_delivers(route->state))
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	if (home != NULL && home->is_failing)
-		return quoting(FINDING_OWN_RELAY_STUCK, &home->reason, queued != NULL ? queued->count : 0);
+		return finding_with_reason(
+		        FINDING_OWN_RELAY_STUCK, &home->reason, queued != NULL ? queued->count : 0);
 	if (queued == NULL || queued->deferral == DEFERRAL_REPLY ||
 	        facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
-		return plain(FINDING_NONE);
-	return quoting(FINDING_OWN_RELAY_STUCK, &queued->reason, queued->count);
+		return plain_finding(FINDING_NONE);
+	return finding_with_reason(FINDING_OWN_RELAY_STUCK, &queued->reason, queued->count);
 }
 
 struct finding home_diagnose(
@@ -261,7 +264,7 @@ struct finding home_diagnose(
 	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks, diagnose_own_relay};
 	const struct home_facts facts = {
 	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};
-	struct finding diagnosis = plain(FINDING_NONE);
+	struct finding diagnosis = plain_finding(FINDING_NONE);
 
 	for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
 		diagnosis = finding_worse(diagnosis, parts[i](&facts));
@@ -271,32 +274,32 @@ struct finding home_diagnose(
 /* Returns a warning about queued mail that diagnose_queue() doesn't report, or FINDING_NONE. */
 static struct finding find_stuck_messages(const struct home_facts *facts)
 {
-	const struct queue_stats *queued = queue_monitor_get(facts->inputs->own_queue, facts->domain);
+	const struct queue_stats *queued = queue_monitor_get(facts->inputs->home_queue, facts->domain);
 
 	if (queued == NULL || queued->deferral == DEFERRAL_NONE ||
 	        find_blocked_queue(facts, queued).code != FINDING_NONE)
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	if (queued->deferral == DEFERRAL_HELD)
-		return quoting(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
+		return finding_with_reason(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
 	return finding_with_detail(
-	        quoting(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count), "mailbox");
+	        finding_with_reason(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count), "mailbox");
 }
 
-static void warn(struct survey *survey, const struct home_facts *facts, struct finding finding)
+static void warn(struct scan *scan, const struct home_facts *facts, struct finding finding)
 {
 	if (finding.code != FINDING_NONE)
-		finding_set_name(survey_put(survey, finding)->domain, facts->domain);
+		finding_set_name(warning_put(scan, finding)->domain, facts->domain);
 }
 
-void home_warnings_add(struct survey *survey)
+void home_warnings_add(struct scan *scan)
 {
-	for (unsigned i = 0; i < survey->settings->domain_count; i++) {
-		const struct home_facts facts = {survey->ctx, survey->inputs,
-		        &survey->inputs->ingress->status, survey->settings->domains[i].text,
-		        survey->ctx->now.wall_ms / 1000};
+	for (unsigned i = 0; i < scan->settings->domain_count; i++) {
+		const struct home_facts facts = {scan->ctx, scan->inputs, &scan->inputs->ingress->status,
+		        scan->settings->domains[i].text, scan->ctx->now.wall_ms / 1000};
 
-		warn(survey, &facts, find_stuck_messages(&facts));
+		warn(scan, &facts, find_stuck_messages(&facts));
 		if (i == 0) /* the ingress counts for all domains together */
-			warn(survey, &facts, find_streak(&facts, DEFERRALS_SUSPECT, REFUSALS_SUSPECT));
+			warn(scan, &facts,
+			        find_streak(&facts, DEFERRAL_WARNING_THRESHOLD, REJECTION_WARNING_THRESHOLD));
 	}
 }

@@ -13,10 +13,10 @@
 #include "proto/health/survey.h"
 
 enum {
-	DEFERRALS_SUSPECT = 2,     /* this many deferrals in a row cause a warning */
-	REFUSALS_SUSPECT = 4,      /* likewise refusals, which are more common */
-	STREAK_UNTESTED = 10,      /* this many of either make the server untested */
-	QUEUE_STALLED_S = 10 * 60, /* a message that has not even been tried for so long is stuck */
+	DEFERRAL_WARNING_THRESHOLD = 2,  /* this many deferrals in a row cause a warning */
+	REJECTION_WARNING_THRESHOLD = 4, /* likewise refusals, which are more common */
+	STREAK_UNTESTED_THRESHOLD = 10,  /* this many of either make the server untested */
+	QUEUE_STALLED_S = 10 * 60,       /* a message that has not even been tried for so long is stuck */
 };
 
 /*
@@ -26,4 +26,4 @@ struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Adds warnings about individual messages that the server has deferred, refused or held. */
-void home_warnings_add(struct survey *survey);
+void home_warnings_add(struct scan *scan);

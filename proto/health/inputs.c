@@ -55,7 +55,7 @@ bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t fri
 	       target->error == DISCONNECT_SILENT;
 }
 
-bool health_is_heard(
+bool health_is_online(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member)
 {
 	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
@@ -65,14 +65,14 @@ bool health_is_heard(
 	return peers_up(inputs->peers, member->key) != NULL;
 }
 
-bool health_hears_publisher(const struct context *ctx, const struct health_inputs *inputs)
+bool health_has_online_publisher(const struct context *ctx, const struct health_inputs *inputs)
 {
 	for (unsigned i = 0; i < inputs->delegation->publisher_count; i++) {
 		const struct member *publisher =
 		        members_find(inputs->members, inputs->delegation->publishers[i]);
 
 		if (publisher != NULL && !member_is_self(publisher) &&
-		        health_is_heard(ctx, inputs, publisher))
+		        health_is_online(ctx, inputs, publisher))
 			return true;
 	}
 	return false;
@@ -83,9 +83,9 @@ bool health_is_reached(
 {
 	if (reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_REACHED)
 		return true;
-	if (reachability_refutes(inputs->reachability, relay))
+	if (reachability_shows_unreachable(inputs->reachability, relay))
 		return false;
-	if (relay_is_said_to_be_reached(ctx, inputs->members, inputs->delegation, relay))
+	if (relay_is_reported_reachable(ctx, inputs->members, inputs->delegation, relay))
 		return true;
 	return member_is_self(relay) && ctx->settings->publish && inputs->delegation->publisher_count <= 1 &&
 	       inputs->host->new_public_address.length == 0;
@@ -113,7 +113,7 @@ bool health_has_lost_given_address(const struct context *ctx, const struct healt
 	return reachability_get(inputs->reachability, relay, FAMILY_IPV6)->reach == REACH_WRONG_HOST;
 }
 
-bool health_is_parted_by_nat(
+bool health_both_behind_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend)
 {
 	enum { TIMEOUTS_MIN = 3 };
@@ -163,10 +163,10 @@ uint64_t health_reported_count(
 bool health_has_current_report(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
-	return health_is_heard(ctx, inputs, relay) && relay->beacon.mail_up;
+	return health_is_online(ctx, inputs, relay) && relay->beacon.mail_up;
 }
 
-bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
+bool health_reports_delivery_failure(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, struct reason *reason)
 {
 	const struct member *self = inputs->members->self;

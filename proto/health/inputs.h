@@ -56,10 +56,10 @@ struct health_inputs {
 	const struct routes *routes;
 	const struct route_maps *route_maps;
 	const struct queue_monitor *queue;
-	const struct queue_monitor *own_queue;
+	const struct queue_monitor *home_queue;
 	const struct home_monitor *home_monitor;
 	const struct relay_status *relay_status;
-	const struct absence_notices *absences;
+	const struct outage_notices *outages;
 	const struct expired_mail *expired_mail;
 	const struct exit_port_test *exit_port;
 	const struct exit_monitor *exits;
@@ -91,11 +91,11 @@ unsigned health_connected_count(const struct health_inputs *inputs);
 bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t friend[KEY_SIZE]);
 
 /* Tests whether we have a session with `member`, or have heard its beacon recently. */
-bool health_is_heard(
+bool health_is_online(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
 
 /* Tests whether we hear a publisher other than this server. */
-bool health_hears_publisher(const struct context *ctx, const struct health_inputs *inputs);
+bool health_has_online_publisher(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
  * Tests whether `relay` is reached from the Internet. Our own probes decide; another member's word counts
@@ -125,7 +125,7 @@ bool health_has_lost_given_address(const struct context *ctx, const struct healt
  * public IPv6 address is disregarded if dialing keeps failing while other members hear the friend: routers
  * often block inbound IPv6.
  */
-bool health_is_parted_by_nat(
+bool health_both_behind_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend);
 
 /* Returns what `relay` currently reports to us; an empty report if nothing. Never NULL. */
@@ -146,7 +146,7 @@ bool health_has_current_report(
  * Tests whether `relay` serves us, and has a current report that it cannot deliver to us. If so, stores the
  * reason that this gives, or "".
  */
-bool health_reports_no_delivery(const struct context *ctx, const struct health_inputs *inputs,
+bool health_reports_delivery_failure(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, struct reason *reason);
 
 /*

@@ -4,8 +4,8 @@
 #include "proto/outbound/bounces.h"
 
 enum {
-	STUCK_WARNED_S = 3600,        /* longer than greylisting takes */
-	FAILURES_WARNED = 3,          /* consecutive deferrals or failed logins at the smarthost port */
+	STUCK_WARNING_S = 3600,       /* longer than greylisting takes */
+	FAILURE_THRESHOLD = 3,        /* consecutive deferrals or failed logins at the smarthost port */
 	FAILURES_RECENT_S = 7 * 3600, /* Exim retries at least every 6 hours */
 };
 
@@ -123,29 +123,29 @@ static enum evidence_state best_exit_state(const struct context *ctx, const stru
 }
 
 /* Why the server's mail is not reaching an exit. */
-struct stoppage {
+struct blockage {
 	const char *detail; /* for FINDING_OUTBOUND_STUCK; NULL: nothing is known to be wrong */
 	uint64_t count;
 	const struct reason *reason; /* may be NULL */
 };
 
 /* Only a Postfix on this host shows us its queue. For other servers, the smarthost port is the evidence. */
-static struct stoppage find_stoppage(const struct context *ctx, const struct health_inputs *inputs)
+static struct blockage find_blockage(const struct context *ctx, const struct health_inputs *inputs)
 {
 	const struct smarthost_status *port = port_of(inputs);
-	const struct queue_monitor *queue = inputs->own_queue;
+	const struct queue_monitor *queue = inputs->home_queue;
 	int64_t recent_s = ctx->now.wall_ms / 1000 - FAILURES_RECENT_S;
 
-	if (queue->leaving_count > 0)
-		return (struct stoppage){"queued", queue->leaving[0].count, &queue->leaving[0].reason};
+	if (queue->outbound_count > 0)
+		return (struct blockage){"queued", queue->outbound[0].count, &queue->outbound[0].reason};
 	/* Without an earlier login from this host, setup is unfinished or the sender is in a container. */
-	if (queue->lacks_smarthost && !queue->is_blind && address_is_loopback(&port->login_client))
-		return (struct stoppage){"no_smarthost", 0, NULL};
-	if (port->failed_logins >= FAILURES_WARNED && port->failed_login_s >= recent_s)
-		return (struct stoppage){"login", port->failed_logins, NULL};
-	if (port->deferrals >= FAILURES_WARNED && port->deferred_s >= recent_s)
-		return (struct stoppage){"deferred", port->deferrals, &port->deferred_reason};
-	return (struct stoppage){.detail = NULL};
+	if (queue->lacks_smarthost && !queue->is_unavailable && address_is_loopback(&port->login_client))
+		return (struct blockage){"no_smarthost", 0, NULL};
+	if (port->failed_logins >= FAILURE_THRESHOLD && port->failed_login_s >= recent_s)
+		return (struct blockage){"login", port->failed_logins, NULL};
+	if (port->deferrals >= FAILURE_THRESHOLD && port->deferred_s >= recent_s)
+		return (struct blockage){"deferred", port->deferrals, &port->deferred_reason};
+	return (struct blockage){.detail = NULL};
 }
 
 static enum evidence_state port_state(const struct context *ctx, const struct health_inputs *inputs)
@@ -156,7 +156,7 @@ static enum evidence_state port_state(const struct context *ctx, const struct he
 
 	if (!outbound_is_listening(inputs))
 		return inputs->ingress->is_known ? EVIDENCE_BROKEN : EVIDENCE_UNTESTED;
-	if (find_stoppage(ctx, inputs).detail != NULL || bounces_are_repeated(&port->bounces, now_s))
+	if (find_blockage(ctx, inputs).detail != NULL || bounces_are_repeated(&port->bounces, now_s))
 		return EVIDENCE_BROKEN;
 	return recent.messages > recent.bounces && port->deferrals == 0 ? EVIDENCE_VERIFIED
 	                                                                : EVIDENCE_UNTESTED;
@@ -178,120 +178,120 @@ enum evidence_state outbound_state(const struct context *ctx, const struct healt
 
 /* --- Warnings --- */
 
-static void check_port(struct survey *survey)
+static void check_port(struct scan *scan)
 {
-	const struct smarthost_status *port = port_of(survey->inputs);
+	const struct smarthost_status *port = port_of(scan->inputs);
 
-	if (survey->settings->exit_count == 0)
-		survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_exit";
-	if (!survey->inputs->ingress->is_running)
+	if (scan->settings->exit_count == 0)
+		warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_exit";
+	if (!scan->inputs->ingress->is_running)
 		return; /* that is the diagnosis of each domain */
 	if (!port->is_open)
-		survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_password";
+		warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_password";
 	else if (reason_is_set(&port->listen_reason))
-		survey_add(survey, FINDING_SMARTHOST_DOWN, NULL, &port->listen_reason);
+		warning_add(scan, FINDING_SMARTHOST_DOWN, NULL, &port->listen_reason);
 }
 
-static void check_report(struct survey *survey, const uint8_t key[KEY_SIZE], const struct exit_report *report)
+static void check_report(struct scan *scan, const uint8_t key[KEY_SIZE], const struct exit_report *report)
 {
-	int64_t waited_s = survey->ctx->now.wall_ms / 1000 - report->stuck_oldest_s;
+	int64_t waited_s = scan->ctx->now.wall_ms / 1000 - report->stuck_oldest_s;
 
 	if (reports_wrong_names(report)) {
-		survey_add(survey, FINDING_EXIT_NEEDS_ATTENTION, key, NULL)->detail = "names";
-	} else if (report->stuck > 0 && waited_s >= STUCK_WARNED_S) {
+		warning_add(scan, FINDING_EXIT_NEEDS_ATTENTION, key, NULL)->detail = "names";
+	} else if (report->stuck > 0 && waited_s >= STUCK_WARNING_S) {
 		struct finding *finding =
-		        survey_add(survey, FINDING_EXIT_NEEDS_ATTENTION, key, &report->stuck_reason);
+		        warning_add(scan, FINDING_EXIT_NEEDS_ATTENTION, key, &report->stuck_reason);
 
 		finding->detail = "stuck";
 		finding->count = report->stuck;
 	}
 }
 
-static void check_exit(struct survey *survey, unsigned index)
+static void check_exit(struct scan *scan, unsigned index)
 {
-	const struct exit_health health = outbound_exit(survey->ctx, survey->inputs, index);
+	const struct exit_health health = outbound_exit(scan->ctx, scan->inputs, index);
 	const bool is_refused = health.probe != NULL && !health.probe->is_accepted;
 
 	if (health.key == NULL) {
-		struct finding *finding = survey_add(survey, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL);
+		struct finding *finding = warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL);
 
 		finding->detail = health.problem;
 		finding_set_name(finding->host, health.name);
 	} else if (health.state == EVIDENCE_BROKEN) {
-		survey_add(survey, FINDING_EXIT_FAILS, health.key, is_refused ? &health.probe->reply : NULL)
+		warning_add(scan, FINDING_EXIT_FAILS, health.key, is_refused ? &health.probe->reply : NULL)
 		        ->detail = health.problem;
 	} else if (health.report != NULL) {
-		check_report(survey, health.key, health.report);
+		check_report(scan, health.key, health.report);
 	}
 }
 
-static void check_spf(struct survey *survey, const char *domain)
+static void check_spf(struct scan *scan, const char *domain)
 {
-	const struct spf_health health = outbound_spf(survey->ctx, survey->inputs, domain);
+	const struct spf_health health = outbound_spf(scan->ctx, scan->inputs, domain);
 	struct finding *finding;
 
 	if (health.state != EVIDENCE_BROKEN)
 		return;
-	finding = survey_add(survey, FINDING_SPF_LACKS_EXIT, health.lacked->key, NULL);
+	finding = warning_add(scan, FINDING_SPF_LACKS_EXIT, health.missing_exit->key, NULL);
 	finding_set_name(finding->domain, domain);
-	finding->address = health.lacked->address;
+	finding->address = health.missing_exit->address;
 }
 
-static void check_former_exits(struct survey *survey, const char *domain)
+static void check_former_exits(struct scan *scan, const char *domain)
 {
-	const struct exit_monitor *exits = survey->inputs->exits;
+	const struct exit_monitor *exits = scan->inputs->exits;
 
 	for (unsigned i = 0; i < exits->used_count; i++) {
 		const struct address *address = &exits->used[i];
-		const struct spf_sender *sender = exit_monitor_spf_sender(survey->ctx, domain, address);
+		const struct spf_sender *sender = exit_monitor_spf_sender(scan->ctx, domain, address);
 		struct finding *finding;
 
 		if (sender == NULL || !sender->is_former || !sender->is_listed ||
 		        !exit_monitor_is_former(exits, address))
 			continue;
-		finding = survey_add(survey, FINDING_SPF_LISTS_FORMER_EXIT, NULL, NULL);
+		finding = warning_add(scan, FINDING_SPF_LISTS_FORMER_EXIT, NULL, NULL);
 		finding_set_name(finding->domain, domain);
 		finding->address = *address;
 	}
 }
 
-static void check_server(struct survey *survey)
+static void check_server(struct scan *scan)
 {
-	const struct stoppage stoppage = find_stoppage(survey->ctx, survey->inputs);
+	const struct blockage blockage = find_blockage(scan->ctx, scan->inputs);
 	struct finding *finding;
 
-	if (stoppage.detail == NULL)
+	if (blockage.detail == NULL)
 		return;
-	finding = survey_add(survey, FINDING_OUTBOUND_STUCK, NULL, stoppage.reason);
-	finding->detail = stoppage.detail;
-	finding->count = stoppage.count;
+	finding = warning_add(scan, FINDING_OUTBOUND_STUCK, NULL, blockage.reason);
+	finding->detail = blockage.detail;
+	finding->count = blockage.count;
 }
 
-static void check_bounces(struct survey *survey)
+static void check_bounces(struct scan *scan)
 {
-	const struct bounces *bounces = &port_of(survey->inputs)->bounces;
+	const struct bounces *bounces = &port_of(scan->inputs)->bounces;
 	struct finding *finding;
 
-	if (!bounces_are_repeated(bounces, survey->ctx->now.wall_ms / 1000))
+	if (!bounces_are_repeated(bounces, scan->ctx->now.wall_ms / 1000))
 		return;
-	finding = survey_add(survey, FINDING_OUTBOUND_BOUNCES, NULL, &bounces->reason);
+	finding = warning_add(scan, FINDING_OUTBOUND_BOUNCES, NULL, &bounces->reason);
 	finding_set_name(finding->host, mail_address_domain(bounces->recipient).text);
 	finding->count = bounces->series;
 }
 
-void outbound_warnings_add(struct survey *survey)
+void outbound_warnings_add(struct scan *scan)
 {
-	for (unsigned i = 0; i < survey->settings->domain_count; i++)
-		check_former_exits(survey, survey->settings->domains[i].text);
-	if (!outbound_is_set_up(survey->ctx, survey->inputs))
+	for (unsigned i = 0; i < scan->settings->domain_count; i++)
+		check_former_exits(scan, scan->settings->domains[i].text);
+	if (!outbound_is_set_up(scan->ctx, scan->inputs))
 		return;
-	check_port(survey);
-	check_server(survey);
-	check_bounces(survey);
-	for (unsigned i = 0; i < survey->settings->exit_count; i++)
-		check_exit(survey, i);
-	for (unsigned i = 0; i < survey->settings->domain_count; i++)
-		check_spf(survey, survey->settings->domains[i].text);
+	check_port(scan);
+	check_server(scan);
+	check_bounces(scan);
+	for (unsigned i = 0; i < scan->settings->exit_count; i++)
+		check_exit(scan, i);
+	for (unsigned i = 0; i < scan->settings->domain_count; i++)
+		check_spf(scan, scan->settings->domains[i].text);
 }
 
 static bool is_any_spf_unknown(const struct context *ctx)
@@ -313,6 +313,6 @@ bool outbound_lacks_evidence(
 	const struct smarthost_status *port = port_of(inputs);
 
 	if (code == FINDING_OUTBOUND_STUCK)
-		return port->failed_logins >= FAILURES_WARNED || port->deferrals >= FAILURES_WARNED;
+		return port->failed_logins >= FAILURE_THRESHOLD || port->deferrals >= FAILURE_THRESHOLD;
 	return code == FINDING_OUTBOUND_BOUNCES && port->sent_s <= port->bounces.last_s;
 }

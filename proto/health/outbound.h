@@ -26,9 +26,9 @@ struct exit_health {
 
 struct spf_health {
 	enum evidence_state state;
-	const struct spf_result *found;   /* if it is broken */
-	const struct exit_target *lacked; /* if it is broken: the first exit that it lacks */
-	const struct reason *reason;      /* why the last lookup failed; else empty */
+	const struct spf_result *found;         /* if it is broken */
+	const struct exit_target *missing_exit; /* if it is broken: the first exit that it lacks */
+	const struct reason *reason;            /* why the last lookup failed; else empty */
 };
 
 /* Tests whether the operator has named an exit or opened the smarthost port. */
@@ -52,7 +52,7 @@ bool outbound_is_listening(const struct health_inputs *inputs);
 enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Adds the warnings about outbound mail. */
-void outbound_warnings_add(struct survey *survey);
+void outbound_warnings_add(struct scan *scan);
 
 /* Tests whether `code` is one of those warnings, and could have ended only for lack of a new test. */
 bool outbound_lacks_evidence(

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/outside_mail.h"
 
-static bool is_members_address(const struct members *members, const struct address *address)
+static bool is_member_address(const struct members *members, const struct address *address)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		if (health_has_address(members->list[i], address))
@@ -10,7 +10,7 @@ static bool is_members_address(const struct members *members, const struct addre
 	return false;
 }
 
-static bool has_come_through(const struct public_client *client, const struct member *relay)
+static bool came_through_relay(const struct public_client *client, const struct member *relay)
 {
 	return memcmp(client->relay, relay->key, KEY_SIZE) == 0 &&
 	       (member_is_self(relay) || health_has_address(relay, &client->relay_address));
@@ -22,8 +22,7 @@ static int64_t age_max_s(
 {
 	const struct probe_result *probe = reachability_get(reachability, relay, FAMILY_IPV4);
 
-	if (probe->reach != REACH_SILENT ||
-	        (!probe->was_reached && reachability_reaches_nobody(reachability)))
+	if (probe->reach != REACH_SILENT || (!probe->was_reached && reachability_all_failed(reachability)))
 		return OUTSIDE_MAIL_VALID_S;
 	/* Our probes can get out, so their failure is news. */
 	return min_ms((ctx->now.mono_ms - probe->failing_ms) / 1000, OUTSIDE_MAIL_VALID_S);
@@ -40,8 +39,8 @@ int64_t outside_mail_time_s(
 		const struct public_client *client = &clients->entries[i];
 		int64_t age_s = ctx->now.wall_ms / 1000 - client->time_s;
 
-		if (has_come_through(client, relay) && age_s >= 0 &&
-		        !is_members_address(inputs->members, &client->address))
+		if (came_through_relay(client, relay) && age_s >= 0 &&
+		        !is_member_address(inputs->members, &client->address))
 			return client->time_s;
 	}
 	return 0;

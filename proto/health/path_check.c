@@ -38,7 +38,7 @@ const struct path_check *path_checks_get(const struct path_checks *checks, const
 	return sorted_find(checks->list, checks->count, sizeof *checks->list, domain, by_name);
 }
 
-static struct finding plain(enum finding_code code)
+static struct finding plain_finding(enum finding_code code)
 {
 	return finding_make(code, NULL, NULL);
 }
@@ -85,7 +85,7 @@ static struct finding diagnose_dials(const struct settings *settings, const stru
 		if (target->error != DISCONNECT_NONE)
 			return not_connected(peers, target->key);
 	}
-	return plain(FINDING_NONE);
+	return plain_finding(FINDING_NONE);
 }
 
 /* Returns why we select no friend: the first that offers is absent or lacks our consent, or none offers. */
@@ -101,26 +101,26 @@ static struct finding diagnose_offers(const struct path *path)
 		if (!settings->friends[i].is_allowed && member != NULL && relay_is_offered(path->ctx, member))
 			return finding_make(FINDING_RELAY_NOT_ALLOWED, member->key, NULL);
 	}
-	return plain(FINDING_NO_RELAY_OFFERED);
+	return plain_finding(FINDING_NO_RELAY_OFFERED);
 }
 
 /* Without a pool, one of our relays has to suit a static MX. */
 static struct finding diagnose_suitability(const struct path *path)
 {
 	if (!path->uses_no_pool)
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	for (unsigned i = 0; i < path->serving_count; i++) {
-		if (static_mx_suits(&path->serving[i]))
-			return plain(FINDING_NONE);
+		if (static_mx_is_eligible(&path->serving[i]))
+			return plain_finding(FINDING_NONE);
 	}
-	return finding_with_detail(plain(FINDING_NO_RELAY_OFFERED), "none_fixed");
+	return finding_with_detail(plain_finding(FINDING_NO_RELAY_OFFERED), "none_fixed");
 }
 
 /*
  * Tests whether our own relay is the only one, so that our mail depends on no friend. Until we have a
  * friend's card, we cannot know that. A relay that we allow, but have lost, is a fault.
  */
-static bool relays_alone(const struct path *path)
+static bool is_own_sole_relay(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
 	bool knows_a_friend = false;
@@ -176,10 +176,10 @@ static struct finding diagnose_relays(const struct path *path)
 	bool awaits_answer = false;
 
 	if (path->ctx->settings->friend_count == 0)
-		return plain(FINDING_NO_FRIENDS);
+		return plain_finding(FINDING_NO_FRIENDS);
 	if (is_offline(path))
-		return plain(FINDING_OFFLINE);
-	if (relays_alone(path))
+		return plain_finding(FINDING_OFFLINE);
+	if (is_own_sole_relay(path))
 		return diagnose_suitability(path);
 	if (!is_connected) {
 		struct finding failed_dial = diagnose_dials(path->ctx->settings, inputs->peers);
@@ -230,7 +230,7 @@ static struct finding diagnose_pool_outage(const struct path *path)
 	struct finding finding;
 
 	if (delegation->seen_ms == 0)
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 
@@ -238,14 +238,14 @@ static struct finding diagnose_pool_outage(const struct path *path)
 		        !domain_uses_pool(path->ctx, path->inputs, path->domain, server->pool))
 			continue;
 		if (server->is_authoritative)
-			return plain(FINDING_NONE);
+			return plain_finding(FINDING_NONE);
 		may_be_delegated = true;
 		reason = &server->reason;
 		if (publisher == NULL)
 			publisher = members_find(path->inputs->members, server->key);
 	}
 	if (!may_be_delegated)
-		finding = plain(FINDING_POOL_NOT_DELEGATED);
+		finding = plain_finding(FINDING_POOL_NOT_DELEGATED);
 	else
 		finding = finding_make(FINDING_POOL_DOWN, publisher != NULL ? publisher->key : NULL, reason);
 	finding_set_name(finding.pool, first_used_pool(path));
@@ -256,7 +256,7 @@ static struct finding diagnose_pool_outage(const struct path *path)
 static struct finding diagnose_pool_answers(const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
-	struct finding finding = plain(FINDING_NONE);
+	struct finding finding = plain_finding(FINDING_NONE);
 
 	if (path->answers->code == FINDING_NS_MISLEADS)
 		return *path->answers;
@@ -294,9 +294,9 @@ static struct finding classify_mx_host(const struct path *path, const char *host
 
 	for (unsigned i = 0; i < settings->pool_count; i++) {
 		if (strstr(host, settings->pools[i].text) != NULL)
-			return plain(FINDING_MX_WRONG_NAME);
+			return plain_finding(FINDING_MX_WRONG_NAME);
 	}
-	return plain(FINDING_MX_ELSEWHERE);
+	return plain_finding(FINDING_MX_ELSEWHERE);
 }
 
 /* Classifies an MX that names another key. A member with our own name is probably our old server. */
@@ -305,12 +305,12 @@ static struct finding classify_mx_owner(const struct path *path)
 	const struct member *owner = members_find16(path->inputs->members, path->mx->owner);
 
 	if (owner == NULL || strcmp(owner->card.name, path->ctx->settings->name) == 0)
-		return plain(FINDING_MX_WRONG_NAME);
+		return plain_finding(FINDING_MX_WRONG_NAME);
 	return finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, owner->key, NULL), "other_member");
 }
 
 /* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
-static bool invites_mx(enum finding_code code)
+static bool advises_adding_mx(enum finding_code code)
 {
 	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
 }
@@ -319,14 +319,14 @@ static bool invites_mx(enum finding_code code)
  * Returns `invitation`, a diagnosis that tells the operator to add our MX record. If DANE or MTA-STS stands
  * in the way, or is still being looked up, returns that finding instead.
  */
-static struct finding invite_mx(const struct path *path, struct finding invitation)
+static struct finding advise_adding_mx(const struct path *path, struct finding advice)
 {
 	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
 	struct finding finding = obstacle.code != FINDING_NONE
 	                                 ? obstacle
-	                                 : domain_fit_invitation(path->inputs, path->domain, invitation);
+	                                 : domain_adjust_mx_advice(path->inputs, path->domain, advice);
 
-	if (invites_mx(finding.code) && finding.detail == NULL &&
+	if (advises_adding_mx(finding.code) && finding.detail == NULL &&
 	        mx_guard_may_miss_dane(path->ctx, path->inputs, path->domain))
 		finding.detail = "dane_unknown";
 	return finding;
@@ -349,10 +349,10 @@ static struct finding diagnose_mx(const struct path *path)
 	struct mx_record record = health_mx_record(path->mx);
 	struct finding finding;
 
-	if (!has_mx_answer(path->mx) || domain_has_inside_view(path->ctx, path->inputs, path->domain))
+	if (!has_mx_answer(path->mx) || domain_has_split_horizon(path->ctx, path->inputs, path->domain))
 		return finding_pending("mx", path->mx != NULL ? path->mx->reason : NULL);
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
-		return invite_mx(path, plain(FINDING_MX_ABSENT));
+		return advise_adding_mx(path, plain_finding(FINDING_MX_ABSENT));
 	if (mx_names_member(path->mx, path->ctx->key))
 		return diagnose_own_mx(path);
 	finding = domain_find_alias(path->inputs, path->domain);
@@ -364,7 +364,7 @@ static struct finding diagnose_mx(const struct path *path)
 		finding = classify_mx_host(path, record.host);
 	finding.preference = record.preference;
 	finding_set_name(finding.host, record.host);
-	return finding.code == FINDING_MX_ELSEWHERE ? invite_mx(path, finding) : finding;
+	return finding.code == FINDING_MX_ELSEWHERE ? advise_adding_mx(path, finding) : finding;
 }
 
 /* --- STAGE_HOME --- */
@@ -377,8 +377,8 @@ static struct finding diagnose_home(const struct path *path)
 {
 	struct finding diagnosis = finding_pending("relays", NULL); /* if we hear no relay */
 
-	if (relays_alone(path))
-		return plain(FINDING_NONE); /* STAGE_MTA covers our own relay */
+	if (is_own_sole_relay(path))
+		return plain_finding(FINDING_NONE); /* STAGE_MTA covers our own relay */
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
 		struct reason reason;
@@ -386,8 +386,8 @@ static struct finding diagnose_home(const struct path *path)
 		if (member_is_self(relay) || !health_is_served_by(path->inputs, relay) ||
 		        !health_has_current_report(path->ctx, path->inputs, relay))
 			continue;
-		if (!health_reports_no_delivery(path->ctx, path->inputs, relay, &reason))
-			return plain(FINDING_NONE);
+		if (!health_reports_delivery_failure(path->ctx, path->inputs, relay, &reason))
+			return plain_finding(FINDING_NONE);
 		if (reason_is_set(&diagnosis.reason))
 			continue;
 		diagnosis = finding_make(FINDING_HOME_UNREACHABLE, relay->key, &reason);
@@ -411,7 +411,7 @@ static bool is_only_prober(const struct path *path, const struct member *relay)
 }
 
 /* Returns why senders cannot hand the domain's mail to a relay at all, or FINDING_NONE. */
-static struct finding diagnose_entrance(const struct path *path, const struct relay_health *health)
+static struct finding diagnose_relay_access(const struct path *path, const struct relay_health *health)
 {
 	const struct health_inputs *inputs = path->inputs;
 	const struct member *relay = health->relay;
@@ -429,7 +429,7 @@ static struct finding diagnose_entrance(const struct path *path, const struct re
 	}
 	/* No relay accepts a domain before its MX is set. */
 	if (status == ACCEPT_OK || !mx_names_us(path))
-		return plain(FINDING_NONE);
+		return plain_finding(FINDING_NONE);
 	if (status == ACCEPT_OVER_QUOTA) {
 		finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
 		finding.count = health_reported_count(inputs, relay, path->domain);
@@ -445,12 +445,12 @@ static struct finding diagnose_entrance(const struct path *path, const struct re
  * because senders try all addresses of an MX (RFC 5321 5.1). But no sender goes on after a stranger's 5xx,
  * and no publisher takes that address out of a static MX.
  */
-static struct finding diagnose_entrances(const struct path *path)
+static struct finding diagnose_all_relay_access(const struct path *path)
 {
-	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
+	struct finding diagnosis = plain_finding(FINDING_CANARY_PENDING);
 
 	for (unsigned i = 0; i < path->serving_count; i++) {
-		struct finding finding = diagnose_entrance(path, &path->serving[i]);
+		struct finding finding = diagnose_relay_access(path, &path->serving[i]);
 
 		if (finding.code == FINDING_RELAY_WRONG_HOST && path->uses_no_pool &&
 		        path->serving[i].is_in_dns)
@@ -467,7 +467,7 @@ static struct finding diagnose_entrances(const struct path *path)
  */
 static struct finding diagnose_candidates(const struct path *path)
 {
-	struct finding diagnosis = plain(FINDING_CANARY_PENDING);
+	struct finding diagnosis = plain_finding(FINDING_CANARY_PENDING);
 
 	if (static_mx_awaits_probe(path->inputs, path->serving, path->serving_count))
 		return diagnosis;
@@ -476,16 +476,16 @@ static struct finding diagnose_candidates(const struct path *path)
 		const struct probe_result *probe =
 		        reachability_get(path->inputs->reachability, health->relay, FAMILY_IPV4);
 
-		if (member_is_self(health->relay) || !static_mx_suits(health))
+		if (member_is_self(health->relay) || !static_mx_is_eligible(health))
 			continue;
-		if (static_mx_wants(path->ctx, path->inputs, health))
+		if (static_mx_should_list(path->ctx, path->inputs, health))
 			return relay_health_unsent();
 		diagnosis = finding_make(probe->reach == REACH_WRONG_HOST ? FINDING_RELAY_WRONG_HOST
 		                                                          : FINDING_RELAY_UNREACHABLE,
 		        health->relay->key, &probe->reason);
 	}
 	for (unsigned i = 0; i < path->serving_count && diagnosis.code == FINDING_CANARY_PENDING; i++) {
-		if (static_mx_wants(path->ctx, path->inputs, &path->serving[i]))
+		if (static_mx_should_list(path->ctx, path->inputs, &path->serving[i]))
 			return relay_health_unsent();
 	}
 	return diagnosis;
@@ -498,7 +498,7 @@ static struct finding diagnose_candidates(const struct path *path)
 static struct finding diagnose_reachability(const struct path *path)
 {
 	struct finding canaries = relay_health_diagnose(path->serving, path->serving_count);
-	struct finding entrances = diagnose_entrances(path);
+	struct finding entrances = diagnose_all_relay_access(path);
 	bool are_answers_right = path->uses_no_pool || path->answers->code == FINDING_NONE;
 
 	if (path->uses_no_pool && !mx_names_us(path))
@@ -508,7 +508,7 @@ static struct finding diagnose_reachability(const struct path *path)
 	if (entrances.code != FINDING_NONE && entrances.code != FINDING_CANARY_PENDING)
 		return entrances;
 	if (canaries.code == FINDING_RELAY_FAILS && diagnose_home(path).code == FINDING_HOME_UNREACHABLE)
-		return plain(FINDING_CANARY_PENDING);
+		return plain_finding(FINDING_CANARY_PENDING);
 	if (are_answers_right || canaries.code == FINDING_RELAY_FAILS)
 		return canaries;
 	return *path->answers;
@@ -519,10 +519,10 @@ static struct finding diagnose_arrival(const struct path *path)
 {
 	for (unsigned i = 0; i < path->serving_count && mx_names_us(path); i++) {
 		const struct member *relay = path->serving[i].relay;
-		bool is_heard = member_is_self(relay) || health_is_heard(path->ctx, path->inputs, relay);
+		bool is_online = member_is_self(relay) || health_is_online(path->ctx, path->inputs, relay);
 
-		if (is_heard && relay_status_accepts(path->inputs->relay_status, relay->key, path->domain) ==
-		                        ACCEPT_ON_HOLD)
+		if (is_online && relay_status_accepts(path->inputs->relay_status, relay->key, path->domain) ==
+		                         ACCEPT_ON_HOLD)
 			return finding_worse(diagnose_home(path),
 			        finding_with_detail(finding_make(FINDING_PENDING, relay->key, NULL), "hold"));
 	}
@@ -595,7 +595,8 @@ static unsigned obstacle_weight(const struct finding *finding)
 {
 	enum finding_code code = finding->code;
 
-	if (code == FINDING_NONE || invites_mx(code) || finding_type(code)->severity == SEVERITY_ADVICE)
+	if (code == FINDING_NONE || advises_adding_mx(code) ||
+	        finding_type(code)->severity == SEVERITY_ADVICE)
 		return 0;
 	if (relay_health_is_unsent(finding))
 		return 0; /* that test needs the MX */
@@ -606,7 +607,7 @@ static unsigned obstacle_weight(const struct finding *finding)
  * Tests whether `later` replaces `earlier`, the first broken stage so far. A missing friend can wait while
  * the MX leads to one who no longer relays.
  */
-static bool comes_first(const struct finding *later, const struct finding *earlier)
+static bool takes_precedence(const struct finding *later, const struct finding *earlier)
 {
 	return earlier->code == FINDING_NONE ||
 	       (earlier->found_in == STAGE_RELAYS && earlier->code != FINDING_OFFLINE &&
@@ -616,8 +617,9 @@ static bool comes_first(const struct finding *later, const struct finding *earli
 /* Sets `stages`, and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
-	struct finding broken = plain(FINDING_NONE), untested = plain(FINDING_NONE);
-	struct finding obstacle = plain(FINDING_NONE); /* the strongest reason not to change the MX yet */
+	struct finding broken = plain_finding(FINDING_NONE), untested = plain_finding(FINDING_NONE);
+	struct finding obstacle =
+	        plain_finding(FINDING_NONE); /* the strongest reason not to change the MX yet */
 	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
@@ -626,7 +628,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 
 		finding.found_in = stage;
 		stages[stage] = (struct evidence){state, stage_checks[stage].tested_ms(path)};
-		if (state == EVIDENCE_BROKEN && comes_first(&finding, &broken))
+		if (state == EVIDENCE_BROKEN && takes_precedence(&finding, &broken))
 			broken = finding;
 		if (state == EVIDENCE_UNTESTED && untested.code == FINDING_NONE)
 			untested = finding;
@@ -638,7 +640,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 	 * Do not tell the operator to change the MX while another stage is broken or still being tested: mail
 	 * could fail. Report that stage instead.
 	 */
-	if (invites_mx(broken.code) && obstacle.code != FINDING_NONE)
+	if (advises_adding_mx(broken.code) && obstacle.code != FINDING_NONE)
 		diagnosis = obstacle;
 	finding_set_name(diagnosis.domain, path->domain);
 	return diagnosis;
@@ -732,7 +734,7 @@ static void send_refresh(struct context *ctx, const struct path *path)
 }
 
 /* Rebuilds the list from the configured domains. Domains that remain keep their state. */
-static void follow_settings(struct path_checks *checks, const struct context *ctx)
+static void apply_settings(struct path_checks *checks, const struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;
 	struct path_check *list = allocate(settings->domain_count + 1, sizeof *list);
@@ -762,7 +764,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 	health_timer_restart(&checks->timer, inputs, ctx->now.mono_ms);
 	path = (struct path){.ctx = ctx, .inputs = inputs, .answers = &checks->audit.finding};
 	if (checks->settings_generation != ctx->settings_generation)
-		follow_settings(checks, ctx);
+		apply_settings(checks, ctx);
 	if (checks->count == 0)
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);

@@ -12,16 +12,16 @@ static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SI
 }
 
 /* Tests whether we run `server`. Its key is unknown until it has answered, so also compares the address. */
-static bool is_own_name_server(const struct survey *survey, const struct name_server *server)
+static bool is_own_name_server(const struct scan *scan, const struct name_server *server)
 {
-	const struct address *own = &survey->settings->public4;
+	const struct address *own = &scan->settings->public4;
 
-	return is_run_by(server, survey->ctx->key) ||
-	       (survey->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
+	return is_run_by(server, scan->ctx->key) ||
+	       (scan->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
 }
 
 /* Tests whether the pool of `server` has another name server that answers. */
-static bool has_working_peer(const struct delegation *delegation, const struct name_server *server)
+static bool has_other_working_server(const struct delegation *delegation, const struct name_server *server)
 {
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *other = &delegation->list[i];
@@ -33,100 +33,100 @@ static bool has_working_peer(const struct delegation *delegation, const struct n
 	return false;
 }
 
-static void check_own_name_server(struct survey *survey)
+static void check_own_name_server(struct scan *scan)
 {
-	const struct delegation *delegation = survey->inputs->delegation;
-	const char *pending_zone = survey->inputs->host->pending_zone;
+	const struct delegation *delegation = scan->inputs->delegation;
+	const char *pending_zone = scan->inputs->host->pending_zone;
 	bool is_delegated = false;
 
 	for (unsigned i = 0; i < delegation->count; i++)
-		is_delegated |= is_own_name_server(survey, &delegation->list[i]);
+		is_delegated |= is_own_name_server(scan, &delegation->list[i]);
 	if (pending_zone[0] != '\0') {
-		struct finding *finding = survey_add(survey, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL);
+		struct finding *finding = warning_add(scan, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL);
 
 		finding->detail = "no_transfer";
 		finding_set_name(finding->pool, pending_zone);
 	} else if (delegation->seen_ms != 0 && !is_delegated) {
-		finding_set_name(survey_add(survey, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL)->pool,
-		        survey->settings->pools[0].text);
+		finding_set_name(warning_add(scan, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL)->pool,
+		        scan->settings->pools[0].text);
 	}
 }
 
 /* Warns of a name server that still serves our last zone, after `publish no`. */
-static void check_former_name_server(struct survey *survey)
+static void check_former_name_server(struct scan *scan)
 {
-	const struct delegation *delegation = survey->inputs->delegation;
+	const struct delegation *delegation = scan->inputs->delegation;
 
 	for (unsigned i = 0; i < delegation->count; i++) {
 		const struct name_server *server = &delegation->list[i];
 		struct finding *finding;
 
-		if (!server->is_authoritative || !is_run_by(server, survey->ctx->key))
+		if (!server->is_authoritative || !is_run_by(server, scan->ctx->key))
 			continue;
-		finding = survey_add(survey, FINDING_OWN_NS_FROZEN, NULL, NULL);
-		finding->is_removable = has_working_peer(delegation, server);
+		finding = warning_add(scan, FINDING_OWN_NS_FROZEN, NULL, NULL);
+		finding->is_removable = has_other_working_server(delegation, server);
 		finding_set_name(finding->host, server->name);
 		finding_set_name(finding->pool, server->pool);
 	}
 }
 
 /* Warns if our probes reach no relay, although one is there and says that its MTA is up (SPEC 10.3). */
-static void check_own_probes(struct survey *survey)
+static void check_own_probes(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
+	const struct health_inputs *inputs = scan->inputs;
 
-	if (!reachability_reaches_nobody(inputs->reachability))
+	if (!reachability_all_failed(inputs->reachability))
 		return;
 	for (unsigned i = 0; i < inputs->members->ranked_count; i++) {
 		const struct member *relay = inputs->members->ranked[i];
 		const struct probe_result *probe = reachability_get(inputs->reachability, relay, FAMILY_IPV4);
-		bool is_there = member_is_friend(relay) ? peers_up(inputs->peers, relay->key) != NULL
-		                                        : health_is_heard(survey->ctx, inputs, relay);
+		bool is_online = member_is_friend(relay) ? peers_up(inputs->peers, relay->key) != NULL
+		                                         : health_is_online(scan->ctx, inputs, relay);
 
-		if (probe->reach != REACH_UNPROBED && is_there && relay->beacon.mail_up) {
-			survey_add(survey, FINDING_PUBLISHER_REACHES_NOBODY, relay->key, &probe->reason);
+		if (probe->reach != REACH_UNPROBED && is_online && relay->beacon.mail_up) {
+			warning_add(scan, FINDING_PUBLISHER_REACHES_NOBODY, relay->key, &probe->reason);
 			return;
 		}
 	}
 }
 
-static bool could_publish_beside(const struct member *member, const struct name_server *only)
+static bool could_be_second_publisher(const struct member *member, const struct name_server *only)
 {
 	return member->public[FAMILY_IPV4].length > 0 && member->card.relays &&
 	       !member->card.has_dynamic_address && !is_run_by(only, member->key);
 }
 
 /* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
-static const uint8_t *candidate_publisher(const struct survey *survey, const struct name_server *only)
+static const uint8_t *candidate_publisher(const struct scan *scan, const struct name_server *only)
 {
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = survey_friend_at(survey, i);
+	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
+		const struct member *friend = scan_friend_at(scan, i);
 
-		if (friend != NULL && could_publish_beside(friend, only))
+		if (friend != NULL && could_be_second_publisher(friend, only))
 			return friend->key;
 	}
 	return NULL;
 }
 
 /* Warns that `only` is the pool's only name server. If no member could run another, that is just a note. */
-static void add_single_name_server(struct survey *survey, const struct name_server *only)
+static void add_single_name_server(struct scan *scan, const struct name_server *only)
 {
-	const struct members *members = survey->inputs->members;
+	const struct members *members = scan->inputs->members;
 	enum finding_code code = FINDING_NO_SECOND_PUBLISHER;
 
 	for (unsigned i = 0; i < members->count; i++) {
-		if (members->list[i]->is_member && could_publish_beside(members->list[i], only))
+		if (members->list[i]->is_member && could_be_second_publisher(members->list[i], only))
 			code = FINDING_SINGLE_NAME_SERVER;
 	}
-	finding_set_name(survey_add(survey, code, candidate_publisher(survey, only), NULL)->pool, only->pool);
+	finding_set_name(warning_add(scan, code, candidate_publisher(scan, only), NULL)->pool, only->pool);
 }
 
 static struct finding *add_name_server(
-        struct survey *survey, enum finding_code code, const struct name_server *server)
+        struct scan *scan, enum finding_code code, const struct name_server *server)
 {
-	bool has_publisher = members_find(survey->inputs->members, server->key) != NULL;
+	bool has_publisher = members_find(scan->inputs->members, server->key) != NULL;
 	struct finding *finding =
-	        survey_add(survey, code, has_publisher ? server->key : NULL, &server->reason);
+	        warning_add(scan, code, has_publisher ? server->key : NULL, &server->reason);
 
 	finding_set_name(finding->host, server->name);
 	finding_set_name(finding->pool, server->pool);
@@ -134,58 +134,58 @@ static struct finding *add_name_server(
 }
 
 /* Tests whether another member is silent although we have been up, and connected, long enough to hear it. */
-static bool is_silent(const struct survey *survey, const struct member *member)
+static bool is_silent(const struct scan *scan, const struct member *member)
 {
-	const struct health_inputs *inputs = survey->inputs;
+	const struct health_inputs *inputs = scan->inputs;
 	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
 
-	return member->is_member && !member_is_self(member) &&
-	       !health_is_heard(survey->ctx, inputs, member) &&
-	       survey->ctx->now.mono_ms > survey->ctx->started_ms + silence_ms &&
+	return member->is_member && !member_is_self(member) && !health_is_online(scan->ctx, inputs, member) &&
+	       scan->ctx->now.mono_ms > scan->ctx->started_ms + silence_ms &&
 	       health_connected_count(inputs) > 0;
 }
 
 /* Warns of a name server that is down or stale, or whose publisher is silent. */
-static void check_name_server(struct survey *survey, const struct name_server *server)
+static void check_name_server(struct scan *scan, const struct name_server *server)
 {
-	const struct member *publisher = members_find(survey->inputs->members, server->key);
+	const struct member *publisher = members_find(scan->inputs->members, server->key);
 
 	if (server->is_authoritative) {
-		if (survey_has_lasted(survey, server->stale_ms, ZONE_STALE_GRACE_MS))
-			add_name_server(survey, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
-		else if (publisher != NULL && is_silent(survey, publisher))
-			add_name_server(survey, FINDING_NS_FAULTY, server)->detail = "publisher_silent";
-	} else if (is_own_name_server(survey, server)) {
-		add_name_server(survey, FINDING_OWN_NS_DOWN, server);
+		if (scan_is_older_than(scan, server->stale_ms, ZONE_STALE_GRACE_MS))
+			add_name_server(scan, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
+		else if (publisher != NULL && is_silent(scan, publisher))
+			add_name_server(scan, FINDING_NS_FAULTY, server)->detail = "publisher_silent";
+	} else if (is_own_name_server(scan, server)) {
+		add_name_server(scan, FINDING_OWN_NS_DOWN, server);
 	} else {
-		bool is_abandoned = publisher != NULL && survey_has_left(survey, publisher);
-		struct finding *finding = add_name_server(survey, FINDING_NS_FAULTY, server);
+		bool is_abandoned = publisher != NULL && scan_member_has_left(scan, publisher);
+		struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);
 
 		/* Silence alone proves nothing: the fault may be on our way there. */
 		finding->detail = is_abandoned ? "abandoned" : "down";
-		finding->is_removable = is_abandoned && has_working_peer(survey->inputs->delegation, server);
+		finding->is_removable =
+		        is_abandoned && has_other_working_server(scan->inputs->delegation, server);
 	}
 }
 
-void pool_warnings_add(struct survey *survey)
+void pool_warnings_add(struct scan *scan)
 {
-	const struct delegation *delegation = survey->inputs->delegation;
+	const struct delegation *delegation = scan->inputs->delegation;
 	unsigned address_count = delegation_address_count(delegation);
 	const struct member *sole_link;
 
-	if (survey->settings->publish) {
-		check_own_name_server(survey);
-		check_own_probes(survey);
+	if (scan->settings->publish) {
+		check_own_name_server(scan);
+		check_own_probes(scan);
 	} else {
-		check_former_name_server(survey);
-		if (survey->checks->count == 0 && survey->inputs->routes->count == 0)
+		check_former_name_server(scan);
+		if (scan->checks->count == 0 && scan->inputs->routes->count == 0)
 			return; /* nothing here depends on the pool */
 	}
 	if (address_count == 1)
-		add_single_name_server(survey, &delegation->list[0]);
+		add_single_name_server(scan, &delegation->list[0]);
 	for (unsigned i = 0; i < delegation->count; i++)
-		check_name_server(survey, &delegation->list[i]);
-	sole_link = trust_graph_sole_link(survey->inputs->members, delegation_publishers(delegation));
+		check_name_server(scan, &delegation->list[i]);
+	sole_link = trust_graph_sole_link(scan->inputs->members, delegation_publishers(delegation));
 	if (sole_link != NULL)
-		survey_add(survey, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
+		warning_add(scan, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
 }

@@ -8,4 +8,4 @@
 #include "proto/health/survey.h"
 
 /* Adds the warnings to `survey`; none if this server neither publishes the pool nor depends on it. */
-void pool_warnings_add(struct survey *survey);
+void pool_warnings_add(struct scan *scan);

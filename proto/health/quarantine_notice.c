@@ -37,7 +37,7 @@ static void resume(struct quarantine_notice *notice, const struct context *ctx)
 	                (int64_t)elapsed_s * 1000);
 }
 
-static bool has_news(const struct quarantine_notice *notice, const struct context *ctx,
+static bool has_new_messages(const struct quarantine_notice *notice, const struct context *ctx,
         const struct ingress_status *status)
 {
 	return ctx->settings->domain_count > 0 && status->quarantine_count > 0 &&
@@ -52,14 +52,14 @@ void quarantine_notice_run(
 	/* A time in the future, from a clock that was fast, would suppress notices until that time. */
 	if (notice->last.newest_s > wall_s(ctx))
 		notice->last.newest_s = wall_s(ctx);
-	if (has_news(notice, ctx, &ingress->status))
+	if (has_new_messages(notice, ctx, &ingress->status))
 		task_want(ctx, JOB_QUARANTINE_NOTICE, NO_SUBJECT);
 }
 
 bool quarantine_notice_prepare(struct quarantine_notice *notice, const struct context *ctx,
         const struct ingress_monitor *ingress, struct job_request *request)
 {
-	if (!has_news(notice, ctx, &ingress->status))
+	if (!has_new_messages(notice, ctx, &ingress->status))
 		return false;
 	domain_list_add(&request->domains, text_bytes(ctx->settings->domains[0].text));
 	notice->job_newest_s = (uint64_t)ingress->status.quarantine_newest_s;

@@ -3,23 +3,23 @@
 
 #include "proto/health/outside_mail.h"
 
-static void describe_trial(struct relay_health *health, const struct context *ctx,
+static void apply_canary_score(struct relay_health *health, const struct context *ctx,
         const struct health_inputs *inputs, const struct tested_relay *tested)
 {
-	const struct trial *trial = &tested->trial;
+	const struct score *score = &tested->score;
 
-	health->evidence.at_ms = trial->arrived_ms;
+	health->evidence.at_ms = score->arrived_ms;
 	health->is_untestable = !inputs->canaries->has_mx;
-	if (trial->is_broken) {
+	if (score->is_broken) {
 		health->evidence.state = EVIDENCE_BROKEN;
-	} else if (trial_is_proven(trial, ctx->now.mono_ms)) {
+	} else if (canary_score_is_verified(score, ctx->now.mono_ms)) {
 		health->evidence.state = EVIDENCE_VERIFIED;
 	}
-	if (health->evidence.state != EVIDENCE_VERIFIED && trial->failing_ms != 0)
-		health->failure = &trial->failure;
-	if (!trial->is_broken && canary_monitor_is_disowned(tested, ctx->now.mono_ms)) {
+	if (health->evidence.state != EVIDENCE_VERIFIED && score->failing_ms != 0)
+		health->failure = &score->failure;
+	if (!score->is_broken && canary_monitor_has_port_conflict(tested, ctx->now.mono_ms)) {
 		health->evidence.state = EVIDENCE_BROKEN;
-		health->failure = &tested->despite;
+		health->failure = &tested->arrival_while_down;
 	}
 	health->missed = canary_monitor_missed(inputs->canaries, tested->key);
 }
@@ -65,7 +65,7 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		health->has_recent_outside_mail =
 		        outside_mail_is_recent(ctx, inputs, relay, health->outside_mail_s);
 		if (tested != NULL)
-			describe_trial(health, ctx, inputs, tested);
+			apply_canary_score(health, ctx, inputs, tested);
 		count++;
 	}
 	return count;
@@ -135,12 +135,12 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	        [CONCERN_BOUNCES] = FINDING_RELAY_FAILS,
 	};
 	const struct relay_health *worst = NULL;
-	bool is_any_in_dns = false, is_any_proven = false;
+	bool is_any_in_dns = false, is_any_verified = false;
 	struct finding finding;
 
 	for (unsigned i = 0; i < count; i++) {
 		is_any_in_dns |= list[i].is_in_dns;
-		is_any_proven |= list[i].evidence.state == EVIDENCE_VERIFIED;
+		is_any_verified |= list[i].evidence.state == EVIDENCE_VERIFIED;
 		if (concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
 			worst = &list[i];
 	}
@@ -150,7 +150,7 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 		return relay_health_unsent();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
 	/* If all relays fail, the fault is more likely ours. */
-	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_proven &&
+	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_verified &&
 	                       !member_is_self(worst->relay) && loses_mail(worst);
 	return finding;
 }

@@ -11,19 +11,19 @@ struct comparison {
 	unsigned count;
 };
 
-bool static_mx_suits(const struct relay_health *relay)
+bool static_mx_is_eligible(const struct relay_health *relay)
 {
 	return !relay->relay->card.has_dynamic_address && !relay->relay->beacon.draining;
 }
 
-bool static_mx_wants(
+bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
 {
 	/* Our beacon says "down" until the first probe of our relay, and for a moment after it. */
 	bool is_starting = member_is_self(relay->relay) && relay->decision.standing == STANDING_MTA_DOWN &&
 	                   !reason_is_set(&inputs->mta->reason);
 
-	return static_mx_suits(relay) && (!relay->decision.is_left_out || is_starting) &&
+	return static_mx_is_eligible(relay) && (!relay->decision.is_left_out || is_starting) &&
 	       !health_has_lost_address(ctx, inputs, relay->relay);
 }
 
@@ -33,7 +33,7 @@ bool static_mx_awaits_probe(
 	for (unsigned i = 0; i < count; i++) {
 		const struct member *relay = serving[i].relay;
 
-		if (!member_is_self(relay) && static_mx_suits(&serving[i]) &&
+		if (!member_is_self(relay) && static_mx_is_eligible(&serving[i]) &&
 		        reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_UNPROBED)
 			return true;
 	}
@@ -41,20 +41,22 @@ bool static_mx_awaits_probe(
 }
 
 /* Tests whether there are addresses to print. Without any, a remedy would leave the name empty. */
-static bool can_print_addresses(const struct comparison *with)
+static bool can_print_addresses(const struct comparison *comparison)
 {
 	bool wants_any = false;
 
-	for (unsigned i = 0; i < with->count; i++)
-		wants_any |= static_mx_wants(with->ctx, with->inputs, &with->serving[i]);
-	return wants_any && !static_mx_awaits_probe(with->inputs, with->serving, with->count);
+	for (unsigned i = 0; i < comparison->count; i++)
+		wants_any |=
+		        static_mx_should_list(comparison->ctx, comparison->inputs, &comparison->serving[i]);
+	return wants_any &&
+	       !static_mx_awaits_probe(comparison->inputs, comparison->serving, comparison->count);
 }
 
-static const struct relay_health *relay_at(const struct comparison *with, const struct address *address)
+static const struct relay_health *relay_at(const struct comparison *comparison, const struct address *address)
 {
-	for (unsigned i = 0; i < with->count; i++) {
-		if (health_has_address(with->serving[i].relay, address))
-			return &with->serving[i];
+	for (unsigned i = 0; i < comparison->count; i++) {
+		if (health_has_address(comparison->serving[i].relay, address))
+			return &comparison->serving[i];
 	}
 	return NULL;
 }
@@ -68,19 +70,19 @@ static struct finding wrong_addresses(const char *detail, const struct relay_hea
 
 /* --- Diagnoses --- */
 
-static struct finding diagnose_addresses(const struct comparison *with, const struct audited_host *host)
+static struct finding diagnose_addresses(const struct comparison *comparison, const struct audited_host *host)
 {
 	if (host->status == MX_HOST_STATIC_UNRESOLVED)
 		return finding_pending("mx", &host->reason);
 	if (host->address_count == 0)
 		return wrong_addresses("none", NULL);
 	for (unsigned i = 0; i < host->address_count; i++) {
-		const struct relay_health *relay = relay_at(with, &host->addresses[i]);
+		const struct relay_health *relay = relay_at(comparison, &host->addresses[i]);
 		struct finding finding = wrong_addresses(relay != NULL ? "wrong_host" : NULL, relay);
 
 		finding.address = host->addresses[i];
-		if (relay == NULL || health_has_lost_given_address(
-		                             with->ctx, with->inputs, relay->relay, &finding.address))
+		if (relay == NULL || health_has_lost_given_address(comparison->ctx, comparison->inputs,
+		                             relay->relay, &finding.address))
 			return finding;
 	}
 	return finding_make(FINDING_NONE, NULL, NULL);
@@ -115,24 +117,27 @@ static bool is_mistyped(const struct settings *settings, const struct audited_ho
  * Returns a relay whose last known address we shouldn't recommend, or NULL. A relay that is not connected may
  * have moved, and DNS may already have its new address.
  */
-static const struct member *find_moved_relay(const struct comparison *with, const struct audited_host *host)
+static const struct member *find_moved_relay(
+        const struct comparison *comparison, const struct audited_host *host)
 {
-	for (unsigned i = 0; i < with->count; i++) {
-		const struct relay_health *relay = &with->serving[i];
+	for (unsigned i = 0; i < comparison->count; i++) {
+		const struct relay_health *relay = &comparison->serving[i];
 
-		if (!relay->is_connected && static_mx_wants(with->ctx, with->inputs, relay) &&
-		        (with->count == 1 || !audited_host_has(host, &relay->relay->public[FAMILY_IPV4])))
+		if (!relay->is_connected &&
+		        static_mx_should_list(comparison->ctx, comparison->inputs, relay) &&
+		        (comparison->count == 1 ||
+		                !audited_host_has(host, &relay->relay->public[FAMILY_IPV4])))
 			return relay->relay;
 	}
 	return NULL;
 }
 
 static struct finding diagnose_host(
-        const struct comparison *with, const struct mx_status *mx, const struct audited_host *host)
+        const struct comparison *comparison, const struct mx_status *mx, const struct audited_host *host)
 {
-	const struct settings *settings = with->ctx->settings;
-	struct finding finding = diagnose_addresses(with, host);
-	const struct member *moved = find_moved_relay(with, host);
+	const struct settings *settings = comparison->ctx->settings;
+	struct finding finding = diagnose_addresses(comparison, host);
+	const struct member *moved = find_moved_relay(comparison, host);
 
 	if (finding.code == FINDING_NONE)
 		return finding;
@@ -143,7 +148,7 @@ static struct finding diagnose_host(
 		finding = finding_make(FINDING_MX_WRONG_NAME, NULL, NULL);
 	else if (finding.code == FINDING_PENDING)
 		return finding;
-	else if (!can_print_addresses(with))
+	else if (!can_print_addresses(comparison))
 		return finding_pending("relays", NULL);
 	else if (moved != NULL && host->address_count > 0)
 		return finding_make(FINDING_RELAY_NOT_CONNECTED, moved->key, NULL);
@@ -155,7 +160,7 @@ static struct finding diagnose_host(
 struct finding static_mx_diagnose(const struct context *ctx, const struct health_inputs *inputs,
         const struct mx_status *mx, const struct relay_health *serving, unsigned count)
 {
-	const struct comparison with = {ctx, inputs, serving, count};
+	const struct comparison comparison = {ctx, inputs, serving, count};
 	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, mx->domain);
 	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);
 	bool is_audited = false;
@@ -164,25 +169,26 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
 		if (!audited_host_is_static(&entry->audit.hosts[i]))
 			continue;
 		is_audited = true;
-		diagnosis = finding_worse(diagnosis, diagnose_host(&with, mx, &entry->audit.hosts[i]));
+		diagnosis = finding_worse(diagnosis, diagnose_host(&comparison, mx, &entry->audit.hosts[i]));
 	}
 	return mx->is_static && !is_audited ? finding_pending("mx", NULL) : diagnosis;
 }
 
 /* --- Warnings --- */
 
-static struct finding find_misfit(const struct comparison *with, const struct audited_host *host)
+static struct finding find_mismatch(const struct comparison *comparison, const struct audited_host *host)
 {
-	for (unsigned i = 0; i < with->count; i++) {
-		const struct relay_health *relay = &with->serving[i];
+	for (unsigned i = 0; i < comparison->count; i++) {
+		const struct relay_health *relay = &comparison->serving[i];
 		const struct address *address = &relay->relay->public[FAMILY_IPV4];
 		bool is_listed = audited_host_has(host, address);
 		struct finding finding;
 
-		if (is_listed && !static_mx_suits(relay))
+		if (is_listed && !static_mx_is_eligible(relay))
 			finding = wrong_addresses(
 			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
-		else if (!is_listed && relay->is_connected && static_mx_wants(with->ctx, with->inputs, relay))
+		else if (!is_listed && relay->is_connected &&
+		         static_mx_should_list(comparison->ctx, comparison->inputs, relay))
 			finding = wrong_addresses("missing", relay);
 		else
 			continue;
@@ -192,12 +198,12 @@ static struct finding find_misfit(const struct comparison *with, const struct au
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
-void static_mx_warnings_add(struct survey *survey)
+void static_mx_warnings_add(struct scan *scan)
 {
-	const struct domain_auditor *auditor = survey->inputs->auditor;
+	const struct domain_auditor *auditor = scan->inputs->auditor;
 	struct relay_health serving[CARD_SELECTED_MAX];
-	const struct comparison with = {survey->ctx, survey->inputs, serving,
-	        relay_health_list(survey->ctx, survey->inputs, serving)};
+	const struct comparison comparison = {
+	        scan->ctx, scan->inputs, serving, relay_health_list(scan->ctx, scan->inputs, serving)};
 
 	for (unsigned i = 0; i < auditor->count; i++) {
 		const struct domain_audit *audit = &auditor->list[i].audit;
@@ -206,14 +212,14 @@ void static_mx_warnings_add(struct survey *survey)
 			const struct audited_host *host = &audit->hosts[k];
 			struct finding finding;
 
-			if (host->status != MX_HOST_STATIC || !can_print_addresses(&with))
+			if (host->status != MX_HOST_STATIC || !can_print_addresses(&comparison))
 				continue;
-			finding = find_misfit(&with, host);
+			finding = find_mismatch(&comparison, host);
 			finding.preference = host->preference;
 			finding_set_name(finding.host, host->name);
 			finding_set_name(finding.domain, auditor->list[i].domain);
 			if (finding.code != FINDING_NONE)
-				survey_put(survey, finding);
+				warning_put(scan, finding);
 		}
 	}
 }

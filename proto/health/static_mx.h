@@ -14,13 +14,13 @@
 #include "proto/health/survey.h"
 
 /* Tests whether a static MX can name the relay: its address is fixed, and it does not drain. */
-bool static_mx_suits(const struct relay_health *relay);
+bool static_mx_is_eligible(const struct relay_health *relay);
 
 /*
  * Tests whether a static MX should have the relay's IPv4 address now: it suits, our card does not leave it
  * out, and no other server answers there. Our own relay counts from its start, until a probe has failed.
  */
-bool static_mx_wants(
+bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay);
 
 /* Tests whether our first probe of a friend's relay that suits has not ended. No address is printed then. */
@@ -35,4 +35,4 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
         const struct mx_status *mx, const struct relay_health *serving, unsigned count);
 
 /* Warns of each static MX that lacks a relay which it should have, or has one that does not suit. */
-void static_mx_warnings_add(struct survey *survey);
+void static_mx_warnings_add(struct scan *scan);

@@ -18,7 +18,7 @@ enum {
 };
 
 /* Set the four inputs, which are borrowed, and zero the rest. The caller frees `list`. */
-struct survey {
+struct scan {
 	const struct context *ctx;
 	const struct settings *settings;
 	const struct health_inputs *inputs;
@@ -26,24 +26,24 @@ struct survey {
 	struct finding *list;
 	unsigned count;
 	unsigned per_code[FINDING_CODES];
-	struct finding discarded; /* what survey_put() returns when a limit is reached */
+	struct finding discarded; /* what warning_put() returns when a limit is reached */
 };
 
 /*
  * Adds a warning, unless a limit is reached. Returns it so that the caller can set further fields; the
  * pointer is never NULL, and valid until the next warning is added.
  */
-struct finding *survey_put(struct survey *survey, struct finding finding);
+struct finding *warning_put(struct scan *scan, struct finding finding);
 
-/* Works like survey_put(), for the warning that finding_make() builds from these arguments. */
-struct finding *survey_add(
-        struct survey *survey, enum finding_code code, const uint8_t *member, const struct reason *reason);
+/* Works like warning_put(), for the warning that finding_make() builds from these arguments. */
+struct finding *warning_add(
+        struct scan *scan, enum finding_code code, const uint8_t *member, const struct reason *reason);
 
 /* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
-bool survey_has_lasted(const struct survey *survey, int64_t since_ms, int64_t duration_ms);
+bool scan_is_older_than(const struct scan *scan, int64_t since_ms, int64_t duration_ms);
 
 /* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
-const struct member *survey_friend_at(const struct survey *survey, unsigned index);
+const struct member *scan_friend_at(const struct scan *scan, unsigned index);
 
 /* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
-bool survey_has_left(const struct survey *survey, const struct member *member);
+bool scan_member_has_left(const struct scan *scan, const struct member *member);

@@ -90,7 +90,7 @@ void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *
 }
 
 /* Returns true if the MX names us; or names no member, and has a host at our address. */
-static bool leads_to_us(
+static bool points_to_us(
         const struct context *ctx, const struct members *members, const struct mx_answer *answer)
 {
 	bool names_another = false;
@@ -121,7 +121,7 @@ void unclaimed_domains_on_result(struct unclaimed_domains *unclaimed, struct con
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		const struct mx_answer *answer = &result->mx.answers[i];
 		struct unclaimed_domain *entry = find(unclaimed, answer->domain);
-		bool is_ours = leads_to_us(ctx, members, answer);
+		bool is_ours = points_to_us(ctx, members, answer);
 
 		if (answer->status != MX_LOOKUP_OK)
 			continue;

@@ -31,190 +31,190 @@ void warnings_fini(struct warnings *warnings)
 	*warnings = (struct warnings){0};
 }
 
-static void add_plain(struct survey *survey, enum finding_code code)
+static void add_plain(struct scan *scan, enum finding_code code)
 {
-	survey_add(survey, code, NULL, NULL);
+	warning_add(scan, code, NULL, NULL);
 }
 
 /* --- This server --- */
 
-static bool works_for_friends(const struct context *ctx, const struct health_inputs *inputs)
+static bool relays_for_friends(const struct context *ctx, const struct health_inputs *inputs)
 {
 	return inputs->routes->count > 0 || health_serves_a_friend(ctx, inputs);
 }
 
 /* Warns of faults that the path checks would report, for a server that has no own domain to check. */
-static void check_without_domains(struct survey *survey)
+static void check_without_domains(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
-	const struct settings *settings = survey->settings;
+	const struct health_inputs *inputs = scan->inputs;
+	const struct settings *settings = scan->settings;
 
-	if (announce_is_cloned(inputs->announce, survey->ctx))
-		add_plain(survey, FINDING_IDENTITY_CLONED);
+	if (announce_is_cloned(inputs->announce, scan->ctx))
+		add_plain(scan, FINDING_IDENTITY_CLONED);
 	if (settings->drain && !settings->relay)
-		add_plain(survey, FINDING_LEAVING);
+		add_plain(scan, FINDING_LEAVING);
 	else if (settings->friend_count == 0)
-		add_plain(survey, FINDING_NO_FRIENDS);
-	if (!works_for_friends(survey->ctx, inputs) && !settings->publish && !settings->drain)
-		survey_add(survey, FINDING_NO_ROLE, NULL, NULL)->detail =
+		add_plain(scan, FINDING_NO_FRIENDS);
+	if (!relays_for_friends(scan->ctx, inputs) && !settings->publish && !settings->drain)
+		warning_add(scan, FINDING_NO_ROLE, NULL, NULL)->detail =
 		        settings->relay ? "no_domains" : NULL;
 	if (inputs->host->lacks_vpn_address)
-		add_plain(survey, FINDING_VPN_DOWN);
+		add_plain(scan, FINDING_VPN_DOWN);
 	if (settings->relay && settings->ingress.pin_count == 0)
-		add_plain(survey, FINDING_NO_TLS_KEY);
+		add_plain(scan, FINDING_NO_TLS_KEY);
 }
 
-static void check_relay_mta(struct survey *survey)
+static void check_relay_mta(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
-	const struct observation *probe = task_get(survey->ctx, JOB_MTA_PROBE, NO_SUBJECT);
+	const struct health_inputs *inputs = scan->inputs;
+	const struct observation *probe = task_get(scan->ctx, JOB_MTA_PROBE, NO_SUBJECT);
 
 	/* A probe that could not run leaves the relay's state as it was. */
-	if (probe->failures > 0 && settings_has_relay_mta(survey->settings) &&
+	if (probe->failures > 0 && settings_has_relay_mta(scan->settings) &&
 	        (inputs->mta->is_up || !inputs->mta->is_known))
-		survey_put(survey, finding_pending("relay_mta", probe->reason))->found_in = STAGE_NONE;
+		warning_put(scan, finding_pending("relay_mta", probe->reason))->found_in = STAGE_NONE;
 	if (inputs->mta->is_known && reason_is_set(&inputs->mta->reason))
-		survey_add(survey, FINDING_RELAY_MTA_DOWN, NULL, &inputs->mta->reason)->detail =
+		warning_add(scan, FINDING_RELAY_MTA_DOWN, NULL, &inputs->mta->reason)->detail =
 		        inputs->mta->is_deferring ? "defers" : NULL;
 	if (inputs->mta->has_mail_loop)
-		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "mail_loop";
+		warning_add(scan, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "mail_loop";
 	else if (inputs->mta->has_high_port)
-		survey_add(survey, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "high_port";
+		warning_add(scan, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "high_port";
 }
 
-static void check_certificates(struct survey *survey)
+static void check_certificates(struct scan *scan)
 {
-	const struct mta_monitor *mta = survey->inputs->mta;
+	const struct mta_monitor *mta = scan->inputs->mta;
 
 	if (mta->is_certificate_unusable)
-		add_plain(survey, FINDING_CERTIFICATE_UNUSABLE);
+		add_plain(scan, FINDING_CERTIFICATE_UNUSABLE);
 	else if (mta->is_certificate_expiring)
-		survey_add(survey, FINDING_CERTIFICATE_UNUSABLE, NULL, NULL)->detail = "expiring";
+		warning_add(scan, FINDING_CERTIFICATE_UNUSABLE, NULL, NULL)->detail = "expiring";
 	if (mta->is_renewal_overdue)
-		add_plain(survey, FINDING_RENEWAL_OVERDUE);
+		add_plain(scan, FINDING_RENEWAL_OVERDUE);
 }
 
 /* Warns if the latest job of a task that writes a file has failed. */
-static void check_write(struct survey *survey, enum job type, const char *detail)
+static void check_write(struct scan *scan, enum job type, const char *detail)
 {
-	const struct observation *seen = task_get(survey->ctx, type, NO_SUBJECT);
+	const struct observation *seen = task_get(scan->ctx, type, NO_SUBJECT);
 
 	if (seen->failures > 0)
-		survey_add(survey, FINDING_STATE_NOT_WRITABLE, NULL, seen->reason)->detail = detail;
+		warning_add(scan, FINDING_STATE_NOT_WRITABLE, NULL, seen->reason)->detail = detail;
 }
 
-static void check_ingress(struct survey *survey)
+static void check_ingress(struct scan *scan)
 {
-	const struct ingress_monitor *ingress = survey->inputs->ingress;
+	const struct ingress_monitor *ingress = scan->inputs->ingress;
 
-	check_write(survey, JOB_RELAY_ROSTER, "roster");
+	check_write(scan, JOB_RELAY_ROSTER, "roster");
 	if (ingress->is_running && ingress->status.open_relay.length > 0)
-		survey_add(survey, FINDING_OPEN_RELAY, NULL, NULL)->address = ingress->status.open_relay;
+		warning_add(scan, FINDING_OPEN_RELAY, NULL, NULL)->address = ingress->status.open_relay;
 	if (ingress->is_running && ingress->status.visibility == CLIENT_REMOTE)
-		add_plain(survey, FINDING_CLIENT_HIDDEN_REMOTE);
+		add_plain(scan, FINDING_CLIENT_HIDDEN_REMOTE);
 }
 
-static void check_alerts(struct survey *survey)
+static void check_alerts(struct scan *scan)
 {
-	const struct observation *seen = task_get(survey->ctx, JOB_ALERT, NO_SUBJECT);
+	const struct observation *seen = task_get(scan->ctx, JOB_ALERT, NO_SUBJECT);
 
-	if (seen->failures > 0 && settings_want_alerts(survey->settings))
-		survey_add(survey, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
+	if (seen->failures > 0 && settings_want_alerts(scan->settings))
+		warning_add(scan, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
 }
 
 /* The job tests the resolver first. If it fails for another reason, nothing is known of the resolver. */
-static void check_resolver(struct survey *survey)
+static void check_resolver(struct scan *scan)
 {
-	const struct observation *seen = task_get(survey->ctx, JOB_DELEGATION, NO_SUBJECT);
+	const struct observation *seen = task_get(scan->ctx, JOB_DELEGATION, NO_SUBJECT);
 
-	if (!survey_has_lasted(survey, seen->failing_ms, RESOLVER_GRACE_MS))
+	if (!scan_is_older_than(scan, seen->failing_ms, RESOLVER_GRACE_MS))
 		return;
 	if (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
 	        seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER)
-		survey_add(survey, FINDING_RESOLVER_DOWN, NULL, seen->reason);
+		warning_add(scan, FINDING_RESOLVER_DOWN, NULL, seen->reason);
 	else
-		survey_put(survey, finding_pending("resolver", seen->reason))->found_in = STAGE_NONE;
+		warning_put(scan, finding_pending("resolver", seen->reason))->found_in = STAGE_NONE;
 }
 
-static void check_daemon(struct survey *survey)
+static void check_daemon(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
+	const struct health_inputs *inputs = scan->inputs;
 
 	if (inputs->host->has_config_error)
-		add_plain(survey, FINDING_CONFIG_INVALID);
+		add_plain(scan, FINDING_CONFIG_INVALID);
 	if (reason_is_set(&inputs->host->listen_error))
-		survey_add(survey, FINDING_LISTEN_FAILED, NULL, &inputs->host->listen_error);
-	check_resolver(survey);
-	if (survey->settings->observe)
-		add_plain(survey, FINDING_OBSERVE_MODE);
-	if (survey->settings->relay && survey->settings->drain)
-		add_plain(survey, FINDING_DRAINING);
+		warning_add(scan, FINDING_LISTEN_FAILED, NULL, &inputs->host->listen_error);
+	check_resolver(scan);
+	if (scan->settings->observe)
+		add_plain(scan, FINDING_OBSERVE_MODE);
+	if (scan->settings->relay && scan->settings->drain)
+		add_plain(scan, FINDING_DRAINING);
 	if (inputs->queue->is_failing)
-		survey_add(survey, FINDING_QUEUE_LISTING_FAILED, NULL, &inputs->queue->reason);
-	if (settings_has_relay_mta(survey->settings))
-		check_write(survey, JOB_ROUTE_MAPS, NULL);
+		warning_add(scan, FINDING_QUEUE_LISTING_FAILED, NULL, &inputs->queue->reason);
+	if (settings_has_relay_mta(scan->settings))
+		check_write(scan, JOB_ROUTE_MAPS, NULL);
 	if (reason_is_set(&inputs->zone->reason))
-		survey_add(survey, FINDING_ZONE_UPDATE_FAILED, NULL, &inputs->zone->reason);
+		warning_add(scan, FINDING_ZONE_UPDATE_FAILED, NULL, &inputs->zone->reason);
 }
 
 /* Warns, and returns true, if our dynamic public address cannot be found by DNS or from friends' reports. */
-static bool check_dynamic_address(struct survey *survey)
+static bool check_dynamic_address(struct scan *scan)
 {
-	const struct public_address *own = survey->inputs->public_address;
-	const struct observation *lookup = task_get(survey->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
+	const struct public_address *own = scan->inputs->public_address;
+	const struct observation *lookup = task_get(scan->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
 
-	if (survey->settings->public_source == ADDRESS_BY_NAME && lookup->failures > 0) {
+	if (scan->settings->public_source == ADDRESS_BY_NAME && lookup->failures > 0) {
 		finding_set_name(
-		        survey_add(survey, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, lookup->reason)->host,
-		        survey->settings->public_host.text);
+		        warning_add(scan, FINDING_PUBLIC_HOST_UNRESOLVED, NULL, lookup->reason)->host,
+		        scan->settings->public_host.text);
 		return true;
 	}
-	if (survey->settings->public_source != ADDRESS_AUTO || health_connected_count(survey->inputs) == 0 ||
-	        !survey_has_lasted(survey, own->unknown_ms, OWN_ADDRESS_GRACE_MS))
+	if (scan->settings->public_source != ADDRESS_AUTO || health_connected_count(scan->inputs) == 0 ||
+	        !scan_is_older_than(scan, own->unknown_ms, OWN_ADDRESS_GRACE_MS))
 		return false;
-	add_plain(survey, FINDING_PUBLIC_ADDRESS_UNKNOWN);
+	add_plain(scan, FINDING_PUBLIC_ADDRESS_UNKNOWN);
 	return true;
 }
 
-static void check_public_address(struct survey *survey)
+static void check_public_address(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
-	int64_t offered_ms = inputs->announce->offers_ms;
-	bool is_reachable = health_is_reached(survey->ctx, inputs, inputs->members->self);
-	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !survey->settings->drain;
+	const struct health_inputs *inputs = scan->inputs;
+	int64_t offered_ms = inputs->announce->relaying_since_ms;
+	bool is_reachable = health_is_reached(scan->ctx, inputs, inputs->members->self);
+	bool expects_probe = offered_ms != 0 && inputs->mta->is_up && !scan->settings->drain;
 
 	/*
 	 * A relay may send from one address and listen on another, so do not warn if it is reached at the
 	 * configured address.
 	 */
-	if (inputs->host->new_public_address.length > 0 && !(survey->settings->relay && is_reachable)) {
-		survey_add(survey, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
+	if (inputs->host->new_public_address.length > 0 && !(scan->settings->relay && is_reachable)) {
+		warning_add(scan, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
-	} else if (expects_probe && !is_reachable && health_hears_publisher(survey->ctx, inputs)) {
+	} else if (expects_probe && !is_reachable && health_has_online_publisher(scan->ctx, inputs)) {
 		bool is_overdue =
-		        survey_has_lasted(survey, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
+		        scan_is_older_than(scan, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
 
 		if (is_overdue)
-			add_plain(survey, FINDING_PORT25_UNREACHABLE);
+			add_plain(scan, FINDING_PORT25_UNREACHABLE);
 		else
-			survey_put(survey, finding_pending("port25", NULL))->found_in = STAGE_NONE;
+			warning_put(scan, finding_pending("port25", NULL))->found_in = STAGE_NONE;
 	}
 }
 
 /* --- The DNS of own domains --- */
 
-static void check_domain_dns(struct survey *survey)
+static void check_domain_dns(struct scan *scan)
 {
-	for (unsigned i = 0; i < survey->checks->count; i++) {
-		const char *domain = survey->checks->list[i].domain;
-		const struct mx_status *mx = mx_monitor_get(survey->inputs->mx_monitor, domain);
-		struct finding silent = domain_find_silent_server(survey->inputs, domain);
+	for (unsigned i = 0; i < scan->checks->count; i++) {
+		const char *domain = scan->checks->list[i].domain;
+		const struct mx_status *mx = mx_monitor_get(scan->inputs->mx_monitor, domain);
+		struct finding silent = domain_find_silent_server(scan->inputs, domain);
 
 		if (silent.code != FINDING_NONE)
-			survey_put(survey, silent);
+			warning_put(scan, silent);
 		if (mx != NULL && mx->is_served_only_here)
 			finding_set_name(
-			        survey_add(survey, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
+			        warning_add(scan, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
 	}
 }
 
@@ -224,32 +224,32 @@ static void check_domain_dns(struct survey *survey)
  * Tests whether a friend may be dialing an address that this VPS no longer has. The managed VPN recovers by
  * itself only if we can dial that friend.
  */
-static bool may_have_old_address(const struct survey *survey, const struct friend *friend)
+static bool may_have_old_address(const struct scan *scan, const struct friend *friend)
 {
-	const struct settings *settings = survey->settings;
+	const struct settings *settings = scan->settings;
 
 	if (!settings->relay || settings->domain_count > 0 || settings->vpn_key.length == 0)
 		return false;
-	return health_is_unreachable(survey->inputs, friend->key) &&
-	       (friend->vpn_hosts.has_none || health_connected_count(survey->inputs) == 0);
+	return health_is_unreachable(scan->inputs, friend->key) &&
+	       (friend->vpn_hosts.has_none || health_connected_count(scan->inputs) == 0);
 }
 
-static void check_friends(struct survey *survey)
+static void check_friends(struct scan *scan)
 {
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = survey_friend_at(survey, i);
-		const struct address *listed = &survey->settings->friends[i].endpoint.address;
+	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
+		const struct member *friend = scan_friend_at(scan, i);
+		const struct address *listed = &scan->settings->friends[i].endpoint.address;
 
 		if (friend == NULL)
 			continue;
-		if (may_have_old_address(survey, &survey->settings->friends[i]))
-			survey_add(survey, FINDING_FRIEND_NOT_CONNECTED, friend->key, NULL);
-		if (health_is_parted_by_nat(survey->ctx, survey->inputs, friend))
-			survey_add(survey, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
-		if (survey_has_left(survey, friend))
-			survey_add(survey, FINDING_FRIEND_LEFT, friend->key, NULL);
+		if (may_have_old_address(scan, &scan->settings->friends[i]))
+			warning_add(scan, FINDING_FRIEND_NOT_CONNECTED, friend->key, NULL);
+		if (health_both_behind_nat(scan->ctx, scan->inputs, friend))
+			warning_add(scan, FINDING_FRIEND_BEHIND_NAT, friend->key, NULL);
+		if (scan_member_has_left(scan, friend))
+			warning_add(scan, FINDING_FRIEND_LEFT, friend->key, NULL);
 		else if (member_has_card(friend) && address_compare(&friend->card.vpn.address, listed) != 0)
-			survey_add(survey, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
+			warning_add(scan, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
 			        friend->card.vpn.address;
 	}
 }
@@ -258,21 +258,21 @@ static void check_friends(struct survey *survey)
 
 /* Adds a warning that `count` messages were found lost at the wall clock's `lost_s`. */
 static void add_loss(
-        struct survey *survey, enum finding_code code, const uint8_t *member, int64_t lost_s, uint64_t count)
+        struct scan *scan, enum finding_code code, const uint8_t *member, int64_t lost_s, uint64_t count)
 {
-	struct timestamp now = survey->ctx->now;
-	struct finding *finding = survey_add(survey, code, member, NULL);
+	struct timestamp now = scan->ctx->now;
+	struct finding *finding = warning_add(scan, code, member, NULL);
 
 	finding->count = count;
 	finding->since_ms = now.mono_ms - max_ms(now.wall_ms - lost_s * 1000, 0);
 }
 
-static void check_reported_loss(struct survey *survey, const struct member *relay)
+static void check_reported_loss(struct scan *scan, const struct member *relay)
 {
-	const struct relay_report *report = health_report_of(survey->inputs, relay);
+	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
 	if (report->loss_expires_ms != 0)
-		add_loss(survey, FINDING_QUEUED_MAIL_LOST, relay->key, report->lost_s, report->lost_messages);
+		add_loss(scan, FINDING_QUEUED_MAIL_LOST, relay->key, report->lost_s, report->lost_messages);
 }
 
 static bool is_deferred_by_server(const struct queue_stats *stats)
@@ -282,43 +282,43 @@ static bool is_deferred_by_server(const struct queue_stats *stats)
 
 /* Adds the warning that our server defers the messages that `relay` has queued. */
 static struct finding *add_deferral(
-        struct survey *survey, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
+        struct scan *scan, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
 {
-	return survey_put(survey,
+	return warning_put(scan,
 	        finding_with_detail(finding_make(FINDING_MTA_DEFERS, relay, &stats->reason), "reported"));
 }
 
 /* Warns of the first domain whose messages wait at our own relay, because our server defers them. */
-static void check_own_relay_queue(struct survey *survey)
+static void check_own_relay_queue(struct scan *scan)
 {
-	const struct health_inputs *inputs = survey->inputs;
+	const struct health_inputs *inputs = scan->inputs;
 
 	for (unsigned i = 0; i < inputs->queue->count; i++) {
 		const struct queue_stats *stats = &inputs->queue->list[i];
 
 		if (!is_deferred_by_server(stats) ||
-		        routes_find_owned(inputs->routes, stats->domain, survey->ctx->key) == NULL)
+		        routes_find_owned(inputs->routes, stats->domain, scan->ctx->key) == NULL)
 			continue;
-		finding_set_name(add_deferral(survey, survey->ctx->key, stats)->domain, stats->domain);
+		finding_set_name(add_deferral(scan, scan->ctx->key, stats)->domain, stats->domain);
 		return;
 	}
 }
 
 /* Warns of the first domain whose messages our MTA defers, or that `relay` holds. */
-static void check_reported_queue(struct survey *survey, const struct member *relay)
+static void check_reported_queue(struct scan *scan, const struct member *relay)
 {
-	const struct relay_report *report = health_report_of(survey->inputs, relay);
+	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
 	for (unsigned i = 0; i < report->queued_count; i++) {
 		const struct queue_stats *stats = &report->queued[i];
 		struct finding *finding;
 
-		if (stats->count == 0 || !settings_claims(survey->settings, stats->domain))
+		if (stats->count == 0 || !settings_claims(scan->settings, stats->domain))
 			continue;
 		if (stats->deferral == DEFERRAL_HELD)
-			finding = survey_add(survey, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
+			finding = warning_add(scan, FINDING_MESSAGES_ON_HOLD, relay->key, NULL);
 		else if (is_deferred_by_server(stats))
-			finding = add_deferral(survey, relay->key, stats);
+			finding = add_deferral(scan, relay->key, stats);
 		else
 			continue;
 		finding_set_name(finding->domain, stats->domain);
@@ -327,18 +327,18 @@ static void check_reported_queue(struct survey *survey, const struct member *rel
 }
 
 /* Warns if `relay` has mail for a domain that we no longer claim, as after restoring an old backup. */
-static void check_stranded_mail(struct survey *survey, const struct member *relay)
+static void check_stranded_mail(struct scan *scan, const struct member *relay)
 {
-	const struct relay_report *report = health_report_of(survey->inputs, relay);
+	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
 	for (unsigned i = 0; i < report->queued_count; i++) {
 		const struct queue_stats *stats = &report->queued[i];
 		struct finding *finding;
 
 		if (stats->count == 0 || stats->deferral != DEFERRAL_REPLY ||
-		        settings_claims(survey->settings, stats->domain))
+		        settings_claims(scan->settings, stats->domain))
 			continue;
-		finding = survey_add(survey, FINDING_DOMAIN_UNCLAIMED, relay->key, NULL);
+		finding = warning_add(scan, FINDING_DOMAIN_UNCLAIMED, relay->key, NULL);
 		finding->detail = "queued";
 		finding_set_name(finding->domain, stats->domain);
 		return;
@@ -346,103 +346,102 @@ static void check_stranded_mail(struct survey *survey, const struct member *rela
 }
 
 /* Warns if our quota at `relay` is used up. */
-static void check_own_quota(struct survey *survey, const struct member *relay)
+static void check_own_quota(struct scan *scan, const struct member *relay)
 {
-	for (unsigned i = 0; i < survey->checks->count; i++) {
-		const struct path_check *check = &survey->checks->list[i];
+	for (unsigned i = 0; i < scan->checks->count; i++) {
+		const struct path_check *check = &scan->checks->list[i];
 		struct finding *finding;
 
-		if (relay_status_accepts(survey->inputs->relay_status, relay->key, check->domain) !=
+		if (relay_status_accepts(scan->inputs->relay_status, relay->key, check->domain) !=
 		        ACCEPT_OVER_QUOTA)
 			continue;
-		finding = survey_add(survey, FINDING_QUOTA_USED_UP, relay->key, NULL);
+		finding = warning_add(scan, FINDING_QUOTA_USED_UP, relay->key, NULL);
 		finding_set_name(finding->domain, check->domain);
-		finding->count = health_reported_count(survey->inputs, relay, check->domain);
+		finding->count = health_reported_count(scan->inputs, relay, check->domain);
 		return;
 	}
 }
 
-static void check_own_mail(struct survey *survey)
+static void check_own_mail(struct scan *scan)
 {
-	check_own_relay_queue(survey);
-	for (unsigned i = 0; i < survey->settings->friend_count; i++) {
-		const struct member *friend = survey_friend_at(survey, i);
+	check_own_relay_queue(scan);
+	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
+		const struct member *friend = scan_friend_at(scan, i);
 		bool is_selected;
 		struct reason reason;
 
 		if (friend == NULL)
 			continue;
-		check_own_quota(survey, friend);
-		check_reported_loss(survey, friend);
-		check_stranded_mail(survey, friend);
-		is_selected = member_selects(survey->inputs->members->self, friend);
-		if (is_selected && health_reports_no_delivery(survey->ctx, survey->inputs, friend, &reason))
-			survey_add(survey, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =
-			        health_delivery_detail(survey->inputs, friend);
-		else if (health_has_current_report(survey->ctx, survey->inputs, friend))
-			check_reported_queue(survey, friend);
+		check_own_quota(scan, friend);
+		check_reported_loss(scan, friend);
+		check_stranded_mail(scan, friend);
+		is_selected = member_selects(scan->inputs->members->self, friend);
+		if (is_selected && health_reports_delivery_failure(scan->ctx, scan->inputs, friend, &reason))
+			warning_add(scan, FINDING_HOME_UNREACHABLE, friend->key, &reason)->detail =
+			        health_delivery_detail(scan->inputs, friend);
+		else if (health_has_current_report(scan->ctx, scan->inputs, friend))
+			check_reported_queue(scan, friend);
 	}
 }
 
 /* --- Friends' mail at this relay --- */
 
-static void check_homes(struct survey *survey)
+static void check_homes(struct scan *scan)
 {
-	const struct home_monitor *monitor = survey->inputs->home_monitor;
+	const struct home_monitor *monitor = scan->inputs->home_monitor;
 
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct home_state *home = &monitor->list[i];
 
-		if (memcmp(home->target.member, survey->ctx->key, KEY_SIZE) == 0)
+		if (memcmp(home->target.member, scan->ctx->key, KEY_SIZE) == 0)
 			continue; /* home_findings.c diagnoses our own */
-		if (settings_former(survey->settings, home->target.member) != NULL)
+		if (settings_former(scan->settings, home->target.member) != NULL)
 			continue; /* it matters only while mail is queued: see friend_removal_warnings.c */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
-			survey_add(survey, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
+			warning_add(scan, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;
 	}
 }
 
-static void check_queue_loss(struct survey *survey)
+static void check_queue_loss(struct scan *scan)
 {
-	const struct queue_monitor *queue = survey->inputs->queue;
+	const struct queue_monitor *queue = scan->inputs->queue;
 	uint64_t count = 0;
 
 	for (unsigned i = 0; i < queue->lost_count; i++)
 		count += queue->lost[i].count;
 	if (queue->lost_s != 0)
-		add_loss(survey, FINDING_QUEUE_DELETED, NULL, queue->lost_s, count);
+		add_loss(scan, FINDING_QUEUE_DELETED, NULL, queue->lost_s, count);
 }
 
-static void check_quotas(struct survey *survey)
+static void check_quotas(struct scan *scan)
 {
-	const struct routes *routes = survey->inputs->routes;
+	const struct routes *routes = scan->inputs->routes;
 
 	for (unsigned i = 0; i < routes->owner_count; i++) {
 		const struct route_owner *owner = &routes->owners[i];
 
-		if (owner->is_over_quota && settings_friend(survey->settings, owner->member) != NULL)
-			survey_add(survey, FINDING_FRIEND_QUOTA_USED_UP, owner->member, NULL)->count =
+		if (owner->is_over_quota && settings_friend(scan->settings, owner->member) != NULL)
+			warning_add(scan, FINDING_FRIEND_QUOTA_USED_UP, owner->member, NULL)->count =
 			        owner->queued_messages;
 	}
 }
 
-static void check_blocked_mail(struct survey *survey)
+static void check_blocked_mail(struct scan *scan)
 {
-	const struct routes *routes = survey->inputs->routes;
+	const struct routes *routes = scan->inputs->routes;
 
 	for (unsigned i = 0; i < routes->count; i++) {
 		const struct route *route = &routes->list[i];
 		const struct queue_stats *queued;
 		struct finding *finding;
 
-		if (route->state != ROUTE_ON_HOLD ||
-		        settings_blocked(survey->settings, route->member) == NULL)
+		if (route->state != ROUTE_ON_HOLD || settings_blocked(scan->settings, route->member) == NULL)
 			continue;
-		queued = queue_monitor_get(survey->inputs->queue, route->domain);
+		queued = queue_monitor_get(scan->inputs->queue, route->domain);
 		if (queued == NULL)
 			continue;
-		finding = survey_add(survey, FINDING_BLOCKED_MAIL_ON_HOLD, route->member, NULL);
+		finding = warning_add(scan, FINDING_BLOCKED_MAIL_ON_HOLD, route->member, NULL);
 		finding_set_name(finding->domain, route->domain);
 		finding->count = queued->count;
 	}
@@ -454,44 +453,43 @@ static void check_blocked_mail(struct survey *survey)
  * Warns of friend requests, in order of the requester's share of trust (trust_graph.h). Fake members have
  * small shares, so they cannot crowd out an honest request.
  */
-static void check_friend_requests(struct survey *survey)
+static void check_friend_requests(struct scan *scan)
 {
 	const struct member *requests[FRIEND_REQUESTS_EXAMINED];
 	unsigned count =
-	        trust_graph_friend_requests(survey->inputs->members, requests, FRIEND_REQUESTS_EXAMINED);
+	        trust_graph_friend_requests(scan->inputs->members, requests, FRIEND_REQUESTS_EXAMINED);
 
 	for (unsigned i = 0; i < count; i++) {
-		if (health_is_heard(survey->ctx, survey->inputs, requests[i]) &&
-		        !former_friends_has(survey->inputs->former_friends, requests[i]->key))
-			survey_add(survey, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
+		if (health_is_online(scan->ctx, scan->inputs, requests[i]) &&
+		        !former_friends_has(scan->inputs->former_friends, requests[i]->key))
+			warning_add(scan, FINDING_FRIEND_REQUEST, requests[i]->key, NULL);
 	}
 }
 
-static void check_unknown_peers(struct survey *survey)
+static void check_unknown_peers(struct scan *scan)
 {
-	const struct peers *peers = survey->inputs->peers;
+	const struct peers *peers = scan->inputs->peers;
 
 	for (unsigned i = 0; i < peers->unknown_peer_count; i++) {
 		const struct unknown_peer *peer = &peers->unknown_peers[i];
-		const struct member *member = members_find(survey->inputs->members, peer->key);
+		const struct member *member = members_find(scan->inputs->members, peer->key);
 		bool is_known = (member != NULL && member->is_member) ||
-		                former_friends_has(survey->inputs->former_friends, peer->key) ||
-		                settings_former(survey->settings, peer->key) != NULL ||
-		                settings_blocked(survey->settings, peer->key) != NULL;
+		                former_friends_has(scan->inputs->former_friends, peer->key) ||
+		                settings_former(scan->settings, peer->key) != NULL ||
+		                settings_blocked(scan->settings, peer->key) != NULL;
 
-		if (!is_known && survey->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
-			survey_add(survey, FINDING_UNKNOWN_PEER, NULL, NULL)->address =
-			        peer->endpoint.address;
+		if (!is_known && scan->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
+			warning_add(scan, FINDING_UNKNOWN_PEER, NULL, NULL)->address = peer->endpoint.address;
 	}
 }
 
 /* This is only advice, and sends no alert: anybody can point a domain's MX here. */
-static void check_unclaimed_domains(struct survey *survey)
+static void check_unclaimed_domains(struct scan *scan)
 {
-	const struct unclaimed_domains *unclaimed = survey->inputs->unclaimed;
+	const struct unclaimed_domains *unclaimed = scan->inputs->unclaimed;
 
 	for (unsigned i = 0; i < unclaimed->found_count; i++) {
-		struct finding *finding = survey_add(survey, FINDING_DOMAIN_UNCLAIMED, NULL, NULL);
+		struct finding *finding = warning_add(scan, FINDING_DOMAIN_UNCLAIMED, NULL, NULL);
 
 		finding_set_name(finding->domain, unclaimed->found[i].name.text);
 	}
@@ -509,47 +507,47 @@ static const struct finding *find_same(
 	return NULL;
 }
 
-static bool is_explained(const struct survey *survey, const struct finding *warning)
+static bool is_explained(const struct scan *scan, const struct finding *warning)
 {
-	for (unsigned i = 0; i < survey->checks->count; i++) {
-		if (finding_explains(&survey->checks->list[i].diagnosis, true, warning))
+	for (unsigned i = 0; i < scan->checks->count; i++) {
+		if (finding_explains(&scan->checks->list[i].diagnosis, true, warning))
 			return true;
 	}
-	for (unsigned i = 0; i < survey->count; i++) {
-		if (finding_explains(&survey->list[i], false, warning))
+	for (unsigned i = 0; i < scan->count; i++) {
+		if (finding_explains(&scan->list[i], false, warning))
 			return true;
 	}
 	return false;
 }
 
 /* Drops the warnings whose cause is present (findings.def). A dropped warning still explains others. */
-static void drop_explained(struct survey *survey)
+static void drop_explained(struct scan *scan)
 {
 	bool is_dropped[WARNINGS_MAX] = {false};
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < survey->count; i++)
-		is_dropped[i] = is_explained(survey, &survey->list[i]);
-	for (unsigned i = 0; i < survey->count; i++) {
+	for (unsigned i = 0; i < scan->count; i++)
+		is_dropped[i] = is_explained(scan, &scan->list[i]);
+	for (unsigned i = 0; i < scan->count; i++) {
 		if (!is_dropped[i])
-			survey->list[count++] = survey->list[i];
+			scan->list[count++] = scan->list[i];
 	}
-	survey->count = count;
+	scan->count = count;
 }
 
 /* Replaces the warnings with the list of `survey`, taking ownership of it, and logs the differences. */
-static void replace(struct warnings *warnings, struct context *ctx, struct survey *survey)
+static void replace(struct warnings *warnings, struct context *ctx, struct scan *scan)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {
 		struct event event = finding_event(&warnings->list[i], EVENT_WARNING_CLEARED);
 
 		event.reason = NO_REASON;
-		if (find_same(survey->list, survey->count, &warnings->list[i]) == NULL)
+		if (find_same(scan->list, scan->count, &warnings->list[i]) == NULL)
 			context_event(ctx, &event);
 	}
-	INVARIANT(survey->list != NULL || survey->count == 0);
-	for (unsigned i = 0; i < survey->count; i++) {
-		struct finding *finding = &survey->list[i];
+	INVARIANT(scan->list != NULL || scan->count == 0);
+	for (unsigned i = 0; i < scan->count; i++) {
+		struct finding *finding = &scan->list[i];
 		const struct finding *before = find_same(warnings->list, warnings->count, finding);
 		struct event event = finding_event(finding, EVENT_WARNING_RAISED);
 
@@ -559,50 +557,50 @@ static void replace(struct warnings *warnings, struct context *ctx, struct surve
 			context_event(ctx, &event);
 	}
 	free(warnings->list);
-	warnings->list = survey->list;
-	warnings->count = survey->count;
+	warnings->list = scan->list;
+	warnings->count = scan->count;
 }
 
 void warnings_run(struct warnings *warnings, struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks)
 {
-	struct survey survey;
+	struct scan scan;
 
 	if (!health_timer_is_due(&warnings->timer, inputs, ctx->now.mono_ms))
 		return;
 	health_timer_restart(&warnings->timer, inputs, ctx->now.mono_ms);
-	survey = (struct survey){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
+	scan = (struct scan){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
 	if (checks->count == 0)
-		check_without_domains(&survey);
+		check_without_domains(&scan);
 	else
-		check_ingress(&survey);
-	check_relay_mta(&survey);
-	check_certificates(&survey);
-	home_warnings_add(&survey);
-	outbound_warnings_add(&survey);
-	check_daemon(&survey);
-	check_alerts(&survey);
-	if (!check_dynamic_address(&survey))
-		check_public_address(&survey);
-	check_domain_dns(&survey);
-	static_mx_warnings_add(&survey);
-	pool_warnings_add(&survey);
-	dnssec_warnings_add(&survey);
-	check_friends(&survey);
-	friend_removal_warnings_add(&survey);
-	canary_warnings_add(&survey);
-	exit_warnings_add(&survey);
-	check_own_mail(&survey);
-	check_homes(&survey);
-	expiry_warnings_add(&survey);
-	check_queue_loss(&survey);
-	check_quotas(&survey);
-	check_blocked_mail(&survey);
-	check_friend_requests(&survey);
-	check_unknown_peers(&survey);
-	check_unclaimed_domains(&survey);
-	drop_explained(&survey);
-	replace(warnings, ctx, &survey);
+		check_ingress(&scan);
+	check_relay_mta(&scan);
+	check_certificates(&scan);
+	home_warnings_add(&scan);
+	outbound_warnings_add(&scan);
+	check_daemon(&scan);
+	check_alerts(&scan);
+	if (!check_dynamic_address(&scan))
+		check_public_address(&scan);
+	check_domain_dns(&scan);
+	static_mx_warnings_add(&scan);
+	pool_warnings_add(&scan);
+	dnssec_warnings_add(&scan);
+	check_friends(&scan);
+	friend_removal_warnings_add(&scan);
+	canary_warnings_add(&scan);
+	exit_warnings_add(&scan);
+	check_own_mail(&scan);
+	check_homes(&scan);
+	expiry_warnings_add(&scan);
+	check_queue_loss(&scan);
+	check_quotas(&scan);
+	check_blocked_mail(&scan);
+	check_friend_requests(&scan);
+	check_unknown_peers(&scan);
+	check_unclaimed_domains(&scan);
+	drop_explained(&scan);
+	replace(warnings, ctx, &scan);
 }
 
 int64_t warnings_deadline(const struct warnings *warnings)
@@ -658,7 +656,7 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 	struct health_summary summary = {
 	        .state = HEALTH_UNCONFIGURED, .cause = worst_diagnosis(checks, EVIDENCE_BROKEN)};
 	const struct finding *untested = worst_diagnosis(checks, EVIDENCE_UNTESTED);
-	bool is_used = works_for_friends(ctx, inputs);
+	bool is_used = relays_for_friends(ctx, inputs);
 
 	if (summary.cause == NULL)
 		summary.cause = worst_warning(warnings);

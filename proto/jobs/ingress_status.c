@@ -23,12 +23,12 @@ const char *const client_visibility_names[CLIENT_VISIBILITIES] = {
         [CLIENT_BLOCKED] = "blocked",
 };
 
-static const struct field surveyed_domain_fields[] = {
-        OPTIONAL_DOMAIN_FIELD(struct surveyed_domain, domain),
-        REASON_FIELD(struct surveyed_domain, reason),
-        FIELD(FIELD_FLAG, struct surveyed_domain, is_rejected, 0, .is_appended = true),
+static const struct field checked_domain_fields[] = {
+        OPTIONAL_DOMAIN_FIELD(struct checked_domain, domain),
+        REASON_FIELD(struct checked_domain, reason),
+        FIELD(FIELD_FLAG, struct checked_domain, is_rejected, 0, .is_appended = true),
 };
-static const struct schema surveyed_domain_schema = {SCHEMA(struct surveyed_domain, surveyed_domain_fields)};
+static const struct schema checked_domain_schema = {SCHEMA(struct checked_domain, checked_domain_fields)};
 
 static const struct field relay_count_fields[] = {
         FIELD(FIELD_KEY, struct relay_count, key, 0),
@@ -106,7 +106,7 @@ static const struct field ingress_status_fields[] = {
         KEYWORD_FIELD(struct ingress_status, server, server_state_names),
         REASON_FIELD(struct ingress_status, server_reason),
         FIELD(FIELD_UINT, struct ingress_status, probed_ms, INT64_MAX),
-        RECORD_FIELD(struct ingress_status, lacking, &surveyed_domain_schema),
+        RECORD_FIELD(struct ingress_status, lacking, &checked_domain_schema),
         RECORD_FIELD(struct ingress_status, streaks, &streaks_schema),
         KEYWORD_FIELD(struct ingress_status, visibility, client_visibility_names),
         FLAG_FIELD(struct ingress_status, accepts_ipv6),
@@ -127,12 +127,12 @@ static const struct field ingress_status_fields[] = {
                 .is_appended = true),
         FIELD(FIELD_RECORD, struct ingress_status, public_clients, 0, .element = &public_clients_schema,
                 .is_appended = true),
-        LIST_FIELD(struct ingress_status, domains, domain_count, UINT_MAX, &surveyed_domain_schema,
+        LIST_FIELD(struct ingress_status, domains, domain_count, UINT_MAX, &checked_domain_schema,
                 .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};
 
-const struct surveyed_domain *ingress_status_domain(const struct ingress_status *status, const char *domain)
+const struct checked_domain *ingress_status_domain(const struct ingress_status *status, const char *domain)
 {
 	return sorted_find(status->domains, status->domain_count, sizeof *status->domains, domain, by_name);
 }
@@ -140,7 +140,7 @@ const struct surveyed_domain *ingress_status_domain(const struct ingress_status 
 bool ingress_status_rejects(const struct ingress_status *status, const char *domain)
 {
 	for (unsigned i = 0; i < status->domain_count; i++) {
-		const struct surveyed_domain *entry = &status->domains[i];
+		const struct checked_domain *entry = &status->domains[i];
 
 		if (entry->is_rejected && (domain == NULL || strcmp(entry->domain.text, domain) == 0))
 			return true;

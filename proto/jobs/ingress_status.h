@@ -54,7 +54,7 @@ static inline bool visibility_stops_mail(enum client_visibility visibility)
 }
 
 /* How the server has answered for postmaster at one claimed domain. */
-struct surveyed_domain {
+struct checked_domain {
 	struct domain_name domain;
 	bool is_rejected;
 	struct reason reason; /* the server's reply, if it rejected the domain */
@@ -129,11 +129,11 @@ struct ingress_status {
 	bool is_listening;
 	struct reason listen_reason; /* why the ingress is not listening */
 	enum server_state server;
-	struct reason server_reason;     /* its reply, or why there is none; "" if SERVER_STATE_OK */
-	int64_t probed_ms;               /* wall clock: start of the last finished round of probes; 0: none */
-	struct surveyed_domain *domains; /* of the latest survey, sorted by name; owned */
+	struct reason server_reason;    /* its reply, or why there is none; "" if SERVER_STATE_OK */
+	int64_t probed_ms;              /* wall clock: start of the last finished round of probes; 0: none */
+	struct checked_domain *domains; /* of the latest survey, sorted by name; owned */
 	unsigned domain_count;
-	struct surveyed_domain lacking; /* unused, but present in files from version 1.1 */
+	struct checked_domain lacking; /* unused, but present in files from version 1.1 */
 	struct streaks streaks;
 	struct occupant occupant;
 	enum client_visibility visibility;
@@ -154,7 +154,7 @@ struct ingress_status {
 };
 
 /* Returns the latest survey's result for `domain`, or NULL if that survey didn't include it. */
-const struct surveyed_domain *ingress_status_domain(const struct ingress_status *status, const char *domain);
+const struct checked_domain *ingress_status_domain(const struct ingress_status *status, const char *domain);
 
 /* Tests whether the server rejected `domain` in the latest survey; with NULL, any domain. */
 bool ingress_status_rejects(const struct ingress_status *status, const char *domain);

@@ -25,10 +25,10 @@ enum trigger {
 };
 
 enum subjects {
-	SUBJECTS_SINGLE,      /* only NO_SUBJECT */
-	SUBJECTS_OWN_DOMAINS, /* the domains that we claim */
-	SUBJECTS_POOLS,       /* the pools of the settings */
-	SUBJECTS_LISTED,      /* those that the module names */
+	SUBJECTS_SINGLE,        /* only NO_SUBJECT */
+	SUBJECTS_LOCAL_DOMAINS, /* the domains that we claim */
+	SUBJECTS_POOLS,         /* the pools of the settings */
+	SUBJECTS_LISTED,        /* those that the module names */
 };
 
 struct task {

@@ -18,7 +18,7 @@ struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct se
 	return pins;
 }
 
-void mta_monitor_follow_settings(struct mta_monitor *mta, const struct settings *settings)
+void mta_monitor_apply_settings(struct mta_monitor *mta, const struct settings *settings)
 {
 	if (!settings_has_relay_mta(settings))
 		*mta = (struct mta_monitor){.is_known = true, .generation = mta->generation + 1};
@@ -32,7 +32,7 @@ static void update_default_key(struct mta_monitor *mta, const struct mta_probe_r
 	mta->generation++;
 }
 
-static void set_up(struct mta_monitor *mta, struct context *ctx, bool is_up)
+static void set_mta_state(struct mta_monitor *mta, struct context *ctx, bool is_up)
 {
 	mta->is_up = is_up;
 	mta->since_ms = ctx->now.mono_ms;
@@ -45,7 +45,7 @@ static void store_probe(struct mta_monitor *mta, struct context *ctx, const stru
 {
 	mta->reason = probe->is_up ? NO_REASON : probe->reason;
 	if (!mta->is_known || mta->is_up != probe->is_up)
-		set_up(mta, ctx, probe->is_up);
+		set_mta_state(mta, ctx, probe->is_up);
 	mta->is_known = true;
 	mta->is_deferring = probe->is_deferring;
 	if (mta->has_high_port != probe->has_high_port || mta->has_mail_loop != probe->has_mail_loop)

@@ -40,7 +40,7 @@ void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
 struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct settings *settings);
 
 /* Forgets the MTA if the new settings have none. */
-void mta_monitor_follow_settings(struct mta_monitor *mta, const struct settings *settings);
+void mta_monitor_apply_settings(struct mta_monitor *mta, const struct settings *settings);
 
 /* Stores the result of a probe. Returns true if the MTA is up. */
 bool mta_monitor_on_result(struct mta_monitor *mta, struct context *ctx, const struct job_result *result);

@@ -16,7 +16,7 @@ void queue_monitor_fini(struct queue_monitor *queue)
 		free(queue->domains[i]);
 	free(queue->domains);
 	free(queue->list);
-	free(queue->leaving);
+	free(queue->outbound);
 	free(queue->lost);
 	*queue = (struct queue_monitor){.count = 0};
 }
@@ -59,13 +59,14 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domain_count = count;
 	drop_unmonitored(queue);
 	if (count == 0) { /* without domains no listing runs, so these would stay stale */
-		queue->lacks_smarthost = queue->lacks_space = queue->is_failing = queue->is_blind = false;
-		queue->leaving_count = queue->lost_count = 0;
+		queue->lacks_smarthost = queue->lacks_space = queue->is_failing = queue->is_unavailable =
+		        false;
+		queue->outbound_count = queue->lost_count = 0;
 		queue->lost_s = 0;
 	}
 }
 
-void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings)
+void queue_monitor_watch_local_domains(struct queue_monitor *queue, const struct settings *settings)
 {
 	unsigned count = settings_home_is_local(settings) ? settings->domain_count : 0;
 	const char **domains = allocate(count + 1, sizeof *domains);
@@ -105,9 +106,9 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	queue->count = sorted_dedupe(queue->list, listing->count, sizeof *queue->list, by_name);
 	drop_unmonitored(queue);
 	queue->lacks_smarthost = listing->lacks_smarthost;
-	free(queue->leaving);
-	queue->leaving = array_copy(listing->outbound, listing->outbound_count, sizeof *queue->leaving);
-	queue->leaving_count = listing->outbound_count;
+	free(queue->outbound);
+	queue->outbound = array_copy(listing->outbound, listing->outbound_count, sizeof *queue->outbound);
+	queue->outbound_count = listing->outbound_count;
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
 	queue->lacks_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;
@@ -132,7 +133,7 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 
 	if (queue->domain_count == 0)
 		return true;
-	queue->is_blind = result->error != JOB_OK;
+	queue->is_unavailable = result->error != JOB_OK;
 	queue->generation++;
 
 	/* An incomplete listing is stored too: one bad entry must not freeze the quotas of all friends. */
@@ -150,8 +151,8 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 		                           .reason = queue->reason});
 	queue->is_failing = is_failing;
 	/* Mail that waits may be stuck, so it is watched at the short interval however calm all else is. */
-	if (queue->count > 0 || queue->leaving_count > 0)
+	if (queue->count > 0 || queue->outbound_count > 0)
 		task_schedule(ctx, result->type, NO_SUBJECT,
 		        ctx->now.mono_ms + job_types[result->type].task.interval_ms);
-	return !queue->is_blind;
+	return !queue->is_unavailable;
 }

@@ -21,13 +21,13 @@
 struct queue_monitor {
 	struct queue_stats *list; /* sorted by domain; only domains with queued mail */
 	unsigned count;
-	struct queue_stats *leaving; /* all deferred outbound mail, by the sender's domain */
-	unsigned leaving_count;
+	struct queue_stats *outbound; /* all deferred outbound mail, by the sender's domain */
+	unsigned outbound_count;
 	uint64_t lifetime_s;  /* for how long the MTA keeps mail; 0: unknown */
 	bool lacks_smarthost; /* see struct queue_result */
 	bool lacks_space;     /* the file system of the queue is nearly full */
 	bool is_failing;      /* the latest listing failed or was incomplete: `list` may miss mail */
-	bool is_blind;        /* the latest listing failed altogether, so no quota can be enforced */
+	bool is_unavailable;  /* the latest listing failed altogether, so no quota can be enforced */
 	struct reason reason; /* why the listing failed; else "" */
 	int64_t listed_ms;    /* start of the latest complete listing; 0: none yet */
 	uint64_t generation;  /* changes with each listing that ends */
@@ -50,7 +50,7 @@ void queue_monitor_fini(struct queue_monitor *queue);
 void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *domains, unsigned count);
 
 /* Makes this the monitor of our home's server, if that is on this machine. */
-void queue_monitor_watch_own_domains(struct queue_monitor *queue, const struct settings *settings);
+void queue_monitor_watch_local_domains(struct queue_monitor *queue, const struct settings *settings);
 
 /* Returns what the latest listing found for `domain`, or NULL. Valid until the next non-const call. */
 const struct queue_stats *queue_monitor_get(const struct queue_monitor *queue, const char *domain);

@@ -136,8 +136,8 @@ static bool is_over_quota(const struct context *ctx, const struct outbound_polic
 {
 	uint64_t messages = 0, kib = 0;
 
-	for (unsigned i = 0; i < inputs->queue->leaving_count; i++) {
-		const struct queue_stats *stats = &inputs->queue->leaving[i];
+	for (unsigned i = 0; i < inputs->queue->outbound_count; i++) {
+		const struct queue_stats *stats = &inputs->queue->outbound[i];
 
 		if (routes_find_owned(inputs->routes, stats->domain, friend->key) != NULL ||
 		        (is_null_sender && strcmp(stats->domain, NULL_SENDER_DOMAIN) == 0)) {

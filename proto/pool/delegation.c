@@ -41,7 +41,7 @@ unsigned delegation_address_count(const struct delegation *delegation)
 	return count;
 }
 
-bool name_server_gives(const struct name_server *server, const struct address *address)
+bool name_server_returns(const struct name_server *server, const struct address *address)
 {
 	for (unsigned i = 0; i < server->own_address_count; i++) {
 		if (address_compare(&server->own_addresses[i], address) == 0)
@@ -55,7 +55,7 @@ unsigned delegation_count_answers(const struct delegation *delegation, const str
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < delegation->count; i++)
-		count += name_server_gives(&delegation->list[i], address);
+		count += name_server_returns(&delegation->list[i], address);
 	return count;
 }
 
@@ -106,13 +106,13 @@ void delegation_find_publishers(struct delegation *delegation, const struct memb
 
 /* --- Requests --- */
 
-void delegation_follow_settings(struct delegation *delegation, const struct settings *settings)
+void delegation_apply_settings(struct delegation *delegation, const struct settings *settings)
 {
 	if (settings->pool_count == 0 && delegation->seen_ms != 0)
 		delegation_fini(delegation);
 }
 
-void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq)
+void delegation_on_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq)
 {
 	if (card_seq == delegation->card_seq)
 		return;

@@ -61,10 +61,10 @@ void delegation_fini(struct delegation *delegation);
 void delegation_find_publishers(struct delegation *delegation, const struct members *members);
 
 /* Forgets the name servers if there is no pool any more, since no lookup would replace them. */
-void delegation_follow_settings(struct delegation *delegation, const struct settings *settings);
+void delegation_apply_settings(struct delegation *delegation, const struct settings *settings);
 
 /* Shortens the intervals if `card_seq`, the seq of our card, has changed. */
-void delegation_follow_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
+void delegation_on_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
 
 /* Fills in a lookup. Without a pool the job only tests this machine's resolver, as each DNS job does first.
  */
@@ -78,7 +78,7 @@ bool delegation_on_result(
 unsigned delegation_address_count(const struct delegation *delegation);
 
 /* Returns true if the latest answer of `server` for our name has `address`. */
-bool name_server_gives(const struct name_server *server, const struct address *address);
+bool name_server_returns(const struct name_server *server, const struct address *address);
 
 /* Returns how many name servers give `address` for our name. */
 unsigned delegation_count_answers(const struct delegation *delegation, const struct address *address);

@@ -39,7 +39,7 @@ const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monito
 	return index < POOLS_MAX ? &monitor->pools[index] : &unknown;
 }
 
-bool pool_doubts_clock(const struct pool_dnssec *pool, struct timestamp now)
+bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now)
 {
 	/* What the clock, as it is set now, would have shown then. So an old answer stays evidence. */
 	int64_t answered_s = (now.wall_ms - (now.mono_ms - pool->answered_ms)) / 1000;
@@ -94,7 +94,7 @@ bool zone_copy_has_key(const struct zone_copy *copy, const uint8_t dnskey[DNSKEY
 
 /* --- Persistence --- */
 
-enum { BEFORE_THE_START_MS = 1 }; /* the earliest time that does not mean "never" */
+enum { BEFORE_STARTUP_MS = 1 }; /* the earliest time that does not mean "never" */
 
 struct stored_keys {
 	char pool[DOMAIN_LENGTH_MAX + 1];
@@ -150,7 +150,7 @@ void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value)
 
 		*key = (struct pool_key){.ds = ds_record_of(pool->pool, stored.dnskeys.data + offset),
 		        .is_known = true,
-		        .used_ms = was_used ? BEFORE_THE_START_MS : 0};
+		        .used_ms = was_used ? BEFORE_STARTUP_MS : 0};
 		memcpy(key->dnskey, stored.dnskeys.data + offset, DNSKEY_SIZE);
 	}
 }
@@ -259,7 +259,7 @@ static void replace_ds_set(
  * Updates `key` from the delegated servers' valid zone copies: whether one is signed with it, and whether all
  * have it in their DNSKEY set.
  */
-static void follow_copies(
+static void update_key_usage(
         const struct pool_dnssec *pool, const struct delegation *delegation, struct pool_key *key)
 {
 	bool is_lacking = false;
@@ -274,12 +274,12 @@ static void follow_copies(
 		if (memcmp(copy->signer, key->dnskey, DNSKEY_SIZE) == 0)
 			key->used_ms = pool->checked_ms;
 	}
-	if (is_lacking && key->lacking_ms == 0) {
-		key->lacking_ms = pool->checked_ms;
+	if (is_lacking && key->missing_since_ms == 0) {
+		key->missing_since_ms = pool->checked_ms;
 		key->served_ms = 0;
 	} else if (!is_lacking && key->served_ms == 0) {
 		key->served_ms = pool->checked_ms;
-		key->lacking_ms = 0;
+		key->missing_since_ms = 0;
 	}
 }
 
@@ -297,7 +297,7 @@ static void schedule_lookup(const struct pool_dnssec *pool, struct context *ctx)
 	bool is_unsettled = is_recent(pool, pool->failing_ms);
 
 	for (unsigned i = 0; i < pool->key_count; i++)
-		is_unsettled |= is_recent(pool, pool->keys[i].lacking_ms);
+		is_unsettled |= is_recent(pool, pool->keys[i].missing_since_ms);
 	if (is_unsettled) {
 		context_note_change(ctx);
 		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + UNSETTLED_POLL_INTERVAL_MS);
@@ -354,7 +354,7 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 		bool was_used = key->used_ms != 0;
 
 		if (key->is_known)
-			follow_copies(pool, delegation, key);
+			update_key_usage(pool, delegation, key);
 		/* Otherwise a publisher that was removed would seem to be joining after our next start. */
 		if (!was_used && key->used_ms != 0)
 			persist_keys(pool, ctx);
@@ -405,24 +405,24 @@ bool dnssec_monitor_prepare(struct dnssec_monitor *monitor, const struct context
 
 	if (delegation->seen_ms == 0)
 		return false;
-	request->pool_dnssec = pool->asked = request_for(pool, ctx, delegation);
+	request->pool_dnssec = pool->last_request = request_for(pool, ctx, delegation);
 	memcpy(request->zone, pool->pool, sizeof request->zone);
 	return true;
 }
 
 /* Asks for the first lookup, and for another if the name servers have changed. */
-static void follow_delegation(
+static void refresh_on_ns_change(
         const struct pool_dnssec *pool, const struct context *ctx, const struct delegation *delegation)
 {
 	struct pool_dnssec_request wanted = request_for(pool, ctx, delegation);
 
 	task_want(ctx, JOB_POOL_DNSSEC, text_bytes(pool->pool));
-	if (!has_same_servers(&wanted, &pool->asked))
+	if (!has_same_servers(&wanted, &pool->last_request))
 		task_refresh(ctx, JOB_POOL_DNSSEC, text_bytes(pool->pool));
 }
 
 /* Frees the slots of pools that are no longer configured, and gives each configured one a slot. */
-static void follow_settings(struct dnssec_monitor *monitor, struct context *ctx)
+static void apply_settings(struct dnssec_monitor *monitor, struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;
 	bool is_configured[POOLS_MAX + 1] = {false};
@@ -449,13 +449,13 @@ void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, con
         const struct delegation *delegation)
 {
 	if (monitor->settings_generation != ctx->settings_generation)
-		follow_settings(monitor, ctx);
+		apply_settings(monitor, ctx);
 	monitor->settings_generation = ctx->settings_generation;
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
 		if (monitor->members_generation != members->generation)
 			search_keys(&monitor->pools[i], ctx, members);
 		if (delegation->seen_ms != 0)
-			follow_delegation(&monitor->pools[i], ctx, delegation);
+			refresh_on_ns_change(&monitor->pools[i], ctx, delegation);
 	}
 	monitor->members_generation = members->generation;
 }

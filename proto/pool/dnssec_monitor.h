@@ -28,10 +28,10 @@ struct pool_key {
 	struct ds_record ds;
 	bool is_known; /* we have the key that it names */
 	uint8_t dnskey[DNSKEY_SIZE];
-	int64_t seen_ms;    /* since when we know of the DS */
-	int64_t used_ms;    /* when a delegated name server last signed with it; 0: none has */
-	int64_t served_ms;  /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
-	int64_t lacking_ms; /* since when a valid zone copy lacks it; 0: none does */
+	int64_t seen_ms;          /* since when we know of the DS */
+	int64_t used_ms;          /* when a delegated name server last signed with it; 0: none has */
+	int64_t served_ms;        /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
+	int64_t missing_since_ms; /* since when a valid zone copy lacks it; 0: none does */
 };
 
 /* The DNSSEC state of one pool. All times are monotonic. */
@@ -55,7 +55,7 @@ struct pool_dnssec {
 	int64_t inception_s, expiration_s; /* since 1970: of its signature on the DS set; 0: there is none */
 	int64_t answered_ms;
 
-	struct pool_dnssec_request asked; /* the latest request */
+	struct pool_dnssec_request last_request; /* the latest request */
 };
 
 /* All zeroes is the initial state. */
@@ -98,7 +98,7 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
  * and our wall clock is more than a week outside the validity period of the parent's signature on it, or we
  * have not seen that signature since the start.
  */
-bool pool_doubts_clock(const struct pool_dnssec *pool, struct timestamp now);
+bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now);
 
 /* Returns the entry whose DS names `dnskey`, or NULL. */
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);

@@ -81,8 +81,8 @@ static void remove_paid_accounts(struct probe_budget *budget, int64_t now_ms)
 }
 
 /* Charges both accounts for this number of `probes`, which may be negative. */
-static void book(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE], const struct address *address,
-        int64_t now_ms, int probes)
+static void charge_accounts(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
+        const struct address *address, int64_t now_ms, int probes)
 {
 	for (enum scope scope = 0; scope < SCOPES; scope++) {
 		struct probe_account wanted = new_account(scope, sponsor, address);
@@ -103,11 +103,11 @@ static void book(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE], c
 void probe_budget_charge(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
         const struct address *address, int64_t now_ms)
 {
-	book(budget, sponsor, address, now_ms, 1);
+	charge_accounts(budget, sponsor, address, now_ms, 1);
 }
 
 void probe_budget_refund(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
         const struct address *address, int64_t now_ms)
 {
-	book(budget, sponsor, address, now_ms, -1);
+	charge_accounts(budget, sponsor, address, now_ms, -1);
 }

@@ -255,7 +255,7 @@ void reachability_refresh(struct reachability *reachability, const struct contex
 	reachability->has_new_result = true;
 }
 
-bool reachability_reaches_nobody(const struct reachability *reachability)
+bool reachability_all_failed(const struct reachability *reachability)
 {
 	bool has_failed = false;
 
@@ -269,12 +269,11 @@ bool reachability_reaches_nobody(const struct reachability *reachability)
 	return has_failed;
 }
 
-bool reachability_refutes(const struct reachability *reachability, const struct member *relay)
+bool reachability_shows_unreachable(const struct reachability *reachability, const struct member *relay)
 {
 	enum reach reach = reachability_get(reachability, relay, FAMILY_IPV4)->reach;
 
-	return reach == REACH_WRONG_HOST ||
-	       (reach == REACH_SILENT && !reachability_reaches_nobody(reachability));
+	return reach == REACH_WRONG_HOST || (reach == REACH_SILENT && !reachability_all_failed(reachability));
 }
 
 /* --- Results --- */
@@ -368,7 +367,7 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 
 /* --- What others say --- */
 
-static bool says_it_reaches(
+static bool reports_reachable(
         const struct context *ctx, const struct member *prober, const struct member *relay)
 {
 	return prober != NULL && prober != relay && prober->is_member && member_has_beacon(prober) &&
@@ -378,19 +377,19 @@ static bool says_it_reaches(
 	               relay->reached_entries[FAMILY_IPV4], REACHED_ENTRY_SIZE);
 }
 
-bool relay_is_said_to_be_reached(const struct context *ctx, const struct members *members,
+bool relay_is_reported_reachable(const struct context *ctx, const struct members *members,
         const struct delegation *delegation, const struct member *relay)
 {
 	const struct settings *settings = ctx->settings;
 
 	for (unsigned i = 0; i < delegation->publisher_count; i++) {
-		if (says_it_reaches(ctx, members_find(members, delegation->publishers[i]), relay))
+		if (reports_reachable(ctx, members_find(members, delegation->publishers[i]), relay))
 			return true;
 	}
 	for (unsigned i = 0; i < settings->friend_count && delegation->publisher_count == 0; i++) {
 		const struct friend *friend = &settings->friends[i];
 
-		if (friend->is_allowed && says_it_reaches(ctx, members_find(members, friend->key), relay))
+		if (friend->is_allowed && reports_reachable(ctx, members_find(members, friend->key), relay))
 			return true;
 	}
 	return false;

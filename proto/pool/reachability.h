@@ -89,19 +89,19 @@ const struct probe_result *reachability_get(
         const struct reachability *reachability, const struct member *relay, enum family family);
 
 /* Returns true if we have probed relays, and reach none of them. */
-bool reachability_reaches_nobody(const struct reachability *reachability);
+bool reachability_all_failed(const struct reachability *reachability);
 
 /*
  * Returns true if our own probes show that senders do not get `relay` at its IPv4 address: another server
  * answers there, or it is silent while we reach other relays. If we reach none, silence shows nothing, since
  * many providers block outgoing port 25.
  */
-bool reachability_refutes(const struct reachability *reachability, const struct member *relay);
+bool reachability_shows_unreachable(const struct reachability *reachability, const struct member *relay);
 
 /*
  * Returns true if a recent beacon of a publisher says that it reaches `relay` at its IPv4 address. What a
  * publisher says of itself is ignored. While no publisher is known, the friends who may carry our mail
  * count as such. For screens only (SPEC 11.3).
  */
-bool relay_is_said_to_be_reached(const struct context *ctx, const struct members *members,
+bool relay_is_reported_reachable(const struct context *ctx, const struct members *members,
         const struct delegation *delegation, const struct member *relay);

@@ -20,13 +20,13 @@ void relay_filter(struct relay_verdict *relays, unsigned count)
 		else if (relay->is_left_out && relay->reach == REACH_REACHED && reached == 0)
 			relay->listing = LISTING_LAST_RESORT;
 		else if (relay->is_left_out)
-			relay->listing = LISTING_LEFT_OUT;
+			relay->listing = LISTING_EXCLUDED;
 		else if (relay->reach == REACH_REACHED)
 			relay->listing = LISTING_REACHED;
 		else if (relay->has_dynamic_address || half_remains(wanted, wanted - reached))
 			relay->listing = LISTING_SILENT;
 		else
-			relay->listing = LISTING_KEPT;
+			relay->listing = LISTING_FAIL_OPEN;
 	}
 }
 
@@ -34,9 +34,9 @@ const char *listing_name(enum listing listing)
 {
 	static const char *const names[LISTINGS] = {
 	        [LISTING_REACHED] = "reached",
-	        [LISTING_KEPT] = "kept",
+	        [LISTING_FAIL_OPEN] = "kept",
 	        [LISTING_LAST_RESORT] = "last_resort",
-	        [LISTING_LEFT_OUT] = "left_out",
+	        [LISTING_EXCLUDED] = "left_out",
 	        [LISTING_SILENT] = "silent",
 	        [LISTING_UNPROBED] = "unprobed",
 	        [LISTING_WRONG_HOST] = "wrong_host",

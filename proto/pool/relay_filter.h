@@ -25,9 +25,9 @@ enum reach {
 /* Whether a relay is listed, and why. */
 enum listing {
 	LISTING_REACHED,     /* listed */
-	LISTING_KEPT,        /* listed although it is silent, because fewer than half would remain */
+	LISTING_FAIL_OPEN,   /* listed although it is silent, because fewer than half would remain */
 	LISTING_LAST_RESORT, /* listed although the card leaves it out, because no other is reached */
-	LISTING_LEFT_OUT,    /* not listed, because the card leaves it out */
+	LISTING_EXCLUDED,    /* not listed, because the card leaves it out */
 	LISTING_SILENT,      /* this and the following are not listed, because of `enum reach` */
 	LISTING_UNPROBED,
 	LISTING_WRONG_HOST,
@@ -59,7 +59,7 @@ static inline bool address_may_be_listed(enum reach reach, bool is_dynamic)
 /* Returns true if relay_filter() has put the relay into DNS. */
 static inline bool relay_is_listed(const struct relay_verdict *verdict)
 {
-	return verdict->listing < LISTING_LEFT_OUT;
+	return verdict->listing < LISTING_EXCLUDED;
 }
 
 /* Returns the name of `listing` in the log and in JSON, such as "left_out". Static storage. */

@@ -357,7 +357,7 @@ static bool claims_host_name(const struct member *member)
  * and nothing shows which of the two was first, so neither gets the name. Mail delivery does not depend on
  * host names.
  */
-static bool is_contested(const struct builder *builder, const struct member *member, const char *host)
+static bool has_name_collision(const struct builder *builder, const struct member *member, const char *host)
 {
 	const struct members *members = builder->view->members;
 
@@ -400,7 +400,7 @@ static void add_hosts(struct builder *builder)
 		if (!claims_host_name(relay) || !may_be_listed(view, relay))
 			continue;
 		host = host_name(builder, relay);
-		if (!member_is_self(relay) && is_contested(builder, relay, host.text))
+		if (!member_is_self(relay) && has_name_collision(builder, relay, host.text))
 			continue;
 		if (!has_glue(builder, host.text)) {
 			add_address(builder, host.text, &relay->public[FAMILY_IPV4]);

@@ -194,7 +194,8 @@ static void publish_if_changed(
 /*
  * Marks all zones as outdated, and logs the changes of published relays, if the zones' inputs have changed.
  */
-static void follow_inputs(struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
+static void invalidate_if_changed(
+        struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {
 	uint8_t hash[HASH_SIZE];
 
@@ -231,13 +232,13 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 	publisher->relays_digest = relays_digest;
 	publisher->built_ms = max_ms(now_ms, 1);
 	publisher->next_ms = now_ms + BUILD_INTERVAL_MAX_MS;
-	follow_inputs(publisher, ctx, view);
+	invalidate_if_changed(publisher, ctx, view);
 	for (unsigned i = 0; i < ctx->settings->pool_count; i++) {
 		const char *pool = ctx->settings->pools[i].text;
 
 		/* Until the clock is known to be right, the name server's old copy is the safer one. */
 		if (publisher->zones[i].pending_id == 0 &&
-		        !pool_doubts_clock(dnssec_monitor_get(view->dnssec, pool), ctx->now))
+		        !pool_clock_is_suspect(dnssec_monitor_get(view->dnssec, pool), ctx->now))
 			publish_if_changed(&publisher->zones[i], ctx, view, pool);
 	}
 }
@@ -254,7 +255,7 @@ void zone_publisher_on_result(
 		struct pool_zone *zone = &publisher->zones[i];
 		const char *pool = ctx->settings->pools[i].text;
 
-		if (!claim_pending(&zone->pending_id, id))
+		if (!match_pending_id(&zone->pending_id, id))
 			continue;
 		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason.text);
 		if (is_ok) {

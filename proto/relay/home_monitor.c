@@ -64,7 +64,7 @@ void home_monitor_hint(struct home_monitor *monitor, const struct context *ctx, 
 		if (address->length != 0 && address_compare(&home->target.next_hop.address, address) != 0)
 			continue;
 		home->may_have_failed = true;
-		task_overtake(ctx, JOB_HOME_PROBE, subject_of(home));
+		task_restart_if_stalled(ctx, JOB_HOME_PROBE, subject_of(home));
 	}
 }
 

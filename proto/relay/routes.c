@@ -500,7 +500,7 @@ static void update_open_states(struct pass *pass)
 
 		if (owner->is_over_quota)
 			state = ROUTE_OVER_QUOTA;
-		else if (pass->inputs->queue->is_blind)
+		else if (pass->inputs->queue->is_unavailable)
 			state = ROUTE_PAUSED;
 		has_changed |= state != owner->open_state;
 		owner->open_state = state;

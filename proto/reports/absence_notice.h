@@ -11,8 +11,8 @@
  * A friend can name anybody's address. So the text is fixed, and the limits are per friend: no
  * new address, outage or restart resets them.
  *
- * Task: JOB_ABSENCE_NOTICE. Effects: EFFECT_SEND; EFFECT_PERSIST.
- * Log events: EVENT_ALERT_ADDRESS_CHANGED, EVENT_ABSENCE_NOTICE.
+ * Task: JOB_OUTAGE_NOTICE. Effects: EFFECT_SEND; EFFECT_PERSIST.
+ * Log events: EVENT_ALERT_ADDRESS_CHANGED, EVENT_OUTAGE_NOTICE.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -20,32 +20,32 @@
 #include "proto/relay/routes.h"
 #include "proto/reports/feeds.h"
 
-#define PERSIST_ABSENCE "absence "
+#define PERSIST_OUTAGE "absence "
 
 enum {
-	ABSENCE_DELAY_S = 3600, /* how long a home is down before the first relay sends a notice */
+	OUTAGE_DELAY_S = 3600, /* how long a home is down before the first relay sends a notice */
 	/*
 	 * Delay from one relay to the next; also the least time between two "home is away" notices of one
 	 * relay.
 	 */
-	ABSENCE_DAY_S = 24 * 3600,
-	EXPIRY_LEAD_S = 3 * ABSENCE_DAY_S, /* the first relay warns this long before a message bounces */
-	EXPIRY_INTERVAL_S = 7 * ABSENCE_DAY_S,
+	OUTAGE_DAY_S = 24 * 3600,
+	EXPIRY_LEAD_S = 3 * OUTAGE_DAY_S, /* the first relay warns this long before a message bounces */
+	EXPIRY_INTERVAL_S = 7 * OUTAGE_DAY_S,
 };
 
 /* One friend. The times are seconds since 1970; 0: never. */
-struct absence {
+struct outage {
 	uint8_t member[KEY_SIZE];
 	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
-	uint64_t away_since_s;              /* since when its home is down; 0: it is up */
+	uint64_t down_since_s;              /* since when its home is down; 0: it is up */
 	uint64_t sent_s[NOTICE_KINDS];
 	enum notice_kind job_kind; /* of the notice in flight; not persisted */
 	bool is_due;               /* a notice has yet to be sent; not persisted */
 };
 
 /* All zeroes is a valid state without friends. */
-struct absence_notices {
-	struct absence *list; /* sorted by member */
+struct outage_notices {
+	struct outage *list; /* sorted by member */
 	unsigned count;
 	int64_t next_run_ms; /* monotonic */
 
@@ -53,31 +53,31 @@ struct absence_notices {
 };
 
 /* Frees the memory that `notices` owns. */
-void absence_notices_fini(struct absence_notices *notices);
+void outage_notices_fini(struct outage_notices *notices);
 
-/* Restores a record of kind PERSIST_ABSENCE. A damaged one is ignored. */
-void absence_notices_restore(struct absence_notices *notices, struct bytes value);
+/* Restores a record of kind PERSIST_OUTAGE. A damaged one is ignored. */
+void outage_notices_restore(struct outage_notices *notices, struct bytes value);
 
 /* Stores the address in an ALERT_ADDRESS message, if this server is a relay and the sender its friend. */
-bool absence_notices_on_message(struct absence_notices *notices, const struct received *received);
+bool outage_notices_on_message(struct outage_notices *notices, const struct received *received);
 
 /* Returns the seconds until the first of the member's queued messages expires; INT64_MAX if none will. */
-int64_t absence_time_left_s(const struct routes *routes, const struct queue_monitor *queue,
+int64_t seconds_until_mail_expires(const struct routes *routes, const struct queue_monitor *queue,
         const uint8_t member[KEY_SIZE], uint64_t now_s);
 
-/* Returns the monotonic time (ms) at which absence_notices_run() next has work, or NEVER_MS. */
-int64_t absence_notices_deadline(const struct absence_notices *notices);
+/* Returns the monotonic time (ms) at which outage_notices_run() next has work, or NEVER_MS. */
+int64_t outage_notices_deadline(const struct outage_notices *notices);
 
 /* Sends our own address where it is due, notes which homes are down, and asks for the notices that are due.
  */
-void absence_notices_run(struct absence_notices *notices, struct context *ctx, const struct peers *peers,
+void outage_notices_run(struct outage_notices *notices, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs);
 
 /* Fills in the notice to `member`. Returns false if none is due any more. */
-bool absence_notices_prepare(struct absence_notices *notices, const struct context *ctx,
+bool outage_notices_prepare(struct outage_notices *notices, const struct context *ctx,
         const struct routes *routes, const struct route_inputs *inputs, const uint8_t member[KEY_SIZE],
         struct job_request *request);
 
 /* Records that the notice was sent. Returns false if it was not. */
-bool absence_notices_on_result(struct absence_notices *notices, struct context *ctx,
+bool outage_notices_on_result(struct outage_notices *notices, struct context *ctx,
         const uint8_t member[KEY_SIZE], const struct job_result *result);

@@ -27,8 +27,8 @@ static void add_usage(struct exit_report *report, const struct context *ctx, con
 static void add_stuck_mail(
         struct exit_report *report, const struct exit_inputs *inputs, const uint8_t *friend)
 {
-	for (unsigned i = 0; i < inputs->queue->leaving_count; i++) {
-		const struct queue_stats *stats = &inputs->queue->leaving[i];
+	for (unsigned i = 0; i < inputs->queue->outbound_count; i++) {
+		const struct queue_stats *stats = &inputs->queue->outbound[i];
 
 		if (strcmp(stats->domain, NULL_SENDER_DOMAIN) == 0)
 			continue;
@@ -78,8 +78,8 @@ void exit_reporter_run(struct exit_reporter *reporter, struct context *ctx, cons
 	struct feed_source source = {
 	        .is_subscriber = feed_is_for_member, .send = send_report, .data = inputs};
 
-	reporter->has_begun |= settings_is_exit(ctx->settings);
-	if (!reporter->has_begun)
+	reporter->was_enabled |= settings_is_exit(ctx->settings);
+	if (!reporter->was_enabled)
 		return;
 	source.version = ctx->settings_generation + policy->generation + policy->port.generation +
 	                 inputs->queue->generation + inputs->routes->generation +

@@ -14,7 +14,7 @@
 /* All zeroes: this server has not been an exit since meshd started. */
 struct exit_reporter {
 	struct feeds feeds;
-	bool has_begun; /* reports go on after the end, to say so */
+	bool was_enabled; /* reports go on after the end, to say so */
 };
 
 /* All are borrowed. */

@@ -145,7 +145,7 @@ static bool is_needed(const struct expiry *expiry, const struct context *ctx, co
 	       routes_find_owned(routes, expiry->counter.domain, expiry->owner) != NULL;
 }
 
-static void pass_hour(struct expired_mail *expired, struct context *ctx, const struct peers *peers,
+static void run_hourly(struct expired_mail *expired, struct context *ctx, const struct peers *peers,
         const struct routes *routes)
 {
 	unsigned count = 0;
@@ -181,6 +181,6 @@ void expired_mail_run(struct expired_mail *expired, struct context *ctx, const s
 	if (ctx->now.mono_ms < expired->next_hour_ms)
 		return;
 	if (expired->next_hour_ms != 0)
-		pass_hour(expired, ctx, peers, routes);
+		run_hourly(expired, ctx, peers, routes);
 	expired->next_hour_ms = ctx->now.mono_ms + HOUR_MS;
 }

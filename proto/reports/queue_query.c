@@ -63,7 +63,8 @@ const struct queue_query *queue_queries_get(const struct queue_queries *queries,
 }
 
 /* Returns the answer that `relay` still owes to `query`, or NULL. `query` may be NULL. */
-static struct queue_answer *awaited(const struct queue_query *query, const uint8_t relay[KEY_SIZE])
+static struct queue_answer *find_pending_answer(
+        const struct queue_query *query, const uint8_t relay[KEY_SIZE])
 {
 	for (unsigned i = 0; query != NULL && i < query->count; i++) {
 		struct queue_answer *answer = &query->answers[i];
@@ -86,7 +87,7 @@ bool queue_queries_on_message(struct queue_queries *queries, const struct receiv
 {
 	const struct message *message = received->message;
 	struct queue_answer *answer =
-	        awaited(queue_queries_get(queries, message->query_id), received->peer->key);
+	        find_pending_answer(queue_queries_get(queries, message->query_id), received->peer->key);
 	struct cursor cursor = cursor_of(message->list);
 	struct queued_message entry;
 	struct message_listing *listing;
@@ -110,7 +111,7 @@ bool queue_queries_on_message(struct queue_queries *queries, const struct receiv
 bool queue_queries_prepare(struct queue_queries *queries, const struct context *ctx,
         const struct routes *routes, uint8_t slot, struct job_request *request)
 {
-	struct queue_answer *answer = awaited(&queries->slots[slot], ctx->key);
+	struct queue_answer *answer = find_pending_answer(&queries->slots[slot], ctx->key);
 
 	if (answer == NULL)
 		return false;
@@ -123,7 +124,7 @@ bool queue_queries_prepare(struct queue_queries *queries, const struct context *
 void queue_queries_on_result(struct queue_queries *queries, const struct context *ctx, uint8_t slot,
         const struct job_result *result)
 {
-	struct queue_answer *answer = awaited(&queries->slots[slot], ctx->key);
+	struct queue_answer *answer = find_pending_answer(&queries->slots[slot], ctx->key);
 
 	answer->state = result->error == JOB_OK ? ANSWER_LISTED : ANSWER_FAILED;
 	answer->listing = result->messages;

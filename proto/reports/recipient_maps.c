@@ -172,7 +172,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 /*
  * Returns true if the list's owner can be expected to resend it: it is connected, and selects us as a relay.
  */
-static bool can_repeat(
+static bool owner_can_resend(
         const struct friend_recipients *list, const struct peers *peers, const struct members *members)
 {
 	const struct member *owner = members_find(members, list->member);
@@ -189,7 +189,7 @@ static void sweep(struct recipient_maps *maps, struct context *ctx, const struct
 	for (unsigned i = 0; i < maps->count; i++) {
 		struct friend_recipients *list = &maps->list[i];
 
-		if (list->expires_ms == 0 || !can_repeat(list, peers, members))
+		if (list->expires_ms == 0 || !owner_can_resend(list, peers, members))
 			list->expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 		if (routes_find_owned(routes, list->domain, list->member) == NULL ||
 		        ctx->now.mono_ms >= list->expires_ms)

@@ -64,7 +64,7 @@
 	  FIELDS(VALUE(OPTIONAL_ADDRESS, address, 0)), NO_LIST)                                              \
 	                                                                                                     \
 	/* To a relay: the mail address to notify while the member's home is down (SPEC 8.14). */            \
-	X(ALERT_ADDRESS, 17, absence_notices_on_message, &core->absences,                                    \
+	X(ALERT_ADDRESS, 17, outage_notices_on_message, &core->outages,                                    \
 	  FIELDS(VALUE(STR, text, MAIL_ADDRESS_MAX)), NO_LIST)                                               \
 	                                                                                                     \
 	/* A question to a relay for the queued messages of an address, and its answer (SPEC 8.13). */       \

@@ -200,10 +200,10 @@ static void on_parting_in_absence(struct world *world, void *subject, uint64_t u
 
 void friend_removals_remove_absent_friend(struct world *world, struct node *node)
 {
-	static const enum fault absences[] = {FAULT_POWER_OFF, FAULT_VPN_DOWN, FAULT_INGRESS_DOWN};
+	static const enum fault outages[] = {FAULT_POWER_OFF, FAULT_VPN_DOWN, FAULT_INGRESS_DOWN};
 	int64_t duration_ms = random_duration(world);
 
-	node_inject_fault(world, node, absences[random_index(world, COUNT_OF(absences))], duration_ms);
+	node_inject_fault(world, node, outages[random_index(world, COUNT_OF(outages))], duration_ms);
 	schedule_in(world, duration_ms / 2, on_parting_in_absence, node, 0);
 }
 

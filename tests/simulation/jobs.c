@@ -487,7 +487,7 @@ static void survey_domains(const struct world *world, const struct node *node, s
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		const struct domain *domain = &world->domains[i];
-		struct surveyed_domain *entry;
+		struct checked_domain *entry;
 
 		if (!domain->is_claimed[node->index])
 			continue;
@@ -533,7 +533,7 @@ static void run_alert(const struct job_call *call)
 
 static void run_absence_notice(const struct job_call *call)
 {
-	const struct absence_request *notice = &call->request->absence;
+	const struct outage_notice_request *notice = &call->request->outage;
 
 	trace(call->world, call->node, "notice %s to %s", notice_kind_names[notice->kind], notice->name);
 }
@@ -565,7 +565,7 @@ void job_run(
 	        [JOB_RELAY_ROSTER] = run_relay_roster,
 	        [JOB_INGRESS_STATUS] = run_ingress_status,
 	        [JOB_ALERT] = run_alert,
-	        [JOB_ABSENCE_NOTICE] = run_absence_notice,
+	        [JOB_OUTAGE_NOTICE] = run_absence_notice,
 	};
 
 	if (runners[request->type] == NULL) {

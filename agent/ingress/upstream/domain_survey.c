@@ -11,10 +11,10 @@
 struct domain_survey {
 	struct ingress *ingress;
 	domain_survey_done_fn *done;
-	struct upstream *upstream;       /* one connection for each client */
-	struct address client;           /* first the foreign one; then length 0, for this machine */
-	struct domain_name probed;       /* already accepted from this machine; "": none */
-	struct surveyed_domain *domains; /* a copy, since the settings may be reloaded */
+	struct upstream *upstream;      /* one connection for each client */
+	struct address client;          /* first the foreign one; then length 0, for this machine */
+	struct domain_name probed;      /* already accepted from this machine; "": none */
+	struct checked_domain *domains; /* a copy, since the settings may be reloaded */
 	unsigned count;
 	unsigned index; /* of the domain that is being asked for */
 };
@@ -24,7 +24,7 @@ const char *domain_survey_probe_domain(const struct ingress *ingress)
 	const struct settings *settings = ingress->settings;
 
 	for (unsigned i = 0; i < settings->domain_count; i++) {
-		const struct surveyed_domain *entry =
+		const struct checked_domain *entry =
 		        ingress_status_domain(&ingress->status, settings->domains[i].text);
 
 		if (entry != NULL && !entry->is_rejected)
@@ -47,7 +47,7 @@ static void finish(struct domain_survey *survey)
 
 static void on_result(void *context, const struct exchange_result *result);
 
-static bool is_settled(const struct domain_survey *survey, const struct surveyed_domain *entry)
+static bool is_settled(const struct domain_survey *survey, const struct checked_domain *entry)
 {
 	return entry->is_rejected ||
 	       (survey->client.length == 0 && strcmp(entry->domain.text, survey->probed.text) == 0);
@@ -77,7 +77,7 @@ static void ask_next(struct domain_survey *survey)
 static void on_result(void *context, const struct exchange_result *result)
 {
 	struct domain_survey *survey = context;
-	struct surveyed_domain *entry = &survey->domains[survey->index++];
+	struct checked_domain *entry = &survey->domains[survey->index++];
 
 	entry->is_rejected = verdict_lacks_domain(result, survey->client.length > 0);
 	if (entry->is_rejected)

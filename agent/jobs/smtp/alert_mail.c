@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_ALERT: gives an alert to the setting alert_command, or mails it to alert_to.
- * JOB_ABSENCE_NOTICE: mails a fixed text to a friend whose home is away.
+ * JOB_OUTAGE_NOTICE: mails a fixed text to a friend whose home is away.
  * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
  *
  * meshd has no prose and no translations, so meshctl writes the text. Mail for the outside goes to our exits
@@ -391,10 +391,10 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	free(text);
 }
 
-void job_absence_notice(
+void job_outage_notice(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	const struct absence_request *notice = &request->absence;
+	const struct outage_notice_request *notice = &request->outage;
 	struct delivery delivery = {.deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS};
 	char seconds[sizeof "18446744073709551615"], *text;
 

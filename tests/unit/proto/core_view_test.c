@@ -148,7 +148,7 @@ static void the_relays_retry_once_the_server_accepts_postmaster_again(void **sta
 	(void)state;
 	faults[0].server = SERVER_STATE_DEFERS;
 	faults[1].server = SERVER_STATE_NO_POSTMASTER;
-	faults[2].domains = &(struct surveyed_domain){{"luz.test"}, .is_rejected = true};
+	faults[2].domains = &(struct checked_domain){{"luz.test"}, .is_rejected = true};
 	faults[2].domain_count = 1;
 	cluster_wait(120); /* the flushes of the start are over */
 	cluster.nodes[EVA].queued.count = 3;

@@ -303,9 +303,9 @@ static void a_stuck_job_is_overtaken_but_not_without_end(void **state)
 	assert_int_equal(starts_after(0, JOB_HOME_PROBE), 1);
 	for (unsigned jobs = 1; jobs <= job_types[JOB_HOME_PROBE].task.jobs_max; jobs++) {
 		ctx.now.mono_ms += WORKER_HELD_MS - 1;
-		task_overtake(&ctx, JOB_HOME_PROBE, home);
+		task_restart_if_stalled(&ctx, JOB_HOME_PROBE, home);
 		assert_int_equal(starts_after(1, JOB_HOME_PROBE), 0);
-		task_overtake(&ctx, JOB_HOME_PROBE, home);
+		task_restart_if_stalled(&ctx, JOB_HOME_PROBE, home);
 		assert_int_equal(
 		        starts_after(0, JOB_HOME_PROBE), jobs < job_types[JOB_HOME_PROBE].task.jobs_max);
 	}

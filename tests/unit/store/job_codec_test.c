@@ -126,7 +126,7 @@ static void malformed_requests_are_refused(void **state)
 	        {JOB_ALERT, "{'subjects':[],'kind':'resolved'}"},
 	        {JOB_ALERT, "{'subjects':['a\\nb'],'kind':'resolved'}"},
 	        {JOB_ALERT, "{'subjects':['a'],'kind':1}"},
-	        {JOB_ABSENCE_NOTICE, "{'kind':'away','name':'luz','address':'<luz>@a.test','duration_s':1}"},
+	        {JOB_OUTAGE_NOTICE, "{'kind':'away','name':'luz','address':'<luz>@a.test','duration_s':1}"},
 	};
 
 	(void)state;

@@ -291,8 +291,8 @@ static void answer_job(struct node *node, const struct effect *effect)
 		result.error = JOB_ERROR_MALFORMED;
 	else if (result.type == JOB_QUEUE || result.type == JOB_HOME_QUEUE)
 		answer_queue(node, &result.queue);
-	else if (result.type == JOB_ABSENCE_NOTICE)
-		node->notices[effect->request->absence.kind]++;
+	else if (result.type == JOB_OUTAGE_NOTICE)
+		node->notices[effect->request->outage.kind]++;
 	else if (result.type == JOB_LIST_MESSAGES)
 		answer_listing(node, &result.messages);
 	if (cluster.tamper != NULL)

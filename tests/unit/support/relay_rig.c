@@ -123,7 +123,7 @@ static bool is_modelled(enum job type)
 {
 	return type == JOB_MX_LOOKUP || type == JOB_HOME_PROBE || type == JOB_QUEUE ||
 	       type == JOB_ROUTE_MAPS || type == JOB_MTA_PROBE || type == JOB_RECIPIENTS ||
-	       type == JOB_RECIPIENT_MAPS || type == JOB_FLUSH || type == JOB_ABSENCE_NOTICE ||
+	       type == JOB_RECIPIENT_MAPS || type == JOB_FLUSH || type == JOB_OUTAGE_NOTICE ||
 	       type == JOB_EXIT_PORT || type == JOB_EXIT_NAMES;
 }
 

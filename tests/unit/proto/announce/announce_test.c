@@ -170,12 +170,13 @@ static void an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin(void **s
 	settings.outbound_limit = 1;
 	run_after(1);
 	reload();
-	assert_true(card->offers_outbound && announce.offers_ms == since_ms);
+	assert_true(card->offers_outbound && announce.relaying_since_ms == since_ms);
 	settings.observe = true;
 	settings.ingress.pin_count = 0;
 	reload();
 	assert_false(card->offers_outbound || card->relays || selects_own_mta());
-	assert_true(announce.offers_ms == 0 && card->home.pin_count == 1 && card->software[0] != '\0');
+	assert_true(
+	        announce.relaying_since_ms == 0 && card->home.pin_count == 1 && card->software[0] != '\0');
 }
 
 static void each_input_reaches_the_card_at_once(void **state)

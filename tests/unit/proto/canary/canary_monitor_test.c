@@ -139,11 +139,11 @@ static void a_relay_that_brings_only_canaries_is_named(void **state)
 	luz->ingress.report.counts = &count;
 	luz->ingress.report.count_count = 1;
 	cluster_wait(30);
-	assert_false(core_view_member(luz->core, eva->person.key).brings_no_mail);
+	assert_false(core_view_member(luz->core, eva->person.key).delivers_no_mail);
 	count.messages++;
 	cluster_wait(30);
 	assert_int_equal(cluster_view(LUZ).warning_count, 0); /* any sender can cause it */
-	assert_true(core_view_member(luz->core, eva->person.key).brings_no_mail);
+	assert_true(core_view_member(luz->core, eva->person.key).delivers_no_mail);
 }
 
 /* SPEC 11.5 */

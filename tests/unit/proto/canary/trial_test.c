@@ -6,57 +6,57 @@
 
 #include "proto/canary/trial.h"
 
-static struct trial passed_at(int64_t at_ms)
+static struct score passed_at(int64_t at_ms)
 {
-	struct trial trial = {.is_broken = true};
+	struct score score = {.is_broken = true};
 
-	trial_pass(&trial, &(struct context){.now.mono_ms = at_ms});
-	assert_false(trial.is_broken);
-	return trial;
+	canary_score_pass(&score, &(struct context){.now.mono_ms = at_ms});
+	assert_false(score.is_broken);
+	return score;
 }
 
-static void fail_at(struct trial *trial, int64_t at_ms)
+static void fail_at(struct score *score, int64_t at_ms)
 {
-	trial_fail(trial, &(struct canary_failure){.outcome = CANARY_DEFERRED, .at_ms = at_ms}, at_ms);
+	canary_score_fail(score, &(struct canary_failure){.outcome = CANARY_DEFERRED, .at_ms = at_ms}, at_ms);
 }
 
 static void a_proof_lasts_15_minutes(void **state)
 {
-	struct trial trial = passed_at(1000);
+	struct score score = passed_at(1000);
 
 	(void)state;
-	assert_true(trial_is_proven(&trial, 900999));
-	assert_false(trial_is_proven(&trial, 901000));
-	assert_false(trial_is_proven(&(struct trial){.arrived_ms = 0}, 1));
+	assert_true(canary_score_is_verified(&score, 900999));
+	assert_false(canary_score_is_verified(&score, 901000));
+	assert_false(canary_score_is_verified(&(struct score){.arrived_ms = 0}, 1));
 }
 
 static void failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30(void **state)
 {
-	struct trial trial = passed_at(1);
+	struct score score = passed_at(1);
 
 	(void)state;
-	trial_fail(&trial, &(struct canary_failure){.outcome = CANARY_NONE}, 2);
-	fail_at(&trial, 1000);
-	fail_at(&trial, 10999);
-	assert_true(trial_is_proven(&trial, 10999));
-	fail_at(&trial, 11000);
-	assert_false(trial_is_proven(&trial, 11000));
-	fail_at(&trial, 30999);
-	assert_false(trial.is_broken);
-	fail_at(&trial, 31000);
-	trial_suspend(&trial);
-	assert_true(trial.is_broken);
+	canary_score_fail(&score, &(struct canary_failure){.outcome = CANARY_NONE}, 2);
+	fail_at(&score, 1000);
+	fail_at(&score, 10999);
+	assert_true(canary_score_is_verified(&score, 10999));
+	fail_at(&score, 11000);
+	assert_false(canary_score_is_verified(&score, 11000));
+	fail_at(&score, 30999);
+	assert_false(score.is_broken);
+	fail_at(&score, 31000);
+	canary_score_suspend(&score);
+	assert_true(score.is_broken);
 }
 
 static void a_suspension_forgets_failures_that_have_decided_nothing(void **state)
 {
-	struct trial trial = passed_at(1);
+	struct score score = passed_at(1);
 
 	(void)state;
-	fail_at(&trial, 1000);
-	trial_suspend(&trial);
-	fail_at(&trial, 31000);
-	assert_true(trial_is_proven(&trial, 31000));
+	fail_at(&score, 1000);
+	canary_score_suspend(&score);
+	fail_at(&score, 31000);
+	assert_true(canary_score_is_verified(&score, 31000));
 }
 
 UNIT_MAIN(T(a_proof_lasts_15_minutes),

@@ -52,7 +52,7 @@ static int setup(void **state)
 	stored = (struct effect){.length = 0};
 	local_copies = 0;
 	has_postmaster = false;
-	strcpy(alerts.proven.to, settings.alert_to);
+	strcpy(alerts.verified.to, settings.alert_to);
 	return 0;
 }
 
@@ -120,7 +120,7 @@ static void restart(void)
 {
 	alerts_fini(&alerts);
 	alerts_restore(&alerts, bytes_of(stored.data, stored.length));
-	strcpy(alerts.proven.to, ctx.settings->alert_to);
+	strcpy(alerts.verified.to, ctx.settings->alert_to);
 	ctx.started_ms = ctx.now.mono_ms;
 	domains[0].state = EVIDENCE_UNTESTED;
 	warnings.count = 0;
@@ -213,7 +213,7 @@ static void a_restart_is_no_recovery(void **state)
 static void a_new_destination_is_tested_once_whatever_restarts(void **state)
 {
 	(void)state;
-	strcpy(alerts.proven.command, "/bin/former");
+	strcpy(alerts.verified.command, "/bin/former");
 	assert_int_equal(run_after(0, JOB_OK), TEST_ALERT);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	alerts_fini(&alerts);

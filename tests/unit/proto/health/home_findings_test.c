@@ -45,7 +45,7 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	answer_message(deferred);
 	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
-	for (unsigned i = 2; i < STREAK_UNTESTED; i++)
+	for (unsigned i = 2; i < STREAK_UNTESTED_THRESHOLD; i++)
 		answer_message(deferred);
 	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	luz->ingress.report.occupant.connections = 20;
@@ -84,7 +84,7 @@ static void one_deferred_spam_changes_nothing(void **state)
 static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < REFUSALS_SUSPECT; i++)
+	for (unsigned i = 0; i < REJECTION_WARNING_THRESHOLD; i++)
 		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 554});
 	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
@@ -101,7 +101,7 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 static void unknown_users_prove_nothing(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < STREAK_UNTESTED; i++)
+	for (unsigned i = 0; i < STREAK_UNTESTED_THRESHOLD; i++)
 		answer_message(
 		        (struct exchange_result){.step = STEP_RCPT, .code = 550, .is_unknown_user = true});
 	expect("ok", EVIDENCE_VERIFIED);

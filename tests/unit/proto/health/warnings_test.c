@@ -23,16 +23,16 @@ static const struct finding *expect_warning(
 
 static void expiries_at_eight_relays_are_all_listed(void **state)
 {
-	struct survey survey = {.count = 0};
+	struct scan scan = {.count = 0};
 
 	(void)state;
 	for (unsigned i = 0; i < 8; i++) {
-		survey_add(&survey, FINDING_MAIL_EXPIRED, NULL, NULL);
-		survey_add(&survey, FINDING_MTA_DEFERS, NULL, NULL);
+		warning_add(&scan, FINDING_MAIL_EXPIRED, NULL, NULL);
+		warning_add(&scan, FINDING_MTA_DEFERS, NULL, NULL);
 	}
-	assert_int_equal(survey.per_code[FINDING_MAIL_EXPIRED], 8);
-	assert_int_equal(survey.per_code[FINDING_MTA_DEFERS], WARNINGS_PER_CODE_MAX);
-	free(survey.list);
+	assert_int_equal(scan.per_code[FINDING_MAIL_EXPIRED], 8);
+	assert_int_equal(scan.per_code[FINDING_MTA_DEFERS], WARNINGS_PER_CODE_MAX);
+	free(scan.list);
 }
 
 static void a_working_mesh_has_no_warning(void **state)

@@ -113,7 +113,7 @@ static void only_a_server_that_accepts_postmaster_is_green(void **state)
 	expect("client_blocked");
 	report->visibility = CLIENT_VISIBLE;
 	report->domains =
-	        (struct surveyed_domain[]){{{"art.test"}, .is_rejected = true}, {.domain = {"luz.test"}}};
+	        (struct checked_domain[]){{{"art.test"}, .is_rejected = true}, {.domain = {"luz.test"}}};
 	report->domain_count = 1;
 	expect("pending");
 	report->domain_count = 2;

@@ -62,7 +62,7 @@ static void only_a_change_is_news_and_only_a_running_mta_is_left_alone(void **st
 	assert_false(mta_monitor_on_result(&mta, ctx, &(struct job_result){.error = JOB_ERROR_TIMEOUT}));
 	assert_true(mta.is_up && mta.generation == 3);
 	assert_int_equal(mta_announced_pins(&mta, &(struct settings){.relay = false}).count, 0);
-	mta_monitor_follow_settings(&mta, &(struct settings){.relay = false});
+	mta_monitor_apply_settings(&mta, &(struct settings){.relay = false});
 	assert_true(mta.is_known && !mta.is_up && mta.generation == 4);
 	assert_int_equal(mta_announced_pins(&mta, &(struct settings){.relay = true}).count, 0);
 }

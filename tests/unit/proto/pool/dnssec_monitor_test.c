@@ -181,7 +181,7 @@ static void a_key_is_taken_from_a_card_that_comes_after_its_ds(void **state)
 /* Takes what our clock showed when the parent answered, five seconds ago. */
 static bool is_contradicted(int64_t wall_s)
 {
-	return pool_doubts_clock(monitor.pools,
+	return pool_clock_is_suspect(monitor.pools,
 	        (struct timestamp){.mono_ms = ctx.now.mono_ms + 5000, .wall_ms = (wall_s + 5) * 1000});
 }
 

@@ -278,11 +278,11 @@ static void reaching_nobody_takes_a_failure_and_no_success(void **state)
 {
 	(void)state;
 	run();
-	assert_false(reachability_reaches_nobody(&reachability));
+	assert_false(reachability_all_failed(&reachability));
 	answer(&luz, RELAY_PROBE_WRONG_HOST);
-	assert_true(reachability_reaches_nobody(&reachability));
+	assert_true(reachability_all_failed(&reachability));
 	answer(&paz, RELAY_PROBE_CONFIRMED);
-	assert_false(reachability_reaches_nobody(&reachability));
+	assert_false(reachability_all_failed(&reachability));
 }
 
 static void only_a_change_of_status_is_logged(void **state)
@@ -353,12 +353,12 @@ static void another_publishers_word_is_shown_for_five_minutes_and_is_no_probe(vo
 	say_reached(&paz, &paz);
 	say_reached(&rosa, &paz);
 	delegation = (struct delegation){.publishers = &paz.key, .publisher_count = 1};
-	assert_false(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
+	assert_false(relay_is_reported_reachable(&ctx, &members, &delegation, entry(&paz)));
 	delegation.publishers = &rosa.key;
-	assert_true(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
+	assert_true(relay_is_reported_reachable(&ctx, &members, &delegation, entry(&paz)));
 	assert_false(is_reachable(&paz));
 	ctx.now.mono_ms += PROBE_VALID_MS;
-	assert_false(relay_is_said_to_be_reached(&ctx, &members, &delegation, entry(&paz)));
+	assert_false(relay_is_reported_reachable(&ctx, &members, &delegation, entry(&paz)));
 }
 
 static void a_refresh_during_a_probe_starts_another(void **state)

@@ -38,14 +38,14 @@ static void one_relay_writes_after_an_hour_and_the_next_a_day_later(void **state
 	(void)state;
 	give_address("luz@other.test");
 	set_home(HOME_UNREACHABLE);
-	skip_s(ABSENCE_DELAY_S - 200);
-	expect(NOTICE_AWAY, 0, 0);
+	skip_s(OUTAGE_DELAY_S - 200);
+	expect(NOTICE_HOME_DOWN, 0, 0);
 	skip_s(200);
-	expect(NOTICE_AWAY, 1, 0);
-	skip_s(ABSENCE_DAY_S);
-	expect(NOTICE_AWAY, 1, 1);
-	skip_s(ABSENCE_DAY_S);
-	expect(NOTICE_AWAY, 1, 1);
+	expect(NOTICE_HOME_DOWN, 1, 0);
+	skip_s(OUTAGE_DAY_S);
+	expect(NOTICE_HOME_DOWN, 1, 1);
+	skip_s(OUTAGE_DAY_S);
+	expect(NOTICE_HOME_DOWN, 1, 1);
 }
 
 static void a_dead_relay_is_not_waited_for(void **state)
@@ -55,8 +55,8 @@ static void a_dead_relay_is_not_waited_for(void **state)
 	set_home(HOME_UNREACHABLE);
 	cluster.nodes[LUZ].is_offline = cluster.nodes[ANA].is_offline = true;
 	cluster_wait(400);
-	skip_s(ABSENCE_DELAY_S);
-	expect(NOTICE_AWAY, 0, 1);
+	skip_s(OUTAGE_DELAY_S);
+	expect(NOTICE_HOME_DOWN, 0, 1);
 }
 
 /* SPEC 8.14 */
@@ -69,9 +69,9 @@ static void new_addresses_and_outages_do_not_buy_more_notices(void **state)
 		set_home(HOME_GOOD);
 		give_address(addresses[i]);
 		set_home(HOME_UNREACHABLE);
-		skip_s(ABSENCE_DELAY_S);
+		skip_s(OUTAGE_DELAY_S);
 	}
-	expect(NOTICE_AWAY, 1, 0);
+	expect(NOTICE_HOME_DOWN, 1, 0);
 }
 
 static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
@@ -80,8 +80,8 @@ static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
 	give_address("luz@other.test");
 	give_address("a@b.test>\r\nRCPT TO:<c@d.test");
 	set_home(HOME_UNREACHABLE);
-	skip_s(2 * ABSENCE_DAY_S);
-	expect(NOTICE_AWAY, 0, 0);
+	skip_s(2 * OUTAGE_DAY_S);
+	expect(NOTICE_HOME_DOWN, 0, 0);
 }
 
 /* SPEC 8.14 */
@@ -91,17 +91,17 @@ static void mail_that_nears_its_end_is_announced_once(void **state)
 	give_address("luz@other.test");
 	cluster.nodes[ANA].queued = (struct queue_stats){
 	        .domain = "luz.test", .count = 1, .oldest_s = cluster.now.wall_ms / 1000};
-	skip_s(26 * ABSENCE_DAY_S);
+	skip_s(26 * OUTAGE_DAY_S);
 	expect(NOTICE_EXPIRING, 0, 0);
-	skip_s(ABSENCE_DAY_S);
+	skip_s(OUTAGE_DAY_S);
 	expect(NOTICE_EXPIRING, 1, 0);
-	skip_s(2 * ABSENCE_DAY_S);
+	skip_s(2 * OUTAGE_DAY_S);
 	expect(NOTICE_EXPIRING, 1, 0);
 }
 
 /* --- One relay, with its requests and its state DB (relay_rig.h) --- */
 
-static const struct absence_request *const notice = &rig.record.latest[JOB_ABSENCE_NOTICE].absence;
+static const struct outage_notice_request *const notice = &rig.record.latest[JOB_OUTAGE_NOTICE].outage;
 
 static void receive_address(void)
 {
@@ -122,13 +122,13 @@ static void a_restart_neither_delays_nor_repeats_a_notice(void **state)
 	rig_pass(40 * MINUTE_MS);
 	rig_restart();
 	rig_pass(25 * MINUTE_MS);
-	assert_int_equal(rig.record.events[EVENT_ABSENCE_NOTICE], 1);
+	assert_int_equal(rig.record.events[EVENT_OUTAGE_NOTICE], 1);
 	assert_string_equal(notice->name, settings_friend(&rig.settings, luz.key)->name);
 	assert_string_equal(notice->address, "luz@far.test");
 	assert_in_range(notice->duration_s, 3600, 3660);
 	rig_restart();
 	rig_pass(5 * MINUTE_MS);
-	assert_int_equal(rig.record.jobs[JOB_ABSENCE_NOTICE], 1);
+	assert_int_equal(rig.record.jobs[JOB_OUTAGE_NOTICE], 1);
 }
 
 static void short_outages_do_not_add_up_and_a_failed_notice_is_repeated(void **state)
@@ -139,11 +139,11 @@ static void short_outages_do_not_add_up_and_a_failed_notice_is_repeated(void **s
 		rig.world.home_status = i == 1 ? HOME_GOOD : HOME_UNREACHABLE;
 		rig_pass(30 * MINUTE_MS);
 	}
-	assert_int_equal(rig.record.jobs[JOB_ABSENCE_NOTICE], 0);
-	rig.world.fails[JOB_ABSENCE_NOTICE] = true;
+	assert_int_equal(rig.record.jobs[JOB_OUTAGE_NOTICE], 0);
+	rig.world.fails[JOB_OUTAGE_NOTICE] = true;
 	rig_pass(2 * HOUR_MS);
-	assert_true(rig.record.jobs[JOB_ABSENCE_NOTICE] > 1);
-	assert_int_equal(rig.record.events[EVENT_ABSENCE_NOTICE], 0);
+	assert_true(rig.record.jobs[JOB_OUTAGE_NOTICE] > 1);
+	assert_int_equal(rig.record.events[EVENT_OUTAGE_NOTICE], 0);
 }
 
 static void a_removed_friend_is_remembered_and_its_address_is_not(void **state)
@@ -160,7 +160,7 @@ static void a_removed_friend_is_remembered_and_its_address_is_not(void **state)
 	rig.settings.friend_count = count;
 	rig_restart();
 	assert_false(former_friends_has(&rig.core->former_friends, luz.key));
-	assert_int_equal(rig.core->absences.count, 0);
+	assert_int_equal(rig.core->outages.count, 0);
 }
 
 UNIT_MAIN(CLUSTER_TEST(one_relay_writes_after_an_hour_and_the_next_a_day_later),
