@@ -19,7 +19,7 @@
 #include "proto/jobs/admitted_relay.h"
 #include "proto/jobs/dnssec.h"
 #include "proto/jobs/domain_audit.h"
-#include "proto/jobs/exit_tests.h"
+#include "proto/jobs/exit_checks.h"
 #include "proto/jobs/ingress_status.h"
 #include "proto/jobs/outbound.h"
 #include "proto/jobs/schedule.h"

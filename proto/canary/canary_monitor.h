@@ -21,7 +21,7 @@
  */
 #pragma once
 
-#include "proto/canary/trial.h"
+#include "proto/canary/canary_score.h"
 #include "proto/ingress/ingress_monitor.h"
 #include "proto/relay/mx_monitor.h"
 

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`. */
 void canary_warnings_add(struct scan *scan);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/dnssec_findings.h"
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 enum {
 	/*

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`. */
 void exit_warnings_add(struct scan *scan);

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* Adds these warnings to `survey`. */
 void friend_removal_warnings_add(struct scan *scan);

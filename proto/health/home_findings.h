@@ -10,7 +10,7 @@
 #pragma once
 
 #include "proto/health/finding.h"
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 enum {
 	DEFERRAL_WARNING_THRESHOLD = 2,  /* this many deferrals in a row cause a warning */

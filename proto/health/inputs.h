@@ -23,8 +23,8 @@
 #include "proto/outbound/exit_port.h"
 #include "proto/pool/zone_publisher.h"
 #include "proto/relay/route_maps.h"
-#include "proto/reports/absence_notice.h"
 #include "proto/reports/expired_mail.h"
+#include "proto/reports/outage_notice.h"
 #include "proto/reports/relay_status.h"
 
 enum {

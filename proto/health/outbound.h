@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* One line `exit` of the settings. Pointers are borrowed from the core. */
 struct exit_health {

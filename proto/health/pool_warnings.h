@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`; none if this server neither publishes the pool nor depends on it. */
 void pool_warnings_add(struct scan *scan);

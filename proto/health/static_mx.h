@@ -11,7 +11,7 @@
 #pragma once
 
 #include "proto/health/relay_health.h"
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* Tests whether a static MX can name the relay: its address is fixed, and it does not drain. */
 bool static_mx_is_eligible(const struct relay_health *relay);

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "proto/health/path_check.h"
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 /* All zeroes is a valid state without warnings. */
 struct warnings {

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/support/cluster.h"
 

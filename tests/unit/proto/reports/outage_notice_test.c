@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "proto/reports/absence_notice.h"
+#include "proto/reports/outage_notice.h"
 #include "tests/unit/support/cluster.h"
 #include "tests/unit/support/relay_rig.h"
 

@@ -4,7 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
-#include "proto/canary/trial.h"
+#include "proto/canary/canary_score.h"
 
 static struct score passed_at(int64_t at_ms)
 {

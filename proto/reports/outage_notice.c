@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/reports/absence_notice.h"
+#include "proto/reports/outage_notice.h"
 
 #include <stdlib.h>
 

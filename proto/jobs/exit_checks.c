@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/jobs/exit_tests.h"
+#include "proto/jobs/exit_checks.h"
 
 static const struct field port_request_fields[] = {
         ARRAY_FIELD(struct exit_port_request, relays, relay_count, EXIT_PORT_RELAYS_MAX, &address_schema),

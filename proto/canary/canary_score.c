@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/canary/trial.h"
+#include "proto/canary/canary_score.h"
 
 enum { UNVERIFIED_AFTER_MS = 10 * 1000 }; /* failures for this long end a relay's proven state */
 

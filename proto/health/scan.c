@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/survey.h"
+#include "proto/health/scan.h"
 
 #include "proto/util/alloc.h"
 
