@@ -41,8 +41,8 @@ static bool read_pin(struct agent *agent, const char *name, uint8_t pin[PIN_SIZE
 {
 	if (tls_read_pin(&agent->paths, name, pin))
 		return true;
-	if (agent->unread_key == NULL && file_stamp(path_join(agent->paths.etc, name).text) != 0)
-		agent->unread_key = name;
+	if (agent->unreadable_key_file == NULL && file_stamp(path_join(agent->paths.etc, name).text) != 0)
+		agent->unreadable_key_file = name;
 	return false;
 }
 
@@ -75,7 +75,7 @@ static void apply_config(struct agent *agent, struct config *config)
 	read_pins(agent, settings);
 	if (!tls_derive_canary_secret(&agent->paths, settings->canary_secret) &&
 	        settings->ingress.pin_count > 0)
-		agent->unread_key = TLS_KEY_FILE;
+		agent->unreadable_key_file = TLS_KEY_FILE;
 	core_settings(agent->core, agent_now(), settings);
 }
 
@@ -90,12 +90,12 @@ bool agent_reload(struct agent *agent)
 	enum config_error_code last_error = agent->config_error.code;
 	struct config config;
 	enum config_source source =
-	        config_load_in_force(paths, CONFIG_FOR_MESHD, &config, &agent->config_error);
+	        config_load_effective(paths, CONFIG_FOR_MESHD, &config, &agent->config_error);
 	bool is_valid = source == CONFIG_FROM_FILES;
 
 	has_changed |= agent->config_error.code != last_error;
 	agent->config_stamp = stamp;
-	agent->unread_key = NULL;
+	agent->unreadable_key_file = NULL;
 	/* What is in force is never older than the copy, and is newer if the disk was full. */
 	if (is_valid || (is_first && source == CONFIG_FROM_COPY))
 		apply_config(agent, &config);

@@ -29,9 +29,10 @@ struct agent {
 	bool has_config;                  /* false only during the start */
 	struct config_error config_error; /* found when the files were last read; CONFIG_OK: none */
 	uint64_t config_stamp;            /* config_stamp() when the files were last read */
-	const char *unread_key;      /* the name of a TLS key file that exists but failed to load, or NULL */
-	struct host_status host;     /* as last passed to the core */
-	uint8_t dnskey[DNSKEY_SIZE]; /* our public DNSSEC key, derived from our secret key */
+	const char
+	        *unreadable_key_file; /* the name of a TLS key file that exists but failed to load, or NULL */
+	struct host_status host;      /* as last passed to the core */
+	uint8_t dnskey[DNSKEY_SIZE];  /* our public DNSSEC key, derived from our secret key */
 
 	struct state_db *state_db;
 	struct transport *transport;

@@ -83,7 +83,7 @@ static void publish_zone(struct agent *agent, const struct effect *effect)
 
 /* --- Effects and time --- */
 
-static void carry_out(struct effects *effects, struct effect *effect)
+static void execute_effect(struct effects *effects, struct effect *effect)
 {
 	struct agent *agent = effects->agent;
 
@@ -137,7 +137,7 @@ static bool join_sends(struct effect *send, const struct effect *next)
 	return true;
 }
 
-static void carry_out_queued(struct effects *effects)
+static void execute_queued_effects(struct effects *effects)
 {
 	struct core *core = effects->agent->core;
 	struct effect effect, next;
@@ -148,7 +148,7 @@ static void carry_out_queued(struct effects *effects)
 
 		while ((has_next = core_effect_next(core, &next)) && join_sends(&effect, &next))
 			effect_fini(&next);
-		carry_out(effects, &effect);
+		execute_effect(effects, &effect);
 		effect_fini(&effect);
 		if (has_next)
 			effect = next;
@@ -169,7 +169,7 @@ static void on_before_sleep(uv_prepare_t *prepare)
 	struct effects *effects = prepare->data;
 	int64_t deadline_ms;
 
-	carry_out_queued(effects);
+	execute_queued_effects(effects);
 	deadline_ms = core_deadline(effects->agent->core);
 	if (deadline_ms == NEVER_MS) {
 		uv_timer_stop(&effects->deadline_timer);
@@ -197,7 +197,7 @@ static void on_received(void *context, uint32_t session, struct bytes data)
 	core_recv(effects->agent->core, agent_now(), session, data);
 	/* Send the replies before reading more. Then they pile up in the transport's send queue, which is
 	 * bounded, and not in the core's effect queue. */
-	carry_out_queued(effects);
+	execute_queued_effects(effects);
 }
 
 static void on_closed(void *context, uint32_t session, enum disconnect cause)
@@ -209,7 +209,7 @@ static void on_closed(void *context, uint32_t session, enum disconnect cause)
 	core_closed(effects->agent->core, agent_now(), session, cause);
 }
 
-static void on_path_back(void *context, const struct address *address)
+static void on_path_restored(void *context, const struct address *address)
 {
 	const struct effects *effects = context;
 
@@ -225,7 +225,7 @@ void effects_start(struct effects *effects, struct agent *agent)
 	*effects = (struct effects){.agent = agent};
 	agent->jobs = job_runner_create(&agent->loop, &agent->paths, &agent->config);
 	agent->transport = transport_create(&agent->loop, &callbacks, SEND_QUEUE_BYTES);
-	effects->path_watch = path_watch_create(&agent->loop, on_path_back, effects);
+	effects->path_watch = path_watch_create(&agent->loop, on_path_restored, effects);
 	uv_timer_init(&agent->loop, &effects->deadline_timer);
 	uv_prepare_init(&agent->loop, &effects->before_sleep);
 	effects->deadline_timer.data = effects->before_sleep.data = effects;
@@ -241,7 +241,7 @@ void effects_stop(struct effects *effects)
 	/* Dials, jobs and zones are dropped: the stopped core would not handle their results. */
 	while (core_effect_next(agent->core, &effect)) {
 		if (effect.type == EFFECT_SEND || effect.type == EFFECT_PERSIST || effect.type == EFFECT_LOG)
-			carry_out(effects, &effect);
+			execute_effect(effects, &effect);
 		effect_fini(&effect);
 	}
 	uv_close((uv_handle_t *)&effects->before_sleep, NULL);

@@ -18,7 +18,8 @@ static bool should_retry(const struct agent *agent)
 	uint8_t pin[PIN_SIZE];
 
 	return agent->config_error.code == CONFIG_UNREADABLE ||
-	       (agent->unread_key != NULL && tls_read_pin(&agent->paths, agent->unread_key, pin));
+	       (agent->unreadable_key_file != NULL &&
+	               tls_read_pin(&agent->paths, agent->unreadable_key_file, pin));
 }
 
 /* Reloads changed files once they have been stable for one interval: an editor may still be writing. */
@@ -96,19 +97,19 @@ static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 	uint16_t home_port = settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
 	const struct endpoint servers[WATCHED_SERVERS] = {{settings->vpn.address, SMTP_PORT},
 	        {settings->vpn.address, settings->ingress.port}, {loopback_address, home_port}};
-	bool has_changed = false, has_begun = false;
+	bool has_changed = false, has_started = false;
 
 	if (!settings_has_relay_mta(settings) && settings->domain_count == 0)
 		return;
 	for (unsigned i = 0; i < WATCHED_SERVERS; i++) {
-		bool is_absent = !socket_table_has_listener(&servers[i]);
+		bool is_down = !socket_table_has_listener(&servers[i]);
 
-		has_changed |= is_absent != monitor->is_server_absent[i];
-		has_begun |= !is_absent && monitor->is_server_absent[i];
-		monitor->is_server_absent[i] = is_absent;
+		has_changed |= is_down != monitor->is_server_down[i];
+		has_started |= !is_down && monitor->is_server_down[i];
+		monitor->is_server_down[i] = is_down;
 	}
 	if (has_changed)
-		core_server_hint(agent->core, agent_now(), has_begun);
+		core_server_hint(agent->core, agent_now(), has_started);
 }
 
 /* Passes our public addresses, and those at which the managed VPN sees friends, to the core. */
@@ -124,7 +125,8 @@ static void poll_network(struct network_view *last, struct agent *agent)
 	}
 	for (unsigned i = 0; i < settings->friend_count && count < CARD_FRIENDS_MAX; i++) {
 		const struct friend *friend = &settings->friends[i];
-		struct address seen = vpn_config_read_sighting(&agent->paths, &friend->endpoint.address);
+		struct address seen =
+		        vpn_config_read_observed_address(&agent->paths, &friend->endpoint.address);
 
 		if (!settings_is_public(settings, &seen))
 			continue;
@@ -149,10 +151,10 @@ static void flush_state_db(struct host_monitor *monitor, struct agent *agent)
 {
 	bool fails = !state_db_flush(agent->state_db);
 
-	if (fails != monitor->state_db_fails)
+	if (fails != monitor->is_state_db_failing)
 		agent_log(agent,
 		        &(struct event){.code = fails ? EVENT_STATE_DB_FAILED : EVENT_STATE_DB_RECOVERED});
-	monitor->state_db_fails = fails;
+	monitor->is_state_db_failing = fails;
 }
 
 void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)

@@ -17,8 +17,8 @@ enum { HOST_POLL_MS = 3000, WATCHED_SERVERS = 3 };
 struct host_monitor {
 	uint64_t polled_config_stamp; /* config_stamp() at the previous poll */
 	bool is_listening;
-	bool is_server_absent[WATCHED_SERVERS]; /* the relay, the ingress, the home's server */
-	bool state_db_fails;
+	bool is_server_down[WATCHED_SERVERS]; /* the relay, the ingress, the home's server */
+	bool is_state_db_failing;
 	struct network_view network; /* as last passed to the core */
 };
 

@@ -92,7 +92,7 @@ static void normalize(char *text, char separator)
 	*out = '\0';
 }
 
-static const struct outcome *ask_meshd(
+static const struct outcome *query_meshd(
         const struct paths *paths, struct request *request, char *earlier_recipient)
 {
 	char *arguments[] = {request->fingerprint, request->sender, request->recipient, request->helo_name,
@@ -119,11 +119,11 @@ static void serve_outbound(const struct paths *paths, struct request *request, s
 	if (strcmp(permitted->instance, request->instance) != 0)
 		permitted->recipient[0] = '\0';
 	normalize(request->fingerprint, ':');
-	outcome = ask_meshd(paths, request, permitted->recipient);
+	outcome = query_meshd(paths, request, permitted->recipient);
 	for (unsigned polls = 0; polls < TESTING_POLLS_MAX && strcmp(outcome->verdict, "testing") == 0;
 	        polls++) {
 		nanosleep(&(struct timespec){.tv_nsec = TESTING_POLL_MS * 1000000L}, NULL);
-		outcome = ask_meshd(paths, request, permitted->recipient);
+		outcome = query_meshd(paths, request, permitted->recipient);
 	}
 	if (outcome->is_permitted)
 		*permitted = *request;

@@ -75,8 +75,8 @@ bool relay_stamp_is_current(const struct paths *paths, uint64_t stamp)
 	bool is_same = text != NULL && strtoull(text, NULL, 10) == stamp;
 
 	free(text);
-	return is_same && !relay_has_mark(paths, MARK_PORT_TAKEN) &&
-	       !relay_has_mark(paths, MARK_PORT_27_TAKEN) && !relay_has_mark(paths, MARK_PORT_2587_TAKEN);
+	return is_same && !relay_has_flag(paths, FLAG_PORT_TAKEN) &&
+	       !relay_has_flag(paths, FLAG_PORT_27_TAKEN) && !relay_has_flag(paths, FLAG_PORT_2587_TAKEN);
 }
 
 void relay_stamp_save(const struct paths *paths, uint64_t stamp)

@@ -40,14 +40,14 @@ bool helo_name_save(const struct paths *paths, const char *name)
 /* Returns the public address; without one, the address from which this machine reaches the Internet. */
 static struct address own_address(const struct settings *settings)
 {
-	static const struct address far_away = {.length = ADDRESS_V4_BYTES, .bytes = {198, 51, 100, 1}};
+	static const struct address remote = {.length = ADDRESS_V4_BYTES, .bytes = {198, 51, 100, 1}};
 	struct address source;
 
 	if (settings->public4.length > 0)
 		return settings->public4;
 	if (settings->public6.length > 0)
 		return settings->public6;
-	source = local_source_address(&far_away);
+	source = local_source_address(&remote);
 	return source.length > 0 ? source : settings->vpn.address;
 }
 

@@ -21,7 +21,7 @@ static bool read_from(const char *directory, struct ingress_status *out)
 	return json_file_read_record(directory, INGRESS_STATUS_FILE, &ingress_status_schema, out);
 }
 
-struct ingress_status ingress_status_lasting(const struct ingress_status *status)
+struct ingress_status ingress_status_persistent(const struct ingress_status *status)
 {
 	return (struct ingress_status){
 	        .counts = status->counts,
@@ -43,17 +43,17 @@ bool ingress_status_write(const struct paths *paths, const struct ingress_status
 
 bool ingress_status_save(const struct paths *paths, const struct ingress_status *status)
 {
-	struct ingress_status lasting = ingress_status_lasting(status), saved;
+	struct ingress_status persistent = ingress_status_persistent(status), saved;
 	bool is_same;
 
 	if (!has_run_directory(paths))
 		return true;
 	is_same = read_from(paths->ingress, &saved);
-	lasting.time_s = saved.time_s;
-	is_same = is_same && record_equal(&ingress_status_schema, &saved, &lasting);
+	persistent.time_s = saved.time_s;
+	is_same = is_same && record_equal(&ingress_status_schema, &saved, &persistent);
 	record_fini(&ingress_status_schema, &saved);
-	lasting.time_s = status->time_s;
-	return is_same || write_to(paths->ingress, &lasting);
+	persistent.time_s = status->time_s;
+	return is_same || write_to(paths->ingress, &persistent);
 }
 
 const char *ingress_status_directory(const struct paths *paths)

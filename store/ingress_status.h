@@ -17,7 +17,7 @@
 #define INGRESS_STATUS_FILE "status.json"
 
 /* Returns the part of `status` that outlasts the process. It borrows the lists. */
-struct ingress_status ingress_status_lasting(const struct ingress_status *status);
+struct ingress_status ingress_status_persistent(const struct ingress_status *status);
 
 /* Replaces the present status atomically. Returns false and sets errno. */
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);

@@ -87,11 +87,11 @@ struct address local_public_address(const struct settings *settings, unsigned le
  */
 static bool is_guest_bridge(const char *name)
 {
-	static const char *const beginnings[] = {
+	static const char *const prefixes[] = {
 	        "docker", "br-", "podman", "cni", "lxcbr", "lxdbr", "incusbr", "virbr"};
 
-	for (size_t i = 0; i < ARRAY_COUNT(beginnings); i++) {
-		if (strncmp(name, beginnings[i], strlen(beginnings[i])) == 0)
+	for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++) {
+		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
 			return true;
 	}
 	return false;

@@ -255,7 +255,7 @@ bool process_run(const struct process_options *options, struct process_result *r
 	return process_succeeded(result);
 }
 
-pid_t process_attach(const char *const *argv, bool may_complain, int *socket)
+pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket)
 {
 	struct process process = {.leads_group = true};
 	int ends[2], error;
@@ -264,7 +264,7 @@ pid_t process_attach(const char *const *argv, bool may_complain, int *socket)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		return 0;
 	process.files[STDIN_FILENO] = process.files[STDOUT_FILENO] = ends[1];
-	process.files[STDERR_FILENO] = may_complain ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
+	process.files[STDERR_FILENO] = inherits_stderr ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
 	error = spawn(&process, &(struct process_options){.argv = argv});
 	if (process.files[STDERR_FILENO] >= 0)
 		close(process.files[STDERR_FILENO]);

@@ -73,10 +73,10 @@ bool process_run(const struct process_options *options, struct process_result *r
 
 /*
  * Starts a program in a session of its own, whose standard input and output are the other end of `*socket`.
- * Its standard error is ours if `may_complain`, and else /dev/null. Returns its id, for waitpid(); or 0, with
- * errno.
+ * Its standard error is ours if `inherits_stderr`, and else /dev/null. Returns its id, for waitpid(); or 0,
+ * with errno.
  */
-pid_t process_attach(const char *const *argv, bool may_complain, int *socket);
+pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket);
 
 /* Returns true if the program exited with 0. */
 static inline bool process_succeeded(const struct process_result *result)

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-bool relay_has_mark(const struct paths *paths, const char *mark)
+bool relay_has_flag(const struct paths *paths, const char *flag)
 {
-	return access(path_join(paths->relay_queue, mark).text, F_OK) == 0;
+	return access(path_join(paths->relay_queue, flag).text, F_OK) == 0;
 }

@@ -21,7 +21,7 @@ enum { RESCUE_MINUTES_MAX = 60 };
 
 enum rescue_report_kind {
 	RESCUE_LISTENING,
-	RESCUE_HEARD, /* `copy.relay` has accepted our key, and has spoken */
+	RESCUE_CONNECTED, /* `copy.relay` has accepted our key, and has spoken */
 	RESCUE_COPY,
 	RESCUE_SKIPPED, /* `copy.relay` has offered mail for `copy.recipients[0]`, whose domain is not ours */
 	/* The stand-in ends after each of these. */

@@ -99,7 +99,7 @@ bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_ad
 	return access(path_join(peers.text, host_name(vpn_address).text).text, F_OK) == 0;
 }
 
-struct address vpn_config_read_sighting(const struct paths *paths, const struct address *vpn_address)
+struct address vpn_config_read_observed_address(const struct paths *paths, const struct address *vpn_address)
 {
 	struct address seen = {.length = 0};
 	struct path path;

@@ -23,4 +23,4 @@ struct vpn_key vpn_config_read_key(const struct paths *paths, const struct addre
 bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address);
 
 /* Returns the address from which the VPN last got packets of this friend; length 0 if the link is down. */
-struct address vpn_config_read_sighting(const struct paths *paths, const struct address *vpn_address);
+struct address vpn_config_read_observed_address(const struct paths *paths, const struct address *vpn_address);

@@ -46,8 +46,8 @@ static json_t *run_status(struct agent *agent, const struct call *call)
 	json_t *status = json_status(&instance);
 
 	json_object_set_new(status, "signed_pools", json_signed_pools(agent->core));
-	json_object_set_new(status, "waiting", json_waiting_mail(agent->core));
-	json_object_set_new(status, "kept", json_kept_mail(agent->core));
+	json_object_set_new(status, "waiting", json_queued_mail(agent->core));
+	json_object_set_new(status, "kept", json_delivered_backlog(agent->core));
 	json_add_outbound(status, agent->core);
 	return success(status);
 }
@@ -84,7 +84,7 @@ static json_t *run_members(struct agent *agent, const struct call *call)
 	return success(json_members(agent->core, call->arguments[0]));
 }
 
-static json_t *run_parting(struct agent *agent, const struct call *call)
+static json_t *run_friend_removal(struct agent *agent, const struct call *call)
 {
 	uint8_t key[KEY_SIZE];
 
@@ -194,7 +194,7 @@ static const struct command {
         {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
-        {"parting", 1, 1, run_parting},
+        {"parting", 1, 1, run_friend_removal},
         {"routes", 0, 0, run_routes},
         {"queue", 0, 0, run_queue},
         {"ask-queues", 0, 1, run_ask_queues},

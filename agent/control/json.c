@@ -196,7 +196,7 @@ static void add_mx_record(json_t *object, const struct mx_record *record)
 		        json_pack("{s:i, s:s}", "preference", record->preference, "host", record->host));
 }
 
-static json_t *own_domain_object(
+static json_t *local_domain_object(
         const struct core *core, const struct node_view *node, const struct path_check *check)
 {
 	json_t *object = json_object();
@@ -426,7 +426,7 @@ static void add_relays(json_t *object, const struct core *core, const struct nod
 }
 
 /* Adds the members who could redirect all our mail: "publishers", and "only_link" if there is one. */
-static void add_trusted(json_t *object, const struct core *core, const struct node_view *node)
+static void add_trusted_members(json_t *object, const struct core *core, const struct node_view *node)
 {
 	json_t *publishers = json_array();
 
@@ -468,7 +468,7 @@ json_t *json_status(const struct instance *instance)
 	json_t *domains = json_array(), *warnings = json_array();
 
 	for (unsigned i = 0; i < node.domain_count; i++)
-		append(domains, own_domain_object(core, &node, &node.domains[i]));
+		append(domains, local_domain_object(core, &node, &node.domains[i]));
 	for (unsigned i = 0; i < node.warning_count; i++)
 		append(warnings, finding_object(core, &node, &node.warnings[i]));
 
@@ -480,7 +480,7 @@ json_t *json_status(const struct instance *instance)
 	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));
 	add_relays(object, core, &node);
-	add_trusted(object, core, &node);
+	add_trusted_members(object, core, &node);
 	add_listings(object, core, NULL);
 	set(object, "serves", served_members(core));
 	set_flag(object, "offers_relay", node.settings->relay);
@@ -556,7 +556,7 @@ json_t *json_why(const struct instance *instance, const char *domain)
 		set_text(object, "route_state", route_state);
 	for (unsigned i = 0; i < node.domain_count; i++) {
 		if (strcmp(node.domains[i].domain, domain) == 0) {
-			set(object, "own", own_domain_object(instance->core, &node, &node.domains[i]));
+			set(object, "own", local_domain_object(instance->core, &node, &node.domains[i]));
 			add_relays(object, instance->core, &node);
 			return object;
 		}

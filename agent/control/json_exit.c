@@ -3,7 +3,7 @@
 
 #include "agent/control/json_fields.h"
 
-static void add_figures(json_t *object, const struct exit_report *report, int64_t now_s)
+static void add_usage(json_t *object, const struct exit_report *report, int64_t now_s)
 {
 	set_count(object, "used", report->used);
 	set_count(object, "stuck", report->stuck);
@@ -27,7 +27,7 @@ static json_t *senders(const struct core *core, const struct settings *settings,
 			continue;
 		entry = json_object();
 		set(entry, "member", key_reference(core, key));
-		add_figures(entry, &report, now_s);
+		add_usage(entry, &report, now_s);
 		append(list, entry);
 	}
 	return list;

@@ -59,7 +59,7 @@ static bool is_in_transit(const struct queue_stats *stats, int64_t now_s)
 	return stats->deferral == DEFERRAL_NONE && stats->oldest_s > now_s - IN_TRANSIT_S;
 }
 
-json_t *json_waiting_mail(const struct core *core)
+json_t *json_queued_mail(const struct core *core)
 {
 	struct node_view node = core_view_node(core);
 	struct tally tally = {.relays = json_array()};
@@ -76,7 +76,7 @@ json_t *json_waiting_mail(const struct core *core)
 	return tally_object(&tally);
 }
 
-json_t *json_kept_mail(const struct core *core)
+json_t *json_delivered_backlog(const struct core *core)
 {
 	struct node_view node = core_view_node(core);
 	const struct ingress_status *status = node.ingress != NULL ? &node.ingress->status : NULL;

@@ -10,7 +10,7 @@
 #include "proto/core.h"
 
 /* Sums up our mail in the relays' queues, except what is in transit. Friends' figures are their reports. */
-json_t *json_waiting_mail(const struct core *core);
+json_t *json_queued_mail(const struct core *core);
 
 /* Sums up the mail that our ingress has lately got from their queues (proto/ingress/kept_mail.h). */
-json_t *json_kept_mail(const struct core *core);
+json_t *json_delivered_backlog(const struct core *core);

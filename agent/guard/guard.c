@@ -141,7 +141,7 @@ static void update_filter(struct guard *guard, long master)
 {
 	int sockets[FAMILIES] = {-1, -1};
 	bool is_loaded = guard->steering.link_fd >= 0;
-	bool is_shared = socket_table_is_shared(RELAY_PORT) || relay_has_mark(guard->paths, MARK_PORT_TAKEN);
+	bool is_shared = socket_table_is_shared(RELAY_PORT) || relay_has_flag(guard->paths, FLAG_PORT_TAKEN);
 
 	if (master != 0 && (is_shared || is_loaded) && !borrow_sockets(master, sockets))
 		report(guard, "cannot get the relay's sockets", strerror(errno));

@@ -92,7 +92,7 @@ static void on_idle_timer(uv_timer_t *timer)
 	free(uses);
 }
 
-void connections_note_occupant(struct ingress *ingress)
+void connections_update_occupant(struct ingress *ingress)
 {
 	unsigned count;
 	struct server_use *uses = list_server_uses(ingress, &count);
@@ -160,8 +160,7 @@ static void report_health(struct connection *connection)
 	else if (ingress->status.server == SERVER_STATE_OK)
 		answer_health(connection);
 	else
-		server_monitor_probe(
-		        ingress, domain_survey_probe_domain(ingress), on_health_probe, connection);
+		server_monitor_probe(ingress, domain_scan_probe_domain(ingress), on_health_probe, connection);
 }
 
 static struct transaction *get_transaction(struct connection *connection)
@@ -226,7 +225,7 @@ static bool is_over_connection_limit(const struct connection *connection)
  * Turns away the request of a relay that has been blocked or denied, perhaps since it has connected. Returns
  * true if it has answered.
  */
-static bool turn_away(struct connection *connection)
+static bool reject_if_blocked(struct connection *connection)
 {
 	bool is_admitted = admit(connection);
 	bool is_denied = admission_is_denied(connection->ingress->settings, &connection->relay);
@@ -256,7 +255,7 @@ static void handle_request(struct connection *connection)
 {
 	stream_set_timeout(connection->stream, 0);
 	connection->paused_ms = connection->transaction != NULL ? paused_ms_of(connection) : 0;
-	if (turn_away(connection))
+	if (reject_if_blocked(connection))
 		return;
 	switch (connection->session.request) {
 	case REQUEST_HEALTH:

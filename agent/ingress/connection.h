@@ -16,4 +16,4 @@
 void connection_accept(struct ingress *ingress, int fd, const struct address *source);
 
 /* Notes in the status which relay occupies the server. Call it every second. */
-void connections_note_occupant(struct ingress *ingress);
+void connections_update_occupant(struct ingress *ingress);

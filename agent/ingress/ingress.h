@@ -65,7 +65,7 @@ struct ingress {
 	int64_t occupied_ms;                       /* monotonic: when `status.occupant` was last seen */
 
 	struct upstream_addr upstream_addrs[UPSTREAM_ADDR_FAMILIES]; /* to a server on this machine */
-	uint32_t plain_listeners[UPSTREAM_ADDR_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
+	uint32_t direct_listeners[UPSTREAM_ADDR_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
 	struct domain_name helo_name; /* of this machine; a literal or "" if it has none */
 	struct identities identities; /* of this machine's probes */
 
@@ -80,14 +80,14 @@ struct ingress {
 	bool is_status_dirty;
 	int64_t disk_test_ms; /* monotonic: from then on a canary is spooled to the disk (transaction.c) */
 	bool is_monitor_busy;
-	bool is_round_brief; /* all is calm, so this round only asks for postmaster */
+	bool is_quick_round; /* all is calm, so this round only asks for postmaster */
 	struct probe_schedule schedule;
-	int64_t round_started_ms;  /* wall clock: when server_monitor.c began its latest probes */
-	bool doubts_way;           /* at the last probe the server has greeted us, but no foreign client */
-	bool is_blocked;           /* and a second search has confirmed it */
-	bool wants_survey;         /* the next round of probes is to include domain_survey.c */
-	int64_t surveyed_ms;       /* monotonic: when the round of the last survey began */
-	int64_t survey_backoff_ms; /* until the next one, while a domain is lacking; else 0 */
+	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
+	bool is_block_suspected;  /* at the last probe the server has greeted us, but no foreign client */
+	bool is_blocked;          /* and a second search has confirmed it */
+	bool wants_domain_scan;   /* the next round of probes is to include domain_survey.c */
+	int64_t scanned_ms;       /* monotonic: when the round of the last survey began */
+	int64_t scan_backoff_ms;  /* until the next one, while a domain is lacking; else 0 */
 
 	struct event_limit event_limit;
 };

@@ -61,16 +61,16 @@ struct service {
 	int exit_status;
 	int64_t save_ms; /* monotonic: when the status is next saved to the disk */
 
-	struct listener for_friends, for_own_relay; /* at the VPN address, and at 127.0.0.1 */
+	struct listener vpn_listener, loopback_listener; /* at the VPN address, and at 127.0.0.1 */
 };
 
 /* --- Configuration --- */
 
-static void forget_ways(struct ingress *ingress)
+static void reset_upstream_addrs(struct ingress *ingress)
 {
 	memset(ingress->upstream_addrs, 0, sizeof ingress->upstream_addrs);
 	ingress->identities = (struct identities){.usual = IDENTITY_LITERAL};
-	ingress->doubts_way = ingress->is_blocked = false;
+	ingress->is_block_suspected = ingress->is_blocked = false;
 }
 
 /* Loads the configuration. After an error the last valid one is used; meshd reports the details. */
@@ -82,7 +82,7 @@ static void load_config(struct service *service, enum config_reader reader)
 	enum config_source source;
 
 	service->config_stamp = config_stamp(&ingress->paths);
-	source = config_load_in_force(&ingress->paths, reader, &config, &error);
+	source = config_load_effective(&ingress->paths, reader, &config, &error);
 	bool was_unreadable = service->is_config_unreadable;
 
 	service->is_config_unreadable = error.code == CONFIG_UNREADABLE;
@@ -92,7 +92,7 @@ static void load_config(struct service *service, enum config_reader reader)
 		config.settings.has_relay_queue = config_has_relay_queue(&ingress->paths);
 		if (ingress->settings != NULL &&
 		        !settings_home_equal(&ingress->settings->home_server, &config.settings.home_server))
-			forget_ways(ingress);
+			reset_upstream_addrs(ingress);
 		settings_destroy(ingress->settings);
 		ingress->settings = settings_copy(&config.settings);
 		ingress->port = config.ingress_port;
@@ -245,11 +245,12 @@ static void update_listeners(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
 	const struct address *address = &ingress->settings->vpn.address;
-	const char *failure = update_listener(service, &service->for_friends, address) ? "" : strerror(errno);
+	const char *failure =
+	        update_listener(service, &service->vpn_listener, address) ? "" : strerror(errno);
 
 	if (!settings_has_relay_mta(ingress->settings)) {
-		close_listener(&service->for_own_relay);
-	} else if (!update_listener(service, &service->for_own_relay, &loopback_address)) {
+		close_listener(&service->loopback_listener);
+	} else if (!update_listener(service, &service->loopback_listener, &loopback_address)) {
 		address = &loopback_address;
 		failure = strerror(errno);
 	}
@@ -261,8 +262,8 @@ static void yield_listeners(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
 
-	close_listener(&service->for_friends);
-	close_listener(&service->for_own_relay);
+	close_listener(&service->vpn_listener);
+	close_listener(&service->loopback_listener);
 	set_listen_status(ingress, &ingress->settings->vpn.address, failure_reason(FAILURE_RESCUE_RUNS));
 }
 
@@ -333,7 +334,7 @@ static void on_tick(uv_timer_t *timer)
 		malloc_trim(0);
 #endif
 	}
-	connections_note_occupant(ingress);
+	connections_update_occupant(ingress);
 	records_maintain(ingress);
 	log_suppressed_events(ingress);
 	write_status(ingress);
@@ -358,7 +359,7 @@ static bool prepare(struct service *service)
 		return false;
 	}
 	if (ingress_status_read(&ingress->paths, &last)) {
-		ingress->status = ingress_status_lasting(&last);
+		ingress->status = ingress_status_persistent(&last);
 		ingress->status.canaries = last.canaries; /* meshd may still be waiting for one */
 		ingress->status.canary_count = last.canary_count;
 		free(last.domains);

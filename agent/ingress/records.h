@@ -26,7 +26,8 @@ void records_log(struct ingress *ingress, const struct message_record *record);
  * Counts one transaction whose message was delivered or quarantined, however many recipients it has. `kept`
  * is their number if it comes from the relay's queue (kept_mail.h), and else 0.
  */
-void records_count(struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned kept);
+void records_count(
+        struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned backlog_recipients);
 
 /* Logs a canary to messages.log, and lists it in the status for meshd, unless its token is made up or
  * repeated. It does not count as mail. */

@@ -36,7 +36,7 @@ static bool restore_envelope(
 /* --- The attachment --- */
 
 /* Writes all that precedes the attachment. It repeats nothing of the message that a filter could refuse. */
-static void write_cover(FILE *out, const char *id, const struct envelope *envelope)
+static void write_cover_note(FILE *out, const char *id, const struct envelope *envelope)
 {
 	time_t now = time(NULL);
 	struct tm utc;
@@ -64,7 +64,7 @@ static void write_cover(FILE *out, const char *id, const struct envelope *envelo
 static FILE *wrap(const struct paths *paths, FILE *message, const char *id, const struct envelope *envelope)
 {
 	char spool_id[QUARANTINE_ID_SIZE], line[BASE64_LINE_SIZE];
-	uint8_t piece[BASE64_LINE_BYTES];
+	uint8_t chunk[BASE64_LINE_BYTES];
 	size_t length;
 	int fd;
 	FILE *out;
@@ -75,11 +75,11 @@ static FILE *wrap(const struct paths *paths, FILE *message, const char *id, cons
 	if (out == NULL)
 		return NULL;
 	quarantine_discard_spool(paths, spool_id);
-	write_cover(out, id, envelope);
-	while ((length = fread(piece, 1, sizeof piece, message)) > 0) {
+	write_cover_note(out, id, envelope);
+	while ((length = fread(chunk, 1, sizeof chunk, message)) > 0) {
 		fprintf(out, "%s\n",
-		        sodium_bin2base64(line, sizeof line, piece, length, sodium_base64_VARIANT_ORIGINAL));
-		if (length < sizeof piece)
+		        sodium_bin2base64(line, sizeof line, chunk, length, sodium_base64_VARIANT_ORIGINAL));
+		if (length < sizeof chunk)
 			break;
 	}
 	fputs("--=_released--\n", out);
@@ -106,14 +106,14 @@ static struct exchange_result submit(struct ingress *ingress, const struct envel
 	memcpy(recipient.text, envelope->recipient, sizeof recipient.text);
 	request.plan.envelope = *envelope;
 	request.message_fd = fileno(message);
-	upstream_ask(upstream, &request, on_result, &result);
+	upstream_send(upstream, &request, on_result, &result);
 	while (upstream_is_busy(upstream))
 		uv_run(&ingress->loop, UV_RUN_ONCE);
 	if (result.code / 100 == 2) {
 		request.plan.has_message = true;
 		request.plan.accepted = &recipient;
 		request.plan.accepted_count = 1;
-		upstream_ask(upstream, &request, on_result, &result);
+		upstream_send(upstream, &request, on_result, &result);
 	}
 	upstream_close(upstream);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
@@ -121,14 +121,14 @@ static struct exchange_result submit(struct ingress *ingress, const struct envel
 }
 
 /* Returns true if the server has turned the message away, and might take it in another form. */
-static bool is_worth_changing(const struct exchange_result *result)
+static bool should_retry_differently(const struct exchange_result *result)
 {
 	return result->code >= 400 && result->step >= STEP_MAIL &&
 	       !(result->step == STEP_RCPT && result->is_unknown_user);
 }
 
 /* Submits `message` from postmaster, and if need be from the null sender. */
-static struct exchange_result submit_as_either(
+static struct exchange_result submit_with_sender_fallback(
         struct ingress *ingress, struct envelope envelope, FILE *message)
 {
 	struct exchange_result result;
@@ -136,19 +136,19 @@ static struct exchange_result submit_as_either(
 	snprintf(envelope.sender, sizeof envelope.sender, "postmaster@%s", envelope.domain);
 	result = submit(ingress, &envelope, message);
 	envelope.sender[0] = '\0';
-	return is_worth_changing(&result) ? submit(ingress, &envelope, message) : result;
+	return should_retry_differently(&result) ? submit(ingress, &envelope, message) : result;
 }
 
 static bool deliver(struct ingress *ingress, const char *id, const struct envelope *envelope, FILE *message)
 {
-	struct exchange_result result = submit_as_either(ingress, *envelope, message);
+	struct exchange_result result = submit_with_sender_fallback(ingress, *envelope, message);
 
-	if (is_worth_changing(&result)) {
+	if (should_retry_differently(&result)) {
 		FILE *wrapped = wrap(&ingress->paths, message, id, envelope);
 
 		if (wrapped == NULL)
 			return fail(strerror(errno));
-		result = submit_as_either(ingress, *envelope, wrapped);
+		result = submit_with_sender_fallback(ingress, *envelope, wrapped);
 		fclose(wrapped);
 		if (result.code / 100 == 2)
 			puts("attached");

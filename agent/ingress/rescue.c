@@ -29,14 +29,14 @@ enum {
 	BIND_PAUSE_US = 100 * 1000,
 	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay empties its queue over seven; live ones end at RCPT */
 	HANDSHAKES_MAX = 256,
-	SILENCE_MAX_MS = 120 * 1000,
+	IDLE_TIMEOUT_MS = 120 * 1000,
 	INPUT_SIZE = 16 * 1024, /* a TLS record */
 	STEPS_PER_TURN = 64,    /* before other connections get their turn */
 };
 
 struct rescue {
 	uv_loop_t loop;
-	uv_poll_t meshctl, for_friends, for_own_relay;
+	uv_poll_t meshctl, vpn_listener, loopback_listener;
 	bool is_at_home;
 	SSL_CTX *tls;
 	uint8_t own_pin[PIN_SIZE];
@@ -53,7 +53,7 @@ struct link {
 	struct address source;
 	uint8_t relay[KEY_SIZE];
 	struct rescue_server_session *session; /* NULL during the handshake */
-	bool is_heard, is_closed;
+	bool has_sent_data, is_closed;
 	struct bytes input, output; /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
 };
@@ -119,13 +119,13 @@ static int step_handshake(struct link *link)
 }
 
 /* A relay that does not know our key hangs up without a word. */
-static void note_heard(struct link *link)
+static void report_connected(struct link *link)
 {
-	struct rescue_report heard = {.kind = RESCUE_HEARD};
+	struct rescue_report heard = {.kind = RESCUE_CONNECTED};
 
 	memcpy(heard.copy.relay, link->relay, KEY_SIZE);
 	report(&heard);
-	link->is_heard = true;
+	link->has_sent_data = true;
 }
 
 static void report_skipped(const struct link *link, const char *recipient)
@@ -144,9 +144,9 @@ static int step_read(struct link *link)
 	if (count < 0)
 		return count;
 	link->input = bytes_of(link->buffer, (size_t)count);
-	stream_set_timeout(link->stream, SILENCE_MAX_MS);
-	if (!link->is_heard)
-		note_heard(link);
+	stream_set_timeout(link->stream, IDLE_TIMEOUT_MS);
+	if (!link->has_sent_data)
+		report_connected(link);
 	return 0;
 }
 
@@ -234,7 +234,7 @@ static void open_link(struct rescue *rescue, int fd, const struct address *sourc
 	link->stream = stream_open(&rescue->loop, fd, on_stream, link);
 	stream_start_tls(link->stream, SSL_new(rescue->tls));
 	SSL_set_accept_state(stream_tls(link->stream));
-	stream_set_timeout(link->stream, SILENCE_MAX_MS);
+	stream_set_timeout(link->stream, IDLE_TIMEOUT_MS);
 	stream_wait_writable(link->stream);
 }
 
@@ -281,10 +281,12 @@ static bool open_listeners(struct rescue *rescue, uint16_t port)
 {
 	const struct settings *settings = rescue->rescue_server.settings;
 
-	if (!listen_for_relays(rescue, &rescue->for_friends, &(struct endpoint){settings->vpn.address, port}))
+	if (!listen_for_relays(
+	            rescue, &rescue->vpn_listener, &(struct endpoint){settings->vpn.address, port}))
 		return false;
 	return !rescue->is_at_home || !settings_has_relay_mta(settings) ||
-	       listen_for_relays(rescue, &rescue->for_own_relay, &(struct endpoint){loopback_address, port});
+	       listen_for_relays(
+	               rescue, &rescue->loopback_listener, &(struct endpoint){loopback_address, port});
 }
 
 /* Loads the settings and the TLS key. Returns the ingress' port, or 0 if it cannot. */
@@ -295,7 +297,7 @@ static uint16_t load(struct rescue *rescue, const struct paths *paths)
 	uint16_t port = 0;
 
 	rescue->tls = listen_tls_new(paths, rescue->own_pin);
-	if (config_load_in_force(paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
+	if (config_load_effective(paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
 	        rescue->tls != NULL) {
 		config.settings.has_relay_queue = config_has_relay_queue(paths);
 		rescue->rescue_server.settings = settings_copy(&config.settings);
@@ -315,7 +317,7 @@ static const struct passwd *find_user(void)
 	return user;
 }
 
-static bool become(uid_t user, gid_t group)
+static bool drop_privileges(uid_t user, gid_t group)
 {
 	if (geteuid() == 0 && (setgroups(0, NULL) != 0 || setgid(group) != 0 || setuid(user) != 0))
 		return false;
@@ -367,7 +369,7 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 		return give_up(RESCUE_NO_KEY);
 	if (rescue.is_at_home && !rescue_lock_take(paths, gid))
 		return give_up(errno == EAGAIN ? RESCUE_RUNNING : RESCUE_FAILED);
-	if (!open_listeners(&rescue, port) || !become(uid, gid))
+	if (!open_listeners(&rescue, port) || !drop_privileges(uid, gid))
 		return give_up(RESCUE_FAILED);
 	if (rescue.is_at_home)
 		ingress_relays_read(paths, &rescue.roster); /* meshd writes it, so root must not read it */

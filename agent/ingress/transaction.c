@@ -27,7 +27,7 @@ struct spool {
 	bool is_in_memory; /* it is a canary's, and has no name */
 	bool has_failed;
 	uint64_t size, written; /* bytes of the message, and of the file */
-	struct header_counter passes;
+	struct header_counter loop_counter;
 };
 
 struct transaction {
@@ -44,8 +44,8 @@ struct transaction {
 	struct mailbox *accepted;        /* by the server */
 	unsigned accepted_count;
 	struct quarantine_envelope
-	        withheld;     /* the recipients for whom the message goes into the quarantine */
-	unsigned taken_count; /* recipients whose copy is delivered or quarantined */
+	        to_quarantine; /* the recipients for whom the message goes into the quarantine */
+	unsigned stored_count; /* recipients whose copy is delivered or quarantined */
 	struct spool spool;
 };
 
@@ -83,7 +83,7 @@ static void log_record(
         struct transaction *transaction, const struct message_record *record, enum outcome outcome)
 {
 	records_log(transaction->ingress, record);
-	transaction->taken_count += outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED;
+	transaction->stored_count += outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED;
 }
 
 /* Logs a verdict about one recipient, or notes that the message has to be quarantined for it. */
@@ -93,28 +93,28 @@ static void record_verdict(
 	struct message_record record = make_record(transaction, recipient, verdict, reply);
 
 	if (verdict.outcome == OUTCOME_QUARANTINED)
-		*(struct message_record *)array_add(
-		        &transaction->withheld.records, &transaction->withheld.count, sizeof record) = record;
+		*(struct message_record *)array_add(&transaction->to_quarantine.records,
+		        &transaction->to_quarantine.count, sizeof record) = record;
 	else
 		log_record(transaction, &record, verdict.outcome);
 }
 
 /* Stores the message once, for all withheld recipients. Returns false if that has failed. */
-static bool quarantine_withheld(struct transaction *transaction)
+static bool commit_quarantine(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
-	struct quarantine_envelope withheld = transaction->withheld;
+	struct quarantine_envelope to_quarantine = transaction->to_quarantine;
 
-	if (withheld.count == 0)
+	if (to_quarantine.count == 0)
 		return true;
-	for (unsigned i = 0; i < withheld.count; i++) {
-		memcpy(withheld.records[i].id, spool->id, sizeof spool->id);
-		withheld.records[i].size = spool->size;
+	for (unsigned i = 0; i < to_quarantine.count; i++) {
+		memcpy(to_quarantine.records[i].id, spool->id, sizeof spool->id);
+		to_quarantine.records[i].size = spool->size;
 	}
-	if (!records_quarantine(transaction->ingress, spool->fd, spool->id, withheld))
+	if (!records_quarantine(transaction->ingress, spool->fd, spool->id, to_quarantine))
 		return false;
-	for (unsigned i = 0; i < withheld.count; i++)
-		log_record(transaction, &withheld.records[i], OUTCOME_QUARANTINED);
+	for (unsigned i = 0; i < to_quarantine.count; i++)
+		log_record(transaction, &to_quarantine.records[i], OUTCOME_QUARANTINED);
 	return true;
 }
 
@@ -174,9 +174,9 @@ static void accept_request(struct transaction *transaction)
 {
 	struct ingress *ingress = transaction->ingress;
 	const struct origin *origin = &transaction->session->smtp.envelope.origin;
-	bool is_stored = !has_message(transaction) || quarantine_withheld(transaction);
+	bool is_stored = !has_message(transaction) || commit_quarantine(transaction);
 
-	if (transaction->taken_count > 0) {
+	if (transaction->stored_count > 0) {
 		bool is_bounce = exits_is_notification(&ingress->status.smarthost, transaction->relay->key,
 		        &transaction->session->smtp.envelope);
 
@@ -185,13 +185,13 @@ static void accept_request(struct transaction *transaction)
 		public_clients_record(&ingress->status.public_clients, ingress->settings, transaction->relay,
 		        origin, time(NULL));
 		records_count(ingress, transaction->relay->key, time(NULL),
-		        origin->is_live || is_bounce ? 0 : transaction->taken_count);
+		        origin->is_live || is_bounce ? 0 : transaction->stored_count);
 	}
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 
 /* Carries out a verdict for which the server was not asked. */
-static void decide_alone(struct transaction *transaction, struct verdict verdict)
+static void decide_locally(struct transaction *transaction, struct verdict verdict)
 {
 	apply_verdict(transaction, verdict, "");
 	if (verdict_own_answer(verdict) == ANSWER_OK)
@@ -234,7 +234,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 }
 
 /* Returns the domain that the server was asked about. After DATA, the envelope may name another. */
-static struct domain_name asked_domain(const struct transaction *transaction)
+static struct domain_name recipient_domain(const struct transaction *transaction)
 {
 	return mail_address_domain(has_message(transaction) ? transaction->accepted[0].text
 	                                                    : transaction->session->smtp.envelope.recipient);
@@ -242,8 +242,7 @@ static struct domain_name asked_domain(const struct transaction *transaction)
 
 static bool is_probe_domain(const struct ingress *ingress, const char *domain)
 {
-	return ingress->settings->domain_count > 0 &&
-	       strcmp(domain_survey_probe_domain(ingress), domain) == 0;
+	return ingress->settings->domain_count > 0 && strcmp(domain_scan_probe_domain(ingress), domain) == 0;
 }
 
 static void on_postmaster_result(void *context, const struct exchange_result *probe)
@@ -251,7 +250,7 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
-	struct domain_name domain = asked_domain(transaction);
+	struct domain_name domain = recipient_domain(transaction);
 
 	/* One domain decides the server's state. domain_survey.c reports on the others. */
 	if (probe->step < STEP_RCPT || is_probe_domain(ingress, domain.text))
@@ -265,8 +264,9 @@ static void on_result(void *context, const struct exchange_result *result)
 {
 	struct transaction *transaction = context;
 	struct ingress *ingress = transaction->ingress;
-	struct domain_name domain = asked_domain(transaction);
-	bool is_lacking = result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
+	struct domain_name domain = recipient_domain(transaction);
+	bool is_domain_rejected =
+	        result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
 	/* A busy server can seem blocked. If it has taken the connection, the home is not away. */
 	bool is_unanswered = result->code == 0 && !result->is_silent;
 
@@ -276,7 +276,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		        ingress->status.server == SERVER_STATE_OK ? POSTMASTER_ACCEPTED : POSTMASTER_UNKNOWN);
 	else if (is_unanswered && !server_monitor_check_transparency(ingress))
 		decide(transaction, POSTMASTER_UNREACHABLE);
-	else if (result->code != 0 && is_lacking)
+	else if (result->code != 0 && is_domain_rejected)
 		decide(transaction, POSTMASTER_REFUSED);
 	else if (result->code != 0 && strcmp(transaction->known_domain.text, domain.text) == 0)
 		decide(transaction, POSTMASTER_ACCEPTED);
@@ -285,7 +285,7 @@ static void on_result(void *context, const struct exchange_result *result)
 }
 
 /* Asks the server about the pending recipient, or sends it the message. */
-static void ask_server(struct transaction *transaction)
+static void forward_to_server(struct transaction *transaction)
 {
 	const struct envelope *envelope = &transaction->session->smtp.envelope;
 	const struct client *client = &transaction->client;
@@ -304,7 +304,7 @@ static void ask_server(struct transaction *transaction)
 	/* For a client on this machine we connect as this machine, by any of its addresses. */
 	if (!address_is_loopback(&client->address))
 		request.client = client->address;
-	upstream_ask(transaction->upstream, &request, on_result, transaction);
+	upstream_send(transaction->upstream, &request, on_result, transaction);
 }
 
 void transaction_add_recipient(struct transaction *transaction)
@@ -316,17 +316,17 @@ void transaction_add_recipient(struct transaction *transaction)
 		apply_verdict(transaction, (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE}, "");
 		answer(transaction, ANSWER_NO_CLIENT);
 	} else if (verdict.outcome != OUTCOME_DELIVERED) {
-		decide_alone(transaction, verdict);
+		decide_locally(transaction, verdict);
 	} else if (last.code != 0 && last.step < STEP_RCPT) {
 		on_result(transaction, &last); /* the server has turned the client or the sender away */
 	} else {
-		ask_server(transaction);
+		forward_to_server(transaction);
 	}
 }
 
 /* --- The message --- */
 
-static void note_spool_failure(struct transaction *transaction)
+static void record_spool_failure(struct transaction *transaction)
 {
 	transaction->ingress->disk_test_ms = 0;
 	ingress_log(transaction->ingress,
@@ -347,7 +347,7 @@ static void append(struct transaction *transaction, struct bytes data)
 	errno = ENOSPC; /* a short write sets no errno */
 	if (write(spool->fd, data.data, data.length) != (ssize_t)data.length) {
 		spool->has_failed = true;
-		note_spool_failure(transaction);
+		record_spool_failure(transaction);
 	}
 }
 
@@ -366,11 +366,11 @@ void transaction_open_spool(struct transaction *transaction)
 	spool->fd = spool->is_in_memory ? memfd_create("canary", MFD_CLOEXEC)
 	                                : quarantine_open_spool(&ingress->paths, spool->id);
 	if (spool->fd < 0) {
-		note_spool_failure(transaction);
+		record_spool_failure(transaction);
 		answer(transaction, ANSWER_NO_SPACE);
 		return;
 	}
-	spool->passes.line = ingress->loop_header;
+	spool->loop_counter.line = ingress->loop_header;
 	append(transaction, text_bytes(ingress->loop_header));
 	answer(transaction, ANSWER_OK);
 }
@@ -378,7 +378,7 @@ void transaction_open_spool(struct transaction *transaction)
 void transaction_write(struct transaction *transaction, struct bytes data, bool is_over_limit)
 {
 	transaction->spool.has_failed |= is_over_limit;
-	header_counter_feed(&transaction->spool.passes, data);
+	header_counter_feed(&transaction->spool.loop_counter, data);
 	append(transaction, data);
 }
 
@@ -391,7 +391,7 @@ uint64_t transaction_spooled_bytes(const struct transaction *transaction)
  * Renames the relay's Received header, which is the first. A filter that counts the hops, or looks their
  * addresses up, then gives the message the score that it would have got directly.
  */
-static void rename_relays_header(struct transaction *transaction)
+static void rename_received_header(struct transaction *transaction)
 {
 	static const char old_name[] = "Received:", new_name[sizeof old_name] = "X-Relay: ";
 	struct spool *spool = &transaction->spool;
@@ -404,7 +404,7 @@ static void rename_relays_header(struct transaction *transaction)
 }
 
 /* Records and discards a canary. */
-static void swallow_canary(struct transaction *transaction)
+static void consume_canary(struct transaction *transaction)
 {
 	const struct envelope *envelope = &transaction->session->smtp.envelope;
 	struct message_record record = make_record(transaction, envelope->recipient, (struct verdict){0}, "");
@@ -424,17 +424,17 @@ void transaction_deliver(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
 	struct verdict verdict = verdict_before_message(
-	        &transaction->session->smtp.envelope, spool->size, spool->passes.count);
+	        &transaction->session->smtp.envelope, spool->size, spool->loop_counter.count);
 
-	rename_relays_header(transaction);
+	rename_received_header(transaction);
 	if (spool->has_failed)
 		answer(transaction, ANSWER_NO_SPACE);
 	else if (transaction->session->is_canary)
-		swallow_canary(transaction);
+		consume_canary(transaction);
 	else if (verdict.outcome != OUTCOME_DELIVERED || transaction->accepted_count == 0)
-		decide_alone(transaction, verdict);
+		decide_locally(transaction, verdict);
 	else
-		ask_server(transaction);
+		forward_to_server(transaction);
 }
 
 /* --- Beginning and end --- */
@@ -481,6 +481,6 @@ void transaction_close(struct transaction *transaction)
 		quarantine_discard_spool(&transaction->ingress->paths, transaction->spool.id);
 	upstream_close(transaction->upstream);
 	free(transaction->accepted);
-	free(transaction->withheld.records);
+	free(transaction->to_quarantine.records);
 	free(transaction);
 }

@@ -42,13 +42,13 @@ struct audit {
 };
 
 /* Returns the authoritative response of the first address of `server` that gives one, or NULL. */
-static ldns_pkt *ask(
+static ldns_pkt *query_server(
         struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
 {
 	struct reason first_error = client->error;
 
 	for (unsigned i = 0; i < UDP_ATTEMPTS * server->address_count; i++) {
-		ldns_pkt *response = dns_ask_server(
+		ldns_pkt *response = dns_query_server(
 		        client, &server->addresses[i % server->address_count], DNS_UDP, name, type);
 
 		if (response != NULL && ldns_pkt_aa(response))
@@ -65,13 +65,13 @@ static ldns_pkt *ask(
 }
 
 /* Returns the authoritative response of the first server of `zone` that gives one, or NULL. */
-static ldns_pkt *ask_any(
+static ldns_pkt *query_any(
         struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *response = NULL;
 
 	for (unsigned i = 0; i < zone->server_count && response == NULL; i++)
-		response = ask(client, dns_zone_server(client, zone, i), name, type);
+		response = query_server(client, dns_zone_server(client, zone, i), name, type);
 	return response;
 }
 
@@ -104,7 +104,7 @@ static void find_ds(struct audit *audit)
 	if (dot == NULL)
 		return; /* the domain is not delegated, and has no MX */
 	if (dns_find_zone(&audit->client, dot + 1, &parent))
-		audit->ds_response = ask_any(&audit->client, &parent, audit->zone.name, LDNS_RR_TYPE_DS);
+		audit->ds_response = query_any(&audit->client, &parent, audit->zone.name, LDNS_RR_TYPE_DS);
 	if (audit->ds_response == NULL) {
 		audit->found->security = DELEGATION_UNKNOWN;
 		audit->found->reason = reason_about(parent.name, audit->client.error);
@@ -117,7 +117,7 @@ static void find_ds(struct audit *audit)
 static void add_own_ns_set(struct audit *audit)
 {
 	struct dns_client client = audit->client;
-	ldns_pkt *response = ask_any(&client, &audit->zone, audit->zone.name, LDNS_RR_TYPE_NS);
+	ldns_pkt *response = query_any(&client, &audit->zone, audit->zone.name, LDNS_RR_TYPE_NS);
 	struct dns_zone own = {.server_count = 0};
 
 	if (response == NULL)
@@ -141,7 +141,7 @@ static void add_own_ns_set(struct audit *audit)
 /* --- One name server --- */
 
 /* Returns those of `keys` that a DS record names. The list borrows them; free it with ldns_rr_list_free(). */
-static ldns_rr_list *keys_named_by(const ldns_rr_list *ds_set, const ldns_rr_list *keys)
+static ldns_rr_list *keys_matching_ds(const ldns_rr_list *ds_set, const ldns_rr_list *keys)
 {
 	ldns_rr_list *named = ldns_rr_list_new();
 
@@ -166,7 +166,7 @@ static ldns_rr_list *keys_named_by(const ldns_rr_list *ds_set, const ldns_rr_lis
 static void check_signatures(const struct audit *audit, const ldns_rr_list *keys,
         const ldns_rr_list *mx_section, struct audited_server *found)
 {
-	ldns_rr_list *entry_keys = keys_named_by(ldns_pkt_answer(audit->ds_response), keys);
+	ldns_rr_list *entry_keys = keys_matching_ds(ldns_pkt_answer(audit->ds_response), keys);
 	struct rrsig_check check = dns_check_rrset(keys, audit->zone.name, LDNS_RR_TYPE_DNSKEY, entry_keys);
 
 	if (check.status == SIGNATURE_VALID &&
@@ -201,9 +201,9 @@ static void audit_server(void *context, unsigned index)
 		found->is_local |= dns_address_is_own(client.settings, &server->addresses[i]);
 
 	client.wants_dnssec = audit->found->security == DELEGATION_SIGNED;
-	mx = ask(&client, server, audit->domain, LDNS_RR_TYPE_MX);
+	mx = query_server(&client, server, audit->domain, LDNS_RR_TYPE_MX);
 	if (mx != NULL && client.wants_dnssec)
-		keys = ask(&client, server, audit->zone.name, LDNS_RR_TYPE_DNSKEY);
+		keys = query_server(&client, server, audit->zone.name, LDNS_RR_TYPE_DNSKEY);
 	if (mx == NULL || (client.wants_dnssec && keys == NULL)) {
 		found->reason = client.error;
 	} else if (!dns_read_mx(ldns_pkt_answer(mx), audit->domain, &rrset)) {
@@ -254,7 +254,7 @@ static void add_host(struct audit *audit, const struct mx_record *record)
 static bool add_addresses(
         struct dns_client *client, struct dns_zone *zone, ldns_rr_type type, struct audited_host *host)
 {
-	ldns_pkt *response = ask_any(client, zone, host->name, type);
+	ldns_pkt *response = query_any(client, zone, host->name, type);
 
 	if (response == NULL)
 		return false;
@@ -306,7 +306,7 @@ static bool resolver_has_mx(struct dns_client client, const char *domain)
 	bool has_mx;
 
 	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
-	response = dns_ask_resolver(&client, domain, LDNS_RR_TYPE_MX);
+	response = dns_query_resolver(&client, domain, LDNS_RR_TYPE_MX);
 	has_mx =
 	        response != NULL && dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_MX) != NULL;
 	ldns_pkt_free(response);

@@ -57,7 +57,7 @@ static int txt_lookup(const struct worker *worker, struct call *call)
 	ldns_pkt *response;
 
 	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
-	response = dns_ask_public(&client, call->domain, LDNS_RR_TYPE_TXT);
+	response = dns_query_public(&client, call->domain, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
 		return fail(reason_as_text(client.error).text);
 	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
@@ -103,7 +103,7 @@ static void check_pin_at(struct dns_client *client, const struct address *server
 	bool has_pin = false;
 
 	snprintf(owner, sizeof owner, "_25._tcp.%s", call->domain);
-	response = dns_ask_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
+	response = dns_query_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
 	if (response != NULL && ldns_pkt_aa(response)) {
 		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++)
 			has_pin |= is_tlsa_for(ldns_rr_list_rr(ldns_pkt_answer(response), i), call->pin);
@@ -144,7 +144,7 @@ static const struct field smtp_request[] = {
 static const struct field smtp_result[] = {REASON_FIELD(struct call, refusal)};
 
 /* Sets `call->refusal`. Returns false if the session ends early. */
-static bool ask_for_postmasters(struct smtp_session *session, struct call *call)
+static bool probe_postmasters(struct smtp_session *session, struct call *call)
 {
 	if (call->domains.count > 0 && smtp_command(session, "MAIL FROM:<>") == SMTP_FAILED)
 		return false;
@@ -165,7 +165,7 @@ static int smtp_check(const struct worker *worker, struct call *call)
 	struct smtp_session session;
 	bool has_answered = smtp_open(&session, NULL, &server, SMTP_TOOL_TIMEOUT_MS) == SMTP_OK &&
 	                    smtp_hello(&session, worker->helo_name.text) == SMTP_OK &&
-	                    ask_for_postmasters(&session, call);
+	                    probe_postmasters(&session, call);
 
 	if (!has_answered)
 		fprintf(stderr, "%s: %s\n", endpoint_text(&server.address, server.port).text,
@@ -193,7 +193,7 @@ static int dnssec_check(const struct worker *worker, struct call *call)
 
 static const struct field helo_result[] = {FIELD(FIELD_STRING, struct call, helo_name, 0)};
 
-static int tell_helo_name(const struct worker *worker, struct call *call)
+static int get_helo_name(const struct worker *worker, struct call *call)
 {
 	memcpy(call->helo_name, worker->helo_name.text, sizeof call->helo_name);
 	return EXIT_SUCCESS;
@@ -202,7 +202,7 @@ static int tell_helo_name(const struct worker *worker, struct call *call)
 /* --- The table --- */
 
 static const struct script_tool tools[] = {
-        {"helo-name", tell_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
+        {"helo-name", get_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
         {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
         {"dnssec-check", dnssec_check, {.size = sizeof(struct call)}, {SCHEMA(struct call, dnssec_result)}},
         {"tlsa-check", tlsa_check, {SCHEMA(struct call, tlsa_request)}, {SCHEMA(struct call, tlsa_result)}},

@@ -138,7 +138,7 @@ int worker_main(const struct paths *paths, const char *name)
 	close_inherited_descriptors();
 	if (strcmp(name, state_dump_job) == 0)
 		return state_dump(paths);
-	if (config_load_in_force(paths, CONFIG_FOR_WORKER, &config, &error) == CONFIG_FROM_NOWHERE) {
+	if (config_load_effective(paths, CONFIG_FOR_WORKER, &config, &error) == CONFIG_FROM_NOWHERE) {
 		status = fail(config_error_text(paths, &error).text);
 	} else {
 		struct worker worker = {.paths = paths, .config = &config};

@@ -146,7 +146,7 @@ static void accept_connection(struct parent *parent)
 }
 
 /* Reads from a worker's channel: it is idle again, or it has ended. Then the last worker takes its place. */
-static void hear_worker(struct parent *parent, struct worker *worker)
+static void handle_worker_event(struct parent *parent, struct worker *worker)
 {
 	char byte;
 	int status = 0;
@@ -198,7 +198,7 @@ void workers_run(int listener, const struct worker_plan *plan)
 		poll(polled, count + 1, wait_ms);
 		for (unsigned i = count; i-- > 0;) {
 			if (polled[i].revents != 0)
-				hear_worker(&parent, &parent.workers[i]);
+				handle_worker_event(&parent, &parent.workers[i]);
 		}
 		if (polled[count].revents != 0)
 			accept_connection(&parent);

@@ -29,7 +29,7 @@ struct attempt {
 
 struct path_watch {
 	uv_timer_t timer; /* runs while there are targets */
-	path_back_fn *on_back;
+	path_restored_fn *on_restored;
 	void *context;
 	struct target *targets; /* one for each address, in no order */
 	unsigned target_count;
@@ -69,7 +69,7 @@ static void on_answer(uv_connect_t *connect, int status)
 	if (target == NULL)
 		return;
 	remove_target(attempt->watch, target);
-	attempt->watch->on_back(attempt->watch->context, &attempt->address);
+	attempt->watch->on_restored(attempt->watch->context, &attempt->address);
 }
 
 static void start_attempt(struct path_watch *watch, const struct target *target)
@@ -138,11 +138,11 @@ void path_watch_stop(struct path_watch *watch, uint32_t dial_id)
 	}
 }
 
-struct path_watch *path_watch_create(uv_loop_t *loop, path_back_fn *on_back, void *context)
+struct path_watch *path_watch_create(uv_loop_t *loop, path_restored_fn *on_restored, void *context)
 {
 	struct path_watch *watch = allocate(1, sizeof *watch);
 
-	watch->on_back = on_back;
+	watch->on_restored = on_restored;
 	watch->context = context;
 	uv_timer_init(loop, &watch->timer);
 	watch->timer.data = watch;

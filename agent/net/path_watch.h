@@ -15,10 +15,10 @@
 struct path_watch;
 
 /* Reports that `address`, which is borrowed, answers again. Called from the loop. */
-typedef void path_back_fn(void *context, const struct address *address);
+typedef void path_restored_fn(void *context, const struct address *address);
 
 /* Returns a watch without targets, never NULL. */
-struct path_watch *path_watch_create(uv_loop_t *loop, path_back_fn *on_back, void *context);
+struct path_watch *path_watch_create(uv_loop_t *loop, path_restored_fn *on_restored, void *context);
 
 /* Ends all watches; NULL is allowed. The memory is freed as the loop runs. */
 void path_watch_destroy(struct path_watch *watch);

@@ -80,7 +80,7 @@ static enum exit_status act_on(struct run *run, const struct rescue_report *repo
 	switch (report->kind) {
 	case RESCUE_LISTENING:
 		return EXIT_OK;
-	case RESCUE_HEARD:
+	case RESCUE_CONNECTED:
 		progress_heard(&run->progress, report->copy.relay);
 		return EXIT_OK;
 	case RESCUE_SKIPPED:

@@ -213,7 +213,7 @@ enum exit_status command_relay_config(struct cli *cli)
 	struct config_error error;
 	enum exit_status status;
 
-	if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) == CONFIG_FROM_NOWHERE)
+	if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) == CONFIG_FROM_NOWHERE)
 		status = fail_config(cli, &error);
 	else if (cli_option(cli, "--if-changed") != NULL)
 		status = configure_relay_if_changed(cli, &config);

@@ -142,7 +142,7 @@ static void end_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 
 	if (!config_directory_open(cli, &directory))
 		return;
-	if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
+	if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
 	        friend_by_key(&config.settings, key) == NULL)
 		vpn_remove_peer(cli, &config, key);
 	config_fini(&config);
@@ -169,7 +169,7 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		struct config_error error;
 
 		/* meshd reports an error in the files. */
-		if (config_load_in_force(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
+		if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
 		        CONFIG_FROM_NOWHERE) {
 			end_links(cli, &config.settings);
 			follow_friends(cli, &config, kind);

@@ -81,7 +81,8 @@ static const struct description {
 
         [CONFIG_UNKNOWN_SETTING] = {"unknown_setting", N_("unknown setting \"%s\""),
                 N_("see the settings in: man meshd.conf")},
-        [CONFIG_MISSPELT_SETTING] = {"misspelt_setting", N_("unknown setting \"%s\". Do you mean %s?"), NULL},
+        [CONFIG_MISSPELLED_SETTING] = {"misspelt_setting", N_("unknown setting \"%s\". Do you mean %s?"),
+                NULL},
         [CONFIG_NO_VALUE] = {"no_value", N_("%s has no value"), N_("add a value, or delete the line")},
         [CONFIG_TOO_MANY_VALUES] = {"too_many_values", N_("%s has too many values. The maximum is %s"), NULL},
         [CONFIG_ONE_PER_LINE] = {"one_per_line", N_("%s has too many values"), N_("write one line for each")},

@@ -31,23 +31,23 @@ enum config_error_code {
 	CONFIG_PUNCTUATION, /* the character */
 	CONFIG_INVISIBLE_CHARACTER,
 
-	CONFIG_UNKNOWN_SETTING,  /* setting */
-	CONFIG_MISSPELT_SETTING, /* setting; the setting that was probably meant */
-	CONFIG_NO_VALUE,         /* setting */
-	CONFIG_TOO_MANY_VALUES,  /* setting; the maximum */
-	CONFIG_ONE_PER_LINE,     /* setting */
-	CONFIG_DUPLICATE,        /* setting or domain */
-	CONFIG_BAD_CHOICE,       /* setting; the valid values */
-	CONFIG_BAD_PORT,         /* value */
-	CONFIG_BAD_ADDRESS,      /* value */
-	CONFIG_BAD_NETWORK,      /* value */
-	CONFIG_BAD_MAIL_ADDRESS, /* value */
-	CONFIG_BAD_PIN,          /* value */
-	CONFIG_BAD_DATE,         /* value */
-	CONFIG_BAD_DOMAIN,       /* value; enum domain_error */
-	CONFIG_BAD_NAME,         /* value; enum member_name_error */
-	CONFIG_BAD_KEY,          /* -; enum key_error */
-	CONFIG_BAD_LIMIT,        /* setting; the maximum */
+	CONFIG_UNKNOWN_SETTING,    /* setting */
+	CONFIG_MISSPELLED_SETTING, /* setting; the setting that was probably meant */
+	CONFIG_NO_VALUE,           /* setting */
+	CONFIG_TOO_MANY_VALUES,    /* setting; the maximum */
+	CONFIG_ONE_PER_LINE,       /* setting */
+	CONFIG_DUPLICATE,          /* setting or domain */
+	CONFIG_BAD_CHOICE,         /* setting; the valid values */
+	CONFIG_BAD_PORT,           /* value */
+	CONFIG_BAD_ADDRESS,        /* value */
+	CONFIG_BAD_NETWORK,        /* value */
+	CONFIG_BAD_MAIL_ADDRESS,   /* value */
+	CONFIG_BAD_PIN,            /* value */
+	CONFIG_BAD_DATE,           /* value */
+	CONFIG_BAD_DOMAIN,         /* value; enum domain_error */
+	CONFIG_BAD_NAME,           /* value; enum member_name_error */
+	CONFIG_BAD_KEY,            /* -; enum key_error */
+	CONFIG_BAD_LIMIT,          /* setting; the maximum */
 	CONFIG_BAD_QUOTA,
 	CONFIG_BAD_LIFETIME,
 	CONFIG_BAD_HOME,

@@ -74,7 +74,7 @@ static bool is_ours(const char *directory)
 	return stat(directory, &status) == 0 && status.st_uid == geteuid();
 }
 
-enum config_source config_load_in_force(
+enum config_source config_load_effective(
         const struct paths *paths, enum config_reader reader, struct config *out, struct config_error *error)
 {
 	const char *const own_directories[] = {

@@ -39,7 +39,7 @@ enum result config_load(const char *directory, struct config *out, struct config
  * have an error, sets `error` and loads the copy. A process that does not own the reader's directory neither
  * reads nor writes the copy. Call config_fini() in every case.
  */
-enum config_source config_load_in_force(
+enum config_source config_load_effective(
         const struct paths *paths, enum config_reader reader, struct config *out, struct config_error *error);
 
 /* Returns true if the queue directory of the relay's MTA exists, or may exist. */

@@ -411,7 +411,7 @@ bool parse_setting_line(struct parser *p)
 	}
 	for (unsigned i = 0; i < SETTING_COUNT; i++) {
 		if (spelling_is_near(name, known_settings[i].name))
-			return reject_pair(p, CONFIG_MISSPELT_SETTING, name, known_settings[i].name);
+			return reject_pair(p, CONFIG_MISSPELLED_SETTING, name, known_settings[i].name);
 	}
 	return reject(p, CONFIG_UNKNOWN_SETTING, name);
 }

@@ -143,7 +143,7 @@ static void fuzz_small_files(struct bytes input)
 	local_files_write(paths->prefix, "etc/tinc/libre/tinc.conf", text_bytes("# Made by meshctl init.\n"));
 	(void)identity_load(paths, key, NULL);
 	current_address_load(paths, &settings);
-	vpn_config_read_sighting(paths, &host);
+	vpn_config_read_observed_address(paths, &host);
 	size_t length = vpn_config_read_key(paths, &host).length;
 
 	INVARIANT(length == 0 || length == TINC_KEY_SIZE);

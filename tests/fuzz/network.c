@@ -310,7 +310,7 @@ void dns_validator_fini(struct dns_validator *validator)
 enum dns_security dns_validate(
         struct dns_validator *validator, const char *name, ldns_rr_type type, ldns_pkt **response)
 {
-	*response = dns_ask_resolver(validator->client, name, type);
+	*response = dns_query_resolver(validator->client, name, type);
 	if (*response == NULL)
 		return DNS_INDETERMINATE;
 	return ldns_pkt_ad(*response) ? DNS_SECURE : DNS_INSECURE;

@@ -532,7 +532,7 @@ static void sample_exposure(struct world *world, const struct domain *domain)
 		struct address_set addresses;
 		unsigned working = 0;
 
-		dns_ask_server(world, 0, i, member_host(world, 0, domain->home->key).text, &addresses);
+		dns_query_server(world, 0, i, member_host(world, 0, domain->home->key).text, &addresses);
 		for (unsigned k = 0; k < addresses.count; k++) {
 			const struct address *address = &addresses.list[k];
 

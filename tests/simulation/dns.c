@@ -320,7 +320,7 @@ static enum dns_status look_up_static(const struct world *world, const char *hos
 	return out->count > 0 ? DNS_OK : DNS_NXDOMAIN;
 }
 
-enum dns_status dns_ask_server(
+enum dns_status dns_query_server(
         struct world *world, unsigned zone, unsigned index, const char *host, struct address_set *out)
 {
 	const struct served_zone *copy;
@@ -338,7 +338,7 @@ const struct internet_host *dns_find_taken_address(
 	for (unsigned zone = 0; zone < dns_zone_count(world); zone++) {
 		struct address_set addresses;
 
-		dns_ask_server(world, zone, index, member_host(world, zone, member->key).text, &addresses);
+		dns_query_server(world, zone, index, member_host(world, zone, member->key).text, &addresses);
 		for (unsigned i = 0; i < addresses.count; i++) {
 			const struct internet_host *host = internet_host(world, &addresses.list[i]);
 
@@ -400,7 +400,7 @@ static enum dns_status query_zone(
 	enum dns_status status = DNS_TIMEOUT;
 
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && status == DNS_TIMEOUT; i++)
-		status = dns_ask_server(world, zone, (first + i) % WORLD_PUBLISHERS, host, out);
+		status = dns_query_server(world, zone, (first + i) % WORLD_PUBLISHERS, host, out);
 	return status;
 }
 

@@ -77,7 +77,7 @@ const struct served_zone *pool_server_zone(
  * Asks the name server number `index`, below WORLD_PUBLISHERS, of a zone for the A records of `host`. `out`
  * is empty unless the result is DNS_OK.
  */
-enum dns_status dns_ask_server(
+enum dns_status dns_query_server(
         struct world *world, unsigned zone, unsigned index, const char *host, struct address_set *out);
 
 /*

@@ -97,7 +97,7 @@ static void audit_static_hosts(const struct job_call *call, const struct domain 
 		SET_TEXT(host->name, mx->host);
 		host->preference = (uint16_t)mx->preference;
 		host->status = MX_HOST_STATIC;
-		dns_ask_server(call->world, 0, 0, mx->host, &addresses);
+		dns_query_server(call->world, 0, 0, mx->host, &addresses);
 		host->address_count = addresses.count;
 		memcpy(host->addresses, addresses.list, addresses.count * sizeof *addresses.list);
 	}

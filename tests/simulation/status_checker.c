@@ -149,7 +149,7 @@ static bool try_host(struct world *world, const struct domain *domain, const cha
 	for (unsigned zone = 0; zone < dns_zone_count(world); zone++) {
 		struct address_set addresses;
 
-		dns_ask_server(world, zone, index, host, &addresses);
+		dns_query_server(world, zone, index, host, &addresses);
 		for (unsigned i = 0; i < addresses.count; i++) {
 			struct culprit at = {.publisher = addresses.publisher, .address = addresses.list[i]};
 

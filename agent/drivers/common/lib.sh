@@ -43,8 +43,8 @@ has_smarthost_port() {
 	[ -e "$etc/smarthost-password" ]
 }
 
-# list_no_queue: answers list-home-queue for a server whose queue meshd cannot see.
-list_no_queue() {
+# list_empty_queue: answers list-home-queue for a server whose queue meshd cannot see.
+list_empty_queue() {
 	read_request
 	echo '{"domains": []}'
 }

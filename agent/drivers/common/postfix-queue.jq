@@ -50,13 +50,13 @@ def is_deferred_locally:
 	.delay_reason // "" | test("^maildir delivery failed|^(host|connect to) [^ ]*\\[private/");
 
 # Returns a delay reason without prefixes and without control characters.
-def own_words:
+def clean_reason:
 	ltrimstr("outbound: ") | ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 
 # Turns a delay reason into its cause and text. Only Postfix's own words at the start decide, never a
 # server's.
 def deferral:
-	own_words
+	clean_reason
 	| (capture("^host [^ ]+ said: (?<reply>[45][0-9][0-9].*) \\(in reply to [^()]*\\)$")
 		| {deferral: "reply", reason: .reply})
 	// if . == "" then {deferral: "none"}

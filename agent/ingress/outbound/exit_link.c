@@ -17,7 +17,7 @@
 /* Each is below what the server grants us (RFC 5321 4.5.3.2), so that it hears why we defer. */
 enum {
 	STEP_TIMEOUT_MS = 5000,       /* for each step up to MAIL, while another exit is left to try */
-	PATIENT_TIMEOUT_MS = 15000,   /* at the last exit; and for RCPT, at which an exit may test its port */
+	LONG_STEP_TIMEOUT_MS = 15000, /* at the last exit; and for RCPT, at which an exit may test its port */
 	TRANSFER_TIMEOUT_MS = 100000, /* once an exit has the transaction: for a reply, or for a write */
 	FINAL_DOT_TIMEOUT_MS = 240000, /* giving up here may cause a duplicate */
 	READS_PER_TURN = 16,           /* before other connections get their turn */
@@ -50,7 +50,7 @@ struct exit_link {
 	struct exchange exchange;
 	bool is_line_start;
 	struct bytes pending; /* to be written before anything else happens */
-	uint8_t buffer[2 * EXIT_PIECE_MAX];
+	uint8_t buffer[2 * EXIT_CHUNK_MAX];
 };
 
 static void on_stream(void *owner, bool has_timed_out);
@@ -84,7 +84,7 @@ static const struct exit *current_exit(const struct exit_link *link)
 
 /* Takes the result of the exchange as the current exit's answer. Closes a connection that is of no more use.
  */
-static void take_result(struct exit_link *link)
+static void record_result(struct exit_link *link)
 {
 	const struct exchange_result *result = &link->exchange.result;
 	bool is_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
@@ -99,13 +99,13 @@ static void take_result(struct exit_link *link)
 	link->is_lost = link->has_exit;
 }
 
-static void take_failure(struct exit_link *link, struct reason reason)
+static void record_failure(struct exit_link *link, struct reason reason)
 {
 	struct exchange_result *result = &link->exchange.result;
 
 	*result = (struct exchange_result){.step = result->step, .failure = reason.failure};
 	memcpy(result->text, reason.text, sizeof reason.text);
-	take_result(link);
+	record_result(link);
 }
 
 /* --- Trying the exits --- */
@@ -120,7 +120,7 @@ static void restart_timeout(struct exit_link *link)
 	else if (link->has_exit)
 		timeout_ms = TRANSFER_TIMEOUT_MS;
 	else if (step == STEP_RCPT || link->tried == link->exits.count)
-		timeout_ms = PATIENT_TIMEOUT_MS;
+		timeout_ms = LONG_STEP_TIMEOUT_MS;
 	stream_set_timeout(link->stream, timeout_ms);
 }
 
@@ -135,7 +135,7 @@ static bool connect_next(struct exit_link *link)
 	exchange_init(&link->exchange, &link->plan);
 	fd = plain_connect(own->length == address->length ? own : &any, address, RELAY_OUTBOUND_PORT);
 	if (fd < 0) {
-		take_failure(link, sockaddr_error(errno));
+		record_failure(link, sockaddr_error(errno));
 		return false;
 	}
 	link->stream = stream_open(&link->ingress->loop, fd, on_stream, link);
@@ -178,7 +178,7 @@ static bool fail(struct exit_link *link, struct reason reason)
 {
 	bool was_writing = link->phase == PHASE_WRITING;
 
-	take_failure(link, reason);
+	record_failure(link, reason);
 	if (was_writing)
 		report(link, NULL);
 	else
@@ -186,7 +186,7 @@ static bool fail(struct exit_link *link, struct reason reason)
 	return false;
 }
 
-static bool act(struct exit_link *link, enum exchange_action action)
+static bool perform_action(struct exit_link *link, enum exchange_action action)
 {
 	switch (action) {
 	case ACTION_READ:
@@ -205,7 +205,7 @@ static bool act(struct exit_link *link, enum exchange_action action)
 		report(link, &link->answer);
 		return false;
 	case ACTION_DONE:
-		take_result(link);
+		record_result(link);
 		proceed(link);
 		return false;
 	}
@@ -235,7 +235,7 @@ static bool step_handshake(struct exit_link *link)
 	if (!tls_pin_of(SSL_get0_peer_certificate(stream_tls(link->stream)), pin) ||
 	        memcmp(pin, current_exit(link)->pin, PIN_SIZE) != 0)
 		return fail(link, failure_reason(FAILURE_WRONG_TLS_KEY));
-	return act(link, exchange_tls_ready(&link->exchange));
+	return perform_action(link, exchange_tls_ready(&link->exchange));
 }
 
 /* Writes what is pending, and then reads the reply, unless that was a piece of the message. */
@@ -253,7 +253,7 @@ static bool step_transfer(struct exit_link *link)
 		return false;
 	if (result == STREAM_FAILED)
 		return fail(link, failure_reason(FAILURE_CLOSED));
-	return act(link, exchange_feed(&link->exchange, bytes_of(link->buffer, (size_t)result)));
+	return perform_action(link, exchange_feed(&link->exchange, bytes_of(link->buffer, (size_t)result)));
 }
 
 static bool step(struct exit_link *link)
@@ -301,7 +301,7 @@ static void on_start(uv_timer_t *timer)
 		link->phase = PHASE_DIALOGUE;
 		restart_timeout(link);
 	} else {
-		act(link, exchange_continue(&link->exchange, &link->plan));
+		perform_action(link, exchange_continue(&link->exchange, &link->plan));
 	}
 	stream_wait_writable(link->stream);
 }
@@ -320,7 +320,8 @@ struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback
 	return link;
 }
 
-void exit_link_ask(struct exit_link *link, enum submission_request request, const struct envelope *envelope)
+void exit_link_request(
+        struct exit_link *link, enum submission_request request, const struct envelope *envelope)
 {
 	INVARIANT(link->phase == PHASE_IDLE && (request == SUBMIT_RECIPIENT || link->has_exit));
 	link->request = request;
@@ -329,17 +330,17 @@ void exit_link_ask(struct exit_link *link, enum submission_request request, cons
 	uv_timer_start(&link->start_timer, on_start, 0, 0);
 }
 
-bool exit_link_write(struct exit_link *link, struct bytes piece)
+bool exit_link_write(struct exit_link *link, struct bytes chunk)
 {
 	int result;
 
-	INVARIANT(link->phase == PHASE_IDLE && piece.length <= EXIT_PIECE_MAX);
+	INVARIANT(link->phase == PHASE_IDLE && chunk.length <= EXIT_CHUNK_MAX);
 	if (link->is_lost)
 		return true;
-	link->pending = bytes_of(link->buffer, data_encode(&link->is_line_start, piece, link->buffer));
+	link->pending = bytes_of(link->buffer, data_encode(&link->is_line_start, chunk, link->buffer));
 	result = stream_write(link->stream, &link->pending);
 	if (result == STREAM_FAILED)
-		take_failure(link, failure_reason(FAILURE_CLOSED));
+		record_failure(link, failure_reason(FAILURE_CLOSED));
 	if (result != STREAM_AGAIN)
 		return true;
 	link->phase = PHASE_WRITING;

@@ -10,7 +10,7 @@
 #include "agent/ingress/ingress.h"
 #include "proto/outbound/exits.h"
 
-enum { EXIT_PIECE_MAX = 4096 }; /* bytes of a message that are written at a time */
+enum { EXIT_CHUNK_MAX = 4096 }; /* bytes of a message that are written at a time */
 
 struct exit_link;
 
@@ -20,7 +20,7 @@ struct exit_answer {
 };
 
 /*
- * Called from the loop, and never from within a call of the owner: with the answer to exit_link_ask(),
+ * Called from the loop, and never from within a call of the owner: with the answer to exit_link_request(),
  * borrowed; or with NULL when exit_link_write() has finished. It must not call the link.
  */
 typedef void exit_link_fn(void *context, const struct exit_answer *answer);
@@ -29,13 +29,14 @@ typedef void exit_link_fn(void *context, const struct exit_answer *answer);
 struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback, void *context);
 
 /* Passes on SUBMIT_RECIPIENT, SUBMIT_DATA or SUBMIT_END. The previous call must have finished. */
-void exit_link_ask(struct exit_link *link, enum submission_request request, const struct envelope *envelope);
+void exit_link_request(
+        struct exit_link *link, enum submission_request request, const struct envelope *envelope);
 
 /*
- * Passes on a decoded piece of the message, of up to EXIT_PIECE_MAX bytes. Returns true if that has finished,
+ * Passes on a decoded piece of the message, of up to EXIT_CHUNK_MAX bytes. Returns true if that has finished,
  * and otherwise calls back. A failure shows only in the answer to SUBMIT_END.
  */
-bool exit_link_write(struct exit_link *link, struct bytes piece);
+bool exit_link_write(struct exit_link *link, struct bytes chunk);
 
 /* Frees the link, at any time. The exit drops a message that has not ended. NULL is allowed. */
 void exit_link_close(struct exit_link *link);

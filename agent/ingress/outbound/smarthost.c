@@ -206,7 +206,7 @@ void smarthost_update(struct ingress *ingress)
 	bool has_password = password.text[0] != '\0';
 
 	if (strcmp(password.text, smarthost->password.text) != 0)
-		smarthost_clients_dismiss(ingress);
+		smarthost_clients_close_all(ingress);
 	smarthost->password = password;
 	if (has_password && !update_tls(ingress))
 		failure = failure_reason(FAILURE_NO_OWN_TLS_KEY);

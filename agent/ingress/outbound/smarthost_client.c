@@ -14,12 +14,12 @@
 
 enum {
 	/* Clients that have not logged in. At the pace of smarthost.c each stays for a third of a second. */
-	STRANGERS_PER_SOURCE_MAX = 256,
-	STRANGERS_MAX = 512,
+	UNAUTHENTICATED_PER_SOURCE_MAX = 256,
+	UNAUTHENTICATED_MAX = 512,
 	LOGGED_IN_MAX = 128,         /* Postfix opens 20 connections to a smarthost */
 	LOGIN_TIMEOUT_MS = 20000,    /* from the connect, whatever the client sends */
 	COMMAND_TIMEOUT_MS = 300000, /* RFC 5321 4.5.3.2.7 */
-	INPUT_SIZE = EXIT_PIECE_MAX - 1,
+	INPUT_SIZE = EXIT_CHUNK_MAX - 1,
 	STEPS_PER_TURN = 16, /* before other connections get their turn */
 };
 
@@ -111,13 +111,13 @@ static int await_link(struct smarthost_client *client)
 	return STREAM_AGAIN;
 }
 
-static int ask_exit(struct smarthost_client *client)
+static int forward_to_exit(struct smarthost_client *client)
 {
 	if (client->link == NULL) {
 		client->link = exit_link_open(client->ingress, on_link, client);
 		quarantine_new_id(time(NULL), client->id);
 	}
-	exit_link_ask(client->link, client->session.request, &client->session.smtp.envelope);
+	exit_link_request(client->link, client->session.request, &client->session.smtp.envelope);
 	return await_link(client);
 }
 
@@ -142,7 +142,7 @@ static unsigned count_logged_in(const struct ingress *ingress)
 	return count;
 }
 
-static void note_login(struct smarthost_client *client)
+static void record_login(struct smarthost_client *client)
 {
 	struct ingress *ingress = client->ingress;
 	struct smarthost_status *status = &ingress->status.smarthost;
@@ -206,7 +206,7 @@ static int step_input(struct smarthost_client *client)
 	}
 	length = submission_feed(&client->session, rules, &client->input, data);
 	if (client->session.attempt != LOGIN_NONE)
-		note_login(client);
+		record_login(client);
 	if (client->session.is_logged_in)
 		stream_set_timeout(client->stream, COMMAND_TIMEOUT_MS);
 	client->size += length;
@@ -233,7 +233,7 @@ static int step(struct smarthost_client *client)
 		return STREAM_FAILED;
 	if (session->request == SUBMIT_START_TLS)
 		return step_handshake(client);
-	return session->request == SUBMIT_NOTHING ? step_input(client) : ask_exit(client);
+	return session->request == SUBMIT_NOTHING ? step_input(client) : forward_to_exit(client);
 }
 
 static void on_stream(void *owner, bool has_timed_out)
@@ -265,9 +265,9 @@ static void make_room(struct ingress *ingress, const struct address *source)
 			of_source++;
 		}
 	}
-	if (of_source >= STRANGERS_PER_SOURCE_MAX)
+	if (of_source >= UNAUTHENTICATED_PER_SOURCE_MAX)
 		close_client(oldest_of_source);
-	else if (all >= STRANGERS_MAX)
+	else if (all >= UNAUTHENTICATED_MAX)
 		close_client(oldest);
 }
 
@@ -286,7 +286,7 @@ void smarthost_client_accept(struct ingress *ingress, int fd, const struct addre
 	stream_wait_writable(client->stream);
 }
 
-void smarthost_clients_dismiss(struct ingress *ingress)
+void smarthost_clients_close_all(struct ingress *ingress)
 {
 	for (struct smarthost_client *at = ingress->smarthost.clients, *next; at != NULL; at = next) {
 		next = at->next;

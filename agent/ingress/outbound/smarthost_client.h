@@ -14,4 +14,4 @@
 void smarthost_client_accept(struct ingress *ingress, int fd, const struct address *source);
 
 /* Closes all connections, since the password has changed. The server keeps what no exit has confirmed. */
-void smarthost_clients_dismiss(struct ingress *ingress);
+void smarthost_clients_close_all(struct ingress *ingress);

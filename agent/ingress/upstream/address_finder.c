@@ -24,10 +24,10 @@ static void try_next(struct address_finder *finder)
 {
 	struct ingress *ingress = finder->ingress;
 	struct upstream_addr *upstream_addr = &ingress->upstream_addrs[finder->family];
-	struct address stranger = upstream_probe_source(finder->family, randombytes_random());
+	struct address external = upstream_probe_source(finder->family, randombytes_random());
 	bool is_current = settings_home_equal(&finder->server, &ingress->settings->home_server);
 
-	if (is_current && upstream_addr_search_next(&finder->search, &stranger, &finder->route)) {
+	if (is_current && upstream_addr_search_next(&finder->search, &external, &finder->route)) {
 		struct upstream_request request = {.plan.is_greeting_only = true,
 		        .client = finder->route.source,
 		        .server = finder->route.server};

@@ -8,9 +8,9 @@
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/util/alloc.h"
 
-struct domain_survey {
+struct domain_scan {
 	struct ingress *ingress;
-	domain_survey_done_fn *done;
+	domain_scan_done_fn *done;
 	struct upstream *upstream;      /* one connection for each client */
 	struct address client;          /* first the foreign one; then length 0, for this machine */
 	struct domain_name probed;      /* already accepted from this machine; "": none */
@@ -19,7 +19,7 @@ struct domain_survey {
 	unsigned index; /* of the domain that is being asked for */
 };
 
-const char *domain_survey_probe_domain(const struct ingress *ingress)
+const char *domain_scan_probe_domain(const struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
 
@@ -33,75 +33,75 @@ const char *domain_survey_probe_domain(const struct ingress *ingress)
 	return settings->domains[0].text;
 }
 
-static void finish(struct domain_survey *survey)
+static void finish(struct domain_scan *scan)
 {
-	struct ingress_status *status = &survey->ingress->status;
+	struct ingress_status *status = &scan->ingress->status;
 
 	free(status->domains);
-	status->domains = survey->domains;
-	status->domain_count = survey->count;
-	upstream_close(survey->upstream);
-	survey->done(survey->ingress);
-	free(survey);
+	status->domains = scan->domains;
+	status->domain_count = scan->count;
+	upstream_close(scan->upstream);
+	scan->done(scan->ingress);
+	free(scan);
 }
 
 static void on_result(void *context, const struct exchange_result *result);
 
-static bool is_settled(const struct domain_survey *survey, const struct checked_domain *entry)
+static bool is_settled(const struct domain_scan *scan, const struct checked_domain *entry)
 {
 	return entry->is_rejected ||
-	       (survey->client.length == 0 && strcmp(entry->domain.text, survey->probed.text) == 0);
+	       (scan->client.length == 0 && strcmp(entry->domain.text, scan->probed.text) == 0);
 }
 
-static void ask_next(struct domain_survey *survey)
+static void probe_next(struct domain_scan *scan)
 {
 	struct upstream_request request;
 
-	if (survey->index == survey->count && survey->client.length > 0) {
-		upstream_close(survey->upstream);
-		survey->upstream = upstream_open(survey->ingress);
-		survey->client.length = 0;
-		survey->index = 0;
+	if (scan->index == scan->count && scan->client.length > 0) {
+		upstream_close(scan->upstream);
+		scan->upstream = upstream_open(scan->ingress);
+		scan->client.length = 0;
+		scan->index = 0;
 	}
-	while (survey->index < survey->count && is_settled(survey, &survey->domains[survey->index]))
-		survey->index++;
-	if (survey->index == survey->count) {
-		finish(survey);
+	while (scan->index < scan->count && is_settled(scan, &scan->domains[scan->index]))
+		scan->index++;
+	if (scan->index == scan->count) {
+		finish(scan);
 		return;
 	}
-	request = upstream_probe_of(survey->domains[survey->index].domain.text);
-	request.client = survey->client;
-	upstream_ask(survey->upstream, &request, on_result, survey);
+	request = upstream_probe_of(scan->domains[scan->index].domain.text);
+	request.client = scan->client;
+	upstream_send(scan->upstream, &request, on_result, scan);
 }
 
 static void on_result(void *context, const struct exchange_result *result)
 {
-	struct domain_survey *survey = context;
-	struct checked_domain *entry = &survey->domains[survey->index++];
+	struct domain_scan *scan = context;
+	struct checked_domain *entry = &scan->domains[scan->index++];
 
-	entry->is_rejected = verdict_lacks_domain(result, survey->client.length > 0);
+	entry->is_rejected = verdict_lacks_domain(result, scan->client.length > 0);
 	if (entry->is_rejected)
 		entry->reason = exchange_reason(result);
 	if (result->code == 0 || result->step != STEP_RCPT)
-		survey->index = survey->count; /* this client gets no answers */
-	ask_next(survey);
+		scan->index = scan->count; /* this client gets no answers */
+	probe_next(scan);
 }
 
-void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done)
+void domain_scan_start(struct ingress *ingress, domain_scan_done_fn *done)
 {
-	struct domain_survey *survey = allocate(1, sizeof *survey);
+	struct domain_scan *scan = allocate(1, sizeof *scan);
 
-	*survey = (struct domain_survey){
+	*scan = (struct domain_scan){
 	        .ingress = ingress,
 	        .done = done,
 	        .upstream = upstream_open(ingress),
 	        .client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random()),
-	        .domains = allocate(ingress->settings->domain_count, sizeof *survey->domains),
+	        .domains = allocate(ingress->settings->domain_count, sizeof *scan->domains),
 	        .count = ingress->settings->domain_count,
 	};
-	for (unsigned i = 0; i < survey->count; i++)
-		survey->domains[i].domain = ingress->settings->domains[i];
+	for (unsigned i = 0; i < scan->count; i++)
+		scan->domains[i].domain = ingress->settings->domains[i];
 	if (ingress->status.server == SERVER_STATE_OK)
-		survey->probed = domain_name_of(text_bytes(domain_survey_probe_domain(ingress)));
-	ask_next(survey);
+		scan->probed = domain_name_of(text_bytes(domain_scan_probe_domain(ingress)));
+	probe_next(scan);
 }

@@ -9,16 +9,16 @@
 
 #include "agent/ingress/ingress.h"
 
-typedef void domain_survey_done_fn(struct ingress *ingress);
+typedef void domain_scan_done_fn(struct ingress *ingress);
 
 /*
  * Returns the domain whose postmaster stands for the whole server: the first that passed the latest survey,
  * or else the first. A domain must be claimed.
  */
-const char *domain_survey_probe_domain(const struct ingress *ingress);
+const char *domain_scan_probe_domain(const struct ingress *ingress);
 
 /*
  * Sets `ingress->status.domains`, and then calls `done`, from the loop. A domain must be claimed, and the
  * server must just have been probed.
  */
-void domain_survey_start(struct ingress *ingress, domain_survey_done_fn *done);
+void domain_scan_start(struct ingress *ingress, domain_scan_done_fn *done);

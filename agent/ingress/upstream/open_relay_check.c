@@ -32,7 +32,7 @@ struct open_relay_check {
 
 static void on_result(void *context, const struct exchange_result *result);
 
-static void ask(struct open_relay_check *test, bool is_without_dns)
+static void probe_address(struct open_relay_check *test, bool is_without_dns)
 {
 	struct upstream_request request = {
 	        .plan.wants_tls = true,
@@ -54,7 +54,7 @@ static bool has_refused(const struct open_relay_check *test)
 	       proxy_refusals_count(test->plan.refusals, 0, &test->proxy) >= test->plan.refusals_max;
 }
 
-static void ask_next(struct open_relay_check *test)
+static void probe_next(struct open_relay_check *test)
 {
 	while (test->next < test->networks.count) {
 		struct endpoint server = {test->networks.prefixes[test->next++].address,
@@ -70,7 +70,7 @@ static void ask_next(struct open_relay_check *test)
 		if (has_refused(test)) {
 			test->result.refused_count++;
 		} else if (test->hung_listener == 0 || test->proxy.listener != test->hung_listener) {
-			ask(test, false);
+			probe_address(test, false);
 			return;
 		}
 	}
@@ -87,7 +87,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	enum relay_answer answer = open_relay_answer(result);
 
 	if (answer == RELAY_ANSWER_UNKNOWN_DOMAIN && !test->is_without_dns) {
-		ask(test, true);
+		probe_address(test, true);
 		return;
 	}
 	if (answer >= test->best) {
@@ -106,7 +106,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		if (result->is_silent)
 			test->hung_listener = test->proxy.listener;
 	}
-	ask_next(test);
+	probe_next(test);
 }
 
 void open_relay_check_start(struct ingress *ingress, const struct open_relay_check_plan *plan,
@@ -123,5 +123,5 @@ void open_relay_check_start(struct ingress *ingress, const struct open_relay_che
 	        .networks = local_networks_read(),
 	        .first_new_refusal = plan->refusals->count,
 	};
-	ask_next(test);
+	probe_next(test);
 }

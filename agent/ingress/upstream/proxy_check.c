@@ -35,7 +35,7 @@ static bool runs_rootless_proxy(uid_t user)
 	return is_running;
 }
 
-enum passage proxy_check_passage(const struct proxy_check *check, uint32_t plain_listener)
+enum passage proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener)
 {
 	uid_t user;
 
@@ -43,7 +43,7 @@ enum passage proxy_check_passage(const struct proxy_check *check, uint32_t plain
 		return PASSAGE_FORWARDED;
 	if (check->is_container)
 		return PASSAGE_PROXY;
-	if (plain_listener != 0 && plain_listener == socket_table_listener(&check->server))
+	if (direct_listener != 0 && direct_listener == socket_table_listener(&check->server))
 		return PASSAGE_HOST;
 	if (socket_table_has_greeted_client(user, check->greeting_bytes, check->server.port))
 		return PASSAGE_PROXY;

@@ -22,7 +22,7 @@ static const char *result_word(bool has_run, bool has_passed)
 	return has_passed ? "passed" : "failed";
 }
 
-static json_t *test_way(struct ingress *ingress, enum upstream_addr_family family)
+static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_addr_family family)
 {
 	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[family];
 	const struct address *address;
@@ -52,12 +52,12 @@ static void on_recipient(void *context, const struct exchange_result *result)
 	        reason_as_text(exchange_reason(result)).text);
 }
 
-static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool is_stranger)
+static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool is_external)
 {
 	struct upstream_request request = upstream_probe_of(domain);
 	json_t *result = NULL;
 
-	if (is_stranger) {
+	if (is_external) {
 		request.client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random());
 		request.server = upstream_addr_for_message(
 		        &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4], UPSTREAM_ADDR_IPV4, true);
@@ -113,14 +113,14 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 		settings->home_server = (struct home_server){.port = port};
 		settings->relay = false; /* the caller knows who has port 25 now */
 	}
-	json_object_set_new(report, "ipv4", test_way(ingress, UPSTREAM_ADDR_IPV4));
-	json_object_set_new(report, "ipv6", test_way(ingress, UPSTREAM_ADDR_IPV6));
+	json_object_set_new(report, "ipv4", test_upstream_addr(ingress, UPSTREAM_ADDR_IPV4));
+	json_object_set_new(report, "ipv6", test_upstream_addr(ingress, UPSTREAM_ADDR_IPV6));
 	for (unsigned i = 0; i < domain_count; i++) {
-		json_t *stranger = test_postmaster(ingress, domains[i], true);
+		json_t *external = test_postmaster(ingress, domains[i], true);
 		json_t *trusted = test_postmaster(ingress, domains[i], false);
 
 		json_array_append_new(results, json_pack("{s:s, s:o, s:o}", "domain", domains[i], "stranger",
-		                                       stranger, "postmaster", trusted));
+		                                       external, "postmaster", trusted));
 	}
 	json_object_set_new(report, "domains", results);
 	json_object_set_new(report, "open_relay", test_relaying(ingress));

@@ -14,7 +14,7 @@
 #include "store/ingress_status.h"
 
 /* A survey may leave a refusal in the server's log, so it is rare. After a fault it is repeated sooner. */
-enum { SURVEY_RETRY_MS = 5000, SURVEY_INTERVAL_MS = 10 * 60000 };
+enum { SCAN_RETRY_MS = 5000, SCAN_INTERVAL_MS = 10 * 60000 };
 
 static enum server_state state_of(const struct exchange_result *result)
 {
@@ -37,7 +37,7 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 		status->size_limit = result->size_limit;
 	if (state == status->server)
 		return;
-	ingress->wants_survey |= state == SERVER_STATE_NO_POSTMASTER;
+	ingress->wants_domain_scan |= state == SERVER_STATE_NO_POSTMASTER;
 	status->server = state;
 	ingress->is_status_dirty = true;
 	ingress_log(ingress, &(struct event){
@@ -73,7 +73,7 @@ bool server_monitor_check_transparency(struct ingress *ingress)
 	return !visibility_stops_mail(visibility);
 }
 
-static bool has_fault(const struct ingress *ingress)
+static bool has_problem(const struct ingress *ingress)
 {
 	const struct ingress_status *status = &ingress->status;
 
@@ -104,42 +104,41 @@ static void on_reprobe(void *context, const struct exchange_result *result)
 	finish_round(context);
 }
 
-static void on_surveyed(struct ingress *ingress)
+static void on_scan_done(struct ingress *ingress)
 {
-	bool is_lacking = ingress_status_rejects(&ingress->status, NULL);
+	bool is_domain_rejected = ingress_status_rejects(&ingress->status, NULL);
 
-	ingress->survey_backoff_ms =
-	        is_lacking ? backoff_next(ingress->survey_backoff_ms, SURVEY_RETRY_MS, SURVEY_INTERVAL_MS)
-	                   : 0;
-	ingress->surveyed_ms = ingress->schedule.probed_ms;
+	ingress->scan_backoff_ms =
+	        is_domain_rejected ? backoff_next(ingress->scan_backoff_ms, SCAN_RETRY_MS, SCAN_INTERVAL_MS)
+	                           : 0;
+	ingress->scanned_ms = ingress->schedule.probed_ms;
 	/* The survey may have found a domain that works, in place of the one that was probed. */
 	if (ingress->status.server == SERVER_STATE_NO_POSTMASTER && ingress->settings->domain_count > 0)
-		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_reprobe, ingress);
+		server_monitor_probe(ingress, domain_scan_probe_domain(ingress), on_reprobe, ingress);
 	else
 		finish_round(ingress);
 }
 
-static bool is_survey_due(const struct ingress *ingress)
+static bool is_scan_due(const struct ingress *ingress)
 {
-	int64_t interval_ms =
-	        ingress->survey_backoff_ms != 0 ? ingress->survey_backoff_ms : SURVEY_INTERVAL_MS;
+	int64_t interval_ms = ingress->scan_backoff_ms != 0 ? ingress->scan_backoff_ms : SCAN_INTERVAL_MS;
 
-	return ingress->wants_survey || ingress->schedule.probed_ms >= ingress->surveyed_ms + interval_ms;
+	return ingress->wants_domain_scan || ingress->schedule.probed_ms >= ingress->scanned_ms + interval_ms;
 }
 
-static void survey_if_due(struct ingress *ingress)
+static void scan_if_due(struct ingress *ingress)
 {
 	enum server_state state = ingress->status.server;
 	unsigned count = ingress->settings->domain_count;
 	bool is_useful =
 	        (state == SERVER_STATE_OK && count > 0) || (state == SERVER_STATE_NO_POSTMASTER && count > 1);
 
-	if (!is_useful || !server_monitor_check_transparency(ingress) || !is_survey_due(ingress)) {
+	if (!is_useful || !server_monitor_check_transparency(ingress) || !is_scan_due(ingress)) {
 		finish_round(ingress);
 		return;
 	}
-	ingress->wants_survey = false;
-	domain_survey_start(ingress, on_surveyed);
+	ingress->wants_domain_scan = false;
+	domain_scan_start(ingress, on_scan_done);
 }
 
 static void on_relay_result(void *context, const struct open_relay_check_result *result)
@@ -150,11 +149,11 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 		ingress->status.open_relay = result->relaying[0];
 	else if (result->unanswered_count == 0)
 		ingress->status.open_relay = (struct address){.length = 0};
-	survey_if_due(ingress);
+	scan_if_due(ingress);
 }
 
 /* Only a port proxy is tested for an open relay, so that other servers have no refusals in their logs. */
-static void on_ipv6_way(struct ingress *ingress)
+static void on_ipv6_search_done(struct ingress *ingress)
 {
 	struct open_relay_check_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
 
@@ -172,9 +171,9 @@ static void search_ipv6(struct ingress *ingress)
 	if (settings->home_server.uses_proxy || !upstream_is_local(settings)) {
 		ingress->status.accepts_ipv6 = true;
 		ingress->status.open_relay = (struct address){.length = 0};
-		survey_if_due(ingress);
+		scan_if_due(ingress);
 	} else {
-		address_finder_start(ingress, UPSTREAM_ADDR_IPV6, on_ipv6_way);
+		address_finder_start(ingress, UPSTREAM_ADDR_IPV6, on_ipv6_search_done);
 	}
 }
 
@@ -184,19 +183,20 @@ static void on_probe(void *context, const struct exchange_result *result)
 {
 	struct ingress *ingress = context;
 	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4];
-	bool was_in_doubt = ingress->doubts_way;
+	bool was_suspected = ingress->is_block_suspected;
 
-	ingress->doubts_way = result->passage != PASSAGE_NONE && upstream_addr_is_unanswered(upstream_addr);
-	if (ingress->doubts_way && !was_in_doubt) {
+	ingress->is_block_suspected =
+	        result->passage != PASSAGE_NONE && upstream_addr_is_unanswered(upstream_addr);
+	if (ingress->is_block_suspected && !was_suspected) {
 		/* The server may have started between the search and this probe. */
 		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
 		return;
 	}
-	ingress->is_blocked = ingress->doubts_way;
+	ingress->is_blocked = ingress->is_block_suspected;
 	ingress->status.blocked_reason = ingress->is_blocked ? upstream_addr->reason : NO_REASON;
 	server_monitor_check_transparency(ingress);
 	server_monitor_record(ingress, result);
-	if (result->code == 0 || result->step < STEP_MAIL || ingress->is_round_brief)
+	if (result->code == 0 || result->step < STEP_MAIL || ingress->is_quick_round)
 		finish_round(ingress);
 	else
 		search_ipv6(ingress);
@@ -205,7 +205,7 @@ static void on_probe(void *context, const struct exchange_result *result)
 static void probe_postmaster(struct ingress *ingress)
 {
 	if (ingress->settings->domain_count > 0)
-		server_monitor_probe(ingress, domain_survey_probe_domain(ingress), on_probe, ingress);
+		server_monitor_probe(ingress, domain_scan_probe_domain(ingress), on_probe, ingress);
 	else
 		finish_round(ingress);
 }
@@ -220,7 +220,7 @@ static void start_round(struct ingress *ingress)
 	ingress->round_started_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 	ingress->is_monitor_busy = true;
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
-	if (upstream_is_local(ingress->settings) && !ingress->is_round_brief)
+	if (upstream_is_local(ingress->settings) && !ingress->is_quick_round)
 		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
 	else
 		probe_postmaster(ingress);
@@ -244,12 +244,12 @@ bool server_monitor_tick(struct ingress *ingress)
 	struct probe_schedule *schedule = &ingress->schedule;
 	int64_t now_ms = ingress_now_ms(ingress);
 
-	if (!probe_schedule_tick(schedule, now_ms, server_socket(ingress), has_fault(ingress)) ||
+	if (!probe_schedule_tick(schedule, now_ms, server_socket(ingress), has_problem(ingress)) ||
 	        ingress->is_monitor_busy)
 		return false;
-	ingress->wants_survey |= schedule->is_wanted;
+	ingress->wants_domain_scan |= schedule->is_wanted;
 	probe_schedule_begin(schedule, now_ms);
-	ingress->is_round_brief = is_steady_since(schedule->changed_ms, now_ms) && !is_survey_due(ingress);
+	ingress->is_quick_round = is_steady_since(schedule->changed_ms, now_ms) && !is_scan_due(ingress);
 	start_round(ingress);
 	return true;
 }

@@ -29,7 +29,7 @@ enum {
 	        90000, /* between exchanges; a server would log a longer silence against the client */
 	/* Time for the server to close first; otherwise TIME_WAIT would tie up our few source ports. */
 	QUIT_TIMEOUT_MS = 2000,
-	PIECE_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
+	CHUNK_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
 	STEPS_PER_TURN = 64,       /* before other connections get their turn */
 	PROXY_SOURCE_PORT = 25025, /* the original port isn't known */
 };
@@ -75,7 +75,7 @@ struct upstream {
 	off_t message_offset;
 	bool is_line_start;
 	struct bytes pending; /* to be written before anything else happens */
-	uint8_t buffer[2 * PIECE_SIZE];
+	uint8_t buffer[2 * CHUNK_SIZE];
 };
 
 bool upstream_is_local(const struct settings *settings)
@@ -115,8 +115,8 @@ static bool connects_transparently(const struct upstream *upstream)
 
 /* --- Finishing --- */
 
-static bool changes_identity(struct upstream *upstream);
-static void connect_anew(struct upstream *upstream);
+static bool try_next_identity(struct upstream *upstream);
+static void reconnect(struct upstream *upstream);
 
 static void on_timer_closed(uv_handle_t *handle)
 {
@@ -150,8 +150,8 @@ static enum progress end(struct upstream *upstream, struct reason reason)
 
 	result->failure = reason.failure;
 	memcpy(result->text, reason.text, sizeof reason.text);
-	if (upstream->done != NULL && changes_identity(upstream)) {
-		connect_anew(upstream);
+	if (upstream->done != NULL && try_next_identity(upstream)) {
+		reconnect(upstream);
 		return PROGRESS_ENDED;
 	}
 	disconnect(upstream);
@@ -178,7 +178,7 @@ static void start_exchange_timeout(struct upstream *upstream)
 /* --- Checking the way --- */
 
 /* Tells the way what a real client has met, unless the setting `home` has changed meanwhile. */
-static void learn_way(struct upstream *upstream)
+static void update_upstream_addr(struct upstream *upstream)
 {
 	struct ingress *ingress = upstream->ingress;
 	struct upstream_route route = {upstream->client, upstream->ends.server.address};
@@ -196,8 +196,8 @@ static bool check_passage(struct upstream *upstream, bool is_open)
 {
 	const struct proxy_check *ends = &upstream->ends;
 	struct exchange_result *result = &upstream->exchange.result;
-	uint32_t *plain_listener =
-	        &upstream->ingress->plain_listeners[upstream_addr_family_of(&ends->server.address)];
+	uint32_t *direct_listener =
+	        &upstream->ingress->direct_listeners[upstream_addr_family_of(&ends->server.address)];
 	bool is_test = upstream->request.server.length > 0;
 	uid_t user;
 
@@ -207,16 +207,16 @@ static bool check_passage(struct upstream *upstream, bool is_open)
 		                          : PASSAGE_FORWARDED;
 		return true;
 	}
-	result->passage = proxy_check_passage(ends, is_test ? 0 : *plain_listener);
+	result->passage = proxy_check_passage(ends, is_test ? 0 : *direct_listener);
 	if (result->passage == PASSAGE_PROXY)
-		*plain_listener = 0;
+		*direct_listener = 0;
 	else if (result->passage == PASSAGE_HOST && is_open)
-		*plain_listener = socket_table_listener(&ends->server);
-	learn_way(upstream);
+		*direct_listener = socket_table_listener(&ends->server);
+	update_upstream_addr(upstream);
 	return result->passage != PASSAGE_PROXY || is_test || upstream->server.is_hidden;
 }
 
-static enum progress leave_proxy(struct upstream *upstream)
+static enum progress abandon_proxied(struct upstream *upstream)
 {
 	upstream->exchange.result =
 	        (struct exchange_result){.failure = FAILURE_PORT_PROXY, .passage = PASSAGE_PROXY};
@@ -249,7 +249,7 @@ static void choose_helo(struct upstream *upstream)
  * Returns true if this machine's probe is to be repeated with another identity. If all fail, the result is
  * the first refusal.
  */
-static bool changes_identity(struct upstream *upstream)
+static bool try_next_identity(struct upstream *upstream)
 {
 	struct ingress *ingress = upstream->ingress;
 	struct exchange_result *result = &upstream->exchange.result;
@@ -305,7 +305,7 @@ static bool is_verified(const struct upstream *upstream)
 	return upstream->server.pin_count == 0 && SSL_get_verify_result(tls) == X509_V_OK;
 }
 
-static enum progress act(struct upstream *upstream, enum exchange_action action)
+static enum progress perform_action(struct upstream *upstream, enum exchange_action action)
 {
 	switch (action) {
 	case ACTION_READ:
@@ -321,10 +321,10 @@ static enum progress act(struct upstream *upstream, enum exchange_action action)
 		stream_set_cork(upstream->stream, true); /* full segments wake the server less often */
 		break;
 	case ACTION_DONE:
-		if (changes_identity(upstream)) {
+		if (try_next_identity(upstream)) {
 			upstream->pending = text_bytes("QUIT\r\n");
 			(void)stream_write(upstream->stream, &upstream->pending);
-			connect_anew(upstream);
+			reconnect(upstream);
 			return PROGRESS_ENDED;
 		}
 		if (upstream->is_closed || !exchange_can_continue(&upstream->exchange)) {
@@ -347,7 +347,7 @@ static enum progress step_handshake(struct upstream *upstream)
 		return PROGRESS_BLOCKED;
 	if (result == STREAM_FAILED && !upstream->request.plan.needs_tls) {
 		upstream->request.plan.wants_tls = false; /* as a sender would */
-		connect_anew(upstream);
+		reconnect(upstream);
 		return PROGRESS_ENDED;
 	}
 	if (result == STREAM_FAILED)
@@ -357,20 +357,20 @@ static enum progress step_handshake(struct upstream *upstream)
 		                             ? failure_reason(FAILURE_WRONG_TLS_KEY)
 		                             : failure_reason(FAILURE_BAD_CERTIFICATE));
 	upstream->phase = PHASE_DIALOGUE;
-	return act(upstream, exchange_tls_ready(&upstream->exchange));
+	return perform_action(upstream, exchange_tls_ready(&upstream->exchange));
 }
 
 static enum progress step_message(struct upstream *upstream)
 {
-	uint8_t piece[PIECE_SIZE];
-	ssize_t length = pread(upstream->request.message_fd, piece, sizeof piece, upstream->message_offset);
+	uint8_t chunk[CHUNK_SIZE];
+	ssize_t length = pread(upstream->request.message_fd, chunk, sizeof chunk, upstream->message_offset);
 
 	if (length < 0)
 		return end(upstream, text_reason(strerror(errno)));
 	upstream->message_offset += length;
 	if (length > 0) {
 		size_t encoded = data_encode(
-		        &upstream->is_line_start, bytes_of(piece, (size_t)length), upstream->buffer);
+		        &upstream->is_line_start, bytes_of(chunk, (size_t)length), upstream->buffer);
 
 		upstream->pending = bytes_of(upstream->buffer, encoded);
 	} else {
@@ -399,9 +399,9 @@ static enum progress step_read(struct upstream *upstream)
 
 		upstream->ends.greeting_bytes += (size_t)length;
 		if (has_greeting && !check_passage(upstream, result->code < 400))
-			return leave_proxy(upstream);
+			return abandon_proxied(upstream);
 	}
-	return act(upstream, action);
+	return perform_action(upstream, action);
 }
 
 static enum progress step(struct upstream *upstream)
@@ -517,12 +517,12 @@ static void abandon_rewritten(struct upstream *upstream)
 		return;
 	}
 	upstream->exchange.result.failure = FAILURE_SOURCE_REWRITTEN;
-	learn_way(upstream);
+	update_upstream_addr(upstream);
 	end(upstream, failure_reason(FAILURE_SOURCE_REWRITTEN));
 }
 
 /* Reads the addresses of the connected socket. Returns false if it has been reset. */
-static bool read_ends(struct upstream *upstream)
+static bool read_endpoints(struct upstream *upstream)
 {
 	struct proxy_check *ends = &upstream->ends;
 	struct sockaddr_storage own, peer;
@@ -540,7 +540,7 @@ static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 {
 	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
 
-	if (error == 0 && !read_ends(upstream))
+	if (error == 0 && !read_endpoints(upstream))
 		error = ECONNRESET;
 	if (error != 0) {
 		connect_next(upstream, error);
@@ -635,7 +635,7 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
 		connect_next(upstream, ENETUNREACH);
 }
 
-static void connect_anew(struct upstream *upstream)
+static void reconnect(struct upstream *upstream)
 {
 	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	uv_loop_t *loop = &upstream->ingress->loop;
@@ -687,9 +687,9 @@ static void on_start(uv_timer_t *timer)
 		upstream->phase = PHASE_DIALOGUE;
 		start_exchange_timeout(upstream);
 		stream_wait_writable(upstream->stream);
-		act(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
+		perform_action(upstream, exchange_continue(&upstream->exchange, &upstream->request.plan));
 	} else {
-		connect_anew(upstream);
+		reconnect(upstream);
 	}
 }
 
@@ -706,7 +706,7 @@ struct upstream *upstream_open(struct ingress *ingress)
 	return upstream;
 }
 
-void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
+void upstream_send(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
         void *context)
 {
 	INVARIANT(upstream->done == NULL && !upstream->is_closed);
@@ -750,6 +750,6 @@ void upstream_start(struct ingress *ingress, const struct upstream_request *requ
 {
 	struct upstream *upstream = upstream_open(ingress);
 
-	upstream_ask(upstream, request, done, context);
+	upstream_send(upstream, request, done, context);
 	upstream_close(upstream);
 }

@@ -36,7 +36,7 @@ void upstream_start(struct ingress *ingress, const struct upstream_request *requ
 struct upstream *upstream_open(struct ingress *ingress);
 
 /* Runs the next exchange, as upstream_start() does. The previous one must have its result. */
-void upstream_ask(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
+void upstream_send(struct upstream *upstream, const struct upstream_request *request, upstream_done_fn *done,
         void *context);
 
 /* Returns true until the last exchange has its result. */

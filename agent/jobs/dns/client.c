@@ -390,7 +390,7 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 }
 
 /* Returns the response with any rcode, or NULL. */
-static ldns_pkt *ask_once(
+static ldns_pkt *query_once(
         struct dns_client *client, const struct address *resolver, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *query = create_query(client, name, type, true);
@@ -402,7 +402,7 @@ static ldns_pkt *ask_once(
 
 static bool resolver_works(struct dns_client *client, const struct address *resolver)
 {
-	ldns_pkt *response = ask_once(client, resolver, ".", LDNS_RR_TYPE_SOA);
+	ldns_pkt *response = query_once(client, resolver, ".", LDNS_RR_TYPE_SOA);
 	bool works;
 
 	if (response == NULL)
@@ -414,7 +414,7 @@ static bool resolver_works(struct dns_client *client, const struct address *reso
 	if (works)
 		return true;
 	/* Some forwarders refuse only the root, or unusual types. */
-	response = drop_if_error(client, ask_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
+	response = drop_if_error(client, query_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
 	works = response != NULL;
 	ldns_pkt_free(response);
 	return works;
@@ -449,7 +449,7 @@ bool dns_client_start(
 	return false;
 }
 
-ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
+ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
 
@@ -494,7 +494,7 @@ bool dns_address_is_own(const struct settings *settings, const struct address *a
 	       address_compare(address, &settings->public6) == 0;
 }
 
-static bool may_ask(struct dns_client *client, const struct address *server)
+static bool may_query(struct dns_client *client, const struct address *server)
 {
 	if (settings_is_public(client->settings, server))
 		return true;
@@ -532,26 +532,26 @@ bool dns_lacks_ipv4(const struct dns_client *client, const struct address *serve
 }
 
 /* Asks the resolver in place of a server that we cannot reach. Sets the AA flag, which callers require. */
-static ldns_pkt *ask_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
+static ldns_pkt *query_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *response = dns_ask_resolver(client, name, type);
+	ldns_pkt *response = dns_query_resolver(client, name, type);
 
 	if (response != NULL)
 		ldns_pkt_set_aa(response, true);
 	return response;
 }
 
-ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
+ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type)
 {
 	struct address addresses[SERVER_TRIES_MAX];
 	unsigned count = list_addresses(client, server, addresses);
 	ldns_pkt *query, *response = NULL;
 
-	if (!may_ask(client, server))
+	if (!may_query(client, server))
 		return NULL;
 	if (dns_lacks_ipv4(client, server))
-		return ask_resolver_instead(client, name, type);
+		return query_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
 	for (unsigned i = 0; i < count && response == NULL; i++)
 		response = query_server(client, &addresses[i], transport, query);
@@ -559,7 +559,7 @@ ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server
 	return drop_if_error(client, response);
 }
 
-ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
+ldns_pkt *dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *query = create_query(client, name, type, false);
 	ldns_pkt *response = query_server(client, &loopback_address, DNS_UDP, query);
@@ -599,7 +599,7 @@ bool dns_transfer(struct dns_client *client, const struct address *server, const
 	ldns_pkt *query = create_query(client, zone, LDNS_RR_TYPE_AXFR, false);
 	struct exchange exchange = {.client = client, .query = query, .transport = DNS_TCP};
 	struct address addresses[SERVER_TRIES_MAX];
-	unsigned count = may_ask(client, server) ? list_addresses(client, server, addresses) : 0;
+	unsigned count = may_query(client, server) ? list_addresses(client, server, addresses) : 0;
 	bool is_open = false, is_complete = false;
 
 	for (unsigned i = 0; i < count && !is_open; i++)

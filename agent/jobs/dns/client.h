@@ -67,7 +67,7 @@ bool dns_client_start(struct dns_client *client, const struct config *config, in
  * Asks this machine's resolvers, and so possibly a cache. Returns a response with NOERROR or NXDOMAIN, which
  * the caller frees with ldns_pkt_free(), or NULL.
  */
-ldns_pkt *dns_ask_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
+ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
 
 /*
  * Switches to the resolvers in /etc/resolv.conf, which Postfix uses, and tests whether they validate DNSSEC.
@@ -82,15 +82,15 @@ bool dns_test_validation(struct dns_client *client, struct address *unvalidating
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
 
 /*
- * Asks one server without recursion; returns like dns_ask_resolver(). Refuses an address that is not public:
- * a hostile NS record must not make us query our loopback, LAN or VPN. If dns_lacks_ipv4(), the resolver's
- * answer stands in for the server's.
+ * Asks one server without recursion; returns like dns_query_resolver(). Refuses an address that is not
+ * public: a hostile NS record must not make us query our loopback, LAN or VPN. If dns_lacks_ipv4(), the
+ * resolver's answer stands in for the server's.
  */
-ldns_pkt *dns_ask_server(struct dns_client *client, const struct address *server,
+ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);
 
-/* Asks the name server of this machine at 127.0.0.1, over UDP; returns like dns_ask_resolver(). */
-ldns_pkt *dns_ask_loopback(struct dns_client *client, const char *name, ldns_rr_type type);
+/* Asks the name server of this machine at 127.0.0.1, over UDP; returns like dns_query_resolver(). */
+ldns_pkt *dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type);
 
 /* Receives one record of a zone transfer, borrowed for the call. */
 typedef void dns_record_fn(void *context, const ldns_rr *record);

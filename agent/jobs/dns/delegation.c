@@ -70,7 +70,7 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 	if (!dns_find_zone(client, strchr(name, '.') + 1, &parent))
 		return POOL_LOOKUP_FAILED;
 	for (unsigned i = 0; i < parent.server_count; i++) {
-		enum dns_cut cut = dns_ask_cut(client, &parent, i, name, &child);
+		enum dns_cut cut = dns_query_cut(client, &parent, i, name, &child);
 
 		if (cut == DNS_CUT_NONE && status == POOL_LOOKUP_FAILED)
 			status = POOL_NOT_DELEGATED; /* for now: another server may have the delegation */
@@ -124,10 +124,10 @@ static unsigned add_own_addresses(
  * Asks `server` for the A or AAAA records of our name in the pool (KEY16.POOL). Returns true if it answers
  * that there are none.
  */
-static bool ask_own_addresses(
+static bool query_own_addresses(
         struct dns_client *client, const char *own_name, ldns_rr_type type, struct name_server_answer *server)
 {
-	ldns_pkt *response = dns_ask_server(client, &server->address, DNS_UDP, own_name, type);
+	ldns_pkt *response = dns_query_server(client, &server->address, DNS_UDP, own_name, type);
 	char target[DNS_NAME_SIZE];
 	const ldns_rr *alias;
 	unsigned found;
@@ -139,20 +139,20 @@ static bool ask_own_addresses(
 	alias = dns_find_record(ldns_pkt_answer(response), own_name, LDNS_RR_TYPE_CNAME);
 	if (found == 0 && alias != NULL && dns_name_text(ldns_rr_rdf(alias, 0), target)) {
 		ldns_pkt_free(response);
-		response = dns_ask_resolver(client, target, type);
+		response = dns_query_resolver(client, target, type);
 		found = add_own_addresses(server, response, type);
 	}
 	ldns_pkt_free(response);
 	return found == 0;
 }
 
-static void ask_pool_server(
+static void query_pool_server(
         struct dns_client *client, const struct delegation_query *query, struct name_server_answer *server)
 {
 	ldns_pkt *response;
 
 	client->wants_dnssec = true;
-	response = dns_ask_server(client, &server->address, DNS_UDP, query->pool, LDNS_RR_TYPE_SOA);
+	response = dns_query_server(client, &server->address, DNS_UDP, query->pool, LDNS_RR_TYPE_SOA);
 	client->wants_dnssec = false;
 	server->is_authoritative = dns_soa_serial(response, query->pool, &server->serial);
 	if (server->is_authoritative)
@@ -164,8 +164,8 @@ static void ask_pool_server(
 		return;
 	if (query->own_name[0] == '\0')
 		return;
-	server->lacks_own_name = ask_own_addresses(client, query->own_name, LDNS_RR_TYPE_A, server);
-	ask_own_addresses(client, query->own_name, LDNS_RR_TYPE_AAAA, server);
+	server->lacks_own_name = query_own_addresses(client, query->own_name, LDNS_RR_TYPE_A, server);
+	query_own_addresses(client, query->own_name, LDNS_RR_TYPE_AAAA, server);
 }
 
 static struct name_server_answer *add_server(struct pool_answer *answer, const char name[DNS_NAME_SIZE])
@@ -181,7 +181,7 @@ static struct name_server_answer *add_server(struct pool_answer *answer, const c
  * Returns true for an IPv4 address. For an IPv6 address, returns true only if we have a route to it and
  * `listed` has no IPv4 address; IPv4 addresses come first in its list.
  */
-static bool is_worth_asking(const struct dns_server *listed, const struct address *address)
+static bool should_query(const struct dns_server *listed, const struct address *address)
 {
 	return address->length == ADDRESS_V4_BYTES ||
 	       (listed->addresses[0].length == ADDRESS_V6_BYTES && local_source_address(address).length > 0);
@@ -201,12 +201,12 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
 	for (unsigned i = 0; i < listed->address_count; i++) {
 		struct name_server_answer *server;
 
-		if (!is_worth_asking(listed, &listed->addresses[i]))
+		if (!should_query(listed, &listed->addresses[i]))
 			continue;
 		server = add_server(answer, listed->name);
 		server->address = listed->addresses[i];
 		server->address6 = address6;
-		ask_pool_server(client, query, server);
+		query_pool_server(client, query, server);
 	}
 	if (answer->server_count == count_before)
 		add_server(answer, listed->name)->reason = failure_reason(FAILURE_NO_IPV4_ADDRESS);
@@ -251,10 +251,10 @@ void job_soa_serial(const struct worker *worker, const struct job_request *reque
 	ldns_pkt *response;
 
 	dns_client_init(&client, worker->config, SERIAL_TIMEOUT_MS);
-	response = dns_ask_loopback(&client, request->zone, LDNS_RR_TYPE_SOA);
+	response = dns_query_loopback(&client, request->zone, LDNS_RR_TYPE_SOA);
 	dns_soa_serial(response, request->zone, &at_loopback);
 	ldns_pkt_free(response);
-	response = dns_ask_server(&client, public4, DNS_UDP, request->zone, LDNS_RR_TYPE_SOA);
+	response = dns_query_server(&client, public4, DNS_UDP, request->zone, LDNS_RR_TYPE_SOA);
 	dns_soa_serial(response, request->zone, &at_public);
 	ldns_pkt_free(response);
 	result->soa_serial = at_loopback > at_public ? at_loopback : at_public;

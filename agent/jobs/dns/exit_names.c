@@ -23,7 +23,7 @@ static enum exit_names test_name(struct dns_client client, const char *name, enu
 		if (address_compare(&host.addresses[i], &client.settings->public4) == 0)
 			return EXIT_NAMES_OK;
 	}
-	return host.address_count > 0 || dns_denies_address(client, name) ? fault : EXIT_NAMES_UNTESTED;
+	return host.address_count > 0 || dns_has_no_address(client, name) ? fault : EXIT_NAMES_UNTESTED;
 }
 
 static enum exit_names test_names(struct dns_client client, const char *helo, struct domain_name *ptr)

@@ -25,8 +25,8 @@ enum { LOOKUP_TIMEOUT_MS = 5000 };
 /* What DNS has for a name, from worst to best. */
 enum fit {
 	FIT_NONE,
-	FIT_EXISTS,     /* a public address: receivers ask for no more */
-	FIT_LEADS_HERE, /* an address of this machine */
+	FIT_EXISTS,      /* a public address: receivers ask for no more */
+	FIT_POINTS_HERE, /* an address of this machine */
 };
 
 struct search {
@@ -34,7 +34,7 @@ struct search {
 	struct domain_name stored; /* by the last search */
 	struct domain_name best;
 	enum fit best_fit;
-	bool is_stored_in_doubt; /* DNS has not said whether `stored` is still good */
+	bool is_stored_unconfirmed; /* DNS has not said whether `stored` is still good */
 };
 
 static struct dns_client client_for_lookup(const struct search *search)
@@ -85,7 +85,7 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 		if (!settings_is_public(settings, &host->addresses[i]))
 			continue;
 		if (dns_address_is_own(settings, &host->addresses[i]))
-			return FIT_LEADS_HERE;
+			return FIT_POINTS_HERE;
 		fit = FIT_EXISTS;
 	}
 	return fit;
@@ -98,11 +98,11 @@ static void consider(struct search *search, struct domain_name name, enum fit le
 	struct dns_server host;
 	enum fit fit;
 
-	if (search->best_fit == FIT_LEADS_HERE || domain_check(name.text, strlen(name.text)) != RESULT_OK)
+	if (search->best_fit == FIT_POINTS_HERE || domain_check(name.text, strlen(name.text)) != RESULT_OK)
 		return;
 	host = dns_find_host(&client, name.text);
 	if (host.address_count == 0 && strcmp(name.text, search->stored.text) == 0)
-		search->is_stored_in_doubt = !dns_denies_address(client_for_lookup(search), name.text);
+		search->is_stored_unconfirmed = !dns_has_no_address(client_for_lookup(search), name.text);
 	fit = fit_of(search->client.settings, &host);
 	if (fit >= least && fit > search->best_fit) {
 		search->best = name;
@@ -115,11 +115,11 @@ static void consider_reverse_name(struct search *search)
 	const struct address *address = &search->client.settings->public4;
 	struct domain_name name;
 
-	if (search->best_fit == FIT_LEADS_HERE || address->length == 0)
+	if (search->best_fit == FIT_POINTS_HERE || address->length == 0)
 		return;
 	if (!dns_find_reverse_name(client_for_lookup(search), address, &name))
 		name = search->stored;
-	consider(search, name, FIT_LEADS_HERE);
+	consider(search, name, FIT_POINTS_HERE);
 }
 
 /* Considers the names that the community gives us (SPEC 3.4, 9.10). */
@@ -131,7 +131,7 @@ static void consider_community_names(struct search *search, const uint8_t key[KE
 	if (settings->pool_count > 0) {
 		if (settings->relay &&
 		        host_label(settings->name, strlen(settings->name), key, label) == RESULT_OK)
-			consider(search, name_below(label, settings->pools), FIT_LEADS_HERE);
+			consider(search, name_below(label, settings->pools), FIT_POINTS_HERE);
 		consider(search, name_below(key16_text(key).text, settings->pools), FIT_EXISTS);
 	} else if (settings->domain_count > 0) {
 		consider(search, name_below(key16_text(key).text, settings->domains), FIT_EXISTS);
@@ -150,7 +150,7 @@ void job_helo_lookup(
 	consider(&search, worker->config->settings.public_host, FIT_EXISTS);
 	consider_community_names(&search, request->own_key);
 
-	if (search.is_stored_in_doubt)
+	if (search.is_stored_unconfirmed)
 		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(FAILURE_TIMEOUT));
 	else if (strcmp(search.best.text, search.stored.text) != 0 &&
 	         !helo_name_save(worker->paths, search.best.text))

@@ -90,7 +90,7 @@ static void zone_init(struct dns_zone *zone, const char *name)
 void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server)
 {
 	for (unsigned i = 0; i < ADDRESS_TYPES; i++) {
-		ldns_pkt *response = dns_ask_resolver(client, name, address_types[i]);
+		ldns_pkt *response = dns_query_resolver(client, name, address_types[i]);
 
 		if (response != NULL)
 			add_addresses(server, ldns_pkt_answer(response), NULL, address_types[i]);
@@ -102,11 +102,11 @@ void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_
  * Asks `authority` for the addresses of `name`, and adds them to `server`. Returns false if it does not
  * answer with authority. If `name` is an alias, sets `target` instead.
  */
-static bool ask_addresses(struct dns_client *client, const struct address *authority, const char *name,
+static bool query_addresses(struct dns_client *client, const struct address *authority, const char *name,
         struct dns_server *server, char target[DNS_NAME_SIZE])
 {
 	for (unsigned i = 0; i < ADDRESS_TYPES && target[0] == '\0'; i++) {
-		ldns_pkt *response = dns_ask_server(client, authority, DNS_TCP, name, address_types[i]);
+		ldns_pkt *response = dns_query_server(client, authority, DNS_TCP, name, address_types[i]);
 		const ldns_rr *alias;
 
 		if (response == NULL || !ldns_pkt_aa(response)) {
@@ -140,7 +140,7 @@ static void resolve_iteratively(
 		const struct dns_server *authority = zone_server(client, &zone, i, depth);
 
 		for (unsigned k = 0; k < authority->address_count && !is_answered; k++)
-			is_answered = ask_addresses(client, &authority->addresses[k], name, server, target);
+			is_answered = query_addresses(client, &authority->addresses[k], name, server, target);
 	}
 	if (target[0] != '\0' && domain_check(target, strlen(target)) == RESULT_OK)
 		resolve_iteratively(client, target, depth + 1, server);
@@ -168,7 +168,7 @@ static const struct dns_server *zone_server(
 	else if (!dns_name_is_within(server->name, zone->name))
 		resolve_iteratively(client, server->name, depth + 1, server);
 	else if (zone->shared_parent.length > 0)
-		ask_addresses(client, &zone->shared_parent, server->name, server, unused_target);
+		query_addresses(client, &zone->shared_parent, server->name, server, unused_target);
 	/* Otherwise the name is inside its own zone and has no glue, so nobody can find it. */
 	if (server->address_count == 0)
 		client->error = failure_reason(FAILURE_NO_ADDRESS);
@@ -210,12 +210,12 @@ static enum dns_cut read_cut(
 	return child->server_count > 0 ? DNS_CUT_FOUND : DNS_CUT_UNKNOWN;
 }
 
-static enum dns_cut ask_cut(struct dns_client *client, const struct dns_server *server, const char *parent,
+static enum dns_cut query_cut(struct dns_client *client, const struct dns_server *server, const char *parent,
         const char *name, struct dns_zone *child)
 {
 	for (unsigned i = 0; i < server->address_count; i++) {
 		ldns_pkt *response =
-		        dns_ask_server(client, &server->addresses[i], DNS_TCP, name, LDNS_RR_TYPE_NS);
+		        dns_query_server(client, &server->addresses[i], DNS_TCP, name, LDNS_RR_TYPE_NS);
 		enum dns_cut cut;
 
 		if (response == NULL)
@@ -230,10 +230,10 @@ static enum dns_cut ask_cut(struct dns_client *client, const struct dns_server *
 	return DNS_CUT_UNKNOWN;
 }
 
-enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, unsigned index, const char *name,
-        struct dns_zone *child)
+enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, unsigned index,
+        const char *name, struct dns_zone *child)
 {
-	return ask_cut(client, zone_server(client, parent, index, 0), parent->name, name, child);
+	return query_cut(client, zone_server(client, parent, index, 0), parent->name, name, child);
 }
 
 /* Sets `root` from the root hints. It has no servers if they cannot be read. */
@@ -252,7 +252,7 @@ static void read_root_hints(struct dns_zone *root)
 	fclose(file);
 }
 
-static enum dns_cut ask_root(struct dns_client *client, const char *label, struct dns_zone *zone)
+static enum dns_cut query_root(struct dns_client *client, const char *label, struct dns_zone *zone)
 {
 	enum dns_cut cut = DNS_CUT_UNKNOWN;
 	struct dns_zone root;
@@ -266,19 +266,19 @@ static enum dns_cut ask_root(struct dns_client *client, const char *label, struc
 		prefer_reachable(client, server);
 		if (server->address_count > 1)
 			server->address_count = 1; /* another server is a better second try */
-		cut = ask_cut(client, server, root.name, label, zone);
+		cut = query_cut(client, server, root.name, label, zone);
 	}
 	return cut;
 }
 
 static bool find_top_level_zone(struct dns_client *client, const char *label, struct dns_zone *zone)
 {
-	enum dns_cut cut = ask_root(client, label, zone);
+	enum dns_cut cut = query_root(client, label, zone);
 
 	if (cut != DNS_CUT_FOUND)
 		zone_init(zone, label);
 	if (cut == DNS_CUT_UNKNOWN) {
-		ldns_pkt *response = dns_ask_resolver(client, label, LDNS_RR_TYPE_NS);
+		ldns_pkt *response = dns_query_resolver(client, label, LDNS_RR_TYPE_NS);
 
 		if (response == NULL)
 			return false;
@@ -317,7 +317,7 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 		for (unsigned i = 0; i < zone->server_count && cut == DNS_CUT_UNKNOWN; i++) {
 			unsigned index = (first + i) % zone->server_count;
 
-			cut = ask_cut(
+			cut = query_cut(
 			        client, zone_server(client, zone, index, depth), zone->name, suffix, &child);
 		}
 		if (cut == DNS_CUT_UNKNOWN)
@@ -336,7 +336,7 @@ bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone 
 /* --- Records as the Internet sees them --- */
 
 /* Returns the first authoritative response of the servers of the zone that contains `name`, or NULL. */
-static ldns_pkt *ask_own_servers(struct dns_client *client, const char *name, ldns_rr_type type)
+static ldns_pkt *query_authoritative(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	struct dns_zone zone;
 
@@ -347,7 +347,7 @@ static ldns_pkt *ask_own_servers(struct dns_client *client, const char *name, ld
 
 		for (unsigned k = 0; k < server->address_count; k++) {
 			ldns_pkt *response =
-			        dns_ask_server(client, &server->addresses[k], DNS_TCP, name, type);
+			        dns_query_server(client, &server->addresses[k], DNS_TCP, name, type);
 
 			if (response != NULL && ldns_pkt_aa(response))
 				return response;
@@ -357,11 +357,11 @@ static ldns_pkt *ask_own_servers(struct dns_client *client, const char *name, ld
 	return NULL;
 }
 
-/* Works like ask_own_servers(), and follows CNAME records into other zones, as a resolver does. */
-static ldns_pkt *ask_through_aliases(
+/* Works like query_authoritative(), and follows CNAME records into other zones, as a resolver does. */
+static ldns_pkt *query_following_cnames(
         struct dns_client *client, const char *name, ldns_rr_type type, unsigned aliases_left)
 {
-	ldns_pkt *response = ask_own_servers(client, name, type), *final = NULL;
+	ldns_pkt *response = query_authoritative(client, name, type), *final = NULL;
 	char target[DNS_NAME_SIZE];
 	const ldns_rr *alias;
 
@@ -372,7 +372,7 @@ static ldns_pkt *ask_through_aliases(
 		return response;
 	if (aliases_left > 0 && dns_name_text(ldns_rr_rdf(alias, 0), target) &&
 	        domain_check(target, strlen(target)) == RESULT_OK)
-		final = ask_through_aliases(client, target, type, aliases_left - 1);
+		final = query_following_cnames(client, target, type, aliases_left - 1);
 	if (final != NULL) {
 		ldns_rr *copy = ldns_rr_clone(alias);
 
@@ -382,22 +382,22 @@ static ldns_pkt *ask_through_aliases(
 	return final;
 }
 
-ldns_pkt *dns_ask_uncached(struct dns_client *client, const char *name, ldns_rr_type type)
+ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	return ask_through_aliases(client, name, type, ALIASES_MAX);
+	return query_following_cnames(client, name, type, ALIASES_MAX);
 }
 
-ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type)
+ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *local, *public;
 
 	if (client->resolver_count == 0)
-		return ask_through_aliases(client, name, type, ALIASES_MAX);
-	local = dns_ask_resolver(client, name, type);
+		return query_following_cnames(client, name, type, ALIASES_MAX);
+	local = dns_query_resolver(client, name, type);
 	/* A resolver claims authority only for its own data. */
 	if (local == NULL || !ldns_pkt_aa(local))
 		return local;
-	public = ask_through_aliases(client, name, type, ALIASES_MAX);
+	public = query_following_cnames(client, name, type, ALIASES_MAX);
 	if (public == NULL || ldns_pkt_get_rcode(public) != LDNS_RCODE_NOERROR) {
 		ldns_pkt_free(public);
 		return local;

@@ -55,19 +55,19 @@ bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone 
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 
 /*
- * Looks up what the Internet sees of `name`; returns like dns_ask_resolver(). That is the resolver's answer,
- * unless the resolver has made it up: it knows this machine's own names from /etc/hosts, with a loopback
- * address and without other records. Then, and if dns_test_resolvers() has failed, the name's own servers are
- * asked. A name that only the resolver knows keeps its answer.
+ * Looks up what the Internet sees of `name`; returns like dns_query_resolver(). That is the resolver's
+ * answer, unless the resolver has made it up: it knows this machine's own names from /etc/hosts, with a
+ * loopback address and without other records. Then, and if dns_test_resolvers() has failed, the name's own
+ * servers are asked. A name that only the resolver knows keeps its answer.
  */
-ldns_pkt *dns_ask_public(struct dns_client *client, const char *name, ldns_rr_type type);
+ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_type type);
 
-/* Asks the name's own servers, and follows aliases; returns like dns_ask_resolver(). */
-ldns_pkt *dns_ask_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
+/* Asks the name's own servers, and follows aliases; returns like dns_query_resolver(). */
+ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
 
 /* Asks the server with this index in `parent` whether `name` is a zone. Sets `child` if DNS_CUT_FOUND. */
-enum dns_cut dns_ask_cut(struct dns_client *client, struct dns_zone *parent, unsigned index, const char *name,
-        struct dns_zone *child);
+enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, unsigned index,
+        const char *name, struct dns_zone *child);
 
 /* Returns the server with this index in `zone`, after searching for its addresses if it came without glue. */
 const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index);

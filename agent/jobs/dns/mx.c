@@ -77,14 +77,14 @@ bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrse
 }
 
 /* Asks `server` at the first of its addresses that answers with authority. */
-static enum rrset_status ask_server(struct dns_client *client, const struct dns_server *server,
+static enum rrset_status query_server(struct dns_client *client, const struct dns_server *server,
         const char *domain, struct mx_rrset *rrset)
 {
 	enum rrset_status status = RRSET_NO_ANSWER;
 
 	for (unsigned i = 0; i < server->address_count && status == RRSET_NO_ANSWER; i++) {
 		ldns_pkt *response =
-		        dns_ask_server(client, &server->addresses[i], DNS_TCP, domain, LDNS_RR_TYPE_MX);
+		        dns_query_server(client, &server->addresses[i], DNS_TCP, domain, LDNS_RR_TYPE_MX);
 
 		if (response != NULL && ldns_pkt_aa(response))
 			status = dns_read_mx(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
@@ -124,7 +124,7 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 
 	for (unsigned i = 0; i < zone->server_count && answer->status != MX_LOOKUP_OK; i++) {
 		const struct dns_server *server = dns_zone_server(client, zone, i);
-		enum rrset_status status = ask_server(client, server, answer->domain, &rrsets[count]);
+		enum rrset_status status = query_server(client, server, answer->domain, &rrsets[count]);
 
 		if (status != RRSET_OK) {
 			answer->reason = reason_about(server->name, client->error);
@@ -185,7 +185,7 @@ static enum sts_record look_up_sts(struct dns_client *client, const char *domain
 
 	if (snprintf(name, sizeof name, "_mta-sts.%s", domain) >= (int)sizeof name)
 		return STS_RECORD_ABSENT;
-	response = dns_ask_resolver(client, name, LDNS_RR_TYPE_TXT);
+	response = dns_query_resolver(client, name, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
 		return STS_RECORD_UNKNOWN;
 	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {

@@ -30,7 +30,7 @@ static bool is_this_machine(struct dns_client *client, const char *name, bool *h
 	if (!dns_name_is_host(name))
 		return false;
 	for (unsigned i = 0; i < ARRAY_COUNT(types) && !is_own; i++) {
-		ldns_pkt *response = dns_ask_public(client, name, types[i]);
+		ldns_pkt *response = dns_query_public(client, name, types[i]);
 		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
 
 		*has_failed |= response == NULL;
@@ -47,9 +47,9 @@ static bool is_this_machine(struct dns_client *client, const char *name, bool *h
 }
 
 /* Asks for the MX records. A domain without any is its own MX host (RFC 5321 5.1). */
-static bool ask_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
+static bool query_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
 {
-	ldns_pkt *response = dns_ask_public(client, domain, LDNS_RR_TYPE_MX);
+	ldns_pkt *response = dns_query_public(client, domain, LDNS_RR_TYPE_MX);
 	bool is_known = response != NULL && dns_read_mx(ldns_pkt_answer(response), domain, rrset);
 
 	if (is_known && rrset->count == 0 && ldns_pkt_get_rcode(response) == LDNS_RCODE_NOERROR)
@@ -66,7 +66,7 @@ static void look_up(void *context, unsigned index)
 	struct mx_rrset rrset = {.count = 0};
 	bool has_failed = false;
 
-	if (!ask_mx(&client, answer->domain, &rrset)) {
+	if (!query_mx(&client, answer->domain, &rrset)) {
 		answer->status = MX_LOOKUP_NO_ANSWER;
 		return;
 	}

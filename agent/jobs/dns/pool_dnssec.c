@@ -57,7 +57,7 @@ static bool read_ds_set(const ldns_pkt *response, const char *pool, struct pool_
  * Returns the first response of one of the parent's servers, or NULL. It must be authoritative, except for NS
  * records, which come in a referral: a lame server's empty response does not mean that there is no DS record.
  */
-static ldns_pkt *ask_parent(
+static ldns_pkt *query_parent(
         struct dns_client *client, struct dns_zone *parent, const char *pool, ldns_rr_type type)
 {
 	for (unsigned i = 0; i < parent->server_count; i++) {
@@ -65,7 +65,7 @@ static ldns_pkt *ask_parent(
 
 		for (unsigned k = 0; k < server->address_count; k++) {
 			ldns_pkt *response =
-			        dns_ask_server(client, &server->addresses[k], DNS_TCP, pool, type);
+			        dns_query_server(client, &server->addresses[k], DNS_TCP, pool, type);
 
 			if (response == NULL)
 				continue;
@@ -155,14 +155,14 @@ static void check_parent(
 	ldns_pkt *ds = NULL, *ns;
 
 	if (dns_find_zone(client, strchr(pool, '.') + 1, &parent))
-		ds = ask_parent(client, &parent, pool, LDNS_RR_TYPE_DS);
+		ds = query_parent(client, &parent, pool, LDNS_RR_TYPE_DS);
 	if (ds == NULL) {
 		result->reason = client->error;
 		return;
 	}
 	result->status = DS_PARENT_UNSIGNED;
 	if (had_ds || find_in_response(ds, NULL, LDNS_RR_TYPE_RRSIG) != NULL) {
-		ns = ask_parent(client, &parent, pool, LDNS_RR_TYPE_NS);
+		ns = query_parent(client, &parent, pool, LDNS_RR_TYPE_NS);
 		result->ns_ttl_s = ttl_in(ns, pool, LDNS_RR_TYPE_NS);
 		result->ds_ttl_s = ttl_in(ds, pool, LDNS_RR_TYPE_DS);
 		ldns_pkt_free(ns);
@@ -180,13 +180,13 @@ struct samples {
 	ldns_pkt *keys, *denial;
 };
 
-static bool ask_samples(
+static bool query_samples(
         struct dns_client *client, const struct address *server, const char *pool, struct samples *samples)
 {
-	samples->keys = dns_ask_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_DNSKEY);
+	samples->keys = dns_query_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_DNSKEY);
 	if (samples->keys == NULL || !ldns_pkt_aa(samples->keys))
 		return false;
-	samples->denial = dns_ask_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_A);
+	samples->denial = dns_query_server(client, server, DNS_UDP, pool, LDNS_RR_TYPE_A);
 	return samples->denial != NULL;
 }
 
@@ -232,7 +232,7 @@ static void check_copy(struct dns_client *client, const char *pool, struct zone_
 {
 	struct samples samples = {.keys = NULL};
 
-	if (ask_samples(client, &copy->address, pool, &samples))
+	if (query_samples(client, &copy->address, pool, &samples))
 		copy->status = check_samples(&samples, pool, copy);
 	if (copy->status == SIGNATURE_VALID)
 		read_keys(ldns_pkt_answer(samples.keys), pool, copy);

@@ -6,7 +6,7 @@
 #include "agent/jobs/dns/iterator.h"
 
 /* Returns the first authoritative response to a PTR query for `name`, or NULL. */
-static ldns_pkt *ask_for_pointer(struct dns_client *client, const char *name)
+static ldns_pkt *query_ptr(struct dns_client *client, const char *name)
 {
 	struct dns_zone zone;
 
@@ -17,7 +17,8 @@ static ldns_pkt *ask_for_pointer(struct dns_client *client, const char *name)
 		ldns_pkt *response = NULL;
 
 		if (server->address_count > 0)
-			response = dns_ask_server(client, server->addresses, DNS_UDP, name, LDNS_RR_TYPE_PTR);
+			response =
+			        dns_query_server(client, server->addresses, DNS_UDP, name, LDNS_RR_TYPE_PTR);
 		if (response != NULL && ldns_pkt_aa(response))
 			return response;
 		ldns_pkt_free(response);
@@ -33,14 +34,14 @@ bool dns_find_reverse_name(struct dns_client client, const struct address *addre
 	ldns_pkt *response;
 
 	snprintf(owner, sizeof owner, "%u.%u.%u.%u.in-addr.arpa", bytes[3], bytes[2], bytes[1], bytes[0]);
-	response = ask_for_pointer(&client, owner);
+	response = query_ptr(&client, owner);
 	if (response == NULL)
 		return false;
 	/* Networks smaller than a /24 are delegated by aliases (RFC 2317). */
 	record = dns_find_record(ldns_pkt_answer(response), owner, LDNS_RR_TYPE_CNAME);
 	if (record != NULL && dns_name_text(ldns_rr_rdf(record, 0), owner)) {
 		ldns_pkt_free(response);
-		response = dns_ask_resolver(&client, owner, LDNS_RR_TYPE_PTR);
+		response = dns_query_resolver(&client, owner, LDNS_RR_TYPE_PTR);
 		if (response == NULL)
 			return false;
 	}
@@ -51,9 +52,9 @@ bool dns_find_reverse_name(struct dns_client client, const struct address *addre
 	return true;
 }
 
-bool dns_denies_address(struct dns_client client, const char *name)
+bool dns_has_no_address(struct dns_client client, const char *name)
 {
-	ldns_pkt *response = dns_ask_resolver(&client, name, LDNS_RR_TYPE_A);
+	ldns_pkt *response = dns_query_resolver(&client, name, LDNS_RR_TYPE_A);
 	bool is_empty =
 	        response != NULL && dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_A) == NULL;
 

@@ -13,4 +13,4 @@
 bool dns_find_reverse_name(struct dns_client client, const struct address *address, struct domain_name *name);
 
 /* Returns true if the resolver says that `name` has no IPv4 address. Silence says nothing. */
-bool dns_denies_address(struct dns_client client, const char *name);
+bool dns_has_no_address(struct dns_client client, const char *name);

@@ -147,7 +147,7 @@ static enum outcome match_host(const struct evaluation *evaluation, const char *
 {
 	ldns_rr_type type =
 	        evaluation->address->length == ADDRESS_V4_BYTES ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA;
-	ldns_pkt *response = dns_ask_resolver(evaluation->client, host, type);
+	ldns_pkt *response = dns_query_resolver(evaluation->client, host, type);
 	enum outcome outcome = NO_MATCH;
 
 	if (response == NULL)
@@ -169,7 +169,7 @@ static enum outcome evaluate(struct evaluation *evaluation, const char *domain, 
 
 static enum outcome evaluate_name(struct evaluation *evaluation, const char *name)
 {
-	ldns_pkt *response = dns_ask_public(evaluation->client, name, LDNS_RR_TYPE_TXT);
+	ldns_pkt *response = dns_query_public(evaluation->client, name, LDNS_RR_TYPE_TXT);
 	struct policy policy;
 	bool is_read;
 
@@ -287,7 +287,7 @@ static void add_term(struct buffer *record, const char *prefix, const char *rest
  * Appends the terms of the present records. Several become one, which has one "all" at its end. A domain
  * without a record may have other senders than its operator remembers, so it gets "~all" and not "-all".
  */
-static void add_present_terms(struct buffer *record, const struct policy *policy)
+static void add_existing_terms(struct buffer *record, const struct policy *policy)
 {
 	char term[TERM_SIZE], last[TERM_SIZE] = "~all";
 
@@ -334,7 +334,7 @@ static bool merge(const struct dns_client *client, const struct spf_request *req
 			add_term(&record, sender->address.length == ADDRESS_V4_BYTES ? "ip4:" : "ip6:",
 			        address_text(&sender->address).text);
 	}
-	add_present_terms(&record, policy);
+	add_existing_terms(&record, policy);
 	fits = record.error == RESULT_OK;
 	if (fits)
 		snprintf(found->wanted, sizeof found->wanted, "%.*s", (int)record.length - 1, record.data);
@@ -348,10 +348,10 @@ static bool merge(const struct dns_client *client, const struct spf_request *req
 static bool fetch_own_policy(
         struct dns_client *client, const char *domain, struct policy *policy, struct job_result *result)
 {
-	ldns_pkt *response = dns_ask_uncached(client, domain, LDNS_RR_TYPE_TXT);
+	ldns_pkt *response = dns_query_uncached(client, domain, LDNS_RR_TYPE_TXT);
 
 	if (response == NULL)
-		response = dns_ask_public(client, domain, LDNS_RR_TYPE_TXT);
+		response = dns_query_public(client, domain, LDNS_RR_TYPE_TXT);
 	if (response == NULL)
 		job_result_fail(result, JOB_ERROR_FAILED, client->error);
 	else if (!read_policy(response, policy))

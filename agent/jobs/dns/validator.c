@@ -18,7 +18,7 @@ static bool is_answered_with_signature(struct dns_client client, const char *nam
 	bool has_signature;
 
 	client.wants_dnssec = true;
-	response = dns_ask_resolver(&client, name, type);
+	response = dns_query_resolver(&client, name, type);
 	if (response == NULL)
 		return false;
 	has_signature = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL ||

@@ -133,8 +133,8 @@ static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, c
 
 	for (unsigned i = 0; i < sizeof types / sizeof *types && !is_delivered; i++) {
 		/* The resolver may know a better way than the Internet: to a server in our LAN. */
-		ldns_pkt *response = dns->resolver_count > 0 ? dns_ask_resolver(dns, host, types[i])
-		                                             : dns_ask_public(dns, host, types[i]);
+		ldns_pkt *response = dns->resolver_count > 0 ? dns_query_resolver(dns, host, types[i])
+		                                             : dns_query_public(dns, host, types[i]);
 		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
 
 		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_delivered; k++) {
@@ -152,7 +152,7 @@ static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, c
 static bool deliver_by_mx(struct delivery *delivery, struct dns_client *dns, const char *domain)
 {
 	bool is_delivered = false;
-	ldns_pkt *response = dns_ask_public(dns, domain, LDNS_RR_TYPE_MX);
+	ldns_pkt *response = dns_query_public(dns, domain, LDNS_RR_TYPE_MX);
 	ldns_rr_list *records;
 
 	if (response == NULL)
@@ -181,7 +181,7 @@ static bool is_unknown_domain(const struct config *config, const char *domain)
 	bool is_unknown;
 
 	dns_client_init(&dns, config, LOOKUP_TIMEOUT_MS);
-	response = dns_ask_resolver(&dns, domain, LDNS_RR_TYPE_MX);
+	response = dns_query_resolver(&dns, domain, LDNS_RR_TYPE_MX);
 	is_unknown = response != NULL && ldns_pkt_get_rcode(response) == LDNS_RCODE_NXDOMAIN;
 	ldns_pkt_free(response);
 	return is_unknown;
@@ -243,7 +243,7 @@ static void deliver(
  * Delivers to an address outside: through an exit, as `by_exit` and with time left for the other ways. If all
  * fail, the reason is the exit's, since a home that has one seldom has another way.
  */
-static void deliver_outside(struct delivery *delivery, const struct worker *worker,
+static void deliver_external(struct delivery *delivery, const struct worker *worker,
         const struct alert_message *by_exit, struct job_result *result)
 {
 	struct reason reason = NO_REASON;
@@ -268,7 +268,7 @@ static void deliver_alert(struct delivery *delivery, const struct worker *worker
 		by_exit.from = postmaster;
 		by_exit.host = domain;
 	}
-	deliver_outside(delivery, worker, &by_exit, result);
+	deliver_external(delivery, worker, &by_exit, result);
 }
 
 /*
@@ -407,7 +407,7 @@ void job_outage_notice(
 	/* A local MTA would accept the notice even if port 25 is blocked, and nobody would be warned. */
 	delivery.skips_local_mta = true;
 	delivery.reason = failure_reason(FAILURE_NO_MX); /* until an address is tried */
-	deliver_outside(&delivery, worker, &delivery.message, result);
+	deliver_external(&delivery, worker, &delivery.message, result);
 	free(text);
 }
 

@@ -146,7 +146,7 @@ bool smtp_connect(struct smtp_session *session, const struct address *from, cons
 	return !session->is_broken;
 }
 
-bool smtp_get_own_end(const struct smtp_session *session, struct endpoint *own)
+bool smtp_get_local_endpoint(const struct smtp_session *session, struct endpoint *own)
 {
 	struct sockaddr_storage name;
 
@@ -193,7 +193,7 @@ enum smtp_status smtp_open_with_proxy_header(
 
 	if (!smtp_connect(session, NULL, to, timeout_ms))
 		return SMTP_FAILED;
-	if (!smtp_get_own_end(session, &own))
+	if (!smtp_get_local_endpoint(session, &own))
 		return fail(session, sockaddr_error(errno));
 	return smtp_command(session, "PROXY TCP%d %s %s %u %u",
 	        own.address.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&own.address).text,
@@ -272,7 +272,7 @@ static SSL_CTX *create_context(void)
 }
 
 /* Does the TLS handshake and sets `pin`. Takes ownership of `context`. */
-static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *context, const char *server_name)
+static enum smtp_status tls_handshake(struct smtp_session *session, SSL_CTX *context, const char *server_name)
 {
 	int connected;
 
@@ -294,19 +294,19 @@ static enum smtp_status shake_hands(struct smtp_session *session, SSL_CTX *conte
 	return SMTP_OK;
 }
 
-static enum smtp_status shake_hands_as_member(struct smtp_session *session, const struct paths *paths)
+static enum smtp_status tls_handshake_as_member(struct smtp_session *session, const struct paths *paths)
 {
 	SSL_CTX *context = create_context();
 
 	if (tls_use_own_certificate(context, paths))
-		return shake_hands(session, context, NULL);
+		return tls_handshake(session, context, NULL);
 	SSL_CTX_free(context);
 	return fail(session, failure_reason(FAILURE_NO_OWN_TLS_KEY));
 }
 
 bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths)
 {
-	return shake_hands_as_member(session, paths) == SMTP_OK;
+	return tls_handshake_as_member(session, paths) == SMTP_OK;
 }
 
 static enum smtp_status request_tls(struct smtp_session *session)
@@ -324,14 +324,14 @@ enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_
 {
 	enum smtp_status status = request_tls(session);
 
-	return status == SMTP_OK ? shake_hands(session, create_context(), server_name) : status;
+	return status == SMTP_OK ? tls_handshake(session, create_context(), server_name) : status;
 }
 
 enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const struct paths *paths)
 {
 	enum smtp_status status = request_tls(session);
 
-	return status == SMTP_OK ? shake_hands_as_member(session, paths) : status;
+	return status == SMTP_OK ? tls_handshake_as_member(session, paths) : status;
 }
 
 /* Notes why we do not accept the last reply. Returns false. */

@@ -68,7 +68,7 @@ enum smtp_status smtp_open_with_proxy_header(
         struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms);
 
 /* Gets the address and the port from which we have connected. Returns false if that fails. */
-bool smtp_get_own_end(const struct smtp_session *session, struct endpoint *own);
+bool smtp_get_local_endpoint(const struct smtp_session *session, struct endpoint *own);
 
 /* Sends one command and reads the reply. A command with a control character, or too long, fails unsent. */
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)

@@ -42,7 +42,7 @@ struct test {
 /* Sets `host` to the MX of this rank. A domain without MX records is its own (RFC 5321 5.1). */
 static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned rank, char host[DNS_NAME_SIZE])
 {
-	ldns_pkt *response = dns_ask_resolver(dns, domain, LDNS_RR_TYPE_MX);
+	ldns_pkt *response = dns_query_resolver(dns, domain, LDNS_RR_TYPE_MX);
 	ldns_rr_list *records;
 	unsigned seen = 0;
 	bool is_found = false;
@@ -65,7 +65,7 @@ static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned ra
 }
 
 /* Returns true if a connection to `address` takes the way of outbound mail: over IPv4, to the Internet. */
-static bool is_elsewhere(const struct settings *settings, const struct address *address)
+static bool is_remote_public_ipv4(const struct settings *settings, const struct address *address)
 {
 	return address->length == 4 && settings_is_public(settings, address) &&
 	       !dns_address_is_own(settings, address);
@@ -82,7 +82,7 @@ static void look_up(const struct config *config, struct attempt *attempt)
 		return;
 	dns_resolve_cached(&dns, name, &host);
 	for (unsigned i = 0; i < host.address_count && attempt->address.length == 0; i++) {
-		if (is_elsewhere(&config->settings, &host.addresses[i]))
+		if (is_remote_public_ipv4(&config->settings, &host.addresses[i]))
 			attempt->address = host.addresses[i];
 	}
 }
@@ -107,7 +107,7 @@ static void make_attempt(void *context, unsigned index)
 		return;
 	if (attempt->domain[0] != '\0')
 		look_up(test->config, attempt);
-	if (test->is_open || !is_elsewhere(&test->config->settings, &attempt->address))
+	if (test->is_open || !is_remote_public_ipv4(&test->config->settings, &attempt->address))
 		return;
 	if (smtp_connect(
 	            &session, NULL, &(struct endpoint){attempt->address, RELAY_PORT}, SESSION_TIMEOUT_MS)) {

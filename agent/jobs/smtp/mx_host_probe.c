@@ -94,7 +94,7 @@ static void probe_address(void *context, unsigned index)
 /* Tests whether a chain of CNAME records leads from `name` to a member's name, or to a static MX of ours. */
 static bool is_member_alias(struct dns_client *client, const char *name, const char *own_label)
 {
-	ldns_pkt *response = dns_ask_resolver(client, name, LDNS_RR_TYPE_A);
+	ldns_pkt *response = dns_query_resolver(client, name, LDNS_RR_TYPE_A);
 	const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
 	bool is_alias = false;
 

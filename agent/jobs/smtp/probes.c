@@ -53,18 +53,18 @@ static void identify_relay(struct smtp_session *session, const char *own_name,
 {
 	bool is_pinned = smtp_starttls_pinned(session, own_name, probe->host, &probe->pins);
 	struct reason tls_problem = smtp_reply_reason(&session->reply);
-	bool has_begun = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
-	bool names_key = has_begun &&
-	                 smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
-	                 strstr(session->reply.text, key_text(probe->key).text) != NULL;
+	bool is_sender_accepted = smtp_command(session, "MAIL FROM:<>") == SMTP_OK;
+	bool has_member_key = is_sender_accepted &&
+	                      smtp_command(session, "RCPT TO:<mesh-probe@%s>", probe->host) != SMTP_FAILED &&
+	                      strstr(session->reply.text, key_text(probe->key).text) != NULL;
 
-	if (!names_key && is_final(&session->reply)) {
+	if (!has_member_key && is_final(&session->reply)) {
 		found->status = RELAY_PROBE_WRONG_HOST;
 		found->reason = smtp_reply_reason(&session->reply);
-	} else if (!is_pinned && (names_key || session->reply.code == 0)) {
+	} else if (!is_pinned && (has_member_key || session->reply.code == 0)) {
 		found->status = RELAY_PROBE_WRONG_TLS_KEY;
 		found->reason = tls_problem;
-	} else if (!names_key) {
+	} else if (!has_member_key) {
 		found->status = RELAY_PROBE_INCONCLUSIVE;
 		found->reason = smtp_reply_reason(&session->reply);
 	} else {
@@ -118,7 +118,7 @@ static enum canary_outcome outcome_of_reply(const struct smtp_reply *reply)
 
 static uint16_t loopback_port(const struct paths *paths)
 {
-	return relay_has_mark(paths, MARK_PORT_27_TAKEN) ? RELAY_SPARE_LOOPBACK_PORT : RELAY_LOOPBACK_PORT;
+	return relay_has_flag(paths, FLAG_PORT_27_TAKEN) ? RELAY_SPARE_LOOPBACK_PORT : RELAY_LOOPBACK_PORT;
 }
 
 /*
@@ -150,7 +150,7 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 /* --- A friend's home, over the VPN (SPEC 9.2) --- */
 
 /* Asks an ingress, whose TLS key has been verified, how its mail server is (SPEC 9.2). */
-static void ask_health(struct smtp_session *session, const char *own_name, struct home_probe_result *found)
+static void query_health(struct smtp_session *session, const char *own_name, struct home_probe_result *found)
 {
 	enum smtp_status status = smtp_read_greeting(session);
 
@@ -202,7 +202,7 @@ void job_home_probe(const struct worker *worker, const struct job_request *reque
 		found->status = HOME_WRONG_KEY;
 		found->reason = failure_reason(FAILURE_WRONG_TLS_KEY);
 	} else {
-		ask_health(&session, worker->helo_name.text, found);
+		query_health(&session, worker->helo_name.text, found);
 	}
 	smtp_close(&session);
 }
@@ -242,7 +242,7 @@ static void probe_own_mta(const struct worker *worker, struct mta_probe_result *
 }
 
 /* Finds the IPv4 address at which senders arrive: the public one, or behind NAT that of the default route. */
-static bool find_outer_address(const struct settings *settings, struct address *address)
+static bool find_inbound_address(const struct settings *settings, struct address *address)
 {
 	static const struct address example = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
 	struct sockaddr_storage name;
@@ -265,7 +265,7 @@ static bool find_outer_address(const struct settings *settings, struct address *
 }
 
 /* Returns true if the server, which has greeted, shows our MX key for a name in the pool (SPEC 8.7). */
-static bool shows_mx_key(struct smtp_session *session, const struct worker *worker)
+static bool presents_mx_key(struct smtp_session *session, const struct worker *worker)
 {
 	const struct settings *settings = &worker->config->settings;
 	char host[sizeof "mx." + DOMAIN_LENGTH_MAX];
@@ -288,12 +288,12 @@ static bool is_diverted(const struct worker *worker)
 	bool is_other_server;
 	uid_t user;
 
-	if (!find_outer_address(&worker->config->settings, &server.address))
+	if (!find_inbound_address(&worker->config->settings, &server.address))
 		return false;
 	is_other_server = smtp_open(&session, NULL, &server, LOCAL_GREETING_TIMEOUT_MS) == SMTP_OK &&
-	                  smtp_get_own_end(&session, &client) &&
+	                  smtp_get_local_endpoint(&session, &client) &&
 	                  !socket_table_find_connection(&client, &server, &user) &&
-	                  !shows_mx_key(&session, worker);
+	                  !presents_mx_key(&session, worker);
 	smtp_close(&session);
 	return is_other_server;
 }
@@ -308,12 +308,12 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	struct mta_probe_result *found = &result->mta_probe;
 
 	(void)request;
-	found->has_high_port = relay_has_mark(worker->paths, MARK_HIGH_PORT);
-	found->has_mail_loop = relay_has_mark(worker->paths, MARK_MAIL_LOOPS);
-	found->is_certificate_unusable = relay_has_mark(worker->paths, MARK_CERTIFICATE_UNUSABLE);
-	found->is_certificate_expiring = relay_has_mark(worker->paths, MARK_CERTIFICATE_EXPIRING);
-	found->is_renewal_overdue = relay_has_mark(worker->paths, MARK_RENEWAL_OVERDUE);
-	if (socket_table_is_shared(SMTP_PORT) || relay_has_mark(worker->paths, MARK_PORT_TAKEN))
+	found->has_high_port = relay_has_flag(worker->paths, FLAG_HIGH_PORT);
+	found->has_mail_loop = relay_has_flag(worker->paths, FLAG_MAIL_LOOPS);
+	found->is_certificate_unusable = relay_has_flag(worker->paths, FLAG_CERTIFICATE_UNUSABLE);
+	found->is_certificate_expiring = relay_has_flag(worker->paths, FLAG_CERTIFICATE_EXPIRING);
+	found->is_renewal_overdue = relay_has_flag(worker->paths, FLAG_RENEWAL_OVERDUE);
+	if (socket_table_is_shared(SMTP_PORT) || relay_has_flag(worker->paths, FLAG_PORT_TAKEN))
 		found->reason = failure_reason(FAILURE_PORT_SHARED);
 	else if (is_diverted(worker))
 		found->reason = failure_reason(FAILURE_PORT_DIVERTED);

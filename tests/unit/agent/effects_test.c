@@ -28,7 +28,7 @@ static bool is_xfr_port_free;
 
 static struct transport_callbacks network;
 static struct xfr_callbacks zones;
-static path_back_fn *path_back;
+static path_restored_fn *path_back;
 static job_done_fn *job_done;
 
 /* --- Stand-ins. The linker prefers them to the functions in the libraries. --- */
@@ -135,7 +135,7 @@ void transport_close(struct transport *transport, uint32_t id)
 	called("close %u", id);
 }
 
-struct path_watch *path_watch_create(uv_loop_t *on, path_back_fn *on_back, void *context)
+struct path_watch *path_watch_create(uv_loop_t *on, path_restored_fn *on_back, void *context)
 {
 	path_back = on_back;
 	return NULL;

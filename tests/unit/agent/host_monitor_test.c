@@ -233,7 +233,7 @@ static void a_failed_read_is_retried_but_a_syntax_error_is_not(void **state)
 
 static void a_key_is_reloaded_once_it_is_readable(void **state)
 {
-	meshd.unread_key = MX_KEY_FILE;
+	meshd.unreadable_key_file = MX_KEY_FILE;
 	assert_poll("");
 	machine.is_key_readable = true;
 	assert_poll("reload");

@@ -45,9 +45,9 @@ static void expect_errors(enum config_file file, const struct invalid *cases, si
 static void reports_an_invalid_setting_with_its_line(void **state)
 {
 	static const struct invalid cases[] = {
-	        {MINIMAL "relai yes\n", CONFIG_MISSPELT_SETTING, 3},
-	        {MINIMAL "Relay yes\n", CONFIG_MISSPELT_SETTING, 3},
-	        {MINIMAL "relay: yes\n", CONFIG_MISSPELT_SETTING, 3},
+	        {MINIMAL "relai yes\n", CONFIG_MISSPELLED_SETTING, 3},
+	        {MINIMAL "Relay yes\n", CONFIG_MISSPELLED_SETTING, 3},
+	        {MINIMAL "relay: yes\n", CONFIG_MISSPELLED_SETTING, 3},
 	        {MINIMAL "colour red\n", CONFIG_UNKNOWN_SETTING, 3},
 	        {MINIMAL "relay\n", CONFIG_NO_VALUE, 3},
 	        {MINIMAL "relay maybe\n", CONFIG_BAD_CHOICE, 3},

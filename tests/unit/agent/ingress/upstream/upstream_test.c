@@ -36,7 +36,7 @@ static void ask(void)
 {
 	if (upstream == NULL)
 		upstream = upstream_open(&ingress);
-	upstream_ask(upstream, &request, on_result, NULL);
+	upstream_send(upstream, &request, on_result, NULL);
 	assert_true(upstream_is_busy(upstream));
 	wait_ms(0);
 }
