@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "store/file.h"
-#include "store/relay_marks.h"
+#include "store/relay_flags.h"
 
 #define STAMP_FILE_PREFIX "meshd-relay-config."
 

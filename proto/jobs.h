@@ -216,7 +216,7 @@ struct mta_probe_result {
 	bool has_high_port; /* it uses a port that any local user can bind */
 	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
 
-	/* The relay's certificates, as root has found them (store/relay_marks.h) */
+	/* The relay's certificates, as root has found them (store/relay_flags.h) */
 	bool is_certificate_unusable;
 	bool is_certificate_expiring;
 	bool is_renewal_overdue;

@@ -16,7 +16,7 @@
 #include "agent/net/socket_table.h"
 #include "proto/settings.h"
 #include "store/file.h"
-#include "store/relay_marks.h"
+#include "store/relay_flags.h"
 
 enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE = 200 };
 

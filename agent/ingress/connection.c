@@ -7,7 +7,7 @@
 
 #include "agent/ingress/stream.h"
 #include "agent/ingress/transaction.h"
-#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/server_monitor.h"
 #include "agent/net/tls.h"
 #include "proto/upstream/occupancy.h"

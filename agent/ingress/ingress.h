@@ -11,7 +11,7 @@
  *   address_finder.c      finds the address at which that server sees the original client
  *   open_relay_check.c      asks that server whether it relays for strangers
  *   server_test.c     runs those tests once, for `meshctl setup` and `meshctl doctor`
- *   domain_survey.c   asks that server whether it has each claimed domain
+ *   domain_scan.c   asks that server whether it has each claimed domain
  *   nat_check.c       notices a firewall that rewrites the client's address
  *   proxy_check.c     notices a container's port proxy, which hides the client from that server
  *   release.c         submits a quarantined message, for `meshctl quarantine release`
@@ -85,7 +85,7 @@ struct ingress {
 	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
 	bool is_block_suspected;  /* at the last probe the server has greeted us, but no foreign client */
 	bool is_blocked;          /* and a second search has confirmed it */
-	bool wants_domain_scan;   /* the next round of probes is to include domain_survey.c */
+	bool wants_domain_scan;   /* the next round of probes is to include domain_scan.c */
 	int64_t scanned_ms;       /* monotonic: when the round of the last survey began */
 	int64_t scan_backoff_ms;  /* until the next one, while a domain is lacking; else 0 */
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "agent/ingress/records.h"
-#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/server_monitor.h"
 #include "agent/ingress/upstream/transparent.h"
 #include "proto/ingress/public_clients.h"
@@ -252,7 +252,7 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
 	struct domain_name domain = recipient_domain(transaction);
 
-	/* One domain decides the server's state. domain_survey.c reports on the others. */
+	/* One domain decides the server's state. domain_scan.c reports on the others. */
 	if (probe->step < STEP_RCPT || is_probe_domain(ingress, domain.text))
 		server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED)

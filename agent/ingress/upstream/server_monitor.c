@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "agent/ingress/upstream/address_finder.h"
-#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/open_relay_check.h"
 #include "agent/ingress/upstream/transparent.h"
 #include "agent/net/socket_table.h"

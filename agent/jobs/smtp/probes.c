@@ -17,7 +17,7 @@
 #include "agent/net/socket_table.h"
 #include "agent/net/tls.h"
 #include "proto/util/reason.h"
-#include "store/relay_marks.h"
+#include "store/relay_flags.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,

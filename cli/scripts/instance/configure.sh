@@ -301,7 +301,7 @@ expire_outbound_mail() {
 
 # --- What meshd cannot see ---
 
-# mark NAME COMMAND...: sets a mark of store/relay_marks.h if the command succeeds, and clears it otherwise.
+# mark NAME COMMAND...: sets a mark of store/relay_flags.h if the command succeeds, and clears it otherwise.
 mark() {
 	file=$relay_queue/$1
 	shift

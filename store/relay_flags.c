@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "store/relay_marks.h"
+#include "store/relay_flags.h"
 
 #include <unistd.h>
 

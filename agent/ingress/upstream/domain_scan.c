@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/ingress/upstream/domain_survey.h"
+#include "agent/ingress/upstream/domain_scan.h"
 
 #include <stdlib.h>
 
