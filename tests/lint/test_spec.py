@@ -81,7 +81,7 @@ def test_the_attackers_table_names_real_tests():
 
 def test_each_promise_of_security_names_real_tests():
     text = read("SECURITY.md")
-    promises = re.split(r"^\d+\. ", text.split("## What must hold")[1].split("\n## ")[0], flags=re.M)[1:]
+    promises = re.split(r"^\d+\. ", text.split("## Guarantees")[1].split("\n## ")[0], flags=re.M)[1:]
     known = {name for name, _ in all_tests()}
     assert promises
     for promise in promises:
