@@ -43,14 +43,14 @@ static bool receive_all(int socket, void *data, size_t length)
 	return true;
 }
 
-bool rescue_send_marks(int socket, const struct mark *marks, unsigned count)
+bool rescue_send_marks(int socket, const struct rescue_digest *marks, unsigned count)
 {
 	return send_all(socket, &count, sizeof count) && send_all(socket, marks, count * sizeof *marks);
 }
 
 bool rescue_receive_marks(int socket, struct rescue_server *rescue_server)
 {
-	struct mark mark;
+	struct rescue_digest mark;
 	unsigned count;
 
 	if (!receive_all(socket, &count, sizeof count))
@@ -65,7 +65,7 @@ bool rescue_receive_marks(int socket, struct rescue_server *rescue_server)
 
 bool rescue_send_report(int socket, const struct rescue_report *report)
 {
-	const struct copy *copy = &report->copy;
+	const struct rescue_copy *copy = &report->copy;
 	struct report_head head = {.kind = report->kind,
 	        .error = report->error,
 	        .recipient_count = copy->recipient_count,
@@ -101,7 +101,7 @@ static void make_printable(struct mailbox *address)
 
 bool rescue_receive_report(int socket, struct rescue_report *report)
 {
-	struct copy *copy = &report->copy;
+	struct rescue_copy *copy = &report->copy;
 	struct report_head head;
 	uint8_t *content;
 

@@ -34,11 +34,11 @@ enum rescue_report_kind {
 struct rescue_report {
 	enum rescue_report_kind kind;
 	int error; /* an errno */
-	struct copy copy;
+	struct rescue_copy copy;
 };
 
 /* Each of these four returns false if the other side has gone, or is not understood. */
-bool rescue_send_marks(int socket, const struct mark *marks, unsigned count);
+bool rescue_send_marks(int socket, const struct rescue_digest *marks, unsigned count);
 bool rescue_receive_marks(int socket, struct rescue_server *rescue_server);
 bool rescue_send_report(int socket, const struct rescue_report *report);
 

@@ -66,8 +66,8 @@ struct ingress {
 
 	struct upstream_addr upstream_addrs[UPSTREAM_ADDR_FAMILIES]; /* to a server on this machine */
 	uint32_t direct_listeners[UPSTREAM_ADDR_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
-	struct domain_name helo_name; /* of this machine; a literal or "" if it has none */
-	struct identities identities; /* of this machine's probes */
+	struct domain_name helo_name;       /* of this machine; a literal or "" if it has none */
+	struct identity_history identities; /* of this machine's probes */
 
 	struct smarthost smarthost;
 

@@ -63,7 +63,7 @@ static enum exit_status fail_unheard(const struct run *run)
 	          "know"));
 }
 
-static enum exit_status store(struct run *run, const struct copy *copy)
+static enum exit_status store(struct run *run, const struct rescue_copy *copy)
 {
 	time_t time_s = message_arrival_s(copy->content, time(NULL));
 

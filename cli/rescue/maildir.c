@@ -27,7 +27,7 @@ struct mark_text {
 	char text[2 * MARK_SIZE + 1];
 };
 
-static struct mark_text mark_text(const struct mark *mark)
+static struct mark_text mark_text(const struct rescue_digest *mark)
 {
 	struct mark_text hex;
 
@@ -68,7 +68,7 @@ static bool is_empty(int directory)
 static bool read_marks(struct maildir *maildir)
 {
 	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
-	struct mark mark;
+	struct rescue_digest mark;
 	size_t length;
 
 	if (text == NULL)
@@ -76,7 +76,8 @@ static bool read_marks(struct maildir *maildir)
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
 		if (sodium_hex2bin(mark.bytes, MARK_SIZE, line, strlen(line), NULL, &length, NULL) == 0 &&
 		        length == MARK_SIZE)
-			*(struct mark *)array_add(&maildir->marks, &maildir->mark_count, sizeof mark) = mark;
+			*(struct rescue_digest *)array_add(
+			        &maildir->marks, &maildir->mark_count, sizeof mark) = mark;
 	}
 	free(text);
 	return true;
@@ -212,7 +213,7 @@ void maildir_close(struct maildir *maildir)
 /* --- Storing --- */
 
 /* Writes the envelope as a mail server would, and the message. */
-static bool write_message(int fd, const struct copy *copy, time_t time_s)
+static bool write_message(int fd, const struct rescue_copy *copy, time_t time_s)
 {
 	const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = time_s}};
 	struct buffer envelope = {.max = SIZE_MAX};
@@ -226,7 +227,7 @@ static bool write_message(int fd, const struct copy *copy, time_t time_s)
 	return is_written && futimens(fd, times) == 0;
 }
 
-static bool append_marks(const struct maildir *maildir, const struct copy *copy)
+static bool append_marks(const struct maildir *maildir, const struct rescue_copy *copy)
 {
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
@@ -239,7 +240,7 @@ static bool append_marks(const struct maildir *maildir, const struct copy *copy)
 	return is_written;
 }
 
-bool maildir_store(struct maildir *maildir, const struct copy *copy, time_t time_s)
+bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time_t time_s)
 {
 	/* One name for all, so that the next run replaces what a killed one has left. */
 	static const char unfinished[] = "tmp/rescue";

@@ -21,7 +21,7 @@ struct maildir {
 	int directory;    /* -1: not open */
 	int index;        /* the file `rescued`; -1: not open */
 	bool is_new;      /* we have created it, and have stored nothing */
-	struct mark *marks;
+	struct rescue_digest *marks;
 	unsigned mark_count; /* of earlier runs */
 };
 
@@ -33,7 +33,7 @@ struct maildir {
 enum exit_status maildir_open(struct maildir *maildir, const char *path);
 
 /* Stores a copy whole, or else not at all, and returns false with errno. `time_s` becomes its file's time. */
-bool maildir_store(struct maildir *maildir, const struct copy *copy, time_t time_s);
+bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time_t time_s);
 
 /* Closes it, and removes a new one that has stayed empty. */
 void maildir_close(struct maildir *maildir);

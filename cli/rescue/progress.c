@@ -86,7 +86,7 @@ void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], 
 }
 
 static void append_message(
-        struct progress *progress, const struct copy *copy, time_t time_s, const char *subject)
+        struct progress *progress, const struct rescue_copy *copy, time_t time_s, const char *subject)
 {
 	json_t *recipients = json_array();
 
@@ -100,7 +100,7 @@ static void append_message(
 	                                    copy->sender.text, "recipients", recipients, "subject", subject));
 }
 
-void progress_copied(struct progress *progress, const struct copy *copy, time_t time_s)
+void progress_copied(struct progress *progress, const struct rescue_copy *copy, time_t time_s)
 {
 	char subject[SUBJECT_SIZE], when[sizeof "2026-12-31 23:59"] = "?";
 	struct tm local;

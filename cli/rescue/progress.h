@@ -32,7 +32,7 @@ void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE]);
 /* Prints that mail for the domain of `recipient` is being skipped, once for each domain. */
 void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], const char *recipient);
 
-void progress_copied(struct progress *progress, const struct copy *copy, time_t time_s);
+void progress_copied(struct progress *progress, const struct rescue_copy *copy, time_t time_s);
 
 void progress_end(const struct progress *progress, enum rescue_end end);
 

@@ -83,19 +83,19 @@ static bool update_entry(
  * member is no longer a friend. A friend's expired entry is kept, in case our clock is wrong; the ingress
  * ignores expired entries anyway.
  */
-static bool is_obsolete(const struct admitted_relay *entry, const struct context *ctx,
-        const struct friend_removals *friend_removals)
+static bool is_obsolete(
+        const struct admitted_relay *entry, const struct context *ctx, const struct friend_removals *removals)
 {
-	const struct friend_removal *friend_removal = friend_removals_get(friend_removals, entry->key);
+	const struct friend_removal *removal = friend_removals_get(removals, entry->key);
 
-	if (entry->until_s != 0 && friend_removal != NULL && friend_removal->has_said_farewell)
+	if (entry->until_s != 0 && removal != NULL && removal->has_said_farewell)
 		return true;
 	return has_expired(entry, ctx) && settings_friend(ctx->settings, entry->key) == NULL;
 }
 
 /* Adds new relays, updates all entries, and drops obsolete ones. Returns true if the list has changed. */
 static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
-        const struct friend_removals *friend_removals, const struct members *members)
+        const struct friend_removals *removals, const struct members *members)
 {
 	bool has_changed = false;
 	unsigned remaining = 0;
@@ -106,7 +106,7 @@ static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
 	}
 	for (unsigned i = 0; i < roster->count; i++) {
 		has_changed |= update_entry(&roster->list[i], ctx, members);
-		if (!is_obsolete(&roster->list[i], ctx, friend_removals))
+		if (!is_obsolete(&roster->list[i], ctx, removals))
 			roster->list[remaining++] = roster->list[i];
 	}
 	has_changed |= remaining != roster->count;
@@ -137,14 +137,14 @@ static bool follow_exits(
 }
 
 void relay_roster_run(struct relay_roster *roster, struct context *ctx,
-        const struct friend_removals *friend_removals, const struct members *members)
+        const struct friend_removals *removals, const struct members *members)
 {
-	uint64_t generation = members->card_counter + members->generation + friend_removals->generation +
-	                      ctx->settings_generation;
+	uint64_t generation =
+	        members->card_counter + members->generation + removals->generation + ctx->settings_generation;
 
 	if (roster->inputs_generation == generation)
 		return;
-	bool have_relays_changed = follow_cards(roster, ctx, friend_removals, members);
+	bool have_relays_changed = follow_cards(roster, ctx, removals, members);
 	bool have_exits_changed = follow_exits(roster, ctx->settings, members);
 
 	if (have_relays_changed || have_exits_changed)

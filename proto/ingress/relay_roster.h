@@ -46,7 +46,7 @@ void relay_roster_restore(struct relay_roster *roster, const struct admitted_rel
 
 /* Updates the roster from our card and our friends' cards, and asks for a write if it has changed. */
 void relay_roster_run(struct relay_roster *roster, struct context *ctx,
-        const struct friend_removals *friend_removals, const struct members *members);
+        const struct friend_removals *removals, const struct members *members);
 
 /* Returns true if `key` has an entry that has not expired. */
 bool relay_roster_has(

@@ -26,24 +26,23 @@ struct rescue_server_relay {
 };
 
 struct rescue_server_session {
-	struct rescue_server *rescue_server;
+	struct rescue_server *server;
 	struct relay_session base;
-	struct copy copy;    /* of the current transaction */
-	struct buffer spool; /* its content */
-	bool is_too_large;   /* a part of that content was dropped */
+	struct rescue_copy copy; /* of the current transaction */
+	struct buffer spool;     /* its content */
+	bool is_too_large;       /* a part of that content was dropped */
 };
 
 /* --- Marks --- */
 
-static bool has_mark(const struct rescue_server *rescue_server, const struct mark *mark)
+static bool has_mark(const struct rescue_server *server, const struct rescue_digest *mark)
 {
-	return sorted_find(rescue_server->marks, rescue_server->mark_count, sizeof *mark, mark, by_key) !=
-	       NULL;
+	return sorted_find(server->marks, server->mark_count, sizeof *mark, mark, by_key) != NULL;
 }
 
-void rescue_server_add_mark(struct rescue_server *rescue_server, const struct mark *mark)
+void rescue_server_add_mark(struct rescue_server *server, const struct rescue_digest *mark)
 {
-	sorted_get_or_insert(&rescue_server->marks, &rescue_server->mark_count, sizeof *mark, mark->bytes);
+	sorted_get_or_insert(&server->marks, &server->mark_count, sizeof *mark, mark->bytes);
 }
 
 /* Hashes `text` with its NUL, which separates it from the next. */
@@ -62,11 +61,11 @@ static void begin_mark(
 }
 
 /* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
-static struct mark mark_of_recipient(const struct rescue_server_session *session)
+static struct rescue_digest mark_of_recipient(const struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->base.smtp.envelope;
 	crypto_generichash_state state;
-	struct mark mark;
+	struct rescue_digest mark;
 
 	begin_mark(&state, session, "recipient");
 	hash_text(&state, envelope->origin.queue_id);
@@ -76,11 +75,11 @@ static struct mark mark_of_recipient(const struct rescue_server_session *session
 	return mark;
 }
 
-static struct mark mark_of_message(const struct rescue_server_session *session)
+static struct rescue_digest mark_of_message(const struct rescue_server_session *session)
 {
-	const struct copy *copy = &session->copy;
+	const struct rescue_copy *copy = &session->copy;
 	crypto_generichash_state state;
-	struct mark mark;
+	struct rescue_digest mark;
 
 	begin_mark(&state, session, "message");
 	for (unsigned i = 0; i < copy->recipient_count; i++)
@@ -95,10 +94,10 @@ static struct mark mark_of_message(const struct rescue_server_session *session)
 
 static struct rescue_server_relay *relay_of(const struct rescue_server_session *session)
 {
-	struct rescue_server *rescue_server = session->rescue_server;
+	struct rescue_server *server = session->server;
 
-	return sorted_get_or_insert(&rescue_server->relays, &rescue_server->relay_count,
-	        sizeof *rescue_server->relays, session->copy.relay);
+	return sorted_get_or_insert(
+	        &server->relays, &server->relay_count, sizeof *server->relays, session->copy.relay);
 }
 
 static void clear_spool(struct rescue_server_session *session)
@@ -162,16 +161,15 @@ static bool is_wanted(const char *wanted, const char *recipient)
 static enum decision decide_on_recipient(struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->base.smtp.envelope;
-	const char *wanted = session->rescue_server->only_recipient;
-	struct mark mark = mark_of_recipient(session);
-	struct copy *copy = &session->copy;
+	const char *wanted = session->server->only_recipient;
+	struct rescue_digest mark = mark_of_recipient(session);
+	struct rescue_copy *copy = &session->copy;
 
 	/* A relay pipelines DATA after recipients that are deferred. That is no reason to hang up. */
 	session->base.errors = 0;
 	if (envelope->origin.is_live)
 		return BE_AWAY;
-	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) ||
-	        has_mark(session->rescue_server, &mark))
+	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) || has_mark(session->server, &mark))
 		return DEFER;
 	if (session->base.smtp.recipient_count == 0) {
 		copy->recipient_count = 0;
@@ -200,9 +198,9 @@ static void answer_command(struct relay_session *base, enum decision decision)
 }
 
 /* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
-static const struct copy *finish_copy(struct rescue_server_session *session)
+static const struct rescue_copy *finish_copy(struct rescue_server_session *session)
 {
-	struct copy *copy = &session->copy;
+	struct rescue_copy *copy = &session->copy;
 	bool is_new;
 
 	if (session->is_too_large)
@@ -210,9 +208,9 @@ static const struct copy *finish_copy(struct rescue_server_session *session)
 	memcpy(copy->sender.text, session->base.smtp.envelope.sender, MAILBOX_SIZE);
 	copy->content = buffer_bytes(&session->spool);
 	copy->marks[0] = mark_of_message(session);
-	is_new = !has_mark(session->rescue_server, &copy->marks[0]);
+	is_new = !has_mark(session->server, &copy->marks[0]);
 	for (unsigned i = 0; i < copy->mark_count; i++)
-		rescue_server_add_mark(session->rescue_server, &copy->marks[i]);
+		rescue_server_add_mark(session->server, &copy->marks[i]);
 	return is_new ? copy : NULL;
 }
 
@@ -223,7 +221,7 @@ static void feed(struct rescue_server_session *session, struct bytes *input)
 	size_t offered = input->length < PIECE_SIZE ? input->length : PIECE_SIZE;
 	struct bytes piece = bytes_of(input->data, offered);
 	uint8_t data[PIECE_SIZE + 1];
-	size_t length = relay_session_feed(&session->base, session->rescue_server->settings, &piece, data);
+	size_t length = relay_session_feed(&session->base, session->server->settings, &piece, data);
 
 	*input = bytes_of(piece.data, input->length - (offered - piece.length));
 	spool(session, bytes_of(data, length));
@@ -255,7 +253,7 @@ struct rescue_server_step rescue_server_step(
 		break;
 	case REQUEST_NONE:
 		if (base->smtp.envelope.domain[0] != '\0' &&
-		        !settings_claims(session->rescue_server->settings, base->smtp.envelope.domain)) {
+		        !settings_claims(session->server->settings, base->smtp.envelope.domain)) {
 			step.skipped = base->smtp.envelope.recipient;
 			base->smtp.envelope.domain[0] = '\0'; /* so that it is reported once */
 			base->errors = 0;                     /* as in decide_on_recipient() */
@@ -270,12 +268,11 @@ struct rescue_server_step rescue_server_step(
 	return step;
 }
 
-struct rescue_server_session *rescue_server_open(
-        struct rescue_server *rescue_server, const uint8_t relay[KEY_SIZE])
+struct rescue_server_session *rescue_server_open(struct rescue_server *server, const uint8_t relay[KEY_SIZE])
 {
 	struct rescue_server_session *session = allocate(1, sizeof *session);
 
-	session->rescue_server = rescue_server;
+	session->server = server;
 	memcpy(session->copy.relay, relay, KEY_SIZE);
 	relay_session_init(&session->base);
 	session->base.is_stand_in = true;
@@ -289,11 +286,11 @@ void rescue_server_close(struct rescue_server_session *session)
 	free(session);
 }
 
-void rescue_server_fini(struct rescue_server *rescue_server)
+void rescue_server_fini(struct rescue_server *server)
 {
-	free(rescue_server->marks);
-	free(rescue_server->relays);
-	*rescue_server = (struct rescue_server){.settings = NULL};
+	free(server->marks);
+	free(server->relays);
+	*server = (struct rescue_server){.settings = NULL};
 }
 
 const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source)

@@ -26,26 +26,26 @@ enum {
 };
 
 /* A hash that stands for a message, or for one recipient of a queue entry, of which there is a copy. */
-struct mark {
+struct rescue_digest {
 	uint8_t bytes[MARK_SIZE];
 };
 
 /* A whole message, with the recipients that had no copy of it. */
-struct copy {
+struct rescue_copy {
 	uint8_t relay[KEY_SIZE];
 	struct mailbox sender;
 	struct mailbox recipients[RECIPIENTS_MAX];
-	unsigned recipient_count;              /* at least 1 */
-	struct mark marks[1 + RECIPIENTS_MAX]; /* first that of the message */
-	unsigned mark_count;                   /* at least 1 */
-	struct bytes content;                  /* as data_decode() writes it */
+	unsigned recipient_count;                       /* at least 1 */
+	struct rescue_digest marks[1 + RECIPIENTS_MAX]; /* first that of the message */
+	unsigned mark_count;                            /* at least 1 */
+	struct bytes content;                           /* as data_decode() writes it */
 };
 
 /* What the sessions share. Set the first two fields, and zero the rest. */
 struct rescue_server {
 	const struct settings *settings; /* borrowed */
 	const char *only_recipient;      /* borrowed; also stands for its "+" extensions. NULL: all */
-	struct mark *marks;              /* sorted */
+	struct rescue_digest *marks;     /* sorted */
 	unsigned mark_count;
 	struct rescue_server_relay *relays; /* sorted by key */
 	unsigned relay_count;
@@ -55,17 +55,17 @@ struct rescue_server_session;
 
 /* The result of one step. Its pointers are valid until the session's next step. */
 struct rescue_server_step {
-	const char *reply;       /* to be sent; NULL: none */
-	const struct copy *copy; /* to be stored; NULL: none */
-	const char *skipped;     /* a recipient that was deferred because its domain is not ours; or NULL */
-	bool is_closed;          /* close the connection after the reply */
+	const char *reply;              /* to be sent; NULL: none */
+	const struct rescue_copy *copy; /* to be stored; NULL: none */
+	const char *skipped; /* a recipient that was deferred because its domain is not ours; or NULL */
+	bool is_closed;      /* close the connection after the reply */
 };
 
 /* Frees the state. Close all sessions first. */
-void rescue_server_fini(struct rescue_server *rescue_server);
+void rescue_server_fini(struct rescue_server *server);
 
 /* Notes that there is a copy for this mark, such as from an earlier run. */
-void rescue_server_add_mark(struct rescue_server *rescue_server, const struct mark *mark);
+void rescue_server_add_mark(struct rescue_server *server, const struct rescue_digest *mark);
 
 /*
  * Returns the friend with this VPN address, or NULL if there is none or it is blocked. A backup has no pins
@@ -74,8 +74,7 @@ void rescue_server_add_mark(struct rescue_server *rescue_server, const struct ma
 const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source);
 
 /* Starts a session with an admitted relay. Its first step is the greeting. */
-struct rescue_server_session *rescue_server_open(
-        struct rescue_server *rescue_server, const uint8_t relay[KEY_SIZE]);
+struct rescue_server_session *rescue_server_open(struct rescue_server *server, const uint8_t relay[KEY_SIZE]);
 
 /* Frees a session, and the part of a message that it has got. NULL is allowed. */
 void rescue_server_close(struct rescue_server_session *session);

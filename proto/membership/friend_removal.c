@@ -23,44 +23,42 @@ static const struct schema record_schema = {SCHEMA(struct friend_removal, record
 
 /* --- The list --- */
 
-void friend_removals_fini(struct friend_removals *friend_removals)
+void friend_removals_fini(struct friend_removals *removals)
 {
-	free(friend_removals->list);
-	*friend_removals = (struct friend_removals){.count = 0};
+	free(removals->list);
+	*removals = (struct friend_removals){.count = 0};
 }
 
-static struct friend_removal *find(const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
+static struct friend_removal *find(const struct friend_removals *removals, const uint8_t key[KEY_SIZE])
 {
-	return sorted_find(
-	        friend_removals->list, friend_removals->count, sizeof *friend_removals->list, key, by_key);
+	return sorted_find(removals->list, removals->count, sizeof *removals->list, key, by_key);
 }
 
 const struct friend_removal *friend_removals_get(
-        const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
+        const struct friend_removals *removals, const uint8_t key[KEY_SIZE])
 {
-	return find(friend_removals, key);
+	return find(removals, key);
 }
 
-static struct friend_removal *get_or_add(struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE])
+static struct friend_removal *get_or_add(struct friend_removals *removals, const uint8_t key[KEY_SIZE])
 {
-	struct friend_removal *friend_removal = find(friend_removals, key);
+	struct friend_removal *removal = find(removals, key);
 
-	if (friend_removal != NULL)
-		return friend_removal;
-	friend_removal = sorted_get_or_insert(
-	        &friend_removals->list, &friend_removals->count, sizeof *friend_removal, key);
-	friend_removal->ties.may_have_route = true; /* until friend_removals_run() has looked */
-	return friend_removal;
+	if (removal != NULL)
+		return removal;
+	removal = sorted_get_or_insert(&removals->list, &removals->count, sizeof *removal, key);
+	removal->ties.may_have_route = true; /* until friend_removals_run() has looked */
+	return removal;
 }
 
-void friend_removals_restore(struct friend_removals *friend_removals, struct bytes value)
+void friend_removals_restore(struct friend_removals *removals, struct bytes value)
 {
 	struct friend_removal record = {.ties.may_have_route = true};
 	struct reader reader;
 
 	reader_init(&reader, value);
 	if (schema_read(&reader, &record_schema, &record) && reader_end(&reader) == RESULT_OK)
-		*get_or_add(friend_removals, record.key) = record;
+		*get_or_add(removals, record.key) = record;
 }
 
 /* Stores `value` as the record of `key`. An empty one deletes it. */
@@ -73,28 +71,27 @@ static void store(struct context *ctx, const uint8_t key[KEY_SIZE], struct bytes
 }
 
 /* Sets `flag`, which is a field of `parting`, and stores the record if that has changed it. */
-static void raise_flag(struct friend_removals *friend_removals, struct context *ctx,
-        struct friend_removal *friend_removal, bool *flag)
+static void raise_flag(
+        struct friend_removals *removals, struct context *ctx, struct friend_removal *removal, bool *flag)
 {
 	struct buffer record = {.max = SIZE_MAX};
 
 	if (*flag)
 		return;
 	*flag = true;
-	friend_removals->generation++;
-	schema_write(&record, &record_schema, friend_removal);
-	store(ctx, friend_removal->key, buffer_bytes(&record));
+	removals->generation++;
+	schema_write(&record, &record_schema, removal);
+	store(ctx, removal->key, buffer_bytes(&record));
 	buffer_fini(&record);
 }
 
-static void forget(
-        struct friend_removals *friend_removals, struct context *ctx, struct friend_removal *friend_removal)
+static void forget(struct friend_removals *removals, struct context *ctx, struct friend_removal *removal)
 {
-	const struct friend_removal *last = &friend_removals->list[--friend_removals->count];
+	const struct friend_removal *last = &removals->list[--removals->count];
 
-	store(ctx, friend_removal->key, text_bytes(""));
-	memmove(friend_removal, friend_removal + 1, (size_t)(last - friend_removal) * sizeof *friend_removal);
-	friend_removals->generation++;
+	store(ctx, removal->key, text_bytes(""));
+	memmove(removal, removal + 1, (size_t)(last - removal) * sizeof *removal);
+	removals->generation++;
 }
 
 /* --- Settings and ties --- */
@@ -105,51 +102,49 @@ static bool is_or_was_friend(const struct context *ctx, const uint8_t key[KEY_SI
 }
 
 /* Notes what the card and the ties say of the friendship, since they end before the parting does. */
-static void note_ties(struct friend_removals *friend_removals, struct context *ctx,
-        struct friend_removal *friend_removal, const struct members *members)
+static void note_ties(struct friend_removals *removals, struct context *ctx, struct friend_removal *removal,
+        const struct members *members)
 {
-	const struct member *member = members_find(members, friend_removal->key);
+	const struct member *member = members_find(members, removal->key);
 	bool is_its_relay =
-	        friend_removal->ties.has_route || (member != NULL && member_selects(member, members->self));
+	        removal->ties.has_route || (member != NULL && member_selects(member, members->self));
 	bool names_us = member != NULL && member_names(member, ctx->key);
 
 	if (is_its_relay)
-		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_its_relay);
-	if (is_its_relay || friend_removal->ties.is_on_roster || names_us)
-		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_mutual);
-	if (settings_former(ctx->settings, friend_removal->key) != NULL)
-		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->was_removed);
+		raise_flag(removals, ctx, removal, &removal->was_its_relay);
+	if (is_its_relay || removal->ties.is_on_roster || names_us)
+		raise_flag(removals, ctx, removal, &removal->was_mutual);
+	if (settings_former(ctx->settings, removal->key) != NULL)
+		raise_flag(removals, ctx, removal, &removal->was_removed);
 }
 
 /* If our operator has removed the friend and added it again, that is a new request, and no news. */
-static bool has_left(const struct friend_removal *friend_removal)
+static bool has_left(const struct friend_removal *removal)
 {
-	return friend_removal->has_refused_us && friend_removal->was_mutual && !friend_removal->was_removed;
+	return removal->has_refused_us && removal->was_mutual && !removal->was_removed;
 }
 
 /*
  * A new request goes into our card only once the other's card is known to have dropped us. Others may still
  * hold its old one, and would take the two for friends.
  */
-static bool is_unlisted(const struct members *members, const struct member *member,
-        const struct friend_removal *friend_removal)
+static bool is_unlisted(
+        const struct members *members, const struct member *member, const struct friend_removal *removal)
 {
 	bool may_name_us = !member_has_card(member) || member_names(member, members->self->key);
 
-	return has_left(friend_removal) ||
-	       (friend_removal->has_refused_us && friend_removal->was_mutual && may_name_us);
+	return has_left(removal) || (removal->has_refused_us && removal->was_mutual && may_name_us);
 }
 
 /* A FAREWELL that we have said holds until the next session, also if the operator adds the friend again. */
-static void mark_members(const struct friend_removals *friend_removals, struct members *members)
+static void mark_members(const struct friend_removals *removals, struct members *members)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
-		const struct friend_removal *friend_removal = find(friend_removals, member->key);
-		bool has_parted =
-		        friend_removal != NULL && (friend_removal->has_refused_us || friend_removal->is_told);
-		bool is_gone = friend_removal != NULL && has_left(friend_removal);
-		bool is_omitted = friend_removal != NULL && is_unlisted(members, member, friend_removal);
+		const struct friend_removal *removal = find(removals, member->key);
+		bool has_parted = removal != NULL && (removal->has_refused_us || removal->is_told);
+		bool is_gone = removal != NULL && has_left(removal);
+		bool is_omitted = removal != NULL && is_unlisted(members, member, removal);
 
 		members->is_stale |= member->has_parted != has_parted || member->has_left != is_gone ||
 		                     member->is_unlisted != is_omitted;
@@ -159,70 +154,68 @@ static void mark_members(const struct friend_removals *friend_removals, struct m
 	}
 }
 
-void friend_removals_run(struct friend_removals *friend_removals, struct context *ctx,
-        struct members *members, friend_removal_ties_fn find_ties, const void *data)
+void friend_removals_run(struct friend_removals *removals, struct context *ctx, struct members *members,
+        friend_removal_ties_fn find_ties, const void *data)
 {
 	const struct settings *settings = ctx->settings;
 
 	for (unsigned i = 0; i < settings->former_count; i++)
-		get_or_add(friend_removals, settings->former[i].friend.key);
-	for (unsigned i = friend_removals->count; i-- > 0;) {
-		struct friend_removal *friend_removal = &friend_removals->list[i];
+		get_or_add(removals, settings->former[i].friend.key);
+	for (unsigned i = removals->count; i-- > 0;) {
+		struct friend_removal *removal = &removals->list[i];
 
-		friend_removal->ties = find_ties(data, friend_removal->key);
-		if (is_or_was_friend(ctx, friend_removal->key))
-			note_ties(friend_removals, ctx, friend_removal, members);
+		removal->ties = find_ties(data, removal->key);
+		if (is_or_was_friend(ctx, removal->key))
+			note_ties(removals, ctx, removal, members);
 		else
-			forget(friend_removals, ctx, friend_removal);
+			forget(removals, ctx, removal);
 	}
-	if (friend_removals->count > 0 || friend_removals->marked_generation != friend_removals->generation)
-		mark_members(friend_removals, members);
-	friend_removals->marked_generation = friend_removals->generation;
+	if (removals->count > 0 || removals->marked_generation != removals->generation)
+		mark_members(removals, members);
+	removals->marked_generation = removals->generation;
 }
 
 /* --- What the two sides say --- */
 
 void friend_removals_on_refusal(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct friend_removal *friend_removal =
-	        is_or_was_friend(ctx, key) ? get_or_add(friend_removals, key) : NULL;
+	struct friend_removal *removal = is_or_was_friend(ctx, key) ? get_or_add(removals, key) : NULL;
 
-	if (friend_removal != NULL)
-		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->has_refused_us);
+	if (removal != NULL)
+		raise_flag(removals, ctx, removal, &removal->has_refused_us);
 }
 
 void friend_removals_on_farewell(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct friend_removal *friend_removal =
-	        is_or_was_friend(ctx, key) ? get_or_add(friend_removals, key) : NULL;
+	struct friend_removal *removal = is_or_was_friend(ctx, key) ? get_or_add(removals, key) : NULL;
 
-	if (friend_removal != NULL)
-		raise_flag(friend_removals, ctx, friend_removal, &friend_removal->has_said_farewell);
+	if (removal != NULL)
+		raise_flag(removals, ctx, removal, &removal->has_said_farewell);
 }
 
 void friend_removals_on_session(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct friend_removal *friend_removal = find(friend_removals, key);
+	struct friend_removal *removal = find(removals, key);
 
-	if (friend_removal != NULL)
-		forget(friend_removals, ctx, friend_removal);
+	if (removal != NULL)
+		forget(removals, ctx, removal);
 }
 
 bool friend_removals_take_farewell(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE])
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE])
 {
-	struct friend_removal *friend_removal = find(friend_removals, key);
+	struct friend_removal *removal = find(removals, key);
 
-	if (friend_removal == NULL || friend_removal->ties.may_have_route)
+	if (removal == NULL || removal->ties.may_have_route)
 		return false;
-	if (!friend_removal->has_refused_us && settings_former(ctx->settings, key) == NULL)
+	if (!removal->has_refused_us && settings_former(ctx->settings, key) == NULL)
 		return false;
-	if (!friend_removal->is_told)
-		friend_removal->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
-	raise_flag(friend_removals, ctx, friend_removal, &friend_removal->is_told);
+	if (!removal->is_told)
+		removal->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
+	raise_flag(removals, ctx, removal, &removal->is_told);
 	return true;
 }
 
@@ -234,27 +227,26 @@ static bool is_recent(const struct context *ctx, const struct former_friend *for
 }
 
 bool friend_removals_await_farewell(
-        const struct friend_removals *friend_removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
+        const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	const struct former_friend *former = settings_former(ctx->settings, key);
-	const struct friend_removal *friend_removal = find(friend_removals, key);
+	const struct friend_removal *removal = find(removals, key);
 
-	return former != NULL && is_recent(ctx, former) && friend_removal != NULL &&
-	       friend_removal->ties.is_on_roster && !friend_removal->has_said_farewell;
+	return former != NULL && is_recent(ctx, former) && removal != NULL && removal->ties.is_on_roster &&
+	       !removal->has_said_farewell;
 }
 
 bool friend_removals_is_over(
-        const struct friend_removals *friend_removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
+        const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	const struct former_friend *former = settings_former(ctx->settings, key);
-	const struct friend_removal *friend_removal = find(friend_removals, key);
+	const struct friend_removal *removal = find(removals, key);
 
-	if (former == NULL || friend_removal == NULL)
+	if (former == NULL || removal == NULL)
 		return false;
 	if (!is_recent(ctx, former))
 		return true;
-	if (friend_removal->ties.may_have_route || friend_removals_await_farewell(friend_removals, ctx, key))
+	if (removal->ties.may_have_route || friend_removals_await_farewell(removals, ctx, key))
 		return false;
-	return !friend_removal->was_its_relay ||
-	       (friend_removal->is_told && ctx->now.mono_ms >= friend_removal->heard_ms);
+	return !removal->was_its_relay || (removal->is_told && ctx->now.mono_ms >= removal->heard_ms);
 }

@@ -46,14 +46,14 @@ struct friend_removals {
 };
 
 /* Frees the list. */
-void friend_removals_fini(struct friend_removals *friend_removals);
+void friend_removals_fini(struct friend_removals *removals);
 
 /* Restores a record of kind PERSIST_FRIEND_REMOVAL. Ignores one that it does not understand. */
-void friend_removals_restore(struct friend_removals *friend_removals, struct bytes value);
+void friend_removals_restore(struct friend_removals *removals, struct bytes value);
 
 /* Returns the entry for `key`, or NULL. Valid until the next non-const call. */
 const struct friend_removal *friend_removals_get(
-        const struct friend_removals *friend_removals, const uint8_t key[KEY_SIZE]);
+        const struct friend_removals *removals, const uint8_t key[KEY_SIZE]);
 
 /* Returns what still ties us to `key`. `data` is the argument of friend_removals_run(). */
 typedef struct friend_removal_ties (*friend_removal_ties_fn)(const void *data, const uint8_t key[KEY_SIZE]);
@@ -62,27 +62,27 @@ typedef struct friend_removal_ties (*friend_removal_ties_fn)(const void *data, c
  * Follows the settings and the ties, and sets `has_parted` and `has_left` in the members. Call it before the
  * trust graph is walked with new settings, which drops a former friend's card.
  */
-void friend_removals_run(struct friend_removals *friend_removals, struct context *ctx,
-        struct members *members, friend_removal_ties_fn find_ties, const void *data);
+void friend_removals_run(struct friend_removals *removals, struct context *ctx, struct members *members,
+        friend_removal_ties_fn find_ties, const void *data);
 
 /* Note what `key` has said: that we are not its friend, and FAREWELL. Strangers are ignored. */
 void friend_removals_on_refusal(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 void friend_removals_on_farewell(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Notes that `key` has accepted a session, so that we are friends again. */
 void friend_removals_on_session(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is to be sent FAREWELL now, and notes that it is told. */
 bool friend_removals_take_farewell(
-        struct friend_removals *friend_removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
+        struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend whose FAREWELL we wait for. We dial it to ask. */
-bool friend_removals_await_farewell(const struct friend_removals *friend_removals, const struct context *ctx,
-        const uint8_t key[KEY_SIZE]);
+bool friend_removals_await_farewell(
+        const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend, and no mail needs the link to it any more. */
-bool friend_removals_is_over(const struct friend_removals *friend_removals, const struct context *ctx,
-        const uint8_t key[KEY_SIZE]);
+bool friend_removals_is_over(
+        const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE]);

@@ -34,9 +34,9 @@ static void add_target(struct dialer *updated, const struct dialer *dialer, cons
 }
 
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
-        const struct friend_removals *friend_removals)
+        const struct friend_removals *removals)
 {
-	struct dialer updated = {.inputs_generation = members->generation + friend_removals->generation};
+	struct dialer updated = {.inputs_generation = members->generation + removals->generation};
 
 	if (dialer->inputs_generation == updated.inputs_generation)
 		return;
@@ -44,9 +44,9 @@ void dialer_update(struct dialer *dialer, const struct context *ctx, const struc
 		if (member_is_friend(members->list[i]))
 			add_target(&updated, dialer, ctx, members->list[i]->key);
 	}
-	for (unsigned i = 0; i < friend_removals->count; i++) {
-		if (friend_removals_await_farewell(friend_removals, ctx, friend_removals->list[i].key))
-			add_target(&updated, dialer, ctx, friend_removals->list[i].key);
+	for (unsigned i = 0; i < removals->count; i++) {
+		if (friend_removals_await_farewell(removals, ctx, removals->list[i].key))
+			add_target(&updated, dialer, ctx, removals->list[i].key);
 	}
 	dialer_fini(dialer);
 	*dialer = updated;

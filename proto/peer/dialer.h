@@ -44,7 +44,7 @@ void dialer_fini(struct dialer *dialer);
 
 /* Brings the targets up to date. New ones are due at once; the others keep their state. */
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
-        const struct friend_removals *friend_removals);
+        const struct friend_removals *removals);
 
 /* Returns the target for `key`, or NULL if it is none. Valid until the next dialer_update(). */
 struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[KEY_SIZE]);

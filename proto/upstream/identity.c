@@ -13,23 +13,23 @@ static bool may_concern_client(const struct exchange_result *result)
 	       !result->is_relay_denied && !smtp_reply_is_system_fault(&reply);
 }
 
-bool identity_next(struct identities *identities, unsigned *tried, enum identity *identity,
+bool identity_next(struct identity_history *history, unsigned *tried, enum probe_identity *identity,
         struct identity_options options, const struct exchange_result *result)
 {
 	const bool is_possible[IDENTITIES] = {
 	        [IDENTITY_LITERAL] = true,
 	        [IDENTITY_NAME] = options.has_name && result->step != STEP_GREETING,
-	        [IDENTITY_PUBLIC] = options.has_public_address && !identities->is_public_refused,
+	        [IDENTITY_PUBLIC] = options.has_public_address && !history->is_public_refused,
 	};
 
 	if (result->code / 100 == 2)
-		identities->usual = *identity;
+		history->usual = *identity;
 	if (!may_concern_client(result))
 		return false;
 	*tried |= 1U << *identity;
-	if (*identity == IDENTITY_PUBLIC && identities->usual != IDENTITY_PUBLIC && result->code != 0)
-		identities->is_public_refused = true;
-	for (enum identity next = 0; next < IDENTITIES; next++) {
+	if (*identity == IDENTITY_PUBLIC && history->usual != IDENTITY_PUBLIC && result->code != 0)
+		history->is_public_refused = true;
+	for (enum probe_identity next = 0; next < IDENTITIES; next++) {
 		if (is_possible[next] && (*tried & 1U << next) == 0) {
 			*identity = next;
 			return true;

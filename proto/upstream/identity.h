@@ -10,7 +10,7 @@
 
 #include "proto/smtp/exchange.h"
 
-enum identity {
+enum probe_identity {
 	IDENTITY_LITERAL, /* HELO is an address literal: it has no SPF record, and is not the server's name */
 	IDENTITY_NAME,    /* HELO is this machine's name, for a server that refuses literals */
 	IDENTITY_PUBLIC,  /* from the public address, which unlike a container's gateway has a PTR record */
@@ -18,9 +18,9 @@ enum identity {
 };
 
 /* What is known of one server. Zeroed, nothing is. */
-struct identities {
-	enum identity usual;    /* the last that has passed; each probe begins with it */
-	bool is_public_refused; /* at its first try. More tries would get the public address banned */
+struct identity_history {
+	enum probe_identity usual; /* the last that has passed; each probe begins with it */
+	bool is_public_refused;    /* at its first try. More tries would get the public address banned */
 };
 
 /* Which identities there are, beside the literal. */
@@ -32,5 +32,5 @@ struct identity_options {
  * Records the `result` of a probe with `*identity`. Returns true, and sets `*identity`, if it is to be
  * repeated. `*tried` has a bit for each identity that this probe has had; it starts as 0.
  */
-bool identity_next(struct identities *identities, unsigned *tried, enum identity *identity,
+bool identity_next(struct identity_history *history, unsigned *tried, enum probe_identity *identity,
         struct identity_options options, const struct exchange_result *result);

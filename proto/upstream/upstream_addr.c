@@ -39,47 +39,46 @@ struct address upstream_probe_source(enum upstream_addr_family family, uint32_t 
 	return ipv6;
 }
 
-bool upstream_addr_is_open(const struct upstream_addr *upstream_addr, bool allows_proxy)
+bool upstream_addr_is_open(const struct upstream_addr *addr, bool allows_proxy)
 {
-	return upstream_addr->state == UPSTREAM_ADDR_DIRECT ||
-	       (upstream_addr->state == UPSTREAM_ADDR_PROXY && allows_proxy);
+	return addr->state == UPSTREAM_ADDR_DIRECT || (addr->state == UPSTREAM_ADDR_PROXY && allows_proxy);
 }
 
-bool upstream_addr_is_unanswered(const struct upstream_addr *upstream_addr)
+bool upstream_addr_is_unanswered(const struct upstream_addr *addr)
 {
-	return upstream_addr->state <= UPSTREAM_ADDR_SILENT;
+	return addr->state <= UPSTREAM_ADDR_SILENT;
 }
 
 enum client_visibility upstream_addr_visibility(
-        const struct upstream_addr *upstream_addr, bool allows_proxy, bool is_blocked)
+        const struct upstream_addr *addr, bool allows_proxy, bool is_blocked)
 {
-	if (upstream_addr->state == UPSTREAM_ADDR_PROXY)
+	if (addr->state == UPSTREAM_ADDR_PROXY)
 		return allows_proxy ? CLIENT_HIDDEN : CLIENT_PROXIED;
-	if (upstream_addr->state == UPSTREAM_ADDR_REWRITTEN)
+	if (addr->state == UPSTREAM_ADDR_REWRITTEN)
 		return CLIENT_REWRITTEN;
-	return is_blocked && upstream_addr_is_unanswered(upstream_addr) ? CLIENT_BLOCKED : CLIENT_VISIBLE;
+	return is_blocked && upstream_addr_is_unanswered(addr) ? CLIENT_BLOCKED : CLIENT_VISIBLE;
 }
 
 struct address upstream_addr_for_message(
-        const struct upstream_addr *upstream_addr, enum upstream_addr_family family, bool allows_proxy)
+        const struct upstream_addr *addr, enum upstream_addr_family family, bool allows_proxy)
 {
-	if (upstream_addr->state == UPSTREAM_ADDR_PROXY && allows_proxy)
-		return upstream_addr->proxy;
-	return upstream_addr->address.length > 0 ? upstream_addr->address : upstream_targets[family];
+	if (addr->state == UPSTREAM_ADDR_PROXY && allows_proxy)
+		return addr->proxy;
+	return addr->address.length > 0 ? addr->address : upstream_targets[family];
 }
 
 struct upstream_route upstream_local_route(
-        const struct upstream_addr *upstream_addr, struct upstream_listeners listeners)
+        const struct upstream_addr *addr, struct upstream_listeners listeners)
 {
-	struct upstream_route route = {.server = upstream_addr->address};
+	struct upstream_route route = {.server = addr->address};
 
-	if (upstream_addr->state == UPSTREAM_ADDR_PROXY) {
-		route.server = upstream_addr->proxy;
-	} else if (upstream_addr->state != UPSTREAM_ADDR_DIRECT) {
-		if (listeners.at_loopback || upstream_addr->address.length == 0)
+	if (addr->state == UPSTREAM_ADDR_PROXY) {
+		route.server = addr->proxy;
+	} else if (addr->state != UPSTREAM_ADDR_DIRECT) {
+		if (listeners.at_loopback || addr->address.length == 0)
 			route.server = loopback4;
-	} else if (!upstream_addr->is_forwarded) {
-		if (upstream_addr_family_of(&upstream_addr->address) == UPSTREAM_ADDR_IPV4)
+	} else if (!addr->is_forwarded) {
+		if (upstream_addr_family_of(&addr->address) == UPSTREAM_ADDR_IPV4)
 			route.source = loopback4;
 	} else if (listeners.at_target && listeners.at_loopback) {
 		route.server =
@@ -100,28 +99,28 @@ enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *re
 	                                                               : UPSTREAM_ADDR_REFUSED;
 }
 
-static void set_state(struct upstream_addr *upstream_addr, const struct upstream_route *route,
-        const struct exchange_result *result)
+static void set_state(
+        struct upstream_addr *addr, const struct upstream_route *route, const struct exchange_result *result)
 {
-	upstream_addr->state = upstream_addr_state_of(result);
-	upstream_addr->reason = result->passage == PASSAGE_NONE ? exchange_reason(result) : NO_REASON;
-	if (upstream_addr->state == UPSTREAM_ADDR_PROXY)
-		upstream_addr->proxy = route->server;
-	if (upstream_addr->state == UPSTREAM_ADDR_DIRECT) {
-		upstream_addr->address = route->server;
-		upstream_addr->is_forwarded = result->passage == PASSAGE_FORWARDED;
+	addr->state = upstream_addr_state_of(result);
+	addr->reason = result->passage == PASSAGE_NONE ? exchange_reason(result) : NO_REASON;
+	if (addr->state == UPSTREAM_ADDR_PROXY)
+		addr->proxy = route->server;
+	if (addr->state == UPSTREAM_ADDR_DIRECT) {
+		addr->address = route->server;
+		addr->is_forwarded = result->passage == PASSAGE_FORWARDED;
 	}
 }
 
-void upstream_addr_learn(struct upstream_addr *upstream_addr, const struct upstream_route *route,
-        const struct exchange_result *result)
+void upstream_addr_learn(
+        struct upstream_addr *addr, const struct upstream_route *route, const struct exchange_result *result)
 {
 	enum upstream_addr_state state = upstream_addr_state_of(result);
 
 	if (state >= UPSTREAM_ADDR_REWRITTEN)
-		set_state(upstream_addr, route, result);
+		set_state(addr, route, result);
 	if (state == UPSTREAM_ADDR_DIRECT)
-		upstream_addr->witness = route->source;
+		addr->witness = route->source;
 }
 
 /* --- The search --- */
@@ -163,8 +162,7 @@ void upstream_addr_search_init(struct upstream_addr_search *search, const struct
 	const char *host = settings->home_server.host;
 	struct address named;
 
-	*search =
-	        (struct upstream_addr_search){.upstream_addr = {.reason = failure_reason(FAILURE_NO_ROUTE)}};
+	*search = (struct upstream_addr_search){.best = {.reason = failure_reason(FAILURE_NO_ROUTE)}};
 	if (address_parse(host, strlen(host), &named) == RESULT_OK) {
 		add_candidate(search, family, settings, &named);
 		networks.count = 0;
@@ -176,10 +174,10 @@ void upstream_addr_search_init(struct upstream_addr_search *search, const struct
 		}
 	}
 	if (is_candidate(search, &last->address)) {
-		search->upstream_addr.address = last->address;
-		search->upstream_addr.witness = last->witness;
+		search->best.address = last->address;
+		search->best.witness = last->witness;
 	} else if (search->count > 0) {
-		search->upstream_addr.address = search->candidates[0];
+		search->best.address = search->candidates[0];
 	}
 }
 
@@ -192,17 +190,16 @@ void upstream_addr_search_fini(struct upstream_addr_search *search)
 bool upstream_addr_search_next(
         struct upstream_addr_search *search, const struct address *stranger, struct upstream_route *route)
 {
-	if (search->upstream_addr.state == UPSTREAM_ADDR_DIRECT ||
-	        search->upstream_addr.state == UPSTREAM_ADDR_NO_RULE)
+	if (search->best.state == UPSTREAM_ADDR_DIRECT || search->best.state == UPSTREAM_ADDR_NO_RULE)
 		return false;
 	if (search->next < search->count) {
 		*route = (struct upstream_route){*stranger, search->candidates[search->next++]};
 		return true;
 	}
-	if (search->upstream_addr.witness.length == 0 || search->has_asked_witness)
+	if (search->best.witness.length == 0 || search->has_asked_witness)
 		return false;
 	search->has_asked_witness = true;
-	*route = (struct upstream_route){search->upstream_addr.witness, search->upstream_addr.address};
+	*route = (struct upstream_route){search->best.witness, search->best.address};
 	return true;
 }
 
@@ -212,9 +209,8 @@ void upstream_addr_search_record(struct upstream_addr_search *search, const stru
 	enum upstream_addr_state state = upstream_addr_state_of(result);
 
 	/* A server that hangs, or a proxy at two addresses, is the same at all. Each try may take long. */
-	if (result->is_silent ||
-	        (state == UPSTREAM_ADDR_PROXY && search->upstream_addr.state == UPSTREAM_ADDR_PROXY))
+	if (result->is_silent || (state == UPSTREAM_ADDR_PROXY && search->best.state == UPSTREAM_ADDR_PROXY))
 		search->next = search->count;
-	if (state > search->upstream_addr.state)
-		set_state(&search->upstream_addr, route, result);
+	if (state > search->best.state)
+		set_state(&search->best, route, result);
 }

@@ -66,21 +66,21 @@ enum upstream_addr_family upstream_addr_family_of(const struct address *address)
 struct address upstream_probe_source(enum upstream_addr_family family, uint32_t random);
 
 /* Returns true if messages may take the way. `allows_proxy` is the word `hidden` of the setting `home`. */
-bool upstream_addr_is_open(const struct upstream_addr *upstream_addr, bool allows_proxy);
+bool upstream_addr_is_open(const struct upstream_addr *addr, bool allows_proxy);
 
 /* Returns true if the last search has got no greeting at any address, or has found no address. */
-bool upstream_addr_is_unanswered(const struct upstream_addr *upstream_addr);
+bool upstream_addr_is_unanswered(const struct upstream_addr *addr);
 
 /*
  * Returns what the way by IPv4 means for the relays. `is_blocked`: the server greets this machine, so a way
  * that is unanswered is not explained by a server that is down.
  */
 enum client_visibility upstream_addr_visibility(
-        const struct upstream_addr *upstream_addr, bool allows_proxy, bool is_blocked);
+        const struct upstream_addr *addr, bool allows_proxy, bool is_blocked);
 
 /* Returns the address to which a message of a client in `family` goes. */
 struct address upstream_addr_for_message(
-        const struct upstream_addr *upstream_addr, enum upstream_addr_family family, bool allows_proxy);
+        const struct upstream_addr *addr, enum upstream_addr_family family, bool allows_proxy);
 
 /* Which listening sockets the host has for the server's port. */
 struct upstream_listeners {
@@ -92,7 +92,7 @@ struct upstream_listeners {
  * That is 127.0.0.1; or for a container its gateway, by the port proxy.
  */
 struct upstream_route upstream_local_route(
-        const struct upstream_addr *upstream_addr, struct upstream_listeners listeners);
+        const struct upstream_addr *addr, struct upstream_listeners listeners);
 
 /* Returns what the `result` of a foreign client's connection says about its address. */
 enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *result);
@@ -101,13 +101,13 @@ enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *re
  * Learns from the connection of a real client. A failure to connect teaches nothing: the server may have
  * banned that client.
  */
-void upstream_addr_learn(struct upstream_addr *upstream_addr, const struct upstream_route *route,
-        const struct exchange_result *result);
+void upstream_addr_learn(
+        struct upstream_addr *addr, const struct upstream_route *route, const struct exchange_result *result);
 
 /* --- The search --- */
 
 struct upstream_addr_search {
-	struct upstream_addr upstream_addr; /* the result so far */
+	struct upstream_addr best; /* the result so far */
 	struct address *candidates;
 	unsigned count, next;
 	bool has_asked_witness;

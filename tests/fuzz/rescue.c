@@ -17,7 +17,7 @@ static const struct settings settings = {.domains = &claimed, .domain_count = 1}
 /* Judges by the replies alone, as a relay does: the one after 354 is the reply to a message. */
 static void check_step(const struct rescue_server_step *step, bool *is_in_message)
 {
-	const struct copy *copy = step->copy;
+	const struct rescue_copy *copy = step->copy;
 
 	if (copy != NULL) {
 		INVARIANT(*is_in_message && step->reply != NULL);

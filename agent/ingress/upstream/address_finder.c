@@ -39,7 +39,7 @@ static void try_next(struct address_finder *finder)
 		return;
 	}
 	if (is_current)
-		*upstream_addr = finder->search.upstream_addr;
+		*upstream_addr = finder->search.best;
 	if (finder->done != NULL)
 		finder->done(ingress);
 	upstream_addr_search_fini(&finder->search);

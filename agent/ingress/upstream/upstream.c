@@ -63,7 +63,7 @@ struct upstream {
 	unsigned address_count, tried;
 	struct address source; /* to bind, unless we connect from `client`; length 0: any */
 
-	enum identity identity; /* of a probe */
+	enum probe_identity identity; /* of a probe */
 	unsigned tried_identities;
 	struct exchange_result first_result; /* of that probe; code 0: none yet */
 

@@ -9,13 +9,13 @@
 static const struct exchange_result accepted = {.step = STEP_RCPT, .code = 250};
 static const struct exchange_result no_ptr = {.step = STEP_RCPT, .code = 450, .text = "450 4.7.25 No PTR"};
 static const struct identity_options all = {true, true};
-static struct identities identities;
+static struct identity_history identities;
 
 /* Returns the initials of the identities that a probe has. Only `passing` is accepted. */
 static const char *probe(struct identity_options options, const struct exchange_result *refusal, char passing)
 {
 	static char initials[IDENTITIES + 2];
-	enum identity identity = identities.usual;
+	enum probe_identity identity = identities.usual;
 	unsigned tried = 0, count = 0;
 
 	memset(initials, 0, sizeof initials);
@@ -30,7 +30,7 @@ static const char *probe(struct identity_options options, const struct exchange_
 static void the_identity_that_passes_is_kept(void **state)
 {
 	(void)state;
-	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
 	assert_string_equal(probe(all, &no_ptr, 'P'), "LNP");
 	assert_string_equal(probe(all, &no_ptr, 'P'), "P");
 	assert_string_equal(probe(all, &no_ptr, 'N'), "PLN");
@@ -40,7 +40,7 @@ static void the_identity_that_passes_is_kept(void **state)
 static void the_public_address_is_refused_only_once(void **state)
 {
 	(void)state;
-	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
 	assert_string_equal(probe((struct identity_options){false, false}, &no_ptr, 0), "L");
 	assert_string_equal(
 	        probe(all, &(struct exchange_result){.step = STEP_GREETING, .code = 554}, 0), "LP");
@@ -59,7 +59,7 @@ static void a_reply_about_something_else_is_final(void **state)
 	};
 
 	(void)state;
-	identities = (struct identities){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
 	for (size_t i = 0; i < sizeof results / sizeof *results; i++)
 		assert_string_equal(probe(all, &results[i], 'N'), "L");
 }

@@ -63,7 +63,7 @@ static void search_with(enum upstream_addr_family family, const struct exchange_
 		upstream_addr_search_record(&search, &route, *results);
 		results += results[1] != NULL;
 	}
-	upstream_addr = search.upstream_addr;
+	upstream_addr = search.best;
 	upstream_addr_search_fini(&search);
 }
 #define SEARCH(family, ...) search_with(family, (const struct exchange_result *[]){__VA_ARGS__, NULL})
