@@ -97,7 +97,7 @@ static const char *parse_vpn_key(struct bytes field, struct keyline *out)
 
 	if (sodium_base642bin(key->bytes, sizeof key->bytes, (const char *)field.data, field.length, NULL,
 	            &key->length, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
-	        vpn_kind_of_key(key->length) == VPN_OWN)
+	        vpn_kind_of_key(key->length) == VPN_UNMANAGED)
 		return _("it must be base64, with 360 characters for tinc or 44 for WireGuard");
 	return NULL;
 }

@@ -38,12 +38,12 @@ static bool is_managed_address(const struct address *address)
 
 static bool is_managed(const struct cli *cli)
 {
-	return vpn_config_kind(&cli->paths) != VPN_OWN;
+	return vpn_config_kind(&cli->paths) != VPN_UNMANAGED;
 }
 
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
 {
-	return is_managed_address(&config->settings.vpn.address) && vpn_config_kind(paths) == VPN_OWN &&
+	return is_managed_address(&config->settings.vpn.address) && vpn_config_kind(paths) == VPN_UNMANAGED &&
 	       !vpn_config_exists(paths, VPN_TINC);
 }
 

@@ -193,7 +193,7 @@ static bool dispatch_message(struct core *core, struct peer *peer, const struct 
 	const struct received received = {message, peer, member, &core->ctx, &core->peers, &core->members};
 
 	if (member != NULL)
-		member->heard_ms = max_ms(core->ctx.now.mono_ms, 1);
+		member->last_seen_ms = max_ms(core->ctx.now.mono_ms, 1);
 #define AS_CALL(name, number, receiver, state, ...)                                                          \
 	if (message->type == MESSAGE_##name)                                                                 \
 		return receiver(state, &received);
@@ -246,7 +246,7 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 {
 	core->ctx.now = now;
 	dialer_expedite(&core->peers.dialer, &core->ctx, &core->members, address);
-	home_monitor_hint(&core->home_monitor, &core->ctx, address);
+	home_monitor_on_path_change(&core->home_monitor, &core->ctx, address);
 	core_run_all(core);
 }
 
@@ -278,7 +278,7 @@ void core_check(struct core *core, struct timestamp now)
 		ingress_monitor_await_probe(&core->ingress, now);
 	reachability_refresh(&core->reachability, ctx);
 	canary_monitor_refresh(&core->canaries, ctx, NULL);
-	home_monitor_hint(&core->home_monitor, ctx, &any_address);
+	home_monitor_on_path_change(&core->home_monitor, ctx, &any_address);
 	for (unsigned i = 0; i < core->peers.count; i++) {
 		if (core->peers.list[i]->is_up)
 			peer_send(core->peers.list[i], ctx, &(struct message){.type = MESSAGE_REFRESH});

@@ -104,19 +104,20 @@ static int64_t refresh_requests_due(const struct core *core)
 	return deadline_ms;
 }
 
-static struct friend_removal_ties find_ties(const void *data, const uint8_t key[KEY_SIZE])
+static struct friend_removal_refs find_removal_refs(const void *data, const uint8_t key[KEY_SIZE])
 {
 	const struct core *core = data;
 	bool has_route = routes_find_owner(&core->routes, key) != NULL;
 
-	return (struct friend_removal_ties){.has_route = has_route,
+	return (struct friend_removal_refs){.has_route = has_route,
 	        .may_have_route = has_route || routes_have_unknown_owner(&core->routes, core->ctx.settings),
 	        .is_on_roster = relay_roster_has(&core->roster, &core->ctx, key)};
 }
 
 static void run_members(struct core *core)
 {
-	friend_removals_run(&core->peers.friend_removals, &core->ctx, &core->members, find_ties, core);
+	friend_removals_run(
+	        &core->peers.friend_removals, &core->ctx, &core->members, find_removal_refs, core);
 	trust_graph_run(&core->members, &core->ctx);
 	former_friends_run(&core->former_friends, &core->ctx, &core->members);
 }

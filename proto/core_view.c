@@ -127,7 +127,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 
 	if (member != NULL && member_has_card(member)) {
 		view.card = &member->card;
-		view.names_us = member_names(member, core->ctx.key);
+		view.names_us = member_lists_friend(member, core->ctx.key);
 		view.offers_exit = member->card.offers_outbound && friend != NULL && friend->is_allowed;
 		view.serves_us = member_serves(member, core->members.self);
 		view.is_served = member->card.domains.length > 0 && member_is_friend(member) &&
@@ -141,11 +141,11 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.is_self = member_is_self(member);
 		view.is_friend = member_is_friend(member);
 		view.requests_friendship = member_is_admitted(member) && member->distance > 1 &&
-		                           member_names(member, core->ctx.key) &&
+		                           member_lists_friend(member, core->ctx.key) &&
 		                           !former_friends_has(&core->former_friends, member->key);
 		view.in_grace_period = member->in_grace_period;
-		if (member->heard_ms != 0 && !view.is_self)
-			view.heard_age_s = max_ms(core->ctx.now.mono_ms - member->heard_ms, 0) / 1000;
+		if (member->last_seen_ms != 0 && !view.is_self)
+			view.heard_age_s = max_ms(core->ctx.now.mono_ms - member->last_seen_ms, 0) / 1000;
 		if (member_has_beacon(member) &&
 		        (view.is_self || member_is_alive(member, core->ctx.now.mono_ms)))
 			view.beacon = &member->beacon;
@@ -282,7 +282,7 @@ unsigned core_view_static_records(
 
 bool core_friend_removal_is_over(const struct core *core, const uint8_t key[KEY_SIZE])
 {
-	return friend_removals_is_over(&core->peers.friend_removals, &core->ctx, key);
+	return friend_removals_is_complete(&core->peers.friend_removals, &core->ctx, key);
 }
 
 /* --- Domains --- */

@@ -58,7 +58,7 @@ bool rescue_receive_marks(int socket, struct rescue_server *rescue_server)
 	for (unsigned i = 0; i < count; i++) {
 		if (!receive_all(socket, &mark, sizeof mark))
 			return false;
-		rescue_server_add_mark(rescue_server, &mark);
+		rescue_server_add_digest(rescue_server, &mark);
 	}
 	return true;
 }

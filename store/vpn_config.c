@@ -11,7 +11,7 @@
 #include "store/file.h"
 
 const char *const vpn_kind_names[VPN_KINDS] = {
-        [VPN_OWN] = "", [VPN_TINC] = "tinc", [VPN_WIREGUARD] = "wireguard"};
+        [VPN_UNMANAGED] = "", [VPN_TINC] = "tinc", [VPN_WIREGUARD] = "wireguard"};
 
 static const char tinc_marker[] = "# Made by meshctl init."; /* begins tinc.conf */
 static const char pem_begin[] = "-----BEGIN RSA PUBLIC KEY-----";
@@ -54,7 +54,7 @@ enum vpn_kind vpn_config_kind(const struct paths *paths)
 	bool is_managed = text != NULL && strncmp(text, tinc_marker, strlen(tinc_marker)) == 0;
 
 	free(text);
-	return is_managed ? VPN_TINC : VPN_OWN;
+	return is_managed ? VPN_TINC : VPN_UNMANAGED;
 }
 
 /* Decodes the base64 at the start of `text`, which may be NULL, if it is a key of this kind. */

@@ -7,10 +7,10 @@
 
 #include "store/config/config_files.h"
 
-/* The values of `meshctl init --vpn`, which are also the names of the VPN scripts; "" for VPN_OWN. */
+/* The values of `meshctl init --vpn`, which are also the names of the VPN scripts; "" for VPN_UNMANAGED. */
 extern const char *const vpn_kind_names[VPN_KINDS];
 
-/* Returns the kind of the VPN that `meshctl init` created for this instance, or VPN_OWN. */
+/* Returns the kind of the VPN that `meshctl init` created for this instance, or VPN_UNMANAGED. */
 enum vpn_kind vpn_config_kind(const struct paths *paths);
 
 /* Returns true if tinc or WireGuard (`kind`) has a network with the instance's name, whoever created it. */

@@ -64,17 +64,17 @@ static int64_t paused_ms_of(const struct connection *connection)
 }
 
 /* Returns who has a connection to the server, or waits for one. The caller frees the list. */
-static struct server_use *list_server_uses(struct ingress *ingress, unsigned *count)
+static struct upstream_usage *list_server_uses(struct ingress *ingress, unsigned *count)
 {
-	struct server_use *uses = NULL;
+	struct upstream_usage *uses = NULL;
 
 	*count = 0;
 	for (struct connection *at = ingress->connections; at != NULL; at = at->next) {
 		bool is_waiting = at->session.request != REQUEST_NONE;
 
 		if (is_waiting || (at->transaction != NULL && transaction_holds_server(at->transaction)))
-			*(struct server_use *)array_add(&uses, count, sizeof *uses) =
-			        (struct server_use){at, at->relay.key, is_waiting ? 0 : paused_ms_of(at)};
+			*(struct upstream_usage *)array_add(&uses, count, sizeof *uses) =
+			        (struct upstream_usage){at, at->relay.key, is_waiting ? 0 : paused_ms_of(at)};
 	}
 	return uses;
 }
@@ -82,8 +82,8 @@ static struct server_use *list_server_uses(struct ingress *ingress, unsigned *co
 static void on_idle_timer(uv_timer_t *timer)
 {
 	unsigned count;
-	struct server_use *uses = list_server_uses(timer->data, &count);
-	unsigned surplus = occupancy_find_surplus(uses, count);
+	struct upstream_usage *uses = list_server_uses(timer->data, &count);
+	unsigned surplus = connection_usage_find_excess_idle(uses, count);
 
 	for (unsigned i = 0; i < surplus; i++)
 		transaction_release_server(((struct connection *)uses[i].owner)->transaction);
@@ -95,9 +95,9 @@ static void on_idle_timer(uv_timer_t *timer)
 void connections_update_occupant(struct ingress *ingress)
 {
 	unsigned count;
-	struct server_use *uses = list_server_uses(ingress, &count);
+	struct upstream_usage *uses = list_server_uses(ingress, &count);
 
-	ingress->is_status_dirty |= occupancy_update(
+	ingress->is_status_dirty |= connection_usage_update_top_relay(
 	        &ingress->status.occupant, &ingress->occupied_ms, ingress_now_ms(ingress), uses, count);
 	free(uses);
 }
@@ -198,7 +198,7 @@ static bool admit(struct connection *connection)
 {
 	struct ingress *ingress = connection->ingress;
 	const struct admitted_relay *relay =
-	        admission_find_own(ingress->own_pin, connection->pin, &connection->source);
+	        admission_find_local(ingress->own_pin, connection->pin, &connection->source);
 
 	if (relay == NULL)
 		relay = admission_find(ingress->roster.relays, ingress->roster.count, ingress->settings,
@@ -241,7 +241,7 @@ static void add_recipient(struct connection *connection)
 {
 	const char *domain = connection->session.smtp.envelope.domain;
 
-	if (admission_has_moved(&connection->ingress->roster, connection->relay.key, domain))
+	if (admission_domain_has_moved(&connection->ingress->roster, connection->relay.key, domain))
 		answer(connection, ANSWER_MOVED);
 	else
 		transaction_add_recipient(get_transaction(connection));

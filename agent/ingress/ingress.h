@@ -64,10 +64,10 @@ struct ingress {
 	uv_timer_t idle_timer;                     /* for connection.c, while many of them use the server */
 	int64_t occupied_ms;                       /* monotonic: when `status.occupant` was last seen */
 
-	struct upstream_addr upstream_addrs[UPSTREAM_ADDR_FAMILIES]; /* to a server on this machine */
-	uint32_t direct_listeners[UPSTREAM_ADDR_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
-	struct domain_name helo_name;       /* of this machine; a literal or "" if it has none */
-	struct identity_history identities; /* of this machine's probes */
+	struct upstream_addr upstream_addrs[UPSTREAM_FAMILIES]; /* to a server on this machine */
+	uint32_t direct_listeners[UPSTREAM_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
+	struct domain_name helo_name;                 /* of this machine; a literal or "" if it has none */
+	struct identity_history identities;           /* of this machine's probes */
 
 	struct smarthost smarthost;
 

@@ -264,7 +264,7 @@ static void yield_listeners(struct service *service)
 
 	close_listener(&service->vpn_listener);
 	close_listener(&service->loopback_listener);
-	set_listen_status(ingress, &ingress->settings->vpn.address, failure_reason(FAILURE_RESCUE_RUNS));
+	set_listen_status(ingress, &ingress->settings->vpn.address, failure_reason(FAILURE_RESCUE_RUNNING));
 }
 
 /* --- The loop --- */

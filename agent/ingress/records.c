@@ -175,7 +175,7 @@ void records_count(
 
 	count->messages++;
 	for (unsigned i = 0; i < backlog_recipients; i++)
-		kept_mail_record(&ingress->status, count, now_s);
+		backlog_record(&ingress->status, count, now_s);
 	ingress->is_status_dirty = true;
 }
 

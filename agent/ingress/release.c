@@ -188,7 +188,7 @@ bool release_message(struct ingress *ingress, const char *id)
 		return fail("no such message");
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
 	if (upstream_is_local(ingress->settings))
-		address_finder_run(ingress, UPSTREAM_ADDR_IPV4);
+		address_finder_run(ingress, UPSTREAM_IPV4);
 
 	/* The envelope keeps those who have not got the message. */
 	count = envelope.count;

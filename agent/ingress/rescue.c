@@ -78,7 +78,7 @@ static const uint8_t *admit(const struct link *link, const uint8_t pin[PIN_SIZE]
 {
 	const struct rescue *rescue = link->rescue;
 	const struct settings *settings = rescue->rescue_server.settings;
-	const struct admitted_relay *relay = admission_find_own(rescue->own_pin, pin, &link->source);
+	const struct admitted_relay *relay = admission_find_local(rescue->own_pin, pin, &link->source);
 
 	if (!rescue->is_at_home) {
 		const struct friend *friend = rescue_server_find_friend(settings, &link->source);

@@ -194,10 +194,10 @@ static void accept_request(struct transaction *transaction)
 static void decide_locally(struct transaction *transaction, struct verdict verdict)
 {
 	apply_verdict(transaction, verdict, "");
-	if (verdict_own_answer(verdict) == ANSWER_OK)
+	if (verdict_local_answer(verdict) == ANSWER_OK)
 		accept_request(transaction);
 	else
-		answer(transaction, verdict_own_answer(verdict));
+		answer(transaction, verdict_local_answer(verdict));
 }
 
 /* Decides about the recipient or the message whose reply is in `transaction->result`. */
@@ -209,23 +209,23 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	        .relay = transaction->relay->key,
 	        .envelope = &transaction->session->smtp.envelope,
 	        .result = result,
-	        .saw_true_client = transaction->client.is_true && !result->saw_fallback &&
-	                           result->passage != PASSAGE_PROXY &&
-	                           ingress->status.visibility == CLIENT_VISIBLE,
+	        .saw_original_client = transaction->client.is_original && !result->used_fallback &&
+	                               result->local_path != LOCAL_PATH_PROXY &&
+	                               ingress->status.visibility == CLIENT_VISIBLE,
 	        .postmaster = postmaster,
 	};
 	struct verdict verdict = verdict_after_reply(&ingress->deferrals, ingress_now_ms(ingress), &facts);
 
 	/* server_monitor.c reports an outage, and notices its end. */
 	if (postmaster != POSTMASTER_UNREACHABLE && (has_message(transaction) || result->code / 100 != 2)) {
-		streaks_record(&ingress->status.streaks, result, time(NULL));
+		failure_streaks_record(&ingress->status.streaks, result, time(NULL));
 		ingress->is_status_dirty = true;
 	}
 	apply_verdict(transaction, verdict, reason_as_text(exchange_reason(result)).text);
 	if (verdict.outcome == OUTCOME_DELIVERED || verdict.outcome == OUTCOME_QUARANTINED) {
 		accept_request(transaction);
 	} else if (verdict.outcome == OUTCOME_REFUSED || result->code / 100 == 4) {
-		relay_session_quote(transaction->session, result->text);
+		relay_session_forward_reply(transaction->session, result->text);
 		transaction->on_answered(transaction->context);
 	} else {
 		answer(transaction,
@@ -268,7 +268,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	bool is_domain_rejected =
 	        result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
 	/* A busy server can seem blocked. If it has taken the connection, the home is not away. */
-	bool is_unanswered = result->code == 0 && !result->is_silent;
+	bool is_unanswered = result->code == 0 && !result->timed_out;
 
 	transaction->result = *result;
 	if (!verdict_needs_postmaster(result))

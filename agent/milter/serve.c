@@ -50,7 +50,7 @@ static void report_deferred(void *context, const char *domain)
 	close(fd);
 }
 
-static bool is_own_host(void *context, const struct address *client)
+static bool is_local_host(void *context, const struct address *client)
 {
 	(void)context;
 	return local_is_own_host(client);
@@ -112,7 +112,7 @@ void milter_serve(struct milter *milter, int fd)
 {
 	struct connection *connection =
 	        mmap(NULL, sizeof *connection, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	const struct milter_io io = {connection, find_route, report_deferred, is_own_host, connect_home,
+	const struct milter_io io = {connection, find_route, report_deferred, is_local_host, connect_home,
 	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 	FILE *postfix = fdopen(fd, "r");
 

@@ -267,7 +267,7 @@ static enum exit_status remove_friend(
 	print_theirs(dependents, friend->name);
 	if (friend_removal_is_over(edit->cli, &former))
 		return forget(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
-	if (vpn_config_kind(&edit->cli->paths) == VPN_OWN)
+	if (vpn_config_kind(&edit->cli->paths) == VPN_UNMANAGED)
 		print(_("Keep %s in your VPN while mail is queued between you, for 16 days at most.\n"),
 		        friend->name);
 	else

@@ -60,14 +60,14 @@ struct answers {
 
 /* --- Options and questions --- */
 
-/* Returns the VPN that an answer for vpn_address asks to create, or VPN_OWN. */
+/* Returns the VPN that an answer for vpn_address asks to create, or VPN_UNMANAGED. */
 static enum vpn_kind vpn_kind_of(const char *answer)
 {
 	for (enum vpn_kind kind = VPN_TINC; kind < VPN_KINDS; kind++) {
 		if (strcmp(answer, vpn_kind_names[kind]) == 0)
 			return kind;
 	}
-	return VPN_OWN;
+	return VPN_UNMANAGED;
 }
 
 /* Checks one line of meshd.conf by itself. Errors that concern the whole file are ignored. */
@@ -77,7 +77,7 @@ static bool is_valid_setting(const char *setting, const char *value, struct conf
 	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = line};
 	struct config config;
 
-	if (strcmp(setting, "vpn_address") == 0 && vpn_kind_of(value) != VPN_OWN)
+	if (strcmp(setting, "vpn_address") == 0 && vpn_kind_of(value) != VPN_UNMANAGED)
 		return true;
 	snprintf(line, sizeof line, "%s %s", setting, value);
 	enum result result = config_parse(texts, &config, error);
@@ -214,7 +214,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 		else if (option == OPTION_ALLOW || option == OPTION_DENY)
 			answers->consent =
 			        option == OPTION_DENY || answers->consent == REPLY_NO ? REPLY_NO : REPLY_YES;
-		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_OWN)
+		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_UNMANAGED)
 			status = fail_as(ERROR_INVALID_VALUE, "meshctl init --vpn tinc|wireguard",
 			        _("meshctl cannot create the VPN \"%s\""), optarg);
 		else if (option == OPTION_VPN)
@@ -356,7 +356,7 @@ static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SI
 		const struct question *question = &questions[id];
 		const char *value = answers->values[id];
 
-		if (id == ASK_VPN_ADDRESS && wanted_vpn(answers) != VPN_OWN)
+		if (id == ASK_VPN_ADDRESS && wanted_vpn(answers) != VPN_UNMANAGED)
 			value = managed_text.text;
 		if (value[0] != '\0' && question->comment != NULL)
 			fprintf(out, "%-15s %-17s # %s\n", question->setting, value, _(question->comment));
@@ -451,7 +451,8 @@ static enum exit_status create_files(const struct cli *cli, const struct answers
 
 	if (status != EXIT_OK)
 		return status;
-	if (kind != VPN_OWN && kind != vpn_config_kind(&cli->paths) && vpn_config_exists(&cli->paths, kind))
+	if (kind != VPN_UNMANAGED && kind != vpn_config_kind(&cli->paths) &&
+	        vpn_config_exists(&cli->paths, kind))
 		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
 		        _("%s already has a net %s"), vpn_kind_names[kind], cli->paths.net);
 	make_directories(cli->paths.etc);
@@ -527,7 +528,7 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 	enum exit_status status =
 	        load_config(cli, &config) && load_public_key(cli, key) ? EXIT_OK : EXIT_FAILED;
 
-	if (status == EXIT_OK && new_vpn != VPN_OWN)
+	if (status == EXIT_OK && new_vpn != VPN_UNMANAGED)
 		status = vpn_create(cli, &config, new_vpn, is_approved);
 	if (status == EXIT_OK) {
 		print(_("This server is %s. Its settings: meshctl config get\n"), config.settings.name);
@@ -547,14 +548,14 @@ static enum exit_status create_member(const struct cli *cli)
 		status = EXIT_FAILED;
 	if (status == EXIT_OK)
 		status = complete_answers(cli, &answers);
-	if (status == EXIT_OK && wanted_vpn(&answers) != VPN_OWN && !is_test(cli))
+	if (status == EXIT_OK && wanted_vpn(&answers) != VPN_UNMANAGED && !is_test(cli))
 		status = vpn_check_machine(cli, wanted_vpn(&answers));
 	if (status == EXIT_OK)
 		status = create_files(cli, &answers);
 	if (status == EXIT_OK) {
 		status = bring_up(cli, wanted_vpn(&answers), answers.is_approved);
 		/* Remove meshd.conf after a failure, so that init can be repeated with other answers. */
-		if (status != EXIT_OK && wanted_vpn(&answers) != VPN_OWN)
+		if (status != EXIT_OK && wanted_vpn(&answers) != VPN_UNMANAGED)
 			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
 	}
 	free(answers.extra_lines);
@@ -601,13 +602,13 @@ static enum exit_status complete_member(const struct cli *cli)
 {
 	struct answers answers = {0};
 	enum exit_status status = parse_options(cli, &answers);
-	enum vpn_kind kind = wanted_vpn(&answers) != VPN_OWN ? wanted_vpn(&answers) : VPN_TINC;
+	enum vpn_kind kind = wanted_vpn(&answers) != VPN_UNMANAGED ? wanted_vpn(&answers) : VPN_TINC;
 
 	free(answers.extra_lines);
 	if (status == EXIT_OK)
 		status = add_tls_key(cli);
 	if (status == EXIT_OK)
-		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_OWN, answers.is_approved);
+		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_UNMANAGED, answers.is_approved);
 	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
 

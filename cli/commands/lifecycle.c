@@ -127,7 +127,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
  */
 static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct config *config)
 {
-	if (vpn_config_kind(&cli->paths) == VPN_OWN)
+	if (vpn_config_kind(&cli->paths) == VPN_UNMANAGED)
 		return EXIT_OK;
 	if (config->settings.domain_count > 0 || config->settings.publish || relay_exists(cli)) {
 		print("%s", _("Mail still needs the VPN. The last step stops it.\n"));

@@ -322,7 +322,7 @@ static enum exit_status rescue_by_backup(struct run *run, struct backup_file *ba
 	if (is_backup_of_this_machine(run, backup))
 		return fail_as(ERROR_CONFLICT, _("leave the file out: meshctl rescue DIRECTORY"),
 		        _("%s is a backup of this server"), backup->name);
-	if (vpn_config_kind(&backup->paths) == VPN_OWN)
+	if (vpn_config_kind(&backup->paths) == VPN_UNMANAGED)
 		return fail_as(ERROR_CONFLICT,
 		        _("restore it on the machine that replaces your server. There, type: "
 		          "meshctl rescue Maildir"),

@@ -164,7 +164,7 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 {
 	enum vpn_kind kind;
 
-	while ((kind = vpn_config_kind(&cli->paths)) != VPN_OWN) {
+	while ((kind = vpn_config_kind(&cli->paths)) != VPN_UNMANAGED) {
 		struct config config;
 		struct config_error error;
 

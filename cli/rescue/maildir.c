@@ -24,14 +24,14 @@ enum { RECEIVED_MAX = 2048 }; /* bytes of that header */
 static const char *const folders[] = {"cur", "new", "tmp"};
 
 struct mark_text {
-	char text[2 * MARK_SIZE + 1];
+	char text[2 * RESCUE_DIGEST_SIZE + 1];
 };
 
 static struct mark_text mark_text(const struct rescue_digest *mark)
 {
 	struct mark_text hex;
 
-	sodium_bin2hex(hex.text, sizeof hex.text, mark->bytes, MARK_SIZE);
+	sodium_bin2hex(hex.text, sizeof hex.text, mark->bytes, RESCUE_DIGEST_SIZE);
 	return hex;
 }
 
@@ -74,8 +74,9 @@ static bool read_marks(struct maildir *maildir)
 	if (text == NULL)
 		return false;
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
-		if (sodium_hex2bin(mark.bytes, MARK_SIZE, line, strlen(line), NULL, &length, NULL) == 0 &&
-		        length == MARK_SIZE)
+		if (sodium_hex2bin(mark.bytes, RESCUE_DIGEST_SIZE, line, strlen(line), NULL, &length, NULL) ==
+		                0 &&
+		        length == RESCUE_DIGEST_SIZE)
 			*(struct rescue_digest *)array_add(
 			        &maildir->marks, &maildir->mark_count, sizeof mark) = mark;
 	}

@@ -30,9 +30,9 @@ static void send_seen_at(const struct network_view *network, struct context *ctx
 		if (!peer->is_up)
 			continue;
 		message.address = observed_address_of(network, peer->key);
-		if (is_same(&message.address, &peer->told_seen_at))
+		if (is_same(&message.address, &peer->sent_seen_at))
 			continue;
-		peer->told_seen_at = message.address;
+		peer->sent_seen_at = message.address;
 		peer_send(peer, ctx, &message);
 	}
 }

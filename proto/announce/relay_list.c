@@ -12,7 +12,7 @@ struct relay_decision relay_list_get(const struct relay_list *list, const uint8_
 {
 	const struct listed_relay *relay = find_relay(list, key);
 
-	return relay != NULL ? relay->decision : (struct relay_decision){STANDING_NOT_SERVING, true};
+	return relay != NULL ? relay->decision : (struct relay_decision){RELAY_HEALTH_NOT_SERVING, true};
 }
 
 /* Returns from when the relay counts as without a session; NEVER_MS while one is up, and for our own. */
@@ -20,7 +20,7 @@ static int64_t session_fails_ms(const struct listed_relay *relay, const struct p
 {
 	const struct dial_target *target = dialer_find(&peers->dialer, relay->key);
 
-	return target != NULL ? target->heard_until_ms : NEVER_MS;
+	return target != NULL ? target->connected_until_ms : NEVER_MS;
 }
 
 static void store_decisions(struct relay_list *list, struct context *ctx, struct listed_relay *relays,
@@ -38,7 +38,7 @@ static void store_decisions(struct relay_list *list, struct context *ctx, struct
 			context_event(ctx, &(struct event){.code = now.is_left_out ? EVENT_RELAY_UNLISTED
 			                                                           : EVENT_RELAY_LISTED,
 			                           .member = relays[i].key,
-			                           .cause = standing_names[now.standing]});
+			                           .cause = relay_health_names[now.standing]});
 	}
 	memcpy(list->relays, relays, count * sizeof *relays);
 	list->count = count;

@@ -349,8 +349,8 @@ static void count_real_mail(struct canary_monitor *monitor, const struct canary_
 		struct tested_relay *relay = &monitor->relays[i];
 		const struct member *member = members_find(inputs->members, relay->key);
 
-		if (delivered[i] > 0 || member == NULL || member == self || member_leaves_out(self, member) ||
-		        relay->score.is_broken)
+		if (delivered[i] > 0 || member == NULL || member == self ||
+		        member_excludes_relay(self, member) || relay->score.is_broken)
 			relay->missed = 0;
 		else
 			relay->missed += total;
@@ -412,7 +412,7 @@ void canary_monitor_run(
 	sync_relays(monitor, ctx, inputs->members);
 	update_mx_state(monitor, ctx, inputs->mx);
 	monitor->can_test =
-	        monitor->has_mx && !ctx->settings->observe && ingress_monitor_takes_mail(inputs->ingress);
+	        monitor->has_mx && !ctx->settings->observe && ingress_monitor_accepts_mail(inputs->ingress);
 	list_subjects(monitor, ctx);
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct tested_relay *relay = &monitor->relays[i];

@@ -66,7 +66,7 @@ static struct finding check_answer(const struct context *ctx, const struct healt
 	}
 	for (unsigned i = 0; i < serving_count; i++)
 		missing += !name_server_returns(server, &serving[i].relay->public[FAMILY_IPV4]);
-	if (serving_count > 0 && (has_fallback_address || !half_remains(serving_count, missing)))
+	if (serving_count > 0 && (has_fallback_address || !can_exclude_failing(serving_count, missing)))
 		finding.code = FINDING_POOL_RELAYS_MISSING;
 	return finding;
 }

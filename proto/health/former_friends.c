@@ -62,7 +62,7 @@ void former_friends_run(struct former_friends *former, struct context *ctx, cons
 		const uint8_t *key = former->keys[i];
 		const struct member *member = members_find(members, key);
 		bool has_removed_us =
-		        member != NULL && member_has_card(member) && !member_names(member, ctx->key);
+		        member != NULL && member_has_card(member) && !member_lists_friend(member, ctx->key);
 
 		if (has_removed_us || settings_friend(ctx->settings, key) != NULL)
 			persist_delete(ctx, PERSIST_FORMER_FRIEND, bytes_of(key, KEY_SIZE));

@@ -60,7 +60,7 @@ bool health_is_online(
 {
 	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
 
-	if (member->heard_ms != 0 && ctx->now.mono_ms <= member->heard_ms + silence_ms)
+	if (member->last_seen_ms != 0 && ctx->now.mono_ms <= member->last_seen_ms + silence_ms)
 		return true;
 	return peers_up(inputs->peers, member->key) != NULL;
 }
@@ -137,7 +137,7 @@ bool health_both_behind_nat(
 	if (card->public6.length == 0 && settings->public6.length == 0)
 		return true;
 	return target->failures >= TIMEOUTS_MIN && member_is_alive(friend, ctx->now.mono_ms) &&
-	       member_names(friend, ctx->key);
+	       member_lists_friend(friend, ctx->key);
 }
 
 const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay)

@@ -540,13 +540,13 @@ static int64_t mta_tested_ms(const struct path *path)
 /* Returns when a friend that relays for us was last heard. */
 static int64_t relays_heard_ms(const struct path *path)
 {
-	int64_t heard_ms = 0;
+	int64_t last_seen_ms = 0;
 
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		if (!member_is_self(path->relays[i]) && health_is_served_by(path->inputs, path->relays[i]))
-			heard_ms = max_ms(heard_ms, path->relays[i]->heard_ms);
+			last_seen_ms = max_ms(last_seen_ms, path->relays[i]->last_seen_ms);
 	}
-	return heard_ms;
+	return last_seen_ms;
 }
 
 static int64_t dns_tested_ms(const struct path *path)

@@ -20,7 +20,8 @@ bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
 {
 	/* Our beacon says "down" until the first probe of our relay, and for a moment after it. */
-	bool is_starting = member_is_self(relay->relay) && relay->decision.standing == STANDING_MTA_DOWN &&
+	bool is_starting = member_is_self(relay->relay) &&
+	                   relay->decision.standing == RELAY_HEALTH_MTA_DOWN &&
 	                   !reason_is_set(&inputs->mta->reason);
 
 	return static_mx_is_eligible(relay) && (!relay->decision.is_left_out || is_starting) &&

@@ -26,12 +26,12 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 	return found;
 }
 
-const struct admitted_relay *admission_find_own(
+const struct admitted_relay *admission_find_local(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source)
 {
-	static const struct admitted_relay own_relay = {.key = {0}}; /* own_relay_key */
+	static const struct admitted_relay local_relay = {.key = {0}}; /* own_relay_key */
 
-	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &own_relay : NULL;
+	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &local_relay : NULL;
 }
 
 bool admission_is_denied(const struct settings *settings, const struct admitted_relay *relay)
@@ -43,7 +43,8 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
 	return friend != NULL && !friend->is_allowed; /* the own relay is no friend */
 }
 
-bool admission_has_moved(const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain)
+bool admission_domain_has_moved(
+        const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain)
 {
 	const struct moved_domain *moved =
 	        sorted_find(roster->moved, roster->moved_count, sizeof *moved, domain, by_name_at);
@@ -58,16 +59,16 @@ bool admission_has_moved(const struct roster_request *roster, const uint8_t key[
 }
 
 /* Returns true if `address` is that of a host in the Internet. */
-static bool is_in_internet(const struct settings *settings, const struct address *address)
+static bool is_internet_host(const struct settings *settings, const struct address *address)
 {
-	return settings_is_public(settings, address) || address_is_tunnelled(address);
+	return settings_is_public(settings, address) || address_is_tunneled(address);
 }
 
 /* Returns true if `address` is in the Internet, and is not one of this machine's own addresses. */
-static bool is_foreign(
+static bool is_external(
         const struct settings *settings, struct local_networks networks, const struct address *address)
 {
-	if (!is_in_internet(settings, address) || address_compare(address, &settings->public4) == 0 ||
+	if (!is_internet_host(settings, address) || address_compare(address, &settings->public4) == 0 ||
 	        address_compare(address, &settings->public6) == 0)
 		return false;
 	for (unsigned i = 0; i < networks.count; i++) {
@@ -94,9 +95,9 @@ static bool is_on_link(
  */
 static const struct address hairpin_address = {ADDRESS_V4_BYTES, {127, 0, 0, 27}};
 
-static struct client client_of(const struct address *address, const char *helo, bool is_true)
+static struct client client_of(const struct address *address, const char *helo, bool is_original)
 {
-	struct client client = {.address = *address, .is_true = is_true};
+	struct client client = {.address = *address, .is_original = is_original};
 
 	snprintf(client.helo, sizeof client.helo, "%s", helo[0] != '\0' ? helo : "unknown");
 	return client;
@@ -106,7 +107,7 @@ static struct client client_of(const struct address *address, const char *helo, 
  * Returns the client as the relay has named it. One on our own links gets a fallback. If that link is the
  * bridge of the server's container, the server's replies go straight to the real client, and never reach us.
  */
-static struct client named_client(
+static struct client reported_client(
         const struct settings *settings, struct local_networks networks, const struct origin *origin)
 {
 	struct client client = client_of(&origin->address, origin->helo, true);
@@ -120,7 +121,7 @@ static struct client named_client(
  * Returns true if a friend's relay has named its own machine or one of its containers, or no client, as for
  * its bounces. It names other private clients by the dummy address, except for this home (SPEC 9.3).
  */
-static bool is_at_relay(const struct settings *settings, const struct address *address)
+static bool is_local_to_relay(const struct settings *settings, const struct address *address)
 {
 	if (address->length == 0 || address_is_loopback(address))
 		return true;
@@ -134,27 +135,27 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 	static const struct client none = {.address.length = 0};
 	const struct origin *origin = &envelope->origin;
 	const struct address *address = &origin->address;
-	const struct client nobody = client_of(&dummy_address, origin->helo, false);
-	bool is_own_relay = memcmp(relay->key, own_relay_key, KEY_SIZE) == 0;
-	bool is_named = is_own_relay ? !address_is_loopback(address) : is_in_internet(settings, address);
+	const struct client dummy = client_of(&dummy_address, origin->helo, false);
+	bool is_local_relay = memcmp(relay->key, own_relay_key, KEY_SIZE) == 0;
+	bool is_remote = is_local_relay ? !address_is_loopback(address) : is_internet_host(settings, address);
 
-	if (is_named && address->length == ADDRESS_V6_BYTES && !server_has_ipv6)
-		return origin->is_live ? none : nobody;
+	if (is_remote && address->length == ADDRESS_V6_BYTES && !server_has_ipv6)
+		return origin->is_live ? none : dummy;
 
-	if (is_own_relay && address_compare(address, &hairpin_address) == 0 && settings->public4.length > 0)
+	if (is_local_relay && address_compare(address, &hairpin_address) == 0 && settings->public4.length > 0)
 		return client_of(&settings->public4, origin->helo, true);
 	/* Our public address stands in for no other client: the server may trust it, and it passes SPF. */
-	if (is_own_relay) {
+	if (is_local_relay) {
 		bool is_usable = address_is_loopback(address) ||
 		                 (address->length > 0 && address_is_usable_host(address));
 
-		return is_usable ? named_client(settings, networks, origin) : nobody;
+		return is_usable ? reported_client(settings, networks, origin) : dummy;
 	}
-	if (is_foreign(settings, networks, address))
-		return named_client(settings, networks, origin);
-	if (is_named || !is_at_relay(settings, address))
-		return nobody;
-	if (!is_foreign(settings, networks, &relay->public4))
+	if (is_external(settings, networks, address))
+		return reported_client(settings, networks, origin);
+	if (is_remote || !is_local_to_relay(settings, address))
+		return dummy;
+	if (!is_external(settings, networks, &relay->public4))
 		return none;
 	return client_of(&relay->public4, envelope->relay_helo, address->length > 0);
 }

@@ -22,7 +22,7 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
  * Returns the member's own relay if `pin` is `own_pin`, that of the member's TLS key, and `source` is
  * loopback. Otherwise returns NULL. It needs no list from meshd.
  */
-const struct admitted_relay *admission_find_own(
+const struct admitted_relay *admission_find_local(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source);
 
 /*
@@ -35,7 +35,7 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
  * Returns true if mail for `domain` from the relay with `key` is deferred, because the domain's MX names
  * another member (SPEC 9.2). That of the own relay never is: meshd has closed its route, if need be.
  */
-bool admission_has_moved(
+bool admission_domain_has_moved(
         const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain);
 
 /* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
@@ -49,7 +49,7 @@ struct client {
 	struct address address;  /* length 0: there is no usable address; defer the message */
 	struct address fallback; /* to be used if no connection from `address` is possible; length 0: none */
 	char helo[HELO_SIZE];
-	bool is_true; /* the server would have seen this address without a relay, too */
+	bool is_original; /* the server would have seen this address without a relay, too */
 };
 
 /*

@@ -64,7 +64,7 @@ bool canary_token_record(struct ingress_status *status, const uint8_t secret[CAN
 {
 	struct canary_arrival *entry = NULL;
 	uint8_t mac[MAC_SIZE];
-	unsigned of_relay = 0;
+	unsigned same_relay_count = 0;
 
 	compute_mac(mac, secret, arrival->relay, arrival->token);
 	if (sodium_memcmp(mac, arrival->token + MAC_OFFSET, MAC_SIZE) != 0)
@@ -72,9 +72,9 @@ bool canary_token_record(struct ingress_status *status, const uint8_t secret[CAN
 	for (unsigned i = 0; i < status->canary_count; i++) {
 		if (memcmp(status->canaries[i].token, arrival->token, CANARY_TOKEN_SIZE) == 0)
 			return false;
-		of_relay += memcmp(status->canaries[i].relay, arrival->relay, KEY_SIZE) == 0;
+		same_relay_count += memcmp(status->canaries[i].relay, arrival->relay, KEY_SIZE) == 0;
 	}
-	if (of_relay >= CANARY_ARRIVALS_PER_RELAY)
+	if (same_relay_count >= CANARY_ARRIVALS_PER_RELAY)
 		entry = find_farthest(status, arrival->relay, now_s);
 	else if (status->canary_count >= CANARY_ARRIVALS_MAX)
 		entry = find_farthest(status, NULL, now_s);

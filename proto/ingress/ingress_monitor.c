@@ -57,14 +57,14 @@ static void store_report(
 	}
 }
 
-static bool is_well(const struct ingress_monitor *monitor)
+static bool is_healthy(const struct ingress_monitor *monitor)
 {
 	return monitor->is_running && monitor->status.server == SERVER_STATE_OK &&
 	       !visibility_stops_mail(monitor->status.visibility);
 }
 
 /* Records when the ingress last probed the server. If a later probe is awaited, schedules an early read. */
-static void follow_probes(struct ingress_monitor *monitor, const struct context *ctx)
+static void track_probes(struct ingress_monitor *monitor, const struct context *ctx)
 {
 	struct timestamp now = ctx->now;
 	int64_t probed_ms = monitor->status.probed_ms;
@@ -92,11 +92,11 @@ bool ingress_monitor_on_result(
 	monitor->reason = is_fresh ? report->listen_reason : result->reason;
 	if (report->time_s != 0)
 		store_report(monitor, ctx, report);
-	follow_probes(monitor, ctx);
-	return is_well(monitor) && report->domain_count >= ctx->settings->domain_count;
+	track_probes(monitor, ctx);
+	return is_healthy(monitor) && report->domain_count >= ctx->settings->domain_count;
 }
 
-bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
+bool ingress_monitor_accepts_mail(const struct ingress_monitor *monitor)
 {
 	enum server_state server = monitor->status.server;
 
@@ -106,7 +106,7 @@ bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor)
 
 bool ingress_monitor_yields_to_rescue(const struct ingress_monitor *monitor)
 {
-	return monitor->reason.failure == FAILURE_RESCUE_RUNS;
+	return monitor->reason.failure == FAILURE_RESCUE_RUNNING;
 }
 
 bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor)
@@ -130,5 +130,5 @@ uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint
 
 bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known)
 {
-	return is_well(monitor) ? !monitor->status.accepts_ipv6 : last_known;
+	return is_healthy(monitor) ? !monitor->status.accepts_ipv6 : last_known;
 }

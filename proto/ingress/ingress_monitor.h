@@ -45,7 +45,7 @@ bool ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result);
 
 /* Returns true if the ingress greets relays with 220, so that a canary can arrive. */
-bool ingress_monitor_takes_mail(const struct ingress_monitor *monitor);
+bool ingress_monitor_accepts_mail(const struct ingress_monitor *monitor);
 
 /* Returns true if, by the latest report, our server defers or refuses postmaster at one of our domains. */
 bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor);

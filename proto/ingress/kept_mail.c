@@ -9,9 +9,9 @@ static bool is_within(const struct ingress_status *status, int64_t now_s, int64_
 	return status->kept_last_s >= now_s - limit_s && status->kept_last_s <= now_s + limit_s;
 }
 
-void kept_mail_record(struct ingress_status *status, struct relay_count *count, int64_t now_s)
+void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s)
 {
-	if (!is_within(status, now_s, KEPT_GAP_S)) {
+	if (!is_within(status, now_s, BACKLOG_GAP_S)) {
 		for (unsigned i = 0; i < status->count_count; i++)
 			status->counts[i].kept = 0;
 	}
@@ -19,11 +19,11 @@ void kept_mail_record(struct ingress_status *status, struct relay_count *count, 
 	status->kept_last_s = now_s;
 }
 
-uint64_t kept_mail_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s)
+uint64_t backlog_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s)
 {
 	uint64_t messages = 0;
 
-	if (!is_within(status, now_s, KEPT_SHOWN_S))
+	if (!is_within(status, now_s, BACKLOG_DISPLAY_S))
 		return 0;
 	for (unsigned i = 0; i < status->count_count; i++) {
 		if (memcmp(status->counts[i].key, relay, KEY_SIZE) == 0)

@@ -13,13 +13,13 @@
 #include "proto/jobs/ingress_status.h"
 
 enum {
-	KEPT_GAP_S = 2 * 3600,   /* a longer pause ends a run; relays retry about hourly */
-	KEPT_SHOWN_S = 24 * 3600 /* after its last message */
+	BACKLOG_GAP_S = 2 * 3600,     /* a longer pause ends a run; relays retry about hourly */
+	BACKLOG_DISPLAY_S = 24 * 3600 /* after its last message */
 };
 
 /* Counts a message that has arrived from a relay's queue. `count` is that relay's, among those of `status`.
  */
-void kept_mail_record(struct ingress_status *status, struct relay_count *count, int64_t now_s);
+void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s);
 
 /* Returns how many messages of the latest run `relay` has brought; 0 if that run is no longer shown. */
-uint64_t kept_mail_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s);
+uint64_t backlog_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s);

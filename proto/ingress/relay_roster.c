@@ -88,13 +88,13 @@ static bool is_obsolete(
 {
 	const struct friend_removal *removal = friend_removals_get(removals, entry->key);
 
-	if (entry->until_s != 0 && removal != NULL && removal->has_said_farewell)
+	if (entry->until_s != 0 && removal != NULL && removal->has_received_farewell)
 		return true;
 	return has_expired(entry, ctx) && settings_friend(ctx->settings, entry->key) == NULL;
 }
 
 /* Adds new relays, updates all entries, and drops obsolete ones. Returns true if the list has changed. */
-static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
+static bool sync_relays(struct relay_roster *roster, const struct context *ctx,
         const struct friend_removals *removals, const struct members *members)
 {
 	bool has_changed = false;
@@ -115,7 +115,7 @@ static bool follow_cards(struct relay_roster *roster, const struct context *ctx,
 }
 
 /* Takes the pin of each exit from its card. Returns true if the list has changed. */
-static bool follow_exits(
+static bool sync_exits(
         struct relay_roster *roster, const struct settings *settings, const struct members *members)
 {
 	struct exit_pin exits[EXITS_MAX] = {0};
@@ -144,8 +144,8 @@ void relay_roster_run(struct relay_roster *roster, struct context *ctx,
 
 	if (roster->inputs_generation == generation)
 		return;
-	bool have_relays_changed = follow_cards(roster, ctx, removals, members);
-	bool have_exits_changed = follow_exits(roster, ctx->settings, members);
+	bool have_relays_changed = sync_relays(roster, ctx, removals, members);
+	bool have_exits_changed = sync_exits(roster, ctx->settings, members);
 
 	if (have_relays_changed || have_exits_changed)
 		task_schedule(ctx, JOB_RELAY_ROSTER, NO_SUBJECT, 0);

@@ -10,19 +10,19 @@
 #include "proto/util/buffer.h"
 #include "proto/util/sorted.h"
 
-enum { PIECE_SIZE = 4096, INVITATIONS_MAX = 2 };
+enum { CHUNK_SIZE = 4096, UP_WINDOWS_MAX = 2 };
 
-_Static_assert((int)MARK_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
+_Static_assert((int)RESCUE_DIGEST_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
 
 /* Relays quote it in their reports, where rescue_server_has_deferred() finds it. So it must never change. */
 #define DEFERRAL "451 4.3.2 Kept in the queue during meshctl rescue"
 
 struct rescue_server_relay {
 	uint8_t key[KEY_SIZE];
-	unsigned invitations;     /* that have begun */
-	bool is_invited;          /* the latest has not been ended by a 421 */
-	int64_t invited_until_ms; /* when that one is over */
-	size_t spooled_bytes;     /* of all its sessions */
+	unsigned up_windows;  /* that have begun */
+	bool is_reporting_up; /* the latest has not been ended by a 421 */
+	int64_t up_until_ms;  /* when that one is over */
+	size_t spooled_bytes; /* of all its sessions */
 };
 
 struct rescue_server_session {
@@ -35,14 +35,14 @@ struct rescue_server_session {
 
 /* --- Marks --- */
 
-static bool has_mark(const struct rescue_server *server, const struct rescue_digest *mark)
+static bool has_digest(const struct rescue_server *server, const struct rescue_digest *digest)
 {
-	return sorted_find(server->marks, server->mark_count, sizeof *mark, mark, by_key) != NULL;
+	return sorted_find(server->marks, server->mark_count, sizeof *digest, digest, by_key) != NULL;
 }
 
-void rescue_server_add_mark(struct rescue_server *server, const struct rescue_digest *mark)
+void rescue_server_add_digest(struct rescue_server *server, const struct rescue_digest *digest)
 {
-	sorted_get_or_insert(&server->marks, &server->mark_count, sizeof *mark, mark->bytes);
+	sorted_get_or_insert(&server->marks, &server->mark_count, sizeof *digest, digest->bytes);
 }
 
 /* Hashes `text` with its NUL, which separates it from the next. */
@@ -51,43 +51,43 @@ static void hash_text(crypto_generichash_state *state, const char *text)
 	crypto_generichash_update(state, (const uint8_t *)text, strlen(text) + 1);
 }
 
-static void begin_mark(
+static void begin_digest(
         crypto_generichash_state *state, const struct rescue_server_session *session, const char *kind)
 {
-	crypto_generichash_init(state, NULL, 0, MARK_SIZE);
+	crypto_generichash_init(state, NULL, 0, RESCUE_DIGEST_SIZE);
 	hash_text(state, kind);
 	crypto_generichash_update(state, session->copy.relay, KEY_SIZE);
 	hash_text(state, session->base.smtp.envelope.sender);
 }
 
 /* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
-static struct rescue_digest mark_of_recipient(const struct rescue_server_session *session)
+static struct rescue_digest recipient_digest(const struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->base.smtp.envelope;
 	crypto_generichash_state state;
-	struct rescue_digest mark;
+	struct rescue_digest digest;
 
-	begin_mark(&state, session, "recipient");
+	begin_digest(&state, session, "recipient");
 	hash_text(&state, envelope->origin.queue_id);
 	hash_text(&state, envelope->recipient);
 	crypto_generichash_update(&state, envelope->origin.address.bytes, envelope->origin.address.length);
-	crypto_generichash_final(&state, mark.bytes, MARK_SIZE);
-	return mark;
+	crypto_generichash_final(&state, digest.bytes, RESCUE_DIGEST_SIZE);
+	return digest;
 }
 
-static struct rescue_digest mark_of_message(const struct rescue_server_session *session)
+static struct rescue_digest message_digest(const struct rescue_server_session *session)
 {
 	const struct rescue_copy *copy = &session->copy;
 	crypto_generichash_state state;
-	struct rescue_digest mark;
+	struct rescue_digest digest;
 
-	begin_mark(&state, session, "message");
+	begin_digest(&state, session, "message");
 	for (unsigned i = 0; i < copy->recipient_count; i++)
 		hash_text(&state, copy->recipients[i].text);
 	hash_text(&state, "");
 	crypto_generichash_update(&state, copy->content.data, copy->content.length);
-	crypto_generichash_final(&state, mark.bytes, MARK_SIZE);
-	return mark;
+	crypto_generichash_final(&state, digest.bytes, RESCUE_DIGEST_SIZE);
+	return digest;
 }
 
 /* --- The spool --- */
@@ -124,9 +124,9 @@ static void spool(struct rescue_server_session *session, struct bytes data)
 
 /* What a command before the message can get. A message itself has no such choice, and nothing means 5xx. */
 enum decision {
-	GO_ON,   /* 250, or 354 to DATA */
-	DEFER,   /* 451 */
-	BE_AWAY, /* 421: the relay queues a live message, and then offers it at once */
+	PROCEED,     /* 250, or 354 to DATA */
+	DEFER,       /* 451 */
+	REPORT_DOWN, /* 421: the relay queues a live message, and then offers it at once */
 };
 
 /*
@@ -136,14 +136,14 @@ enum decision {
  */
 static enum decision decide_on_probe(struct rescue_server_relay *relay, int64_t now_ms)
 {
-	if (relay->is_invited) {
-		relay->is_invited = now_ms < relay->invited_until_ms;
-	} else if (relay->invitations < INVITATIONS_MAX) {
-		relay->invitations++;
-		relay->is_invited = true;
-		relay->invited_until_ms = now_ms + INVITATION_MS;
+	if (relay->is_reporting_up) {
+		relay->is_reporting_up = now_ms < relay->up_until_ms;
+	} else if (relay->up_windows < UP_WINDOWS_MAX) {
+		relay->up_windows++;
+		relay->is_reporting_up = true;
+		relay->up_until_ms = now_ms + RESCUE_UP_WINDOW_MS;
 	}
-	return relay->is_invited ? GO_ON : BE_AWAY;
+	return relay->is_reporting_up ? PROCEED : REPORT_DOWN;
 }
 
 /* Returns true if `recipient` is `wanted`, or that address with an extension. Ignores case. */
@@ -162,14 +162,15 @@ static enum decision decide_on_recipient(struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->base.smtp.envelope;
 	const char *wanted = session->server->only_recipient;
-	struct rescue_digest mark = mark_of_recipient(session);
+	struct rescue_digest digest = recipient_digest(session);
 	struct rescue_copy *copy = &session->copy;
 
 	/* A relay pipelines DATA after recipients that are deferred. That is no reason to hang up. */
 	session->base.errors = 0;
 	if (envelope->origin.is_live)
-		return BE_AWAY;
-	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) || has_mark(session->server, &mark))
+		return REPORT_DOWN;
+	if ((wanted != NULL && !is_wanted(wanted, envelope->recipient)) ||
+	        has_digest(session->server, &digest))
 		return DEFER;
 	if (session->base.smtp.recipient_count == 0) {
 		copy->recipient_count = 0;
@@ -177,24 +178,24 @@ static enum decision decide_on_recipient(struct rescue_server_session *session)
 	}
 	memcpy(copy->recipients[copy->recipient_count++].text, envelope->recipient, MAILBOX_SIZE);
 	if (envelope->origin.queue_id[0] != '\0')
-		copy->marks[copy->mark_count++] = mark;
-	return GO_ON;
+		copy->marks[copy->mark_count++] = digest;
+	return PROCEED;
 }
 
 static enum decision decide_on_data(const struct rescue_server_session *session)
 {
 	if (session->base.smtp.envelope.origin.is_live)
-		return BE_AWAY;
-	return session->base.is_canary ? DEFER : GO_ON;
+		return REPORT_DOWN;
+	return session->base.is_canary ? DEFER : PROCEED;
 }
 
 static void answer_command(struct relay_session *base, enum decision decision)
 {
 	INVARIANT(base->request != REQUEST_DELIVERY);
 	if (decision == DEFER)
-		relay_session_quote(base, DEFERRAL);
+		relay_session_forward_reply(base, DEFERRAL);
 	else
-		relay_session_answer(base, decision == GO_ON ? ANSWER_OK : ANSWER_SERVER_DOWN);
+		relay_session_answer(base, decision == PROCEED ? ANSWER_OK : ANSWER_SERVER_DOWN);
 }
 
 /* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
@@ -207,10 +208,10 @@ static const struct rescue_copy *finish_copy(struct rescue_server_session *sessi
 		return NULL;
 	memcpy(copy->sender.text, session->base.smtp.envelope.sender, MAILBOX_SIZE);
 	copy->content = buffer_bytes(&session->spool);
-	copy->marks[0] = mark_of_message(session);
-	is_new = !has_mark(session->server, &copy->marks[0]);
+	copy->marks[0] = message_digest(session);
+	is_new = !has_digest(session->server, &copy->marks[0]);
 	for (unsigned i = 0; i < copy->mark_count; i++)
-		rescue_server_add_mark(session->server, &copy->marks[i]);
+		rescue_server_add_digest(session->server, &copy->marks[i]);
 	return is_new ? copy : NULL;
 }
 
@@ -218,12 +219,12 @@ static const struct rescue_copy *finish_copy(struct rescue_server_session *sessi
 
 static void feed(struct rescue_server_session *session, struct bytes *input)
 {
-	size_t offered = input->length < PIECE_SIZE ? input->length : PIECE_SIZE;
-	struct bytes piece = bytes_of(input->data, offered);
-	uint8_t data[PIECE_SIZE + 1];
-	size_t length = relay_session_feed(&session->base, session->server->settings, &piece, data);
+	size_t offered = input->length < CHUNK_SIZE ? input->length : CHUNK_SIZE;
+	struct bytes chunk = bytes_of(input->data, offered);
+	uint8_t data[CHUNK_SIZE + 1];
+	size_t length = relay_session_feed(&session->base, session->server->settings, &chunk, data);
 
-	*input = bytes_of(piece.data, input->length - (offered - piece.length));
+	*input = bytes_of(chunk.data, input->length - (offered - chunk.length));
 	spool(session, bytes_of(data, length));
 }
 
@@ -249,7 +250,7 @@ struct rescue_server_step rescue_server_step(
 		break;
 	case REQUEST_DELIVERY:
 		step.copy = finish_copy(session);
-		relay_session_quote(base, DEFERRAL);
+		relay_session_forward_reply(base, DEFERRAL);
 		break;
 	case REQUEST_NONE:
 		if (base->smtp.envelope.domain[0] != '\0' &&
@@ -275,7 +276,7 @@ struct rescue_server_session *rescue_server_open(struct rescue_server *server, c
 	session->server = server;
 	memcpy(session->copy.relay, relay, KEY_SIZE);
 	relay_session_init(&session->base);
-	session->base.is_stand_in = true;
+	session->base.is_rescue = true;
 	return session;
 }
 

@@ -16,18 +16,18 @@
 #include "proto/smtp/envelope.h"
 
 enum {
-	MARK_SIZE = 32,
+	RESCUE_DIGEST_SIZE = 32,
 	COPY_SIZE_MAX = 100 * 1024 * 1024, /* bytes; no relay accepts a larger message */
 	RESCUE_SERVER_SPOOL_MAX =
 	        256 * 1024 * 1024, /* bytes in memory for one relay; further messages wait */
 	/* For so long NOOP gets 250. A relay counts one recovery in 20 s, and then probes again (SPEC 8.11).
 	 */
-	INVITATION_MS = 25 * 1000,
+	RESCUE_UP_WINDOW_MS = 25 * 1000,
 };
 
 /* A hash that stands for a message, or for one recipient of a queue entry, of which there is a copy. */
 struct rescue_digest {
-	uint8_t bytes[MARK_SIZE];
+	uint8_t bytes[RESCUE_DIGEST_SIZE];
 };
 
 /* A whole message, with the recipients that had no copy of it. */
@@ -65,7 +65,7 @@ struct rescue_server_step {
 void rescue_server_fini(struct rescue_server *server);
 
 /* Notes that there is a copy for this mark, such as from an earlier run. */
-void rescue_server_add_mark(struct rescue_server *server, const struct rescue_digest *mark);
+void rescue_server_add_digest(struct rescue_server *server, const struct rescue_digest *digest);
 
 /*
  * Returns the friend with this VPN address, or NULL if there is none or it is blocked. A backup has no pins

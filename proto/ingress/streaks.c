@@ -23,7 +23,7 @@ static void record_accepted(struct streaks *streaks, int64_t now_s)
 	accepted->times_s[accepted->count++] = now_s;
 }
 
-void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)
+void failure_streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)
 {
 	if (result->code / 100 == 2)
 		record_accepted(streaks, now_s);

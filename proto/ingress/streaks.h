@@ -17,7 +17,7 @@
 enum { STREAK_GAP_S = 2 * 3600 }; /* a longer pause ends a streak; Postfix retries every 70 minutes */
 
 /* Records the server's answer to a message, or a negative one to a recipient. `now_s` is the wall clock. */
-void streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);
+void failure_streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);
 
 /* Returns the length of the streak, or 0 if it has ended. */
 uint64_t streak_count(const struct streak *streak, int64_t now_s);

@@ -71,7 +71,7 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 
 /* Computes what is the same for each retry of a queued message. The server may defer it before it sees more.
  */
-static void identify(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SIZE])
+static void compute_message_id(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SIZE])
 {
 	const struct envelope *envelope = facts->envelope;
 	crypto_generichash_state hash;
@@ -88,7 +88,7 @@ static void identify(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SI
  * Returns the verdict on what the ingress will not pass on. Anybody can send that, so it must not reach the
  * quarantine while its sender can still be told.
  */
-static struct verdict hold_back(const struct envelope *envelope, enum refusal_cause cause)
+static struct verdict defer_or_quarantine(const struct envelope *envelope, enum refusal_cause cause)
 {
 	return (struct verdict){envelope->origin.is_live ? OUTCOME_DEFERRED : OUTCOME_QUARANTINED, cause};
 }
@@ -101,26 +101,26 @@ struct verdict verdict_before_recipient(const struct envelope *envelope)
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 	if (envelope->origin.is_live && (sender == ADDRESS_HARMFUL || recipient == ADDRESS_HARMFUL))
 		return (struct verdict){OUTCOME_REFUSED, CAUSE_UNSAFE_ADDRESS};
-	return hold_back(envelope, CAUSE_UNSAFE_ADDRESS);
+	return defer_or_quarantine(envelope, CAUSE_UNSAFE_ADDRESS);
 }
 
 struct verdict verdict_before_message(const struct envelope *envelope, uint64_t size, unsigned passes)
 {
 	if (size > INGRESS_MESSAGE_MAX)
-		return hold_back(envelope, CAUSE_TOO_LARGE);
+		return defer_or_quarantine(envelope, CAUSE_TOO_LARGE);
 	if (passes >= PASSES_BEFORE_LOOP)
-		return hold_back(envelope, CAUSE_LOOP);
+		return defer_or_quarantine(envelope, CAUSE_LOOP);
 	return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 }
 
-enum answer verdict_own_answer(struct verdict verdict)
+enum answer verdict_local_answer(struct verdict verdict)
 {
 	if (verdict.outcome == OUTCOME_REFUSED)
 		return ANSWER_HARMFUL_ADDRESS;
 	if (verdict.outcome != OUTCOME_DEFERRED)
 		return ANSWER_OK;
 	if (verdict.cause == CAUSE_UNSAFE_ADDRESS)
-		return ANSWER_ODD_ADDRESS;
+		return ANSWER_UNSUPPORTED_ADDRESS;
 	return verdict.cause == CAUSE_LOOP ? ANSWER_LOOP : ANSWER_TOO_LARGE;
 }
 
@@ -141,17 +141,17 @@ enum postmaster verdict_on_postmaster(
 	 * A server that is slow is not down, nor is one that hangs up on this client and has banned the
 	 * probe. A client could bring that about, to get its mail queued.
 	 */
-	if (result->code == 0 && result->step < STEP_MAIL && !result->is_silent && probe->code == 0 &&
-	        !probe->is_silent)
+	if (result->code == 0 && result->step < STEP_MAIL && !result->timed_out && probe->code == 0 &&
+	        !probe->timed_out)
 		return POSTMASTER_UNREACHABLE;
 	return POSTMASTER_UNKNOWN;
 }
 
-bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign)
+bool verdict_lacks_domain(const struct exchange_result *probe, bool is_external)
 {
 	if (probe->step != STEP_RCPT)
 		return false;
-	return probe->is_relay_denied || (probe->code / 100 == 5 && (!is_foreign || probe->is_unknown_user));
+	return probe->is_relay_denied || (probe->code / 100 == 5 && (!is_external || probe->is_unknown_user));
 }
 
 struct verdict verdict_after_reply(
@@ -164,13 +164,13 @@ struct verdict verdict_after_reply(
 	if (result->code / 100 == 2)
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 	if (result->code / 100 == 5 && facts->postmaster != POSTMASTER_REFUSED) {
-		bool is_final = facts->saw_true_client || result->is_unknown_user;
+		bool is_final = facts->saw_original_client || result->is_unknown_user;
 
 		return (struct verdict){is_live && is_final ? OUTCOME_REFUSED : OUTCOME_QUARANTINED,
 		        result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED};
 	}
 	if (!is_live && facts->postmaster == POSTMASTER_ACCEPTED) {
-		identify(facts, id);
+		compute_message_id(facts, id);
 		if (record_deferral(deferrals, now_ms, id))
 			return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
 	}

@@ -64,7 +64,7 @@ struct verdict_facts {
 	const uint8_t *relay; /* its key */
 	const struct envelope *envelope;
 	const struct exchange_result *result;
-	bool saw_true_client;
+	bool saw_original_client;
 	enum postmaster postmaster;
 };
 
@@ -94,7 +94,7 @@ struct verdict verdict_before_recipient(const struct envelope *envelope);
 struct verdict verdict_before_message(const struct envelope *envelope, uint64_t size, unsigned passes);
 
 /* Returns what the relay is told after one of these two verdicts. */
-enum answer verdict_own_answer(struct verdict verdict);
+enum answer verdict_local_answer(struct verdict verdict);
 
 /* Returns true if the verdict on this result needs a probe for postmaster at the recipient's domain. */
 bool verdict_needs_postmaster(const struct exchange_result *result);
@@ -105,9 +105,9 @@ enum postmaster verdict_on_postmaster(
 
 /*
  * Returns true if the result of a probe for postmaster shows that the server lacks the domain, or its
- * postmaster. `is_foreign`: the probe came from an address that the server may refuse for other reasons.
+ * postmaster. `is_external`: the probe came from an address that the server may refuse for other reasons.
  */
-bool verdict_lacks_domain(const struct exchange_result *probe, bool is_foreign);
+bool verdict_lacks_domain(const struct exchange_result *probe, bool is_external);
 
 /* Decides after the server was asked about a recipient or a message, and records a deferral. */
 struct verdict verdict_after_reply(

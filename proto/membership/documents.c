@@ -236,7 +236,7 @@ static int64_t beacon_release_ms(const struct member *author)
 static void set_signing_time(struct member *author, int64_t signed_ms)
 {
 	author->beacon_ms = signed_ms;
-	author->heard_ms = max_ms(author->heard_ms, signed_ms);
+	author->last_seen_ms = max_ms(author->last_seen_ms, signed_ms);
 }
 
 /* Installs the staged beacon of `author`, and charges its rate limit. */

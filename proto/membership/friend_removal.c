@@ -16,8 +16,8 @@ static const struct field record_fields[] = {
         FIELD(FIELD_FLAG, struct friend_removal, was_mutual, 0),
         FIELD(FIELD_FLAG, struct friend_removal, was_removed, 0),
         FIELD(FIELD_FLAG, struct friend_removal, was_its_relay, 0),
-        FIELD(FIELD_FLAG, struct friend_removal, has_said_farewell, 0),
-        FIELD(FIELD_FLAG, struct friend_removal, is_told, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, has_received_farewell, 0),
+        FIELD(FIELD_FLAG, struct friend_removal, has_sent_farewell, 0),
 };
 static const struct schema record_schema = {SCHEMA(struct friend_removal, record_fields)};
 
@@ -47,13 +47,13 @@ static struct friend_removal *get_or_add(struct friend_removals *removals, const
 	if (removal != NULL)
 		return removal;
 	removal = sorted_get_or_insert(&removals->list, &removals->count, sizeof *removal, key);
-	removal->ties.may_have_route = true; /* until friend_removals_run() has looked */
+	removal->refs.may_have_route = true; /* until friend_removals_run() has looked */
 	return removal;
 }
 
 void friend_removals_restore(struct friend_removals *removals, struct bytes value)
 {
-	struct friend_removal record = {.ties.may_have_route = true};
+	struct friend_removal record = {.refs.may_have_route = true};
 	struct reader reader;
 
 	reader_init(&reader, value);
@@ -71,7 +71,7 @@ static void store(struct context *ctx, const uint8_t key[KEY_SIZE], struct bytes
 }
 
 /* Sets `flag`, which is a field of `parting`, and stores the record if that has changed it. */
-static void raise_flag(
+static void set_flag(
         struct friend_removals *removals, struct context *ctx, struct friend_removal *removal, bool *flag)
 {
 	struct buffer record = {.max = SIZE_MAX};
@@ -102,20 +102,20 @@ static bool is_or_was_friend(const struct context *ctx, const uint8_t key[KEY_SI
 }
 
 /* Notes what the card and the ties say of the friendship, since they end before the parting does. */
-static void note_ties(struct friend_removals *removals, struct context *ctx, struct friend_removal *removal,
-        const struct members *members)
+static void record_friendship(struct friend_removals *removals, struct context *ctx,
+        struct friend_removal *removal, const struct members *members)
 {
 	const struct member *member = members_find(members, removal->key);
 	bool is_its_relay =
-	        removal->ties.has_route || (member != NULL && member_selects(member, members->self));
-	bool names_us = member != NULL && member_names(member, ctx->key);
+	        removal->refs.has_route || (member != NULL && member_selects(member, members->self));
+	bool lists_us = member != NULL && member_lists_friend(member, ctx->key);
 
 	if (is_its_relay)
-		raise_flag(removals, ctx, removal, &removal->was_its_relay);
-	if (is_its_relay || removal->ties.is_on_roster || names_us)
-		raise_flag(removals, ctx, removal, &removal->was_mutual);
+		set_flag(removals, ctx, removal, &removal->was_its_relay);
+	if (is_its_relay || removal->refs.is_on_roster || lists_us)
+		set_flag(removals, ctx, removal, &removal->was_mutual);
 	if (settings_former(ctx->settings, removal->key) != NULL)
-		raise_flag(removals, ctx, removal, &removal->was_removed);
+		set_flag(removals, ctx, removal, &removal->was_removed);
 }
 
 /* If our operator has removed the friend and added it again, that is a new request, and no news. */
@@ -131,31 +131,32 @@ static bool has_left(const struct friend_removal *removal)
 static bool is_unlisted(
         const struct members *members, const struct member *member, const struct friend_removal *removal)
 {
-	bool may_name_us = !member_has_card(member) || member_names(member, members->self->key);
+	bool may_list_us = !member_has_card(member) || member_lists_friend(member, members->self->key);
 
-	return has_left(removal) || (removal->has_refused_us && removal->was_mutual && may_name_us);
+	return has_left(removal) || (removal->has_refused_us && removal->was_mutual && may_list_us);
 }
 
 /* A FAREWELL that we have said holds until the next session, also if the operator adds the friend again. */
-static void mark_members(const struct friend_removals *removals, struct members *members)
+static void update_member_flags(const struct friend_removals *removals, struct members *members)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 		const struct friend_removal *removal = find(removals, member->key);
-		bool has_parted = removal != NULL && (removal->has_refused_us || removal->is_told);
+		bool is_friendship_over =
+		        removal != NULL && (removal->has_refused_us || removal->has_sent_farewell);
 		bool is_gone = removal != NULL && has_left(removal);
 		bool is_omitted = removal != NULL && is_unlisted(members, member, removal);
 
-		members->is_stale |= member->has_parted != has_parted || member->has_left != is_gone ||
-		                     member->is_unlisted != is_omitted;
-		member->has_parted = has_parted;
+		members->is_stale |= member->is_friendship_over != is_friendship_over ||
+		                     member->has_left != is_gone || member->is_unlisted != is_omitted;
+		member->is_friendship_over = is_friendship_over;
 		member->has_left = is_gone;
 		member->is_unlisted = is_omitted;
 	}
 }
 
 void friend_removals_run(struct friend_removals *removals, struct context *ctx, struct members *members,
-        friend_removal_ties_fn find_ties, const void *data)
+        friend_removal_refs_fn find_removal_refs, const void *data)
 {
 	const struct settings *settings = ctx->settings;
 
@@ -164,14 +165,14 @@ void friend_removals_run(struct friend_removals *removals, struct context *ctx, 
 	for (unsigned i = removals->count; i-- > 0;) {
 		struct friend_removal *removal = &removals->list[i];
 
-		removal->ties = find_ties(data, removal->key);
+		removal->refs = find_removal_refs(data, removal->key);
 		if (is_or_was_friend(ctx, removal->key))
-			note_ties(removals, ctx, removal, members);
+			record_friendship(removals, ctx, removal, members);
 		else
 			forget(removals, ctx, removal);
 	}
 	if (removals->count > 0 || removals->marked_generation != removals->generation)
-		mark_members(removals, members);
+		update_member_flags(removals, members);
 	removals->marked_generation = removals->generation;
 }
 
@@ -183,7 +184,7 @@ void friend_removals_on_refusal(
 	struct friend_removal *removal = is_or_was_friend(ctx, key) ? get_or_add(removals, key) : NULL;
 
 	if (removal != NULL)
-		raise_flag(removals, ctx, removal, &removal->has_refused_us);
+		set_flag(removals, ctx, removal, &removal->has_refused_us);
 }
 
 void friend_removals_on_farewell(
@@ -192,7 +193,7 @@ void friend_removals_on_farewell(
 	struct friend_removal *removal = is_or_was_friend(ctx, key) ? get_or_add(removals, key) : NULL;
 
 	if (removal != NULL)
-		raise_flag(removals, ctx, removal, &removal->has_said_farewell);
+		set_flag(removals, ctx, removal, &removal->has_received_farewell);
 }
 
 void friend_removals_on_session(
@@ -209,13 +210,13 @@ bool friend_removals_take_farewell(
 {
 	struct friend_removal *removal = find(removals, key);
 
-	if (removal == NULL || removal->ties.may_have_route)
+	if (removal == NULL || removal->refs.may_have_route)
 		return false;
 	if (!removal->has_refused_us && settings_former(ctx->settings, key) == NULL)
 		return false;
-	if (!removal->is_told)
-		removal->heard_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
-	raise_flag(removals, ctx, removal, &removal->is_told);
+	if (!removal->has_sent_farewell)
+		removal->farewell_arrival_ms = ctx->now.mono_ms + FAREWELL_TRANSIT_MS;
+	set_flag(removals, ctx, removal, &removal->has_sent_farewell);
 	return true;
 }
 
@@ -232,11 +233,11 @@ bool friend_removals_await_farewell(
 	const struct former_friend *former = settings_former(ctx->settings, key);
 	const struct friend_removal *removal = find(removals, key);
 
-	return former != NULL && is_recent(ctx, former) && removal != NULL && removal->ties.is_on_roster &&
-	       !removal->has_said_farewell;
+	return former != NULL && is_recent(ctx, former) && removal != NULL && removal->refs.is_on_roster &&
+	       !removal->has_received_farewell;
 }
 
-bool friend_removals_is_over(
+bool friend_removals_is_complete(
         const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	const struct former_friend *former = settings_former(ctx->settings, key);
@@ -246,7 +247,8 @@ bool friend_removals_is_over(
 		return false;
 	if (!is_recent(ctx, former))
 		return true;
-	if (removal->ties.may_have_route || friend_removals_await_farewell(removals, ctx, key))
+	if (removal->refs.may_have_route || friend_removals_await_farewell(removals, ctx, key))
 		return false;
-	return !removal->was_its_relay || (removal->is_told && ctx->now.mono_ms >= removal->heard_ms);
+	return !removal->was_its_relay ||
+	       (removal->has_sent_farewell && ctx->now.mono_ms >= removal->farewell_arrival_ms);
 }

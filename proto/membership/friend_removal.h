@@ -22,19 +22,19 @@
 /* What is known of a former friend, or of a friend that refuses us. The next session deletes it. */
 struct friend_removal {
 	uint8_t key[KEY_SIZE];
-	bool has_refused_us;    /* it has said that we are not its friend */
-	bool was_mutual;        /* it had been our friend too */
-	bool was_removed;       /* by our operator, who may have added it again */
-	bool was_its_relay;     /* so it waits for our FAREWELL */
-	bool has_said_farewell; /* it has none of our mail, and queues no more */
-	bool is_told;           /* we have promised it the same */
-	int64_t heard_ms;       /* monotonic: by then it has got that promise. Not stored */
+	bool has_refused_us;         /* it has said that we are not its friend */
+	bool was_mutual;             /* it had been our friend too */
+	bool was_removed;            /* by our operator, who may have added it again */
+	bool was_its_relay;          /* so it waits for our FAREWELL */
+	bool has_received_farewell;  /* it has none of our mail, and queues no more */
+	bool has_sent_farewell;      /* we have promised it the same */
+	int64_t farewell_arrival_ms; /* monotonic: by then it has got that promise. Not stored */
 
-	struct friend_removal_ties {
+	struct friend_removal_refs {
 		bool has_route;      /* we route a domain to it */
 		bool may_have_route; /* or the MTA's tables may have such a route */
 		bool is_on_roster;   /* our ingress admits it, since it may have our mail */
-	} ties;                      /* not stored */
+	} refs;                      /* not stored */
 };
 
 /* All zeroes is an empty list. */
@@ -56,14 +56,14 @@ const struct friend_removal *friend_removals_get(
         const struct friend_removals *removals, const uint8_t key[KEY_SIZE]);
 
 /* Returns what still ties us to `key`. `data` is the argument of friend_removals_run(). */
-typedef struct friend_removal_ties (*friend_removal_ties_fn)(const void *data, const uint8_t key[KEY_SIZE]);
+typedef struct friend_removal_refs (*friend_removal_refs_fn)(const void *data, const uint8_t key[KEY_SIZE]);
 
 /*
- * Follows the settings and the ties, and sets `has_parted` and `has_left` in the members. Call it before the
- * trust graph is walked with new settings, which drops a former friend's card.
+ * Follows the settings and the ties, and sets `is_friendship_over` and `has_left` in the members. Call it
+ * before the trust graph is walked with new settings, which drops a former friend's card.
  */
 void friend_removals_run(struct friend_removals *removals, struct context *ctx, struct members *members,
-        friend_removal_ties_fn find_ties, const void *data);
+        friend_removal_refs_fn find_removal_refs, const void *data);
 
 /* Note what `key` has said: that we are not its friend, and FAREWELL. Strangers are ignored. */
 void friend_removals_on_refusal(
@@ -84,5 +84,5 @@ bool friend_removals_await_farewell(
         const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend, and no mail needs the link to it any more. */
-bool friend_removals_is_over(
+bool friend_removals_is_complete(
         const struct friend_removals *removals, const struct context *ctx, const uint8_t key[KEY_SIZE]);

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 /* Returns true if at least half of `total` relays remain without the `failing` ones among them. */
-static inline bool half_remains(unsigned total, unsigned failing)
+static inline bool can_exclude_failing(unsigned total, unsigned failing)
 {
 	return 2 * failing <= total;
 }

@@ -147,9 +147,9 @@ bool member_is_alive(const struct member *member, int64_t now_ms)
 {
 	/*
 	 * Test the beacon separately: soon after a boot, a fresh beacon can have a negative monotonic signing
-	 * time, which leaves heard_ms at 0.
+	 * time, which leaves last_seen_ms at 0.
 	 */
 	if (member_has_beacon(member) && now_ms < member->beacon_ms + ALIVE_MS)
 		return true;
-	return member->heard_ms != 0 && now_ms < member->heard_ms + ALIVE_MS;
+	return member->last_seen_ms != 0 && now_ms < member->last_seen_ms + ALIVE_MS;
 }

@@ -66,9 +66,9 @@ struct member {
 	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
 
 	/* Set by friend_removal.c */
-	bool has_parted;  /* it is not our mutual friend, whatever its card says */
-	bool has_left;    /* it has ended the friendship */
-	bool is_unlisted; /* our card leaves it out, although our operator lists it */
+	bool is_friendship_over; /* it is not our mutual friend, whatever its card says */
+	bool has_left;           /* it has ended the friendship */
+	bool is_unlisted;        /* our card leaves it out, although our operator lists it */
 
 	/* Set by documents.c */
 	struct raw_document card_raw;
@@ -80,7 +80,7 @@ struct member {
 	struct beacon beacon; /* a view of beacon_raw */
 	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
 	struct document_limit beacon_limit;
-	int64_t heard_ms; /* monotonic: its latest beacon or message; 0: none */
+	int64_t last_seen_ms; /* monotonic: its latest beacon or message; 0: none */
 
 	/* Set by relay_selection.c */
 	int64_t earlier_absence_ms; /* how long it had been silent when meshd last stopped */
@@ -173,7 +173,7 @@ static inline bool member_is_friend(const struct member *member)
 }
 
 /* Returns true if the card of `member` lists `key` as a friend. */
-static inline bool member_names(const struct member *member, const uint8_t key[KEY_SIZE])
+static inline bool member_lists_friend(const struct member *member, const uint8_t key[KEY_SIZE])
 {
 	return sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
 }
@@ -181,13 +181,14 @@ static inline bool member_names(const struct member *member, const uint8_t key[K
 /* Returns true if `member` is our friend, and as far as we know we are its friend too. */
 static inline bool member_is_mutual(const struct member *member, const uint8_t own_key[KEY_SIZE])
 {
-	return member_is_friend(member) && member_names(member, own_key) && !member->has_parted;
+	return member_is_friend(member) && member_lists_friend(member, own_key) &&
+	       !member->is_friendship_over;
 }
 
 /* Returns true if the cards of `a` and `b` list each other as friends (SPEC 7.1). */
 static inline bool members_are_friends(const struct member *a, const struct member *b)
 {
-	return member_names(a, b->key) && member_names(b, a->key);
+	return member_lists_friend(a, b->key) && member_lists_friend(b, a->key);
 }
 
 /* Returns true if the card of `member` selects `relay` for its mail (SPEC 9.8). */
@@ -197,7 +198,7 @@ static inline bool member_selects(const struct member *member, const struct memb
 }
 
 /* Returns true if the card of `member` marks `relay` as left out of DNS (SPEC 11.6). */
-static inline bool member_leaves_out(const struct member *member, const struct member *relay)
+static inline bool member_excludes_relay(const struct member *member, const struct member *relay)
 {
 	return sorted_set_contains(member->card.left_out, KEY16_SIZE, relay->key, KEY16_SIZE);
 }

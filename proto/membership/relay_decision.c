@@ -3,29 +3,29 @@
 
 #include "proto/membership/half_rule.h"
 
-const char *const standing_names[STANDINGS] = {
-        [STANDING_NOT_SERVING] = "not_serving",
-        [STANDING_GOOD] = "good",
-        [STANDING_DRAINING] = "draining",
-        [STANDING_NO_SESSION] = "no_session",
-        [STANDING_MTA_DOWN] = "mta_down",
-        [STANDING_CANARIES_FAIL] = "canaries_fail",
-        [STANDING_UNTESTED] = "untested",
+const char *const relay_health_names[RELAY_HEALTH_STATES] = {
+        [RELAY_HEALTH_NOT_SERVING] = "not_serving",
+        [RELAY_HEALTH_GOOD] = "good",
+        [RELAY_HEALTH_DRAINING] = "draining",
+        [RELAY_HEALTH_NO_SESSION] = "no_session",
+        [RELAY_HEALTH_MTA_DOWN] = "mta_down",
+        [RELAY_HEALTH_CANARIES_FAIL] = "canaries_fail",
+        [RELAY_HEALTH_UNTESTED] = "untested",
 };
 
-static enum standing standing_of(const struct relay_evidence *relay)
+static enum standing classify_relay(const struct relay_evidence *relay)
 {
 	if (!relay->is_serving)
-		return STANDING_NOT_SERVING;
+		return RELAY_HEALTH_NOT_SERVING;
 	if (relay->is_draining)
-		return STANDING_DRAINING;
+		return RELAY_HEALTH_DRAINING;
 	if (relay->has_no_session)
-		return STANDING_NO_SESSION;
+		return RELAY_HEALTH_NO_SESSION;
 	if (relay->is_mta_down)
-		return STANDING_MTA_DOWN;
+		return RELAY_HEALTH_MTA_DOWN;
 	if (relay->fails_canaries)
-		return STANDING_CANARIES_FAIL;
-	return relay->awaits_canary ? STANDING_UNTESTED : STANDING_GOOD;
+		return RELAY_HEALTH_CANARIES_FAIL;
+	return relay->awaits_canary ? RELAY_HEALTH_UNTESTED : RELAY_HEALTH_GOOD;
 }
 
 void relays_decide(const struct relay_evidence *evidence, unsigned count, struct relay_decision *decisions)
@@ -33,21 +33,21 @@ void relays_decide(const struct relay_evidence *evidence, unsigned count, struct
 	unsigned serving = 0, failing = 0, untested = 0;
 
 	for (unsigned i = 0; i < count; i++) {
-		decisions[i].standing = standing_of(&evidence[i]);
-		serving += decisions[i].standing != STANDING_NOT_SERVING;
-		failing += decisions[i].standing > STANDING_GOOD;
-		untested += decisions[i].standing == STANDING_UNTESTED;
+		decisions[i].standing = classify_relay(&evidence[i]);
+		serving += decisions[i].standing != RELAY_HEALTH_NOT_SERVING;
+		failing += decisions[i].standing > RELAY_HEALTH_GOOD;
+		untested += decisions[i].standing == RELAY_HEALTH_UNTESTED;
 	}
 	for (unsigned i = 0; i < count; i++) {
 		enum standing standing = decisions[i].standing;
 
-		if (standing == STANDING_NOT_SERVING)
+		if (standing == RELAY_HEALTH_NOT_SERVING)
 			decisions[i].is_left_out = true;
-		else if (standing == STANDING_GOOD)
+		else if (standing == RELAY_HEALTH_GOOD)
 			decisions[i].is_left_out = false;
-		else if (standing == STANDING_UNTESTED)
-			decisions[i].is_left_out = half_remains(serving, failing);
+		else if (standing == RELAY_HEALTH_UNTESTED)
+			decisions[i].is_left_out = can_exclude_failing(serving, failing);
 		else
-			decisions[i].is_left_out = half_remains(serving, failing - untested);
+			decisions[i].is_left_out = can_exclude_failing(serving, failing - untested);
 	}
 }

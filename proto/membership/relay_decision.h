@@ -19,20 +19,21 @@
 
 #include <stdbool.h>
 
-/* One status for each relay. If several apply, the first counts. All after STANDING_GOOD mean "it fails". */
+/* One status for each relay. If several apply, the first counts. All after RELAY_HEALTH_GOOD mean "it fails".
+ */
 enum standing {
-	STANDING_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
-	STANDING_GOOD,        /* a canary has arrived, or none can because no MX names us */
-	STANDING_DRAINING,
-	STANDING_NO_SESSION,
-	STANDING_MTA_DOWN,
-	STANDING_CANARIES_FAIL,
-	STANDING_UNTESTED,
-	STANDINGS
+	RELAY_HEALTH_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
+	RELAY_HEALTH_GOOD,        /* a canary has arrived, or none can because no MX names us */
+	RELAY_HEALTH_DRAINING,
+	RELAY_HEALTH_NO_SESSION,
+	RELAY_HEALTH_MTA_DOWN,
+	RELAY_HEALTH_CANARIES_FAIL,
+	RELAY_HEALTH_UNTESTED,
+	RELAY_HEALTH_STATES
 };
 
 /* The name of each status in JSON and the log, such as "no_session". */
-extern const char *const standing_names[STANDINGS];
+extern const char *const relay_health_names[RELAY_HEALTH_STATES];
 
 /* What we know of one relay. doc/dev/limits.md says how long a fault lasts before it counts. */
 struct relay_evidence {

@@ -58,8 +58,9 @@ static bool is_allowed_offer(const struct context *ctx, const struct member *mem
 /* Returns how many full hours `member` has been silent while meshd was running, up to ABSENCE_MAX_H. */
 static unsigned absence_h(const struct context *ctx, const struct member *member)
 {
-	int64_t since_ms = member->heard_ms > ctx->started_ms ? member->heard_ms
-	                                                      : ctx->started_ms - member->earlier_absence_ms;
+	int64_t since_ms = member->last_seen_ms > ctx->started_ms
+	                           ? member->last_seen_ms
+	                           : ctx->started_ms - member->earlier_absence_ms;
 
 	return (unsigned)min_ms((ctx->now.mono_ms - since_ms) / ABSENCE_UNIT_MS, ABSENCE_MAX_H);
 }

@@ -107,7 +107,7 @@ static void introduce_friends(struct walk *walk, struct member *introducer)
 	for (unsigned i = 0; i < listed_count(introducer); i++) {
 		struct member *friend = members_find(walk->members, listed_key(introducer, i));
 
-		if (friend != NULL && !is_reached(friend) && member_names(friend, introducer->key) &&
+		if (friend != NULL && !is_reached(friend) && member_lists_friend(friend, introducer->key) &&
 		        !is_blocked(walk, friend->key))
 			friends[count++] = friend;
 	}
@@ -235,7 +235,7 @@ static void reset_entries(struct members *members)
 }
 
 /* Starts or stops the gossip about each member whose admission has changed, and logs that if `is_logged`. */
-static void settle_changes(struct walk *walk, bool is_logged)
+static void apply_admission_changes(struct walk *walk, bool is_logged)
 {
 	struct members *members = walk->members;
 	const char *cause = walk->heap_count > 0 ? "table-full" : "not-connected";
@@ -277,7 +277,7 @@ static void walk_graph(struct members *members, struct context *ctx)
 	keep_blocked(&walk);
 	grace_period_apply(members, ctx);
 	add_candidates(&walk);
-	settle_changes(&walk, !is_first_walk);
+	apply_admission_changes(&walk, !is_first_walk);
 	members_prune(members, ctx);
 	members->walk_allowed_ms = ctx->now.mono_ms + pause_after_walk_ms(members);
 	free(walk.heap);
@@ -394,7 +394,7 @@ static const struct member *find_first_hop(
 			const struct member *next = members_find(members, listed_key(member, k));
 
 			if (next == NULL || !member_is_admitted(next) || member_is_self(next) ||
-			        !member_names(next, member->key))
+			        !member_lists_friend(next, member->key))
 				continue;
 			if (next != avoided || may_end_at_avoided)
 				visit(&search, next, search.first_hop[i]);
@@ -447,7 +447,7 @@ unsigned trust_graph_friend_requests(
 		const struct member *member = members->ranked[i];
 
 		if (member->distance > 1 && member_is_admitted(member) &&
-		        member_names(member, members->self->key))
+		        member_lists_friend(member, members->self->key))
 			requests[count++] = member;
 	}
 	return count;

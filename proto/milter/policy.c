@@ -4,10 +4,10 @@
 enum milter_decision milter_decide(
         const struct milter_route *route, struct milter_mail mail, enum home_answer answer)
 {
-	if (answer == HOME_IS_LOST)
+	if (answer == HOME_LINK_FAILED)
 		return MILTER_RETRY;
-	if (answer != HOME_IS_AWAY)
-		return MILTER_PASS_ON;
+	if (answer != HOME_IS_DOWN)
+		return MILTER_FORWARD_REPLY;
 	if (mail.is_masked)
 		return MILTER_MASKED;
 	if (route->size_limit != 0 && mail.size + MILTER_SIZE_MARGIN > route->size_limit)
@@ -20,7 +20,8 @@ enum milter_decision milter_decide(
 enum milter_decision milter_decide_canary(
         const struct milter_route *route, enum home_answer answer, bool wants_queue)
 {
-	if (answer == HOME_IS_LOST || answer == HOME_IS_AWAY)
+	if (answer == HOME_LINK_FAILED || answer == HOME_IS_DOWN)
 		return MILTER_RETRY;
-	return answer == HOME_ACCEPTS && wants_queue && !route->is_over_quota ? MILTER_QUEUE : MILTER_PASS_ON;
+	return answer == HOME_ACCEPTS && wants_queue && !route->is_over_quota ? MILTER_QUEUE
+	                                                                      : MILTER_FORWARD_REPLY;
 }

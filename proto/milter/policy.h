@@ -36,20 +36,20 @@ struct milter_mail {
 
 /* What came of a step with the home's ingress. */
 enum home_answer {
-	HOME_ACCEPTS, /* 2xx, or 354 to DATA */
-	HOME_OBJECTS, /* 4xx or 5xx, but not 421 */
-	HOME_IS_AWAY, /* no connection, not the pinned key, 421, or a link too slow for the message */
-	HOME_IS_LOST, /* it has shown the pinned key, and then closed, kept silent or made no sense */
+	HOME_ACCEPTS,     /* 2xx, or 354 to DATA */
+	HOME_DECLINES,    /* 4xx or 5xx, but not 421 */
+	HOME_IS_DOWN,     /* no connection, not the pinned key, 421, or a link too slow for the message */
+	HOME_LINK_FAILED, /* it has shown the pinned key, and then closed, kept silent or made no sense */
 };
 
 enum milter_decision {
-	MILTER_PASS_ON,    /* the client hears the home's answer */
-	MILTER_QUEUE,      /* the client hears 250, and the relay keeps the message */
-	MILTER_RETRY,      /* 451 */
-	MILTER_NOT_LISTED, /* 450: the list may be out of date */
-	MILTER_OVER_QUOTA, /* 452 */
-	MILTER_TOO_LARGE,  /* 452: the home may have raised its limit when it is back */
-	MILTER_MASKED,     /* 451 */
+	MILTER_FORWARD_REPLY, /* the client hears the home's answer */
+	MILTER_QUEUE,         /* the client hears 250, and the relay keeps the message */
+	MILTER_RETRY,         /* 451 */
+	MILTER_NOT_LISTED,    /* 450: the list may be out of date */
+	MILTER_OVER_QUOTA,    /* 452 */
+	MILTER_TOO_LARGE,     /* 452: the home may have raised its limit when it is back */
+	MILTER_MASKED,        /* 451 */
 };
 
 /* Decides about a recipient or a message. A message's route is listed if all its recipients are. */

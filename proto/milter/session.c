@@ -8,7 +8,7 @@
 
 enum {
 	COMMAND_SIZE = 2048, /* holds EHLO, XFORWARD and MAIL together */
-	PIECE_SIZE = 4096,
+	CHUNK_SIZE = 4096,
 	SMTP_SEND_DATA = 354,
 	SMTP_CLOSING = 421,
 };
@@ -36,7 +36,7 @@ static struct milter_mail mail_of(const struct milter_session *session)
 	const struct address *home = &transaction->route.next_hop.address;
 
 	return (struct milter_mail){
-	        .is_masked = session->is_stranger && !address_is_loopback(home) &&
+	        .is_masked = session->is_unknown_private_client && !address_is_loopback(home) &&
 	                     address_compare(&session->origin.address, home) != 0,
 	        .size = transaction->size > 0 ? transaction->size : transaction->declared_size,
 	};
@@ -64,9 +64,9 @@ static void send_bytes(struct milter_session *session, struct bytes data)
 		return;
 	result = session->io->send(session->io->context, data);
 	if (result == LINK_TIMEOUT && session->transaction.state == MILTER_SENDING)
-		end_link(session, HOME_IS_AWAY); /* it has not got the final dot */
+		end_link(session, HOME_IS_DOWN); /* it has not got the final dot */
 	else if (result != LINK_OK)
-		end_link(session, HOME_IS_LOST);
+		end_link(session, HOME_LINK_FAILED);
 }
 
 static void send_text(struct milter_session *session, const char *text)
@@ -85,11 +85,11 @@ static void receive_answer(struct milter_session *session, unsigned expected)
 	transaction->reply = (struct smtp_reply){.code = 0};
 	if (session->io->receive(session->io->context, &transaction->reply) != LINK_OK ||
 	        (reply->code < 400 && reply->code / 100 != expected))
-		end_link(session, HOME_IS_LOST);
+		end_link(session, HOME_LINK_FAILED);
 	else if (reply->code == SMTP_CLOSING)
-		end_link(session, HOME_IS_AWAY);
+		end_link(session, HOME_IS_DOWN);
 	else
-		transaction->answer = reply->code < 400 ? HOME_ACCEPTS : HOME_OBJECTS;
+		transaction->answer = reply->code < 400 ? HOME_ACCEPTS : HOME_DECLINES;
 }
 
 /* Writes `name` as xtext (RFC 3461 4). */
@@ -116,7 +116,7 @@ static unsigned open_link(struct milter_session *session)
 	char commands[COMMAND_SIZE], helo[3 * HELO_SIZE];
 
 	if (!session->io->connect(session->io->context, &session->transaction.route.next_hop)) {
-		end_link(session, HOME_IS_AWAY);
+		end_link(session, HOME_IS_DOWN);
 		return 0;
 	}
 	session->transaction.state = MILTER_LIVE;
@@ -124,7 +124,7 @@ static unsigned open_link(struct milter_session *session)
 	encode_xtext(origin->helo, helo);
 	snprintf(commands, sizeof commands,
 	        "EHLO %s\r\nXFORWARD SOURCE=LIVE PROTO=%s ADDR=%s HELO=%s\r\nMAIL FROM:%s\r\n",
-	        session->own_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP",
+	        session->helo_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP",
 	        client->length > 0 ? address_text(client).text : "[UNAVAILABLE]",
 	        helo[0] != '\0' ? helo : "[UNAVAILABLE]", session->transaction.mail);
 	send_text(session, commands);
@@ -142,7 +142,7 @@ static struct milter_reply reply_to(const struct milter_transaction *transaction
         enum milter_decision decision, struct milter_reply accepted)
 {
 	switch (decision) {
-	case MILTER_PASS_ON:
+	case MILTER_FORWARD_REPLY:
 		return transaction->answer == HOME_ACCEPTS ? accepted
 		                                           : milter_reply_smtp(transaction->reply.text);
 	case MILTER_QUEUE:
@@ -183,17 +183,17 @@ static enum postfix_verdict verdict_of(struct bytes macros)
 		return POSTFIX_ACCEPTS;
 	if (bytes_equal(milter_find_macro(macros, "{rcpt_host}"), text_bytes("4.3.2")))
 		return POSTFIX_HAS_NO_ROUTE;
-	return POSTFIX_REFUSES;
+	return POSTFIX_REJECTS;
 }
 
 static void on_macros(struct milter_session *session, struct bytes data)
 {
 	enum milter_command next = data.length > 0 ? data.data[0] : MILTER_QUIT;
-	struct bytes own_name = milter_find_macro(data, "{daemon_name}");
+	struct bytes helo_name = milter_find_macro(data, "{daemon_name}");
 	char recipient[MAILBOX_SIZE];
 
-	if (next == MILTER_CONNECT && helo_is_safe(own_name))
-		session->own_name = domain_name_of(own_name);
+	if (next == MILTER_CONNECT && helo_is_safe(helo_name))
+		session->helo_name = domain_name_of(helo_name);
 	if (next == MILTER_MAIL)
 		session->origin.has_used_tls = milter_find_macro(data, "{tls_version}").length > 0;
 	if (next == MILTER_RCPT) {
@@ -221,9 +221,9 @@ static void on_connect(struct milter_session *session, struct bytes data)
 		literal += strlen(prefix);
 	if (address_parse(literal, strlen(literal), address) != RESULT_OK)
 		*address = (struct address){.length = 0};
-	session->is_stranger =
+	session->is_unknown_private_client =
 	        address->length == 0 ||
-	        (address_is_private(address) && !session->io->is_own_host(session->io->context, address));
+	        (address_is_private(address) && !session->io->is_local_host(session->io->context, address));
 }
 
 static void on_helo(struct milter_session *session, struct bytes data)
@@ -255,7 +255,7 @@ static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
  */
 static bool parse_sender(struct bytes path, char sender[MAILBOX_SIZE])
 {
-	return parse_path(path, sender) && mailbox_fits_path(sender);
+	return parse_path(path, sender) && mailbox_round_trips(sender);
 }
 
 static bool parse_recipient(struct bytes path, char recipient[MAILBOX_SIZE])
@@ -263,7 +263,7 @@ static bool parse_recipient(struct bytes path, char recipient[MAILBOX_SIZE])
 	if (!parse_path(path, recipient))
 		return false;
 	recipient_trim(recipient);
-	return mailbox_fits_path(recipient);
+	return mailbox_round_trips(recipient);
 }
 
 static bool is_size(const char *parameter)
@@ -272,7 +272,7 @@ static bool is_size(const char *parameter)
 }
 
 /* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
-static bool is_passed_on(const char *parameter)
+static bool is_forwarded_parameter(const char *parameter)
 {
 	return strcasecmp(parameter, "BODY=8BITMIME") == 0 || strcasecmp(parameter, "SMTPUTF8") == 0 ||
 	       (is_size(parameter) && helo_is_safe(text_bytes(parameter)));
@@ -294,7 +294,7 @@ static void on_mail(struct milter_session *session, struct bytes data)
 		if (is_size(parameter))
 			session->transaction.declared_size =
 			        envelope_parse_size(text_bytes(parameter + strlen("SIZE=")));
-		if (is_passed_on(parameter) && strlen(parameter) + 1 < space)
+		if (is_forwarded_parameter(parameter) && strlen(parameter) + 1 < space)
 			snprintf(mail + used, space, " %s", parameter);
 	}
 }
@@ -319,7 +319,7 @@ static bool find_route(
 }
 
 /* Passes a recipient to the ingress, unless the link has ended. */
-static void ask_recipient(struct milter_session *session, const char *recipient)
+static void forward_recipient(struct milter_session *session, const char *recipient)
 {
 	struct milter_transaction *transaction = &session->transaction;
 	unsigned earlier_replies = transaction->state == MILTER_NO_HOME ? open_link(session) : 0;
@@ -330,8 +330,8 @@ static void ask_recipient(struct milter_session *session, const char *recipient)
 	send_text(session, command);
 	for (unsigned i = 0; i < earlier_replies; i++) {
 		receive_answer(session, 2);
-		if (transaction->answer == HOME_OBJECTS)
-			end_link(session, HOME_IS_LOST); /* an ingress accepts all of these */
+		if (transaction->answer == HOME_DECLINES)
+			end_link(session, HOME_LINK_FAILED); /* an ingress accepts all of these */
 	}
 	receive_answer(session, 2);
 }
@@ -351,12 +351,12 @@ static enum milter_decision decide_recipient(
 		return milter_decide(route, mail_of(session), session->transaction.answer);
 	decision = milter_decide_canary(route, session->transaction.answer, kind == CANARY_KIND_QUEUED);
 	if (decision == MILTER_QUEUE)
-		end_link(session, HOME_IS_AWAY);
+		end_link(session, HOME_IS_DOWN);
 	return decision;
 }
 
 /* Takes note of a recipient that is no part of the transaction. Postfix ignores the reply. */
-static struct milter_reply on_refused_rcpt(const struct milter_session *session, struct bytes data)
+static struct milter_reply on_rejected_rcpt(const struct milter_session *session, struct bytes data)
 {
 	char recipient[MAILBOX_SIZE];
 
@@ -374,7 +374,7 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 	enum milter_decision decision;
 
 	if (transaction->verdict != POSTFIX_ACCEPTS)
-		return on_refused_rcpt(session, data);
+		return on_rejected_rcpt(session, data);
 	if (transaction->mail[0] == '\0' || transaction->state == MILTER_SENDING)
 		return milter_reply_smtp(reply_bad_sender);
 	if (!parse_recipient(milter_take_text(&data), recipient) || !find_route(session, recipient, &route))
@@ -390,7 +390,7 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 		transaction->route = route;
 		transaction->route.is_listed = true;
 	}
-	ask_recipient(session, recipient);
+	forward_recipient(session, recipient);
 	decision = decide_recipient(session, recipient, &route);
 	/* A recipient that the home itself has accepted needs no list, if the home goes away later. */
 	transaction->recipient_count += decision == MILTER_QUEUE || transaction->answer == HOME_ACCEPTS;
@@ -402,19 +402,19 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 /* Sends a piece of the message, with CRLF for each bare LF, and with dots stuffed (RFC 5321 4.5.2). */
 static void send_content(struct milter_session *session, struct bytes content)
 {
-	uint8_t *last = &session->transaction.last_byte, piece[PIECE_SIZE];
+	uint8_t *last = &session->transaction.last_byte, chunk[CHUNK_SIZE];
 	size_t length = 0;
 
 	for (size_t i = 0; i < content.length && session->transaction.state == MILTER_SENDING; i++) {
 		uint8_t byte = content.data[i];
 
 		if (byte == '\n' && *last != '\r')
-			piece[length++] = '\r';
+			chunk[length++] = '\r';
 		else if (byte == '.' && *last == '\n')
-			piece[length++] = '.';
-		piece[length++] = *last = byte;
-		if (length + 2 > sizeof piece || i + 1 == content.length) {
-			send_bytes(session, bytes_of(piece, length));
+			chunk[length++] = '.';
+		chunk[length++] = *last = byte;
+		if (length + 2 > sizeof chunk || i + 1 == content.length) {
+			send_bytes(session, bytes_of(chunk, length));
 			length = 0;
 		}
 	}
@@ -441,7 +441,7 @@ static void begin_message(struct milter_session *session)
 	snprintf(header, sizeof header, "Received: from %s ([%s])\n\tby %s with %s\n",
 	        origin->helo[0] != '\0' ? origin->helo : "unknown",
 	        origin->address.length > 0 ? address_text(&origin->address).text : "unknown",
-	        session->own_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP");
+	        session->helo_name.text, origin->has_used_tls ? "ESMTPS" : "ESMTP");
 	send_content(session, text_bytes(header));
 }
 
@@ -473,7 +473,8 @@ static struct milter_reply on_end(struct milter_session *session, struct bytes c
 	session->io->set_timeout(session->io->context, MILTER_VERDICT_TIMEOUT_MS);
 	receive_answer(session, 2);
 	if (transaction->recipient_count == 0)
-		transaction->answer = HOME_IS_LOST; /* never discard or queue what nobody was asked about */
+		transaction->answer =
+		        HOME_LINK_FAILED; /* never discard or queue what nobody was asked about */
 	reply = reply_to(transaction,
 	        milter_decide(&transaction->route, mail_of(session), transaction->answer),
 	        milter_reply_discard());
@@ -485,7 +486,7 @@ static struct milter_reply on_end(struct milter_session *session, struct bytes c
 
 void milter_session_init(struct milter_session *session, const struct milter_io *io)
 {
-	*session = (struct milter_session){.io = io, .own_name = {"unknown"}};
+	*session = (struct milter_session){.io = io, .helo_name = {"unknown"}};
 }
 
 struct milter_reply milter_session_feed(struct milter_session *session, struct bytes packet)

@@ -34,7 +34,7 @@ struct milter_io {
 	/* Tells meshd that Postfix has deferred a recipient at `domain`, for lack of a route. Unchecked. */
 	void (*report_deferred)(void *context, const char *domain);
 	/* Returns true if the client is on the relay's own machine, or in one of its containers. */
-	bool (*is_own_host)(void *context, const struct address *client);
+	bool (*is_local_host)(void *context, const struct address *client);
 	/* Opens the link. Returns true once the ingress has shown a pinned key. */
 	bool (*connect)(void *context, const struct next_hop *next_hop);
 	/* Sets the deadline of all further calls of `send` and `receive`. */
@@ -57,7 +57,7 @@ enum milter_state {
 enum postfix_verdict {
 	POSTFIX_ACCEPTS,
 	POSTFIX_HAS_NO_ROUTE,
-	POSTFIX_REFUSES, /* for another reason; so it answers a probe */
+	POSTFIX_REJECTS, /* for another reason; so it answers a probe */
 };
 
 /* What Postfix has told us of the transaction, and how far it has come. */
@@ -68,7 +68,7 @@ struct milter_transaction {
 	enum milter_state state;
 	struct milter_route route;    /* of the first accepted recipient; until then, of the last */
 	enum home_answer answer;      /* the last one */
-	struct smtp_reply reply;      /* if HOME_OBJECTS */
+	struct smtp_reply reply;      /* if HOME_DECLINES */
 	unsigned recipient_count;     /* that were accepted */
 	uint64_t declared_size, size; /* in bytes: by SIZE=, or 0; and of the message so far */
 	uint8_t last_byte;            /* of the message so far */
@@ -76,9 +76,9 @@ struct milter_transaction {
 
 struct milter_session {
 	const struct milter_io *io;
-	struct domain_name own_name; /* the relay's HELO name */
-	struct origin origin;        /* the client */
-	bool is_stranger;            /* it has a private address, but is not an own host; or it has none */
+	struct domain_name helo_name;   /* the relay's HELO name */
+	struct origin origin;           /* the client */
+	bool is_unknown_private_client; /* it has a private address, but is not an own host; or it has none */
 	struct milter_transaction transaction;
 };
 

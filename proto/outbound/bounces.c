@@ -65,6 +65,6 @@ struct outbound_day bounces_recent(const struct bounces *bounces, int64_t now_s)
 
 bool bounces_are_repeated(const struct bounces *bounces, int64_t now_s)
 {
-	return bounces->series >= BOUNCES_WARNED && bounces->retried_s == 0 &&
+	return bounces->series >= BOUNCE_WARNING_THRESHOLD && bounces->retried_s == 0 &&
 	       !has_series_ended(bounces, now_s);
 }

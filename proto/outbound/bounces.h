@@ -16,7 +16,7 @@
 #include "proto/smtp/envelope.h"
 
 enum {
-	BOUNCES_WARNED = 3,              /* in one series */
+	BOUNCE_WARNING_THRESHOLD = 3,    /* in one series */
 	BOUNCE_SERIES_GAP_S = 3 * 86400, /* a longer pause ends a series; this one spans a weekend */
 	BOUNCE_DELAY_S = 600,            /* a retry that has not bounced by then counts as delivered */
 };

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/outbound/exit_port.h"
 
-static bool can_decide(const struct exit_port_test *test, const struct context *ctx, const char *domain)
+static bool has_fresh_result(const struct exit_port_test *test, const struct context *ctx, const char *domain)
 {
 	if (test->tested_ms == 0 || ctx->now.mono_ms > test->tested_ms + EXIT_PORT_FRESH_MS)
 		return false;
 	return test->state == EXIT_PORT_OPEN || strcmp(domain, test->recipient.text) == 0;
 }
 
-bool exit_port_offer(struct exit_port_test *test, const struct context *ctx, const char *domain)
+bool exit_port_test_if_needed(struct exit_port_test *test, const struct context *ctx, const char *domain)
 {
-	if (test->waiting_ms == 0 && !can_decide(test, ctx, domain)) {
+	if (test->waiting_ms == 0 && !has_fresh_result(test, ctx, domain)) {
 		test->recipient = domain_name_of(text_bytes(domain));
 		test->waiting_ms = ctx->now.mono_ms;
 		task_restart(ctx, JOB_EXIT_PORT, NO_SUBJECT);

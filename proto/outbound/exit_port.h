@@ -39,7 +39,7 @@ struct exit_port_test {
  * Begins a test, unless `state` can decide on a recipient in `domain` ("": not a plain domain). Returns true
  * if the recipient is to wait for a test.
  */
-bool exit_port_offer(struct exit_port_test *test, const struct context *ctx, const char *domain);
+bool exit_port_test_if_needed(struct exit_port_test *test, const struct context *ctx, const char *domain);
 
 /*
  * Adds the domains to try. `notice_address` is a mail address at which a friend gets our notices, or "". The

@@ -49,7 +49,8 @@ static unsigned find_contact(const struct smarthost_status *status, const uint8_
 	return index;
 }
 
-static bool is_avoided(const struct exit *exit, const struct smarthost_status *status, int64_t now_s)
+static bool was_recently_unreachable(
+        const struct exit *exit, const struct smarthost_status *status, int64_t now_s)
 {
 	unsigned index = find_contact(status, exit->key);
 
@@ -57,10 +58,10 @@ static bool is_avoided(const struct exit *exit, const struct smarthost_status *s
 		return false;
 	int64_t failed_s = status->exits[index].answered_s;
 
-	return failed_s <= now_s && failed_s > now_s - EXIT_AVOIDED_S;
+	return failed_s <= now_s && failed_s > now_s - EXIT_PENALTY_S;
 }
 
-void exits_order(
+void exits_shuffle(
         struct exit_list *exits, const struct smarthost_status *status, int64_t now_s, struct rng *rng)
 {
 	struct exit_list rest = *exits;
@@ -69,12 +70,12 @@ void exits_order(
 	while (rest.count > 0) {
 		struct exit *drawn = &rest.list[rng_uniform(rng, rest.count)];
 
-		exits->list[is_avoided(drawn, status, now_s) ? --back : front++] = *drawn;
+		exits->list[was_recently_unreachable(drawn, status, now_s) ? --back : front++] = *drawn;
 		*drawn = rest.list[--rest.count];
 	}
 }
 
-bool exits_follow(struct smarthost_status *status, const struct exit_list *exits)
+bool exits_sync_status(struct smarthost_status *status, const struct exit_list *exits)
 {
 	const struct smarthost_status before = *status;
 	bool has_changed = exits->count != before.exit_count;
@@ -110,14 +111,14 @@ unsigned exit_reply_code(const struct exchange_result *result)
 	return EXIT_DEFERRED;
 }
 
-static bool is_refusal(const struct exchange_result *result)
+static bool is_rejection(const struct exchange_result *result)
 {
 	return exit_reply_code(result) / 100 == 5;
 }
 
-bool exit_reply_prevails(const struct exchange_result *result, const struct exchange_result *earlier)
+bool exit_reply_takes_precedence(const struct exchange_result *result, const struct exchange_result *earlier)
 {
-	return is_refusal(earlier) || (result->code != 0 && !is_refusal(result));
+	return is_rejection(earlier) || (result->code != 0 && !is_rejection(result));
 }
 
 static bool is_sent(const struct exchange_result *result)
@@ -133,7 +134,7 @@ bool exits_is_notification(
 	       find_contact(status, relay) < status->exit_count;
 }
 
-void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
+void exits_record_reply(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
         const struct exchange_result *result, int64_t now_s)
 {
 	unsigned index = find_contact(status, key);
@@ -150,7 +151,8 @@ void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SI
 		contact->sent_s = now_s;
 }
 
-void exits_note_outcome(struct smarthost_status *status, const struct exchange_result *result, int64_t now_s)
+void exits_record_outcome(
+        struct smarthost_status *status, const struct exchange_result *result, int64_t now_s)
 {
 	if (is_sent(result)) {
 		status->sent_s = now_s;

@@ -20,7 +20,7 @@
 enum {
 	EXIT_ACCEPTED = 250,
 	EXIT_DEFERRED = 451,
-	EXIT_AVOIDED_S = 60, /* for so long an exit comes last after it gave no reply */
+	EXIT_PENALTY_S = 60, /* for so long an exit comes last after it gave no reply */
 };
 
 struct exit {
@@ -39,11 +39,11 @@ struct exit_list {
 struct exit_list exits_list(const struct settings *settings, const struct roster_request *roster);
 
 /* Puts the exits into a random order, with those last that `status` has lately found unreachable. */
-void exits_order(
+void exits_shuffle(
         struct exit_list *exits, const struct smarthost_status *status, int64_t now_s, struct rng *rng);
 
 /* Gives `status` one entry for each of `exits`, and no other. Returns true if that has changed it. */
-bool exits_follow(struct smarthost_status *status, const struct exit_list *exits);
+bool exits_sync_status(struct smarthost_status *status, const struct exit_list *exits);
 
 /*
  * Returns the code with which the server is answered: EXIT_ACCEPTED, or mostly EXIT_DEFERRED. An exit's 5xx
@@ -57,15 +57,16 @@ unsigned exit_reply_code(const struct exchange_result *result);
  * Of two exits that have not taken a recipient, returns true if the server is to hear `result` rather than
  * `earlier`. A refusal counts only if all agree, and a reply says more than a failure.
  */
-bool exit_reply_prevails(const struct exchange_result *result, const struct exchange_result *earlier);
+bool exit_reply_takes_precedence(const struct exchange_result *result, const struct exchange_result *earlier);
 
 /* Tests whether a message that `relay` delivers is a notification written by one of our exits. */
 bool exits_is_notification(const struct smarthost_status *status, const uint8_t relay[KEY_SIZE],
         const struct envelope *envelope);
 
 /* Notes how the exit with this key has answered, unless `status` has no entry for it. */
-void exits_note_answer(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
+void exits_record_reply(struct smarthost_status *status, const uint8_t key[KEY_SIZE],
         const struct exchange_result *result, int64_t now_s);
 
 /* Notes the final answer that the server gets about a recipient or the message. */
-void exits_note_outcome(struct smarthost_status *status, const struct exchange_result *result, int64_t now_s);
+void exits_record_outcome(
+        struct smarthost_status *status, const struct exchange_result *result, int64_t now_s);

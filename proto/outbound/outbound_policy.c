@@ -226,7 +226,7 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 	bool is_static = bypasses_mx(ctx, routes, request->recipient);
 
 	if (verdict == OUTBOUND_OK && !is_probe &&
-	        exit_port_offer(&policy->port, ctx, mail_address_domain(request->recipient).text))
+	        exit_port_test_if_needed(&policy->port, ctx, mail_address_domain(request->recipient).text))
 		return OUTBOUND_TESTING;
 	if (verdict == OUTBOUND_OK && policy->port.state == EXIT_PORT_BLOCKED)
 		verdict = OUTBOUND_PORT_BLOCKED;

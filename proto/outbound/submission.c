@@ -19,7 +19,7 @@ static const char reply_wrong_login[] =
 static const char reply_no_login[] =
         "451 4.7.0 STARTTLS and AUTH PLAIN come first. See: meshctl setup outbound\r\n";
 static const char reply_no_domain[] = "451 4.3.5 This home claims no domain to send from\r\n";
-static const char reply_odd_address[] = "451 4.1.3 The recipient's address cannot be passed on\r\n";
+static const char reply_unsupported_address[] = "451 4.1.3 The recipient's address cannot be passed on\r\n";
 static const char reply_busy[] = "421 4.3.2 Too many connections\r\n";
 
 /* --- The login --- */
@@ -37,7 +37,7 @@ bool smarthost_password_parse(const char *text, struct smarthost_password *out)
 }
 
 /* Returns true if `response` is "IDENTITY NUL USER NUL PASSWORD" in base64, with our user and password. */
-static bool is_right_login(struct bytes response, const struct smarthost_password *password)
+static bool is_valid_login(struct bytes response, const struct smarthost_password *password)
 {
 	uint8_t decoded[CREDENTIALS_SIZE] = {0};
 	struct smarthost_password given = {""};
@@ -63,7 +63,7 @@ static void refuse_login(struct submission *session, const char *reply)
 static void log_in(struct submission *session, struct submission_rules rules, struct bytes response)
 {
 	session->smtp.state = SMTP_READY;
-	if (!is_right_login(response, rules.password)) {
+	if (!is_valid_login(response, rules.password)) {
 		refuse_login(session, reply_wrong_login);
 		return;
 	}
@@ -116,7 +116,7 @@ static bool on_auth(struct submission *session, struct submission_rules rules, s
  * Returns true if an exit takes this sender. Any other, as of a forward, would fail SPF there. The null
  * sender must stay: if postmaster is forwarded to a dead address, each bounce would cause another.
  */
-static bool is_own_sender(const struct envelope *envelope, const struct settings *settings)
+static bool is_local_sender(const struct envelope *envelope, const struct settings *settings)
 {
 	return envelope->sender[0] == '\0' ||
 	       (sender_risk(envelope) == ADDRESS_SAFE && strchr(envelope->sender, '"') == NULL &&
@@ -137,8 +137,8 @@ static bool on_mail(struct submission *session, struct submission_rules rules, s
 	}
 	if (!command_parse_mail(text, envelope))
 		return false;
-	memcpy(session->given_sender, envelope->sender, MAILBOX_SIZE);
-	if (!is_own_sender(envelope, rules.settings))
+	memcpy(session->original_sender, envelope->sender, MAILBOX_SIZE);
+	if (!is_local_sender(envelope, rules.settings))
 		snprintf(envelope->sender, MAILBOX_SIZE, "postmaster@%s", rules.settings->first_domain.text);
 	smtp_server_enter(&session->smtp, SMTP_HAS_SENDER, SMTP_REPLY_OK);
 	return true;
@@ -149,7 +149,7 @@ static bool on_rcpt(struct submission *session, struct bytes text)
 	if (!command_parse_rcpt(text, &session->smtp.envelope))
 		return false;
 	if (mailbox_risk(session->smtp.envelope.recipient) != ADDRESS_SAFE)
-		session->smtp.output = reply_odd_address;
+		session->smtp.output = reply_unsupported_address;
 	else if (session->smtp.recipient_count == RECIPIENTS_MAX)
 		session->smtp.output = SMTP_REPLY_TOO_MANY_RECIPIENTS;
 	else
@@ -263,7 +263,7 @@ void submission_answer(
 	}
 }
 
-void submission_turn_away(struct submission *session)
+void submission_close_busy(struct submission *session)
 {
 	smtp_server_enter(&session->smtp, SMTP_CLOSED, reply_busy);
 }

@@ -46,7 +46,7 @@ struct submission {
 	enum login_attempt attempt;      /* of the last call. MAIL without a login has failed too */
 	bool has_tls, is_logged_in;
 
-	char given_sender[MAILBOX_SIZE]; /* before it was rewritten */
+	char original_sender[MAILBOX_SIZE]; /* before it was rewritten */
 
 	unsigned strikes; /* lines before the login; then bad commands */
 };
@@ -82,4 +82,4 @@ void submission_answer(
         struct submission *session, unsigned code, const char *exit_name, const struct reason *reason);
 
 /* Ends the session with 421, in place of its `smtp.output`: too many clients are logged in. */
-void submission_turn_away(struct submission *session);
+void submission_close_busy(struct submission *session);

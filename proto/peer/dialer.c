@@ -27,10 +27,11 @@ static void add_target(struct dialer *updated, const struct dialer *dialer, cons
 		*target = *known;
 		return;
 	}
-	/* A new target counts as connected for HEARD_MS, so that our own restart makes no friend look dead.
+	/* A new target counts as connected for RECONNECT_GRACE_MS, so that our own restart makes no friend
+	 * look dead.
 	 */
 	target->since_ms = ctx->now.mono_ms;
-	target->heard_until_ms = ctx->now.mono_ms + HEARD_MS;
+	target->connected_until_ms = ctx->now.mono_ms + RECONNECT_GRACE_MS;
 }
 
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
@@ -73,7 +74,7 @@ struct endpoint dialer_endpoint(
 void dialer_on_success(struct dial_target *target, const struct context *ctx)
 {
 	target->since_ms = ctx->now.mono_ms;
-	target->heard_until_ms = NEVER_MS;
+	target->connected_until_ms = NEVER_MS;
 	target->failures = 0;
 	target->error = DISCONNECT_NONE;
 	target->errors_seen = 0;

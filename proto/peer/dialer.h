@@ -15,8 +15,8 @@
 
 /* For how long a friend whose session has ended still counts as connected. */
 enum {
-	HEARD_MS = 50000,  /* after its last bytes: 40 s of silence, and 10 s to reconnect */
-	RESTART_MS = 3000, /* after it has said that it stops: enough for a restart */
+	RECONNECT_GRACE_MS = 50000, /* after its last bytes: 40 s of silence, and 10 s to reconnect */
+	RESTART_GRACE_MS = 3000,    /* after it has said that it stops: enough for a restart */
 };
 
 struct dial_target {
@@ -25,7 +25,7 @@ struct dial_target {
 	int64_t backoff_ms; /* the latest delay between two dials; 0: none */
 	int64_t since_ms;   /* monotonic: when the session came up, or the failures began */
 	/* Monotonic: the friend counts as heard until then; NEVER_MS while a session is up. */
-	int64_t heard_until_ms;
+	int64_t connected_until_ms;
 	unsigned failures;           /* failed attempts since the last session */
 	enum disconnect error;       /* of the latest failure; DISCONNECT_NONE if connected or not tried */
 	uint32_t errors_seen;        /* errors since the last session, as bits (1 << error) */

@@ -268,7 +268,7 @@ static enum result on_want(struct gossip_peer *state, struct peer *peer, struct 
 }
 
 /* Removes `key` from the unanswered requests. Returns false if its card was pushed, not requested. */
-static bool claim_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE])
+static bool remove_request(struct gossip_peer *state, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < state->requested_count; i++) {
 		if (by_key(state->requested[i], key) == 0) {
@@ -328,7 +328,7 @@ static void handle_rejection(struct context *ctx, struct peers *peers, struct pe
 static bool on_card(struct gossip *gossip, struct context *ctx, struct peers *peers, struct members *members,
         struct peer *peer, const struct message *message)
 {
-	bool was_requested = claim_request(state_of(gossip, peer), message->key);
+	bool was_requested = remove_request(state_of(gossip, peer), message->key);
 	const uint8_t *author = signed_doc_author(message->document);
 	struct document_update update = {.author = members->self, .is_card = true};
 	enum result result;
@@ -371,18 +371,18 @@ bool gossip_on_message(struct gossip *gossip, const struct received *received)
 	struct members *members = received->members;
 	struct peer *peer = received->peer;
 	struct gossip_peer *state = state_of(gossip, peer);
-	bool is_news = false;
+	bool has_changed = false;
 
 	if (message->type == MESSAGE_BEACON)
 		return on_beacon(ctx, peers, members, peer, message);
 	if (message->type == MESSAGE_CARD)
-		is_news = on_card(gossip, ctx, peers, members, peer, message);
+		has_changed = on_card(gossip, ctx, peers, members, peer, message);
 	else if (message->type == MESSAGE_HAVE)
 		on_have(gossip, state, ctx, members, message->list);
 	else if (on_want(state, peer, ctx, members, message->list) != RESULT_OK)
 		peers_reject(peers, ctx, peer, RESULT_UNSOLICITED);
 	request_cards(gossip, state, peer, ctx, members);
-	return is_news;
+	return has_changed;
 }
 
 /* --- Timers --- */
@@ -391,12 +391,12 @@ bool gossip_run(
         struct gossip *gossip, struct context *ctx, const struct peers *peers, struct members *members)
 {
 	struct document_update update;
-	bool is_news = false;
+	bool has_changed = false;
 	unsigned count = 0;
 
 	while (documents_release(members, ctx, &update)) {
 		gossip_push(ctx, peers, &update, NULL);
-		is_news |= update.is_significant;
+		has_changed |= update.is_significant;
 	}
 	for (unsigned i = 0; i < gossip->peer_count; i++) {
 		struct gossip_peer *state = &gossip->peers[i];
@@ -413,7 +413,7 @@ bool gossip_run(
 		count++;
 	}
 	gossip->peer_count = count;
-	return is_news;
+	return has_changed;
 }
 
 int64_t gossip_deadline(const struct gossip *gossip, const struct members *members)

@@ -37,7 +37,7 @@ struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE])
 }
 
 /* Returns true if a session with `key` is up, or we are dialling it. */
-static bool is_connected_or_dialling(const struct peers *peers, const uint8_t key[KEY_SIZE])
+static bool is_connected_or_dialing(const struct peers *peers, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < peers->count; i++) {
 		const struct peer *peer = peers->list[i];
@@ -180,8 +180,9 @@ static void mark_closed(struct peers *peers, struct context *ctx, struct peer *p
 	if (target == NULL)
 		return;
 	if (was_up) {
-		target->heard_until_ms =
-		        peer->received_ms + (cause == DISCONNECT_PEER_STOPPED ? RESTART_MS : HEARD_MS);
+		target->connected_until_ms =
+		        peer->received_ms +
+		        (cause == DISCONNECT_PEER_STOPPED ? RESTART_GRACE_MS : RECONNECT_GRACE_MS);
 		dialer_on_session_end(target, ctx, cause);
 	}
 	dialer_on_failure(target, ctx, cause);
@@ -230,7 +231,7 @@ void peers_reject(struct peers *peers, struct context *ctx, struct peer *peer, e
 	/* The key of an incoming peer is unknown until the handshake is complete. */
 	bool has_key = peer->is_outgoing || session_can_send(&peer->session);
 
-	if (peer->session.is_agent)
+	if (peer->session.speaks_protocol)
 		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
 		                           .member = has_key ? peer->key : NULL,
 		                           .address = &peer->endpoint.address,
@@ -295,7 +296,7 @@ void peers_on_opened(struct peers *peers, struct context *ctx, uint32_t id, cons
 		return;
 	}
 	peer->opened_ms = ctx->now.mono_ms;
-	peers->identity.hello = hello_own(text_bytes(settings_pools_text(ctx->settings).text));
+	peers->identity.hello = hello_local(text_bytes(settings_pools_text(ctx->settings).text));
 	rng_bytes(&ctx->rng, ephemeral, sizeof ephemeral);
 	result = session_init(&peer->session, peer->is_outgoing, &peers->identity, ephemeral);
 	sodium_memzero(ephemeral, sizeof ephemeral);
@@ -402,13 +403,13 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 /* Brings the session with an authenticated peer up. Returns false if it was refused instead. */
 static bool establish(struct peers *peers, struct context *ctx, struct peer *peer)
 {
-	enum refusal objection = check_admission(ctx, peer);
+	enum refusal refusal = check_admission(ctx, peer);
 	struct peer *older = peers_up(peers, peer->key);
 	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
 
-	if (objection != 0) {
-		record_refusal(peers, ctx, peer, refusals[objection].sent);
-		refuse(peers, ctx, peer, objection);
+	if (refusal != 0) {
+		record_refusal(peers, ctx, peer, refusals[refusal].sent);
+		refuse(peers, ctx, peer, refusal);
 		return false;
 	}
 	if (older != NULL && !replaces(ctx, peer, older)) {
@@ -566,10 +567,10 @@ static int64_t keepalive_ms(const struct peer *peer)
  */
 static void maintain(struct peers *peers, struct context *ctx, struct peer *peer, bool has_new_settings)
 {
-	enum refusal objection = peer->is_up && has_new_settings ? check_admission(ctx, peer) : 0;
+	enum refusal refusal = peer->is_up && has_new_settings ? check_admission(ctx, peer) : 0;
 
-	if (objection != 0)
-		refuse(peers, ctx, peer, objection);
+	if (refusal != 0)
+		refuse(peers, ctx, peer, refusal);
 	else if (timeout_ms(peer) <= ctx->now.mono_ms)
 		close_peer(peers, ctx, peer, peer->is_up ? DISCONNECT_SILENT : DISCONNECT_TIMEOUT);
 	else if (keepalive_ms(peer) <= ctx->now.mono_ms)
@@ -579,9 +580,9 @@ static void maintain(struct peers *peers, struct context *ctx, struct peer *peer
 /* Returns the monotonic time of the next dial; NEVER_MS while a session is up or a dial is in progress. */
 static int64_t dial_ms(const struct peers *peers, const struct dial_target *target)
 {
-	bool is_up = target->heard_until_ms == NEVER_MS; /* the usual case needs no search */
+	bool is_up = target->connected_until_ms == NEVER_MS; /* the usual case needs no search */
 
-	return is_up || is_connected_or_dialling(peers, target->key) ? NEVER_MS : target->next_ms;
+	return is_up || is_connected_or_dialing(peers, target->key) ? NEVER_MS : target->next_ms;
 }
 
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members)

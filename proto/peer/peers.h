@@ -40,7 +40,7 @@ struct peer {
 	bool wants_refresh;          /* it has sent REFRESH, which is not carried out yet */
 	int64_t refresh_allowed_ms;  /* monotonic: the earliest time to carry out the next REFRESH */
 	struct address sees_us_at;   /* our public address, from the peer's latest SEEN_AT; length 0: none */
-	struct address told_seen_at; /* the peer's public address, as we last sent it in SEEN_AT */
+	struct address sent_seen_at; /* the peer's public address, as we last sent it in SEEN_AT */
 };
 
 /* A key that has authenticated and was refused. One entry for each source address. */

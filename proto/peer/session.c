@@ -38,7 +38,7 @@ void identity_init(struct identity *identity, const uint8_t secret[64], const ui
 	write_signed_bytes(instance_key, bytes);
 	memcpy(identity->proof, secret + crypto_sign_SEEDBYTES, KEY_SIZE);
 	crypto_sign_detached(identity->proof + KEY_SIZE, NULL, bytes, sizeof bytes, secret);
-	identity->hello = hello_own(bytes_of(NULL, 0));
+	identity->hello = hello_local(bytes_of(NULL, 0));
 }
 
 static enum result write_frame(struct session *session, const uint8_t *frame, size_t length)
@@ -176,8 +176,8 @@ static enum result handshake_read(
 	size_t payload_length;
 
 	TRY(noise_read(session->handshake, bytes_of(frame, length), payload, &payload_length));
-	session->is_agent = noise_remote(session->handshake) != NULL;
-	if (session->is_agent)
+	session->speaks_protocol = noise_remote(session->handshake) != NULL;
+	if (session->speaks_protocol)
 		TRY(handshake_authenticate(session, bytes_of(payload, payload_length)));
 	if (noise_is_writer(session->handshake))
 		TRY(handshake_introduce(session, identity));

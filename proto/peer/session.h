@@ -45,7 +45,7 @@ struct session {
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
 	struct hello hello;             /* the peer's; valid once authenticated */
 	/* A handshake payload of the peer has decrypted, so it speaks our protocol and is no port scanner. */
-	bool is_agent;
+	bool speaks_protocol;
 	uint8_t *input; /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;

@@ -23,7 +23,7 @@ void relay_filter(struct relay_verdict *relays, unsigned count)
 			relay->listing = LISTING_EXCLUDED;
 		else if (relay->reach == REACH_REACHED)
 			relay->listing = LISTING_REACHED;
-		else if (relay->has_dynamic_address || half_remains(wanted, wanted - reached))
+		else if (relay->has_dynamic_address || can_exclude_failing(wanted, wanted - reached))
 			relay->listing = LISTING_SILENT;
 		else
 			relay->listing = LISTING_FAIL_OPEN;

@@ -105,7 +105,7 @@ void claims_update(struct claims *claims, const struct member *const *members, u
 	claims_fini(&added);
 }
 
-bool claims_are_kept(const struct claims *claims, const uint8_t member[KEY_SIZE])
+bool claims_are_unchanged(const struct claims *claims, const uint8_t member[KEY_SIZE])
 {
 	const struct claim_source *source =
 	        sorted_find(claims->sources, claims->source_count, sizeof *source, member, by_key);
@@ -118,7 +118,7 @@ static int by_domain(const void *claim, const void *domain)
 	return bytes_compare(((const struct claim *)claim)->domain, *(const struct bytes *)domain);
 }
 
-void claims_mark(struct claims *claims, const char *domain)
+void claims_mark_pending(struct claims *claims, const char *domain)
 {
 	struct bytes wanted = text_bytes(domain);
 	unsigned i =

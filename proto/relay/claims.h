@@ -15,7 +15,7 @@
 struct claim {
 	struct bytes domain; /* points into the member's card */
 	const struct member *member;
-	bool is_pending; /* must be checked: new, or set by claims_mark(); routes.c clears it */
+	bool is_pending; /* must be checked: new, or set by claims_mark_pending(); routes.c clears it */
 	unsigned source; /* private: index of the member's card in `claims.sources` */
 };
 
@@ -39,7 +39,7 @@ void claims_fini(struct claims *claims);
 void claims_update(struct claims *claims, const struct member *const *members, unsigned count);
 
 /* Returns true if the latest update has kept the claims of `member` as they were. */
-bool claims_are_kept(const struct claims *claims, const uint8_t member[KEY_SIZE]);
+bool claims_are_unchanged(const struct claims *claims, const uint8_t member[KEY_SIZE]);
 
 /* Sets `is_pending` in all claims to `domain`, so that routes.c checks them again. */
-void claims_mark(struct claims *claims, const char *domain);
+void claims_mark_pending(struct claims *claims, const char *domain);

@@ -56,7 +56,8 @@ void home_monitor_set_targets(struct home_monitor *monitor, const struct context
 	monitor->count = count;
 }
 
-void home_monitor_hint(struct home_monitor *monitor, const struct context *ctx, const struct address *address)
+void home_monitor_on_path_change(
+        struct home_monitor *monitor, const struct context *ctx, const struct address *address)
 {
 	for (unsigned i = 0; i < monitor->count; i++) {
 		struct home_state *home = &monitor->list[i];

@@ -58,7 +58,7 @@ void home_monitor_set_targets(struct home_monitor *monitor, const struct context
  * Works like home_monitor_recheck(), after a change of the network path to `address`; for all homes if its
  * length is 0. Does not wait for a probe that is stuck on the old path.
  */
-void home_monitor_hint(
+void home_monitor_on_path_change(
         struct home_monitor *monitor, const struct context *ctx, const struct address *address);
 
 /*

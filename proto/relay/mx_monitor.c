@@ -9,9 +9,9 @@
 
 enum {
 	FAST_INTERVAL_MS = 2 * 60 * 1000,
-	OWN_CALM_MS = 10 * 60 * 1000,
+	LOCAL_STEADY_INTERVAL_MS = 10 * 60 * 1000,
 	FAST_PERIOD_MS = 60 * 60 * 1000,
-	OWN_RETRY_MS = 60 * 1000,
+	LOCAL_RETRY_MS = 60 * 1000,
 };
 
 static void clear_preferred(struct mx_status *status)
@@ -295,7 +295,7 @@ bool mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const
 		return false; /* the domain is no longer monitored */
 	const struct mx_answer *answer = mx_result_find(&result->mx, status->domain);
 	enum mx_lookup_status outcome = answer != NULL ? answer->status : MX_LOOKUP_OK;
-	bool is_own = settings_claims(ctx->settings, status->domain);
+	bool is_local = settings_claims(ctx->settings, status->domain);
 
 	reason_store(&status->reason, outcome != MX_LOOKUP_OK ? &answer->reason : &no_reason);
 	if (outcome != MX_LOOKUP_OK && status->last_lookup == MX_LOOKUP_OK)
@@ -305,14 +305,14 @@ bool mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const
 	status->last_lookup = outcome;
 
 	if (answer == NULL || outcome != MX_LOOKUP_OK) {
-		if (is_own)
-			task_schedule(ctx, JOB_MX_LOOKUP, domain, ctx->now.mono_ms + OWN_RETRY_MS);
+		if (is_local)
+			task_schedule(ctx, JOB_MX_LOOKUP, domain, ctx->now.mono_ms + LOCAL_RETRY_MS);
 		return false;
 	}
 	store_answer(monitor, ctx, members, status, answer);
 	if (ctx->now.mono_ms < status->fast_until_ms)
 		task_schedule(ctx, JOB_MX_LOOKUP, domain, ctx->now.mono_ms + FAST_INTERVAL_MS);
-	else if (is_own)
-		task_poll(ctx, JOB_MX_LOOKUP, domain, FAST_INTERVAL_MS, OWN_CALM_MS);
+	else if (is_local)
+		task_poll(ctx, JOB_MX_LOOKUP, domain, FAST_INTERVAL_MS, LOCAL_STEADY_INTERVAL_MS);
 	return true;
 }

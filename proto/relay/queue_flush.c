@@ -68,7 +68,7 @@ static void list_homes(struct queue_flush *flush, const struct context *ctx, con
 }
 
 /* Requests a flush for each home that has recovered, and a queue listing when one comes up or goes down. */
-static void follow_homes(
+static void track_homes(
         struct queue_flush *flush, const struct context *ctx, const struct home_monitor *homes)
 {
 	if (!has_same_homes(flush, homes))
@@ -136,7 +136,7 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 {
 	int64_t listed_ms = task_get(ctx, JOB_QUEUE, NO_SUBJECT)->attempted_ms;
 
-	follow_homes(flush, ctx, homes);
+	track_homes(flush, ctx, homes);
 	if (flush->queue_generation != queue->generation)
 		find_missed_outages(flush, ctx, routes, queue);
 	flush->queue_generation = queue->generation;

@@ -9,11 +9,12 @@ enum {
 	KIB_PER_MIB = 1024,
 };
 
-bool route_policy_has_parted(const struct context *ctx, const struct member *member)
+bool route_policy_is_former_friend(const struct context *ctx, const struct member *member)
 {
 	if (member == NULL || !member_is_friend(member))
 		return true;
-	return member->has_parted || (member_has_card(member) && !member_names(member, ctx->key));
+	return member->is_friendship_over ||
+	       (member_has_card(member) && !member_lists_friend(member, ctx->key));
 }
 
 bool route_policy_next_hop(const struct context *ctx, const struct member *member, struct next_hop *out)

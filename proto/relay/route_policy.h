@@ -28,7 +28,7 @@ struct lease {
  * Returns true if our friendship with `member`, which may be NULL, is known to have ended on either side
  * (SPEC 7.6). A friend whose card we lack may only be away.
  */
-bool route_policy_has_parted(const struct context *ctx, const struct member *member);
+bool route_policy_is_former_friend(const struct context *ctx, const struct member *member);
 
 /*
  * Sets `out` to the next hop for `member` (SPEC 8.8): the address from our

@@ -10,7 +10,7 @@
 static void route_fini(struct route *route)
 {
 	free(route->domain);
-	free(route->found_next_hop);
+	free(route->imported_next_hop);
 }
 
 void routes_fini(struct routes *routes)
@@ -71,7 +71,8 @@ struct next_hop routes_next_hop(const struct routes *routes, const struct route 
 
 	if (owner != NULL && owner->next_hop.home.pin_count > 0)
 		return owner->next_hop;
-	return route->found_next_hop != NULL ? *route->found_next_hop : (struct next_hop){.home.port = 0};
+	return route->imported_next_hop != NULL ? *route->imported_next_hop
+	                                        : (struct next_hop){.home.port = 0};
 }
 
 uint32_t routes_size_limit(const struct routes *routes, const struct route *route)
@@ -83,9 +84,9 @@ uint32_t routes_size_limit(const struct routes *routes, const struct route *rout
 
 bool route_has_owner(const struct route *route)
 {
-	static const uint8_t nobody[KEY_SIZE];
+	static const uint8_t no_owner[KEY_SIZE];
 
-	return !route_is_owned_by(route, nobody);
+	return !route_is_owned_by(route, no_owner);
 }
 
 struct route *route_table_insert(struct routes *routes, const char *domain)
@@ -96,7 +97,7 @@ struct route *route_table_insert(struct routes *routes, const char *domain)
 
 	text_set(&route->domain, text_bytes(domain));
 	route->state = ROUTE_ACTIVE;
-	routes->has_other_domains = true;
+	routes->have_domains_changed = true;
 	return route;
 }
 
@@ -131,7 +132,7 @@ static const uint8_t *owner_at(const struct context *ctx, const struct address *
 	return friend != NULL && settings_friend(ctx->settings, friend->key) == NULL ? friend->key : NULL;
 }
 
-static struct route *add_found_route(
+static struct route *add_imported_route(
         struct routes *routes, struct context *ctx, const struct route_entry *found)
 {
 	const uint8_t *owner = owner_at(ctx, &found->next_hop.address);
@@ -153,9 +154,9 @@ void routes_import(struct routes *routes, struct context *ctx, const struct rout
 	struct route *route = route_table_find(routes, found->domain);
 
 	if (route == NULL)
-		route = add_found_route(routes, ctx, found);
-	if (route->found_next_hop == NULL && found->next_hop.home.pin_count > 0) {
-		route->found_next_hop = array_copy(&found->next_hop, 1, sizeof found->next_hop);
+		route = add_imported_route(routes, ctx, found);
+	if (route->imported_next_hop == NULL && found->next_hop.home.pin_count > 0) {
+		route->imported_next_hop = array_copy(&found->next_hop, 1, sizeof found->next_hop);
 		routes->generation++; /* its pins may conflict with those of another route */
 	}
 }
@@ -193,7 +194,7 @@ void routes_purge(struct routes *routes, uint64_t written_generation)
 	if (count == routes->count)
 		return;
 	routes->count = count;
-	routes->has_other_domains = true;
+	routes->have_domains_changed = true;
 	routes->is_counted = false;
 	routes->next_pass_ms = 0;
 }

@@ -25,8 +25,8 @@ struct route {
 	unsigned owner_index;     /* cached index of the owner in `routes.owners`; may be stale */
 	enum route_state state;
 	struct lease lease;
-	struct next_hop *found_next_hop; /* owned: in the MTA's tables, while we knew none; or NULL */
-	uint64_t generation;             /* of the table, when the owner or the state last changed */
+	struct next_hop *imported_next_hop; /* owned: in the MTA's tables, while we knew none; or NULL */
+	uint64_t generation;                /* of the table, when the owner or the state last changed */
 
 	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
 	struct hold hold;
@@ -52,7 +52,7 @@ struct routes {
 	unsigned settings_generation; /* of the settings in the latest pass */
 	int64_t next_pass_ms;         /* when the next full pass over the routes is due */
 	bool is_counted;              /* `owners` and their route counts agree with `list` */
-	bool has_other_domains;       /* routes were added or removed since the queue monitor's last update */
+	bool have_domains_changed;    /* routes were added or removed since the queue monitor's last update */
 	bool has_imported;            /* the routes that only the MTA's tables had are in `list` */
 };
 

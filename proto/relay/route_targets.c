@@ -23,7 +23,7 @@ static void set_mx_targets(struct routes *routes, struct context *ctx, struct mx
 	struct mx_target *targets, *more;
 	unsigned count = routes->count;
 
-	if (generation == routes->mx_targets_generation && !routes->has_other_domains)
+	if (generation == routes->mx_targets_generation && !routes->have_domains_changed)
 		return;
 	routes->mx_targets_generation = generation;
 	routes->mx_additions = 0;
@@ -131,9 +131,9 @@ void route_targets_set_queue(struct routes *routes, struct context *ctx, struct 
 {
 	const char **domains;
 
-	if (!routes->has_other_domains)
+	if (!routes->have_domains_changed)
 		return;
-	routes->has_other_domains = false;
+	routes->have_domains_changed = false;
 	domains = allocate(routes->count + 1, sizeof *domains);
 	for (unsigned i = 0; i < routes->count; i++)
 		domains[i] = routes->list[i].domain;

@@ -13,7 +13,7 @@ enum {
 	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
 	/* How long a Postfix process may cache a valid recipient: 100 sessions, up to 100 s apart. */
-	REMEMBERED_MS = 3 * 60 * 60 * 1000,
+	RECIPIENT_CACHE_MS = 3 * 60 * 60 * 1000,
 };
 
 /* --- Changes of one route --- */
@@ -93,7 +93,7 @@ static bool is_fully_closed(const struct pass *pass, const struct route *route)
  */
 static bool may_loop(const struct pass *pass, const struct route *route)
 {
-	return pass->ctx->settings->publish && pass->ctx->now.mono_ms < route->closed_ms + REMEMBERED_MS;
+	return pass->ctx->settings->publish && pass->ctx->now.mono_ms < route->closed_ms + RECIPIENT_CACHE_MS;
 }
 
 /* Closes a route with `state`, or deletes it if no mail is left. */
@@ -240,7 +240,7 @@ static bool is_claimed_by_a_served_friend(const struct pass *pass, const char *d
  * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.2). Only the MX can
  * give us a route of somebody else: a mistaken claim must not bring a friend's mail into our mailboxes.
  */
-static bool is_own_claim_valid(const struct pass *pass, const struct route *route, const char *domain)
+static bool is_local_claim_valid(const struct pass *pass, const struct route *route, const char *domain)
 {
 	const struct mx_status *mx = mx_monitor_get(pass->inputs->mx, domain);
 	enum mx_verdict verdict = mx != NULL ? mx->verdict : MX_VERDICT_UNKNOWN;
@@ -260,7 +260,7 @@ static bool is_own_claim_valid(const struct pass *pass, const struct route *rout
 }
 
 /* Adds or confirms the routes to our own ingress. They follow the settings, and need no card of ours. */
-static void add_own_routes(struct pass *pass)
+static void add_local_routes(struct pass *pass)
 {
 	const struct settings *settings = pass->ctx->settings;
 
@@ -270,7 +270,7 @@ static void add_own_routes(struct pass *pass)
 		const char *domain = settings->domains[i].text;
 		struct route *route = route_table_find(pass->routes, domain);
 
-		if ((route != NULL && route->is_confirmed) || !is_own_claim_valid(pass, route, domain))
+		if ((route != NULL && route->is_confirmed) || !is_local_claim_valid(pass, route, domain))
 			continue;
 		if (route == NULL)
 			route = route_table_insert(pass->routes, domain);
@@ -279,35 +279,36 @@ static void add_own_routes(struct pass *pass)
 }
 
 /* Marks the claims to `domain` for a new check, and its `route`, which may be NULL, as unconfirmed. */
-static void doubt_domain(struct routes *routes, struct route *route, const char *domain)
+static void invalidate_domain(struct routes *routes, struct route *route, const char *domain)
 {
 	if (route != NULL)
 		route->is_confirmed = false;
-	claims_mark(&routes->claims, domain);
+	claims_mark_pending(&routes->claims, domain);
 }
 
 /*
- * Calls doubt_domain() for each route, unless it is open and confirmed and its owner's claims are unchanged.
+ * Calls invalidate_domain() for each route, unless it is open and confirmed and its owner's claims are
+ * unchanged.
  */
-static void doubt_unsettled_routes(struct routes *routes)
+static void invalidate_unsettled_routes(struct routes *routes)
 {
 	bool *has_same_claims = allocate(routes->owner_count, sizeof *has_same_claims);
 
 	for (unsigned i = 0; i < routes->owner_count; i++)
-		has_same_claims[i] = claims_are_kept(&routes->claims, routes->owners[i].member);
+		has_same_claims[i] = claims_are_unchanged(&routes->claims, routes->owners[i].member);
 	for (unsigned i = 0; i < routes->count; i++) {
 		struct route *route = &routes->list[i];
 		const struct route_owner *owner = route_table_owner_of(routes, route);
 
 		if (!route->is_confirmed || !route_state_is_leased(route->state) || owner == NULL ||
 		        !has_same_claims[owner - routes->owners])
-			doubt_domain(routes, route, route->domain);
+			invalidate_domain(routes, route, route->domain);
 	}
 	free(has_same_claims);
 }
 
 /* Clears `is_confirmed` in each route whose claims this pass has to check again. */
-static void doubt_routes(struct pass *pass)
+static void invalidate_routes(struct pass *pass)
 {
 	struct routes *routes = pass->routes;
 	const struct mx_monitor *mx = pass->inputs->mx;
@@ -317,10 +318,10 @@ static void doubt_routes(struct pass *pass)
 			routes->list[i].is_confirmed = false;
 		return;
 	}
-	doubt_unsettled_routes(routes);
+	invalidate_unsettled_routes(routes);
 	for (unsigned i = 0; i < mx->count && mx->generation != routes->mx_generation; i++) {
 		if (mx->list[i].generation > routes->mx_generation)
-			doubt_domain(
+			invalidate_domain(
 			        routes, route_table_find(routes, mx->list[i].domain), mx->list[i].domain);
 	}
 }
@@ -367,7 +368,7 @@ static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE
  * Keeps the route open until its lease ends (SPEC 8.5), or for as long as the MX is unknown. Renews the lease
  * while the MX is unknown, or names the owner and we still serve the owner.
  */
-static void run_out_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
+static void apply_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
 {
 	bool is_unknown = mx->verdict == MX_VERDICT_UNKNOWN;
 
@@ -404,11 +405,11 @@ static void identify_former_owner(struct pass *pass, struct route *route)
 {
 	const struct friend *friend;
 
-	if (route_has_owner(route) || route->found_next_hop == NULL)
+	if (route_has_owner(route) || route->imported_next_hop == NULL)
 		return;
-	friend = route_friend_at(pass->ctx->settings, &route->found_next_hop->address);
+	friend = route_friend_at(pass->ctx->settings, &route->imported_next_hop->address);
 	if (friend == NULL ||
-	        !route_policy_has_parted(pass->ctx, members_find(pass->inputs->members, friend->key)))
+	        !route_policy_is_former_friend(pass->ctx, members_find(pass->inputs->members, friend->key)))
 		return;
 	memcpy(route->member, friend->key, KEY_SIZE);
 	pass->routes->is_counted = false;
@@ -416,13 +417,13 @@ static void identify_former_owner(struct pass *pass, struct route *route)
 }
 
 /* Returns true if the route points to a former friend, and so has no lease (SPEC 7.6). */
-static bool has_owner_parted(const struct pass *pass, const struct route *route)
+static bool is_owner_former_friend(const struct pass *pass, const struct route *route)
 {
 	if (!route_has_owner(route))
-		return route->found_next_hop != NULL &&
-		       route_friend_at(pass->ctx->settings, &route->found_next_hop->address) == NULL;
+		return route->imported_next_hop != NULL &&
+		       route_friend_at(pass->ctx->settings, &route->imported_next_hop->address) == NULL;
 	return !route_is_owned_by(route, pass->ctx->key) &&
-	       route_policy_has_parted(pass->ctx, members_find(pass->inputs->members, route->member));
+	       route_policy_is_former_friend(pass->ctx, members_find(pass->inputs->members, route->member));
 }
 
 /* Returns true if the operator has said that the mail for the route's owner shall follow the MX. */
@@ -460,12 +461,12 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		close_route(pass, route, ROUTE_EXPIRED, "blocked");
 	} else if (settings_blocked(settings, route->member) != NULL) {
 		close_route(pass, route, ROUTE_ON_HOLD, "blocked");
-	} else if (has_owner_parted(pass, route)) {
+	} else if (is_owner_former_friend(pass, route)) {
 		close_route(pass, route, ROUTE_EXPIRED, "not-a-friend");
 	} else if (!settings->relay && !route_is_owned_by(route, pass->ctx->key)) {
 		close_route(pass, route, ROUTE_EXPIRED, "not-relaying"); /* so that the queue can empty */
 	} else {
-		run_out_lease(pass, route, &mx);
+		apply_lease(pass, route, &mx);
 	}
 }
 
@@ -545,9 +546,9 @@ static void run_pass(
 	route_targets_set_mx(routes, ctx, inputs->mx, is_full || routes->claims.count < claims_before);
 
 	route_table_count_routes(routes, ctx);
-	doubt_routes(&pass);
+	invalidate_routes(&pass);
 	add_claimed_routes(&pass);
-	add_own_routes(&pass);
+	add_local_routes(&pass);
 	for (unsigned i = 0; i < routes->count; i++) {
 		identify_former_owner(&pass, &routes->list[i]);
 		if (!routes->list[i].is_confirmed)

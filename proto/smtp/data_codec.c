@@ -68,10 +68,10 @@ size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out)
 	return written;
 }
 
-void header_counter_feed(struct header_counter *counter, struct bytes piece)
+void header_counter_feed(struct header_counter *counter, struct bytes chunk)
 {
-	for (size_t i = 0; i < piece.length && !counter->is_in_body; i++) {
-		uint8_t c = piece.data[i];
+	for (size_t i = 0; i < chunk.length && !counter->is_in_body; i++) {
+		uint8_t c = chunk.data[i];
 
 		/* `counter->line` ends in LF, so this never reads past its end. */
 		counter->differs = counter->differs || c != (uint8_t)counter->line[counter->column];

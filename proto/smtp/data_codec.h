@@ -47,4 +47,4 @@ struct header_counter {
 };
 
 /* Scans the next piece of a spooled message. */
-void header_counter_feed(struct header_counter *counter, struct bytes piece);
+void header_counter_feed(struct header_counter *counter, struct bytes chunk);

@@ -5,7 +5,7 @@
 
 enum {
 	FIRST_NON_ASCII = 0x80,
-	LOST = 0x7f, /* DEL: stands in an address for what path_parse() has taken out */
+	PLACEHOLDER = 0x7f, /* DEL: stands in an address for what path_parse() has taken out */
 };
 
 static bool is_alphanumeric(uint8_t c)
@@ -14,13 +14,13 @@ static bool is_alphanumeric(uint8_t c)
 }
 
 /* Checks that `text` is not empty, and has only letters, digits, `marks` and, if allowed, non-ASCII bytes. */
-static bool consists_of(struct bytes text, const char *marks, bool allows_utf8)
+static bool consists_of(struct bytes text, const char *punctuation, bool allows_utf8)
 {
 	for (size_t i = 0; i < text.length; i++) {
 		uint8_t c = text.data[i];
-		bool is_mark = c != '\0' && strchr(marks, c) != NULL;
+		bool is_punctuation = c != '\0' && strchr(punctuation, c) != NULL;
 
-		if (!is_alphanumeric(c) && !is_mark && !(allows_utf8 && c >= FIRST_NON_ASCII))
+		if (!is_alphanumeric(c) && !is_punctuation && !(allows_utf8 && c >= FIRST_NON_ASCII))
 			return false;
 	}
 	return text.length > 0;
@@ -64,9 +64,9 @@ static void copy_mailbox(struct bytes text, char mailbox[MAILBOX_SIZE])
 
 	for (size_t i = cut; i < text.length; i++) {
 		uint8_t c = text.data[i] == '\t' ? ' ' : text.data[i];
-		bool is_lost = c < ' ' || (cut > 0 && i == cut);
+		bool is_replaced = c < ' ' || (cut > 0 && i == cut);
 
-		mailbox[i - cut] = (char)(is_lost ? LOST : c);
+		mailbox[i - cut] = (char)(is_replaced ? PLACEHOLDER : c);
 	}
 	mailbox[text.length - cut] = '\0';
 }
@@ -86,7 +86,7 @@ bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE])
 	return true;
 }
 
-bool mailbox_fits_path(const char *mailbox)
+bool mailbox_round_trips(const char *mailbox)
 {
 	char path[MAILBOX_SIZE + 2], read_back[MAILBOX_SIZE];
 	struct bytes text;
@@ -152,15 +152,15 @@ static bool is_plain_local_part(struct bytes local)
 	return consists_of(local, ".#$&'*+-/=?^_`{|}~", true);
 }
 
-static bool is_cut(const char *mailbox)
+static bool is_truncated(const char *mailbox)
 {
-	return mailbox[0] == LOST && strlen(mailbox) == MAILBOX_SIZE - 1;
+	return mailbox[0] == PLACEHOLDER && strlen(mailbox) == MAILBOX_SIZE - 1;
 }
 
 enum address_risk recipient_risk(const struct envelope *envelope)
 {
 	/* NODE::USER routes at sendmail, and an open comment hides the domain from Postfix. */
-	static const char routing[] = {'%', '!', '@', ':', '(', LOST, '\0'};
+	static const char routing[] = {'%', '!', '@', ':', '(', PLACEHOLDER, '\0'};
 	const char *recipient = envelope->recipient;
 	struct bytes local = bytes_of(recipient, strlen(recipient) - strlen(envelope->domain) - 1);
 
@@ -169,17 +169,17 @@ enum address_risk recipient_risk(const struct envelope *envelope)
 		return ADDRESS_HARMFUL;
 	if (is_plain_local_part(local))
 		return ADDRESS_SAFE;
-	return !is_cut(recipient) && strcspn(recipient, routing) < local.length ? ADDRESS_HARMFUL
-	                                                                        : ADDRESS_ODD;
+	return !is_truncated(recipient) && strcspn(recipient, routing) < local.length ? ADDRESS_HARMFUL
+	                                                                              : ADDRESS_UNSUPPORTED;
 }
 
 enum address_risk mailbox_risk(const char *mailbox)
 {
-	if (is_cut(mailbox))
-		return ADDRESS_ODD;
-	if (strchr(mailbox, LOST) != NULL)
+	if (is_truncated(mailbox))
+		return ADDRESS_UNSUPPORTED;
+	if (strchr(mailbox, PLACEHOLDER) != NULL)
 		return ADDRESS_HARMFUL;
-	return mailbox_fits_path(mailbox) ? ADDRESS_SAFE : ADDRESS_ODD;
+	return mailbox_round_trips(mailbox) ? ADDRESS_SAFE : ADDRESS_UNSUPPORTED;
 }
 
 enum address_risk sender_risk(const struct envelope *envelope)

@@ -57,7 +57,7 @@ struct envelope {
 bool path_parse(struct bytes *text, char mailbox[MAILBOX_SIZE]);
 
 /* Returns true if path_parse() reads "<mailbox>" as the same mailbox. */
-bool mailbox_fits_path(const char *mailbox);
+bool mailbox_round_trips(const char *mailbox);
 
 /* Removes what servers ignore around a recipient: spaces, a name with brackets, and a dot after the domain.
  */
@@ -72,8 +72,8 @@ bool envelope_set_domain(struct envelope *envelope);
 /* Whether an address can be passed to the server (SPEC 9.5). In ascending order. */
 enum address_risk {
 	ADDRESS_SAFE,
-	ADDRESS_ODD,     /* it is too long, or we cannot tell how the server would read it */
-	ADDRESS_HARMFUL, /* it could route the message elsewhere, or inject a command */
+	ADDRESS_UNSUPPORTED, /* it is too long, or we cannot tell how the server would read it */
+	ADDRESS_HARMFUL,     /* it could route the message elsewhere, or inject a command */
 };
 
 /* Judges the recipient's local part. Call envelope_set_domain() first. */

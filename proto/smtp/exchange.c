@@ -18,7 +18,7 @@ static bool is_unverified(const struct exchange *exchange)
 }
 
 /* Returns true while the exchange repeats what the server has accepted on an earlier connection. */
-static bool is_repeating(const struct exchange *exchange)
+static bool is_replaying(const struct exchange *exchange)
 {
 	return exchange->recipient_count < exchange->plan.accepted_count;
 }
@@ -28,7 +28,7 @@ static bool is_repeating(const struct exchange *exchange)
  * here, as an exception, the reply's text decides. The texts are those of Exim's default configurations,
  * Debian's and upstream's.
  */
-static bool names_unknown_user(const struct smtp_reply *reply)
+static bool reports_unknown_user(const struct smtp_reply *reply)
 {
 	if (reply->has_enhanced_code)
 		return reply->subject == SMTP_SUBJECT_ADDRESSING && reply->detail == 1;
@@ -54,7 +54,7 @@ static bool denies_relay(const struct smtp_reply *reply)
 
 bool exchange_reply_blames_recipient(const struct smtp_reply *reply)
 {
-	return names_unknown_user(reply) || denies_relay(reply);
+	return reports_unknown_user(reply) || denies_relay(reply);
 }
 
 /* Ends the exchange without setting a result code. The text of the last reply is kept as the explanation. */
@@ -76,9 +76,9 @@ static enum exchange_action finish(struct exchange *exchange)
 	                    result->step == (exchange->plan.has_message ? STEP_MESSAGE : STEP_RCPT);
 	bool is_negative = reply->code >= 400, is_complete = is_last_step && reply->code / 100 == 2;
 
-	if (!is_unverified(exchange) && !is_repeating(exchange) && (is_negative || is_complete)) {
+	if (!is_unverified(exchange) && !is_replaying(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
-		result->is_unknown_user = names_unknown_user(reply);
+		result->is_unknown_user = reports_unknown_user(reply);
 		result->is_relay_denied = denies_relay(reply);
 	}
 	return finish_without_reply(exchange);
@@ -111,10 +111,10 @@ static enum exchange_action send_next(struct exchange *exchange)
 	const struct exchange_plan *plan = &exchange->plan;
 	char path[MAILBOX_SIZE + 2];
 
-	if (!is_repeating(exchange) && plan->has_message)
+	if (!is_replaying(exchange) && plan->has_message)
 		return send_command(exchange, STEP_DATA, "DATA", "");
 	snprintf(path, sizeof path, "<%s>",
-	        is_repeating(exchange) ? plan->accepted[exchange->recipient_count].text
+	        is_replaying(exchange) ? plan->accepted[exchange->recipient_count].text
 	                               : plan->envelope.recipient);
 	return send_command(exchange, STEP_RCPT, "RCPT TO:", path);
 }
@@ -122,7 +122,7 @@ static enum exchange_action send_next(struct exchange *exchange)
 static enum exchange_action on_rcpt_reply(struct exchange *exchange)
 {
 	bool is_positive = exchange->reply.code / 100 == 2;
-	enum exchange_action action = is_positive && is_repeating(exchange) ? ACTION_READ : finish(exchange);
+	enum exchange_action action = is_positive && is_replaying(exchange) ? ACTION_READ : finish(exchange);
 
 	exchange->recipient_count += is_positive;
 	return action == ACTION_DONE ? action : send_next(exchange);
@@ -195,7 +195,7 @@ enum exchange_action exchange_continue(struct exchange *exchange, const struct e
 {
 	exchange->plan = *plan;
 	exchange->result = (struct exchange_result){
-	        .saw_fallback = exchange->result.saw_fallback, .passage = exchange->result.passage};
+	        .used_fallback = exchange->result.used_fallback, .local_path = exchange->result.local_path};
 	return send_next(exchange);
 }
 

@@ -39,11 +39,11 @@ enum exchange_action {
 };
 
 /* How a connection to a server on this machine has reached it. */
-enum passage {
-	PASSAGE_NONE,      /* there was no greeting, or the server is elsewhere */
-	PASSAGE_HOST,      /* the server has accepted it on the host itself */
-	PASSAGE_FORWARDED, /* DNAT or a route has taken it to a container */
-	PASSAGE_PROXY,     /* a port proxy has accepted it, so the server sees the proxy's address */
+enum local_path {
+	LOCAL_PATH_NONE,      /* there was no greeting, or the server is elsewhere */
+	LOCAL_PATH_HOST,      /* the server has accepted it on the host itself */
+	LOCAL_PATH_FORWARDED, /* DNAT or a route has taken it to a container */
+	LOCAL_PATH_PROXY,     /* a port proxy has accepted it, so the server sees the proxy's address */
 };
 
 struct exchange_plan {
@@ -65,9 +65,9 @@ struct exchange_result {
 	char text[SMTP_REPLY_TEXT_SIZE]; /* that reply, or a system error; only for display */
 	enum failure failure;            /* or else why there is no reply */
 	uint32_t size_limit;             /* that the server has announced, in bytes; 0: none */
-	bool is_silent;                  /* there is none, since the server has taken too long */
-	bool saw_fallback;               /* the connection came from the fallback of struct client */
-	enum passage passage;            /* set by the caller */
+	bool timed_out;                  /* there is none, since the server has taken too long */
+	bool used_fallback;              /* the connection came from the fallback of struct client */
+	enum local_path local_path;      /* set by the caller */
 };
 
 struct exchange {

@@ -25,7 +25,8 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_DENIED] = "451 4.3.2 The recipient takes no new mail through this relay\r\n",
         [ANSWER_MOVED] = "451 4.1.6 The domain's MX names another server now\r\n",
         [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
-        [ANSWER_ODD_ADDRESS] = "451 4.1.3 The sender's or the recipient's address cannot be passed on\r\n",
+        [ANSWER_UNSUPPORTED_ADDRESS] =
+                "451 4.1.3 The sender's or the recipient's address cannot be passed on\r\n",
         [ANSWER_LOOP] = "451 4.4.6 The message has come to this home for the third time\r\n",
         [ANSWER_TOO_LARGE] = "452 4.3.4 The message is too large for this home\r\n",
         [ANSWER_HARMFUL_ADDRESS] = "553 5.1.3 An address has routing or control characters\r\n",
@@ -110,7 +111,7 @@ static void on_ehlo(struct relay_session *session, struct bytes name)
 	        "250-ENHANCEDSTATUSCODES\r\n"
 	        "250 XFORWARD ADDR HELO\r\n",
 	        has_limit ? session->size_limit : INGRESS_MESSAGE_MAX);
-	session->smtp.output = session->is_stand_in ? reply_rescue_ehlo : session->smtp.reply;
+	session->smtp.output = session->is_rescue ? reply_rescue_ehlo : session->smtp.reply;
 }
 
 static bool on_rcpt(struct relay_session *session, const struct settings *settings, struct bytes text)
@@ -224,7 +225,7 @@ void relay_session_answer(struct relay_session *session, enum answer answer)
 	}
 }
 
-void relay_session_quote(struct relay_session *session, const char *text)
+void relay_session_forward_reply(struct relay_session *session, const char *text)
 {
 	enum { CODE_DIGITS = 3, TEXT_MAX = QUOTED_REPLY_SIZE - sizeof "451\r\n" };
 	const char *code = strncmp(text, "421", CODE_DIGITS) == 0 ? "451" : text;

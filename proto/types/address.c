@@ -92,7 +92,7 @@ static const struct prefix unusable[] = {
 static const struct prefix documentation[] = {V4(24, 192, 0, 2), V4(24, 198, 51, 100), V4(24, 203, 0, 113),
         V6(32, 0x20, 0x01, 0x0d, 0xb8), V6(20, 0x3f, 0xff)};
 
-static const struct prefix tunnelled[] = {
+static const struct prefix tunneled[] = {
         V6(32, 0x20, 0x01), /* Teredo */
         V6(16, 0x20, 0x02), /* 6to4 */
 };
@@ -125,18 +125,18 @@ bool address_is_global(const struct address *address)
 	return address_is_usable_host(address) &&
 	       (address->length == ADDRESS_V4_BYTES || prefix_contains(&global_v6, address)) &&
 	       !prefixes_contain(special_purpose, ARRAY_COUNT(special_purpose), address) &&
-	       !is_documentation(address) && !address_is_tunnelled(address);
+	       !is_documentation(address) && !address_is_tunneled(address);
 }
 
-bool address_is_tunnelled(const struct address *address)
+bool address_is_tunneled(const struct address *address)
 {
-	return prefixes_contain(tunnelled, ARRAY_COUNT(tunnelled), address);
+	return prefixes_contain(tunneled, ARRAY_COUNT(tunneled), address);
 }
 
 bool address_is_private(const struct address *address)
 {
 	return address_is_usable_host(address) && !address_is_global(address) && !is_documentation(address) &&
-	       !address_is_tunnelled(address);
+	       !address_is_tunneled(address);
 }
 
 struct address address_network(const struct address *address)

@@ -70,7 +70,7 @@ bool address_is_usable_host(const struct address *address);
 bool address_is_global(const struct address *address);
 
 /* Returns true for 6to4 and Teredo: addresses of hosts in the Internet, although they are not global. */
-bool address_is_tunnelled(const struct address *address);
+bool address_is_tunneled(const struct address *address);
 
 /* Returns true if the address is usable, but means something only inside one network, such as a LAN or a VPN.
  */

@@ -19,8 +19,8 @@ enum probe_identity {
 
 /* What is known of one server. Zeroed, nothing is. */
 struct identity_history {
-	enum probe_identity usual; /* the last that has passed; each probe begins with it */
-	bool is_public_refused;    /* at its first try. More tries would get the public address banned */
+	enum probe_identity last_good; /* the last that has passed; each probe begins with it */
+	bool is_public_rejected;       /* at its first try. More tries would get the public address banned */
 };
 
 /* Which identities there are, beside the literal. */
@@ -32,5 +32,5 @@ struct identity_options {
  * Records the `result` of a probe with `*identity`. Returns true, and sets `*identity`, if it is to be
  * repeated. `*tried` has a bit for each identity that this probe has had; it starts as 0.
  */
-bool identity_next(struct identity_history *history, unsigned *tried, enum probe_identity *identity,
+bool probe_identity_next(struct identity_history *history, unsigned *tried, enum probe_identity *identity,
         struct identity_options options, const struct exchange_result *result);

@@ -6,19 +6,19 @@
 
 static int by_longest_pause(const void *a, const void *b)
 {
-	const struct server_use *left = a, *right = b;
+	const struct upstream_usage *left = a, *right = b;
 
 	return (left->paused_ms < right->paused_ms) - (left->paused_ms > right->paused_ms);
 }
 
 static int by_relay(const void *a, const void *b)
 {
-	const struct server_use *left = a, *right = b;
+	const struct upstream_usage *left = a, *right = b;
 
 	return memcmp(left->relay, right->relay, KEY_SIZE);
 }
 
-unsigned occupancy_find_surplus(struct server_use *uses, unsigned count)
+unsigned connection_usage_find_excess_idle(struct upstream_usage *uses, unsigned count)
 {
 	unsigned idle = 0;
 
@@ -30,7 +30,7 @@ unsigned occupancy_find_surplus(struct server_use *uses, unsigned count)
 	return idle > IDLE_CONNECTIONS_MAX ? idle - IDLE_CONNECTIONS_MAX : 0;
 }
 
-static struct occupant find_largest(struct server_use *uses, unsigned count)
+static struct occupant find_top_relay(struct upstream_usage *uses, unsigned count)
 {
 	struct occupant largest = {.connections = 0};
 	unsigned run = 0;
@@ -46,15 +46,15 @@ static struct occupant find_largest(struct server_use *uses, unsigned count)
 	return largest;
 }
 
-bool occupancy_update(
-        struct occupant *occupant, int64_t *seen_ms, int64_t now_ms, struct server_use *uses, unsigned count)
+bool connection_usage_update_top_relay(struct occupant *occupant, int64_t *seen_ms, int64_t now_ms,
+        struct upstream_usage *uses, unsigned count)
 {
 	const struct occupant before = *occupant;
 
 	if (count > IDLE_CONNECTIONS_MAX) {
-		*occupant = find_largest(uses, count);
+		*occupant = find_top_relay(uses, count);
 		*seen_ms = now_ms;
-	} else if (now_ms - *seen_ms >= OCCUPANT_SHOWN_MS) {
+	} else if (now_ms - *seen_ms >= TOP_RELAY_LINGER_MS) {
 		*occupant = (struct occupant){.connections = 0};
 	}
 	return (before.connections == 0) != (occupant->connections == 0) ||

@@ -21,11 +21,11 @@ enum {
 	IDLE_CONNECTIONS_MAX = 8, /* of all relays together */
 	/* After the connections have gone, the server's state is that of a probe which they have made fail.
 	 */
-	OCCUPANT_SHOWN_MS = 15000,
+	TOP_RELAY_LINGER_MS = 15000,
 };
 
 /* A transaction that has a connection to the server, or is waiting for one. */
-struct server_use {
+struct upstream_usage {
 	void *owner;          /* the caller's */
 	const uint8_t *relay; /* its key */
 	int64_t paused_ms;    /* for how long it has waited for the relay, in all; 0 while it waits for the
@@ -34,12 +34,12 @@ struct server_use {
 
 /* Sorts `uses` by their pauses, the longest first. Returns how many of the first have to give up their
  * connection. */
-unsigned occupancy_find_surplus(struct server_use *uses, unsigned count);
+unsigned connection_usage_find_excess_idle(struct upstream_usage *uses, unsigned count);
 
 /*
  * Sets `*occupant` to the relay with the most uses, if there are more in all than idle transactions may have.
  * Otherwise clears it once `*seen_ms`, the monotonic time at which it was set, is long enough ago. Sorts
  * `uses`. Returns true if it now names another relay, or none.
  */
-bool occupancy_update(
-        struct occupant *occupant, int64_t *seen_ms, int64_t now_ms, struct server_use *uses, unsigned count);
+bool connection_usage_update_top_relay(struct occupant *occupant, int64_t *seen_ms, int64_t now_ms,
+        struct upstream_usage *uses, unsigned count);

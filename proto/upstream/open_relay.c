@@ -9,24 +9,24 @@ enum {
 bool open_relay_is_exposed(const struct address *address)
 {
 	return address_is_usable_host(address) &&
-	       address_compare(address, &upstream_targets[upstream_addr_family_of(address)]) != 0;
+	       address_compare(address, &upstream_targets[upstream_family_of(address)]) != 0;
 }
 
-enum relay_answer open_relay_answer(const struct exchange_result *result)
+enum open_relay_result open_relay_classify(const struct exchange_result *result)
 {
 	struct smtp_reply reply = {.code = 0};
 
 	if (result->code / 100 == 2)
-		return RELAY_ANSWER_RELAYS;
+		return OPEN_RELAY_CONFIRMED;
 	if (result->is_relay_denied)
-		return RELAY_ANSWER_REFUSED;
+		return OPEN_RELAY_DENIED;
 	smtp_reply_add_line(&reply, text_bytes(result->text));
-	if (result->code == 0 || result->code == SMTP_LOCAL_ERROR || smtp_reply_is_system_fault(&reply))
-		return RELAY_ANSWER_NONE;
+	if (result->code == 0 || result->code == SMTP_LOCAL_ERROR || smtp_reply_is_system_error(&reply))
+		return OPEN_RELAY_INCONCLUSIVE;
 	if (reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_ADDRESSING &&
 	        reply.detail == BAD_DESTINATION_SYSTEM)
-		return RELAY_ANSWER_UNKNOWN_DOMAIN;
-	return RELAY_ANSWER_REFUSED;
+		return OPEN_RELAY_UNKNOWN_DOMAIN;
+	return OPEN_RELAY_DENIED;
 }
 
 unsigned proxy_refusals_count(

@@ -21,18 +21,18 @@
 
 enum { PROXY_REFUSAL_MEMORY_S = 7 * 86400 };
 
-enum relay_answer {
-	RELAY_ANSWER_NONE,           /* no reply, or the server has a fault of its own */
-	RELAY_ANSWER_UNKNOWN_DOMAIN, /* a refusal that may hide an open relay */
-	RELAY_ANSWER_REFUSED,
-	RELAY_ANSWER_RELAYS,
+enum open_relay_result {
+	OPEN_RELAY_INCONCLUSIVE,   /* no reply, or the server has a fault of its own */
+	OPEN_RELAY_UNKNOWN_DOMAIN, /* a refusal that may hide an open relay */
+	OPEN_RELAY_DENIED,
+	OPEN_RELAY_CONFIRMED,
 };
 
 /* Returns true if another machine can connect to this address of ours. */
 bool open_relay_is_exposed(const struct address *address);
 
 /* Interprets the result of a stranger's RCPT for one of those recipients. */
-enum relay_answer open_relay_answer(const struct exchange_result *result);
+enum open_relay_result open_relay_classify(const struct exchange_result *result);
 
 /* Returns how many entries, from the index `first` on, have the listener and the family of `proxy`. */
 unsigned proxy_refusals_count(

@@ -11,11 +11,11 @@ void probe_schedule_refresh(struct probe_schedule *schedule, int64_t now_ms)
 	schedule->changed_ms = now_ms;
 }
 
-bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32_t socket, bool has_fault)
+bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32_t socket, bool is_failing)
 {
-	int64_t interval_ms = has_fault ? RETRY_MS : INTERVAL_MS;
+	int64_t interval_ms = is_failing ? RETRY_MS : INTERVAL_MS;
 
-	if (has_fault || socket == 0 || socket != schedule->socket)
+	if (is_failing || socket == 0 || socket != schedule->socket)
 		schedule->changed_ms = now_ms;
 	schedule->socket = socket;
 	if (is_steady_since(schedule->changed_ms, now_ms))

@@ -24,9 +24,9 @@ void probe_schedule_refresh(struct probe_schedule *schedule, int64_t now_ms);
 
 /*
  * Observes the server, and returns true if a round is due. `socket` is the id of its listening socket, or 0
- * if none is seen. `has_fault` is the result of the latest probes. Call it every second.
+ * if none is seen. `is_failing` is the result of the latest probes. Call it every second.
  */
-bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32_t socket, bool has_fault);
+bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32_t socket, bool is_failing);
 
 /* Notes that a round begins. */
 void probe_schedule_begin(struct probe_schedule *schedule, int64_t now_ms);

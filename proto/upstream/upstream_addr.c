@@ -7,15 +7,15 @@
 
 enum { HOST_COUNT = 254 }; /* in a /24 */
 
-const struct address upstream_targets[UPSTREAM_ADDR_FAMILIES] = {
-        [UPSTREAM_ADDR_IPV4] = {ADDRESS_V4_BYTES, {169, 254, 25, 25}},
-        [UPSTREAM_ADDR_IPV6] = {ADDRESS_V6_BYTES, {0xfd, 0x42, 'm', 'e', 's', 'h', 0xff, 0xff, [15] = 0x25}},
+const struct address upstream_targets[UPSTREAM_FAMILIES] = {
+        [UPSTREAM_IPV4] = {ADDRESS_V4_BYTES, {169, 254, 25, 25}},
+        [UPSTREAM_IPV6] = {ADDRESS_V6_BYTES, {0xfd, 0x42, 'm', 'e', 's', 'h', 0xff, 0xff, [15] = 0x25}},
 };
 
 const char *const upstream_addr_state_names[UPSTREAM_ADDR_STATES] = {
         [UPSTREAM_ADDR_UNTESTED] = "untested",
         [UPSTREAM_ADDR_REFUSED] = "refused",
-        [UPSTREAM_ADDR_SILENT] = "silent",
+        [UPSTREAM_ADDR_TIMEOUT] = "silent",
         [UPSTREAM_ADDR_NO_RULE] = "no-rule",
         [UPSTREAM_ADDR_REWRITTEN] = "rewritten",
         [UPSTREAM_ADDR_PROXY] = "proxy",
@@ -24,29 +24,29 @@ const char *const upstream_addr_state_names[UPSTREAM_ADDR_STATES] = {
 
 static const struct address loopback4 = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
 
-enum upstream_addr_family upstream_addr_family_of(const struct address *address)
+enum upstream_family upstream_family_of(const struct address *address)
 {
-	return address->length == ADDRESS_V6_BYTES ? UPSTREAM_ADDR_IPV6 : UPSTREAM_ADDR_IPV4;
+	return address->length == ADDRESS_V6_BYTES ? UPSTREAM_IPV6 : UPSTREAM_IPV4;
 }
 
-struct address upstream_probe_source(enum upstream_addr_family family, uint32_t random)
+struct address upstream_probe_source(enum upstream_family family, uint32_t random)
 {
 	struct address ipv6 = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}};
 
-	if (family == UPSTREAM_ADDR_IPV4)
+	if (family == UPSTREAM_IPV4)
 		return (struct address){ADDRESS_V4_BYTES, {192, 0, 2, (uint8_t)(1 + random % HOST_COUNT)}};
 	memcpy(&ipv6.bytes[4], &random, sizeof random); /* a ban covers a whole /64 */
 	return ipv6;
 }
 
-bool upstream_addr_is_open(const struct upstream_addr *addr, bool allows_proxy)
+bool upstream_addr_is_usable(const struct upstream_addr *addr, bool allows_proxy)
 {
 	return addr->state == UPSTREAM_ADDR_DIRECT || (addr->state == UPSTREAM_ADDR_PROXY && allows_proxy);
 }
 
-bool upstream_addr_is_unanswered(const struct upstream_addr *addr)
+bool upstream_addr_is_unreachable(const struct upstream_addr *addr)
 {
-	return addr->state <= UPSTREAM_ADDR_SILENT;
+	return addr->state <= UPSTREAM_ADDR_TIMEOUT;
 }
 
 enum client_visibility upstream_addr_visibility(
@@ -56,11 +56,11 @@ enum client_visibility upstream_addr_visibility(
 		return allows_proxy ? CLIENT_HIDDEN : CLIENT_PROXIED;
 	if (addr->state == UPSTREAM_ADDR_REWRITTEN)
 		return CLIENT_REWRITTEN;
-	return is_blocked && upstream_addr_is_unanswered(addr) ? CLIENT_BLOCKED : CLIENT_VISIBLE;
+	return is_blocked && upstream_addr_is_unreachable(addr) ? CLIENT_BLOCKED : CLIENT_VISIBLE;
 }
 
 struct address upstream_addr_for_message(
-        const struct upstream_addr *addr, enum upstream_addr_family family, bool allows_proxy)
+        const struct upstream_addr *addr, enum upstream_family family, bool allows_proxy)
 {
 	if (addr->state == UPSTREAM_ADDR_PROXY && allows_proxy)
 		return addr->proxy;
@@ -78,7 +78,7 @@ struct upstream_route upstream_local_route(
 		if (listeners.at_loopback || addr->address.length == 0)
 			route.server = loopback4;
 	} else if (!addr->is_forwarded) {
-		if (upstream_addr_family_of(&addr->address) == UPSTREAM_ADDR_IPV4)
+		if (upstream_family_of(&addr->address) == UPSTREAM_IPV4)
 			route.source = loopback4;
 	} else if (listeners.at_target && listeners.at_loopback) {
 		route.server =
@@ -93,9 +93,9 @@ enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *re
 		return UPSTREAM_ADDR_NO_RULE;
 	if (result->failure == FAILURE_SOURCE_REWRITTEN)
 		return UPSTREAM_ADDR_REWRITTEN;
-	if (result->passage != PASSAGE_NONE)
-		return result->passage == PASSAGE_PROXY ? UPSTREAM_ADDR_PROXY : UPSTREAM_ADDR_DIRECT;
-	return result->is_silent || result->failure == FAILURE_TIMEOUT ? UPSTREAM_ADDR_SILENT
+	if (result->local_path != LOCAL_PATH_NONE)
+		return result->local_path == LOCAL_PATH_PROXY ? UPSTREAM_ADDR_PROXY : UPSTREAM_ADDR_DIRECT;
+	return result->timed_out || result->failure == FAILURE_TIMEOUT ? UPSTREAM_ADDR_TIMEOUT
 	                                                               : UPSTREAM_ADDR_REFUSED;
 }
 
@@ -103,12 +103,12 @@ static void set_state(
         struct upstream_addr *addr, const struct upstream_route *route, const struct exchange_result *result)
 {
 	addr->state = upstream_addr_state_of(result);
-	addr->reason = result->passage == PASSAGE_NONE ? exchange_reason(result) : NO_REASON;
+	addr->reason = result->local_path == LOCAL_PATH_NONE ? exchange_reason(result) : NO_REASON;
 	if (addr->state == UPSTREAM_ADDR_PROXY)
 		addr->proxy = route->server;
 	if (addr->state == UPSTREAM_ADDR_DIRECT) {
 		addr->address = route->server;
-		addr->is_forwarded = result->passage == PASSAGE_FORWARDED;
+		addr->is_forwarded = result->local_path == LOCAL_PATH_FORWARDED;
 	}
 }
 
@@ -120,7 +120,7 @@ void upstream_addr_learn(
 	if (state >= UPSTREAM_ADDR_REWRITTEN)
 		set_state(addr, route, result);
 	if (state == UPSTREAM_ADDR_DIRECT)
-		addr->witness = route->source;
+		addr->last_good_client = route->source;
 }
 
 /* --- The search --- */
@@ -128,7 +128,7 @@ void upstream_addr_learn(
 /* Returns the place of a local address in the order of a search. */
 static unsigned rank_of(const struct settings *settings, const struct address *address)
 {
-	if (address_compare(address, &upstream_targets[upstream_addr_family_of(address)]) == 0)
+	if (address_compare(address, &upstream_targets[upstream_family_of(address)]) == 0)
 		return 0;
 	if (address_compare(address, &settings->public4) == 0 ||
 	        address_compare(address, &settings->public6) == 0)
@@ -145,18 +145,18 @@ static bool is_candidate(const struct upstream_addr_search *search, const struct
 	return false;
 }
 
-static void add_candidate(struct upstream_addr_search *search, enum upstream_addr_family family,
+static void add_candidate(struct upstream_addr_search *search, enum upstream_family family,
         const struct settings *settings, const struct address *address)
 {
 	bool is_usable = address_is_usable_host(address) || address_is_loopback(address);
-	bool has_family = upstream_addr_family_of(address) == family || settings->home_server.uses_proxy;
+	bool has_family = upstream_family_of(address) == family || settings->home_server.uses_proxy;
 
 	if (is_usable && has_family && !is_candidate(search, address))
 		*(struct address *)array_add(&search->candidates, &search->count, sizeof *address) = *address;
 }
 
 void upstream_addr_search_init(struct upstream_addr_search *search, const struct upstream_addr *last,
-        enum upstream_addr_family family, const struct settings *settings, struct local_networks networks)
+        enum upstream_family family, const struct settings *settings, struct local_networks networks)
 {
 	enum { RANKS = 4 };
 	const char *host = settings->home_server.host;
@@ -175,7 +175,7 @@ void upstream_addr_search_init(struct upstream_addr_search *search, const struct
 	}
 	if (is_candidate(search, &last->address)) {
 		search->best.address = last->address;
-		search->best.witness = last->witness;
+		search->best.last_good_client = last->last_good_client;
 	} else if (search->count > 0) {
 		search->best.address = search->candidates[0];
 	}
@@ -188,18 +188,18 @@ void upstream_addr_search_fini(struct upstream_addr_search *search)
 }
 
 bool upstream_addr_search_next(
-        struct upstream_addr_search *search, const struct address *stranger, struct upstream_route *route)
+        struct upstream_addr_search *search, const struct address *probe_source, struct upstream_route *route)
 {
 	if (search->best.state == UPSTREAM_ADDR_DIRECT || search->best.state == UPSTREAM_ADDR_NO_RULE)
 		return false;
 	if (search->next < search->count) {
-		*route = (struct upstream_route){*stranger, search->candidates[search->next++]};
+		*route = (struct upstream_route){*probe_source, search->candidates[search->next++]};
 		return true;
 	}
-	if (search->best.witness.length == 0 || search->has_asked_witness)
+	if (search->best.last_good_client.length == 0 || search->has_tried_last_client)
 		return false;
-	search->has_asked_witness = true;
-	*route = (struct upstream_route){search->best.witness, search->best.address};
+	search->has_tried_last_client = true;
+	*route = (struct upstream_route){search->best.last_good_client, search->best.address};
 	return true;
 }
 
@@ -209,7 +209,7 @@ void upstream_addr_search_record(struct upstream_addr_search *search, const stru
 	enum upstream_addr_state state = upstream_addr_state_of(result);
 
 	/* A server that hangs, or a proxy at two addresses, is the same at all. Each try may take long. */
-	if (result->is_silent || (state == UPSTREAM_ADDR_PROXY && search->best.state == UPSTREAM_ADDR_PROXY))
+	if (result->timed_out || (state == UPSTREAM_ADDR_PROXY && search->best.state == UPSTREAM_ADDR_PROXY))
 		search->next = search->count;
 	if (state > search->best.state)
 		set_state(&search->best, route, result);

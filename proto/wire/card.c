@@ -100,7 +100,7 @@ static bool is_valid_card(const void *record)
 	const struct card *card = record;
 
 	return has_valid_names(card) && has_valid_addresses(card) && has_valid_sets(card) &&
-	       (card->vpn_key.length == 0 || vpn_kind_of_key(card->vpn_key.length) != VPN_OWN) &&
+	       (card->vpn_key.length == 0 || vpn_kind_of_key(card->vpn_key.length) != VPN_UNMANAGED) &&
 	       (card->dnskey.length == 0 || card->dnskey.length == DNSKEY_SIZE);
 }
 
@@ -124,7 +124,7 @@ enum vpn_kind vpn_kind_of_key(size_t length)
 {
 	if (length == TINC_KEY_SIZE)
 		return VPN_TINC;
-	return length == WIREGUARD_KEY_SIZE ? VPN_WIREGUARD : VPN_OWN;
+	return length == WIREGUARD_KEY_SIZE ? VPN_WIREGUARD : VPN_UNMANAGED;
 }
 
 bool is_same_community(struct bytes pools, struct bytes other_pools)

@@ -26,8 +26,8 @@ enum {
 	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
 
-/* Which program runs the managed VPN (SPEC 3.6). VPN_OWN: none, the operator has set up the VPN. */
-enum vpn_kind { VPN_OWN, VPN_TINC, VPN_WIREGUARD, VPN_KINDS };
+/* Which program runs the managed VPN (SPEC 3.6). VPN_UNMANAGED: none, the operator has set up the VPN. */
+enum vpn_kind { VPN_UNMANAGED, VPN_TINC, VPN_WIREGUARD, VPN_KINDS };
 
 /* A member's public key in the managed VPN. Its length tells the kind. */
 struct vpn_key {
@@ -95,7 +95,7 @@ enum result card_decode(struct bytes document, bool is_verified, struct card *ou
 enum result card_sign(
         const struct card *card, const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length);
 
-/* Returns the kind of VPN whose keys have this length in bytes, or VPN_OWN. */
+/* Returns the kind of VPN whose keys have this length in bytes, or VPN_UNMANAGED. */
 enum vpn_kind vpn_kind_of_key(size_t length);
 
 /*

@@ -23,7 +23,7 @@ static bool is_valid_hello(const void *record)
 
 static const struct schema hello_schema = {SCHEMA(struct hello, hello_fields), .is_valid = is_valid_hello};
 
-struct hello hello_own(struct bytes pools)
+struct hello hello_local(struct bytes pools)
 {
 	struct hello hello = {.version_min = PROTOCOL_VERSION,
 	        .version_max = PROTOCOL_VERSION,

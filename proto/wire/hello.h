@@ -21,7 +21,7 @@ struct hello {
 };
 
 /* Returns the hello of this program, in a community with these `pools` (as in the card). */
-struct hello hello_own(struct bytes pools);
+struct hello hello_local(struct bytes pools);
 
 /* Appends the encoded hello. */
 void hello_write(struct buffer *out, const struct hello *hello);

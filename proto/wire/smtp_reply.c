@@ -118,7 +118,7 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 	return has_more ? SMTP_LINE_MORE : SMTP_LINE_LAST;
 }
 
-bool smtp_reply_is_system_fault(const struct smtp_reply *reply)
+bool smtp_reply_is_system_error(const struct smtp_reply *reply)
 {
 	enum { NOT_AVAILABLE = 421, NO_STORAGE = 452 };
 

@@ -53,4 +53,4 @@ struct reason smtp_reply_reason(const struct smtp_reply *reply);
 
 /* Tests whether `reply` is a 4xx by which the server reports trouble of its own: 4.3.x, or a bare 421 or 452.
  */
-bool smtp_reply_is_system_fault(const struct smtp_reply *reply);
+bool smtp_reply_is_system_error(const struct smtp_reply *reply);

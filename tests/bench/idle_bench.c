@@ -101,7 +101,7 @@ static void pretend_sessions(const struct node *node)
 	for (unsigned i = 0; i < relay_count; i++) {
 		struct dial_target *target = dialer_find(&node->core->peers.dialer, members[i].key);
 
-		target->next_ms = target->heard_until_ms = NEVER_MS;
+		target->next_ms = target->connected_until_ms = NEVER_MS;
 	}
 }
 

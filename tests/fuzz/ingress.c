@@ -101,17 +101,17 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	        .needs_tls = transaction->needs_tls};
 	struct exchange_result result;
 	const struct verdict_facts facts = {
-	        relay.key, envelope, &result, client.is_true, POSTMASTER_ACCEPTED};
+	        relay.key, envelope, &result, client.is_original, POSTMASTER_ACCEPTED};
 	struct deferrals deferrals = {.count = 0};
 	struct verdict own = plan.has_message ? (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE}
 	                                      : verdict_before_recipient(envelope);
 	enum outcome outcome;
 
-	INVARIANT(address_is_global(&client.address) || address_is_tunnelled(&client.address) ||
+	INVARIANT(address_is_global(&client.address) || address_is_tunneled(&client.address) ||
 	          address_compare(&client.address, &dummy_address) == 0);
 	INVARIANT(own.outcome != OUTCOME_QUARANTINED || !envelope->origin.is_live);
 	if (own.outcome != OUTCOME_DELIVERED || (plan.has_message && plan.accepted_count == 0)) {
-		relay_session_answer(session, verdict_own_answer(own));
+		relay_session_answer(session, verdict_local_answer(own));
 		return;
 	}
 	memcpy(plan.helo, client.helo, sizeof plan.helo);
@@ -125,7 +125,7 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 		memcpy(transaction->accepted[transaction->accepted_count++].text, envelope->recipient,
 		        MAILBOX_SIZE);
 	if (outcome == OUTCOME_REFUSED || result.code / 100 == 4)
-		relay_session_quote(session, result.text);
+		relay_session_forward_reply(session, result.text);
 	else
 		relay_session_answer(session, outcome == OUTCOME_DEFERRED ? ANSWER_DEFERRED : ANSWER_OK);
 	INVARIANT(session->smtp.state != SMTP_CLOSED &&

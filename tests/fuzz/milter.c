@@ -41,7 +41,7 @@ static void report_deferred(void *context, const char *domain)
 	INVARIANT(strlen(domain) <= DOMAIN_LENGTH_MAX);
 }
 
-static bool is_own_host(void *context, const struct address *client)
+static bool is_local_host(void *context, const struct address *client)
 {
 	(void)context;
 	return client->bytes[0] == 172;
@@ -150,7 +150,7 @@ static void check_smtp_reply(const struct milter_reply *reply)
 void fuzz_milter(struct bytes input)
 {
 	struct ingress ingress = {.replies = fuzz_take_section(&input)};
-	const struct milter_io io = {&ingress, find_route, report_deferred, is_own_host, connect_home,
+	const struct milter_io io = {&ingress, find_route, report_deferred, is_local_host, connect_home,
 	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 	struct milter_session session;
 

@@ -475,9 +475,9 @@ static void run_relay_roster(const struct job_call *call)
 		for (unsigned j = 0; j < call->world->node_count; j++) {
 			const struct node *relay = &call->world->nodes[j];
 
-			mta->has_moved[i][j] =
-			        admission_has_moved(roster, relay == call->node ? own_relay_key : relay->key,
-			                call->world->domains[i].name);
+			mta->has_moved[i][j] = admission_domain_has_moved(roster,
+			        relay == call->node ? own_relay_key : relay->key,
+			        call->world->domains[i].name);
 		}
 	}
 }

@@ -282,10 +282,10 @@ static enum home_answer ask_home(struct world *world, const struct node *node, c
         const struct domain *domain, struct node **home)
 {
 	if (connect_home(world, node, &route->next_hop, home) != HOME_GOOD)
-		return HOME_IS_AWAY;
+		return HOME_IS_DOWN;
 	if (is_denied(*home, node))
-		return HOME_OBJECTS;
-	return (*home)->is_byzantine || accepts_domain(*home, node, domain) ? HOME_ACCEPTS : HOME_OBJECTS;
+		return HOME_DECLINES;
+	return (*home)->is_byzantine || accepts_domain(*home, node, domain) ? HOME_ACCEPTS : HOME_DECLINES;
 }
 
 static enum milter_decision decide(const struct mta_route *route, bool is_listed, enum home_answer answer)
@@ -316,12 +316,12 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 	}
 	answer = ask_home(world, node, route, domain, &home);
 	decision = decide(route, !node->mta.is_unlisted[domain->index][mail->user], answer);
-	if (decision == MILTER_PASS_ON && answer == HOME_ACCEPTS)
+	if (decision == MILTER_FORWARD_REPLY && answer == HOME_ACCEPTS)
 		return deliver(world, home, mail);
 	if (decision != MILTER_QUEUE) {
 		mail_record(world, mail, node,
-		        answer == HOME_OBJECTS ? "4xx: the home does not accept the domain, or this relay"
-		                               : "4xx: the home is away; over quota, or not listed");
+		        answer == HOME_DECLINES ? "4xx: the home does not accept the domain, or this relay"
+		                                : "4xx: the home is away; over quota, or not listed");
 		return SMTP_DEFERRED;
 	}
 	mail_record(world, mail, node, "queued");
@@ -359,7 +359,7 @@ bool mta_receive_bulk(
 	struct backlog *backlog = &node->mta.backlog[domain->index];
 
 	if (!mta_is_reachable(world, node) || !accepts_new_mail(route) ||
-	        decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE)
+	        decide(route, true, HOME_IS_DOWN) != MILTER_QUEUE)
 		return false;
 	if (backlog->count == 0)
 		backlog->since_ms = world->now_ms;
@@ -408,5 +408,5 @@ bool mta_defers(struct world *world, struct node *node, const char *domain)
 		return true;
 	if (connect_home(world, node, &route->next_hop, &home) == HOME_GOOD)
 		return is_denied(home, node);
-	return decide(route, true, HOME_IS_AWAY) != MILTER_QUEUE;
+	return decide(route, true, HOME_IS_DOWN) != MILTER_QUEUE;
 }

@@ -89,9 +89,9 @@ static void record_result(struct exit_link *link)
 	const struct exchange_result *result = &link->exchange.result;
 	bool is_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
 
-	exits_note_answer(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
+	exits_record_reply(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
 	link->has_exit |= is_accepted;
-	if (link->has_exit || link->tried == 1 || exit_reply_prevails(result, &link->answer.result))
+	if (link->has_exit || link->tried == 1 || exit_reply_takes_precedence(result, &link->answer.result))
 		link->answer = (struct exit_answer){*current_exit(link), *result};
 	if (link->has_exit && exchange_can_continue(&link->exchange))
 		return;
@@ -166,7 +166,7 @@ static void try_exits(struct exit_link *link)
 	randombytes_buf(seed, sizeof seed);
 	rng_init(&rng, seed);
 	link->exits = exits_list(ingress->settings, &ingress->roster);
-	exits_order(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
+	exits_shuffle(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
 	link->tried = 0;
 	link->answer = (struct exit_answer){.result.code = 0};
 	proceed(link);

@@ -214,5 +214,5 @@ void smarthost_update(struct ingress *ingress)
 	if (reason_is_set(&listen_failure))
 		failure = listen_failure;
 	set_status(ingress, has_password || reason_is_set(&failure), &failure);
-	ingress->is_status_dirty |= exits_follow(&ingress->status.smarthost, &exits);
+	ingress->is_status_dirty |= exits_sync_status(&ingress->status.smarthost, &exits);
 }

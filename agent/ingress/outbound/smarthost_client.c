@@ -52,13 +52,13 @@ static void log_recipient(
 	const char *not_sent = class == 5 ? MESSAGE_SEND_REFUSED : MESSAGE_SEND_DEFERRED;
 
 	memcpy(record.id, client->id, sizeof record.id);
-	memcpy(record.sender, session->given_sender, MAILBOX_SIZE);
+	memcpy(record.sender, session->original_sender, MAILBOX_SIZE);
 	memcpy(record.recipient, recipient, MAILBOX_SIZE);
 	memcpy(record.relay, answer->exit.name, sizeof record.relay);
 	if (answer->exit.name[0] != '\0')
 		snprintf(record.relay_key, sizeof record.relay_key, "%s", key_text(answer->exit.key).text);
 	snprintf(record.outcome, sizeof record.outcome, "%s", class == 2 ? MESSAGE_SENT : not_sent);
-	if (strcmp(session->given_sender, session->smtp.envelope.sender) != 0)
+	if (strcmp(session->original_sender, session->smtp.envelope.sender) != 0)
 		snprintf(record.cause, sizeof record.cause, MESSAGE_REWRITTEN);
 	memcpy(record.reply, reason_as_text(exchange_reason(&answer->result)).text, sizeof record.reply);
 	records_log(client->ingress, &record);
@@ -83,7 +83,7 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 	if (session->request == SUBMIT_END && is_accepted && session->smtp.envelope.sender[0] != '\0')
 		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
 		        client->accepted_count, time(NULL));
-	exits_note_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));
+	exits_record_outcome(&client->ingress->status.smarthost, &answer->result, time(NULL));
 	client->ingress->is_status_dirty = true;
 }
 
@@ -159,7 +159,7 @@ static void record_login(struct smarthost_client *client)
 	status->login_s = time(NULL);
 	status->login_client = client->source;
 	if (count_logged_in(ingress) > LOGGED_IN_MAX)
-		submission_turn_away(&client->session);
+		submission_close_busy(&client->session);
 }
 
 /* --- The socket. Each step returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED --- */

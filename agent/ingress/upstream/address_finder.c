@@ -11,7 +11,7 @@
 
 struct address_finder {
 	struct ingress *ingress;
-	enum upstream_addr_family family;
+	enum upstream_family family;
 	address_finder_done_fn *done;
 	struct home_server server; /* the setting when the search began */
 	struct upstream_addr_search search;
@@ -54,8 +54,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	try_next(finder);
 }
 
-void address_finder_start(
-        struct ingress *ingress, enum upstream_addr_family family, address_finder_done_fn *done)
+void address_finder_start(struct ingress *ingress, enum upstream_family family, address_finder_done_fn *done)
 {
 	struct address_finder *finder = allocate(1, sizeof *finder);
 	struct local_networks networks = local_networks_read();
@@ -68,7 +67,7 @@ void address_finder_start(
 	try_next(finder);
 }
 
-void address_finder_run(struct ingress *ingress, enum upstream_addr_family family)
+void address_finder_run(struct ingress *ingress, enum upstream_family family)
 {
 	address_finder_start(ingress, family, NULL);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);

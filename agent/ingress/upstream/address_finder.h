@@ -9,8 +9,7 @@
 typedef void address_finder_done_fn(struct ingress *ingress);
 
 /* Sets `ingress->ways[family]`, and then calls `done`, perhaps from within this call. */
-void address_finder_start(
-        struct ingress *ingress, enum upstream_addr_family family, address_finder_done_fn *done);
+void address_finder_start(struct ingress *ingress, enum upstream_family family, address_finder_done_fn *done);
 
 /* Does the same, and runs the loop until it is idle. Not for the daemon. */
-void address_finder_run(struct ingress *ingress, enum upstream_addr_family family);
+void address_finder_run(struct ingress *ingress, enum upstream_family family);

@@ -95,7 +95,7 @@ void domain_scan_start(struct ingress *ingress, domain_scan_done_fn *done)
 	        .ingress = ingress,
 	        .done = done,
 	        .upstream = upstream_open(ingress),
-	        .client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random()),
+	        .client = upstream_probe_source(UPSTREAM_IPV4, randombytes_random()),
 	        .domains = allocate(ingress->settings->domain_count, sizeof *scan->domains),
 	        .count = ingress->settings->domain_count,
 	};

@@ -12,7 +12,7 @@
 static bool rewrites_datagram(const struct address *client)
 {
 	int sender = transparent_open(SOCK_DGRAM, client, 0);
-	int receiver = transparent_open(SOCK_DGRAM, &upstream_targets[upstream_addr_family_of(client)], 0);
+	int receiver = transparent_open(SOCK_DGRAM, &upstream_targets[upstream_family_of(client)], 0);
 	struct sockaddr_storage target, source;
 	socklen_t target_length = sizeof target, source_length = sizeof source;
 	struct endpoint seen;

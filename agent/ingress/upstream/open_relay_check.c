@@ -20,13 +20,13 @@ struct open_relay_check {
 	void *context;
 
 	struct local_networks networks;
-	unsigned next;              /* index in `networks` */
-	unsigned first_new_refusal; /* index in `plan.refusals` */
-	struct address address;     /* being asked */
-	struct proxy_refusal proxy; /* what listens there */
-	uint32_t hung_listener;     /* it has accepted and then kept silent, so it is not asked again */
-	bool is_without_dns;        /* the second recipient is being asked for */
-	enum relay_answer best;     /* the answer that `result.reason` quotes */
+	unsigned next;               /* index in `networks` */
+	unsigned first_new_refusal;  /* index in `plan.refusals` */
+	struct address address;      /* being asked */
+	struct proxy_refusal proxy;  /* what listens there */
+	uint32_t hung_listener;      /* it has accepted and then kept silent, so it is not asked again */
+	bool is_without_dns;         /* the second recipient is being asked for */
+	enum open_relay_result best; /* the answer that `result.reason` quotes */
 	struct open_relay_check_result result;
 };
 
@@ -36,8 +36,7 @@ static void probe_address(struct open_relay_check *test, bool is_without_dns)
 {
 	struct upstream_request request = {
 	        .plan.wants_tls = true,
-	        .client =
-	                upstream_probe_source(upstream_addr_family_of(&test->address), randombytes_random()),
+	        .client = upstream_probe_source(upstream_family_of(&test->address), randombytes_random()),
 	        .server = test->address,
 	};
 
@@ -59,13 +58,13 @@ static void probe_next(struct open_relay_check *test)
 	while (test->next < test->networks.count) {
 		struct endpoint server = {test->networks.prefixes[test->next++].address,
 		        upstream_port(test->ingress->settings)};
-		enum upstream_addr_family family = upstream_addr_family_of(&server.address);
+		enum upstream_family family = upstream_family_of(&server.address);
 
 		if (!test->plan.families[family] || !open_relay_is_exposed(&server.address))
 			continue;
 		test->address = server.address;
 		test->proxy = (struct proxy_refusal){.listener = socket_table_listener(&server),
-		        .is_ipv6 = family == UPSTREAM_ADDR_IPV6,
+		        .is_ipv6 = family == UPSTREAM_IPV6,
 		        .time_s = time(NULL)};
 		if (has_refused(test)) {
 			test->result.refused_count++;
@@ -84,9 +83,9 @@ static void on_result(void *context, const struct exchange_result *result)
 {
 	struct open_relay_check *test = context;
 	struct open_relay_check_result *total = &test->result;
-	enum relay_answer answer = open_relay_answer(result);
+	enum open_relay_result answer = open_relay_classify(result);
 
-	if (answer == RELAY_ANSWER_UNKNOWN_DOMAIN && !test->is_without_dns) {
+	if (answer == OPEN_RELAY_UNKNOWN_DOMAIN && !test->is_without_dns) {
 		probe_address(test, true);
 		return;
 	}
@@ -94,16 +93,16 @@ static void on_result(void *context, const struct exchange_result *result)
 		test->best = answer;
 		total->reason = exchange_reason(result);
 	}
-	if (answer == RELAY_ANSWER_RELAYS) {
+	if (answer == OPEN_RELAY_CONFIRMED) {
 		*(struct address *)array_add(&total->relaying, &total->relaying_count, sizeof test->address) =
 		        test->address;
-	} else if (answer != RELAY_ANSWER_NONE) {
+	} else if (answer != OPEN_RELAY_INCONCLUSIVE) {
 		total->refused_count++;
-		if (result->passage == PASSAGE_PROXY)
+		if (result->local_path == LOCAL_PATH_PROXY)
 			proxy_refusals_add(test->plan.refusals, &test->proxy);
-	} else if (result->passage != PASSAGE_NONE || test->proxy.listener != 0) {
+	} else if (result->local_path != LOCAL_PATH_NONE || test->proxy.listener != 0) {
 		total->unanswered_count++;
-		if (result->is_silent)
+		if (result->timed_out)
 			test->hung_listener = test->proxy.listener;
 	}
 	probe_next(test);

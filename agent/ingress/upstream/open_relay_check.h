@@ -8,9 +8,9 @@
 #include "agent/ingress/ingress.h"
 
 struct open_relay_check_plan {
-	bool families[UPSTREAM_ADDR_FAMILIES]; /* which are tested */
-	struct proxy_refusals *refusals;       /* is updated; borrowed until the end */
-	unsigned refusals_max; /* a proxy that has refused this often counts as refusing again */
+	bool families[UPSTREAM_FAMILIES]; /* which are tested */
+	struct proxy_refusals *refusals;  /* is updated; borrowed until the end */
+	unsigned refusals_max;            /* a proxy that has refused this often counts as refusing again */
 };
 
 struct open_relay_check_result {

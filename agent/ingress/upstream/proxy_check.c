@@ -35,17 +35,17 @@ static bool runs_rootless_proxy(uid_t user)
 	return is_running;
 }
 
-enum passage proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener)
+enum local_path proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener)
 {
 	uid_t user;
 
 	if (!socket_table_find_connection(&check->client, &check->server, &user))
-		return PASSAGE_FORWARDED;
+		return LOCAL_PATH_FORWARDED;
 	if (check->is_container)
-		return PASSAGE_PROXY;
+		return LOCAL_PATH_PROXY;
 	if (direct_listener != 0 && direct_listener == socket_table_listener(&check->server))
-		return PASSAGE_HOST;
+		return LOCAL_PATH_HOST;
 	if (socket_table_has_greeted_client(user, check->greeting_bytes, check->server.port))
-		return PASSAGE_PROXY;
-	return runs_rootless_proxy(user) ? PASSAGE_PROXY : PASSAGE_HOST;
+		return LOCAL_PATH_PROXY;
+	return runs_rootless_proxy(user) ? LOCAL_PATH_PROXY : LOCAL_PATH_HOST;
 }

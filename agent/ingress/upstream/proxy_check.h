@@ -19,8 +19,8 @@ struct proxy_check {
 };
 
 /*
- * Returns the passage of a connection whose greeting has just arrived; never PASSAGE_NONE. To look for a
+ * Returns the passage of a connection whose greeting has just arrived; never LOCAL_PATH_NONE. To look for a
  * proxy means to read all sockets and processes. That is left out if `direct_listener` has accepted: the id
  * of a listening socket (socket_table.h) that is known to be none, or 0.
  */
-enum passage proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener);
+enum local_path proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener);

@@ -22,7 +22,7 @@ static const char *result_word(bool has_run, bool has_passed)
 	return has_passed ? "passed" : "failed";
 }
 
-static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_addr_family family)
+static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_family family)
 {
 	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[family];
 	const struct address *address;
@@ -33,10 +33,10 @@ static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_addr_fa
 	        upstream_addr->state == UPSTREAM_ADDR_PROXY ? &upstream_addr->proxy : &upstream_addr->address;
 	/* The rule for IPv6 cannot be added where that is switched off. */
 	has_run = upstream_addr->state != UPSTREAM_ADDR_UNTESTED &&
-	          !(family == UPSTREAM_ADDR_IPV6 && upstream_addr->state == UPSTREAM_ADDR_NO_RULE);
+	          !(family == UPSTREAM_IPV6 && upstream_addr->state == UPSTREAM_ADDR_NO_RULE);
 	return json_pack("{s:s, s:s, s:s, s:s}", "result",
 	        result_word(has_run,
-	                upstream_addr_is_open(upstream_addr, ingress->settings->home_server.is_hidden)),
+	                upstream_addr_is_usable(upstream_addr, ingress->settings->home_server.is_hidden)),
 	        "address", upstream_addr->state >= UPSTREAM_ADDR_PROXY ? address_text(address).text : "",
 	        "cause",
 	        has_run && upstream_addr->state != UPSTREAM_ADDR_DIRECT
@@ -58,9 +58,9 @@ static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool
 	json_t *result = NULL;
 
 	if (is_external) {
-		request.client = upstream_probe_source(UPSTREAM_ADDR_IPV4, randombytes_random());
+		request.client = upstream_probe_source(UPSTREAM_IPV4, randombytes_random());
 		request.server = upstream_addr_for_message(
-		        &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4], UPSTREAM_ADDR_IPV4, true);
+		        &ingress->upstream_addrs[UPSTREAM_IPV4], UPSTREAM_IPV4, true);
 	}
 	upstream_start(ingress, &request, on_recipient, &result);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
@@ -93,7 +93,7 @@ static json_t *test_relaying(struct ingress *ingress)
 	struct proxy_refusals refusals = {.count = 0};
 	struct open_relay_check_plan plan = {{true, true}, &refusals, REFUSALS_MAX};
 	struct relaying relaying = {
-	        .is_server_up = upstream_addr_is_open(&ingress->upstream_addrs[UPSTREAM_ADDR_IPV4], true)};
+	        .is_server_up = upstream_addr_is_usable(&ingress->upstream_addrs[UPSTREAM_IPV4], true)};
 
 	(void)json_file_read_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals);
 	open_relay_check_start(ingress, &plan, on_relay_result, &relaying);
@@ -113,8 +113,8 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 		settings->home_server = (struct home_server){.port = port};
 		settings->relay = false; /* the caller knows who has port 25 now */
 	}
-	json_object_set_new(report, "ipv4", test_upstream_addr(ingress, UPSTREAM_ADDR_IPV4));
-	json_object_set_new(report, "ipv6", test_upstream_addr(ingress, UPSTREAM_ADDR_IPV6));
+	json_object_set_new(report, "ipv4", test_upstream_addr(ingress, UPSTREAM_IPV4));
+	json_object_set_new(report, "ipv6", test_upstream_addr(ingress, UPSTREAM_IPV6));
 	for (unsigned i = 0; i < domain_count; i++) {
 		json_t *external = test_postmaster(ingress, domains[i], true);
 		json_t *trusted = test_postmaster(ingress, domains[i], false);

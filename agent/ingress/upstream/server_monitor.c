@@ -50,13 +50,13 @@ void server_monitor_record(struct ingress *ingress, const struct exchange_result
 static enum client_visibility visibility_of(const struct ingress *ingress)
 {
 	const struct settings *settings = ingress->settings;
-	struct address any_client = upstream_probe_source(UPSTREAM_ADDR_IPV4, 0);
+	struct address any_client = upstream_probe_source(UPSTREAM_IPV4, 0);
 
 	if (!upstream_is_local(settings))
 		return settings->home_server.uses_proxy ? CLIENT_VISIBLE : CLIENT_REMOTE;
 	if (!settings->home_server.uses_proxy && !transparent_is_ready(&any_client, upstream_port(settings)))
 		return CLIENT_NO_RULE;
-	return upstream_addr_visibility(&ingress->upstream_addrs[UPSTREAM_ADDR_IPV4],
+	return upstream_addr_visibility(&ingress->upstream_addrs[UPSTREAM_IPV4],
 	        settings->home_server.is_hidden, ingress->is_blocked);
 }
 
@@ -157,9 +157,9 @@ static void on_ipv6_search_done(struct ingress *ingress)
 {
 	struct open_relay_check_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
 
-	ingress->status.accepts_ipv6 = upstream_addr_is_open(
-	        &ingress->upstream_addrs[UPSTREAM_ADDR_IPV6], ingress->settings->home_server.is_hidden);
-	for (enum upstream_addr_family family = 0; family < UPSTREAM_ADDR_FAMILIES; family++)
+	ingress->status.accepts_ipv6 = upstream_addr_is_usable(
+	        &ingress->upstream_addrs[UPSTREAM_IPV6], ingress->settings->home_server.is_hidden);
+	for (enum upstream_family family = 0; family < UPSTREAM_FAMILIES; family++)
 		plan.families[family] = ingress->upstream_addrs[family].state == UPSTREAM_ADDR_PROXY;
 	open_relay_check_start(ingress, &plan, on_relay_result, ingress);
 }
@@ -173,7 +173,7 @@ static void search_ipv6(struct ingress *ingress)
 		ingress->status.open_relay = (struct address){.length = 0};
 		scan_if_due(ingress);
 	} else {
-		address_finder_start(ingress, UPSTREAM_ADDR_IPV6, on_ipv6_search_done);
+		address_finder_start(ingress, UPSTREAM_IPV6, on_ipv6_search_done);
 	}
 }
 
@@ -182,14 +182,14 @@ static void probe_postmaster(struct ingress *ingress);
 static void on_probe(void *context, const struct exchange_result *result)
 {
 	struct ingress *ingress = context;
-	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[UPSTREAM_ADDR_IPV4];
+	const struct upstream_addr *upstream_addr = &ingress->upstream_addrs[UPSTREAM_IPV4];
 	bool was_suspected = ingress->is_block_suspected;
 
 	ingress->is_block_suspected =
-	        result->passage != PASSAGE_NONE && upstream_addr_is_unanswered(upstream_addr);
+	        result->local_path != LOCAL_PATH_NONE && upstream_addr_is_unreachable(upstream_addr);
 	if (ingress->is_block_suspected && !was_suspected) {
 		/* The server may have started between the search and this probe. */
-		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
+		address_finder_start(ingress, UPSTREAM_IPV4, probe_postmaster);
 		return;
 	}
 	ingress->is_blocked = ingress->is_block_suspected;
@@ -221,7 +221,7 @@ static void start_round(struct ingress *ingress)
 	ingress->is_monitor_busy = true;
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
 	if (upstream_is_local(ingress->settings) && !ingress->is_quick_round)
-		address_finder_start(ingress, UPSTREAM_ADDR_IPV4, probe_postmaster);
+		address_finder_start(ingress, UPSTREAM_IPV4, probe_postmaster);
 	else
 		probe_postmaster(ingress);
 }
@@ -232,7 +232,7 @@ static void start_round(struct ingress *ingress)
 static uint32_t server_socket(const struct ingress *ingress)
 {
 	const struct endpoint server = {
-	        ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].address, upstream_port(ingress->settings)};
+	        ingress->upstream_addrs[UPSTREAM_IPV4].address, upstream_port(ingress->settings)};
 
 	return upstream_is_local(ingress->settings) && server.address.length > 0
 	               ? socket_table_listener(&server)

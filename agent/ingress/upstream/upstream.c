@@ -184,7 +184,7 @@ static void update_upstream_addr(struct upstream *upstream)
 	struct upstream_route route = {upstream->client, upstream->ends.server.address};
 
 	if (!is_probe(upstream) && settings_home_equal(&upstream->server, &ingress->settings->home_server))
-		upstream_addr_learn(&ingress->upstream_addrs[upstream_addr_family_of(&route.source)], &route,
+		upstream_addr_learn(&ingress->upstream_addrs[upstream_family_of(&route.source)], &route,
 		        &upstream->exchange.result);
 }
 
@@ -197,29 +197,29 @@ static bool check_passage(struct upstream *upstream, bool is_open)
 	const struct proxy_check *ends = &upstream->ends;
 	struct exchange_result *result = &upstream->exchange.result;
 	uint32_t *direct_listener =
-	        &upstream->ingress->direct_listeners[upstream_addr_family_of(&ends->server.address)];
+	        &upstream->ingress->direct_listeners[upstream_family_of(&ends->server.address)];
 	bool is_test = upstream->request.server.length > 0;
 	uid_t user;
 
 	if (!connects_transparently(upstream)) {
-		result->passage = socket_table_find_connection(&ends->client, &ends->server, &user)
-		                          ? PASSAGE_HOST
-		                          : PASSAGE_FORWARDED;
+		result->local_path = socket_table_find_connection(&ends->client, &ends->server, &user)
+		                             ? LOCAL_PATH_HOST
+		                             : LOCAL_PATH_FORWARDED;
 		return true;
 	}
-	result->passage = proxy_check_passage(ends, is_test ? 0 : *direct_listener);
-	if (result->passage == PASSAGE_PROXY)
+	result->local_path = proxy_check_passage(ends, is_test ? 0 : *direct_listener);
+	if (result->local_path == LOCAL_PATH_PROXY)
 		*direct_listener = 0;
-	else if (result->passage == PASSAGE_HOST && is_open)
+	else if (result->local_path == LOCAL_PATH_HOST && is_open)
 		*direct_listener = socket_table_listener(&ends->server);
 	update_upstream_addr(upstream);
-	return result->passage != PASSAGE_PROXY || is_test || upstream->server.is_hidden;
+	return result->local_path != LOCAL_PATH_PROXY || is_test || upstream->server.is_hidden;
 }
 
 static enum progress abandon_proxied(struct upstream *upstream)
 {
 	upstream->exchange.result =
-	        (struct exchange_result){.failure = FAILURE_PORT_PROXY, .passage = PASSAGE_PROXY};
+	        (struct exchange_result){.failure = FAILURE_PORT_PROXY, .local_path = LOCAL_PATH_PROXY};
 	quit(upstream);
 	report(upstream);
 	return PROGRESS_BLOCKED;
@@ -255,17 +255,16 @@ static bool try_next_identity(struct upstream *upstream)
 	struct exchange_result *result = &upstream->exchange.result;
 	const struct identity_options options = {
 	        .has_name = has_helo_name(ingress),
-	        .has_public_address =
-	                upstream->is_local && ingress->settings->public4.length > 0 &&
-	                ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].state == UPSTREAM_ADDR_DIRECT &&
-	                ingress->upstream_addrs[UPSTREAM_ADDR_IPV4].is_forwarded,
+	        .has_public_address = upstream->is_local && ingress->settings->public4.length > 0 &&
+	                              ingress->upstream_addrs[UPSTREAM_IPV4].state == UPSTREAM_ADDR_DIRECT &&
+	                              ingress->upstream_addrs[UPSTREAM_IPV4].is_forwarded,
 	};
 
 	if (!is_probe(upstream) || upstream->request.client.length > 0)
 		return false;
 	if (upstream->first_result.code == 0)
 		upstream->first_result = *result;
-	if (identity_next(
+	if (probe_identity_next(
 	            &ingress->identities, &upstream->tried_identities, &upstream->identity, options, result))
 		return true;
 	if (result->code / 100 != 2)
@@ -435,7 +434,7 @@ static struct bytes proxy_header(struct upstream *upstream)
 	char *header = (char *)upstream->buffer;
 
 	if (source.length != server->length)
-		server = &upstream_targets[upstream_addr_family_of(&source)];
+		server = &upstream_targets[upstream_family_of(&source)];
 	snprintf(header, sizeof upstream->buffer, "PROXY TCP%d %s %s %d %u\r\n",
 	        source.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&source).text,
 	        address_text(server).text, PROXY_SOURCE_PORT, upstream->server.port);
@@ -450,7 +449,7 @@ static const struct address *next_address(struct upstream *upstream)
 {
 	if (upstream->tried == upstream->address_count && upstream->fallback.length > 0) {
 		upstream->client = upstream->fallback;
-		upstream->exchange.result.saw_fallback = true;
+		upstream->exchange.result.used_fallback = true;
 		upstream->fallback = (struct address){.length = 0};
 		upstream->tried = 0;
 	}
@@ -572,7 +571,7 @@ static void on_stream(void *owner, bool has_timed_out)
 	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
 		return;
 	if (has_timed_out) {
-		upstream->exchange.result.is_silent = true;
+		upstream->exchange.result.timed_out = true;
 		end(upstream, failure_reason(FAILURE_SILENT));
 		return;
 	}
@@ -595,8 +594,8 @@ static void add_address(struct upstream *upstream, const struct address *address
 static struct upstream_route choose_route(const struct upstream *upstream, const struct address *named)
 {
 	const struct home_server *server = &upstream->server;
-	enum upstream_addr_family family =
-	        server->uses_proxy ? UPSTREAM_ADDR_IPV4 : upstream_addr_family_of(&upstream->client);
+	enum upstream_family family =
+	        server->uses_proxy ? UPSTREAM_IPV4 : upstream_family_of(&upstream->client);
 	const struct upstream_addr *upstream_addr = &upstream->ingress->upstream_addrs[family];
 	struct upstream_route route = {.server = upstream->request.server};
 
@@ -608,7 +607,7 @@ static struct upstream_route choose_route(const struct upstream *upstream, const
 		struct upstream_listeners listeners = {
 		        socket_table_has_listener(&(struct endpoint){loopback_address, server->port}),
 		        socket_table_has_listener(
-		                &(struct endpoint){upstream_targets[UPSTREAM_ADDR_IPV4], server->port}),
+		                &(struct endpoint){upstream_targets[UPSTREAM_IPV4], server->port}),
 		};
 
 		route = upstream_local_route(upstream_addr, listeners);
@@ -718,7 +717,7 @@ void upstream_send(struct upstream *upstream, const struct upstream_request *req
 	upstream->request.plan.needs_tls = !upstream->is_local;
 	upstream->is_line_start = true;
 	upstream->identity = is_probe(upstream) && request->client.length == 0
-	                             ? upstream->ingress->identities.usual
+	                             ? upstream->ingress->identities.last_good
 	                             : IDENTITY_LITERAL;
 	upstream->tried_identities = 0;
 	upstream->first_result.code = 0;

@@ -59,7 +59,7 @@ static struct exit_list read_exits(const struct worker *worker)
 	record_fini(&roster_schema, &roster);
 	randombytes_buf(seed, sizeof seed);
 	rng_init(&rng, seed);
-	exits_order(&exits, &(struct smarthost_status){.exit_count = 0}, 0, &rng);
+	exits_shuffle(&exits, &(struct smarthost_status){.exit_count = 0}, 0, &rng);
 	return exits;
 }
 

@@ -232,7 +232,7 @@ static void probe_own_mta(const struct worker *worker, struct mta_probe_result *
 			smtp_command(&session, "MAIL FROM:<>");
 	}
 	smtp_close(&session);
-	found->is_deferring = smtp_reply_is_system_fault(&session.reply);
+	found->is_deferring = smtp_reply_is_system_error(&session.reply);
 	found->is_up = status != SMTP_FAILED && !found->is_deferring;
 	if (found->is_deferring)
 		found->reason = smtp_reply_reason(&session.reply);

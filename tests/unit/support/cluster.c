@@ -239,7 +239,8 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 	memcpy(node->exits, roster->exits, sizeof node->exits);
 	node->exit_count = roster->exit_count;
 	for (unsigned i = 0; i < NODES; i++)
-		node->defers_from[i] = admission_has_moved(roster, cluster.nodes[i].person.key, "luz.test");
+		node->defers_from[i] =
+		        admission_domain_has_moved(roster, cluster.nodes[i].person.key, "luz.test");
 	return JOB_OK;
 }
 

@@ -443,7 +443,7 @@ void rig_connect(const struct person *person)
 	rig_disconnect(person);
 	link->id = INCOMING_BIT | ++last_session;
 	identity_init(&link->identity, person->secret, random);
-	link->identity.hello = hello_own(text_bytes(settings_pools_text(&rig.settings).text));
+	link->identity.hello = hello_local(text_bytes(settings_pools_text(&rig.settings).text));
 	assert_int_equal(session_init(&link->session, true, &link->identity, random), RESULT_OK);
 	core_opened(rig.core, rig.now, link->id, &person->card.vpn);
 	flush_link(link);

@@ -24,7 +24,7 @@ static void expect(const char *code, enum evidence_state state)
 
 static void answer_message(struct exchange_result result)
 {
-	streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
+	failure_streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
 }
 
 static void set_queue(enum deferral deferral, const char *reason)

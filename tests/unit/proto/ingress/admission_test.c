@@ -89,11 +89,11 @@ static void a_waiting_ipv6_client_gets_no_stand_in(void **state)
 static void a_stand_in_is_the_true_client_only_for_the_relays_own_network(void **state)
 {
 	(void)state;
-	assert_true(choose(relays, "5.5.6.1", false, true).is_true);
-	assert_true(choose(relays, "192.168.1.9", false, true).is_true);
-	assert_false(choose(relays, "192.0.0.8", false, true).is_true);
-	assert_false(choose(relays, "9.9.9.9", false, true).is_true);
-	assert_false(choose(relays, "2a00::1", false, false).is_true);
+	assert_true(choose(relays, "5.5.6.1", false, true).is_original);
+	assert_true(choose(relays, "192.168.1.9", false, true).is_original);
+	assert_false(choose(relays, "192.0.0.8", false, true).is_original);
+	assert_false(choose(relays, "9.9.9.9", false, true).is_original);
+	assert_false(choose(relays, "2a00::1", false, false).is_original);
 }
 
 /* SPEC 9.4 */
@@ -105,7 +105,7 @@ static void a_friend_names_any_host_in_the_internet(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
 		assert_string_equal(client_for(relays, clients[i], true).text, clients[i]);
-		assert_true(choose(relays, clients[i], true, true).is_true);
+		assert_true(choose(relays, clients[i], true, true).is_original);
 	}
 	assert_int_equal(choose(relays, "5.5.5.1", true, true).fallback.length, ADDRESS_V4_BYTES);
 	assert_int_equal(choose(relays, "5.5.6.1", true, true).fallback.length, 0);
@@ -132,11 +132,11 @@ static void the_relay_stands_in_only_for_its_own_machine_and_containers(void **s
 static void the_own_relay_names_any_client(void **state)
 {
 	static const struct address loopback = IPV4(127, 0, 0, 1);
-	const struct admitted_relay *own = admission_find_own(relays[0].pin, relays[0].pin, &loopback);
+	const struct admitted_relay *own = admission_find_local(relays[0].pin, relays[0].pin, &loopback);
 
 	(void)state;
-	assert_null(admission_find_own(relays[0].pin, relays[2].pin, &loopback));
-	assert_null(admission_find_own(relays[0].pin, relays[0].pin, &friends[0].endpoint.address));
+	assert_null(admission_find_local(relays[0].pin, relays[2].pin, &loopback));
+	assert_null(admission_find_local(relays[0].pin, relays[0].pin, &friends[0].endpoint.address));
 	assert_string_equal(client_for(own, "5.5.5.1", false).text, "5.5.5.1");
 	assert_string_equal(client_for(own, "9.9.9.9", false).text, "9.9.9.9");
 	assert_string_equal(client_for(own, "::1", false).text, "::1");

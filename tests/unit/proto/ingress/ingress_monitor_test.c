@@ -65,8 +65,8 @@ static void relays_retry_when_the_ingress_is_back_from_a_rescue(void **state)
 	(void)state;
 	cluster.nodes[EVA].queued.count = 1;
 	report->is_listening = false;
-	report->listen_reason = failure_reason(FAILURE_RESCUE_RUNS);
-	assert_int_equal(expect("ingress_down")->reason.failure, FAILURE_RESCUE_RUNS);
+	report->listen_reason = failure_reason(FAILURE_RESCUE_RUNNING);
+	assert_int_equal(expect("ingress_down")->reason.failure, FAILURE_RESCUE_RUNNING);
 	cluster_wait(120);
 	assert_false(is_flushed_within(60));
 	report->is_listening = true;
@@ -202,20 +202,20 @@ static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void *
 
 		result.ingress.report.time_s = 1000 + offset_s;
 		assert_int_equal(ingress_monitor_on_result(&monitor, &ctx, &result), is_fresh);
-		assert_int_equal(ingress_monitor_takes_mail(&monitor), is_fresh);
+		assert_int_equal(ingress_monitor_accepts_mail(&monitor), is_fresh);
 	}
 	result.ingress.report.time_s = 1000;
 	for (enum server_state server = 0; server < SERVER_STATES; server++) {
 		result.ingress.report.server = server;
 		assert_int_equal(
 		        ingress_monitor_on_result(&monitor, &ctx, &result), server == SERVER_STATE_OK);
-		assert_int_equal(ingress_monitor_takes_mail(&monitor),
+		assert_int_equal(ingress_monitor_accepts_mail(&monitor),
 		        server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN);
 	}
 	result.ingress.report.server = SERVER_STATE_OK;
 	result.ingress.report.visibility = CLIENT_NO_RULE;
 	assert_false(
-	        ingress_monitor_on_result(&monitor, &ctx, &result) || ingress_monitor_takes_mail(&monitor));
+	        ingress_monitor_on_result(&monitor, &ctx, &result) || ingress_monitor_accepts_mail(&monitor));
 	ingress_monitor_on_result(&monitor, &ctx, &(struct job_result){.reason.text = "why"});
 	assert_true(reason_is_set(&monitor.reason) && ingress_monitor_count(&monitor, ctx.key) == 3);
 	ingress_monitor_fini(&monitor);

@@ -14,28 +14,28 @@ static void bring_three(void)
 	for (unsigned i = 0; i < COUNTS; i++)
 		counts[i] = (struct relay_count){.key = {i == ROSA ? 2 : 1}};
 	status = (struct ingress_status){.counts = counts, .count_count = COUNTS};
-	kept_mail_record(&status, &counts[ANA_YESTERDAY], NOW_S - 14400);
-	kept_mail_record(&status, &counts[ROSA], NOW_S - 7200);
-	kept_mail_record(&status, &counts[ANA], NOW_S);
+	backlog_record(&status, &counts[ANA_YESTERDAY], NOW_S - 14400);
+	backlog_record(&status, &counts[ROSA], NOW_S - 7200);
+	backlog_record(&status, &counts[ANA], NOW_S);
 }
 
 static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
 {
 	(void)state;
 	bring_three();
-	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 86400), 2);
-	assert_int_equal(kept_mail_count(&status, counts[ROSA].key, NOW_S), 1);
-	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 86401), 0);
-	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S - 86401), 0);
+	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86400), 2);
+	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S), 1);
+	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86401), 0);
+	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S - 86401), 0);
 }
 
 static void a_pause_begins_a_new_run_for_all_relays(void **state)
 {
 	(void)state;
 	bring_three();
-	kept_mail_record(&status, &counts[ROSA], NOW_S + 7201);
-	assert_int_equal(kept_mail_count(&status, counts[ANA].key, NOW_S + 7201), 0);
-	assert_int_equal(kept_mail_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
+	backlog_record(&status, &counts[ROSA], NOW_S + 7201);
+	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 7201), 0);
+	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
 }
 
 UNIT_MAIN(T(a_run_is_counted_for_each_relay_and_shown_for_a_day), T(a_pause_begins_a_new_run_for_all_relays))

@@ -19,9 +19,9 @@ static const struct exchange_result no_connection = {.step = STEP_GREETING};
 static struct deferrals deferrals;
 
 static enum outcome outcome_of(const struct envelope *envelope, const struct exchange_result *result,
-        bool saw_true_client, enum postmaster postmaster)
+        bool saw_original_client, enum postmaster postmaster)
 {
-	const struct verdict_facts facts = {relay, envelope, result, saw_true_client, postmaster};
+	const struct verdict_facts facts = {relay, envelope, result, saw_original_client, postmaster};
 
 	return verdict_after_reply(&deferrals, 0, &facts).outcome;
 }
@@ -78,7 +78,7 @@ static void the_day_starts_anew_after_an_outage(void **state)
 static void expect_own(struct verdict verdict, enum outcome outcome, enum answer answer)
 {
 	assert_int_equal(verdict.outcome, outcome);
-	assert_int_equal(verdict_own_answer(verdict), answer);
+	assert_int_equal(verdict_local_answer(verdict), answer);
 }
 
 static struct verdict before_recipient(struct envelope envelope, const char *sender, const char *recipient)
@@ -109,8 +109,8 @@ static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **st
 	expect_own(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
 	        ANSWER_TOO_LARGE);
 	expect_own(verdict_before_message(&live, 0, PASSES_BEFORE_LOOP), OUTCOME_DEFERRED, ANSWER_LOOP);
-	expect_own(before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
-	expect_own(before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_ODD_ADDRESS);
+	expect_own(before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
+	expect_own(before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
 	expect_own(before_recipient(live, "", "a%b@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
 	expect_own(before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
 }
@@ -131,7 +131,7 @@ static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void *
 /* SPEC 9.6 */
 static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void **state)
 {
-	const struct exchange_result slow = {.step = STEP_GREETING, .is_silent = true};
+	const struct exchange_result slow = {.step = STEP_GREETING, .timed_out = true};
 	const struct exchange_result hung_up = {.step = STEP_RCPT};
 
 	(void)state;

@@ -227,7 +227,7 @@ static void a_blocked_member_can_change_only_its_home_and_only_once_released(voi
 	block_luz(true);
 	person_send_card(&luz, 1000, &members, &ctx);
 	assert_int_equal(entry(&luz)->card.home.port, 26);
-	assert_true(member_names(entry(&luz), paz.key));
+	assert_true(member_lists_friend(entry(&luz), paz.key));
 }
 
 static void a_large_card_needs_a_share_once_the_table_is_full(void **state)

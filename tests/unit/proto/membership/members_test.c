@@ -63,7 +63,7 @@ static void a_message_shows_a_member_alive_for_five_minutes(void **state)
 
 	(void)state;
 	assert_false(member_is_alive(member, 1));
-	member->heard_ms = 1000;
+	member->last_seen_ms = 1000;
 	assert_true(member_is_alive(member, 1000 + ALIVE_MS - 1));
 	assert_false(member_is_alive(member, 1000 + ALIVE_MS));
 }

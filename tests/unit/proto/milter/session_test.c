@@ -46,7 +46,7 @@ static void report_deferred(void *context, const char *domain)
 	home.deferred = domain_name_of(text_bytes(domain));
 }
 
-static bool is_own_host(void *context, const struct address *client)
+static bool is_local_host(void *context, const struct address *client)
 {
 	(void)context;
 	return client->bytes[0] == 172;
@@ -112,7 +112,7 @@ static const char *feed(struct bytes packet)
 /* Begins a session and a transaction. An empty line in `replies` is silence; NULL: the home is away. */
 static void start(const char *replies)
 {
-	static const struct milter_io io = {NULL, find_route, report_deferred, is_own_host, connect_home,
+	static const struct milter_io io = {NULL, find_route, report_deferred, is_local_host, connect_home,
 	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 
 	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};

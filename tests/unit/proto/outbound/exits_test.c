@@ -49,7 +49,7 @@ static unsigned count_ana_first(const struct smarthost_status *status, int64_t n
 	for (unsigned i = 0; i < 100; i++) {
 		struct exit_list exits = exits_list(&settings, &roster);
 
-		exits_order(&exits, status, now_s, &rng);
+		exits_shuffle(&exits, status, now_s, &rng);
 		assert_int_equal(exits.list[0].key[0] * exits.list[1].key[0], 3);
 		count += exits.list[0].key[0] == 1;
 	}
@@ -63,13 +63,13 @@ static void the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute(
 
 	(void)state;
 	assert_in_range(count_ana_first(&status, NOW_S), 30, 70);
-	exits_follow(&status, &exits);
-	exits_note_answer(&status, friends[0].key, &limit, NOW_S);
+	exits_sync_status(&status, &exits);
+	exits_record_reply(&status, friends[0].key, &limit, NOW_S);
 	assert_in_range(count_ana_first(&status, NOW_S), 30, 70);
-	exits_note_answer(&status, friends[0].key, &silent, NOW_S);
+	exits_record_reply(&status, friends[0].key, &silent, NOW_S);
 	assert_int_equal(count_ana_first(&status, NOW_S), 0);
-	assert_int_equal(count_ana_first(&status, NOW_S + EXIT_AVOIDED_S - 1), 0);
-	assert_in_range(count_ana_first(&status, NOW_S + EXIT_AVOIDED_S), 30, 70);
+	assert_int_equal(count_ana_first(&status, NOW_S + EXIT_PENALTY_S - 1), 0);
+	assert_in_range(count_ana_first(&status, NOW_S + EXIT_PENALTY_S), 30, 70);
 	assert_in_range(count_ana_first(&status, NOW_S - 1), 30, 70); /* the clock was set back */
 }
 
@@ -103,11 +103,11 @@ static void only_a_bad_address_or_message_is_final(void **state)
 static void a_refusal_stands_only_if_all_exits_agree(void **state)
 {
 	(void)state;
-	assert_true(exit_reply_prevails(&silent, &syntax));
-	assert_false(exit_reply_prevails(&syntax, &silent));
-	assert_false(exit_reply_prevails(&syntax, &limit));
-	assert_true(exit_reply_prevails(&limit, &silent));
-	assert_false(exit_reply_prevails(&silent, &limit));
+	assert_true(exit_reply_takes_precedence(&silent, &syntax));
+	assert_false(exit_reply_takes_precedence(&syntax, &silent));
+	assert_false(exit_reply_takes_precedence(&syntax, &limit));
+	assert_true(exit_reply_takes_precedence(&limit, &silent));
+	assert_false(exit_reply_takes_precedence(&silent, &limit));
 }
 
 static void the_status_keeps_what_it_knows_of_each_exit(void **state)
@@ -117,22 +117,22 @@ static void the_status_keeps_what_it_knows_of_each_exit(void **state)
 	const struct exit_contact *eva = &status.exits[1];
 
 	(void)state;
-	exits_note_answer(&status, friends[2].key, &message, NOW_S);
+	exits_record_reply(&status, friends[2].key, &message, NOW_S);
 	assert_int_equal(status.exits[0].answered_s, 0);
-	assert_true(exits_follow(&status, &exits));
-	exits_note_answer(&status, friends[2].key, &message, NOW_S);
-	exits_note_answer(&status, friends[2].key, &recipient, NOW_S + 1);
+	assert_true(exits_sync_status(&status, &exits));
+	exits_record_reply(&status, friends[2].key, &message, NOW_S);
+	exits_record_reply(&status, friends[2].key, &recipient, NOW_S + 1);
 	assert_true(eva->has_accepted && eva->sent_s == NOW_S && eva->answered_s == NOW_S + 1);
-	exits_note_answer(&status, friends[2].key, &limit, NOW_S + 2);
-	assert_false(exits_follow(&status, &exits));
+	exits_record_reply(&status, friends[2].key, &limit, NOW_S + 2);
+	assert_false(exits_sync_status(&status, &exits));
 	assert_false(eva->has_accepted);
 	assert_string_equal(eva->answer.text, "450 Limit");
 
 	exits.list[0] = exits.list[--exits.count];
-	assert_true(exits_follow(&status, &exits));
+	assert_true(exits_sync_status(&status, &exits));
 	assert_true(status.exit_count == 1 && status.exits[0].sent_s == NOW_S);
 	exits.list[0].key[0] = 9;
-	assert_true(exits_follow(&status, &exits));
+	assert_true(exits_sync_status(&status, &exits));
 	assert_true(status.exits[0].key[0] == 9 && status.exits[0].sent_s == 0);
 }
 
@@ -141,13 +141,13 @@ static void deferrals_are_counted_until_a_message_leaves(void **state)
 	struct smarthost_status status = {.exit_count = 0};
 
 	(void)state;
-	exits_note_outcome(&status, &silent, NOW_S);
-	exits_note_outcome(&status, &limit, NOW_S + 1);
-	exits_note_outcome(&status, &syntax, NOW_S + 2);
-	exits_note_outcome(&status, &recipient, NOW_S + 3);
+	exits_record_outcome(&status, &silent, NOW_S);
+	exits_record_outcome(&status, &limit, NOW_S + 1);
+	exits_record_outcome(&status, &syntax, NOW_S + 2);
+	exits_record_outcome(&status, &recipient, NOW_S + 3);
 	assert_true(status.deferrals == 2 && status.deferred_s == NOW_S + 1 && status.sent_s == 0);
 	assert_string_equal(status.deferred_reason.text, "450 Limit");
-	exits_note_outcome(&status, &message, NOW_S + 4);
+	exits_record_outcome(&status, &message, NOW_S + 4);
 	assert_true(status.deferrals == 0 && status.sent_s == NOW_S + 4);
 }
 

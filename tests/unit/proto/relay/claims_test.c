@@ -36,9 +36,9 @@ static void only_the_claims_of_a_new_card_are_pending(void **state)
 	assert_string_equal(check_all(), "a2? b2? ");
 	claims_update(&claims, both, 2);
 	assert_string_equal(check_all(), "a2 b1? b2 c1? ");
-	assert_true(claims_are_kept(&claims, two.key) && !claims_are_kept(&claims, one.key));
+	assert_true(claims_are_unchanged(&claims, two.key) && !claims_are_unchanged(&claims, one.key));
 	claims_update(&claims, both, 2);
-	claims_mark(&claims, "b.test");
+	claims_mark_pending(&claims, "b.test");
 	assert_string_equal(check_all(), "a2 b1? b2? c1 ");
 	assert_int_equal(claims.generation, 2);
 	two.card_counter++;
@@ -46,7 +46,7 @@ static void only_the_claims_of_a_new_card_are_pending(void **state)
 	assert_string_equal(check_all(), "a2? b1 b2? c1 ");
 	claims_update(&claims, both, 1);
 	assert_string_equal(check_all(), "b1 c1 ");
-	assert_true(claims.generation == 4 && !claims_are_kept(&claims, two.key));
+	assert_true(claims.generation == 4 && !claims_are_unchanged(&claims, two.key));
 	claims_fini(&claims);
 }
 

@@ -494,13 +494,13 @@ static void a_route_in_the_tables_is_known_as_a_former_friends(void **state)
 	rig_set_mx(NULL);
 	rig_queue("eva.test", 1);
 	rig_reload();
-	assert_false(friend_removals_is_over(&rig.core->peers.friend_removals, &rig.core->ctx, eva.key));
+	assert_false(friend_removals_is_complete(&rig.core->peers.friend_removals, &rig.core->ctx, eva.key));
 	rig.world.hangs[JOB_ROUTE_MAPS] = false;
 	rig_finish_job(JOB_ROUTE_MAPS);
 	rig_pass(MINUTE_MS);
 	assert_true(rig_is_routed_to("eva.test", &eva));
 	assert_int_equal(rig_state("eva.test"), ROUTE_EXPIRED);
-	assert_false(friend_removals_is_over(&rig.core->peers.friend_removals, &rig.core->ctx, eva.key));
+	assert_false(friend_removals_is_complete(&rig.core->peers.friend_removals, &rig.core->ctx, eva.key));
 }
 
 UNIT_MAIN(RIG_TEST(a_route_in_the_tables_is_known_as_a_former_friends),

@@ -88,15 +88,15 @@ static void a_recipient_loses_what_servers_ignore(void **state)
 static void an_address_that_is_only_odd_is_not_harmful(void **state)
 {
 	(void)state;
-	assert_int_equal(risk_of_recipient("<a b@luz.test>"), ADDRESS_ODD);
-	assert_int_equal(risk_of_recipient("<a<b@luz.test>"), ADDRESS_ODD);
-	assert_int_equal(risk_of_recipient("<\"\"@luz.test>"), ADDRESS_ODD);
+	assert_int_equal(risk_of_recipient("<a b@luz.test>"), ADDRESS_UNSUPPORTED);
+	assert_int_equal(risk_of_recipient("<a<b@luz.test>"), ADDRESS_UNSUPPORTED);
+	assert_int_equal(risk_of_recipient("<\"\"@luz.test>"), ADDRESS_UNSUPPORTED);
 	assert_int_equal(risk_of_recipient(long_path(MAILBOX_SIZE - 1)), ADDRESS_SAFE);
-	assert_int_equal(risk_of_recipient(long_path(MAILBOX_SIZE)), ADDRESS_ODD);
+	assert_int_equal(risk_of_recipient(long_path(MAILBOX_SIZE)), ADDRESS_UNSUPPORTED);
 	assert_int_equal(risk_of_sender(long_path(MAILBOX_SIZE - 1)), ADDRESS_SAFE);
-	assert_int_equal(risk_of_sender(long_path(MAILBOX_SIZE)), ADDRESS_ODD);
+	assert_int_equal(risk_of_sender(long_path(MAILBOX_SIZE)), ADDRESS_UNSUPPORTED);
 	/* Without its route, this one would end early. */
-	assert_int_equal(risk_of_sender("<@a\":b> RET=FULL \"@c>"), ADDRESS_ODD);
+	assert_int_equal(risk_of_sender("<@a\":b> RET=FULL \"@c>"), ADDRESS_UNSUPPORTED);
 }
 
 static void a_recipient_that_routes_nowhere_passes(void **state)

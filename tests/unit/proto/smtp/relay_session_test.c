@@ -99,7 +99,7 @@ static const char *quote(const char *text)
 
 	session.smtp.output = NULL;
 	relay_session_feed(&session, &settings, &command, NULL);
-	relay_session_quote(&session, text);
+	relay_session_forward_reply(&session, text);
 	return session.smtp.output;
 }
 

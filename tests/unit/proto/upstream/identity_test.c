@@ -15,13 +15,13 @@ static struct identity_history identities;
 static const char *probe(struct identity_options options, const struct exchange_result *refusal, char passing)
 {
 	static char initials[IDENTITIES + 2];
-	enum probe_identity identity = identities.usual;
+	enum probe_identity identity = identities.last_good;
 	unsigned tried = 0, count = 0;
 
 	memset(initials, 0, sizeof initials);
 	do
 		initials[count++] = "LNP"[identity];
-	while (identity_next(&identities, &tried, &identity, options,
+	while (probe_identity_next(&identities, &tried, &identity, options,
 	               "LNP"[identity] == passing ? &accepted : refusal) &&
 	        count <= IDENTITIES);
 	return initials;
@@ -30,7 +30,7 @@ static const char *probe(struct identity_options options, const struct exchange_
 static void the_identity_that_passes_is_kept(void **state)
 {
 	(void)state;
-	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
 	assert_string_equal(probe(all, &no_ptr, 'P'), "LNP");
 	assert_string_equal(probe(all, &no_ptr, 'P'), "P");
 	assert_string_equal(probe(all, &no_ptr, 'N'), "PLN");
@@ -40,7 +40,7 @@ static void the_identity_that_passes_is_kept(void **state)
 static void the_public_address_is_refused_only_once(void **state)
 {
 	(void)state;
-	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
 	assert_string_equal(probe((struct identity_options){false, false}, &no_ptr, 0), "L");
 	assert_string_equal(
 	        probe(all, &(struct exchange_result){.step = STEP_GREETING, .code = 554}, 0), "LP");
@@ -51,7 +51,7 @@ static void a_reply_about_something_else_is_final(void **state)
 {
 	static const struct exchange_result results[] = {
 	        {.step = STEP_RCPT},
-	        {.step = STEP_GREETING, .is_silent = true},
+	        {.step = STEP_GREETING, .timed_out = true},
 	        {.step = STEP_MESSAGE, .code = 554},
 	        {.step = STEP_RCPT, .code = 550, .is_unknown_user = true},
 	        {.step = STEP_RCPT, .code = 554, .is_relay_denied = true},
@@ -59,7 +59,7 @@ static void a_reply_about_something_else_is_final(void **state)
 	};
 
 	(void)state;
-	identities = (struct identity_history){.usual = IDENTITY_LITERAL};
+	identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
 	for (size_t i = 0; i < sizeof results / sizeof *results; i++)
 		assert_string_equal(probe(all, &results[i], 'N'), "L");
 }

@@ -7,13 +7,13 @@
 #include "proto/upstream/occupancy.h"
 
 static const uint8_t ana[KEY_SIZE] = {1}, eva[KEY_SIZE] = {2}, own[KEY_SIZE] = {0};
-static struct server_use uses[100];
+static struct upstream_usage uses[100];
 static unsigned count;
 
 static void add(unsigned number, const uint8_t *relay, int64_t paused_ms)
 {
 	while (number-- > 0)
-		uses[count++] = (struct server_use){.relay = relay, .paused_ms = paused_ms};
+		uses[count++] = (struct upstream_usage){.relay = relay, .paused_ms = paused_ms};
 }
 
 /* SPEC 9.4 */
@@ -23,14 +23,14 @@ static void eight_idle_transactions_keep_their_connection_and_the_longest_idle_g
 	count = 0;
 	add(50, eva, IDLE_AFTER_MS - 1);
 	add(7, ana, IDLE_AFTER_MS);
-	assert_int_equal(occupancy_find_surplus(uses, count), 0);
+	assert_int_equal(connection_usage_find_excess_idle(uses, count), 0);
 	add(1, own, IDLE_AFTER_MS + 1);
-	assert_int_equal(occupancy_find_surplus(uses, count), 0);
+	assert_int_equal(connection_usage_find_excess_idle(uses, count), 0);
 	add(1, eva, IDLE_AFTER_MS + 2);
-	assert_int_equal(occupancy_find_surplus(uses, count), 1);
+	assert_int_equal(connection_usage_find_excess_idle(uses, count), 1);
 	assert_true(uses[0].relay == eva && uses[1].relay == own);
-	assert_int_equal(occupancy_find_surplus(uses, 9), 1);
-	assert_int_equal(occupancy_find_surplus(NULL, 0), 0);
+	assert_int_equal(connection_usage_find_excess_idle(uses, 9), 1);
+	assert_int_equal(connection_usage_find_excess_idle(NULL, 0), 0);
 }
 
 static void the_relay_with_most_connections_is_named_for_a_while(void **state)
@@ -43,15 +43,17 @@ static void the_relay_with_most_connections_is_named_for_a_while(void **state)
 	add(3, own, 0);
 	add(3, eva, 0);
 	add(2, own, 0);
-	assert_false(occupancy_update(&occupant, &seen_ms, 1000, uses, count));
+	assert_false(connection_usage_update_top_relay(&occupant, &seen_ms, 1000, uses, count));
 	add(1, ana, 0);
-	assert_true(occupancy_update(&occupant, &seen_ms, 1000, uses, count));
+	assert_true(connection_usage_update_top_relay(&occupant, &seen_ms, 1000, uses, count));
 	assert_true(occupant.connections == 5 && occupant.relay[0] == own[0]);
 	add(3, eva, 0);
-	assert_true(occupancy_update(&occupant, &seen_ms, 2000, uses, count));
+	assert_true(connection_usage_update_top_relay(&occupant, &seen_ms, 2000, uses, count));
 	assert_true(occupant.connections == 6 && occupant.relay[0] == eva[0]);
-	assert_false(occupancy_update(&occupant, &seen_ms, 2000 + OCCUPANT_SHOWN_MS - 1, NULL, 0));
-	assert_true(occupancy_update(&occupant, &seen_ms, 2000 + OCCUPANT_SHOWN_MS, NULL, 0));
+	assert_false(connection_usage_update_top_relay(
+	        &occupant, &seen_ms, 2000 + TOP_RELAY_LINGER_MS - 1, NULL, 0));
+	assert_true(
+	        connection_usage_update_top_relay(&occupant, &seen_ms, 2000 + TOP_RELAY_LINGER_MS, NULL, 0));
 	assert_int_equal(occupant.connections, 0);
 }
 

@@ -9,27 +9,27 @@
 
 #include "proto/upstream/open_relay.h"
 
-static enum relay_answer answer_to(const char *reply, bool is_relay_denied)
+static enum open_relay_result answer_to(const char *reply, bool is_relay_denied)
 {
 	struct exchange_result result = {.step = STEP_RCPT,
 	        .code = (unsigned)strtoul(reply, NULL, 10),
 	        .is_relay_denied = is_relay_denied};
 
 	snprintf(result.text, sizeof result.text, "%s", reply);
-	return open_relay_answer(&result);
+	return open_relay_classify(&result);
 }
 
 static void only_250_proves_an_open_relay(void **state)
 {
 	(void)state;
-	assert_int_equal(answer_to("250 2.1.5 Ok", false), RELAY_ANSWER_RELAYS);
-	assert_int_equal(answer_to("451 4.3.0 Relay access denied", true), RELAY_ANSWER_REFUSED);
-	assert_int_equal(answer_to("550 5.1.1 Unknown", false), RELAY_ANSWER_REFUSED);
-	assert_int_equal(answer_to("550 5.7.2 No", false), RELAY_ANSWER_REFUSED);
-	assert_int_equal(answer_to("450 4.1.2 Domain not found", false), RELAY_ANSWER_UNKNOWN_DOMAIN);
-	assert_int_equal(answer_to("451 Later", false), RELAY_ANSWER_NONE);
-	assert_int_equal(answer_to("421 Busy", false), RELAY_ANSWER_NONE);
-	assert_int_equal(answer_to("", false), RELAY_ANSWER_NONE);
+	assert_int_equal(answer_to("250 2.1.5 Ok", false), OPEN_RELAY_CONFIRMED);
+	assert_int_equal(answer_to("451 4.3.0 Relay access denied", true), OPEN_RELAY_DENIED);
+	assert_int_equal(answer_to("550 5.1.1 Unknown", false), OPEN_RELAY_DENIED);
+	assert_int_equal(answer_to("550 5.7.2 No", false), OPEN_RELAY_DENIED);
+	assert_int_equal(answer_to("450 4.1.2 Domain not found", false), OPEN_RELAY_UNKNOWN_DOMAIN);
+	assert_int_equal(answer_to("451 Later", false), OPEN_RELAY_INCONCLUSIVE);
+	assert_int_equal(answer_to("421 Busy", false), OPEN_RELAY_INCONCLUSIVE);
+	assert_int_equal(answer_to("", false), OPEN_RELAY_INCONCLUSIVE);
 }
 
 static void loopback_and_our_targets_are_not_exposed(void **state)
@@ -37,8 +37,8 @@ static void loopback_and_our_targets_are_not_exposed(void **state)
 	(void)state;
 	assert_true(open_relay_is_exposed(&(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 1}}));
 	assert_false(open_relay_is_exposed(&(struct address){ADDRESS_V4_BYTES, {127, 0, 0, 1}}));
-	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_ADDR_IPV4]));
-	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_ADDR_IPV6]));
+	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_IPV4]));
+	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_IPV6]));
 }
 
 static void the_refusals_of_a_proxy_are_counted_for_a_week(void **state)

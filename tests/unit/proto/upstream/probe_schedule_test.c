@@ -9,13 +9,13 @@ static struct probe_schedule schedule;
 static int64_t now_ms;
 
 /* Lets `seconds` pass. Returns the number of rounds. */
-static unsigned rounds_in(int seconds, uint32_t socket, bool has_fault)
+static unsigned rounds_in(int seconds, uint32_t socket, bool is_failing)
 {
 	unsigned rounds = 0;
 
 	for (int i = 0; i < seconds; i++) {
 		now_ms += 1000;
-		if (probe_schedule_tick(&schedule, now_ms, socket, has_fault)) {
+		if (probe_schedule_tick(&schedule, now_ms, socket, is_failing)) {
 			probe_schedule_begin(&schedule, now_ms);
 			rounds++;
 		}

@@ -16,12 +16,12 @@
 
 static const struct exchange_result refused = {.failure = FAILURE_CONNECTION_REFUSED};
 static const struct exchange_result dropped = {.failure = FAILURE_TIMEOUT};
-static const struct exchange_result hung = {.failure = FAILURE_SILENT, .is_silent = true};
+static const struct exchange_result hung = {.failure = FAILURE_SILENT, .timed_out = true};
 static const struct exchange_result no_rule = {.failure = FAILURE_NO_ROUTING_RULE};
 static const struct exchange_result rewritten = {.failure = FAILURE_SOURCE_REWRITTEN};
-static const struct exchange_result on_host = {.code = 220, .passage = PASSAGE_HOST, .text = "220 Hi"};
-static const struct exchange_result forwarded = {.code = 220, .passage = PASSAGE_FORWARDED};
-static const struct exchange_result proxied = {.code = 220, .passage = PASSAGE_PROXY};
+static const struct exchange_result on_host = {.code = 220, .local_path = LOCAL_PATH_HOST, .text = "220 Hi"};
+static const struct exchange_result forwarded = {.code = 220, .local_path = LOCAL_PATH_FORWARDED};
+static const struct exchange_result proxied = {.code = 220, .local_path = LOCAL_PATH_PROXY};
 
 static struct settings settings;
 static struct upstream_addr upstream_addr;
@@ -41,7 +41,7 @@ static void assert_address(struct address address, const char *expected)
 }
 
 /* Runs a search whose tries have these results. The last one holds for all further tries. */
-static void search_with(enum upstream_addr_family family, const struct exchange_result *const *results)
+static void search_with(enum upstream_family family, const struct exchange_result *const *results)
 {
 	static const char *const own[] = {"127.0.0.1", "::1", "10.0.0.5", "fe80::1", "fd00::5", PUBLIC,
 	        "2001:db8::5", "10.0.0.5", TARGET, "fd42:6d65:7368:ffff::25"};
@@ -71,8 +71,8 @@ static void search_with(enum upstream_addr_family family, const struct exchange_
 static void meet(const struct exchange_result *result)
 {
 	upstream_addr_learn(&upstream_addr,
-	        &(struct upstream_route){address_of(CLIENT),
-	                upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false)},
+	        &(struct upstream_route){
+	                address_of(CLIENT), upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false)},
 	        result);
 }
 
@@ -96,30 +96,30 @@ static int setup(void **state)
 static void each_address_is_tried_once_and_loopback_last(void **state)
 {
 	(void)state;
-	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), TARGET);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), TARGET);
 	assert_own_route(false, false, "", "127.0.0.1");
-	SEARCH(UPSTREAM_ADDR_IPV4, &refused);
+	SEARCH(UPSTREAM_IPV4, &refused);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 ");
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_REFUSED);
 	assert_int_equal(upstream_addr.reason.failure, FAILURE_CONNECTION_REFUSED);
 	assert_address(upstream_addr.address, TARGET);
-	SEARCH(UPSTREAM_ADDR_IPV6, &refused);
+	SEARCH(UPSTREAM_IPV6, &refused);
 	assert_string_equal(tried, "fd42:6d65:7368:ffff::25 2001:db8::5 fd00::5 ::1 ");
 }
 
 static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **state)
 {
 	(void)state;
-	SEARCH(UPSTREAM_ADDR_IPV4, &dropped, &proxied, &on_host);
+	SEARCH(UPSTREAM_IPV4, &dropped, &proxied, &on_host);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 ");
-	assert_true(upstream_addr_is_open(&upstream_addr, false));
+	assert_true(upstream_addr_is_usable(&upstream_addr, false));
 	assert_false(reason_is_set(&upstream_addr.reason));
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_VISIBLE);
-	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, true), "10.0.0.5");
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, true), "10.0.0.5");
 	assert_own_route(true, true, "127.0.0.1", "10.0.0.5");
-	SEARCH(UPSTREAM_ADDR_IPV4, &refused);
-	assert_false(upstream_addr_is_open(&upstream_addr, true));
-	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), "10.0.0.5");
+	SEARCH(UPSTREAM_IPV4, &refused);
+	assert_false(upstream_addr_is_usable(&upstream_addr, true));
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), "10.0.0.5");
 	assert_own_route(false, false, "", "10.0.0.5");
 	assert_own_route(true, false, "", "127.0.0.1");
 }
@@ -127,49 +127,49 @@ static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **sta
 static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
 {
 	(void)state;
-	SEARCH(UPSTREAM_ADDR_IPV4, &proxied);
+	SEARCH(UPSTREAM_IPV4, &proxied);
 	assert_string_equal(tried, TARGET " " PUBLIC " ");
-	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &rewritten, &proxied);
-	assert_false(upstream_addr_is_open(&upstream_addr, false));
-	assert_true(upstream_addr_is_open(&upstream_addr, true));
+	SEARCH(UPSTREAM_IPV4, &refused, &rewritten, &proxied);
+	assert_false(upstream_addr_is_usable(&upstream_addr, false));
+	assert_true(upstream_addr_is_usable(&upstream_addr, true));
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, true), CLIENT_PROXIED);
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_HIDDEN);
-	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, false), TARGET);
-	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_ADDR_IPV4, true), "10.0.0.5");
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), TARGET);
+	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, true), "10.0.0.5");
 	assert_own_route(true, true, "", "10.0.0.5");
 }
 
 static void this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_own(void **state)
 {
 	(void)state;
-	SEARCH(UPSTREAM_ADDR_IPV4, &forwarded);
+	SEARCH(UPSTREAM_IPV4, &forwarded);
 	assert_own_route(true, true, "", "127.0.0.1");
 	assert_own_route(false, true, "", TARGET);
-	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &forwarded);
+	SEARCH(UPSTREAM_IPV4, &refused, &forwarded);
 	assert_own_route(true, false, "", PUBLIC);
 }
 
 static void an_unanswered_search_is_not_passed(void **state)
 {
 	(void)state;
-	SEARCH(UPSTREAM_ADDR_IPV4, &refused, &dropped, &refused);
-	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_SILENT);
+	SEARCH(UPSTREAM_IPV4, &refused, &dropped, &refused);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_TIMEOUT);
 	assert_int_equal(upstream_addr.reason.failure, FAILURE_TIMEOUT);
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, true), CLIENT_BLOCKED);
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, false, false),
 	        CLIENT_VISIBLE); /* the server is down */
-	SEARCH(UPSTREAM_ADDR_IPV4, &hung);
+	SEARCH(UPSTREAM_IPV4, &hung);
 	assert_string_equal(tried, TARGET " ");
-	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_SILENT);
-	SEARCH(UPSTREAM_ADDR_IPV4, &no_rule);
+	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_TIMEOUT);
+	SEARCH(UPSTREAM_IPV4, &no_rule);
 	assert_string_equal(tried, TARGET " ");
-	assert_false(upstream_addr_is_unanswered(&upstream_addr));
+	assert_false(upstream_addr_is_unreachable(&upstream_addr));
 }
 
 static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
 {
 	(void)state;
-	SEARCH(UPSTREAM_ADDR_IPV4, &forwarded);
+	SEARCH(UPSTREAM_IPV4, &forwarded);
 	meet(&dropped);
 	meet(&no_rule);
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
@@ -177,18 +177,18 @@ static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_PROXY);
 	meet(&rewritten);
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, false), CLIENT_REWRITTEN);
-	assert_address(upstream_addr.witness, "");
+	assert_address(upstream_addr.last_good_client, "");
 	meet(&on_host);
-	assert_true(upstream_addr_is_open(&upstream_addr, false) && !upstream_addr.is_forwarded);
+	assert_true(upstream_addr_is_usable(&upstream_addr, false) && !upstream_addr.is_forwarded);
 }
 
 static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
 {
 	(void)state;
 	meet(&on_host);
-	SEARCH(UPSTREAM_ADDR_IPV4, &dropped, &dropped, &dropped, &dropped, &on_host);
+	SEARCH(UPSTREAM_IPV4, &dropped, &dropped, &dropped, &dropped, &on_host);
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
-	SEARCH(UPSTREAM_ADDR_IPV4, &dropped);
+	SEARCH(UPSTREAM_IPV4, &dropped);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 +" TARGET " ");
 }
 
@@ -197,21 +197,21 @@ static void the_setting_can_name_the_only_address(void **state)
 	(void)state;
 	meet(&on_host);
 	settings.home_server = (struct home_server){.host = "fd00::9"};
-	SEARCH(UPSTREAM_ADDR_IPV4, &on_host);
+	SEARCH(UPSTREAM_IPV4, &on_host);
 	assert_string_equal(tried, "");
 	assert_int_equal(upstream_addr.reason.failure, FAILURE_NO_ROUTE);
 	assert_address(upstream_addr.address, "");
 	settings.home_server.uses_proxy = true;
-	SEARCH(UPSTREAM_ADDR_IPV4, &on_host);
+	SEARCH(UPSTREAM_IPV4, &on_host);
 	assert_own_route(true, true, "", "fd00::9");
 }
 
 static void strangers_are_in_the_ranges_for_documentation(void **state)
 {
 	(void)state;
-	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV4, 253), "192.0.2.254");
-	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV4, 254), "192.0.2.1");
-	assert_address(upstream_probe_source(UPSTREAM_ADDR_IPV6, 0x07070707), "2001:db8:707:707::1");
+	assert_address(upstream_probe_source(UPSTREAM_IPV4, 253), "192.0.2.254");
+	assert_address(upstream_probe_source(UPSTREAM_IPV4, 254), "192.0.2.1");
+	assert_address(upstream_probe_source(UPSTREAM_IPV6, 0x07070707), "2001:db8:707:707::1");
 }
 
 #define CASE(test) cmocka_unit_test_setup(test, setup)

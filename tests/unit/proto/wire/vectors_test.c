@@ -90,7 +90,7 @@ static void every_type_of_message_has_a_valid_vector(void **state)
 			types |= UINT64_C(1) << message.type;
 	}
 	fclose(file);
-	assert_int_equal(types, hello_own(bytes_of(NULL, 0)).features);
+	assert_int_equal(types, hello_local(bytes_of(NULL, 0)).features);
 }
 
 /* --- The handshake, as its initiator luz --- */

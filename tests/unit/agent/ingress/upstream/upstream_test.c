@@ -29,7 +29,7 @@ static void wait_ms(unsigned duration_ms)
 static void on_result(void *context, const struct exchange_result *result)
 {
 	(void)context;
-	called("%s%s", reason_as_text(exchange_reason(result)).text, result->is_silent ? ", timed out" : "");
+	called("%s%s", reason_as_text(exchange_reason(result)).text, result->timed_out ? ", timed out" : "");
 }
 
 static void ask(void)
@@ -211,7 +211,7 @@ static void a_probe_whose_literal_is_refused_greets_by_name(void **state)
 	answer_probe(name, "550 You are not me");
 	answer_probe(literal, "250 Yes");
 	assert_calls("250 Yes");
-	assert_int_equal(ingress.identities.usual, IDENTITY_LITERAL);
+	assert_int_equal(ingress.identities.last_good, IDENTITY_LITERAL);
 }
 
 static void assert_proxy_header(const char *start)
