@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "agent/control/json_fields.h"
-#include "proto/ingress/kept_mail.h"
+#include "proto/ingress/backlog.h"
 
 enum { IN_TRANSIT_S = 150 }; /* a delivery, and then the wait for the next listing and its report */
 

@@ -12,5 +12,5 @@
 /* Sums up our mail in the relays' queues, except what is in transit. Friends' figures are their reports. */
 json_t *json_queued_mail(const struct core *core);
 
-/* Sums up the mail that our ingress has lately got from their queues (proto/ingress/kept_mail.h). */
+/* Sums up the mail that our ingress has lately got from their queues (proto/ingress/backlog.h). */
 json_t *json_delivered_backlog(const struct core *core);

@@ -10,7 +10,7 @@
 #include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/server_monitor.h"
 #include "agent/net/tls.h"
-#include "proto/upstream/occupancy.h"
+#include "proto/upstream/connection_usage.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 

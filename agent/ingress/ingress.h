@@ -33,7 +33,7 @@
 #include "proto/ingress/verdict.h"
 #include "proto/jobs/ingress_status.h"
 #include "proto/outbound/submission.h"
-#include "proto/upstream/identity.h"
+#include "proto/upstream/probe_identity.h"
 #include "proto/upstream/probe_schedule.h"
 #include "proto/upstream/upstream_addr.h"
 #include "store/paths.h"

@@ -69,7 +69,7 @@ struct service {
 static void reset_upstream_addrs(struct ingress *ingress)
 {
 	memset(ingress->upstream_addrs, 0, sizeof ingress->upstream_addrs);
-	ingress->identities = (struct identity_history){.usual = IDENTITY_LITERAL};
+	ingress->identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
 	ingress->is_block_suspected = ingress->is_blocked = false;
 }
 

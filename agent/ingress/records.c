@@ -8,8 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/ingress/backlog.h"
 #include "proto/ingress/canary_token.h"
-#include "proto/ingress/kept_mail.h"
 #include "proto/util/alloc.h"
 #include "store/json_file.h"
 #include "store/message_log.h"

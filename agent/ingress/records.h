@@ -24,7 +24,7 @@ void records_log(struct ingress *ingress, const struct message_record *record);
 
 /*
  * Counts one transaction whose message was delivered or quarantined, however many recipients it has. `kept`
- * is their number if it comes from the relay's queue (kept_mail.h), and else 0.
+ * is their number if it comes from the relay's queue (backlog.h), and else 0.
  */
 void records_count(
         struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned backlog_recipients);

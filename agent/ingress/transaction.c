@@ -12,10 +12,10 @@
 #include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/server_monitor.h"
 #include "agent/ingress/upstream/transparent.h"
+#include "proto/ingress/failure_streaks.h"
 #include "proto/ingress/public_clients.h"
-#include "proto/ingress/streaks.h"
 #include "proto/outbound/bounces.h"
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 #include "proto/util/alloc.h"
 #include "store/message_log.h"
 

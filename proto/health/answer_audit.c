@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/answer_audit.h"
 
-#include "proto/membership/half_rule.h"
+#include "proto/membership/fail_open.h"
 
 enum { CONFIRM_MS = 90000 }; /* longer than the 60 s between lookups of the name servers */
 

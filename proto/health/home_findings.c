@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "proto/ingress/streaks.h"
+#include "proto/ingress/failure_streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
 

@@ -65,7 +65,7 @@ struct relay_count {
 	uint8_t key[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
 	int64_t day;           /* days since 1970 */
 	uint64_t messages;
-	uint64_t kept;         /* recipients in the latest run from the queues (kept_mail.h) */
+	uint64_t kept;         /* recipients in the latest run from the queues (backlog.h) */
 	uint32_t canary_hours; /* bit N: it has brought a canary in hour N (UTC); for display only */
 };
 
@@ -91,7 +91,7 @@ struct message_times {
 	unsigned count;
 };
 
-/* What the server has answered since it last accepted a message (proto/ingress/streaks.h). */
+/* What the server has answered since it last accepted a message (proto/ingress/failure_streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
 	struct message_times accepted;
@@ -118,7 +118,7 @@ struct public_clients {
 	unsigned count;
 };
 
-/* The relay that has most of many connections to the server (proto/upstream/occupancy.h). */
+/* The relay that has most of many connections to the server (proto/upstream/connection_usage.h). */
 struct occupant {
 	uint8_t relay[KEY_SIZE]; /* the ingress writes own_relay_key for the own relay */
 	unsigned connections;    /* open or awaited; 0: there is no such relay */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/membership/relay_decision.h"
 
-#include "proto/membership/half_rule.h"
+#include "proto/membership/fail_open.h"
 
 const char *const relay_health_names[RELAY_HEALTH_STATES] = {
         [RELAY_HEALTH_NOT_SERVING] = "not_serving",
@@ -13,7 +13,7 @@ const char *const relay_health_names[RELAY_HEALTH_STATES] = {
         [RELAY_HEALTH_UNTESTED] = "untested",
 };
 
-static enum standing classify_relay(const struct relay_evidence *relay)
+static enum relay_condition classify_relay(const struct relay_evidence *relay)
 {
 	if (!relay->is_serving)
 		return RELAY_HEALTH_NOT_SERVING;
@@ -39,7 +39,7 @@ void relays_decide(const struct relay_evidence *evidence, unsigned count, struct
 		untested += decisions[i].standing == RELAY_HEALTH_UNTESTED;
 	}
 	for (unsigned i = 0; i < count; i++) {
-		enum standing standing = decisions[i].standing;
+		enum relay_condition standing = decisions[i].standing;
 
 		if (standing == RELAY_HEALTH_NOT_SERVING)
 			decisions[i].is_left_out = true;

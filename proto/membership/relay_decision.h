@@ -21,7 +21,7 @@
 
 /* One status for each relay. If several apply, the first counts. All after RELAY_HEALTH_GOOD mean "it fails".
  */
-enum standing {
+enum relay_condition {
 	RELAY_HEALTH_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
 	RELAY_HEALTH_GOOD,        /* a canary has arrived, or none can because no MX names us */
 	RELAY_HEALTH_DRAINING,
@@ -46,7 +46,7 @@ struct relay_evidence {
 };
 
 struct relay_decision {
-	enum standing standing;
+	enum relay_condition standing;
 	bool is_left_out;
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/pool/relay_filter.h"
 
-#include "proto/membership/half_rule.h"
+#include "proto/membership/fail_open.h"
 
 void relay_filter(struct relay_verdict *relays, unsigned count)
 {

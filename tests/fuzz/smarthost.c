@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 #include "proto/outbound/submission.h"
 #include "tests/fuzz/fuzz.h"
 

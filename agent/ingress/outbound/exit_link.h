@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Passes one transaction of the home's server to an exit, while the server waits (proto/outbound/exits.h).
+ * Passes one transaction of the home's server to an exit, while the server waits
+ * (proto/outbound/exit_selection.h).
  *
  * The exits are tried in turn until one accepts a recipient; that one gets the rest. The message streams
  * through, and is never stored. If the connection is lost, the rest of the transaction is deferred.
@@ -8,7 +9,7 @@
 #pragma once
 
 #include "agent/ingress/ingress.h"
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 
 enum { EXIT_CHUNK_MAX = 4096 }; /* bytes of a message that are written at a time */
 

@@ -9,7 +9,7 @@
 #include "agent/ingress/outbound/smarthost_client.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/token_bucket.h"

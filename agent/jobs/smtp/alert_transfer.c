@@ -6,7 +6,7 @@
 #include <sodium.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 #include "proto/util/clock.h"
 #include "store/ingress_relays.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "proto/health/home_findings.h"
-#include "proto/ingress/streaks.h"
+#include "proto/ingress/failure_streaks.h"
 #include "tests/unit/support/cluster.h"
 
 static struct node *const luz = &cluster.nodes[LUZ];

@@ -5,7 +5,7 @@
 #include "tests/unit/support/unit.h"
 
 #include "proto/outbound/bounces.h"
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 
 enum { NOW_S = 1800000000, DAY_S = 86400 };
 

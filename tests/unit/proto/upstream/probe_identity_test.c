@@ -4,7 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
-#include "proto/upstream/identity.h"
+#include "proto/upstream/probe_identity.h"
 
 static const struct exchange_result accepted = {.step = STEP_RCPT, .code = 250};
 static const struct exchange_result no_ptr = {.step = STEP_RCPT, .code = 450, .text = "450 4.7.25 No PTR"};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/ingress/kept_mail.h"
+#include "proto/ingress/backlog.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/upstream/occupancy.h"
+#include "proto/upstream/connection_usage.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/upstream/identity.h"
+#include "proto/upstream/probe_identity.h"
 
 /* Returns true if the server has turned the probe away, and the reason may be who it is. */
 static bool may_be_identity_rejection(const struct exchange_result *result)

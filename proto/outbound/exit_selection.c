@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/outbound/exits.h"
+#include "proto/outbound/exit_selection.h"
 
 enum {
 	SMTP_NO_STORAGE = 452,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/support/unit.h"
 
-#include "proto/ingress/kept_mail.h"
+#include "proto/ingress/backlog.h"
 
 enum { ANA_YESTERDAY, ANA, ROSA, COUNTS, NOW_S = 1800000000 };
 

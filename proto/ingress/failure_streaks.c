@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/ingress/streaks.h"
+#include "proto/ingress/failure_streaks.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
-#include "proto/upstream/occupancy.h"
+#include "proto/upstream/connection_usage.h"
 
 static const uint8_t ana[KEY_SIZE] = {1}, eva[KEY_SIZE] = {2}, own[KEY_SIZE] = {0};
 static struct upstream_usage uses[100];
