@@ -14,7 +14,7 @@
 struct report_head {
 	uint32_t kind;
 	int32_t error;
-	uint32_t recipient_count, mark_count, content_length;
+	uint32_t recipient_count, digest_count, content_length;
 	uint8_t relay[KEY_SIZE];
 	struct mailbox sender;
 };
@@ -43,22 +43,22 @@ static bool receive_all(int socket, void *data, size_t length)
 	return true;
 }
 
-bool rescue_send_marks(int socket, const struct rescue_digest *marks, unsigned count)
+bool rescue_send_digests(int socket, const struct rescue_digest *digests, unsigned count)
 {
-	return send_all(socket, &count, sizeof count) && send_all(socket, marks, count * sizeof *marks);
+	return send_all(socket, &count, sizeof count) && send_all(socket, digests, count * sizeof *digests);
 }
 
-bool rescue_receive_marks(int socket, struct rescue_server *rescue_server)
+bool rescue_receive_digests(int socket, struct rescue_server *rescue_server)
 {
-	struct rescue_digest mark;
+	struct rescue_digest digest;
 	unsigned count;
 
 	if (!receive_all(socket, &count, sizeof count))
 		return false;
 	for (unsigned i = 0; i < count; i++) {
-		if (!receive_all(socket, &mark, sizeof mark))
+		if (!receive_all(socket, &digest, sizeof digest))
 			return false;
-		rescue_server_add_digest(rescue_server, &mark);
+		rescue_server_add_digest(rescue_server, &digest);
 	}
 	return true;
 }
@@ -69,25 +69,25 @@ bool rescue_send_report(int socket, const struct rescue_report *report)
 	struct report_head head = {.kind = report->kind,
 	        .error = report->error,
 	        .recipient_count = copy->recipient_count,
-	        .mark_count = copy->mark_count,
+	        .digest_count = copy->digest_count,
 	        .content_length = (uint32_t)copy->content.length,
 	        .sender = copy->sender};
 
 	memcpy(head.relay, copy->relay, KEY_SIZE);
 	return send_all(socket, &head, sizeof head) &&
 	       send_all(socket, copy->recipients, copy->recipient_count * sizeof *copy->recipients) &&
-	       send_all(socket, copy->marks, copy->mark_count * sizeof *copy->marks) &&
+	       send_all(socket, copy->digests, copy->digest_count * sizeof *copy->digests) &&
 	       send_all(socket, copy->content.data, copy->content.length);
 }
 
 static bool is_valid(const struct report_head *head)
 {
-	if (head->kind == RESCUE_COPY && (head->recipient_count == 0 || head->mark_count == 0))
+	if (head->kind == RESCUE_COPY && (head->recipient_count == 0 || head->digest_count == 0))
 		return false;
 	if (head->kind == RESCUE_SKIPPED && head->recipient_count == 0)
 		return false;
 	return head->kind < RESCUE_REPORT_KINDS && head->recipient_count <= RECIPIENTS_MAX &&
-	       head->mark_count <= 1 + head->recipient_count && head->content_length <= COPY_SIZE_MAX;
+	       head->digest_count <= 1 + head->recipient_count && head->content_length <= COPY_SIZE_MAX;
 }
 
 static void make_printable(struct mailbox *address)
@@ -110,7 +110,7 @@ bool rescue_receive_report(int socket, struct rescue_report *report)
 		return false;
 	content = allocate(head.content_length + 1, 1);
 	if (!receive_all(socket, copy->recipients, head.recipient_count * sizeof *copy->recipients) ||
-	        !receive_all(socket, copy->marks, head.mark_count * sizeof *copy->marks) ||
+	        !receive_all(socket, copy->digests, head.digest_count * sizeof *copy->digests) ||
 	        !receive_all(socket, content, head.content_length)) {
 		free(content);
 		return false;
@@ -120,7 +120,7 @@ bool rescue_receive_report(int socket, struct rescue_report *report)
 	memcpy(copy->relay, head.relay, KEY_SIZE);
 	copy->sender = head.sender;
 	copy->recipient_count = head.recipient_count;
-	copy->mark_count = head.mark_count;
+	copy->digest_count = head.digest_count;
 	copy->content = bytes_of(content, head.content_length);
 	make_printable(&copy->sender);
 	for (unsigned i = 0; i < copy->recipient_count; i++)

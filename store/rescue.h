@@ -38,8 +38,8 @@ struct rescue_report {
 };
 
 /* Each of these four returns false if the other side has gone, or is not understood. */
-bool rescue_send_marks(int socket, const struct rescue_digest *marks, unsigned count);
-bool rescue_receive_marks(int socket, struct rescue_server *rescue_server);
+bool rescue_send_digests(int socket, const struct rescue_digest *digests, unsigned count);
+bool rescue_receive_digests(int socket, struct rescue_server *rescue_server);
 bool rescue_send_report(int socket, const struct rescue_report *report);
 
 /*

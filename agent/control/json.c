@@ -379,7 +379,7 @@ static json_t *relay_path_object(
 	set_address(object, "public_address", &relay->relay->public[FAMILY_IPV4]);
 	set_flag(object, "in_dns", relay->is_in_dns);
 	set_integer(object, "name_servers", relay->name_servers);
-	set_text(object, "standing", relay_health_names[relay->decision.standing]);
+	set_text(object, "standing", relay_condition_names[relay->decision.condition]);
 	set_flag(object, "is_left_out", relay->decision.is_left_out);
 	set_text(object, "state",
 	        evidence_state_name(is_outdated ? EVIDENCE_UNTESTED : relay->evidence.state));

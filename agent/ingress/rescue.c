@@ -352,7 +352,7 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 	uint16_t port;
 
 	if (!field_number(text_bytes(minutes), RESCUE_MINUTES_MAX, &limit) ||
-	        uv_loop_init(&rescue.loop) != 0 || !rescue_receive_marks(MESHCTL, &rescue.rescue_server))
+	        uv_loop_init(&rescue.loop) != 0 || !rescue_receive_digests(MESHCTL, &rescue.rescue_server))
 		return EXIT_FAILURE;
 	alarm((unsigned)limit * 60 + GRACE_S);
 	rescue.is_at_home = strcmp(place, "home") == 0;

@@ -180,7 +180,7 @@ static enum exit_status start_helpers(struct run *run)
 	if (helper_start_rescue_server(&run->rescue_server, &options, &is_isolated) != EXIT_OK)
 		return EXIT_FAILED;
 	/* If that fails, no report comes either. The first says that it listens. */
-	rescue_send_marks(run->rescue_server.socket, run->maildir.marks, run->maildir.mark_count);
+	rescue_send_digests(run->rescue_server.socket, run->maildir.digests, run->maildir.digest_count);
 	if (take_report(run) != EXIT_OK)
 		return EXIT_FAILED;
 	if (run->backup == NULL) {

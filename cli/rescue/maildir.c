@@ -23,15 +23,15 @@ enum { RECEIVED_MAX = 2048 }; /* bytes of that header */
 
 static const char *const folders[] = {"cur", "new", "tmp"};
 
-struct mark_text {
+struct digest_text {
 	char text[2 * RESCUE_DIGEST_SIZE + 1];
 };
 
-static struct mark_text mark_text(const struct rescue_digest *mark)
+static struct digest_text digest_text(const struct rescue_digest *digest)
 {
-	struct mark_text hex;
+	struct digest_text hex;
 
-	sodium_bin2hex(hex.text, sizeof hex.text, mark->bytes, RESCUE_DIGEST_SIZE);
+	sodium_bin2hex(hex.text, sizeof hex.text, digest->bytes, RESCUE_DIGEST_SIZE);
 	return hex;
 }
 
@@ -68,17 +68,17 @@ static bool is_empty(int directory)
 static bool read_marks(struct maildir *maildir)
 {
 	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
-	struct rescue_digest mark;
+	struct rescue_digest digest;
 	size_t length;
 
 	if (text == NULL)
 		return false;
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
-		if (sodium_hex2bin(mark.bytes, RESCUE_DIGEST_SIZE, line, strlen(line), NULL, &length, NULL) ==
-		                0 &&
+		if (sodium_hex2bin(
+		            digest.bytes, RESCUE_DIGEST_SIZE, line, strlen(line), NULL, &length, NULL) == 0 &&
 		        length == RESCUE_DIGEST_SIZE)
 			*(struct rescue_digest *)array_add(
-			        &maildir->marks, &maildir->mark_count, sizeof mark) = mark;
+			        &maildir->digests, &maildir->digest_count, sizeof digest) = digest;
 	}
 	free(text);
 	return true;
@@ -208,7 +208,7 @@ void maildir_close(struct maildir *maildir)
 	if (maildir->directory >= 0)
 		close(maildir->directory);
 	free(maildir->name);
-	free(maildir->marks);
+	free(maildir->digests);
 }
 
 /* --- Storing --- */
@@ -234,8 +234,8 @@ static bool append_marks(const struct maildir *maildir, const struct rescue_copy
 	bool is_written;
 
 	/* The line feed comes first, since a full disk may have cut the last line. */
-	for (unsigned i = 0; i < copy->mark_count; i++)
-		buffer_append_texts(&lines, "\n", mark_text(&copy->marks[i]).text);
+	for (unsigned i = 0; i < copy->digest_count; i++)
+		buffer_append_texts(&lines, "\n", digest_text(&copy->digests[i]).text);
 	is_written = file_write_all(maildir->index, buffer_bytes(&lines));
 	buffer_fini(&lines);
 	return is_written;
@@ -248,12 +248,12 @@ bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time
 
 	unlinkat(maildir->directory, unfinished, 0);
 	int fd = openat(maildir->directory, unfinished, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	char name[sizeof "new/-9223372036854775808..rescue" + sizeof(struct mark_text)];
+	char name[sizeof "new/-9223372036854775808..rescue" + sizeof(struct digest_text)];
 	bool is_stored = fd >= 0 && write_message(fd, copy, time_s);
 	int error;
 
 	snprintf(name, sizeof name, "new/%lld.%.32s.rescue", (long long)time_s,
-	        mark_text(&copy->marks[0]).text);
+	        digest_text(&copy->digests[0]).text);
 	if (fd >= 0 && close(fd) != 0)
 		is_stored = false;
 	if (is_stored && renameat(maildir->directory, unfinished, maildir->directory, name) == 0) {

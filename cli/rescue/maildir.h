@@ -21,8 +21,8 @@ struct maildir {
 	int directory;    /* -1: not open */
 	int index;        /* the file `rescued`; -1: not open */
 	bool is_new;      /* we have created it, and have stored nothing */
-	struct rescue_digest *marks;
-	unsigned mark_count; /* of earlier runs */
+	struct rescue_digest *digests;
+	unsigned digest_count; /* of earlier runs */
 };
 
 /*

@@ -12,7 +12,7 @@ struct relay_decision relay_list_get(const struct relay_list *list, const uint8_
 {
 	const struct listed_relay *relay = find_relay(list, key);
 
-	return relay != NULL ? relay->decision : (struct relay_decision){RELAY_HEALTH_NOT_SERVING, true};
+	return relay != NULL ? relay->decision : (struct relay_decision){RELAY_CONDITION_NOT_SERVING, true};
 }
 
 /* Returns from when the relay counts as without a session; NEVER_MS while one is up, and for our own. */
@@ -33,12 +33,13 @@ static void store_decisions(struct relay_list *list, struct context *ctx, struct
 		relays[i].decision = now;
 		if (!now.is_left_out)
 			memcpy(list->wanted[list->wanted_count++], relays[i].key, KEY16_SIZE);
-		list->generation += now.is_left_out != before.is_left_out || now.standing != before.standing;
+		list->generation +=
+		        now.is_left_out != before.is_left_out || now.condition != before.condition;
 		if (now.is_left_out != before.is_left_out)
 			context_event(ctx, &(struct event){.code = now.is_left_out ? EVENT_RELAY_UNLISTED
 			                                                           : EVENT_RELAY_LISTED,
 			                           .member = relays[i].key,
-			                           .cause = relay_health_names[now.standing]});
+			                           .cause = relay_condition_names[now.condition]});
 	}
 	memcpy(list->relays, relays, count * sizeof *relays);
 	list->count = count;

@@ -21,7 +21,7 @@ bool static_mx_should_list(
 {
 	/* Our beacon says "down" until the first probe of our relay, and for a moment after it. */
 	bool is_starting = member_is_self(relay->relay) &&
-	                   relay->decision.standing == RELAY_HEALTH_MTA_DOWN &&
+	                   relay->decision.condition == RELAY_CONDITION_MTA_DOWN &&
 	                   !reason_is_set(&inputs->mta->reason);
 
 	return static_mx_is_eligible(relay) && (!relay->decision.is_left_out || is_starting) &&

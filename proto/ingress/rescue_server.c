@@ -37,12 +37,12 @@ struct rescue_server_session {
 
 static bool has_digest(const struct rescue_server *server, const struct rescue_digest *digest)
 {
-	return sorted_find(server->marks, server->mark_count, sizeof *digest, digest, by_key) != NULL;
+	return sorted_find(server->digests, server->digest_count, sizeof *digest, digest, by_key) != NULL;
 }
 
 void rescue_server_add_digest(struct rescue_server *server, const struct rescue_digest *digest)
 {
-	sorted_get_or_insert(&server->marks, &server->mark_count, sizeof *digest, digest->bytes);
+	sorted_get_or_insert(&server->digests, &server->digest_count, sizeof *digest, digest->bytes);
 }
 
 /* Hashes `text` with its NUL, which separates it from the next. */
@@ -174,11 +174,11 @@ static enum decision decide_on_recipient(struct rescue_server_session *session)
 		return DEFER;
 	if (session->base.smtp.recipient_count == 0) {
 		copy->recipient_count = 0;
-		copy->mark_count = 1;
+		copy->digest_count = 1;
 	}
 	memcpy(copy->recipients[copy->recipient_count++].text, envelope->recipient, MAILBOX_SIZE);
 	if (envelope->origin.queue_id[0] != '\0')
-		copy->marks[copy->mark_count++] = digest;
+		copy->digests[copy->digest_count++] = digest;
 	return PROCEED;
 }
 
@@ -208,10 +208,10 @@ static const struct rescue_copy *finish_copy(struct rescue_server_session *sessi
 		return NULL;
 	memcpy(copy->sender.text, session->base.smtp.envelope.sender, MAILBOX_SIZE);
 	copy->content = buffer_bytes(&session->spool);
-	copy->marks[0] = message_digest(session);
-	is_new = !has_digest(session->server, &copy->marks[0]);
-	for (unsigned i = 0; i < copy->mark_count; i++)
-		rescue_server_add_digest(session->server, &copy->marks[i]);
+	copy->digests[0] = message_digest(session);
+	is_new = !has_digest(session->server, &copy->digests[0]);
+	for (unsigned i = 0; i < copy->digest_count; i++)
+		rescue_server_add_digest(session->server, &copy->digests[i]);
 	return is_new ? copy : NULL;
 }
 
@@ -289,7 +289,7 @@ void rescue_server_close(struct rescue_server_session *session)
 
 void rescue_server_fini(struct rescue_server *server)
 {
-	free(server->marks);
+	free(server->digests);
 	free(server->relays);
 	*server = (struct rescue_server){.settings = NULL};
 }

@@ -35,18 +35,18 @@ struct rescue_copy {
 	uint8_t relay[KEY_SIZE];
 	struct mailbox sender;
 	struct mailbox recipients[RECIPIENTS_MAX];
-	unsigned recipient_count;                       /* at least 1 */
-	struct rescue_digest marks[1 + RECIPIENTS_MAX]; /* first that of the message */
-	unsigned mark_count;                            /* at least 1 */
-	struct bytes content;                           /* as data_decode() writes it */
+	unsigned recipient_count;                         /* at least 1 */
+	struct rescue_digest digests[1 + RECIPIENTS_MAX]; /* first that of the message */
+	unsigned digest_count;                            /* at least 1 */
+	struct bytes content;                             /* as data_decode() writes it */
 };
 
 /* What the sessions share. Set the first two fields, and zero the rest. */
 struct rescue_server {
 	const struct settings *settings; /* borrowed */
 	const char *only_recipient;      /* borrowed; also stands for its "+" extensions. NULL: all */
-	struct rescue_digest *marks;     /* sorted */
-	unsigned mark_count;
+	struct rescue_digest *digests;   /* sorted */
+	unsigned digest_count;
 	struct rescue_server_relay *relays; /* sorted by key */
 	unsigned relay_count;
 };

@@ -19,21 +19,23 @@
 
 #include <stdbool.h>
 
-/* One status for each relay. If several apply, the first counts. All after RELAY_HEALTH_GOOD mean "it fails".
+/* One status for each relay. If several apply, the first counts. All after RELAY_CONDITION_GOOD mean "it
+ * fails".
  */
 enum relay_condition {
-	RELAY_HEALTH_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours */
-	RELAY_HEALTH_GOOD,        /* a canary has arrived, or none can because no MX names us */
-	RELAY_HEALTH_DRAINING,
-	RELAY_HEALTH_NO_SESSION,
-	RELAY_HEALTH_MTA_DOWN,
-	RELAY_HEALTH_CANARIES_FAIL,
-	RELAY_HEALTH_UNTESTED,
-	RELAY_HEALTH_STATES
+	RELAY_CONDITION_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours
+	                              */
+	RELAY_CONDITION_GOOD,        /* a canary has arrived, or none can because no MX names us */
+	RELAY_CONDITION_DRAINING,
+	RELAY_CONDITION_NO_SESSION,
+	RELAY_CONDITION_MTA_DOWN,
+	RELAY_CONDITION_CANARIES_FAIL,
+	RELAY_CONDITION_UNTESTED,
+	RELAY_CONDITIONS
 };
 
 /* The name of each status in JSON and the log, such as "no_session". */
-extern const char *const relay_health_names[RELAY_HEALTH_STATES];
+extern const char *const relay_condition_names[RELAY_CONDITIONS];
 
 /* What we know of one relay. doc/dev/limits.md says how long a fault lasts before it counts. */
 struct relay_evidence {
@@ -46,7 +48,7 @@ struct relay_evidence {
 };
 
 struct relay_decision {
-	enum relay_condition standing;
+	enum relay_condition condition;
 	bool is_left_out;
 };
 

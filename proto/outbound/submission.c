@@ -54,7 +54,7 @@ static bool is_valid_login(struct bytes response, const struct smarthost_passwor
 	return password->text[0] != '\0' && sodium_memcmp(&given, password, sizeof given) == 0;
 }
 
-static void refuse_login(struct submission *session, const char *reply)
+static void fail_login(struct submission *session, const char *reply)
 {
 	session->attempt = LOGIN_FAILED;
 	session->smtp.output = reply;
@@ -64,7 +64,7 @@ static void log_in(struct submission *session, struct submission_rules rules, st
 {
 	session->smtp.state = SMTP_READY;
 	if (!is_valid_login(response, rules.password)) {
-		refuse_login(session, reply_wrong_login);
+		fail_login(session, reply_wrong_login);
 		return;
 	}
 	session->is_logged_in = true;
@@ -103,7 +103,7 @@ static bool on_auth(struct submission *session, struct submission_rules rules, s
 	if (session->is_logged_in)
 		return false;
 	if (!session->has_tls || !command_is(command_take_word(&text, ' '), "PLAIN")) {
-		refuse_login(session, reply_no_login);
+		fail_login(session, reply_no_login);
 	} else if (text.length > 0) {
 		log_in(session, rules, text);
 	} else {
@@ -128,7 +128,7 @@ static bool on_mail(struct submission *session, struct submission_rules rules, s
 	struct envelope *envelope = &session->smtp.envelope;
 
 	if (!session->is_logged_in) {
-		refuse_login(session, reply_no_login);
+		fail_login(session, reply_no_login);
 		return true;
 	}
 	if (rules.settings->domain_count == 0) {

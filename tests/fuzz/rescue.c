@@ -22,7 +22,7 @@ static void check_step(const struct rescue_server_step *step, bool *is_in_messag
 	if (copy != NULL) {
 		INVARIANT(*is_in_message && step->reply != NULL);
 		INVARIANT(copy->recipient_count >= 1 && copy->recipient_count <= RECIPIENTS_MAX);
-		INVARIANT(copy->mark_count >= 1 && copy->mark_count <= 1 + copy->recipient_count);
+		INVARIANT(copy->digest_count >= 1 && copy->digest_count <= 1 + copy->recipient_count);
 		if (copy->content.length > 0)
 			message_arrival_s(copy->content, 0);
 	}

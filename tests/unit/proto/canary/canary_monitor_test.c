@@ -205,7 +205,7 @@ static void a_new_relay_is_listed_only_after_a_canary(void **state)
 	eva->settings.relay = true;
 	cluster_configure(EVA);
 	assert_stays_out(eva, 20);
-	assert_int_equal(health_of(eva).decision.standing, RELAY_HEALTH_UNTESTED);
+	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_UNTESTED);
 	assert_stays_out(eva, 60);
 	assert_int_equal(diagnosis(), FINDING_NONE);
 	eva->canary_fault = CANARY_NONE;
@@ -219,7 +219,7 @@ static void when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once(void **st
 	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
 	eva->canary_fault = CANARY_REFUSED;
 	cluster_start();
-	assert_int_equal(health_of(eva).decision.standing, RELAY_HEALTH_GOOD);
+	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_GOOD);
 	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
 	cluster_run(10);
 	assert_true(is_published(ana) && !is_published(eva));
@@ -261,7 +261,7 @@ static void a_dead_relay_is_left_out_within_50_seconds(void **state)
 	assert_true(is_published(eva));
 	cluster_wait(22);
 	assert_false(is_published(eva));
-	assert_int_equal(health_of(eva).decision.standing, RELAY_HEALTH_NO_SESSION);
+	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_NO_SESSION);
 }
 
 static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **state)
@@ -272,7 +272,7 @@ static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **stat
 	cluster_wait(3);
 	assert_false(is_published(eva));
 	cluster_run(20);
-	assert_int_equal(health_of(eva).decision.standing, RELAY_HEALTH_DRAINING);
+	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_DRAINING);
 	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 }
 
@@ -282,7 +282,7 @@ static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
 	eva->mta_is_down = true;
 	cluster_run(3);
 	assert_false(is_published(eva));
-	assert_int_equal(health_of(eva).decision.standing, RELAY_HEALTH_MTA_DOWN);
+	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_MTA_DOWN);
 }
 
 /* SPEC 11.5 */
@@ -311,7 +311,7 @@ static void a_relay_has_time_to_say_that_it_is_back(void **state)
 {
 	(void)state;
 	eva->is_port_shared = true;
-	while (health_of(eva).decision.standing != RELAY_HEALTH_MTA_DOWN)
+	while (health_of(eva).decision.condition != RELAY_CONDITION_MTA_DOWN)
 		cluster_run(1);
 	cluster_run(25);
 	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
