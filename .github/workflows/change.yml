@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The tests for each change. CONTRIBUTING.md, "Hosted CI", describes the workflows.
+# Tests every push and pull request.
 name: change
 
 on:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The tests of the package and of the image, with the README's commands and the upgrade from 1.1.
+# Tests the package, the image, the documented setup commands and the upgrade from 1.1.
 name: nightly
 
 on:
@@ -11,7 +11,7 @@ on:
 permissions:
   contents: read
 
-env: # git refuses a tree that belongs to the runner's user, and the jobs run as root
+env: # jobs run as root, and git distrusts a tree owned by the runner's user
   GIT_CONFIG_COUNT: 1
   GIT_CONFIG_KEY_0: safe.directory
   GIT_CONFIG_VALUE_0: '*'

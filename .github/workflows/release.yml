@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Makes the files of a release, as an artifact. It publishes nothing. The repository needs the secret
-# SIGNING_KEY and the variable DOWNLOAD_URL; see dev/release.
+# Builds the release files as an artifact, without publishing them. Requires the SIGNING_KEY secret and the
+# DOWNLOAD_URL variable; see dev/release.
 name: release
 
 on:
@@ -11,7 +11,7 @@ on:
 permissions:
   contents: read
 
-env: # git refuses a tree that belongs to the runner's user, and the jobs run as root
+env: # jobs run as root, and git distrusts a tree owned by the runner's user
   GIT_CONFIG_COUNT: 1
   GIT_CONFIG_KEY_0: safe.directory
   GIT_CONFIG_VALUE_0: '*'

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# correomesh beside a mail suite such as mailcow or docker-mailserver. Give this file a directory of its own,
-# so that the relay goes on while the suite is down. doc/how-to/container.md has the steps.
+# Runs correomesh alongside a mail suite such as mailcow or docker-mailserver. Keep this file in its own
+# directory so that the relay stays up when the suite is down. See doc/how-to/container.md.
 services:
   correomesh:
     image: localhost/correomesh
@@ -11,12 +11,12 @@ services:
     devices:
       - /dev/net/tun
     cap_add:
-      - NET_ADMIN # the VPN, its firewall, and the ingress' routing rule
+      - NET_ADMIN # for the VPN, its firewall and the ingress routing rule
       - NET_RAW # the ingress connects from the sender's address
-      - SYS_PTRACE # to see which of the container's own processes has a port
+      - SYS_PTRACE # to find which process in the container is using a port
     volumes:
       - correomesh:/data
-      # The directory with your mail server's certificate, which the relay shows for your names:
+      # Mount your mail server's certificate so that the relay can present it for your host names:
       # - /etc/letsencrypt:/etc/letsencrypt:ro
       # - /opt/mailcow-dockerized/data/assets/ssl:/etc/ssl/mail:ro
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Runs in the new system, once its packages are installed, and makes it the image.
+# Turns the new system into the image. Runs inside it after the packages are installed.
 set -eu
 cd /usr/lib/meshd-image
 chown -R root:root .
@@ -9,7 +9,7 @@ chmod 755 . ./*
 rm customize.sh users.sh
 cp /var/lib/dpkg/info/meshd.preinst check-upgrade
 ln -s "$PWD/systemctl" "$PWD/journalctl" /usr/bin
-printf '#!/bin/sh\nexec mman "$@"\n' >/usr/bin/man # mandoc goes by the name that it is called with
+printf '#!/bin/sh\nexec mman "$@"\n' >/usr/bin/man # mandoc's behavior depends on argv[0]
 chmod 755 /usr/bin/man
 makewhatis /usr/share/man
 usermod --append --groups meshd meshd-web
@@ -23,12 +23,12 @@ remote-control:
 include: "/etc/nsd/nsd.conf.d/*.conf"
 END
 
-# Keys that the packages have made, and what belongs to the machine that builds.
+# Remove generated keys and files specific to the build host.
 rm -f /etc/nsd/nsd_*.key /etc/nsd/nsd_*.pem /etc/ssl/*/ssl-cert-snakeoil.*
 find /etc/ssl/certs -xtype l -delete
 rm -rf /etc/postfix /etc/mailname /etc/hostname /etc/resolv.conf /var/cache/debconf/*
 
-# All that has to outlive a container is in one volume. init unpacks these directories there.
+# All persistent data lives in one volume. init unpacks these directories into it.
 mkdir -p /data/enabled /data/log
 for directory in /etc/meshd /etc/meshd-relay /etc/tinc /etc/wireguard /etc/nsd/nsd.conf.d /var/lib/nsd \
 	/var/lib/meshd /var/lib/meshd-ingress /var/lib/meshd-relay /var/lib/meshd-acme \

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# users.sh ROOT: creates the users before their packages do. They own files in the volume, so their numbers
-# must be the same in each image: add new ones at the end. No distribution gives these to a host's users.
+# users.sh ROOT: creates the users before their packages do. They own files in the volume, so their IDs must
+# never change: add new users at the end. The range is one that distributions do not assign.
 set -eu
 id=60900
 for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd meshd-keys meshd-tinc \
