@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Narrates the scenario: what happens, what the operators type, and what they see. Run by dev/demo."""
+"""Narrates the scenario: each step, the operators' commands and their output. Run by dev/demo."""
 
 import argparse
 import collections
@@ -33,16 +33,14 @@ SHOWN_WITH_OUTPUT = (
     scenario.VERIFIED,
 )
 INTRODUCTION = """\
-Five people will carry each other's mail. ana, rosa and paz become relays. luz and eva have mail servers at
-home. "external" is somebody else's server, which writes to them. A prompt says who types a command.
-
-Building a small Internet..."""
-LONG_WORD = 60  # such as a key; its middle is left out
+Five people are about to relay each other's mail. ana, rosa and paz run relays; luz and eva run mail servers
+at home. "external" is an unrelated server that sends them mail. The prompt shows who runs each command."""
+LONG_WORD = 60  # longer words, such as keys, are abbreviated
 
 
 def show_command(name, line, output):
-    # An operator pastes a key line when meshctl asks. At the shell's prompt it could run commands.
-    line = re.sub(r"--allow 'correomesh1 (\S+) .*", r"(pastes the key line of \1, and says yes)", line)
+    # Operators should paste key lines into meshctl, since a hostile one could run commands in a shell.
+    line = re.sub(r"--allow 'correomesh1 (\S+) .*", r"(pastes \1's key line and confirms)", line)
     words = line.partition(" --test-networks ")[0].split()
     line = " ".join(word if len(word) < LONG_WORD else f"{word[:30]}...{word[-8:]}" for word in words)
     print(f"  {BOLD}{name}#{PLAIN} {line}")
@@ -78,10 +76,11 @@ def take_pictures(luz):
 def play(community, sandbox_pid):
     """Leaves the community running until Ctrl-C."""
     others = ", ".join(name for name in community.members if name != "luz")
-    print(f"\n{BOLD}The community is still running.{PLAIN} For a shell at luz, type as root elsewhere:")
+    print(f"\n{BOLD}The community is still running.{PLAIN}")
+    print("For a shell on luz, run as root in another terminal:")
     print(f"  nsenter -t {sandbox_pid} -m -p {sandbox.SCRATCH}/at-luz")
     print(f"The other machines are {others}, external and registrar.")
-    print("Press Ctrl-C to end it.")
+    print("Press Ctrl-C to stop.")
     while True:
         time.sleep(3600)
 
@@ -89,15 +88,15 @@ def play(community, sandbox_pid):
 def main():
     parser = argparse.ArgumentParser(prog="dev/demo")
     parser.add_argument("--build", required=True, help=argparse.SUPPRESS)
-    parser.add_argument("--play", action="store_true", help="leave the community running afterwards")
-    parser.add_argument("--bridge", action="store_true", help="use a bridge as the VPN, instead of tinc")
-    parser.add_argument("--pictures", action="store_true", help="renew the pictures of the status page")
+    parser.add_argument("--play", action="store_true", help="leave the community running afterward")
+    parser.add_argument("--bridge", action="store_true", help="use a bridge instead of tinc as the VPN")
+    parser.add_argument("--pictures", action="store_true", help="update the status page screenshots")
     options = parser.parse_args()
     sys.stdout.reconfigure(line_buffering=True)
 
     sandbox_pid = sandbox.enter()
     began = time.monotonic()
-    print(INTRODUCTION)
+    print(f"{INTRODUCTION}\n\nBuilding a small Internet...")
     community = Community(Build(options.build), "bridge" if options.bridge else "tinc", show_command)
     for step in scenario.DEMO_STEPS:
         print(f"\n{BOLD}{GREEN}{textwrap.fill(inspect.getdoc(step), 100)}{PLAIN}")
@@ -105,16 +104,16 @@ def main():
         try:
             step(community)
         except Exception:
-            print(f"\n{community.diagnostics()}\nThis step has failed:\n{traceback.format_exc()}")
+            print(f"\n{community.diagnostics()}\nThis step failed:\n{traceback.format_exc()}")
             return 1
         print(f"  {DIM}({time.monotonic() - step_began:.0f} s){PLAIN}")
     show_deliveries(community.mail)
-    print(f"It took {(time.monotonic() - began) / 60:.1f} minutes.")
+    print(f"Finished in {(time.monotonic() - began) / 60:.1f} minutes.")
     if options.pictures:
         take_pictures(community["luz"])
     if options.play:
         play(community, sandbox_pid)
-    print("README.md has the steps for your own server. To type commands here yourself: sudo dev/demo --play")
+    print("To set up your own server, see doc/getting-started.md. To explore, run: sudo dev/demo --play")
     return 0
 
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The life of a small community, in steps. demo.py narrates them, and test_scenario.py runs them as tests.
+"""The story of a small community. demo.py narrates the steps, and test_scenario.py runs them as tests.
 
-Each step takes the Community, and fails if what its docstring says does not come true. The docstring is
-the demo's narration. After the first six steps:
+Each step takes the Community and verifies what its docstring describes. The docstrings double as the demo's
+narration. After the first six steps:
 
     member  role                                             friends
     ana     relay, publisher                                 rosa, luz
@@ -42,14 +42,14 @@ def wait_for_pool(community, name):
 
 
 def wait_until_dequeued(community, *relays):
-    """Waits until delivered mail has left these relays' queues. A stop before that would duplicate it."""
+    """Waits for delivered mail to leave these relays' queues. Stopping earlier would duplicate it."""
     for name in relays:
         wait_until(f"{name} has no mail queued", lambda: EXTERNAL_SENDER not in community.queue(name))
 
 
 def ana_founds_the_community(community):
-    """ana is the first member. She has no mail server, and will relay for friends. Her NSD serves the pool:
-    the DNS zone that has an MX host name for each member."""
+    """ana starts the community. She has no mail server and only relays for friends. Her NSD serves the pool,
+    a DNS zone with an MX host name for each member."""
     community.add_relay("ana", 11)
     community.setup_publisher("ana", "nsd")
     wait_for_pool(community, "ana")
@@ -57,8 +57,8 @@ def ana_founds_the_community(community):
 
 
 def rosa_relays_in_front_of_her_postfix(community):
-    """rosa exchanges keys with ana, by mail or by phone. Her Postfix has mailboxes, and port 25. Setup says
-    how to move it, and she does. Now the relay stands in front of it, and her mail arrives as before."""
+    """rosa exchanges keys with ana. She already runs Postfix on port 25, so setup shows her how to move it
+    behind the relay. Her mail keeps arriving."""
     community.join("rosa", 12, "--public-address 203.0.113.12")
     community.host_domains("rosa", ROSA)
     community.befriend("ana", "rosa")
@@ -71,7 +71,7 @@ def rosa_relays_in_front_of_her_postfix(community):
 
 
 def rosa_publishes_and_paz_joins(community, name_server="knot"):
-    """rosa also publishes the pool, with Knot. Her friend paz joins as a third relay."""
+    """rosa adds a second name server for the pool, using Knot. Her friend paz joins as a third relay."""
     community.setup_publisher("rosa", name_server)
     wait_for_pool(community, "rosa")
     community.delegate("ana", "rosa")
@@ -79,8 +79,8 @@ def rosa_publishes_and_paz_joins(community, name_server="knot"):
 
 
 def luz_joins_with_her_domain(community):
-    """luz runs a mail server at home. Only friends carry mail, so she exchanges keys with all three relays.
-    Her MX is unchanged, and her mail arrives as before."""
+    """luz runs a mail server at home. Relays carry mail only for their friends, so she exchanges keys with
+    all three. She has not touched her MX record yet."""
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ, system_users=True)
     community.befriend("luz", "ana", "rosa", "paz")
@@ -92,8 +92,8 @@ def luz_joins_with_her_domain(community):
 
 
 def luz_changes_her_mx(community):
-    """She adds her name in the pool as a backup MX. When meshd confirms that mail arrives that way, she
-    makes it the only MX."""
+    """luz adds her pool host name as a backup MX. Once meshd confirms that the relays work, she makes it her
+    only MX."""
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}.")
     community.type("luz", "meshctl check")
     community.wait_for_status("luz", "MAIL ARRIVES")
@@ -104,7 +104,7 @@ def luz_changes_her_mx(community):
 
 
 def eva_joins_without_a_public_address(community):
-    """eva's provider blocks all incoming connections. Through rosa and paz, her two domains receive mail."""
+    """eva's ISP blocks all inbound connections. Her two domains receive mail through rosa and paz."""
     eva = community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA, SHOP)
     eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
@@ -122,8 +122,8 @@ def eva_joins_without_a_public_address(community):
 
 
 def a_forger_is_refused(community):
-    """luz's Postfix checks SPF. Her bank writes to her through ana, and so does a forger in the bank's name.
-    Her Postfix sees each original client. The forger hears its refusal from ana, in his own session."""
+    """luz's Postfix checks SPF. Her bank sends her a message through ana, and so does a forger posing as the
+    bank. Postfix sees each sender's real address, and ana passes its rejection straight to the forger."""
     luz, external = community["luz"], community.external
     luz.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(luz)}")
     luz.sh("systemctl restart postfix")
@@ -138,8 +138,8 @@ def a_forger_is_refused(community):
 
 
 def the_community_turns_dane_on(community):
-    """ana and rosa have been signing the pool, each with a key of her own. Now the zones above it are signed
-    too, and the DS records go into the parent zone. A sender who checks DANE then verifies the relay."""
+    """ana and rosa already sign the pool, each with her own key. Once their DS records are in the signed
+    parent zone, senders can authenticate the relays with DANE."""
     dnssec.sign_world(community)
     dnssec.turn_on(community, "ana", "rosa")
     dnssec.make_postfix_check_dane(community.external)
@@ -148,9 +148,9 @@ def the_community_turns_dane_on(community):
 
 
 def eva_sends_through_rosa(community):
-    """Many servers refuse mail from a residential address. So rosa becomes an exit: her friends' smarthost.
-    eva sets the SPF records that setup prints, and types its lines for Postfix. Her next message leaves from
-    rosa's address, and does not reveal her own."""
+    """Many servers reject mail from residential addresses, so rosa becomes an exit: a smarthost for her
+    friends. eva applies the SPF records and Postfix settings that setup prints. Her next message goes out
+    from rosa's IP address without revealing her own."""
     community.type("rosa", "meshctl setup exit")
     outbound_setup.set_up(community, "eva")
     community.type("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
@@ -160,7 +160,7 @@ def eva_sends_through_rosa(community):
 
     (message,) = wait_until("eva's message arrives", received, SECONDS)
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
-    wait_until("it is proven", lambda: community.check("eva")["outbound"]["state"] == "proven", SECONDS, 2)
+    wait_until("it is verified", lambda: community.check("eva")["outbound"]["state"] == "proven", SECONDS, 2)
     community.type("eva", "meshctl status")
 
 
@@ -171,7 +171,7 @@ def paz_relay_crashes(community):
 
 
 def luz_has_a_power_cut(community):
-    """luz's house is without power. Her friends queue her mail. The forger tries again, too."""
+    """The power goes out at luz's house, and her friends queue her mail. The forger tries again."""
     wait_until_dequeued(community, "ana", "rosa")
     wait_until("luz has no mail queued", lambda: EXTERNAL_SENDER not in community["luz"].sh("postqueue -j"))
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
@@ -193,11 +193,11 @@ def page(luz, path=""):
 
 
 def wait_until_luz_reads(community, field, alert, sentence):
-    """Waits until status, the alert and the page have the sentence, with the count and the relays' names."""
+    """Waits until status, the alert and the page all show `sentence` with the count and relay names."""
     luz, queued = community["luz"], len(messages_of_the_outage(community)) + 1  # with the forgery
 
     def is_shown():
-        """A canary may be in a queue too, and an earlier message may have passed through one."""
+        """The count may include a canary or an earlier message that was briefly queued."""
         mail = community.status("luz")[field]
         assert queued <= mail["messages"] < 2 * queued, mail
         names = " and ".join(relay["name"] for relay in mail["relays"])
@@ -209,7 +209,7 @@ def wait_until_luz_reads(community, field, alert, sentence):
 
 
 def luz_sees_where_her_mail_waits(community):
-    """The power returns, but luz's Postfix does not start. She sees where her mail waits."""
+    """The power comes back, but luz's Postfix fails to start. She checks where her mail is."""
     luz = community["luz"]
     luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
     wait_until_luz_reads(community, "waiting", "firing", "{0} messages wait at {1}.")
@@ -219,8 +219,8 @@ def luz_sees_where_her_mail_waits(community):
 
 
 def luz_reads_her_mail_meanwhile(community):
-    """She needs one of those messages now. So she fetches copies, and presses Ctrl-C when she has them. They
-    have passed no filter, so the forger's is among them. With a backup, this works on a laptop too."""
+    """luz needs one of those messages right away, so she fetches copies and presses Ctrl-C when done. The
+    copies are unfiltered and include the forgery. With a backup, she could do this from a laptop."""
     numbers = messages_of_the_outage(community)
     rescue = Rescue(community["luz"], RESCUE)
     rescue.wait_for_copies(numbers)
@@ -230,25 +230,25 @@ def luz_reads_her_mail_meanwhile(community):
 
 
 def holders(community):
-    """Returns the names of the relays at which luz's mail waits, by their last reports."""
+    """Returns the names of the relays that last reported queued mail for luz."""
     return {relay["name"] for relay in community.status("luz")["waiting"]["relays"]}
 
 
 def luz_is_back(community):
-    """She starts Postfix, and her friends deliver the originals at once."""
+    """luz starts Postfix, and her friends immediately deliver the originals."""
     luz = community["luz"]
     community.type("luz", "systemctl start postfix")
     luz.sh("meshctl check", check=False)
     community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
     wait_until_luz_reads(community, "kept", "resolved", "{1} kept {0} messages for you.")
-    assert "stopped" in luz.sh("meshctl log"), "the log has lost the time before the power cut"
+    assert "stopped" in luz.sh("meshctl log"), "the log lost its entries from before the outage"
     wait_until("ana and rosa report empty queues", lambda: holders(community) <= {"paz"}, SECONDS)
     community.type("luz", "meshctl status")
 
 
 def a_forgery_ends_in_quarantine(community):
-    """ana has queued the forger's message during the power cut. Now luz's Postfix refuses it. A bounce would
-    go to the bank, so the message goes into luz's quarantine."""
+    """luz's Postfix rejects the forgery that ana queued during the outage. A bounce would go to the real
+    bank, so the message is quarantined instead."""
     luz = community["luz"]
     (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
     assert envelope["client"] == FORGER and "SPF" in community.type("luz", "meshctl quarantine list")
@@ -261,7 +261,7 @@ def a_forgery_ends_in_quarantine(community):
 
 
 def a_domain_moves(community):
-    """eva hands her shop's domain over to luz. No message is lost on the way."""
+    """eva transfers her shop's domain to luz without losing a message."""
     numbers = community.mail.send(f"pepe@{SHOP}")
     domains = f"$myhostname, localhost, {LUZ}, {SHOP}"
     community["luz"].sh(f"postconf -e 'mydestination = {domains}'; systemctl reload postfix")
@@ -281,7 +281,7 @@ def a_domain_moves(community):
 
 
 def ana_meshd_is_killed(community):
-    """ana's meshd is killed. Her name server goes on serving the pool, and her relay goes on working."""
+    """ana's meshd is killed. Her name server and her relay keep working without it."""
     ana = community["ana"]
     ana.sh(f"kill -9 $(cat /run/meshd@{NET}.pid)")
     assert community.published_relays("luz"), "ana's name server has lost luz's name"
@@ -290,7 +290,7 @@ def ana_meshd_is_killed(community):
 
 
 def rosa_blocks_eva(community):
-    """rosa no longer wants to carry eva's mail, which is her right. eva finds another friend in ana."""
+    """rosa decides to stop relaying for eva, who turns to ana instead."""
     community.type("rosa", "meshctl block eva")
     numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
     community.befriend("eva", "ana")
@@ -301,7 +301,7 @@ def rosa_blocks_eva(community):
         SECONDS,
     )
 
-    # rosa's name server now gives no relay for eva. Senders retry until their resolver happens to ask ana's,
+    # rosa's name server now lists no relay for eva. Senders retry until their resolver happens to ask ana's,
     # for both the addresses and the TLSA records. We skip to that moment.
     with community.resolver_avoids(community["rosa"].public):
         community.external.sh("postfix reload")  # each of its smtp processes caches TLSA records too
@@ -309,7 +309,7 @@ def rosa_blocks_eva(community):
 
 
 def paz_leaves_dns_and_returns(community):
-    """Meanwhile the publishers have withdrawn paz's address. She starts her relay, and it returns."""
+    """By now, paz's crashed relay has been withdrawn from DNS. She restarts it, and it is listed again."""
     community.wait_for_relays("luz", ["ana", "rosa"])
     community.type("paz", "meshctl status")
     community["paz"].sh(f"systemctl start {RELAY}")
@@ -318,7 +318,7 @@ def paz_leaves_dns_and_returns(community):
 
 
 def nothing_was_lost(community):
-    """Every message is in exactly one mailbox, and none has bounced."""
+    """Every message was delivered exactly once, and none bounced."""
     delivered = community.mail.delivered()
     wrong = {n: delivered.get(n) for n in community.mail.sent if len(delivered.get(n, ())) != 1}
     assert not wrong, f"lost or duplicated: {wrong}"
@@ -326,21 +326,21 @@ def nothing_was_lost(community):
 
 
 def rosa_fails_for_good(community):
-    """rosa's machine is destroyed, with her relay and her name server."""
+    """rosa's machine is destroyed, taking her relay and name server with it."""
     rosa = community["rosa"]
     rosa.sh(f"ip link set wan down; systemctl stop {RELAY} postfix knot; kill -9 $(cat /run/meshd@{NET}.pid)")
     community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
 
 
 def paz_restores_her_backup(community):
-    """paz moves to a new machine with only her backup. The doctor names what else is missing. Her friends
-    do nothing."""
+    """paz restores her backup on a new machine, and `meshctl doctor` lists the remaining steps. Her friends
+    do not have to change anything."""
     community.mail.wait_until_relayed()  # without paz's reply, the sender would repeat a message
     community.replace("paz", community.backup("paz"), lambda: community["paz"].unconfigure_postfix())
     community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 
     def doctor_finds_nothing():
-        """It rightly reports that rosa's servers are gone. Findings with other remedies end unaided."""
+        """Ignores the valid findings about rosa. Those without a command to run clear up on their own."""
         if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
             remedy = findings[0].remedy.partition("\n")[0]
             if remedy.startswith(("chmod", "chown", "meshctl service", "meshctl setup")):
@@ -355,7 +355,7 @@ def paz_restores_her_backup(community):
 
 
 def rosa_leaves_dns(community):
-    """About a minute after her friends last heard her, rosa's address is withdrawn. No message is lost."""
+    """About a minute after rosa goes offline, her address is withdrawn from DNS. No mail is lost."""
     community.wait_for_relays("luz", ["ana", "paz"])
     community.mail.deliver(f"marta@{EVA}", f"marta@{LUZ}")
     nothing_was_lost(community)
