@@ -3,7 +3,9 @@
 
 import argparse
 import collections
+import contextlib
 import inspect
+import io
 import re
 import sys
 import textwrap
@@ -37,6 +39,23 @@ Five people are about to relay each other's mail. ana, rosa and paz run relays; 
 at home. "external" is an unrelated server that sends them mail. The prompt shows who runs each command."""
 LONG_WORD = 60  # longer words, such as keys, are abbreviated
 
+TRANSCRIPT_HEADER = """\
+# Demo transcript
+
+This is an abridged run of `sudo dev/demo`, generated with its `--transcript` option. Every step is listed,
+but most commands are omitted."""
+# The commands that the transcript keeps, by step.
+TRANSCRIBED = {
+    scenario.luz_joins_with_her_domain: ("meshctl friend", "meshctl domain", "meshctl setup"),
+    scenario.luz_changes_her_mx: "meshctl status",
+    scenario.a_forger_is_refused: scenario.FORGERY,
+    scenario.the_community_turns_dane_on: scenario.VERIFIED,
+    scenario.eva_sends_through_rosa: "meshctl status",
+    scenario.luz_sees_where_her_mail_waits: "meshctl status",
+    scenario.luz_is_back: ("systemctl", "meshctl status"),
+    scenario.a_forgery_ends_in_quarantine: "meshctl quarantine",
+}
+
 
 def show_command(name, line, output):
     # Operators should paste key lines into meshctl, since a hostile one could run commands in a shell.
@@ -63,13 +82,29 @@ def show_deliveries(mail):
     print(f"{'total':24} {len(mail.sent):5} {arrived:8}   bounced: {len(mail.bounces())}")
 
 
+def write_transcript(commands, mail):
+    """Writes doc/demo.md. `commands` maps each step to its (name, command line, output) tuples."""
+    paragraphs = [TRANSCRIPT_HEADER, INTRODUCTION.replace("\n", " ")]
+    for step in scenario.DEMO_STEPS:
+        paragraphs.append(inspect.getdoc(step).replace("\n", " "))
+        with contextlib.redirect_stdout(io.StringIO()) as screen:
+            for name, line, output in commands[step]:
+                if line.startswith(TRANSCRIBED.get(step, ())):
+                    show_command(name, line, output)
+            if step is scenario.nothing_was_lost:
+                show_deliveries(mail)
+        if text := textwrap.dedent(re.sub(r"\033\[\d+m|\r", "", screen.getvalue())).strip():
+            paragraphs.append(f"```text\n{text}\n```")
+    (SOURCE / "doc/demo.md").write_text("\n\n".join(paragraphs) + "\n", "utf-8")
+
+
 def take_pictures(luz):
-    """Replaces the pictures of the README by luz's status page. Needs Chromium."""
+    """Saves screenshots of luz's status page, cropped below the first panel. Needs Chromium."""
     luz.sh(f"systemctl start meshd-web@{NET}; meshctl check")
     with luz.network(), Browser() as browser:
         for language, directory in (("en", "doc"), ("es", "doc/es")):
             browser.open("http://127.0.0.1:10656/", language=language)
-            browser.evaluate("document.querySelector('footer').remove()")  # its version would grow stale
+            browser.evaluate("document.querySelectorAll('section ~ *').forEach(each => each.remove())")
             browser.screenshot(SOURCE / directory / "status-page.png")
 
 
@@ -91,13 +126,20 @@ def main():
     parser.add_argument("--play", action="store_true", help="leave the community running afterward")
     parser.add_argument("--bridge", action="store_true", help="use a bridge instead of tinc as the VPN")
     parser.add_argument("--pictures", action="store_true", help="update the status page screenshots")
+    parser.add_argument("--transcript", action="store_true", help="write doc/demo.md")
     options = parser.parse_args()
     sys.stdout.reconfigure(line_buffering=True)
 
     sandbox_pid = sandbox.enter()
     began = time.monotonic()
     print(f"{INTRODUCTION}\n\nBuilding a small Internet...")
-    community = Community(Build(options.build), "bridge" if options.bridge else "tinc", show_command)
+    commands = collections.defaultdict(list)
+
+    def on_command(*command):
+        commands[step].append(command)
+        show_command(*command)
+
+    community = Community(Build(options.build), "bridge" if options.bridge else "tinc", on_command)
     for step in scenario.DEMO_STEPS:
         print(f"\n{BOLD}{GREEN}{textwrap.fill(inspect.getdoc(step), 100)}{PLAIN}")
         step_began = time.monotonic()
@@ -109,6 +151,8 @@ def main():
         print(f"  {DIM}({time.monotonic() - step_began:.0f} s){PLAIN}")
     show_deliveries(community.mail)
     print(f"Finished in {(time.monotonic() - began) / 60:.1f} minutes.")
+    if options.transcript:
+        write_transcript(commands, community.mail)
     if options.pictures:
         take_pictures(community["luz"])
     if options.play:
