@@ -14,27 +14,28 @@ from tests.bench.report import Figure, number
 from tests.support.build import SOURCE
 
 RECORD = SOURCE / "tests/bench/figures.json"
+SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "doc/dev/benchmarks.md"
 
 # Keys of the figures shown in doc/reference/performance.md.
 COMPARISON = """
-    cpu_plain_postfix cpu_starttls_postfix cpu_plain_exim cpu_starttls_exim wait drain memory
+    cpu_plain_postfix cpu_starttls_postfix cpu_plain_reuse cpu_starttls_reuse
+    cpu_plain_exim cpu_starttls_exim wait drain memory
     flood after_flood home_writes home_lines home_queries home_cpu relay_writes relay_queries
 """.split()
 
 # For each README: the summary line, and the thousands and decimal separators.
 _SUMMARIES = {
     "README.md": (
-        "A message from a sender with STARTTLS costs {cpu_starttls_postfix} times the CPU time that it costs "
-        "with a plain Postfix relay. A relay with 96 open sessions needs {memory} MiB. An idle mail server "
-        "with four relays writes {home_writes} MB a day to its disk. "
-        "[doc/reference/performance.md](doc/reference/performance.md) has the measurements.",
+        "A STARTTLS message takes {cpu_starttls_postfix}× the CPU time of a stock Postfix relay "
+        "({cpu_starttls_reuse}× if Postfix reuses TLS connections), and a relay with 96 open sessions uses "
+        "{memory} MiB. See [Performance](doc/reference/performance.md).",
         ",.",
     ),
     "README.es.md": (
-        "Un mensaje de un remitente con STARTTLS cuesta {cpu_starttls_postfix} veces el tiempo de CPU que "
-        "cuesta con un relay Postfix común. Un relay con 96 sesiones abiertas necesita {memory} MiB. Un "
-        "servidor de correo en reposo, con cuatro relays, escribe {home_writes} MB al día en su disco. "
-        "[doc/reference/performance.md](doc/reference/performance.md) tiene las mediciones (en inglés).",
+        "Un mensaje con STARTTLS consume {cpu_starttls_postfix}× el tiempo de CPU de un relay Postfix "
+        "estándar ({cpu_starttls_reuse}× si Postfix reutiliza las conexiones TLS), y un relay con 96 "
+        "sesiones abiertas usa {memory} MiB. Más datos en [Rendimiento](doc/reference/performance.md) "
+        "(en inglés).",
         ".,",
     ),
 }
@@ -75,18 +76,21 @@ def _suite(result):
 
 def _misses(results, figures):
     lines = [
-        f"- **{each.name}**: {each.measured}, and the limit is {each.target or 'that it happens'}. "
+        f"- **{each.name}**: {each.measured} (target: {each.target or 'completes'}). "
         + (f"Profile: {each.profile}." if each.profile else each.note)
         for each in figures
         if each.is_missed
     ]
-    lines += [f"- `{row}` did not run to its end." for result in results.values() for row in result.failed]
+    lines += [f"- `{row}` did not finish." for result in results.values() for row in result.failed]
     return "\n".join(line.strip() for line in lines) or "None."
 
 
 def _profiles(figures):
-    rows = [f"| {each.name} | {each.measured} | {each.profile} |" for each in figures if each.profile]
-    return "\n".join(["| | measured | of which |", "|---|---|---|", *rows])
+    unique = {}  # the CPU ratios share their profiles
+    for each in figures:
+        unique.setdefault(each.profile, each)
+    rows = [f"| {each.name} | {each.measured} | {each.profile} |" for each in unique.values() if each.profile]
+    return "\n".join(["| Measurement | Result | Breakdown |", "|---|---|---|", *rows])
 
 
 def _fill(path, blocks):
@@ -107,8 +111,10 @@ def documents(results):
     if by_key:
         blocks["comparison"] = report.table(by_key[key] for key in COMPARISON if key in by_key)
         blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
-    page = SOURCE / "doc/reference/performance.md"
-    texts = {page: _fill(page, blocks), page.with_suffix(".svg"): plot.draw(by_key)}
+    if "relay" in results:
+        blocks["machine"] = results["relay"].machine
+    texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
+    texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 
     for name, (summary, separators) in _SUMMARIES.items():
         local = str.maketrans(",.", separators)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The documents have the figures that dev/bench has recorded."""
+"""Checks the documentation against the recorded benchmark results, and when dev/bench fails."""
 
 import math
 
@@ -10,33 +10,31 @@ from tests.support.build import SOURCE
 
 def test_no_figure_was_edited_by_hand():
     stale = [path for path, text in page.documents(page.load()).items() if path.read_text("utf-8") != text]
-    assert not stale, "type: python3 -m tests.bench.page"
+    assert not stale, "run: python3 -m tests.bench.page"
 
 
 def test_each_readme_gets_three_figures():
     sides = {"correomesh": 1}
     figures = [
-        Figure("CPU", 1.25, "times", key="cpu_starttls_postfix", sides=sides),
+        Figure("CPU", 1.25, RATIO, key="cpu_starttls_postfix", sides=sides),
         Figure("memory", 1234, "MiB", key="memory", sides=sides),
-        Figure("writes", 56.7, "MB a day", key="home_writes"),
+        Figure("CPU", 1.75, RATIO, key="cpu_starttls_reuse"),
     ]
     texts = page.documents({"relay": page.Result(figures, [], "")})
-    assert all(text in texts[SOURCE / "README.md"] for text in ("1.25 ", "1,234 MiB", "56.7 MB"))
-    assert all(text in texts[SOURCE / "README.es.md"] for text in ("1,25 ", "1.234 MiB", "56,7 MB"))
+    assert all(text in texts[SOURCE / "README.md"] for text in ("1.25×", "1,234 MiB", "1.75×"))
+    assert all(text in texts[SOURCE / "README.es.md"] for text in ("1,25×", "1.234 MiB", "1,75×"))
 
 
-def test_the_page_names_each_miss_with_its_profile():
+def test_the_page_lists_each_miss_with_its_profile():
     figures = [
         Figure("writes", 70, "MB", at_most=60, profile="state.db 9", key="home_writes"),
         Figure("lines", 60, "a day", at_most=60, key="home_lines"),
         Figure("failover", math.inf, "s"),
     ]
-    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[
-        SOURCE / "doc/reference/performance.md"
-    ]
+    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[page.DETAILS_PAGE]
     misses = text.partition("<!-- misses -->")[2].partition("<!-- end -->")[0]
-    assert "**writes**: 70 MB, and the limit is at most 60. Profile: state.db 9." in misses
-    assert "**failover**: never" in misses and "`flood` did not run" in misses and "lines" not in misses
+    assert "**writes**: 70 MB (target: at most 60). Profile: state.db 9." in misses
+    assert "**failover**: never" in misses and "`flood` did not finish" in misses and "lines" not in misses
 
 
 def test_only_errors_and_clear_regressions_fail_the_benchmark():
