@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three members who have installed a package, each under a real systemd on an overlay of this host.
+"""Three members running the package, each under a real systemd on an overlay of this host.
 
-ana has mailboxes with a relay in front, luz only mailboxes, rosa only a relay. ana and rosa publish a signed
-pool. The VPN is the tinc of `meshctl init`. The external sender checks DANE.
+ana is a home with a relay in front, luz is only a home, and rosa is only a relay. ana and rosa publish a
+signed pool. The VPN is tinc, as created by `meshctl init`. The external sender checks DANE.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ from tests.support.world import NET, POOL_PARENT, attach
 NUMBERS = {"ana": 11, "luz": 12, "rosa": 13}
 DOMAINS = {"ana": "ana.example", "luz": "luz.example"}
 RELAYS = ("ana", "rosa")
-ZONES = (POOL_PARENT, *DOMAINS.values())  # those in which members set records by hand
+ZONES = (POOL_PARENT, *DOMAINS.values())  # zones that members edit by hand
 STATE_DB = f"/var/lib/meshd/{NET}/state.db"
 
 
@@ -35,7 +35,7 @@ class Member(System):
 
 
 def for_each(names, function):
-    """Calls the function for all names at once."""
+    """Calls the function for all names in parallel."""
     with ThreadPoolExecutor() as threads:
         list(threads.map(function, names))
 
@@ -70,7 +70,7 @@ class PackagedCommunity(Community):
             self.setup_publisher(name, "nsd", "dns" if "dns" in parts else "publisher")  # "dns" in 1.1
 
     def plain_status(self, name):
-        """Returns the JSON of `status` as a script gets it, without the texts for people."""
+        """Returns `status --json` as a script sees it, without explanations."""
         return json.loads(self[name].sh("meshctl --json status"))
 
     def wait_until_well(self):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lists the names that operators' scripts rely on, one to a line."""
+"""Lists the names that operators' scripts rely on, one per line."""
 
 import json
 import re
@@ -9,7 +9,7 @@ from tests.support import sandbox
 from tests.support.build import SOURCE
 from tests.support.schema import SCHEMA
 
-SAMPLES = SOURCE / "tests/web/metrics.txt"  # tests/web proves that it is true and complete
+SAMPLES = SOURCE / "tests/web/metrics.txt"  # tests/web checks that it is accurate and complete
 
 
 def commands(meshctl):
@@ -42,7 +42,7 @@ def resolve(shape):
 
 
 def type_of(shape):
-    """Returns all types that a value can have, so that a further one changes the line."""
+    """Returns all possible types of a value, so that adding one changes the line."""
     shape = resolve(shape)
     if "oneOf" in shape:
         return " or ".join(map(type_of, shape["oneOf"]))
@@ -51,7 +51,7 @@ def type_of(shape):
 
 
 def fields(path, shape):
-    """Yields what a part of the JSON Schema says of the fields below `path`."""
+    """Yields a line for each field that the JSON Schema defines below `path`."""
     shape = resolve(shape)
     for alternative in shape.get("oneOf", ()):
         yield from fields(path, alternative)

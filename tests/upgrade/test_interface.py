@@ -9,7 +9,7 @@ from tests.upgrade.release import RELEASES
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
-def test_the_changelog_lists_each_name_that_is_gone(build, release):
+def test_changelog_lists_every_removed_name(build, release):
     promised = set(sandbox.read(release / "interface.txt").splitlines())
     assert {line.split()[0] for line in promised} == {"command", "metric", "status"}
     gone, listed = promised - interface.describe(build.meshctl), interface.retired_names()

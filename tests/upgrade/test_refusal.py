@@ -43,7 +43,7 @@ def test_a_first_installation_passes():
 
 
 @pytest.mark.parametrize("files", [{}, {JOURNAL: JOURNAL_OF_1_0, CONF: "home localhost 26\n"}])
-def test_what_1_1_has_set_up_or_migrated_passes(files):
+def test_setups_created_or_migrated_by_1_1_pass(files):
     assert preinst(SET_UP_BY_1_1 | files, "upgrade", "1.1") == (0, "")
 
 

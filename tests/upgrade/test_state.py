@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Today's meshd starts from the configuration and the state that each release has left on disk.
+"""The current meshd starts from the configuration and state left by each release.
 
-It has no peer and no name server here, so all that it knows is from those files.
+There are no peers or name servers here, so everything it reports comes from those files.
 """
 
 import json
@@ -38,7 +38,7 @@ def log():
 
 @pytest.fixture
 def query(build, release, name, log):
-    """Starts meshd as the kept member `name`. Yields a function that returns the JSON of a command."""
+    """Starts meshd from the fixture for `name`. Yields a function that returns a command's JSON."""
     prefix = tempfile.mkdtemp(dir=sandbox.SCRATCH)
     sandbox.run("tar", "-xf", release / name / "backup.tar", "--no-same-owner", "-C", prefix)
     for directory in (os.path.dirname(STATE_DB), "/run/meshd"):
@@ -60,7 +60,7 @@ def query(build, release, name, log):
 
 
 @pytest.mark.parametrize("name", NUMBERS)
-def test_it_knows_what_the_release_knew(release, name, query, log):
+def test_loads_the_state_of_the_release(release, name, query, log):
     kept, status = json.loads(sandbox.read(release / name / "status.json")), query("status")
     assert {field: status[field] for field in OWN_FIELDS} == {field: kept[field] for field in OWN_FIELDS}
 

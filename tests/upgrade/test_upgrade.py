@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The community of the oldest kept release upgrades to this tree's package, one member at a time.
+"""Upgrades a community from the oldest saved release to this tree's package, one member at a time.
 
-It starts from that release's package, backups and state. Nobody edits a setting or a DNS record afterwards,
-and a sender who insists on DANE writes all the time. The new package is --deb, or else is built here.
-The old one is built from its commit. dev/platforms runs this; dev/check has test_state.py.
+It starts from that release's package, backups and state. Throughout the upgrade, a sender that requires DANE
+writes to both homes, and both homes send through an exit. The upgrade needs no changes to settings or DNS.
+
+The new package is given by --deb or built here; the old one is built from its commit. dev/platforms runs this
+test, while dev/check runs only test_state.py.
 """
 
 import json
@@ -29,7 +31,7 @@ pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark
 
 RELEASE = RELEASES[0]
 RECIPIENTS = [f"marta@{domain}" for domain in DOMAINS.values()]
-REFUSED = "pepe@luz.example"  # luz's server refuses its messages after DATA
+REFUSED = "pepe@luz.example"  # luz's server rejects this recipient's mail after DATA
 SEND_INTERVAL_SECONDS = 2
 # The fields of `status` that depend neither on the time nor on the traffic.
 STEADY_FIELDS = (
@@ -46,7 +48,7 @@ EXIT_STATUSES = {
 
 
 def build_this_tree():
-    """Builds without optimisation, which is faster. Returns the package's path."""
+    """Builds without optimization to save time. Returns the package's path."""
     tree = Path(sandbox.SCRATCH, "package/tree")
     shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns("build", "build-*", ".git", "tests"))
     return build_package(tree, "noopt")
@@ -96,7 +98,7 @@ def traffic(c):
 
 
 def restore(c, name, package):
-    """Makes a fresh machine the kept member."""
+    """Restores a member from the release fixture onto a fresh machine."""
     machine = c[name]
     machine.install(package)
     for file in ("backup.tar", "state.db"):
@@ -108,7 +110,7 @@ def restore(c, name, package):
 
 
 def upgrade(c, name, package):
-    """Checks that the operator's files stay as they are, and that all services run anew."""
+    """Upgrades a member, checking that all services restart and the operator's files are unchanged."""
     machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
     ours = "-name '*.lock' -o -name host-up"
     list_files = f"cd /etc; find meshd/{NET} postfix tinc {ours} -o -type f -exec sha256sum {{}} +"
@@ -123,7 +125,7 @@ def upgrade(c, name, package):
 
 
 def queue_at(c, traffic, relay):
-    """Sends to luz, who is away, until this relay has queued a message."""
+    """Sends mail to luz, who is down, until this relay has queued a message."""
 
     def is_queued():
         traffic.send("marta@luz.example")
@@ -151,11 +153,11 @@ def pool_records(c):
 
 @pytest.fixture(scope="module")
 def before():
-    """What the tests have noted before the upgrade."""
+    """Values recorded before the upgrade."""
     return {}
 
 
-def test_the_release_runs_from_its_kept_state(c, before):
+def test_old_release_starts_from_its_fixtures(c, before):
     for zone in community.ZONES:
         c.set_zone(zone, sandbox.read(RELEASE / f"{zone}.zone"))
     community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
@@ -166,7 +168,7 @@ def test_the_release_runs_from_its_kept_state(c, before):
     assert before["metrics"] and all(before["records"].values()), before["records"]
 
 
-def test_it_quarantines_a_message(c, traffic, before):
+def test_old_release_quarantines_a_message(c, traffic, before):
     luz = c["luz"]
     traffic.wait()
     luz.write("/etc/postfix/refused", f"/^To: {REFUSED}/ REJECT\n")
@@ -178,8 +180,8 @@ def test_it_quarantines_a_message(c, traffic, before):
     wait_until("it is quarantined", lambda: c.quarantine("luz"), SECONDS, 1)
 
 
-def test_a_relay_keeps_its_queue_and_what_it_knows(c, traffic, new_package):
-    """rosa is cut off meanwhile, so all that she knows afterwards is from the files of the release."""
+def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
+    """rosa is offline during the upgrade, so her state can only come from the old release's files."""
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "rosa")
     c["rosa"].sh("ip link set wan down")
@@ -204,7 +206,7 @@ def test_a_new_home_works_with_an_old_relay(c, traffic, new_package):
     traffic.wait()
 
 
-def test_it_releases_what_the_old_version_has_quarantined(c, before):
+def test_releases_mail_quarantined_by_the_old_version(c, before):
     (envelope,) = c.quarantine("luz")
     c["luz"].sh("postconf -X header_checks && systemctl restart postfix")
     c.wait_until_mail_arrives("luz")
@@ -243,7 +245,7 @@ def test_the_pool_has_the_same_records(c, before):
 
 
 @pytest.mark.parametrize("name", NUMBERS)
-def test_status_says_what_it_said_in_the_release(c, name):
+def test_status_is_unchanged(c, name):
     kept = json.loads(sandbox.read(RELEASE / name / "status.json"))
 
     def is_the_same():
@@ -255,7 +257,7 @@ def test_status_says_what_it_said_in_the_release(c, name):
     wait_until("the status is the same", is_the_same, SECONDS, 1)
 
 
-def test_exit_statuses_and_types_of_metrics_are_the_same(c, before):
+def test_exit_statuses_and_metric_types_are_unchanged(c, before):
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     changed = {line.split()[2] for line in before["metrics"] - metric_types(c["ana"])}
     assert changed <= interface.retired_names()
