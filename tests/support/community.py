@@ -113,10 +113,10 @@ class Community(World):
         assert "Done." in output or "Nothing is missing." in output, output
         return output
 
-    def setup_publisher(self, name, unit, part="publisher"):
+    def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
         self[name].sh(f"systemctl start {unit}", check=False)  # as its package does; port 53 may be shared
-        output = self.type(name, f"meshctl setup {part} --yes")
+        output = self.type(name, "meshctl setup publisher --yes")
         assert f"{unit} answers for" in output, output
         return output
 

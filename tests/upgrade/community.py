@@ -7,6 +7,7 @@ signed pool. The VPN is tinc, as created by `meshctl init`. The external sender 
 
 import contextlib
 import json
+import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
@@ -32,6 +33,10 @@ class Member(System):
         """Installs the package at this path, or upgrades to it."""
         shutil.copy(package, self.path("/root/meshd.deb"))
         self.sh("dpkg --no-triggers --install /root/meshd.deb")
+
+    def runs_1_1(self):
+        """Goes by the command names, because an unreleased tree still has the previous version number."""
+        return "out" in self.sh("meshctl complete -- setup ''").split()
 
 
 def for_each(names, function):
@@ -64,10 +69,21 @@ class PackagedCommunity(Community):
             machine.sh("systemctl restart postfix")
 
     def setup_roles(self, name):
-        if name in RELAYS:
+        if name in RELAYS and self[name].runs_1_1():
+            self._setup_roles_with_1_1(self[name])
+        elif name in RELAYS:
             self.setup_relay(name)
-            parts = self[name].sh("meshctl complete -- setup ''").split()
-            self.setup_publisher(name, "nsd", "dns" if "dns" in parts else "publisher")  # "dns" in 1.1
+            self.setup_publisher(name, "nsd")
+
+    @staticmethod
+    def _setup_roles_with_1_1(machine):
+        """The shared helpers expect the current commands and wording."""
+        output = machine.sh("meshctl setup relay --yes", check=False)
+        if "Then type again" in output:
+            machine.run("sh", "-ec", "\n".join(re.findall(r"^  (.*)$", output, re.M)))
+            output = machine.sh("meshctl setup relay --yes")
+        assert "Done." in output or "Nothing is missing." in output, output
+        assert "nsd answers for" in machine.sh("systemctl start nsd; meshctl setup dns --yes")
 
     def plain_status(self, name):
         """Returns `status --json` as a script sees it, without explanations."""
@@ -82,7 +98,8 @@ class PackagedCommunity(Community):
         for name in DOMAINS:
             for publisher in RELAYS:
                 self.wait_for_relays(name, RELAYS, self[publisher].public)
-            self.wait_for_output(name, "meshctl check", "MAIL ARRIVES")
+            headline = "MAIL ARRIVES" if self[name].runs_1_1() else "mail is arriving"
+            self.wait_for_output(name, "meshctl check", headline)
 
     def diagnostics(self):
         line = "meshctl status; meshctl queue; systemctl --failed; journalctl -n 40 -u 'meshd*'"

@@ -22,8 +22,8 @@ from tests.support import sandbox
 from tests.support.build import SOURCE
 from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, POOL
-from tests.upgrade import community, interface
+from tests.support.world import EXTERNAL_SENDER, NET, POOL
+from tests.upgrade import community, interface, outbound
 from tests.upgrade.community import DOMAINS, NUMBERS, RELAYS, STATE_DB
 from tests.upgrade.release import RELEASES, build_package, package_of
 
@@ -66,24 +66,31 @@ def c(new_package):
 
 
 class Traffic:
-    """Sends to both homes until stop()."""
+    """Sends mail to and from both homes until stop()."""
 
-    def __init__(self, mail):
-        self._mail, self._is_over, self._lock = mail, threading.Event(), threading.Lock()
+    def __init__(self, c):
+        self._mail, self._is_over, self._lock = c.mail, threading.Event(), threading.Lock()
+        self._outbound = outbound.OutboundMail(c)
         self._sender = ThreadPoolExecutor(1).submit(self._run)
 
     def _run(self):
         while not self._is_over.wait(SEND_INTERVAL_SECONDS):
-            self.send(*RECIPIENTS)
+            self._send_both_ways()
+
+    def _send_both_ways(self):
+        with self._lock:
+            self._outbound.send()
+        return self.send(*RECIPIENTS)
 
     def send(self, *recipients):
         with self._lock:
             return self._mail.send(*recipients)
 
     def wait(self):
-        """Waits for one more message to each home, and for all earlier ones. Fails if any has bounced."""
-        numbers = range(1, max(self.send(*RECIPIENTS)) + 1)
+        """Sends one more round and waits for all mail so far. Fails on any bounce."""
+        numbers = range(1, max(self._send_both_ways()) + 1)
         self._mail.wait([number for number in numbers if self._mail.sent[number] != REFUSED])
+        self._outbound.wait()
 
     def stop(self):
         self._is_over.set()
@@ -92,7 +99,7 @@ class Traffic:
 
 @pytest.fixture(scope="module")
 def traffic(c):
-    traffic = Traffic(c.mail)
+    traffic = Traffic(c)
     yield traffic
     traffic.stop()
 
@@ -163,6 +170,8 @@ def test_old_release_starts_from_its_fixtures(c, before):
     community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
     c.external.sh("postconf -e smtp_tls_security_level=dane-only && systemctl reload postfix")
     c.wait_until_well()
+    for home in outbound.EXIT_OF:
+        outbound.set_up_with_1_1(c, home)
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     before["metrics"], before["records"] = metric_types(c["ana"]), pool_records(c)
     assert before["metrics"] and all(before["records"].values()), before["records"]
@@ -184,21 +193,27 @@ def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
     """rosa is offline during the upgrade, so her state can only come from the old release's files."""
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "rosa")
+    c.external.sh("postconf -e smtpd_data_restrictions=defer && systemctl reload postfix")
+    wait_until("rosa has deferred outbound mail", lambda: "outbound: " in c.queue("rosa"), SECONDS, 1)
     c["rosa"].sh("ip link set wan down")
+    c.external.sh("postconf -X smtpd_data_restrictions && systemctl reload postfix")
     upgrade(c, "rosa", new_package)
+    assert f'"address": "{EXTERNAL_SENDER}"' in c.queue("rosa")
     assert c.member("rosa", "luz")["domains"] == ["luz.example"]
     assert {route["domain"] for route in c.query("rosa", "route list")} == set(DOMAINS.values())
     c["rosa"].sh("ip link set wan up")
 
 
-def test_the_new_relay_works_with_the_old_homes(c, traffic):
+def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
+    assert c["ana"].runs_1_1() and not c[outbound.EXIT_OF["ana"]].runs_1_1()
     c["luz"].sh(f"systemctl start {INGRESS}")
     c.wait_until_well()
     traffic.wait()
 
 
-def test_a_new_home_works_with_an_old_relay(c, traffic, new_package):
+def test_new_home_works_with_an_old_relay_and_exit(c, traffic, new_package):
     upgrade(c, "luz", new_package)
+    assert not c["luz"].runs_1_1() and c[outbound.EXIT_OF["luz"]].runs_1_1()
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "ana")
     c["luz"].sh(f"systemctl start {INGRESS}")
