@@ -7,7 +7,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/render/text.h"
 #include "store/config/config_files.h"
 #include "store/identity.h"
 
@@ -72,7 +71,9 @@ enum exit_status backup_age_watch(struct cli *cli, enum exit_status (*command)(s
 
 	if (!cli->is_json && config_stamp(&cli->paths) != stamp && may_have_backup(&cli->paths)) {
 		fflush(stdout);
-		print_wrapped(stderr, 0, _("Existing backups are now out of date. Run: meshctl backup FILE"));
+		fprintf(stderr, "%s\n",
+		        _("Your existing backups are now out of date. To make a new one, run:\n"
+		          "  meshctl backup FILE"));
 	}
 	return status;
 }

@@ -42,9 +42,9 @@ enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 	enum exit_status status = EXIT_OK;
 
 	*backup = (struct backup_file){
-	        .name = is_pipe ? _("the input") : name, .archive.max = ARCHIVE_SIZE_MAX};
+	        .name = is_pipe ? _("standard input") : name, .archive.max = ARCHIVE_SIZE_MAX};
 	if (is_pipe && isatty(STDIN_FILENO))
-		status = fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
+		status = fail_as(ERROR_USAGE, "", "%s", _("\"-\" requires a pipe, not a terminal"));
 	else if (fd < 0 || !read_all(fd, &backup->archive))
 		status = fail_as(ERROR_NOT_FOUND, "", "%s: %s", backup->name, strerror(errno));
 	else if (backup->archive.error != RESULT_OK)
@@ -56,8 +56,7 @@ enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 
 enum exit_status backup_file_fail(const struct backup_file *backup)
 {
-	return fail_as(
-	        ERROR_INVALID_VALUE, "", _("%s is not a complete file of meshctl backup"), backup->name);
+	return fail_as(ERROR_INVALID_VALUE, "", _("%s is not a complete backup"), backup->name);
 }
 
 /* A tar archive ends with two blocks of zeroes. tar itself accepts one that is cut between two files. */
@@ -118,8 +117,8 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 	if (!unpack_member(backup, root.text))
 		return backup_file_fail(backup);
 	if (cli->paths.net[0] != '\0' && strcmp(cli->paths.net, backup->paths.net) != 0)
-		return fail_as(ERROR_INVALID_VALUE, "", _("%s is a backup of the net %s"), backup->name,
-		        backup->paths.net);
+		return fail_as(ERROR_INVALID_VALUE, "", _("%s is a backup of a different network (%s)"),
+		        backup->name, backup->paths.net);
 	return EXIT_OK;
 }
 
@@ -142,7 +141,7 @@ void backup_file_close(struct backup_file *backup)
 const char *backup_file_root_remedy(const char *name)
 {
 	if (strcmp(name, "-") != 0)
-		return _("run it with sudo");
-	return _("run the whole pipeline under sudo, so that the password prompts don't collide:\nsudo sh -c "
-	         "'PIPELINE'");
+		return _("Run this command with sudo.");
+	return _("Run the whole pipeline under sudo, so that the password prompts don't collide:\n"
+	         "  sudo sh -c 'PIPELINE'");
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cli/net_option.h"
 #include "store/identity.h"
 
 const char *cli_option(const struct cli *cli, const char *name)
@@ -17,8 +18,8 @@ const char *cli_option(const struct cli *cli, const char *name)
 
 enum exit_status fail_config(const struct cli *cli, const struct config_error *error)
 {
-	return fail_as(ERROR_CONFIG_INVALID, config_error_remedy(&cli->paths, error).text, "%s",
-	        config_error_text(&cli->paths, error).text);
+	return fail_as(ERROR_CONFIG_INVALID, net_option_add(config_error_remedy(&cli->paths, error).text),
+	        "%s", config_error_text(&cli->paths, error).text);
 }
 
 bool load_config(const struct cli *cli, struct config *out)
@@ -37,9 +38,10 @@ bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE])
 	enum result result = identity_load(&cli->paths, key, NULL);
 
 	if (result == RESULT_BAD_KEY)
-		fail(_("restore the file from a backup"), _("%s is not a key"), path.text);
+		fail(_("Restore the file from a backup."), _("%s is not a valid key"), path.text);
 	else if (result == RESULT_IO && errno == ENOENT)
-		fail(_("restore the file from a backup. Without one, create a new key: meshctl init"),
+		fail(_("Restore the file from a backup. If you don't have one, create a new key:\n"
+		       "  meshctl init"),
 		        _("%s is missing"), path.text);
 	else if (result == RESULT_IO)
 		fail_file(path.text);
@@ -116,6 +118,6 @@ const struct friend *read_friend(const struct config *config, const char *typed)
 	        config_find_friend(config, typed, key) ? friend_by_key(&config->settings, key) : NULL;
 
 	if (friend == NULL)
-		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("there is no friend %s"), typed);
+		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("no friend named %s"), typed);
 	return friend;
 }

@@ -8,7 +8,7 @@ const struct command command_table[] = {
 	/* --- Inspect --- */
 	{
 		.name = "status", .run = command_status, .group = GROUP_INSPECT, .is_plugin = true,
-		.summary = N_("show whether mail arrives; if not, why and what to do"),
+		.summary = N_("show whether mail is arriving and how to fix problems"),
 		.options = {{"--watch", NULL, N_("refresh the screen every two seconds")}},
 		.examples = {"status", "status --json"},
 	},
@@ -37,15 +37,15 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "dnssec", .run = command_dnssec, .group = GROUP_INSPECT,
-		.summary = N_("check the pool's signatures; print DS records when they are safe"),
-		.details = N_("It also guides the adding and the removing of a publisher."),
+		.summary = N_("check the pool's DNSSEC and print DS records when ready"),
+		.details = N_("Also walks you through adding or removing a publisher."),
 		.examples = {"dnssec"},
 	},
 	{
 		.name = "log", .run = command_log, .group = GROUP_INSPECT,
 		.synopsis = N_("[WORD]"), .max_arguments = 1,
 		.summary = N_("show recent events"),
-		.options = {{"--follow", NULL, N_("go on, and print each new event; for short: -f")}},
+		.options = {{"--follow", NULL, N_("keep printing new events as they happen (also -f)")}},
 		.examples = {"log", "log luz.example", "log --follow"},
 	},
 	{
@@ -56,9 +56,9 @@ const struct command command_table[] = {
 	{
 		.name = "serve", .run = command_serve, .group = GROUP_INSPECT,
 		.synopsis = N_("[PORT]"), .max_arguments = 1,
-		.summary = N_("serve the status page and the metrics at 127.0.0.1"),
-		.details = N_("The default port is 10656. To keep it running, type: "
-			"meshctl setup web"),
+		.summary = N_("serve the status page and metrics on 127.0.0.1"),
+		.details = N_("The default port is 10656. To install this as a service, run:\n"
+			"  meshctl setup web"),
 		.examples = {"serve", "serve 8080"},
 	},
 
@@ -66,28 +66,28 @@ const struct command command_table[] = {
 	{
 		.name = "trace", .run = command_trace, .group = GROUP_MAIL,
 		.synopsis = N_("ADDRESS"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("find the relayed messages from or to an address"),
-		.details = N_("It looks in the queues of your relays, in the log of your ingress and in the "
-			"quarantine. A domain stands for all its addresses."),
-		.options = {{"--since", N_("TIME"), N_("leave out what came before: 2h, 14:00, 2026-12-26")}},
+		.summary = N_("find relayed messages to or from an address"),
+		.details = N_("Searches your relays' queues, the ingress log and the quarantine. Give a "
+			"domain to match all of its addresses."),
+		.options = {{"--since", N_("TIME"), N_("skip older messages (2h, 14:00, 2026-12-26)")}},
 		.examples = {"trace marta@luz.example --since 14:00", "trace bank.example --since 3d"},
 	},
 	{
 		.name = "queue list", .run = command_queue_list, .group = GROUP_MAIL,
-		.summary = N_("show the queued mail, with age, sender and reason"),
+		.summary = N_("list queued mail with its age, sender and last error"),
 		.examples = {"queue"},
 	},
 	{
 		.name = "queue hold", .run = command_queue_hold, .group = GROUP_MAIL,
 		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("neither deliver nor bounce queued mail"),
+		.summary = N_("put queued mail on hold: no delivery, no bounce"),
 		.examples = {"queue hold ana", "queue hold ana.example"},
 	},
 	{
 		.name = "queue release", .run = command_queue_release, .group = GROUP_MAIL,
 		.synopsis = N_("MEMBER|DOMAIN"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("deliver held mail, also that of a blocked member"),
-		.options = {{"--yes", NULL, N_("do not ask")}},
+		.summary = N_("deliver held mail, even for a blocked member"),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
 		.examples = {"queue release ana"},
 	},
 	{
@@ -99,13 +99,13 @@ const struct command command_table[] = {
 	{
 		.name = "queue forward", .run = command_queue_forward, .group = GROUP_MAIL,
 		.synopsis = N_("NAME"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("let a former friend's queued mail follow its MX"),
-		.details = N_("This is the last resort: the mail fails SPF there, and may bounce."),
+		.summary = N_("send a former friend's queued mail to their current MX"),
+		.details = N_("Use this only as a last resort: forwarded mail fails SPF and may bounce."),
 		.examples = {"queue forward rosa"},
 	},
 	{
 		.name = "quarantine list", .run = command_quarantine_list, .group = GROUP_MAIL,
-		.summary = N_("list relayed messages that your mail server has refused"),
+		.summary = N_("list relayed messages that your mail server rejected"),
 		.examples = {"quarantine"},
 	},
 	{
@@ -117,9 +117,9 @@ const struct command command_table[] = {
 	{
 		.name = "quarantine release", .run = command_quarantine_release, .group = GROUP_MAIL,
 		.synopsis = "ID...", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("submit a quarantined message to your mail server again"),
-		.details = N_("If the server refuses it again, it is sent as an attachment. If that is "
-			"refused too, it stays. Nobody gets a bounce."),
+		.summary = N_("resubmit a quarantined message to your mail server"),
+		.details = N_("If the server rejects the message again, it is resent as an attachment. If "
+			"that also fails, it stays in quarantine. No bounce is sent."),
 		.examples = {"quarantine release ID"},
 	},
 	{
@@ -131,12 +131,12 @@ const struct command command_table[] = {
 	{
 		.name = "rescue", .run = command_rescue, .group = GROUP_MAIL, .needs_no_net = true,
 		.synopsis = N_("[FILE] DIRECTORY"), .min_arguments = 1, .max_arguments = 2,
-		.summary = N_("copy your queued mail, while your server is down"),
-		.details = N_("It writes unfiltered copies into a Maildir. The originals stay queued. If the "
-			"machine is dead, type it on another, with the file of meshctl backup, or - for a "
-			"pipe."),
+		.summary = N_("fetch copies of queued mail while your server is down"),
+		.details = N_("Saves unfiltered copies in a Maildir and leaves the originals queued. If the "
+			"whole machine is down, run this on another one and pass a backup as FILE (- for "
+			"standard input)."),
 		.options = {{"--to", N_("ADDRESS"), N_("copy only the mail for this recipient")},
-			{"--minutes", N_("NUMBER"), N_("end after so many minutes, not after 10")}},
+			{"--minutes", N_("NUMBER"), N_("stop after this many minutes (default: 10)")}},
 		.examples = {"rescue Maildir", "rescue luz.tar Maildir",
 			"rescue --to luz@luz.example luz.tar Maildir"},
 	},
@@ -147,10 +147,10 @@ const struct command command_table[] = {
 		.synopsis = N_("[--SETTING VALUE]... [LINE]"), .max_arguments = MANY_ARGUMENTS,
 		.parses_own_options = true,
 		.summary = N_("create this server's key and configuration"),
-		.details = N_("It asks for a friend's key line and the main settings, and starts meshd. "
-			"It takes the pool and the kind of VPN from that line, and adds the friend. Every "
-			"setting of meshd.conf(5) is also an option, with - for _."),
-		.options = {{"--yes", NULL, N_("do not ask")},
+		.details = N_("Prompts for the main settings and starts meshd. If you paste a friend's key "
+			"line, it also adds that friend and uses the same pool and VPN type. Any setting in "
+			"meshd.conf(5) can be given as an option; write - instead of _."),
+		.options = {{"--yes", NULL, N_("do not prompt")},
 			{"--vpn", "tinc|wireguard", N_("create a VPN with your friends")},
 			{"--allow", NULL, N_("let this friend carry your mail")},
 			{"--deny", NULL, N_("do not let this friend carry your mail")}},
@@ -165,22 +165,25 @@ const struct command command_table[] = {
 	{
 		.name = "setup", .run = command_setup, .group = GROUP_SET_UP,
 		.synopsis = N_("PART [ARGUMENT...]"), .min_arguments = 1, .max_arguments = 12,
-		.summary = N_("configure this machine as a home, relay, exit or publisher"),
-		.details = N_("It shows what it would change, and asks. The parts:\n"
-			"  home    say to which mail server your relayed mail goes\n"
-			"  relay   accept and queue mail for friends\n"
-			"  exit    relay, and send friends' own mail: to 200 recipients a day, or LIMIT\n"
-			"  outbound  send your mail through friends: all who offer it, or NAME...\n"
-			"  publisher  publish the pool zone from this machine's name server\n"
-			"  vpn     renew the VPN's firewall, or make your own tinc reconnect at once\n"
-			"  web     serve the status page and the metrics at 127.0.0.1\n"
-			"  mx-key  change the TLS key that senders see at port 25\n"
-			"  certificate  get a CA's certificate for that key, for MTA-STS"),
+		.summary = N_("configure a relay, outbound mail and other features"),
+		.details = N_("Shows the planned changes and asks for confirmation. PART is one of:\n"
+			"  home         choose the mail server that receives your relayed mail\n"
+			"  relay        accept and queue mail for friends\n"
+			"  exit         also send friends' outbound mail, up to LIMIT recipients\n"
+			"               per friend per day (default: 200)\n"
+			"  outbound     send your mail through the exits NAME... (default: all)\n"
+			"  publisher    serve the pool zone from this machine's name server\n"
+			"  vpn          refresh the VPN's firewall, or make your own tinc reconnect\n"
+			"               immediately\n"
+			"  web          serve the status page and metrics on 127.0.0.1\n"
+			"  mx-key       rotate the TLS key that senders see on port 25\n"
+			"  certificate  get a CA-signed certificate for that key, for MTA-STS"),
 		.options = {
 			{"--dry-run", NULL, N_("only show the changes; exit with 1 if there are any")},
-			{"--yes", NULL, N_("do not ask")},
+			{"--yes", NULL, N_("do not prompt")},
 			{"--print", NULL, N_("print the shell script that would make the changes")},
-			{"--server", N_("NAME"), N_("for outbound: print the lines for this mail server")},
+			{"--server", N_("NAME"), N_("with outbound: print the settings for this mail "
+			"server")},
 		},
 		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
 			"setup exit 500", "setup outbound --server mailcow ana rosa"},
@@ -189,73 +192,74 @@ const struct command command_table[] = {
 		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,
 		.synopsis = N_("[PART]"), .max_arguments = 1,
 		.summary = N_("revert the changes made by setup"),
-		.details = N_("Your own later changes stay. Without PART it reverts all parts, and stops the "
-			"VPN that init created."),
+		.details = N_("Keeps any edits you have made since. Without PART, reverts every part and "
+			"stops the VPN that init created."),
 		.examples = {"undo relay", "undo"},
 	},
 	{
 		.name = "config get", .run = command_config_get, .group = GROUP_SET_UP,
 		.synopsis = N_("[SETTING]"), .max_arguments = 1,
-		.summary = N_("print a setting of meshd.conf, or all"),
+		.summary = N_("print one or all settings from meshd.conf"),
 		.examples = {"config get", "config get pool"},
 	},
 	{
 		.name = "config set", .run = command_config_set, .group = GROUP_SET_UP,
 		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
 		.summary = N_("change a setting"),
-		.details = N_("An invalid value changes nothing. The settings are in: man meshd.conf"),
-		.options = {{"--yes", NULL, N_("do not ask")}},
+		.details = N_("Invalid values are rejected. See meshd.conf(5) for the list of settings."),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
 		.examples = {"config set alert_to luz@another.example", "config set language es",
 			"config set -- alert_command /usr/bin/logger -t meshd"},
 	},
 	{
 		.name = "config add", .run = command_config_add, .group = GROUP_SET_UP,
 		.synopsis = N_("SETTING VALUE..."), .min_arguments = 2, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("add a line to a setting that can have several"),
+		.summary = N_("add a value to a setting that accepts several"),
 		.examples = {"config add pool mx.second.example"},
 	},
 	{
 		.name = "config unset", .run = command_config_unset, .group = GROUP_SET_UP,
 		.synopsis = N_("SETTING [VALUE...]"), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("remove a setting, or one of its lines"),
-		.options = {{"--yes", NULL, N_("do not ask")}},
+		.summary = N_("remove a setting or one of its values"),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
 		.examples = {"config unset alert_to", "config unset pool mx.second.example"},
 	},
 	{
 		.name = "backup", .run = command_backup, .group = GROUP_SET_UP,
 		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("save the keys and the configuration"),
-		.details = N_("A leaked backup is a stolen server: whoever has it can copy your mail. With - "
-			"it goes to a pipe, for age or gpg. It does not hold your mailboxes."),
+		.summary = N_("back up the keys and configuration"),
+		.details = N_("Keep the backup secret: anyone who has it can impersonate your server and "
+			"copy your mail. Use - as FILE to pipe it to age or gpg. Mailboxes are not "
+			"included."),
 		.examples = {"backup /root/luz.tar", "backup - | age -p >luz.tar.age"},
 	},
 	{
 		.name = "restore", .run = command_restore, .group = GROUP_SET_UP, .needs_no_net = true,
 		.synopsis = N_("FILE"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("make this machine the server of a backup"),
-		.details = N_("It installs the packages of the VPN, and replaces nothing. Never run two "
-			"servers with the same key. With - it reads the backup from a pipe."),
-		.options = {{"--yes", NULL, N_("do not ask")}},
+		.summary = N_("restore a backup on this machine"),
+		.details = N_("Installs the VPN packages and never overwrites existing files. Use - as FILE "
+			"to read from a pipe. Never run two servers with the same key."),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
 		.examples = {"restore /root/luz.tar"},
 	},
 	{
 		.name = "service restart", .run = command_service_restart, .group = GROUP_SET_UP,
 		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("start a service anew, and at every boot"),
+		.summary = N_("restart a service and enable it at boot"),
 		.details = N_("The services are meshd, ingress, relay, vpn and web."),
 		.examples = {"service restart ingress relay"},
 	},
 	{
 		.name = "service stop", .run = command_service_stop, .group = GROUP_SET_UP,
 		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("stop a service, and do not start it at boot"),
+		.summary = N_("stop a service and disable it at boot"),
 		.details = N_("The services are meshd, ingress, relay, vpn and web."),
 		.examples = {"service stop web"},
 	},
 	{
 		.name = "service log", .run = command_service_log, .group = GROUP_SET_UP,
 		.synopsis = N_("SERVICE..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("show the end of a service's own log"),
+		.summary = N_("show a service's recent log entries"),
 		.details = N_("The services are meshd, ingress, relay, vpn and web."),
 		.examples = {"service log relay"},
 	},
@@ -264,10 +268,10 @@ const struct command command_table[] = {
 	{
 		.name = "friend add", .run = command_friend_add, .group = GROUP_CONFIGURE,
 		.synopsis = N_("[LINE | MEMBER [as NAME]]"), .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("add a friend, by key line or as a known member"),
-		.details = N_("Without an argument it waits for you to paste the line that meshctl key "
-			"prints at your friend's server. Your friend has to add you, too. It asks whether "
-			"a new friend may carry your mail. Without a terminal, the answer is no."),
+		.summary = N_("add a friend by key line or member name"),
+		.details = N_("With no argument, prompts for your friend's key line, which they get by "
+			"running \"{remote}meshctl key\". Your friend must add you too. You are asked "
+			"whether a new friend may carry your mail; without a terminal, the default is no."),
 		.options = {{"--allow", NULL, N_("let this friend carry your mail")},
 			{"--deny", NULL, N_("do not let this friend carry your mail")}},
 		.examples = {"friend add", "friend add --allow rosa",
@@ -276,50 +280,54 @@ const struct command command_table[] = {
 	{
 		.name = "friend allow", .run = command_friend_allow, .group = GROUP_CONFIGURE,
 		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("let a friend carry your mail, in and out"),
-		.details = N_("As your relay, a friend can read, change or drop its share of your incoming "
-			"mail. As your exit, it can send mail that passes your SPF record."),
+		.summary = N_("let a friend carry your incoming and outbound mail"),
+		.details = N_("As your relay, a friend can read, alter or drop the incoming mail that "
+			"passes through their server. As your exit, they can send mail that passes SPF for "
+			"your domains."),
 		.examples = {"friend allow rosa"},
 	},
 	{
 		.name = "friend deny", .run = command_friend_deny, .group = GROUP_CONFIGURE,
 		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("stop a friend from carrying your mail"),
-		.details = N_("You stay friends, and can go on carrying that friend's mail."),
+		.details = N_("You remain friends, and you can still carry their mail."),
 		.examples = {"friend deny rosa"},
 	},
 	{
 		.name = "friend remove", .run = command_friend_remove, .group = GROUP_CONFIGURE,
 		.synopsis = N_("FRIEND"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("stop relaying for each other"),
-		.details = N_("Queued mail is still delivered. It stays a member if it has other friends. "
-			"For a stolen server, use: meshctl block FRIEND"),
+		.summary = N_("remove a friend and stop relaying for each other"),
+		.details = N_("Queued mail is still delivered, and the server remains a member if it has "
+			"other\n"
+			"friends. If it was stolen or compromised, block it instead:\n"
+			"  meshctl block FRIEND"),
 		.examples = {"friend remove rosa"},
 	},
 	{
 		.name = "friend list", .run = command_friend_list, .group = GROUP_CONFIGURE,
-		.summary = N_("list your friends, and whom you block"),
+		.summary = N_("list your friends and blocked members"),
 		.examples = {"friend list"},
 	},
 	{
 		.name = "block", .run = command_block, .group = GROUP_CONFIGURE,
 		.synopsis = N_("MEMBER"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("shut a member out, and hold its queued mail"),
+		.summary = N_("block a member and hold their queued mail"),
 		.details = N_("MEMBER is a name, a key, or the first 8 characters of a key."),
 		.examples = {"block eva"},
 	},
 	{
 		.name = "unblock", .run = command_unblock, .group = GROUP_CONFIGURE,
 		.synopsis = N_("MEMBER"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("end a block"),
+		.summary = N_("unblock a member"),
 		.examples = {"unblock eva"},
 	},
 	{
 		.name = "domain add", .run = command_domain_add, .group = GROUP_CONFIGURE,
 		.synopsis = N_("DOMAIN..."), .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
-		.summary = N_("add a domain whose mailboxes are here"),
-		.details = N_("Your relays accept its mail as soon as its MX names you."),
-		.options = {{"--force", NULL, N_("add it even if its MX names a friend")}},
+		.summary = N_("add a domain that you receive mail for"),
+		.details = N_("Your relays accept mail for the domain as soon as its MX record identifies "
+			"this server."),
+		.options = {{"--force", NULL, N_("add the domain even if its MX points to a friend")}},
 		.examples = {"domain add luz.example"},
 	},
 	{
@@ -337,14 +345,14 @@ const struct command command_table[] = {
 		.name = "route add", .run = command_route_add, .group = GROUP_CONFIGURE,
 		.synopsis = N_("DOMAIN FRIEND"), .min_arguments = 2, .max_arguments = 2,
 		.summary = N_("route a domain to a friend without checking its MX"),
-		.details = N_("Only a domain that is not in public DNS needs this. The friend must add the "
-			"domain, too."),
+		.details = N_("Only needed for domains that are not in public DNS. Your friend must also "
+			"add the domain."),
 		.examples = {"route add lan.ana.example ana"},
 	},
 	{
 		.name = "route remove", .run = command_route_remove, .group = GROUP_CONFIGURE,
 		.synopsis = N_("DOMAIN"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("remove a route that you have added"),
+		.summary = N_("remove a manually added route"),
 		.examples = {"route remove lan.ana.example"},
 	},
 	{
@@ -357,14 +365,14 @@ const struct command command_table[] = {
 	{
 		.name = "drain", .run = command_drain, .group = GROUP_STOP,
 		.synopsis = "[off]", .max_arguments = 1,
-		.summary = N_("stop relaying for a while"),
+		.summary = N_("stop relaying temporarily"),
 		.details = N_("With a pool, senders use the other relays after five minutes. Queued mail "
 			"is still delivered."),
 		.examples = {"drain", "drain off"},
 	},
 	{
 		.name = "leave", .run = command_leave, .group = GROUP_STOP,
-		.summary = N_("stop relaying for good, and list the remaining steps"),
+		.summary = N_("stop relaying permanently and list the remaining steps"),
 		.examples = {"leave"},
 	},
 
@@ -402,9 +410,9 @@ const struct command command_table[] = {
 /* clang-format on */
 
 const struct command_option global_options[] = {
-        {"--json", NULL, N_("print the result, or the error, as JSON")},
-        {"--explain", NULL, N_("add the texts for people to the JSON")},
-        {"--net", N_("NET"), N_("choose the net, if this server is in several")},
+        {"--json", NULL, N_("print the result or error as JSON")},
+        {"--explain", NULL, N_("include human-readable text in the JSON")},
+        {"--net", N_("NET"), N_("select a network, if this server is in more than one")},
         {"--version", NULL, N_("print the version")},
         {NULL, NULL, NULL},
 };

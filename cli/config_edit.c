@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/control_client.h"
+#include "cli/net_option.h"
 #include "proto/util/assert.h"
 #include "store/file.h"
 #include "store/lines.h"
@@ -20,7 +21,7 @@ static const char lock_name[] = ".edit.lock";
 static bool check_directory(int directory, const char *path)
 {
 	struct stat status;
-	char remedy[2 * PATH_SIZE + 64];
+	char remedy[2 * PATH_SIZE + 128];
 
 	if (fstat(directory, &status) != 0) {
 		fail_file(path);
@@ -30,7 +31,8 @@ static bool check_directory(int directory, const char *path)
 
 	if (is_owner_trusted && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0)
 		return true;
-	snprintf(remedy, sizeof remedy, "chown root: %s; chmod 755 %s", path, path);
+	snprintf(remedy, sizeof remedy, "%s\n  chown root: %s; chmod 755 %s", _("To fix this, run:"), path,
+	        path);
 	fail(remedy, _("%s is writable by users other than root"), path);
 	return false;
 }
@@ -216,8 +218,13 @@ static enum exit_status fail_invalid_result(const struct edit *edit, const struc
 	config_fini(&config);
 	if (old.code == error->code && old.file == error->file && strcmp(old.subject, error->subject) == 0)
 		return fail_config(edit->cli, &old);
-	return fail_as(
-	        ERROR_INVALID_VALUE, "", _("nothing was changed: %s"), config_error_reason(error).text);
+	/* The other fixes tell the user to edit the invalid line, which was never written. */
+	struct config_message remedy = {""};
+
+	if (error->code == CONFIG_HOME_IS_RELAY)
+		remedy = config_error_remedy(paths, error);
+	return fail_as(ERROR_INVALID_VALUE, net_option_add(remedy.text), _("nothing was changed: %s"),
+	        config_error_reason(error).text);
 }
 
 enum exit_status edit_save(struct edit *edit)

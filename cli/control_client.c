@@ -59,13 +59,16 @@ enum exit_status client_fail(void)
 	int error = errno;
 
 	if (error == EACCES || error == EPERM) {
-		fail_as(ERROR_NO_DAEMON, _("type it as root"), "%s",
-		        _("only root and the group meshd may ask meshd"));
+		fail_as(ERROR_NO_DAEMON, _("Run this command as root."), "%s",
+		        _("only root and members of the meshd group can query meshd"));
 	} else if (error == ENOENT || error == ECONNREFUSED) {
-		fail_as(ERROR_NO_DAEMON, "meshctl service restart meshd; meshctl doctor", "%s",
-		        _("meshd doesn't run"));
+		fail_as(ERROR_NO_DAEMON,
+		        _("Start it, then check for problems:\n"
+		          "  meshctl service restart meshd\n"
+		          "  meshctl doctor"),
+		        "%s", _("meshd is not running"));
 	} else {
-		fail_as(ERROR_NO_DAEMON, "meshctl doctor", _("meshd doesn't answer: %s"), strerror(error));
+		fail_as(ERROR_NO_DAEMON, "meshctl doctor", _("meshd is not responding: %s"), strerror(error));
 	}
 	return EXIT_NO_DAEMON;
 }
@@ -76,10 +79,12 @@ enum exit_status client_fail_with(const struct cli *cli, const json_t *error)
 	struct rendered_config_error rendered;
 
 	if (config_error == NULL)
-		return fail("meshctl doctor", _("meshd refuses the request: %s"), field_text(error, "code"));
+		return fail("meshctl doctor", _("meshd rejected the request: %s"), field_text(error, "code"));
 	rendered = render_config_error(config_error, cli->paths.net);
 	return fail_as(ERROR_CONFIG_INVALID, rendered.remedy.text,
-	        _("%s\nmeshd goes on with the last good configuration."), rendered.message.text);
+	        _("%s\n"
+	          "meshd is still using the last good configuration."),
+	        rendered.message.text);
 }
 
 enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member)
@@ -110,16 +115,15 @@ json_t *client_require_member(const struct cli *cli, char *word)
 
 	if (status == EXIT_NO_DAEMON) {
 		fail_as(ERROR_NO_DAEMON, "meshctl status",
-		        _("%s cannot be looked up, because meshd does not answer"), word);
+		        _("cannot look up %s because meshd is not responding"), word);
 	} else if (count == 0) {
-		fail_as(ERROR_NOT_FOUND, "meshctl members", _("there is no member %s"), word);
+		fail_as(ERROR_NOT_FOUND, "meshctl members", _("no member matches %s"), word);
 	} else if (count == 1) {
 		match = json_incref(json_array_get(matches, 0));
 	} else {
 		fail_as(ERROR_INVALID_VALUE,
-		        _("ask your friend which key meshctl key prints there. Type that key instead of the "
-		          "name"),
-		        _("%s matches several members:"), word);
+		        _("Ask your friend which of these keys is theirs, and use it instead of the name:"),
+		        _("%s matches several members"), word);
 		for (size_t i = 0; i < count; i++) {
 			fputs("  ", stderr);
 			print_escaped(stderr, field_text(json_array_get(matches, i), "key"));

@@ -39,7 +39,7 @@ json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_dep
 		fail_config(cli, &error);
 	if (facts == NULL && !may_fail_aloud)
 		facts = json_pack("[{s:s, s:s}]", "code", "check_not_run", "test",
-		        _("The checks of this machine did not run. To see why, type: meshctl doctor"));
+		        _("The local checks did not run; \"meshctl doctor\" shows why."));
 	for (size_t i = 0; i < json_array_size(facts); i++)
 		classify(json_array_get(facts, i));
 	config_fini(&config);

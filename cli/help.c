@@ -10,11 +10,11 @@
 enum { NAME_COLUMNS = 19 }; /* width of the column with the name of a command or option */
 
 static const char *const group_titles[GROUP_HIDDEN] = {
-        [GROUP_INSPECT] = N_("Inspect:"),
+        [GROUP_INSPECT] = N_("Monitoring and troubleshooting:"),
         [GROUP_MAIL] = N_("Queue and quarantine:"),
-        [GROUP_SET_UP] = N_("Set up:"),
+        [GROUP_SET_UP] = N_("Setup and maintenance:"),
         [GROUP_CONFIGURE] = N_("Friends and domains:"),
-        [GROUP_STOP] = N_("Stop relaying:"),
+        [GROUP_STOP] = N_("Taking a relay out of service:"),
 };
 
 static void print_entry(const char *name, const char *value, const char *description)
@@ -82,6 +82,20 @@ static void print_noun(const char *noun)
 	}
 }
 
+/* Lists the commands that a new user needs, in the order they are first run. */
+static void print_getting_started(void)
+{
+	static const char *const names[][2] = {
+	        {"init", ""}, {"friend", "add"}, {"domain", "add"}, {"setup", ""}, {"status", ""}};
+
+	print_title(_("Getting started:"));
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		const struct command *command = command_find(names[i][0], names[i][1]);
+
+		print_entry(command->name, NULL, command->summary);
+	}
+}
+
 void help_print_list(const char *noun)
 {
 	if (noun != NULL) {
@@ -89,6 +103,7 @@ void help_print_list(const char *noun)
 		return;
 	}
 	printf("%s meshctl %s\n", _("usage:"), _("[OPTION]... COMMAND [ARGUMENT]..."));
+	print_getting_started();
 	for (enum command_group group = 0; group < GROUP_HIDDEN; group++) {
 		print_title(_(group_titles[group]));
 		for (const struct command *command = command_table; command->name != NULL; command++) {
@@ -99,7 +114,7 @@ void help_print_list(const char *noun)
 	print_title(_("Options:"));
 	for (const struct command_option *option = global_options; option->name != NULL; option++)
 		print_entry(option->name, option->value, option->help);
-	printf("\n%s\n", _("New here? Begin with: meshctl init\nFor examples, type: meshctl COMMAND --help"));
+	printf("\n%s\n", _("Run \"meshctl COMMAND --help\" for details and examples."));
 }
 
 void help_print_command(const struct command *command)

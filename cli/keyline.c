@@ -26,8 +26,8 @@ static const char *parse_magic(struct bytes field, struct keyline *out)
 	if (field_is(field, MAGIC))
 		return NULL;
 	if (field.length >= family_length && memcmp(field.data, MAGIC_FAMILY, family_length) == 0)
-		return _("the line is from another version. Upgrade, or ask for a line from this version");
-	return _("the line does not begin with it. This is not a key line, or its beginning is missing");
+		return _("unsupported key line version. Upgrade, or ask for a line from this version");
+	return _("prefix not found. This is not a key line, or its beginning is missing");
 }
 
 static const char *parse_name(struct bytes field, struct keyline *out)
@@ -51,7 +51,7 @@ static const char *parse_address(struct bytes field, struct keyline *out)
 {
 	if (address_parse((const char *)field.data, field.length, &out->address) != RESULT_OK ||
 	        !address_is_usable_host(&out->address))
-		return _("it is not the IP address of a host, such as 10.66.0.21 or fd42::1");
+		return _("expected a host's IP address, such as 10.66.0.21 or fd42::1");
 	return NULL;
 }
 
@@ -60,7 +60,7 @@ static const char *parse_port(struct bytes field, struct keyline *out)
 	uint64_t port;
 
 	if (!field_number(field, UINT16_MAX, &port) || port == 0)
-		return _("it is not a number from 1 to 65535");
+		return _("expected a number from 1 to 65535");
 	out->port = (uint16_t)port;
 	return NULL;
 }
@@ -88,7 +88,7 @@ static const char *parse_hosts(struct bytes field, struct keyline *out)
 	        (comma == NULL ||
 	                config_add_vpn_host(&out->hosts, bytes_of(comma + 1, field.length - length - 1))))
 		return NULL;
-	return _("it is not a public address or a host name");
+	return _("expected a public address or a host name");
 }
 
 static const char *parse_vpn_key(struct bytes field, struct keyline *out)
@@ -98,7 +98,7 @@ static const char *parse_vpn_key(struct bytes field, struct keyline *out)
 	if (sodium_base642bin(key->bytes, sizeof key->bytes, (const char *)field.data, field.length, NULL,
 	            &key->length, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
 	        vpn_kind_of_key(key->length) == VPN_UNMANAGED)
-		return _("it must be base64, with 360 characters for tinc or 44 for WireGuard");
+		return _("expected base64 (360 characters for tinc, 44 for WireGuard)");
 	return NULL;
 }
 
@@ -174,18 +174,19 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	unwrap(pasted, text);
 	if (!is_printable_ascii(text))
 		return (struct keyline_fault){
-		        _("key line"), _("it is not printable ASCII. Copy it again as plain text")};
+		        _("key line"), _("not printable ASCII. Copy it again as plain text")};
 	line_split(text, text + strlen(text), &line);
 	unsigned expected = line.count == AT_HOSTS ? AT_HOSTS : POSITIONS;
 
 	for (unsigned i = 0; i < expected; i++) {
-		const char *what = i < line.count ? fields[i].parse(line.fields[i], out) : _("it is missing");
+		const char *what =
+		        i < line.count ? fields[i].parse(line.fields[i], out) : _("this field is missing");
 
 		if (what != NULL)
 			return (struct keyline_fault){fields[i].name, what};
 	}
 	if (line.count > POSITIONS)
-		return (struct keyline_fault){_("key line"), _("there is more text after its last field")};
+		return (struct keyline_fault){_("key line"), _("unexpected text after the last field")};
 	return (struct keyline_fault){NULL, NULL};
 }
 

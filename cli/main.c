@@ -159,7 +159,8 @@ static enum exit_status fail_unknown_command(const struct invocation *call)
 	if (call->noun != NULL && call->word_count == 1)
 		return fail_as(ERROR_USAGE, "", "%s", _("an argument is missing"));
 	if (call->noun != NULL)
-		return fail_as(ERROR_USAGE, "", _("%s has no command \"%.60s\""), call->noun, call->words[1]);
+		return fail_as(
+		        ERROR_USAGE, "", _("%s has no subcommand \"%.60s\""), call->noun, call->words[1]);
 	if (typed[0] == '-')
 		return fail_as(ERROR_USAGE, remedy, _("unknown option \"%s\""), typed);
 	for (const struct command *command = command_table; command->name != NULL; command++) {
@@ -189,23 +190,26 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
 		return fail_as(ERROR_INVALID_VALUE, "",
-		        _("\"%s\" is not a net name. Use a to z, 0 to 9, - and _, with no - at the start"),
+		        _("invalid network name \"%s\"; use a-z, 0-9, _ and - (but no leading -)"),
 		        call->net);
 	if (call->net != NULL || !needs_net) {
 		paths_init(&cli->paths, call->prefix, call->net != NULL ? call->net : "");
 		if (needs_net && access(cli->paths.etc, F_OK) != 0 && errno == ENOENT &&
 		        access(cli->paths.run, F_OK) != 0)
-			return fail_as(ERROR_NOT_FOUND, "", _("this server is in no net %s"), call->net);
+			return fail_as(
+			        ERROR_NOT_FOUND, "", _("this server has no network named %s"), call->net);
 		if (call->net != NULL && nets.count > 0 && strcmp(nets.names, call->net) != 0)
 			net_option_set(call->net, is_command);
 		return EXIT_OK;
 	}
 	if (nets.count == 0)
-		return fail_as(ERROR_NO_NET, _("as root: meshctl init"), "%s",
-		        _("this server is not in a mesh yet"));
+		return fail_as(ERROR_NO_NET,
+		        _("To get started, run as root:\n"
+		          "  meshctl init"),
+		        "%s", _("this server is not set up yet"));
 	if (nets.count > 1)
 		return fail_as(ERROR_USAGE, "meshctl --net NET ...",
-		        _("this server is in several nets. Choose one of: %s"), nets.names);
+		        _("this server is in several networks; choose one of: %s"), nets.names);
 	paths_init(&cli->paths, call->prefix, nets.names);
 	return EXIT_OK;
 }
@@ -278,7 +282,7 @@ static enum exit_status dispatch(struct invocation *call)
 static enum exit_status conclude(const struct invocation *call, enum exit_status status)
 {
 	if (status == EXIT_USAGE && output_error() == ERROR_NONE)
-		fail_as(ERROR_USAGE, "", "%s", _("these arguments are not understood"));
+		fail_as(ERROR_USAGE, "", "%s", _("invalid arguments"));
 	enum error_code error = output_error();
 	bool needs_form = error == ERROR_USAGE || error == ERROR_INVALID_VALUE;
 

@@ -164,7 +164,7 @@ bool output_fini(bool has_succeeded)
 	json_decref(output.remedy);
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return true;
-	fprintf(stderr, "meshctl: %s\n", _("the output could not be written"));
+	fprintf(stderr, "meshctl: %s\n", _("cannot write to standard output"));
 	return false;
 }
 
@@ -173,11 +173,12 @@ bool output_fini(bool has_succeeded)
 __attribute__((format(printf, 3, 0))) static enum exit_status report(
         enum error_code code, const char *remedy, const char *format, va_list arguments)
 {
+	bool is_bare_command = strncmp(remedy, "meshctl ", strlen("meshctl ")) == 0;
 	char *text;
 
 	MEMORY(vasprintf(&text, format, arguments) >= 0);
 	/* A bare command has not been through translate(), so it may still need --net. */
-	if (strncmp(remedy, "meshctl ", strlen("meshctl ")) == 0 && strchr(remedy, '\n') == NULL)
+	if (is_bare_command)
 		remedy = net_option_add(remedy);
 	if (output.error == ERROR_NONE) {
 		output.error = code;
@@ -189,7 +190,8 @@ __attribute__((format(printf, 3, 0))) static enum exit_status report(
 	print_escaped(stderr, text);
 	fputc('\n', stderr);
 	if (remedy[0] != '\0') {
-		fputs(_("To do: "), stderr);
+		if (is_bare_command)
+			fprintf(stderr, "%s\n  ", _("Try:"));
 		print_escaped(stderr, remedy);
 		fputc('\n', stderr);
 	}
@@ -224,9 +226,11 @@ enum exit_status fail_file(const char *path)
 	int error = errno;
 
 	if (error == ELOOP || error == ENOTDIR)
-		return fail(_("remove it"), _("%s is a symbolic link, or has the wrong file type"), path);
+		return fail(_("Remove it and try again."),
+		        _("%s is a symbolic link or has the wrong file type"), path);
 	if ((error == EACCES || error == EPERM) && geteuid() != 0)
-		return fail_as(ERROR_NO_PERMISSION, _("type it as root"), "%s: %s", path, strerror(error));
+		return fail_as(
+		        ERROR_NO_PERMISSION, _("Run this command as root."), "%s: %s", path, strerror(error));
 	return fail(error == ENOENT ? "meshctl init" : "", "%s: %s", path, strerror(error));
 }
 

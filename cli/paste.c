@@ -100,9 +100,10 @@ struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
 	char plain[PASTE_SIZE];
 
 	if (start == NULL)
-		return (struct keyline_fault){_("key line"), _("there is none. It begins with correomesh1")};
+		return (struct keyline_fault){
+		        _("key line"), _("not found. A key line begins with correomesh1")};
 	if (find_start(start + 1) != NULL)
-		return (struct keyline_fault){_("key line"), _("there are two. Paste one at a time")};
+		return (struct keyline_fault){_("key line"), _("found more than one. Paste one at a time")};
 	copy_plain(start, plain);
 	plain[0] = FIRST_WORD[0]; /* phones capitalise the first word of a message */
 	struct keyline_fault fault = parse_trimmed(plain, out);

@@ -314,5 +314,6 @@ enum exit_status script_run_driver(const struct cli *cli, const char *verb, cons
 	if (run_program(argv, input))
 		return EXIT_OK;
 	/* The driver has printed the reason, and the remedy if it knows one. */
-	return fail(geteuid() != 0 ? _("type it as root") : "", _("the relay failed at \"%s\""), verb);
+	return fail(geteuid() != 0 ? _("Run this command as root.") : "", _("relay operation \"%s\" failed"),
+	        verb);
 }

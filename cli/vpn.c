@@ -121,18 +121,22 @@ static void report_other_vpn(const struct cli *cli, const struct config *config,
 	if (is_managed_address(&line->address) && config->settings.friend_count == 0 &&
 	        !vpn_config_exists(&cli->paths, kind))
 		snprintf(remedy, sizeof remedy,
-		        _("take that VPN, too. Type: rm %s/meshd.conf; meshctl --net %s init --vpn %s\n"
-		          "Then exchange keys"),
+		        _("To switch to their VPN, run:\n"
+		          "  rm %s/meshd.conf; meshctl --net %s init --vpn %s\n"
+		          "Then exchange key lines again."),
 		        cli->paths.etc, cli->paths.net, vpn_kind_names[kind]);
 	else if (is_managed(cli))
 		snprintf(remedy, sizeof remedy,
-		        _("give %s your line. There, meshctl friend add says what to do"), line->name);
+		        _("Send %s your key line. They will get instructions when they paste it into:\n"
+		          "  {remote}meshctl friend add"),
+		        line->name);
 	else
 		snprintf(remedy, sizeof remedy,
-		        _("let %s into your VPN. There, with the new address, type: meshctl config set "
-		          "vpn_address ADDRESS\nThen exchange keys"),
+		        _("Add %s to your VPN and ask them to set their new address:\n"
+		          "  {remote}meshctl config set vpn_address ADDRESS\n"
+		          "Then exchange key lines again."),
 		        line->name);
-	fail_as(ERROR_INVALID_VALUE, remedy, _("%s is in another VPN than this server"), line->name);
+	fail_as(ERROR_INVALID_VALUE, remedy, _("%s is on a different VPN"), line->name);
 }
 
 static enum exit_status run_for_peer(
@@ -148,13 +152,13 @@ static enum exit_status run_for_peer(
 
 bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line)
 {
-	const char *ask_again =
-	        _("ask your friend for the line that meshctl key prints there. Copy all of it");
+	const char *ask_again = _("Ask your friend to run this and send you the whole line:\n"
+	                          "  {remote}meshctl key");
 	struct address derived = vpn_address_of(line->key);
 	bool is_derived = is_managed_address(&line->address);
 
 	if (is_derived && line->vpn_key.length == 0) {
-		fail_as(ERROR_INVALID_VALUE, ask_again, "%s", _("the end of the line is missing"));
+		fail_as(ERROR_INVALID_VALUE, ask_again, "%s", _("the end of the key line is missing"));
 		return false;
 	}
 	if (is_derived != is_managed_address(&config->settings.vpn.address) ||
@@ -179,8 +183,8 @@ enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config
 	if (!is_managed(cli))
 		return EXIT_OK;
 	if (line->hosts.has_none && own_hosts(cli, &config->settings).has_none)
-		print("%s", _("Neither of you has a public address, so your servers cannot connect to each "
-		              "other. Each of you needs a friend who has one.\n"));
+		print("%s", _("Neither of you has a public address, so your servers cannot connect to each\n"
+		              "other. You each need a friend who has one.\n"));
 	return run_for_peer(cli, config, "add-peer", line);
 }
 

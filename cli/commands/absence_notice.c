@@ -17,26 +17,32 @@ static void print_notice(
 	const char *relay = config->settings.name;
 
 	if (kind == NOTICE_HOME_DOWN) {
-		print(_("The mail server of %s is away\n\n"), friend);
-		print(_("The relay %s has not been able to deliver to it for %s.\n"
-		        "While it is down, this relay queues new mail for %u days.\n"
-		        "While it answers and defers, senders keep their mail, for some days.\n"),
+		print(_("Mail server %s is down\n"
+		        "\n"),
+		        friend);
+		print(_("Relay %s has been unable to deliver mail to this server for %s.\n"
+		        "If the server is unreachable, the relay queues new mail for up to %u days.\n"
+		        "If it is up but deferring mail, senders keep retrying for only a few days.\n"),
 		        relay, duration, config->queue_lifetime_days);
 	} else {
 		print(_("Mail for %s will bounce soon\n\n"), friend);
-		print(_("The relay %s has queued mail that it cannot deliver.\n"
-		        "The oldest message goes back to its sender in %s.\n"),
+		print(_("Relay %s has queued mail that it cannot deliver.\n"
+		        "The oldest message will be returned to its sender in %s.\n"),
 		        relay, duration);
 		if (config->queue_lifetime_days < QUEUE_LIFETIME_MAX_DAYS)
-			print("%s", _("To keep it longer, ask each relay's operator to run: meshctl config "
-			              "set queue_lifetime 100\n"));
+			print("%s", _("To keep it longer, ask each relay's operator to run:\n"
+			              "  {remote}meshctl config set queue_lifetime 100\n"));
 	}
-	print("%s", _("\nYou can read the queued mail now. Log in to that server. There, type: meshctl "
-	              "rescue Maildir\n"
-	              "If it is dead, take its backup to any machine. There, type: meshctl rescue FILE "
-	              "Maildir\n"));
-	print(_("\nAt the server of %s, type: meshctl status\n\n"
-	        "You get this mail because that server has your address as alert_to.\n"),
+	print("%s", _("\n"
+	              "To read the queued mail now, log in to your server and run:\n"
+	              "  {remote}meshctl rescue Maildir\n"
+	              "If you can't log in, copy its backup to another machine and run:\n"
+	              "  {remote}meshctl rescue FILE Maildir\n"));
+	print(_("\n"
+	        "To diagnose the problem, run this on %s:\n"
+	        "  {remote}meshctl status\n"
+	        "\n"
+	        "You received this notice because that server's alert_to is set to your address.\n"),
 	        friend);
 }
 
@@ -50,8 +56,7 @@ enum exit_status command_absence_notice(struct cli *cli)
 	while (kind < NOTICE_KINDS && strcmp(cli->argv[0], notice_kind_names[kind]) != 0)
 		kind++;
 	if (kind == NOTICE_KINDS || !field_number(text_bytes(cli->argv[2]), INT64_MAX, &seconds))
-		return fail_as(
-		        ERROR_INVALID_VALUE, "", "%s", _("the kind or the duration is not understood"));
+		return fail_as(ERROR_INVALID_VALUE, "", "%s", _("invalid notice type or duration"));
 	is_loaded = load_config(cli, &config);
 	if (is_loaded)
 		print_notice(kind, &config, cli->argv[1], age_text((int64_t)seconds).text);

@@ -57,22 +57,23 @@ static bool exists_below(const char *root, const char *name)
 
 static void print_warning(FILE *out, bool has_vpn)
 {
-	fputs(_("A leaked backup is a stolen server: it holds the secret keys. Whoever has it can copy your\n"
-	        "mail from anywhere, also while this server is up. Encrypt it, and store it elsewhere.\n"
-	        "It does not hold your mailboxes or the configuration of your mail server.\n"),
+	fputs(_("This backup contains your secret keys. Anyone who has it can impersonate this\n"
+	        "server and copy your mail from anywhere, even while the server is up.\n"
+	        "Encrypt it and store it on another machine.\n"
+	        "It does not include your mailboxes or your mail server's configuration.\n"),
 	        out);
 	if (!has_vpn)
-		fputs(_("It does not hold the keys of your VPN either. Back them up too.\n"), out);
+		fputs(_("It does not include your VPN keys either. Back them up separately.\n"), out);
 }
 
 static void print_instructions(const char *archive, bool has_vpn)
 {
 	if (!output_is_json())
 		print_warning(stdout, has_vpn);
-	print(_("To restore: install meshd on a new server, and configure its mail server. "
-	        "There, type as root:\n"
-	        "  meshctl restore %s\n"
-	        "  meshctl doctor\n"
+	print(_("To restore, install meshd on a new machine, configure its mail server and run\n"
+	        "as root:\n"
+	        "  {remote}meshctl restore %s\n"
+	        "  {remote}meshctl doctor\n"
 	        "Never run two servers with the same key.\n"),
 	        archive);
 }
@@ -96,9 +97,10 @@ static void wait_for_reader(void)
 static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
 {
 	if (output_is_json())
-		return fail_as(ERROR_USAGE, "", "%s", _("with --json, the backup needs a file"));
+		return fail_as(
+		        ERROR_USAGE, "", "%s", _("cannot write the backup to standard output with --json"));
 	if (isatty(STDOUT_FILENO))
-		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" stands for a pipe, but this is a terminal"));
+		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" requires a pipe, not a terminal"));
 	if (!file_write_all(STDOUT_FILENO, archive))
 		return fail("", "%s: %s", _("the output"), strerror(errno));
 	if (isatty(STDERR_FILENO))
@@ -113,7 +115,7 @@ static enum exit_status write_to_file(const char *name, struct bytes archive, bo
 	int fd = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0 && errno == EEXIST)
-		return fail_as(ERROR_CONFLICT, _("choose another name"), _("%s already exists"), name);
+		return fail_as(ERROR_CONFLICT, _("Choose another file name."), _("%s already exists"), name);
 	if (fd < 0)
 		return fail_as(ERROR_INVALID_VALUE, "", "%s: %s", name, strerror(errno));
 	int error = file_write_all(fd, archive) && fsync(fd) == 0 && syncfs(fd) == 0 ? 0 : errno;
@@ -182,7 +184,7 @@ enum exit_status command_backup(struct cli *cli)
 	struct bytes archive = bytes_of(tar.output, tar.output_length);
 
 	if (!is_packed)
-		status = fail(_("check that the file is readable and is not a broken symbolic link"),
+		status = fail(_("Check that the file is readable and is not a broken symbolic link."),
 		        _("no backup was written: %s"), tar.message);
 	else if (!check_archive(cli, archive))
 		status = EXIT_FAILED;
@@ -204,7 +206,7 @@ static bool start_unit(const struct location *location, const char *net)
 	if (run_program((const char *[]){"systemctl", "enable", "--quiet", unit, NULL}, NULL) &&
 	        run_program((const char *[]){"systemctl", "restart", unit, NULL}, NULL))
 		return true;
-	fail("meshctl doctor", _("the files are restored, but %s did not start"), unit);
+	fail("meshctl doctor", _("the files were restored, but %s did not start"), unit);
 	return false;
 }
 
@@ -304,7 +306,7 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 		if (!exists_below(copy->prefix, name.text))
 			continue;
 		if (exists_below(cli->paths.prefix, name.text)) {
-			print(_("/%s exists already, and stays as it is.\n"), name.text);
+			print(_("/%s already exists and was left unchanged.\n"), name.text);
 			continue;
 		}
 		entries[count++] = (struct extraction){.name = name,
@@ -313,7 +315,7 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 		is_restored[i] = true;
 	}
 	if (!extract(entries, count, buffer_bytes(&backup->archive)))
-		return fail(_("fix the error above, then run this command again"), "%s",
+		return fail(_("Fix the error above, then run this command again."), "%s",
 		        _("nothing was restored"));
 	for (unsigned i = 0; i < count; i++)
 		nftw(entries[i].target.text, report_broken_link, OPEN_DIRECTORIES_MAX, FTW_PHYS);
@@ -325,8 +327,8 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 	}
 	if (!is_running)
 		return EXIT_FAILED;
-	print("%s",
-	        _("This server is restored. To see what this machine still lacks, type: meshctl doctor\n"));
+	print("%s", _("Backup restored. To see what still needs to be set up, run:\n"
+	              "  meshctl doctor\n"));
 	return EXIT_OK;
 }
 
@@ -388,7 +390,7 @@ static bool confirm_restore(const struct cli *cli, struct backup_file *backup)
 	if (cli_option(cli, "--yes") != NULL || !attach_terminal(cli))
 		return true;
 	backup_file_remove_unpacked(backup);
-	return confirm(_("Restore this backup?"), _("to restore without being asked, add --yes")) &&
+	return confirm(_("Restore this backup?"), _("To restore without confirmation, add --yes.")) &&
 	       backup_file_unpack(backup, cli) == EXIT_OK;
 }
 
@@ -399,8 +401,8 @@ static enum exit_status restore_member(const struct cli *cli, struct backup_file
 
 	paths_init(&target.paths, cli->paths.prefix, backup->paths.net);
 	if (lstat(target.paths.etc, &(struct stat){0}) == 0)
-		return fail_as(ERROR_CONFLICT, _("to replace it, first move that directory away"),
-		        _("this server is a member already. Its files are in %s"), target.paths.etc);
+		return fail_as(ERROR_CONFLICT, _("To replace it, move that directory aside first."),
+		        _("this server is already set up in %s"), target.paths.etc);
 	print_contents(backup);
 	if (!confirm_restore(cli, backup))
 		return EXIT_FAILED;

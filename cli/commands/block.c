@@ -86,7 +86,7 @@ static enum exit_status return_outbound_mail(const struct edit *edit, const stru
 	buffer_fini(&input);
 	domain_list_fini(&domains);
 	if (status != EXIT_OK)
-		return fail("meshctl queue", "%s", _("its queued outbound mail could not be stopped"));
+		return fail("meshctl queue", "%s", _("could not stop this member's queued outbound mail"));
 	return EXIT_OK;
 }
 
@@ -102,11 +102,13 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 
 	if (identity_load(&edit->cli->paths, own_key, NULL) == RESULT_OK &&
 	        memcmp(own_key, key, KEY_SIZE) == 0)
-		return fail_as(ERROR_INVALID_VALUE, _("to leave the mesh, type: meshctl leave"), "%s",
-		        _("this is this server's own key"));
+		return fail_as(ERROR_INVALID_VALUE,
+		        _("To leave the mesh, run:\n"
+		          "  meshctl leave"),
+		        "%s", _("you cannot block your own key"));
 	/* Keep the existing line in the file `blocked`, or released mail would be held again. */
 	if (find_blocked(&edit->config.settings, key_text(key).text, &blocked) > 0) {
-		print(_("%s was blocked already.\n"), typed);
+		print(_("%s is already blocked.\n"), typed);
 		return EXIT_OK;
 	}
 	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
@@ -116,10 +118,12 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	if ((friend != NULL ? friend_removal_save(edit, friend, NULL) : edit_save(edit)) != EXIT_OK ||
 	        vpn_remove_peer(edit->cli, &edit->config, key) != EXIT_OK)
 		return EXIT_FAILED;
-	print(_("%s is blocked. This server accepts no new mail for it.\n"
-	        "Its queued messages stay here until they expire, or you run: meshctl queue release %s\n"
-	        "Members that you know only through it keep their names in the pool for 14 days.\n"
-	        "Was that server stolen? Then ask your friends to type: meshctl block %s\n"),
+	print(_("%s is blocked. This server no longer accepts mail for them.\n"
+	        "Their queued mail is held until it expires or you run:\n"
+	        "  meshctl queue release %s\n"
+	        "Members you know only through them keep their names in the pool for 14 days.\n"
+	        "If that server was stolen or compromised, ask your friends to run:\n"
+	        "  {remote}meshctl block %s\n"),
 	        typed, typed, key_text(key).text);
 	if (access(edit->cli->paths.relay_queue, F_OK) != 0 || (friend == NULL && former == NULL))
 		return EXIT_OK;
@@ -149,8 +153,10 @@ static enum exit_status unblock(struct edit *edit, const char *word)
 	if (count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("%s is not blocked"), word);
 	if (count > 1)
-		return fail_as(ERROR_INVALID_VALUE, _("type its key instead. It is in: meshctl friend list"),
-		        _("several blocked members have the name %s"), word);
+		return fail_as(ERROR_INVALID_VALUE,
+		        _("Use the member's key instead. To find it, run:\n"
+		          "  meshctl friend list"),
+		        _("several blocked members are named %s"), word);
 	struct dependents dependents = dependents_get(edit->cli, blocked->key);
 	bool has_mail = dependents.queued_here + dependents.queued_there > 0;
 
@@ -158,10 +164,13 @@ static enum exit_status unblock(struct edit *edit, const char *word)
 	edit_line(edit, FILE_BLOCKED, 0, key_text(blocked->key).text, NULL);
 	if (edit_save(edit) != EXIT_OK)
 		return EXIT_FAILED;
-	print(_("%s is no longer blocked. To make it your friend, type: meshctl friend add\n"), word);
+	print(_("%s is no longer blocked. To add them as a friend, run:\n"
+	        "  meshctl friend add\n"),
+	        word);
 	if (has_mail)
-		print("%s", _("Do that now. Its queued mail is no longer held, and only a friend can receive "
-		              "it.\n"));
+		print("%s",
+		        _("Do that now: their queued mail is no longer held, and it can only be delivered\n"
+		          "to a friend.\n"));
 	return EXIT_OK;
 }
 

@@ -16,15 +16,16 @@ enum { LINE_SIZE = 1024 };
 
 static bool check_setting(const char *name)
 {
-	char remedy[LINE_SIZE] = "man meshd.conf";
+	char remedy[LINE_SIZE];
 
+	snprintf(remedy, sizeof remedy, "%s", _("See meshd.conf(5) for the available settings."));
 	for (unsigned i = 0; config_setting_name(i) != NULL; i++) {
 		if (strcmp(name, config_setting_name(i)) == 0)
 			return true;
 		if (spelling_is_near(name, config_setting_name(i)))
-			snprintf(remedy, sizeof remedy, _("do you mean %s?"), config_setting_name(i));
+			snprintf(remedy, sizeof remedy, _("Did you mean %s?"), config_setting_name(i));
 	}
-	fail_as(ERROR_NOT_FOUND, remedy, _("there is no setting \"%s\""), name);
+	fail_as(ERROR_NOT_FOUND, remedy, _("unknown setting \"%s\""), name);
 	return false;
 }
 
@@ -74,7 +75,7 @@ enum exit_status command_config_get(struct cli *cli)
 		print("%s\n", line_field(lines, i, "value"));
 	}
 	if (setting != NULL && json_array_size(lines) == 0 && !cli->is_json)
-		fprintf(stderr, _("%s is not set. For its default, see: man meshd.conf\n"), setting);
+		fprintf(stderr, _("%s is not set. See meshd.conf(5) for the default.\n"), setting);
 	print_json(lines);
 	free(conf);
 	return EXIT_OK;
@@ -149,10 +150,12 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 	}
 	if (json_array_size(old) > 1) {
 		snprintf(remedy, sizeof remedy,
-		        _("change one line with: meshctl config unset %s VALUE; meshctl config add %s VALUE"),
+		        _("To change a single value, remove the old one and add the new one:\n"
+		          "  meshctl config unset %s VALUE\n"
+		          "  meshctl config add %s VALUE"),
 		        setting, setting);
-		fail_as(ERROR_CONFLICT, remedy, _("%s has several lines, and this would replace all"),
-		        setting);
+		fail_as(ERROR_CONFLICT, remedy,
+		        _("%s has several values, and this would replace all of them"), setting);
 		return false;
 	}
 	edit_line(edit, FILE_CONF, 0, setting, line);
@@ -206,7 +209,8 @@ static void print_next_step(const char *setting)
 
 	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
 		if (strcmp(setting, parts[i].setting) == 0)
-			print(_("To turn this on, your server has to change, too. Type: meshctl setup %s\n"),
+			print(_("To finish enabling this, run:\n"
+			        "  meshctl setup %s\n"),
 			        parts[i].part);
 	}
 }
@@ -218,13 +222,16 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 
 	count += print_difference(STYLE_GOOD "+", new, old);
 	if (count == 0)
-		print("%s", _("That was so already.\n"));
+		print("%s", _("Nothing to change.\n"));
 	/* a restart puts the new port into the ingress' routing rule */
 	else if (strcmp(setting, "home") == 0)
-		print("%s", _("Now type: meshctl service restart ingress\n"));
+		print("%s", _("To apply the change, run:\n"
+		              "  meshctl service restart ingress\n"));
 	else if (json_array_size(new) > 0 && strncmp(setting, "alert_", strlen("alert_")) == 0)
-		print("%s", _("meshd sends a test alert now. If it doesn't arrive, read the log of "
-		              "your\nmail server, and type: meshctl status\n"));
+		print("%s",
+		        _("meshd is sending a test alert. If it doesn't arrive, check your mail server's\n"
+		          "log and run:\n"
+		          "  meshctl status\n"));
 	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)
 		print_next_step(setting);
 }
@@ -253,7 +260,7 @@ static bool confirm_lifetime(const struct edit *edit, unsigned old_days)
 	        "  meshctl queue\n"),
 	        old_days, days);
 	return cli_option(edit->cli, "--yes") != NULL ||
-	       confirm(_("Lower the queue lifetime?"), _("to go ahead anyway, add --yes"));
+	       confirm(_("Lower the queue lifetime?"), _("To go ahead anyway, add --yes."));
 }
 
 static enum exit_status apply(struct cli *cli, change_fn *change)

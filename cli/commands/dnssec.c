@@ -26,7 +26,7 @@ enum exit_status command_dnssec(struct cli *cli)
 	for (unsigned polls = 0; status == EXIT_OK && field_flag(view, "is_pending"); polls++) {
 		json_decref(view);
 		if (polls == POLLS_MAX)
-			return fail("meshctl doctor", "%s", _("the lookups have not ended"));
+			return fail("meshctl doctor", "%s", _("timed out waiting for DNS lookups"));
 		nanosleep(&pause, NULL);
 		status = query_fetch(cli, "dnssec", 0, NULL, &view);
 	}

@@ -27,8 +27,11 @@ static bool fail_routed(const char *domain)
 {
 	char remedy[REMEDY_SIZE];
 
-	snprintf(remedy, sizeof remedy, _("if that is wrong, type: meshctl route remove %s"), domain);
-	fail_as(ERROR_CONFLICT, remedy, _("you have routed %s to a friend"), domain);
+	snprintf(remedy, sizeof remedy,
+	        _("To remove that route, run:\n"
+	          "  meshctl route remove %s"),
+	        domain);
+	fail_as(ERROR_CONFLICT, remedy, _("%s is already routed to a friend"), domain);
 	return false;
 }
 
@@ -76,14 +79,16 @@ static bool check_owner(const struct settings *settings, const struct mx_result 
 	char remedy[REMEDY_SIZE];
 
 	if (!is_known)
-		print(_("The MX of %s can't be looked up now. Make sure that the domain is not a "
-		        "friend's.\n"),
+		print(_("Cannot look up the MX records for %s.\n"
+		        "Make sure the domain doesn't belong to a friend.\n"),
 		        domain);
 	if (owner == NULL)
 		return true;
 	snprintf(remedy, sizeof remedy,
-	        _("if its mailboxes are moving here, type: meshctl domain add --force %s"), domain);
-	fail_as(ERROR_CONFLICT, remedy, _("%s belongs to your friend %s, whom its MX names"), domain,
+	        _("If you are moving its mailboxes to this server, run:\n"
+	          "  meshctl domain add --force %s"),
+	        domain);
+	fail_as(ERROR_CONFLICT, remedy, _("%s belongs to your friend %s, according to its MX record"), domain,
 	        owner->name);
 	return false;
 }
@@ -154,7 +159,8 @@ enum exit_status command_domain_add(struct cli *cli)
 	enum exit_status status = apply(cli, cli->argc, add_domain);
 
 	if (status == EXIT_OK)
-		print("%s", _("Done. Do not change DNS yet. For the next step, type: meshctl status\n"));
+		print("%s", _("Done. Do not change DNS yet. For the next step, run:\n"
+		              "  meshctl status\n"));
 	return status;
 }
 
@@ -163,8 +169,8 @@ enum exit_status command_domain_remove(struct cli *cli)
 	enum exit_status status = apply(cli, cli->argc, remove_domain);
 
 	if (status == EXIT_OK)
-		print("%s", _("Done. Mail that relays bring for it is now deferred.\n"
-		              "Point its MX to the server that has its mailboxes.\n"));
+		print("%s", _("Done. Relayed mail for the domain is now deferred.\n"
+		              "Point its MX record to the server that hosts its mailboxes.\n"));
 	return status;
 }
 
@@ -182,8 +188,8 @@ enum exit_status command_domain_list(struct cli *cli)
 			        list, json_pack("{s:s}", "domain", config.settings.domains[i].text));
 		}
 		if (config.settings.domain_count == 0)
-			print("%s",
-			        _("You have no domain yet. To add one, type: meshctl domain add DOMAIN\n"));
+			print("%s", _("No domains yet. To add one, run:\n"
+			              "  meshctl domain add DOMAIN\n"));
 		print_json(list);
 	}
 	config_fini(&config);
@@ -198,8 +204,10 @@ static bool add_route(struct edit *edit, const char *domain)
 	char line[DOMAIN_LENGTH_MAX + sizeof " from " + MEMBER_NAME_MAX], remedy[REMEDY_SIZE];
 
 	if (config_claims(&edit->config.settings, domain)) {
-		snprintf(
-		        remedy, sizeof remedy, _("if that is wrong, type: meshctl domain remove %s"), domain);
+		snprintf(remedy, sizeof remedy,
+		        _("If you no longer host it, run:\n"
+		          "  meshctl domain remove %s"),
+		        domain);
 		fail_as(ERROR_CONFLICT, remedy, _("%s is one of your own domains"), domain);
 		return false;
 	}
@@ -217,7 +225,7 @@ static bool add_route(struct edit *edit, const char *domain)
 static bool remove_route(struct edit *edit, const char *domain)
 {
 	if (find_route(&edit->config.settings, domain) == NULL) {
-		fail_as(ERROR_NOT_FOUND, "", _("you have added no route for %s"), domain);
+		fail_as(ERROR_NOT_FOUND, "", _("there is no manual route for %s"), domain);
 		return false;
 	}
 	edit_line(edit, FILE_DOMAINS, 0, domain, NULL);
@@ -230,8 +238,9 @@ enum exit_status command_route_add(struct cli *cli)
 	enum exit_status status = apply(cli, 1, add_route);
 
 	if (status == EXIT_OK)
-		print(_("Done. This server accepts mail for %s once %s claims it. To check, type: meshctl "
-		        "why %s\n"),
+		print(_("Done. This server will accept mail for %s once %s adds the domain.\n"
+		        "To check, run:\n"
+		        "  meshctl why %s\n"),
 		        domain, friend, domain);
 	return status;
 }
@@ -241,6 +250,6 @@ enum exit_status command_route_remove(struct cli *cli)
 	enum exit_status status = apply(cli, 1, remove_route);
 
 	if (status == EXIT_OK)
-		print(_("Done. Now the MX of %s decides whether this server relays it.\n"), cli->argv[0]);
+		print(_("Done. Relaying for %s now depends on its MX records.\n"), cli->argv[0]);
 	return status;
 }

@@ -120,13 +120,13 @@ static void print_records(const json_t *records, const char *name)
 	for (size_t i = 0; i < json_array_size(records); i++)
 		is_needed |= field_flag(json_array_get(records, i), "is_needed");
 	if (is_needed)
-		print(_("Your MX leads only to %s, where mail is now deferred. An MX host without an address "
-		        "bounces mail. So first give it that of another relay, or name another MX. Then "
-		        "delete "
-		        "in your DNS:\n"),
+		print(_("Your MX points only to %s, which now defers your mail. Mail bounces if an MX\n"
+		        "host has no address, so first add another relay's address or change your MX.\n"
+		        "Then delete these DNS records:\n"),
 		        name);
 	else if (json_array_size(records) > 0)
-		print(_("Your MX still leads to %s, where mail is now deferred. Delete in your DNS:\n"),
+		print(_("Your MX still points to %s, which now defers your mail.\n"
+		        "Delete these DNS records:\n"),
 		        name);
 	for (size_t i = 0; i < json_array_size(records); i++) {
 		const json_t *record = json_array_get(records, i);
@@ -140,18 +140,22 @@ static void print_records(const json_t *records, const char *name)
 void dependents_print_ours(const struct dependents *dependents, const char *name)
 {
 	if (!dependents->is_known)
-		print("%s", _("meshd doesn't answer, so what depends on this friend is not known. When it "
-		              "runs, type: meshctl status\n"));
+		print("%s",
+		        _("Could not check whether your mail depends on this friend, because meshd is not\n"
+		          "responding. Once it is back, run:\n"
+		          "  meshctl status\n"));
 	print_records(json_object_get(dependents->friend_removal, "records"), name);
 	if (field_flag(dependents->friend_removal, "is_only_relay"))
-		print(_("%s was your only relay. No mail comes through relays until you have another.\n"),
+		print(_("%s was your only relay. You won't receive relayed mail until you add another.\n"),
 		        name);
 	if (dependents->queued_there > 0)
-		print(_("Messages queued for you at %s: %lld. This server still takes them.\n"), name,
-		        dependents->queued_there);
+		print(ngettext("%s has %lld message queued for you. This server will still accept it.\n",
+		              "%s has %lld messages queued for you. This server will still accept them.\n",
+		              (unsigned long)dependents->queued_there),
+		        name, dependents->queued_there);
 	if (field_flag(dependents->friend_removal, "is_only_link"))
-		print(_("%s is your only way to the publishers. Without one, your name in the pool ends "
-		        "after 14 days. Exchange keys with another publisher, or with a friend of one.\n"),
+		print(_("%s is your only link to the publishers. Without one, your name in the pool\n"
+		        "expires in 14 days. Add another publisher, or one of their friends, as a friend.\n"),
 		        name);
 }
 
@@ -170,12 +174,14 @@ void print_exit_removal(const struct settings *settings, const struct friend *fr
 static void print_theirs(const struct dependents *dependents, const char *name)
 {
 	for (unsigned i = 0; i < dependents->routed.count; i++)
-		print(_("New mail for %s is deferred here. If its MX has this server's address, %s has to "
-		        "delete that.\n"),
+		print(_("New mail for %s is now deferred here. If its MX points to this\n"
+		        "server's address, %s must delete that record.\n"),
 		        dependents->routed.names[i], name);
 	if (dependents->queued_here > 0)
-		print(_("Messages queued here for %s: %lld. They are still delivered.\n"), name,
-		        dependents->queued_here);
+		print(ngettext("%lld message queued here for %s will still be delivered.\n",
+		              "%lld messages queued here for %s will still be delivered.\n",
+		              (unsigned long)dependents->queued_here),
+		        dependents->queued_here, name);
 }
 
 /* --- friend remove --- */
@@ -203,10 +209,10 @@ enum exit_status friend_removal_save(struct edit *edit, const struct friend *fri
 		return EXIT_FAILED;
 	for (unsigned i = 0; i < settings->static_route_count; i++) {
 		if (memcmp(settings->static_routes[i].member, friend->key, KEY_SIZE) == 0)
-			print(_("Your route for %s is removed.\n"), settings->static_routes[i].domain.text);
+			print(_("Removed the route for %s.\n"), settings->static_routes[i].domain.text);
 	}
 	if (had_quota)
-		print(_("Your queue_quota for %s is removed.\n"), friend->name);
+		print(_("Removed the queue_quota for %s.\n"), friend->name);
 	print_exit_removal(settings, friend);
 	return EXIT_OK;
 }
@@ -261,19 +267,23 @@ static enum exit_status remove_friend(
 	if (forget_old(edit) != EXIT_OK ||
 	        friend_removal_save(edit, friend, line_of(&former).text) != EXIT_OK)
 		return EXIT_FAILED;
-	print(_("%s is no longer your friend. Ask there to type: meshctl friend remove %s\n"), friend->name,
-	        edit->config.settings.name);
+	print(_("%s is no longer your friend. Ask them to run:\n"
+	        "  {remote}meshctl friend remove %s\n"),
+	        friend->name, edit->config.settings.name);
 	dependents_print_ours(dependents, friend->name);
 	print_theirs(dependents, friend->name);
 	if (friend_removal_is_over(edit->cli, &former))
 		return forget(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
 	if (vpn_config_kind(&edit->cli->paths) == VPN_UNMANAGED)
-		print(_("Keep %s in your VPN while mail is queued between you, for 16 days at most.\n"),
+		print(_("Keep %s in your VPN until the queued mail is delivered (16 days at most).\n"),
 		        friend->name);
 	else
-		print("%s", _("The VPN keeps your link for queued mail only. It ends by itself when none is "
-		              "left, after 16 days at most.\n"));
-	print(_("To part at once, and hold that mail, type: meshctl block %s\n"), friend->name);
+		print("%s",
+		        _("The VPN link stays up for queued mail only. It closes automatically once that\n"
+		          "mail is delivered, or after 16 days.\n"));
+	print(_("To disconnect immediately and hold that mail, run:\n"
+	        "  meshctl block %s\n"),
+	        friend->name);
 	return EXIT_OK;
 }
 
@@ -301,20 +311,23 @@ static enum exit_status forward(
 	const char *name = former.friend.name;
 
 	if (domains->count == 0)
-		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd reports no route to %s"), name);
+		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd has no route to %s"), name);
 	/* An MTA that finds itself behind an MX tries none of the others with that preference. */
 	if (static_mx_leads_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
-		return fail(_("ask its owner to delete this server's address. Then type this command again"),
-		        "%s", _("the mail would come back here"));
+		return fail(
+		        _("Ask the domain's owner to remove this server's address from DNS, then try again."),
+		        "%s", _("the mail would loop back to this server"));
 	former.is_forwarded = true;
 	edit_line(edit, FILE_FRIENDS, 1, key_text(former.friend.key).text, line_of(&former).text);
 	if (edit_save(edit) != EXIT_OK)
 		return EXIT_FAILED;
-	print(_("Done. The mail that is queued for %s follows its MX, from the next attempt on.\n"
-	        "It fails SPF there. What is refused for that bounces to its sender.\n"),
+	print(_("Done. Mail queued for %s will go to their current MX on the next attempt.\n"
+	        "It will fail SPF there, and any message that is rejected will bounce.\n"),
 	        name);
 	for (unsigned i = 0; i < domains->count; i++)
-		print(_("To try at once, type: meshctl queue flush %s\n"), domains->names[i]);
+		print(_("To retry now, run:\n"
+		        "  meshctl queue flush %s\n"),
+		        domains->names[i]);
 	return EXIT_OK;
 }
 
@@ -327,8 +340,7 @@ enum exit_status command_queue_forward(struct cli *cli)
 	enum exit_status status = EXIT_FAILED;
 
 	if (is_open && former == NULL) {
-		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("there is no former friend %s"),
-		        cli->argv[0]);
+		fail_as(ERROR_NOT_FOUND, "meshctl friend list", _("no former friend named %s"), cli->argv[0]);
 	} else if (is_open) {
 		add_routed_domains(cli, former->friend.key, &domains);
 		status = forward(&edit, *former, &domains);

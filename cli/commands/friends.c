@@ -56,8 +56,9 @@ bool friend_parse_key_line(const char *pasted, struct keyline *line)
 	if (fault.what == NULL)
 		return true;
 	fail_as(ERROR_INVALID_VALUE,
-	        _("ask your friend for the line that meshctl key prints there. Copy all of it"), "%s: %s",
-	        fault.field, fault.what);
+	        _("Ask your friend to run this and send you the whole line:\n"
+	          "  {remote}meshctl key"),
+	        "%s: %s", fault.field, fault.what);
 	return false;
 }
 
@@ -70,7 +71,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	for (unsigned i = 0; i < cli->argc && used < sizeof pasted; i++)
 		used += (size_t)snprintf(pasted + used, sizeof pasted - used, "%s ", cli->argv[i]);
 	if (cli->argc == 0)
-		friend_read_paste(_("Paste your friend's key line, and press Enter:"), pasted);
+		friend_read_paste(_("Paste your friend's key line and press Enter:"), pasted);
 	return friend_parse_key_line(pasted, line);
 }
 
@@ -96,8 +97,9 @@ static bool key_line_of_member(const json_t *member, struct keyline *line)
 	        hosts, vpn_key);
 	if (keyline_parse(text, line).what == NULL)
 		return true;
-	fail(_("ask your friend for the line that meshctl key prints there. Then type: meshctl friend add"),
-	        "%s", _("meshd does not have the card of this member yet"));
+	fail(_("Ask your friend for their key line (from \"{remote}meshctl key\"), then run:\n"
+	       "  meshctl friend add"),
+	        "%s", _("meshd has not received this member's details yet"));
 	return false;
 }
 
@@ -115,7 +117,7 @@ static bool confirm_key(const struct keyline *line)
 	print(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
 	        address_text(&line->address).text, key_text(line->key).text);
 	return !isatty(STDIN_FILENO) || output_is_json() ||
-	       confirm(_("Anybody can choose that name. Is this the key that meshctl key prints there?"), "");
+	       confirm(_("Anyone can use that name. Does the key match your friend's key line?"), "");
 }
 
 static bool rename_member(struct keyline *line, const char *name)
@@ -143,7 +145,7 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 		is_good = rename_member(line, cli->argv[2]);
 	/* Our MTA will deliver mail to this address, and a malicious card could name a host in our LAN. */
 	if (is_good && !is_routed_through_vpn(&line->address, &config.settings.vpn.address)) {
-		fail_as(ERROR_INVALID_VALUE, _("let this member into your VPN first"),
+		fail_as(ERROR_INVALID_VALUE, _("Add this member to your VPN first."),
 		        _("%s has the address %s, which is not in your VPN"), line->name,
 		        address_text(&line->address).text);
 		is_good = false;
@@ -157,21 +159,23 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_a
 
 static enum reply ask_consent(const char *name)
 {
-	print(_("%s can carry your mail, if you allow it.\n"), name);
-	print("%s", _("  In:  as your relay, it queues your mail while your server is away.\n"
-	              "       It can read, change or drop its share of your incoming mail.\n"
-	              "  Out: as your exit, it can send mail that passes your SPF record.\n"
-	              "You can carry its mail either way, and can change your answer later.\n"));
-	return ask_yes_or_no(_("May this friend carry your mail?"));
+	print(_("%s can carry your mail if you allow it.\n"), name);
+	print("%s", _("- As your relay, they queue your incoming mail while your server is down.\n"
+	              "  They can read, alter or drop any mail that passes through their server.\n"
+	              "- As your exit, they can send mail that passes SPF for your domains.\n"
+	              "You can carry their mail either way, and you can change your answer later.\n"));
+	return ask_yes_or_no(_("Allow this friend to carry your mail?"));
 }
 
 static void print_consent(const struct friend *friend)
 {
 	if (friend->is_allowed)
-		print(_("%s may carry your mail. To change that, type: meshctl friend deny %s\n"),
+		print(_("%s may carry your mail. To change that, run:\n"
+		        "  meshctl friend deny %s\n"),
 		        friend->name, friend->name);
 	else
-		print(_("%s may not carry your mail. To change that, type: meshctl friend allow %s\n"),
+		print(_("%s may not carry your mail. To change that, run:\n"
+		        "  meshctl friend allow %s\n"),
 		        friend->name, friend->name);
 }
 
@@ -235,33 +239,38 @@ static enum exit_status check_identity(
 
 	if (memcmp(own_key, line->key, KEY_SIZE) == 0)
 		return fail_as(ERROR_INVALID_VALUE,
-		        _("give it to your friend, and take the line that meshctl key prints there"), "%s",
-		        _("this is this server's own line"));
+		        _("Send it to your friend and ask for theirs, which they get by running:\n"
+		          "  {remote}meshctl key"),
+		        "%s", _("that is your own key line"));
 	if (same_key == NULL && member_name_equal(line->name, settings->name))
-		return fail_as(ERROR_CONFLICT, _("ask your friend for a line with another name"),
-		        _("this server itself has the name %s"), line->name);
+		return fail_as(ERROR_CONFLICT, _("Ask your friend for a key line with a different name."),
+		        _("this server is also named %s"), line->name);
 	if (same_key != NULL && !member_name_equal(same_key->name, line->name)) {
 		snprintf(remedy, sizeof remedy,
-		        _("did %s send it? Then write the name %s into the line. If not, do not use it"),
+		        _("If %s sent it, change the name in the line to %s. Otherwise, do not use it."),
 		        same_key->name, same_key->name);
 		return fail_as(ERROR_CONFLICT, remedy,
-		        _("this line has the name %s, but the key of your friend %s"), line->name,
+		        _("the name in this line is %s, but the key belongs to your friend %s"), line->name,
 		        same_key->name);
 	}
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
 		if (memcmp(settings->blocked[i].key, line->key, KEY_SIZE) != 0)
 			continue;
-		snprintf(remedy, sizeof remedy, _("if you trust it again, type: meshctl unblock %s"),
+		snprintf(remedy, sizeof remedy,
+		        _("If you trust that server again, run:\n"
+		          "  meshctl unblock %s"),
 		        key16_text(line->key).text);
-		return fail_as(ERROR_CONFLICT, remedy, _("you have blocked the key of %s"), line->name);
+		return fail_as(ERROR_CONFLICT, remedy, _("%s's key is blocked"), line->name);
 	}
 	if (same_key == NULL && has_friend_named(settings, line->name)) {
 		snprintf(remedy, sizeof remedy,
-		        _("write another name into the line, or type: meshctl friend add %s as OTHER_NAME\n"
-		          "Is the old server of %s gone? Then first type: meshctl block %s"),
+		        _("Change the name in the key line, or run:\n"
+		          "  meshctl friend add %s as OTHER_NAME\n"
+		          "If %s's old server is gone, block it first:\n"
+		          "  meshctl block %s"),
 		        key16_text(line->key).text, line->name, line->name);
 		return fail_as(ERROR_CONFLICT, remedy,
-		        _("you have another friend with the name %s and another key"), line->name);
+		        _("you already have a friend named %s with a different key"), line->name);
 	}
 	return EXIT_OK;
 }
@@ -287,9 +296,9 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 	if (save_friend(edit, &friend) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
 		return EXIT_FAILED;
 	if (known != NULL)
-		print(_("%s was your friend already. The addresses are updated.\n"), line->name);
+		print(_("%s is already your friend. Their addresses were updated.\n"), line->name);
 	else
-		print(_("%s is your friend now.\n"), line->name);
+		print(_("%s is now your friend.\n"), line->name);
 	print_consent(&friend);
 	return EXIT_OK;
 }
@@ -333,16 +342,21 @@ enum exit_status command_friend_add(struct cli *cli)
 	if (status == EXIT_OK)
 		print_json(json_pack("{s:s, s:s}", "name", line.name, "key", key_text(line.key).text));
 	if (status == EXIT_OK && !is_by_name && !cli->is_json) {
-		print(_("Unless %s has your line already, type there: meshctl friend add, and paste this:\n"),
+		print(_("If %s hasn't added you yet, ask them to run:\n"
+		        "  {remote}meshctl friend add\n"
+		        "They will need to paste your key line:\n"),
 		        line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
 	} else if (status == EXIT_OK && !has_asked_us &&
 	           friend_by_key(&edit.config.settings, line.key) == NULL) {
-		print(_("%s sees your request in meshctl status, with your key:\n  %s\n"), line.name,
-		        key_text(own_key).text);
+		print(_("%s will see your friend request in \"{remote}meshctl status\", along with your "
+		        "key:\n"
+		        "  %s\n"),
+		        line.name, key_text(own_key).text);
 	}
 	if (status == EXIT_OK)
-		print("%s", _("Then type here: meshctl status\n"));
+		print("%s", _("Then, on this server, run:\n"
+		              "  meshctl status\n"));
 	edit_fini(&edit);
 	return status;
 }
@@ -365,7 +379,8 @@ static json_t *list_friends(const struct settings *settings)
 		                      friend->endpoint.port, "is_allowed", friend->is_allowed));
 	}
 	if (settings->friend_count == 0)
-		print("%s", _("You have no friend yet. To add one, type: meshctl friend add\n"));
+		print("%s", _("No friends added yet. To add one, run:\n"
+		              "  meshctl friend add\n"));
 	return list;
 }
 
@@ -380,7 +395,8 @@ static json_t *list_former(const struct cli *cli, const struct settings *setting
 		if (friend_removal_is_over(cli, &settings->former[i]))
 			continue;
 		print("%-16s %s  %-15s  %s\n", friend->name, key16_text(friend->key).text,
-		        address_text(&friend->endpoint.address).text, _("removed; queued mail still passes"));
+		        address_text(&friend->endpoint.address).text,
+		        _("removed; still delivering queued mail"));
 		json_array_append_new(list,
 		        json_pack("{s:s, s:s}", "name", friend->name, "key", key_text(friend->key).text));
 	}

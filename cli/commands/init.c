@@ -39,10 +39,10 @@ static const struct question {
 	bool is_required;
 } questions[QUESTION_COUNT] = {
         [ASK_NAME] = {"name", N_("Name of this server, as your friends will see it"), NULL, true},
-        [ASK_VPN_ADDRESS] = {"vpn_address",
-                N_("Its address in your VPN (\"tinc\" or \"wireguard\" creates a VPN)"), NULL, true},
+        [ASK_VPN_ADDRESS] = {"vpn_address", N_("VPN address (or \"tinc\" or \"wireguard\" to create a VPN)"),
+                NULL, true},
         [ASK_PUBLIC_ADDRESS] = {"public_address",
-                N_("Its public IP address (if it changes: \"auto\" or a host name; empty if it has none)"),
+                N_("Public IP address (\"auto\" or a host name if dynamic; empty if none)"),
                 N_("where senders reach this server"), false},
         [ASK_POOL] = {"pool", NULL, N_("the DNS zone with a name for each member"), false},
 };
@@ -141,7 +141,8 @@ static bool ask_for_invitation(struct answers *answers)
 {
 	char pasted[PASTE_BYTES_MAX];
 
-	friend_read_paste(_("Has a friend sent you a key line? Paste it. If not, only press Enter:"), pasted);
+	friend_read_paste(
+	        _("If a friend sent you a key line, paste it now. Otherwise, press Enter:"), pasted);
 	return pasted[strspn(pasted, " \t\r\n")] == '\0' || take_invitation(answers, pasted);
 }
 
@@ -215,8 +216,8 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			answers->consent =
 			        option == OPTION_DENY || answers->consent == REPLY_NO ? REPLY_NO : REPLY_YES;
 		else if (option == OPTION_VPN && vpn_kind_of(optarg) == VPN_UNMANAGED)
-			status = fail_as(ERROR_INVALID_VALUE, "meshctl init --vpn tinc|wireguard",
-			        _("meshctl cannot create the VPN \"%s\""), optarg);
+			status = fail_as(ERROR_INVALID_VALUE, _("Use --vpn tinc or --vpn wireguard."),
+			        _("unsupported VPN type \"%s\""), optarg);
 		else if (option == OPTION_VPN)
 			status = take_option(cli, answers, "vpn_address", optarg, extra);
 		else if (option >= OPTION_FIRST_SETTING)
@@ -226,7 +227,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 		else if (option == ':')
 			status = fail_as(ERROR_USAGE, "", _("%s needs a value"), word);
 		else
-			status = fail_as(ERROR_USAGE, _("see the settings in: man meshd.conf"),
+			status = fail_as(ERROR_USAGE, _("See meshd.conf(5) for the available settings."),
 			        _("init has no option \"%s\""), word);
 	}
 	MEMORY(fclose(extra) == 0);
@@ -252,7 +253,7 @@ static bool check_answer(const struct settings *given, enum question_id id, cons
 	}
 	if (id == ASK_PUBLIC_ADDRESS && address_parse(answer, strlen(answer), &address) == RESULT_OK &&
 	        !settings_is_public(given, &address)) {
-		print(_("%s is not a public address. Use the external address of your router.\n"), answer);
+		print(_("%s is not a public address. Use your router's external address.\n"), answer);
 		return false;
 	}
 	return true;
@@ -328,8 +329,9 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 	if (answers->values[ASK_NAME][0] == '\0')
 		return fail_as(ERROR_USAGE, "meshctl init --name luz", "%s", _("this server needs a name"));
 	if (answers->values[ASK_VPN_ADDRESS][0] == '\0')
-		return fail(_("start the VPN. If there is none yet, type: meshctl init --vpn tinc"), "%s",
-		        _("no VPN address was found on this machine"));
+		return fail(_("Start your VPN. If you don't have one yet, run:\n"
+		              "  meshctl init --vpn tinc"),
+		        "%s", _("no VPN address was found on this machine"));
 	return EXIT_OK;
 }
 
@@ -350,8 +352,7 @@ static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SI
 	FILE *out = open_memstream(&text, &size);
 
 	MEMORY(out != NULL);
-	fputs(_("# Settings of this server: see man meshd.conf. meshd reloads this file when it changes.\n"),
-	        out);
+	fputs(_("# See meshd.conf(5). meshd reloads this file when it changes.\n"), out);
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
 		const struct question *question = &questions[id];
 		const char *value = answers->values[id];
@@ -390,8 +391,8 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	        [FILE_CONF] = conf,
 	        [FILE_FRIENDS] = _("# One friend per line: NAME KEY ADDRESS PORT [allowed]. Added by: "
 	                           "meshctl friend add\n"),
-	        [FILE_DOMAINS] =
-	                _("# One domain per line, with its mailboxes here. Added by: meshctl domain add\n"),
+	        [FILE_DOMAINS] = _(
+	                "# Domains that you receive mail for, one per line. Added by: meshctl domain add\n"),
 	        [FILE_BLOCKED] = _("# One blocked key per line. Added by: meshctl block\n"),
 	};
 
@@ -453,8 +454,10 @@ static enum exit_status create_files(const struct cli *cli, const struct answers
 		return status;
 	if (kind != VPN_UNMANAGED && kind != vpn_config_kind(&cli->paths) &&
 	        vpn_config_exists(&cli->paths, kind))
-		return fail_as(ERROR_CONFLICT, _("start it, then type: meshctl init"),
-		        _("%s already has a net %s"), vpn_kind_names[kind], cli->paths.net);
+		return fail_as(ERROR_CONFLICT,
+		        _("Start that VPN, then run:\n"
+		          "  meshctl init"),
+		        _("%s already has a network named %s"), vpn_kind_names[kind], cli->paths.net);
 	make_directories(cli->paths.etc);
 	struct config_directory directory;
 
@@ -481,13 +484,16 @@ static void start_daemon(const struct cli *cli)
 
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
 	if (is_test(cli))
-		print(_("To start meshd, type: meshd --net %s\n"), cli->paths.net);
+		print(_("To start meshd, run:\n"
+		        "  meshd --net %s\n"),
+		        cli->paths.net);
 	else if (access("/run/systemd/system", F_OK) != 0)
 		print("%s", _("Without systemd, start meshd and the ingress yourself: see meshd(8).\n"));
 	else if (run_program(enable, NULL) && run_program(restart, NULL))
-		print("%s", _("meshd is running, and will start at every boot.\n"));
+		print("%s", _("meshd is running and will start at boot.\n"));
 	else
-		print("%s", _("meshd did not start. To see why, type: meshctl service log meshd\n"));
+		print("%s", _("meshd did not start. To see why, run:\n"
+		              "  meshctl service log meshd\n"));
 }
 
 static bool print_own_key_line(const struct cli *cli)
@@ -506,17 +512,23 @@ static bool print_own_key_line(const struct cli *cli)
 static enum exit_status exchange_keys(const struct cli *cli, const struct answers *answers)
 {
 	if (!answers->is_invited)
-		print("%s", _("Give this key line to a friend. A new member pastes it into: meshctl init\n"
-		              "Any other pastes it into: meshctl friend add\n"));
+		print("%s",
+		        _("Send this key line to a friend. They paste it into \"{remote}meshctl init\" on a "
+		          "new\n"
+		          "server, or into \"{remote}meshctl friend add\" on one that is already set up.\n"));
 	else if (friend_add(cli, &answers->inviter, answers->consent, answers->is_interactive) == EXIT_OK)
-		print(_("%s needs your line, too. Type there: meshctl friend add, and paste this:\n"),
+		print(_("%s needs to add you too. Ask them to run:\n"
+		        "  {remote}meshctl friend add\n"
+		        "They will need to paste your key line:\n"),
 		        answers->inviter.name);
 	else
 		return EXIT_FAILED;
 	if (!print_own_key_line(cli))
 		return EXIT_FAILED;
-	print("%s", answers->is_invited ? _("Then type here: meshctl status\n")
-	                                : _("Then paste your friend's key line into: meshctl friend add\n"));
+	print("%s", answers->is_invited ? _("Then, on this server, run:\n"
+	                                    "  meshctl status\n")
+	                                : _("When you have your friend's key line, run:\n"
+	                                    "  meshctl friend add\n"));
 	return EXIT_OK;
 }
 
@@ -531,7 +543,9 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 	if (status == EXIT_OK && new_vpn != VPN_UNMANAGED)
 		status = vpn_create(cli, &config, new_vpn, is_approved);
 	if (status == EXIT_OK) {
-		print(_("This server is %s. Its settings: meshctl config get\n"), config.settings.name);
+		print(_("This server is set up as %s. To see its settings, run:\n"
+		        "  meshctl config get\n"),
+		        config.settings.name);
 		start_daemon(cli);
 	}
 	config_fini(&config);
@@ -627,15 +641,18 @@ enum exit_status command_init(struct cli *cli)
 
 	if (exists && has_tls_key(cli) && !was_interrupted(cli))
 		return fail_as(ERROR_CONFLICT,
-		        _("to add a friend by a key line, type: meshctl friend add\nFor your own line, type: "
-		          "meshctl key"),
-		        _("this server is a member already. Its files are in %s"), cli->paths.etc);
+		        _("To add a friend, run:\n"
+		          "  meshctl friend add\n"
+		          "To print your key line, run:\n"
+		          "  meshctl key"),
+		        _("this server is already set up in %s"), cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
-		return fail_as(ERROR_NO_PERMISSION, _("type it as root"), _("only root can write to %s"),
-		        cli->paths.etc);
+		return fail_as(ERROR_NO_PERMISSION, _("Run this command as root."),
+		        _("only root can write to %s"), cli->paths.etc);
 	for (size_t i = 0; i < ARRAY_COUNT(groups); i++) {
 		if (getgrnam(groups[i]) == NULL && !is_test(cli))
-			return fail("systemd-sysusers", _("the group %s does not exist"), groups[i]);
+			return fail(_("To create it, run:\n  systemd-sysusers"),
+			        _("the group %s does not exist"), groups[i]);
 	}
 	return exists ? complete_member(cli) : create_member(cli);
 }
@@ -645,7 +662,9 @@ enum exit_status command_key(struct cli *cli)
 	if (!print_own_key_line(cli))
 		return EXIT_FAILED;
 	if (isatty(STDOUT_FILENO))
-		print("%s", _("Give this key line to a friend. A new member pastes it into: meshctl init\n"
-		              "Any other pastes it into: meshctl friend add\n"));
+		print("%s",
+		        _("Send this key line to a friend. They paste it into \"{remote}meshctl init\" on a "
+		          "new\n"
+		          "server, or into \"{remote}meshctl friend add\" on one that is already set up.\n"));
 	return EXIT_OK;
 }

@@ -34,7 +34,7 @@ enum exit_status command_drain(struct cli *cli)
 	bool is_open = edit_open(&edit, cli);
 
 	if (is_open && !is_off && !edit.config.settings.relay) {
-		status = fail("", "%s", _("this server has no relay"));
+		status = fail("", "%s", _("this server is not a relay"));
 	} else if (is_open) {
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
@@ -43,15 +43,17 @@ enum exit_status command_drain(struct cli *cli)
 
 	edit_fini(&edit);
 	if (status == EXIT_OK && is_off)
-		print("%s", _("Done. In some minutes senders find this server again.\n"));
+		print("%s", _("Done. Senders will start using this relay again in a few minutes.\n"));
 	else if (status == EXIT_OK && !has_pool)
-		print("%s", _("Done. Without a pool this server stays in DNS, until your friends delete its "
-		              "address.\n"
-		              "When this server is back, type: meshctl drain off\n"));
+		print("%s", _("Done. Without a pool, this server stays in DNS until your friends delete its\n"
+		              "address. To resume relaying, run:\n"
+		              "  meshctl drain off\n"));
 	else if (status == EXIT_OK)
-		print("%s", _("Done. In 5 minutes this server is out of DNS. Queued mail is still delivered: "
-		              "meshctl queue\n"
-		              "When this server is back, type: meshctl drain off\n"));
+		print("%s", _("Done. This server will be out of DNS in 5 minutes.\n"
+		              "Queued mail is still delivered. To see what is left, run:\n"
+		              "  meshctl queue\n"
+		              "To resume relaying, run:\n"
+		              "  meshctl drain off\n"));
 	return status;
 }
 
@@ -91,32 +93,39 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	const char *net = cli->paths.net;
 	unsigned step = 1;
 
-	print("%s", _("This server leaves its friends' MX records. What is left to do:\n"));
+	print("%s", _("This server is being withdrawn from your friends' MX records. Remaining steps:\n"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
-		print(_("%u. Let the MX of %s name only the server that has its mailboxes from now "
-		        "on. A day later type: meshctl domain remove %s\n"),
+		print(_("%u. Point the MX for %s only to the server that will host its mailboxes.\n"
+		        "Wait a day, then run:\n"
+		        "  meshctl domain remove %s\n"),
 		        step++, settings->domains[i].text, settings->domains[i].text);
 	if (settings->publish)
-		print(_("%u. Ask whoever added the NS records of %s to delete the one of this server. Keep "
-		        "the name server running for two days after that. To see when its DS record can go, "
-		        "type: meshctl dnssec. Then type: meshctl config set publish no; meshctl leave\n"),
+		print(_("%u. Ask whoever manages the NS records for %s to delete this server's\n"
+		        "record, and keep the name server running for two days after that.\n"
+		        "To see when its DS record can be deleted, run:\n"
+		        "  meshctl dnssec\n"
+		        "Then run:\n"
+		        "  meshctl config set publish no\n"
+		        "  meshctl leave\n"),
 		        step++, settings->pools[0].text);
 	if (relay_exists(cli))
-		print(_("%u. Wait ten minutes, and until no mail for friends is queued. To check, type: "
-		        "meshctl queue\n"),
+		print(_("%u. Wait at least ten minutes, until no mail is queued for friends. Check with:\n"
+		        "  meshctl queue\n"),
 		        step++);
 	/* All instances share the package and the changes that setup has made. */
 	if (has_other_instance(cli))
-		print(_("%u. Then remove this net. Type: meshctl --net %s undo vpn && meshctl --net %s "
-		        "service stop meshd ingress && rm -r /etc/meshd/%s\n"),
+		print(_("%u. Remove this network:\n"
+		        "  meshctl --net %s undo vpn && meshctl --net %s service stop meshd ingress && rm -r "
+		        "/etc/meshd/%s\n"),
 		        step, net, net, net);
 	else if (getenv("MESHD_IN_IMAGE") != NULL)
-		print(_("%u. Then undo the changes of setup. Type: meshctl undo. If that has worked, "
-		        "remove this container and its volume.\n"),
+		print(_("%u. Undo the setup:\n"
+		        "  meshctl undo\n"
+		        "If that succeeds, remove this container and its volume.\n"),
 		        step);
 	else
-		print(_("%u. Then undo the changes of setup, and remove meshd. Type: meshctl "
-		        "undo && meshctl service stop meshd && apt purge meshd\n"),
+		print(_("%u. Undo the setup and uninstall meshd:\n"
+		        "  meshctl undo && meshctl service stop meshd && apt purge meshd\n"),
 		        step);
 	print_way_back(cli);
 }
@@ -130,7 +139,7 @@ static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct c
 	if (vpn_config_kind(&cli->paths) == VPN_UNMANAGED)
 		return EXIT_OK;
 	if (config->settings.domain_count > 0 || config->settings.publish || relay_exists(cli)) {
-		print("%s", _("Mail still needs the VPN. The last step stops it.\n"));
+		print("%s", _("Mail still needs the VPN, so it stays up until the last step.\n"));
 		return EXIT_OK;
 	}
 	sleep(FAREWELL_S);
@@ -144,8 +153,8 @@ static void list_friends_domains(
 	json_t *routes;
 
 	if (client_call(cli, "routes", 0, NULL, &routes) == EXIT_NO_DAEMON)
-		print("%s", _("meshd doesn't answer. Make sure that no friend's MX has the address of this "
-		              "server.\n"));
+		print("%s",
+		        _("meshd is not responding. Make sure that no friend's MX points to this server.\n"));
 	for (size_t i = 0; i < json_array_size(routes); i++) {
 		const char *domain = field_text(json_array_get(routes, i), "domain");
 
@@ -160,7 +169,7 @@ static bool may_lead_here(const struct settings *settings, const char *domain, c
         enum mx_hosts hosts)
 {
 	if (answer == NULL || answer->status != MX_LOOKUP_OK) {
-		print(_("The MX of %s can't be looked up now.\n"), domain);
+		print(_("Cannot look up the MX records for %s.\n"), domain);
 		return hosts == MX_HOSTS_ALL || settings->pool_count == 0;
 	}
 	for (unsigned i = 0; i < answer->record_count; i++) {
@@ -169,7 +178,7 @@ static bool may_lead_here(const struct settings *settings, const char *domain, c
 
 		if ((hosts == MX_HOSTS_ALL || key16_parse_label(host, key)) &&
 		        !settings_member_name(settings, host, key)) {
-			print(_("%s, an MX of %s, still has the address of this server.\n"), host, domain);
+			print(_("%s (MX for %s) still points to this server.\n"), host, domain);
 			return true;
 		}
 	}
@@ -231,10 +240,12 @@ enum exit_status command_leave(struct cli *cli)
 		status = edit_save(&edit);
 	}
 	if (status == EXIT_OK && stays) {
-		print("%s", _("So this server goes on relaying. Ask those friends to delete its address.\n"
-		              "Their meshctl status says how. Then type again: meshctl leave\n"
-		              "To leave although their mail may bounce, first type: meshctl config set relay "
-		              "no\n"));
+		print("%s",
+		        _("This server will keep relaying for now. Ask those friends to remove its address\n"
+		          "from DNS (\"{remote}meshctl status\" shows them how), then try again:\n"
+		          "  meshctl leave\n"
+		          "To leave anyway, even though their mail may bounce, first run:\n"
+		          "  meshctl config set relay no\n"));
 	} else if (status == EXIT_OK) {
 		print_remaining_steps(cli, &edit.config.settings);
 		status = stop_vpn_if_unused(cli, &edit.config);

@@ -34,7 +34,7 @@ enum exit_status become_ingress_user(const struct cli *cli)
 	if (geteuid() == directory.st_uid)
 		return EXIT_OK;
 	if (setgroups(0, NULL) != 0 || setgid(directory.st_gid) != 0 || setuid(directory.st_uid) != 0)
-		return fail_as(ERROR_NO_PERMISSION, _("run it as root"), "%s",
+		return fail_as(ERROR_NO_PERMISSION, _("Run this command as root."), "%s",
 		        _("only root may read the quarantine and the message log"));
 	return EXIT_OK;
 }
@@ -62,7 +62,7 @@ static void print_entry(void *context, struct quarantine_envelope envelope, bool
 
 	listing->count++;
 	quarantine_read_subject(listing->paths, record->id, subject);
-	print(_("%s  %s ago, from %s through %s\n"), record->id, age_text(time(NULL) - record->time_s).text,
+	print(_("%s  %s ago, from %s via %s\n"), record->id, age_text(time(NULL) - record->time_s).text,
 	        record->client.length > 0 ? address_text(&record->client).text : "?", record->relay);
 	print("  <%s> -> <%s>\n", record->sender, record->recipient);
 	if (subject[0] != '\0')
@@ -72,7 +72,7 @@ static void print_entry(void *context, struct quarantine_envelope envelope, bool
 		print(_("  Also for <%s>: %s\n"), envelope.records[i].recipient,
 		        reason_of(&envelope.records[i]));
 	if (!has_content)
-		print("%s", _("  Only the envelope is left: the quarantine was full.\n"));
+		print("%s", _("  Only the envelope was kept because the quarantine was full.\n"));
 }
 
 static void append_entry(void *context, struct quarantine_envelope envelope, bool has_content)
@@ -111,9 +111,11 @@ static enum exit_status list(const struct cli *cli)
 
 	if (!quarantine_list(&cli->paths, print_entry, &listing))
 		return fail_file(cli->paths.ingress);
-	print("%s", listing.count == 0 ? _("The quarantine is empty.\n")
-	                               : _("To read one, type: meshctl quarantine show ID\nThe last few "
-	                                   "characters of an ID are enough.\n"));
+	print("%s",
+	        listing.count == 0
+	                ? _("The quarantine is empty.\n")
+	                : _("To read a message, run this (the last few characters of the ID are enough):\n"
+	                    "  meshctl quarantine show ID\n"));
 	return EXIT_OK;
 }
 
@@ -123,7 +125,7 @@ static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 {
 	if (errno != ENOENT)
 		return fail_file(cli->paths.ingress);
-	return fail("", _("only the envelope of %s is left: the quarantine was full"), id);
+	return fail("", _("only the envelope of %s was kept because the quarantine was full"), id);
 }
 
 /* Prints the message in `fd` as JSON, in base64 since it need not be UTF-8. Closes `fd`. */
@@ -206,14 +208,15 @@ static enum exit_status release(const struct cli *cli, const char *id)
 	is_attached = strstr(result.output, "attached\n") != NULL;
 	free(result.output);
 	if (!is_released && count_recipients(cli, id) < recipients)
-		print(_("The mail server has accepted %s for some of its recipients.\n"), id);
+		print(_("The mail server accepted %s for some of its recipients.\n"), id);
 	if (!is_released)
-		return fail(_("to save it as a file, type: meshctl quarantine show ID >message.eml"),
-		        _("%s stays in the quarantine: %s"), id, result.message);
+		return fail(_("To save it to a file, run:\n"
+		              "  meshctl quarantine show ID >message.eml"),
+		        _("%s is still in quarantine: %s"), id, result.message);
 	if (is_attached)
-		print(_("The mail server refused %s again, and has accepted it as an attachment.\n"), id);
+		print(_("The mail server rejected %s again but accepted it as an attachment.\n"), id);
 	else
-		print(_("The mail server has accepted %s.\n"), id);
+		print(_("The mail server accepted %s.\n"), id);
 	return EXIT_OK;
 }
 
@@ -221,7 +224,7 @@ static enum exit_status discard(const struct cli *cli, const char *id)
 {
 	if (!quarantine_delete(&cli->paths, id, EVICT_ALL))
 		return fail_file(cli->paths.ingress);
-	print(_("%s is deleted.\n"), id);
+	print(_("Deleted %s.\n"), id);
 	return EXIT_OK;
 }
 
@@ -251,15 +254,15 @@ static enum exit_status find_message(const struct cli *cli, struct search *searc
 {
 	if (strlen(search->part) < ID_PART_MIN)
 		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
-		        _("\"%s\" is too short: type at least 4 characters of the ID"), search->part);
+		        _("\"%s\" is too short: use at least 4 characters of the ID"), search->part);
 	if (!quarantine_list(&cli->paths, match_entry, search) && errno != ENOENT)
 		return fail_file(cli->paths.ingress);
 	if (search->match_count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
-		        _("there is no message %s in the quarantine"), search->part);
+		        _("no quarantined message matches %s"), search->part);
 	if (search->match_count > 1)
 		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
-		        _("several messages have %s in their ID: type more of it"), search->part);
+		        _("several messages match %s: use more of the ID"), search->part);
 	return EXIT_OK;
 }
 

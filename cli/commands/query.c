@@ -54,8 +54,10 @@ enum exit_status query_fetch(
 	}
 	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
 		fail_as(ERROR_NOT_FOUND, "",
-		        _("no member claims %s. Is it yours? Then type: meshctl domain add %s"), arguments[0],
-		        arguments[0]);
+		        _("no member has added the domain %s\n"
+		          "If it is yours, run:\n"
+		          "  meshctl domain add %s"),
+		        arguments[0], arguments[0]);
 	else
 		client_fail_with(cli, *view);
 	json_decref(*view);

@@ -41,7 +41,7 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 	if (status == EXIT_FAILED && add_former_domains(cli, name, out))
 		return EXIT_OK;
 	if (status == EXIT_FAILED)
-		return fail_as(ERROR_NOT_FOUND, "meshctl members", _("there is no member %s"), name);
+		return fail_as(ERROR_NOT_FOUND, "meshctl members", _("no member matches %s"), name);
 	if (status == EXIT_OK)
 		status = client_call(cli, "routes", 0, NULL, &routes);
 	if (status == EXIT_NO_DAEMON)
@@ -95,7 +95,7 @@ static bool confirm_release(const struct cli *cli, const char *request)
 	              "To protect mail that is less than 100 days old, first run:\n"
 	              "  meshctl config set queue_lifetime 100\n"));
 	return cli_option(cli, "--yes") != NULL ||
-	       confirm(_("Release the mail now?"), _("to go ahead anyway, add --yes"));
+	       confirm(_("Release the mail now?"), _("To go ahead anyway, add --yes."));
 }
 
 static enum exit_status run_queue_action(const struct cli *cli, const char *action, char *name)
@@ -109,7 +109,8 @@ static enum exit_status run_queue_action(const struct cli *cli, const char *acti
 	if (status == EXIT_OK)
 		status = script_run_driver(cli, action, input);
 	if (status == EXIT_OK)
-		print("%s\n", _("Done. To see what is queued, type: meshctl queue"));
+		print("%s\n", _("Done. To see the queue, run:\n"
+		                "  meshctl queue"));
 	free(input);
 	job_request_fini(&request);
 	return status;
@@ -157,7 +158,7 @@ static enum exit_status release(const struct cli *cli, char *name)
 		return status;
 	if (is_friend || !is_blocked)
 		return run_queue_action(cli, "release", name);
-	print(_("Done. The mail that is queued for %s is being delivered.\n"), name);
+	print(_("Done. Mail queued for %s is being delivered.\n"), name);
 	return EXIT_OK;
 }
 
@@ -187,7 +188,7 @@ static enum exit_status print_queues(const struct cli *cli, json_t *summary, con
 	json_decref(summary);
 	if (!is_own_listed)
 		return fail("meshctl check", "%s",
-		        _("this relay's queue could not be listed, and may contain mail"));
+		        _("this relay's queue could not be listed and may contain mail"));
 	return EXIT_OK;
 }
 

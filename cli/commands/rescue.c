@@ -57,10 +57,9 @@ static int64_t monotonic_s(void)
 static enum exit_status fail_unheard(const struct run *run)
 {
 	if (run->backup == NULL)
-		return fail("meshctl status", "%s", _("no relay has answered"));
-	return fail(_("see that this machine is online. If you have a newer backup, take that"), "%s",
-	        _("no relay has answered. An old backup may lack their addresses, or the key that they "
-	          "know"));
+		return fail("meshctl status", "%s", _("no relay responded"));
+	return fail(_("Check that this machine is online. If you have a newer backup, use it."), "%s",
+	        _("no relay responded; the addresses or key in this backup may be out of date"));
 }
 
 static enum exit_status store(struct run *run, const struct rescue_copy *copy)
@@ -68,8 +67,8 @@ static enum exit_status store(struct run *run, const struct rescue_copy *copy)
 	time_t time_s = message_arrival_s(copy->content, time(NULL));
 
 	if (!maildir_store(&run->maildir, copy, time_s))
-		return fail(_("make room, or name a directory on another disk. Then type this again"),
-		        _("a copy could not be written to %s (%s). All mail stays queued"), run->maildir.path,
+		return fail(_("Free up space or choose a directory on another disk, then try again."),
+		        _("cannot write a copy to %s (%s); all mail is still queued"), run->maildir.path,
 		        strerror(errno));
 	progress_copied(&run->progress, copy, time_s);
 	return EXIT_OK;
@@ -91,14 +90,14 @@ static enum exit_status act_on(struct run *run, const struct rescue_report *repo
 	case RESCUE_NO_KEY:
 		if (run->backup != NULL)
 			return backup_file_fail(run->backup);
-		return fail("meshctl doctor", _("%s/tls.pem cannot be read"), run->cli.paths.etc);
+		return fail("meshctl doctor", _("cannot read %s/tls.pem"), run->cli.paths.etc);
 	case RESCUE_RUNNING:
-		return fail_as(ERROR_CONFLICT, "", "%s", _("another rescue is running already"));
+		return fail_as(ERROR_CONFLICT, "", "%s", _("another rescue is already running"));
 	case RESCUE_FAILED:
 	case RESCUE_REPORT_KINDS:
 		break;
 	}
-	return fail("", _("the ingress' port %u cannot be served: %s"), run->config->ingress_port,
+	return fail("", _("cannot listen on ingress port %u: %s"), run->config->ingress_port,
 	        strerror(report->error));
 }
 
@@ -108,7 +107,7 @@ static enum exit_status take_report(struct run *run)
 	enum exit_status status;
 
 	if (!rescue_receive_report(run->rescue_server.socket, &report))
-		return fail("", "%s", _("meshd-ingress has ended early. All mail stays queued"));
+		return fail("", "%s", _("meshd-ingress exited unexpectedly; all mail is still queued"));
 	status = act_on(run, &report);
 	free(unconst(report.copy.content.data));
 	return status;
@@ -198,8 +197,7 @@ static enum exit_status start_helpers(struct run *run)
 
 static enum exit_status fail_owner(void)
 {
-	return fail("", _("the rights of the user who is to get the copies cannot be taken: %s"),
-	        strerror(errno));
+	return fail("", _("cannot switch to the user who will own the copies: %s"), strerror(errno));
 }
 
 /* Turns the signals that would end meshctl into input, so that it can clean up and print its summary. */
@@ -257,16 +255,17 @@ static enum exit_status check_recipient(const struct run *run)
 	char domain[DOMAIN_LENGTH_MAX + 1];
 
 	if (settings->domain_count == 0)
-		return fail_as(ERROR_NOT_FOUND, "",
-		        _("%s has claimed no domain, so no relay has mail for it"), settings->name);
+		return fail_as(ERROR_NOT_FOUND, "", _("%s has no domains, so there is no mail to rescue"),
+		        settings->name);
 	if (cli_option(&run->cli, "--to") == NULL)
 		return EXIT_OK;
 	if (at == NULL || at == run->recipient)
-		return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a mail address"), run->recipient);
+		return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not an email address"), run->recipient);
 	if (!read_domain(at + 1, domain))
 		return EXIT_USAGE;
 	if (!config_claims(settings, domain))
-		return fail_as(ERROR_NOT_FOUND, "", _("%s is not a domain of %s"), domain, settings->name);
+		return fail_as(
+		        ERROR_NOT_FOUND, "", _("%s is not one of %s's domains"), domain, settings->name);
 	return EXIT_OK;
 }
 
@@ -284,11 +283,13 @@ static enum exit_status rescue_at_home(struct run *run, const char *directory)
 	struct config config;
 
 	if (nets.count == 0)
-		return fail_as(ERROR_NO_NET, _("name a backup of your server: meshctl rescue FILE DIRECTORY"),
-		        "%s", _("this server is not in a mesh yet"));
+		return fail_as(ERROR_NO_NET,
+		        _("To use a backup of your server, run:\n"
+		          "  meshctl rescue FILE DIRECTORY"),
+		        "%s", _("this server is not set up yet"));
 	if (paths->net[0] == '\0' && nets.count > 1)
 		return fail_as(ERROR_USAGE, "meshctl --net NET ...",
-		        _("this server is in several nets. Choose one of: %s"), nets.names);
+		        _("this server is in several networks; choose one of: %s"), nets.names);
 	if (paths->net[0] == '\0')
 		paths_init(paths, paths->prefix, nets.names);
 	run->signals = catch_signals();
@@ -320,14 +321,15 @@ static enum exit_status rescue_by_backup(struct run *run, struct backup_file *ba
 	if (backup_file_unpack(backup, &run->cli) != EXIT_OK)
 		return EXIT_FAILED;
 	if (is_backup_of_this_machine(run, backup))
-		return fail_as(ERROR_CONFLICT, _("leave the file out: meshctl rescue DIRECTORY"),
+		return fail_as(ERROR_CONFLICT,
+		        _("You don't need a backup on the server itself. Run:\n"
+		          "  meshctl rescue DIRECTORY"),
 		        _("%s is a backup of this server"), backup->name);
 	if (vpn_config_kind(&backup->paths) == VPN_UNMANAGED)
 		return fail_as(ERROR_CONFLICT,
-		        _("restore it on the machine that replaces your server. There, type: "
-		          "meshctl rescue Maildir"),
-		        _("the VPN of %s was not made by meshctl init, so it cannot be started from a "
-		          "backup"),
+		        _("Restore the backup on a replacement server, then run this there:\n"
+		          "  {remote}meshctl rescue Maildir"),
+		        _("cannot start %s's VPN from a backup because meshctl did not create it"),
 		        backup->config.settings.name);
 	backup_age_print(&backup->paths);
 	run->backup = backup;
@@ -352,7 +354,7 @@ enum exit_status command_rescue(struct cli *cli)
 		return fail_as(ERROR_USAGE, "", "%s", _("an argument is missing"));
 	if (geteuid() != 0 && cli->paths.prefix[0] == '\0')
 		return fail_as(ERROR_NO_PERMISSION, backup_file_root_remedy(cli->argv[0]), "%s",
-		        _("only root can take the place of the ingress"));
+		        _("only root can run a rescue"));
 	run.minutes = (unsigned)number;
 	if (cli->argc == 1)
 		return rescue_at_home(&run, directory);

@@ -155,8 +155,9 @@ enum exit_status command_serve(struct cli *cli)
 		return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a port number"), cli->argv[0]);
 	listener = http_listen(&port);
 	if (listener < 0)
-		return fail(_("choose another port: meshctl serve PORT"), _("cannot listen at port %u: %s"),
-		        (unsigned)port, strerror(errno));
+		return fail(_("Choose another port:\n"
+		              "  meshctl serve PORT"),
+		        _("cannot listen on port %u: %s"), (unsigned)port, strerror(errno));
 	print(_("Status page: http://127.0.0.1:%u/\nMetrics: http://127.0.0.1:%u/metrics\n"), (unsigned)port,
 	        (unsigned)port);
 	print_json(json_pack("{s:i}", "port", port));
@@ -165,5 +166,5 @@ enum exit_status command_serve(struct cli *cli)
 	cli->timeout_s = ANSWER_TIMEOUT_S;
 	snprintf(server.language, sizeof server.language, "%s", i18n_language());
 	http_serve(listener, resources, &server);
-	return fail("", "%s", _("the HTTP server has failed"));
+	return fail("", "%s", _("the HTTP server failed"));
 }

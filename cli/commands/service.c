@@ -33,15 +33,15 @@ static enum exit_status find_unit(const struct paths *paths, const char *service
 
 	if (!is_service(service))
 		return fail_as(ERROR_INVALID_VALUE, "meshctl service restart --help",
-		        _("there is no service %s"), service);
+		        _("unknown service \"%s\""), service);
 	if (strcmp(service, "relay") == 0 && access(paths->relay_queue, F_OK) != 0)
-		return fail_as(ERROR_NOT_FOUND, "meshctl setup relay", "%s", _("this server has no relay"));
+		return fail_as(ERROR_NOT_FOUND, "meshctl setup relay", "%s", _("this server is not a relay"));
 	if (strcmp(service, "vpn") == 0) {
 		bool is_tinc = vpn_config_kind(paths) != VPN_WIREGUARD && vpn_config_exists(paths, VPN_TINC);
 
 		if (!is_tinc && !vpn_config_exists(paths, VPN_WIREGUARD))
-			return fail_as(ERROR_NOT_FOUND, _("use the commands of that VPN"), "%s",
-			        _("meshctl has not created your VPN"));
+			return fail_as(ERROR_NOT_FOUND, _("Use your VPN's own tools instead."), "%s",
+			        _("your VPN is not managed by meshctl"));
 		prefix = "";
 		service = is_tinc ? "tinc" : "wg-quick";
 	}
@@ -64,8 +64,8 @@ static enum exit_status for_each_unit(const struct cli *cli, bool (*action)(cons
 	for (unsigned i = 0; i < cli->argc; i++)
 		is_done &= find_unit(&cli->paths, cli->argv[i], &unit) == EXIT_OK && action(&unit);
 	return is_done ? EXIT_OK
-	               : fail(geteuid() != 0 ? _("type it as root") : "meshctl doctor", _("%s has failed"),
-	                         cli->command);
+	               : fail(geteuid() != 0 ? _("Run this command as root.") : "meshctl doctor",
+	                         _("%s failed"), cli->command);
 }
 
 static bool restart(const struct unit *unit)

@@ -50,7 +50,7 @@ static enum exit_status fail_part(const char *command, const char *name)
 	for (const char *const *part = setup_parts; *part != NULL && used < sizeof parts; part++)
 		used += (size_t)snprintf(
 		        parts + used, sizeof parts - used, "%s%s", used > 0 ? ", " : "", *part);
-	return fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is none of the parts: %s"), name, parts);
+	return fail_as(ERROR_INVALID_VALUE, "", _("unknown part \"%s\"; choose one of: %s"), name, parts);
 }
 
 /* --- setup --- */
@@ -87,7 +87,7 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	signal(SIGINT, old_handler);
 	if (status == SCRIPT_BAD_INPUT && strcmp(cli->argv[0], "home") == 0 && cli->argc > 1)
 		return fail_as(ERROR_INVALID_VALUE, "", "%s",
-		        _("a home is: HOST PORT [pin HEX] [proxy] [container] [hidden]"));
+		        _("expected: HOST PORT [pin HEX] [proxy] [container] [hidden]"));
 	if (status == 0 || status == SCRIPT_HAS_PLAN)
 		print_json(json_pack("{s:s, s:b}", "part", cli->argv[0], "is_complete", status == 0));
 	return status == 0 ? EXIT_OK : EXIT_FAILED;
@@ -108,7 +108,8 @@ static enum exit_status run_part_if_confirmed(const struct cli *cli, const char 
 	} else {
 		print("%s", plan.output);
 		MEMORY(setenv("MESHD_PLAN", plan.output, 1) == 0);
-		if (confirm(_("Make these changes?"), _("to make them without a question, add --yes")))
+		if (confirm(_("Make these changes?"),
+		            _("To apply the changes without confirmation, add --yes.")))
 			status = run_part(cli, script, false);
 	}
 	free(plan.output);
@@ -151,7 +152,7 @@ enum exit_status command_setup(struct cli *cli)
 	        (strcmp(part, "outbound") != 0 || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
-		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes exclude each other"));
+		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes cannot be used together"));
 	FILE *out = open_memstream(&script, &size);
 
 	MEMORY(out != NULL);

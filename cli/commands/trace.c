@@ -246,7 +246,7 @@ static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 	at_sign = strrchr(out, '@');
 	if (at_sign != NULL && listing_address_is_valid(text_bytes(out)) && strchr(at_sign, '.') != NULL)
 		return read_domain(at_sign + 1, domain);
-	fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not a mail address or a domain"), typed);
+	fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not an email address or a domain"), typed);
 	return false;
 }
 
@@ -274,7 +274,7 @@ enum exit_status command_trace(struct cli *cli)
 		return EXIT_USAGE;
 	if (since != NULL && !since_parse(since, time(NULL), &trace.since))
 		return fail_as(ERROR_INVALID_VALUE, "",
-		        _("\"%s\" is not a time such as 2h, 14:00 or 2026-12-26"), since);
+		        _("invalid time \"%s\"; use a format like 2h, 14:00 or 2026-12-26"), since);
 	trace.messages = json_array();
 	trace.unanswered = json_array();
 	status = collect(cli, &trace);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/net_option.h"
 #include "cli/render/text.h"
 
 struct rendered_config_error render_config_error(const json_t *object, const char *net)
@@ -29,6 +30,7 @@ struct rendered_config_error render_config_error(const json_t *object, const cha
 	snprintf(paths.etc, sizeof paths.etc, "%s", field_text(object, "directory"));
 	rendered.message = config_error_text(&paths, &error);
 	paths_init(&paths, "", command_word(net)); /* the remedy can be a command with that directory */
-	rendered.remedy = config_error_remedy(&paths, &error);
+	snprintf(rendered.remedy.text, sizeof rendered.remedy.text, "%s",
+	        net_option_add(config_error_remedy(&paths, &error).text));
 	return rendered;
 }

@@ -106,10 +106,10 @@ static enum exit_status fail_to_create(const char *path, int error)
 	char remedy[256];
 
 	if (owner == NULL)
-		return fail(_("name another directory"), "%s: %s", path, strerror(error));
+		return fail(_("Choose another directory."), "%s: %s", path, strerror(error));
 	snprintf(remedy, sizeof remedy,
-	        _("the copies are for the user who called sudo. Name a directory of that user, such as "
-	          "~%s/Maildir"),
+	        _("The copies will belong to the user who ran sudo. Choose a directory that user\n"
+	          "can write to, such as ~%s/Maildir"),
 	        owner->pw_name);
 	return fail(remedy, "%s: %s", path, strerror(error));
 }
@@ -162,13 +162,13 @@ static bool open_parent(struct maildir *maildir)
 
 static enum exit_status fail_link(const char *path)
 {
-	return fail_as(ERROR_CONFLICT, _("name another directory"),
+	return fail_as(ERROR_CONFLICT, _("Choose another directory."),
 	        _("the path %s contains a symbolic link that another user could have created"), path);
 }
 
 enum exit_status maildir_open(struct maildir *maildir, const char *path)
 {
-	const char *remedy = _("name a directory that does not exist yet");
+	const char *remedy = _("Choose a directory that does not exist yet.");
 	struct stat status;
 
 	*maildir = (struct maildir){.path = path, .directory = -1, .index = -1};
@@ -187,10 +187,10 @@ enum exit_status maildir_open(struct maildir *maildir, const char *path)
 	if (is_writable_by_others(&status))
 		return fail_as(ERROR_CONFLICT, remedy, _("%s is writable by other users"), path);
 	if (faccessat(maildir->directory, INDEX_FILE, F_OK, AT_EACCESS) != 0 && !is_empty(maildir->directory))
-		return fail_as(
-		        ERROR_CONFLICT, remedy, _("%s has files that are not from meshctl rescue"), path);
+		return fail_as(ERROR_CONFLICT, remedy,
+		        _("%s contains files that are not from an earlier rescue"), path);
 	return prepare(maildir) ? EXIT_OK
-	                        : fail(_("name another directory"), "%s: %s", path, strerror(errno));
+	                        : fail(_("Choose another directory."), "%s: %s", path, strerror(errno));
 }
 
 void maildir_close(struct maildir *maildir)

@@ -33,23 +33,25 @@ static void print_how_to_read(const char *maildir)
 		buffer_append_texts(&word, *at == '\'' ? "'\\''" : (char[]){*at, '\0'});
 	char *text = (char *)buffer_take_text(&word, &length);
 
-	print(_("To read them, type: mutt -f %s%s%s\n"), is_plain ? "" : "'", text, is_plain ? "" : "'");
+	print(_("To read them, run:\n"
+	        "  mutt -f %s%s%s\n"),
+	        is_plain ? "" : "'", text, is_plain ? "" : "'");
 	free(text);
 }
 
 void progress_begin(const struct progress *progress, const char *recipient, unsigned minutes)
 {
 	if (recipient[0] != '\0')
-		print(_("This copies the queued mail for %s. The originals stay queued.\n"), recipient);
+		print(_("Copying queued mail for %s. The originals stay queued.\n"), recipient);
 	else
-		print(_("This copies the queued mail of all users of %s. The originals stay queued.\n"),
+		print(_("Copying queued mail for all users on %s. The originals stay queued.\n"),
 		        progress->settings->name);
-	print("%s", _("The copies are unfiltered: spam, forgeries and viruses are among them.\n"));
+	print("%s", _("The copies are unfiltered and may include spam, forgeries and viruses.\n"));
 	print_how_to_read(progress->maildir);
 	if (progress->is_at_home)
-		print("%s", _("Meanwhile your mail server gets no mail from your relays.\n"));
-	print(ngettext("It ends after %u minute, or with Ctrl-C. A relay can take a minute to answer.\n",
-	              "It ends after %u minutes, or with Ctrl-C. A relay can take a minute to answer.\n",
+		print("%s", _("Your mail server receives no relayed mail while this is running.\n"));
+	print(ngettext("Running for %u minute (Ctrl-C to stop). Relays can take a minute to connect.\n",
+	              "Running for %u minutes (Ctrl-C to stop). Relays can take a minute to connect.\n",
 	              minutes),
 	        minutes);
 	fflush(stdout);
@@ -60,7 +62,7 @@ void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE])
 	if (was_heard(progress, relay))
 		return;
 	sorted_get_or_insert(&progress->heard, &progress->heard_count, KEY_SIZE, relay);
-	print(_("The relay %s answers.\n"), name_of(progress, relay));
+	print(_("Relay %s connected.\n"), name_of(progress, relay));
 	fflush(stdout);
 }
 
@@ -160,16 +162,16 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 	print("\n");
 	if (end == RESCUE_END_LINK_LOST)
 		print("%s",
-		        _("The link to a friend is lost. That happens when your server is back, and takes "
-		          "its VPN address.\nIf it is still down, type this again.\n"));
+		        _("Lost the connection to a friend. This happens when your server comes back and\n"
+		          "reclaims its VPN address. If it is still down, run this command again.\n"));
 	else if (end == RESCUE_END_TIME)
-		print("%s", _("The time is up. For newer mail, type this again.\n"));
-	print_names(_("Relays that have answered:"), heard, "");
+		print("%s", _("Time is up. To fetch newer mail, run this command again.\n"));
+	print_names(_("Relays that responded:"), heard, "");
 	print_names(
-	        _("Friends that have not:"), silent, _("If they relay for you, more mail may wait there."));
+	        _("No response from:"), silent, _("If they relay for you, they may have more mail queued."));
 	print_names(_("Skipped domains:"), progress->skipped, _("Their mail was not copied."));
 	if (!progress->is_at_home)
-		print("%s", _("Friends that are newer than the backup were not asked.\n"));
+		print("%s", _("Friends added since the backup were not contacted.\n"));
 	print(ngettext(
 	              "%u new message was copied.\n", "%u new messages were copied.\n", progress->copy_count),
 	        progress->copy_count);

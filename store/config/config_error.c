@@ -14,31 +14,31 @@ static const char *const domain_errors[DOMAIN_ERROR_COUNT] = {
         [DOMAIN_EMPTY] = N_("it is empty. Use a domain such as example.org"),
         [DOMAIN_TOO_LONG] = N_("it is longer than 253 characters"),
         [DOMAIN_IS_ADDRESS] = N_("it is an IP address. Use a domain such as example.org"),
-        [DOMAIN_UPPER_CASE] = N_("it has an upper-case letter. Write it in lower case"),
-        [DOMAIN_CONTROL_CHARACTER] = N_("it has a space or a control character"),
+        [DOMAIN_UPPER_CASE] = N_("it must be lowercase"),
+        [DOMAIN_CONTROL_CHARACTER] = N_("it contains a space or a control character"),
         [DOMAIN_NOT_ASCII] = N_("it is not ASCII. Write it in Punycode (xn--)"),
-        [DOMAIN_WILDCARD] = N_("it has a wildcard. List each domain"),
-        [DOMAIN_AT_SIGN] = N_("it has an @. Write only the part after it"),
-        [DOMAIN_BAD_CHARACTER] = N_("it may only have letters, digits, hyphens and dots"),
+        [DOMAIN_WILDCARD] = N_("wildcards are not supported. List each domain"),
+        [DOMAIN_AT_SIGN] = N_("it contains an @. Use only the part after the @"),
+        [DOMAIN_BAD_CHARACTER] = N_("only letters, digits, hyphens and dots are allowed"),
         [DOMAIN_SINGLE_LABEL] = N_("it has only one label. Use a domain such as example.org"),
         [DOMAIN_TRAILING_DOT] = N_("it ends in a dot. Remove the dot"),
         [DOMAIN_NUMERIC_TLD] = N_("it ends in a number, like an IP address"),
-        [DOMAIN_EMPTY_LABEL] = N_("it begins with a dot, or has two dots together"),
-        [DOMAIN_LABEL_TOO_LONG] = N_("it has a label of more than 63 characters"),
-        [DOMAIN_HYPHEN_AT_EDGE] = N_("it has a label that begins or ends with a hyphen"),
-        [DOMAIN_RESERVED_HYPHENS] = N_("only xn-- labels may have hyphens as 3rd and 4th character"),
+        [DOMAIN_EMPTY_LABEL] = N_("it begins with a dot or has two dots in a row"),
+        [DOMAIN_LABEL_TOO_LONG] = N_("a label is longer than 63 characters"),
+        [DOMAIN_HYPHEN_AT_EDGE] = N_("a label begins or ends with a hyphen"),
+        [DOMAIN_RESERVED_HYPHENS] = N_("only xn-- labels may have hyphens in positions 3 and 4"),
 };
 
 static const char *const member_name_errors[MEMBER_NAME_ERROR_COUNT] = {
         [MEMBER_NAME_EMPTY] = N_("it is empty"),
         [MEMBER_NAME_TOO_LONG] = N_("it is longer than 32 characters"),
-        [MEMBER_NAME_BAD_CHARACTER] = N_("it may only have letters, digits and underscores"),
+        [MEMBER_NAME_BAD_CHARACTER] = N_("only letters, digits and underscores are allowed"),
 };
 
 static const char *const key_errors[KEY_ERROR_COUNT] = {
         [KEY_TRUNCATED] = N_("it is truncated. A key has 58 characters"),
         [KEY_TOO_LONG] = N_("it is too long. A key has 58 characters"),
-        [KEY_BAD_CHARACTER] = N_("it may only have a to z and 2 to 7. Copy it again"),
+        [KEY_BAD_CHARACTER] = N_("only a-z and 2-7 are allowed. Copy it again"),
         [KEY_BAD_CHECKSUM] = N_("its checksum is wrong. Copy it again"),
 };
 
@@ -63,7 +63,7 @@ const char *key_error_text(enum key_error error)
 	return look_up(key_errors, KEY_ERROR_COUNT, error);
 }
 
-#define DELETE_ONE N_("delete one of the two lines")
+#define DELETE_ONE N_("Delete one of the two lines.")
 
 static const struct description {
 	const char *name;
@@ -76,101 +76,103 @@ static const struct description {
         [CONFIG_PUNCTUATION] = {"punctuation",
                 N_("the character %s is not allowed. Separate the values with spaces only"), NULL},
         [CONFIG_INVISIBLE_CHARACTER] = {"invisible_character",
-                N_("the line has an invisible character or a typographic quote"),
-                N_("delete the line and type it again")},
+                N_("the line contains an invisible character or a curly quote"),
+                N_("Delete the line and retype it.")},
 
         [CONFIG_UNKNOWN_SETTING] = {"unknown_setting", N_("unknown setting \"%s\""),
-                N_("see the settings in: man meshd.conf")},
-        [CONFIG_MISSPELLED_SETTING] = {"misspelt_setting", N_("unknown setting \"%s\". Do you mean %s?"),
+                N_("See meshd.conf(5) for the available settings.")},
+        [CONFIG_MISSPELLED_SETTING] = {"misspelt_setting", N_("unknown setting \"%s\". Did you mean %s?"),
                 NULL},
-        [CONFIG_NO_VALUE] = {"no_value", N_("%s has no value"), N_("add a value, or delete the line")},
+        [CONFIG_NO_VALUE] = {"no_value", N_("%s has no value"), N_("Add a value or delete the line.")},
         [CONFIG_TOO_MANY_VALUES] = {"too_many_values", N_("%s has too many values. The maximum is %s"), NULL},
-        [CONFIG_ONE_PER_LINE] = {"one_per_line", N_("%s has too many values"), N_("write one line for each")},
+        [CONFIG_ONE_PER_LINE] = {"one_per_line", N_("%s has too many values"),
+                N_("Put each value on its own line.")},
         [CONFIG_DUPLICATE] = {"duplicate", N_("%s appears twice"), DELETE_ONE},
         [CONFIG_BAD_CHOICE] = {"bad_choice", N_("%s must be one of: %s"), NULL},
         [CONFIG_BAD_PORT] = {"bad_port", N_("\"%s\" is not a port. Use a number from 1 to 65535"), NULL},
         [CONFIG_BAD_ADDRESS] = {"bad_address",
-                N_("\"%s\" is not the IP address of a host, such as 10.66.0.21 or fd42::1"), NULL},
-        [CONFIG_BAD_NETWORK] = {"bad_network", N_("\"%s\" is not a network, such as 198.51.100.0/24"), NULL},
+                N_("\"%s\" is not a valid host IP address (examples: 10.66.0.21, fd42::1)"), NULL},
+        [CONFIG_BAD_NETWORK] = {"bad_network", N_("\"%s\" is not a network (example: 198.51.100.0/24)"),
+                NULL},
         [CONFIG_BAD_MAIL_ADDRESS] = {"bad_mail_address",
-                N_("\"%s\" is not a mail address, such as luz@another.example"), NULL},
+                N_("\"%s\" is not an email address (example: luz@another.example)"), NULL},
         [CONFIG_BAD_PIN] = {"bad_pin", N_("\"%s\" is not an SPKI pin (64 hexadecimal digits)"), NULL},
-        [CONFIG_BAD_DATE] = {"bad_date", N_("\"%s\" is not a date, such as 2026-12-21"), NULL},
+        [CONFIG_BAD_DATE] = {"bad_date", N_("\"%s\" is not a date (example: 2026-12-21)"), NULL},
         [CONFIG_BAD_DOMAIN] = {"bad_domain", N_("invalid domain \"%s\": %s"), NULL},
         [CONFIG_BAD_NAME] = {"bad_name", N_("invalid name \"%s\": %s"), NULL},
         [CONFIG_BAD_KEY] = {"bad_key", "KEY: %s%s", NULL},
-        [CONFIG_BAD_LIMIT] = {"bad_limit", N_("%s must be no, or a number up to %s"), NULL},
+        [CONFIG_BAD_LIMIT] = {"bad_limit", N_("%s must be \"no\" or a number up to %s"), NULL},
         [CONFIG_BAD_QUOTA] = {"bad_quota", N_("expected: queue_quota MESSAGES MIB [NAME]"),
-                N_("write, for example: queue_quota 10000 4096")},
+                N_("Example: queue_quota 10000 4096")},
         [CONFIG_BAD_LIFETIME] = {"bad_lifetime", N_("queue_lifetime must be a number of days from 30 to 100"),
-                N_("write, for example: queue_lifetime 60")},
+                N_("Example: queue_lifetime 60")},
         [CONFIG_BAD_CERTIFICATE] = {"bad_certificate",
-                N_("certificate needs the absolute paths of a TLS key and of its chain, or none"),
-                N_("write, for example: certificate /etc/ssl/mail/key.pem /etc/ssl/mail/fullchain.pem")},
+                N_("certificate needs absolute paths to a TLS key and its chain, or \"none\""),
+                N_("Example: certificate /etc/ssl/mail/key.pem /etc/ssl/mail/fullchain.pem")},
         [CONFIG_BAD_QUARANTINE] = {"bad_quarantine",
                 N_("expected: quarantine DAYS MIB, with 1 to 3650 days and 1 to 1048576 MiB"),
-                N_("see the settings in: man meshd.conf")},
+                N_("See meshd.conf(5) for the available settings.")},
         [CONFIG_BAD_COMMAND] = {"bad_command",
-                N_("expected: alert_command /PATH/PROGRAM [ARGUMENT...]. No shell reads it"),
-                N_("put the command into a script, and name that")},
+                N_("expected: alert_command /PATH/PROGRAM [ARGUMENT...], without shell syntax"),
+                N_("Put the command in a script and use the script's path.")},
         [CONFIG_BAD_HOME] = {"bad_home",
                 N_("expected: home HOST PORT [pin HEX] [proxy] [container] [hidden]"),
-                N_("see the settings in: man meshd.conf")},
+                N_("See meshd.conf(5) for the available settings.")},
         [CONFIG_BAD_PUBLIC_ADDRESS] = {"bad_public_address",
-                N_("\"%s\" is not an IP address, a host name in lower case, or auto"), NULL},
+                N_("\"%s\" is not an IP address, a lowercase host name or \"auto\""), NULL},
         [CONFIG_MIXED_PUBLIC_ADDRESS] = {"mixed_public_address",
-                N_("public_address has either IP addresses, or one host name, or auto"), NULL},
+                N_("public_address takes IP addresses, one host name or \"auto\", but not a mix"), NULL},
         [CONFIG_SECOND_PUBLIC_ADDRESS] = {"second_public_address",
                 N_("there is already a public_address for %s"), DELETE_ONE},
-        [CONFIG_TOO_MANY_POOLS] = {"too_many_pools", N_("there can be only two pools"),
-                N_("delete one of the lines")},
+        [CONFIG_TOO_MANY_POOLS] = {"too_many_pools", N_("at most two pools are allowed"),
+                N_("Delete one of the lines.")},
 
         [CONFIG_BAD_FRIEND_LINE] = {"bad_friend_line",
                 N_("expected: NAME KEY ADDRESS [PORT [HOST...]] [allowed]"),
-                N_("delete this line, then type: meshctl friend add")},
+                N_("Delete this line, then run:\n"
+                   "  meshctl friend add")},
         [CONFIG_BAD_DOMAIN_LINE] = {"bad_domain_line",
                 N_("expected one domain per line: DOMAIN, or DOMAIN from NAME"), NULL},
         [CONFIG_BAD_BLOCKED_LINE] = {"bad_blocked_line", N_("expected: KEY NAME [YYYY-MM-DD [released]]"),
-                N_("delete this line, then type: meshctl block NAME")},
-        [CONFIG_OWN_ADDRESS] = {"own_address", N_("%s has this server's own VPN address"),
-                N_("use the key line that meshctl key prints on your friend's server")},
+                N_("Delete this line, then run:\n"
+                   "  meshctl block NAME")},
+        [CONFIG_OWN_ADDRESS] = {"own_address", N_("%s has the same VPN address as this server"),
+                N_("Use the key line from your friend's server.")},
         [CONFIG_SAME_NAME_OR_KEY] = {"same_name_or_key", N_("%s and %s have the same name or key"),
                 DELETE_ONE},
         [CONFIG_SAME_ADDRESS] = {"same_address", N_("%s and %s have the same VPN address"),
-                N_("ask both friends for their current key line")},
-        [CONFIG_UNKNOWN_FRIEND] = {"unknown_friend", N_("%s is not in the file friends"), NULL},
-        [CONFIG_FRIEND_IS_BLOCKED] = {"friend_is_blocked", N_("%s is also in the file friends"), DELETE_ONE},
+                N_("Ask both friends for their current key lines.")},
+        [CONFIG_UNKNOWN_FRIEND] = {"unknown_friend", N_("%s is not in the friends file"), NULL},
+        [CONFIG_FRIEND_IS_BLOCKED] = {"friend_is_blocked", N_("%s is also in the friends file"), DELETE_ONE},
 
-        [CONFIG_NO_NAME] = {"no_name", N_("the setting name is missing"), N_("add a line such as: name luz")},
-        [CONFIG_NO_VPN_ADDRESS] = {"no_vpn_address", N_("the setting vpn_address is missing"),
-                N_("add a line such as: vpn_address 10.66.0.21")},
-        [CONFIG_NO_POOL] = {"no_pool", N_("publish is yes, but there is no pool to publish"),
-                N_("add a line such as: pool mx.libre.example")},
-        [CONFIG_NO_PUBLIC_ADDRESS] = {"no_public_address",
-                N_("%s is yes, but this server has no public IPv4 address"),
-                N_("add a line such as: public_address 203.0.113.21")},
+        [CONFIG_NO_NAME] = {"no_name", N_("the \"name\" setting is missing"),
+                N_("Add a line such as: name luz")},
+        [CONFIG_NO_VPN_ADDRESS] = {"no_vpn_address", N_("the \"vpn_address\" setting is missing"),
+                N_("Add a line such as: vpn_address 10.66.0.21")},
+        [CONFIG_NO_POOL] = {"no_pool", N_("\"publish yes\" requires a pool"),
+                N_("Add a line such as: pool mx.libre.example")},
+        [CONFIG_NO_PUBLIC_ADDRESS] = {"no_public_address", N_("\"%s yes\" requires a public IPv4 address"),
+                N_("Add a line such as: public_address 203.0.113.21")},
         [CONFIG_DYNAMIC_PUBLISHER] = {"dynamic_publisher",
-                N_("a publisher needs a fixed public_address, because the parent zone names it"),
-                N_("write the IP address, or let a friend publish the zone")},
-        [CONFIG_PUBLISHER_NOT_RELAY] = {"publisher_not_relay",
-                N_("publish is yes, but relay is not. A publisher is always a relay"),
-                N_("write: relay yes. Or write: publish no")},
+                N_("a publisher needs a fixed public_address for its glue record in the parent zone"),
+                N_("Set a fixed IP address, or let a friend publish the zone.")},
+        [CONFIG_PUBLISHER_NOT_RELAY] = {"publisher_not_relay", N_("a publisher must also be a relay"),
+                N_("Set either \"relay yes\" or \"publish no\".")},
         [CONFIG_ADDRESS_NOT_PUBLIC] = {"address_not_public",
                 N_("public_address %s is not reachable from the Internet"),
-                N_("use the external address of your router. If it has none, delete the line")},
+                N_("Use your router's public address. If it doesn't have one, delete the line.")},
         [CONFIG_POOL_IS_CLAIMED] = {"pool_is_claimed", N_("%s is the pool zone, so it cannot have mailboxes"),
-                N_("claim another domain, or give the pool another name")},
+                N_("Use a different domain or rename the pool.")},
         [CONFIG_ALERT_TO_OWN_DOMAIN] = {"alert_to_own_domain",
-                N_("alert_to is at your own domain %s. If its mail fails, the alert cannot arrive either"),
-                N_("use a mailbox at another server")},
+                N_("alert_to is in your own domain %s, so alerts would not arrive during an outage"),
+                N_("Use a mailbox on another server.")},
         [CONFIG_HOME_IS_RELAY] = {"home_is_relay",
-                N_("port %s%s of this machine is the relay's, so mail for your domains would loop. Give your "
-                   "own mail server another port, such as 26, and type: "
-                   "meshctl config set home localhost 26"),
-                NULL},
+                N_("the relay uses port %s%s on this machine, so mail for your domains would loop"),
+                N_("Move your mail server to another port, such as 26, then run:\n"
+                   "  meshctl config set home localhost 26")},
         [CONFIG_PORT_CONFLICT] = {"port_conflict",
                 N_("port and ingress_port must differ, and neither can be 25, 2527 or 2587"),
-                N_("see the settings in: man meshd.conf")},
+                N_("See meshd.conf(5) for the available settings.")},
 };
 
 const char *config_error_name(enum config_error_code code)
@@ -237,14 +239,15 @@ struct config_message config_error_remedy(const struct paths *paths, const struc
 	struct config_message message = {""};
 	struct path path = path_join(paths->etc, config_file_names[error->file]);
 	const char *remedy = descriptions[error->code].remedy;
+	const char *intro = gettext("To fix this, run:");
 
 	if (error->code == CONFIG_FILE_MISSING && error->file == FILE_CONF)
-		snprintf(message.text, sizeof message.text, "meshctl init");
+		snprintf(message.text, sizeof message.text, "%s\n  meshctl init", intro);
 	else if (error->code == CONFIG_FILE_MISSING)
-		snprintf(message.text, sizeof message.text, "touch %s", path.text);
+		snprintf(message.text, sizeof message.text, "%s\n  touch %s", intro, path.text);
 	else if (error->code == CONFIG_UNREADABLE && error->detail == EACCES)
-		snprintf(message.text, sizeof message.text, "chgrp meshd %s; chmod g+r %s", path.text,
-		        path.text);
+		snprintf(message.text, sizeof message.text, "%s\n  chgrp meshd %s; chmod g+r %s", intro,
+		        path.text, path.text);
 	else if (remedy != NULL)
 		snprintf(message.text, sizeof message.text, "%s", gettext(remedy));
 	return message;

@@ -64,7 +64,8 @@ class Server:
 
     def commands(self):
         """Returns the names that --help lists, such as "status" and "friend add"."""
-        return [name.strip() for name in re.findall(r"^  ([a-z].{18})", self.ok("--help"), re.MULTILINE)]
+        names = re.findall(r"^  ([a-z].{18})", self.ok("--help"), re.MULTILINE)
+        return list(dict.fromkeys(name.strip() for name in names))
 
     def init(self, *options, name="luz", address="10.66.0.21"):
         identity = ["--name", name, "--vpn-address", address]

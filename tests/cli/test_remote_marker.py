@@ -57,3 +57,16 @@ def test_scripts_add_net_to_unmarked_commands_only(server, local):
     server.stub_script("undo.sh", f'. "$share/lib.sh"\ninfo "{message}" "meshctl key"\n')
     expected = f"Ask there:\n  {local} check; meshctl why\nmeshctl --net x undo meshctl key\n\n"
     assert server.ok("--net=libre", "undo") == expected
+
+
+@pytest.mark.parametrize("lang", ["C", "es"])
+def test_meshctl_adds_net_to_unmarked_commands_only(server, key_line_of, local, lang):
+    output = server.ok("--net=libre", "friend", "add", key_line_of("ana"), lang=lang)
+    assert "\n  meshctl friend add\n" in output and f"\n  {local} status\n" in output
+
+
+def test_marker_is_stripped_from_json_and_outage_notices(server, local):
+    error = server.refuses("--net=libre", "--json", "--explain", "friend", "add", "correomesh1 ana")
+    assert '\\n  meshctl key"' in error and MARKER not in error
+    notice = server.ok("--net=libre", "absence-notice", "expiring", "ana", "60")
+    assert "\n  meshctl status\n" in notice and MARKER not in notice and "--net" not in notice

@@ -9,6 +9,10 @@ from tests.cli.server import EXIT_USAGE
 from tests.support.build import SOURCE
 
 
+def test_help_begins_with_the_commands_for_a_new_user(blank):
+    assert blank.commands()[:5] == ["init", "friend add", "domain add", "setup", "status"]
+
+
 def test_each_command_has_help_with_examples(blank):
     assert {"status", "init", "friend add"} <= set(blank.commands())
     for name in blank.commands():

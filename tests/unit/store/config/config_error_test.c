@@ -53,7 +53,7 @@ static void the_remedy_for_a_file_names_it(void **state)
 	assert_non_null(
 	        strstr(config_error_remedy(&paths, &error).text, "chmod g+r /etc/meshd/libre/blocked"));
 	error = (struct config_error){.code = CONFIG_FILE_MISSING, .file = FILE_CONF};
-	assert_string_equal(config_error_remedy(&paths, &error).text, "meshctl init");
+	assert_string_equal(config_error_remedy(&paths, &error).text, "To fix this, run:\n  meshctl init");
 }
 
 UNIT_MAIN(T(every_code_has_a_unique_name_and_a_reason), T(every_syntax_error_has_a_text),
