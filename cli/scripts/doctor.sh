@@ -22,7 +22,7 @@ status=$(cat)
 # shellcheck source=cli/scripts/lib.sh
 . "$share/lib.sh"
 export LC_ALL=C
-command -v jq >/dev/null || die "Install the package jq first."
+command -v jq >/dev/null || die "The jq package is required. Install it and try again."
 
 vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }') # empty: the VPN is down
 export status vpn_device
@@ -71,7 +71,7 @@ run_file() (
 	[ "$is_slow:$depth" != yes:quick ] || return 0
 	for program in $needs; do
 		command -v "$program" >/dev/null && continue
-		not_run "The check \"%s\" did not run, because the program %s is missing." "$2" "$program"
+		not_run "Skipped the \"%s\" check because %s is not installed." "$2" "$program"
 		return
 	done
 	run_check </dev/null
@@ -82,7 +82,7 @@ facts=$(
 		check_name=${file##*/[0-9][0-9]-}
 		check_name=${check_name%.sh}
 		run_file "$file" "$check_name" ||
-			not_run "The check \"%s\" ended without a result, with status %s." "$check_name" $? ||
+			not_run "The \"%s\" check did not finish (exit status %s)." "$check_name" $? ||
 			exit
 	done
 ) || exit

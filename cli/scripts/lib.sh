@@ -97,6 +97,17 @@ die() {
 	exit 1
 }
 
+# quote TEXT: formats another program's output for inclusion in a message.
+quote() {
+	printf '%s\n' "$1" | sed 's/^/  > /'
+}
+
+# ask_to_run [COMMAND]: introduces commands for the operator to run on the host, and prints COMMAND.
+ask_to_run() {
+	if in_image; then info "On the host, run:"; else info "Run:"; fi
+	[ $# = 0 ] || printf '  %s\n' "$1"
+}
+
 # explain REASON: prints a reason from the output of one of meshd's jobs, in the operator's language.
 explain() {
 	LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" explain -- "$1"
@@ -185,16 +196,17 @@ require_resolver() {
 	resolver_failure=$(echo '{"pools": []}' | meshd_job delegation 2>&1) && return
 	case $(printf %s "$resolver_failure" | jq -r .failure 2>/dev/null) in
 	no-system-resolver)
-		die "This machine's DNS resolver doesn't work. Write one that answers, such as your \
-			provider's, into /etc/resolv.conf: nameserver ADDRESS. If that file names \
-			127.0.0.53, write DNS=ADDRESS into /etc/systemd/resolved.conf instead, and restart \
-			systemd-resolved. Then type this again."
+		die "This machine's DNS resolver is not working.
+			Put a working one, such as your provider's, in /etc/resolv.conf:
+			  nameserver ADDRESS
+			If that file lists 127.0.0.53, set DNS=ADDRESS in /etc/systemd/resolved.conf
+			instead and restart systemd-resolved. Then run this command again."
 		;;
 	no-configured-resolver)
-		die "No resolver in meshd.conf works. To use those of this machine, type: \
-			meshctl config unset resolvers"
+		die "None of the resolvers in meshd.conf is working. To use the system's, run:
+			  meshctl config unset resolvers"
 		;;
-	*) announce "The DNS resolver was not tested: %s" "$resolver_failure" ;;
+	*) announce "Could not check the DNS resolver: %s" "$resolver_failure" ;;
 	esac
 }
 
@@ -210,7 +222,7 @@ journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; o
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --dry-run ] || check=yes
-[ $check = yes ] || [ "$(id -u)" = 0 ] || die "Type it as root."
+[ $check = yes ] || [ "$(id -u)" = 0 ] || die "This command must be run as root."
 
 # announce FORMAT [ARG...]: is info, unless the operator has read the message in the plan.
 announce() {
@@ -224,12 +236,12 @@ announce() {
 # plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --dry-run.
 plan_change() {
 	if [ $missing = no ] && [ $check = no ]; then
-		[ -n "${MESHD_PLAN:-}" ] || info "This changes:"
+		[ -n "${MESHD_PLAN:-}" ] || info "Making these changes:"
 	elif [ $missing = no ]; then
-		info "This is missing, and setup can write it for you:"
+		info "Setup needs to make these changes:"
 	fi
 	missing=yes
-	announce "$@"
+	announce "%s" "$(info "$@" | sed '1s/^/- /; 2,$s/^/  /')"
 	[ $check = no ]
 }
 
@@ -267,7 +279,7 @@ sync_tree() {
 # or after a crash or on a full disk, finds the old text or the new. Owner, mode and a symbolic link stay.
 # No server reads the temporary file from a conf.d, since its name begins with a dot.
 write_file() {
-	try_write_file "$(readlink -f -- "$1")" "$2" || die "%s could not be written" "$1"
+	try_write_file "$(readlink -f -- "$1")" "$2" || die "Cannot write %s." "$1"
 }
 
 try_write_file() (
@@ -289,7 +301,7 @@ write_lines() {
 add_line() {
 	journal line "$1" "$2"
 	# The final dot protects trailing line feeds from the command substitution.
-	old_lines=$({ [ ! -e "$1" ] || awk 1 "$1"; } && echo .) || die "%s could not be written" "$1"
+	old_lines=$({ [ ! -e "$1" ] || awk 1 "$1"; } && echo .) || die "Cannot write %s." "$1"
 	write_lines "$1" "${old_lines%.}$2"
 }
 
@@ -316,25 +328,27 @@ replace_line() (
 # restart SERVICE: restarts it now, and again after undo.
 restart() {
 	journal restart "$1"
-	service "$1" restart </dev/null >/dev/null 2>&1 || info "Restart %s yourself, please." "$1"
+	service "$1" restart </dev/null >/dev/null 2>&1 || info "Could not restart %s. Restart it manually." \
+		"$1"
 }
 
 # require_public_address: exits unless this server has a public IPv4 address, or waits to learn a dynamic one.
 require_public_address() {
 	[ "$dynamic" = no ] || [ -n "$public6" ] || return 0
 	[ -n "$public4" ] || [ -z "$public6" ] ||
-		die "This server has only IPv6, which many senders lack. It can be a home, but \
-			neither a relay nor a publisher. Has it IPv4, too? \
-			Then type: meshctl config add public_address ADDRESS"
-	[ -n "$public4" ] || die "This needs a public IPv4 address. \
-		Type: meshctl config add public_address ADDRESS"
+		die "This server has only IPv6, which many senders cannot use.
+			It can be a home, but not a relay or a publisher.
+			If it does have a public IPv4 address, run:
+			  meshctl config add public_address ADDRESS"
+	[ -n "$public4" ] || die "This role needs a public IPv4 address. To set one, run:
+		  meshctl config add public_address ADDRESS"
 }
 
 # ensure_setting SETTING VALUE: gives a setting of meshd.conf this value.
 ensure_setting() {
 	old_line=$(grep -m 1 "^[[:blank:]]*$1[[:blank:]]" "$etc/meshd.conf") || [ $? = 1 ]
 	[ "$old_line" != "$1 $2" ] || return 0
-	plan_change "%s in %s" "$1 $2" "$etc/meshd.conf" || return 0
+	plan_change "Set \"%s\" in %s." "$1 $2" "$etc/meshd.conf" || return 0
 	if [ -n "$old_line" ]; then
 		change_line "$etc/meshd.conf" "$old_line" "$1 $2"
 	else
@@ -353,11 +367,12 @@ enable_role() {
 # missing.
 finish() {
 	if [ $missing = no ]; then
-		info "Nothing is missing."
+		info "No changes are needed."
 	elif [ $check = no ]; then
-		info "Done. Now meshd tests the result. That takes some seconds."
+		info "Done. Checking the result, which takes a few seconds."
 		meshctl --net "$net" check </dev/null 2>/dev/null || [ $? != 3 ] || # 3: unknown
-			info "The result was not tested, because meshd doesn't answer. Type: meshctl doctor"
+			info "Could not check the result because meshd is not responding. To see why, run:
+				  meshctl doctor"
 	else
 		exit 10
 	fi
@@ -453,8 +468,9 @@ is_postfix_ignored() {
 }
 
 print_postfix_ignored() {
-	info "Postfix and its queue are ignored because meshd.conf contains \"mta %s\". If Postfix is your \
-		mail server, run: meshctl config unset mta" "$mta"
+	info "Postfix and its queue are ignored because meshd.conf contains \"mta %s\".
+		If Postfix is your mail server, run:
+		  meshctl config unset mta" "$mta"
 }
 
 # is_own_address HOST: succeeds if this name or address leads to this machine.
@@ -521,7 +537,7 @@ self_signed() {
 create_mx_key() (
 	umask 027
 	self_signed -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout - >"$1.new" 2>/dev/null ||
-		die "openssl cannot create a key."
+		die "Could not generate a key with openssl."
 	chgrp meshd-keys "$1.new"
 	replace_file "$1.new" "$1"
 )
@@ -530,7 +546,7 @@ create_mx_key() (
 # stays after undo: copies of the zone may name it for weeks.
 ensure_mx_key() {
 	[ ! -e "$etc/mx.pem" ] || return 0
-	plan_change "%s: the TLS key that senders verify by DANE." "$etc/mx.pem" || return 0
+	plan_change "Create %s, the TLS key that senders verify with DANE." "$etc/mx.pem" || return 0
 	create_mx_key "$etc/mx.pem"
 }
 

@@ -49,12 +49,14 @@ require_program() {
 
 require_tun() {
 	(: </dev/net/tun) 2>/dev/null ||
-		die "The VPN needs the device /dev/net/tun. Give a container --device /dev/net/tun. \
-			Elsewhere, type: modprobe tun"
+		die "The VPN needs /dev/net/tun.
+			If this is a container, start it with --device /dev/net/tun. Otherwise, run:
+			  modprobe tun"
 }
 
 fail_to_start() {
-	die "The VPN of the backup does not start: %s" "$(grep . "$scratch/log" | tail -n 2)"
+	die "Could not start the VPN from the backup:
+		%s" "$(quote "$(grep . "$scratch/log" | tail -n 2)")"
 }
 
 wait_for_tunnel() {

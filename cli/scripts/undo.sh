@@ -27,18 +27,22 @@ queued_domains() {
 # relay is stopped, since it could miss a message that moves from one queue to another.
 stop_relay() {
 	[ "$1" = "${net:-$1}" ] ||
-		die "This machine relays for the net %s. Type: meshctl --net %s undo" "$1" "$1"
-	[ "${relay:-no}" = no ] || die "This server is still a relay. Type: meshctl leave"
+		die "The relay on this machine belongs to the network %s. To remove it, run:
+			  meshctl --net %s undo" "$1" "$1"
+	[ "${relay:-no}" = no ] || die "This server is still a relay. First run:
+		  meshctl leave"
 	set_relay_paths "$1"
 	var=/var/lib/meshd/$1
 	[ -d "$relay_queue" ] || return 0
 	systemctl stop "$relay_unit" 2>/dev/null || : # the unit is gone once the package is removed
-	! relay_is_running || die "Stop the relay yourself, please: %s" "$relay_unit"
+	! relay_is_running || die "Could not stop the relay (%s). Stop it manually and try again." \
+		"$relay_unit"
 	if queued=$(queued_domains); then
 		[ -n "$queued" ] || return 0
-		problem=$(info "Nothing was changed. Mail is queued here, and would be lost:
+		problem=$(info "Nothing was changed, because queued mail for these domains would be lost:
 			%s
-			Type this again when it has been delivered." "$(echo "$queued" | sort | uniq -c)")
+			Run this command again once it has been delivered." \
+			"$(echo "$queued" | sort | uniq -c)")
 	else
 		problem=$(info "Nothing was changed, because the queue in %s cannot be listed." \
 			"$relay_queue")
@@ -57,7 +61,7 @@ remove_relay() {
 	keep_relay_log_in_memory
 	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
 	systemctl try-reload-or-restart "meshd@$1" 2>/dev/null || :
-	info "The relay is removed. Port 25 is closed now."
+	info "Removed the relay. Port 25 is now closed."
 }
 
 # --- Outbound mail ---
@@ -105,8 +109,8 @@ END
 
 # warn_of_closing: the server's own settings are the operator's to change. At a terminal, asks.
 warn_of_closing() {
-	info "This closes port 925. First remove that smarthost from the settings of your mail server. \
-		Otherwise the mail that it sends waits in its queue, and bounces after some days."
+	info "This closes port 925. Remove the smarthost from your mail server's settings first,
+		or your outbound mail will stay in its queue and bounce after a few days."
 	print_smarthost_removal
 	[ -t 0 ] || return 0
 	printf '%s ' "$(info "Close the port now? [y/N]")"
@@ -129,7 +133,7 @@ undo_smarthost_port() {
 	warn_of_closing
 	close_smarthost_port "$etc"
 	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
-	info "%s: the settings are as they were before." outbound
+	info "%s: restored the previous settings." outbound
 }
 
 # --- The journal ---
@@ -179,7 +183,7 @@ part_name() {
 }
 
 revert_part() {
-	case $1 in */* | .*) die "There is no part %s." "$1" ;; esac
+	case $1 in */* | .*) die "Unknown setup part: %s" "$1" ;; esac
 	[ -e "$journal_dir/$1" ] || die "There is nothing to undo for %s." "$(part_name "$1")"
 
 	entries=$(tac "$journal_dir/$1")
@@ -189,10 +193,10 @@ revert_part() {
 	done
 	for service in $services; do
 		service "$service" restart </dev/null >/dev/null 2>&1 ||
-			info "Restart %s yourself, please." "$service"
+			info "Could not restart %s. Restart it manually." "$service"
 	done
 	rm "$journal_dir/$1"
-	info "%s: the settings are as they were before." "$(part_name "$1")"
+	info "%s: restored the previous settings." "$(part_name "$1")"
 }
 
 # --- The VPN ---
@@ -208,8 +212,9 @@ list_managed_vpns() {
 }
 
 stop_vpn() {
-	systemctl disable --now "$1" 2>/dev/null || die "Stop the VPN yourself, please: %s" "$1"
-	info "The VPN is stopped. Its keys stay. To start it again, type: meshctl service restart vpn"
+	systemctl disable --now "$1" 2>/dev/null || die "Could not stop the VPN (%s). Stop it manually." "$1"
+	info "Stopped the VPN and kept its keys. To start it again, run:
+		  meshctl service restart vpn"
 }
 
 # --- Main ---
@@ -237,7 +242,8 @@ relay_net=''
 if [ -n "$relay_net" ] && is_selected relay; then
 	stop_relay "$relay_net"
 elif [ -n "$vpns" ] && [ -n "$relay_net" ] && [ "$relay_net" = "${net:-$relay_net}" ]; then
-	die "The relay needs the VPN to deliver its mail. Type: meshctl undo relay"
+	die "The relay needs the VPN to deliver mail. To remove the relay first, run:
+		  meshctl undo relay"
 fi
 for part in $parts; do
 	revert_part "$part"

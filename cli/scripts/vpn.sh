@@ -62,9 +62,10 @@ install_packages() {
 # require_tun: exits unless the device for tunnels opens. Containers often lack it, or may not use it.
 require_tun() {
 	! (: </dev/net/tun) 2>/dev/null || return 0
-	die "The VPN needs the device /dev/net/tun, which doesn't work here. On a VPS, switch TUN/TAP on in \
-		your provider's panel. Give a container the device from its host. Elsewhere, type: \
-		modprobe tun"
+	die "The VPN needs /dev/net/tun, which is not available.
+		On a VPS, enable TUN/TAP in your provider's control panel.
+		In a container, pass the device in from the host. Otherwise, run:
+		  modprobe tun"
 }
 
 check_machine() {
@@ -87,7 +88,7 @@ destroy_former() (
 	. "$share/lib.sh"
 	# shellcheck source=/dev/null
 	. "$share/vpn/$vpn.sh"
-	! has_peers || die "This server has friends in a VPN with %s. Remove them first." "$vpn"
+	! has_peers || die "This server still has friends on its %s VPN. Remove them first." "$vpn"
 	systemctl disable --now "$vpn_unit" 2>/dev/null || :
 	destroy
 )
@@ -104,7 +105,8 @@ with_lock() (
 start_vpn() {
 	if ! has_systemd; then
 		[ -n "$(ip -o address show to "$vpn_address")" ] ||
-			info "Without systemd, start the VPN yourself: %s" "$start_command"
+			info "Without systemd, you must start the VPN yourself:
+				  %s" "$start_command"
 		return 0
 	fi
 	systemctl enable "$vpn_unit" 2>/dev/null
@@ -132,8 +134,9 @@ add-peer)
 remove-peer)
 	[ -e "$peers/$(host_name "$1")" ] || exit 0
 	with_lock remove_peer "$1"
-	has_peers || info "Now no friend connects this server with the VPN. Exchange keys with another \
-		friend who has a public address. Type: meshctl friend add"
+	has_peers || info "This server has no friends left on the VPN.
+		To reconnect, exchange key lines with a friend who has a public address and run:
+		  meshctl friend add"
 	;;
 follow)
 	keep_address

@@ -42,8 +42,8 @@ def test_a_silent_check_has_passed(server, doctor):
 @pytest.mark.parametrize(
     "code, text",
     [
-        ("run_check() { false; }", 'check "sample" ended without a result, with status 1'),
-        ('run_check() { echo "$unset"; }', "without a result"),
+        ("run_check() { false; }", '"sample" check did not finish (exit status 1)'),
+        ('run_check() { echo "$unset"; }', "did not finish"),
         ("jq() { return 137; }; run_check() { fact ntp_off; :; }", "status 137"),
         ("run_check() { exit 9; }", "status 9"),
         ("needs='sh no-such-tool'; run_check() { fact ntp_off; }", "program no-such-tool is missing"),

@@ -39,16 +39,18 @@ def test_the_setting_holds_for_help_and_usage_errors(server, command):
 
 
 def test_a_setup_script_keeps_the_language_of_meshctl(server):
-    server.stub_script("setup/publisher.sh", 'info "Nothing is missing."\n')
+    server.stub_script("setup/publisher.sh", 'info "No changes are needed."\n')
     script = server.ok("setup", "publisher", "--print", lang=SPANISH)
     done = subprocess.run(
         ["sh", "-s", "--", "--dry-run"], input=script, capture_output=True, encoding="utf-8"
     )
-    assert done.stdout == "No falta nada.\n"
+    assert done.stdout == "No hace falta ningún cambio.\n"
 
 
 def test_a_shell_message_may_be_continued_on_an_indented_line(blank):
-    assert run_lib(blank, 'info "Nothing is \\\n\t\tmissing."', SPANISH) == "No falta nada.\n"
+    assert (
+        run_lib(blank, 'info "No changes are \\\n\t\tneeded."', SPANISH) == "No hace falta ningún cambio.\n"
+    )
 
 
 def test_shell_arguments_are_neither_formats_nor_terminal_codes(blank):
@@ -57,4 +59,4 @@ def test_shell_arguments_are_neither_formats_nor_terminal_codes(blank):
 
 @pytest.mark.parametrize("removal", ["MESHD_LOCALEDIR=/nonexistent", "env() { return 127; }"])
 def test_the_shell_falls_back_to_english_without_the_package(blank, removal):
-    assert run_lib(blank, f'{removal}\ninfo "Nothing is missing."', SPANISH) == "Nothing is missing.\n"
+    assert run_lib(blank, f'{removal}\ninfo "No changes are needed."', SPANISH) == "No changes are needed.\n"

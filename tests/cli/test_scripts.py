@@ -87,7 +87,7 @@ def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answe
     pass_for_root(server)
     assert server.ok("setup", "publisher", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
-    assert server.ok("setup", "publisher") == "Nothing is missing.\n"
+    assert server.ok("setup", "publisher") == "No changes are needed.\n"
 
 
 def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):

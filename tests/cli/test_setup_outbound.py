@@ -87,29 +87,29 @@ def setup(build, tmp_path):
 
 def test_a_dry_run_names_all_that_offer_and_changes_nothing(setup):
     output = setup.run("--dry-run")
-    assert "exit ana eva in " in output and "smarthost-password" in output and output.endswith("status 10")
+    assert '"exit ana eva" in ' in output and "smarthost-password" in output and output.endswith("status 10")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
 
 
 def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
     setup.conf.write_text("name luz\nexit paz\n exit eva\n")
-    assert "To add it, type: meshctl setup outbound eva ana" in setup.run()
+    assert "add it with:\n  meshctl setup outbound eva ana" in setup.run()
     assert setup.conf.read_text() == "name luz\nexit eva\n"
     password = setup.password()
     assert setup.run("eva", "ana").endswith("status 0")
     assert setup.conf.read_text() == "name luz\nexit ana\nexit eva\n" and setup.password() == password
     assert (setup.etc / "smarthost-password").stat().st_mode & 0o777 == 0o640
-    assert setup.run("--dry-run") == "Nothing is missing.\nstatus 0"
+    assert setup.run("--dry-run") == "No changes are needed.\nstatus 0"
 
 
 @pytest.mark.parametrize(
     "arguments, variables, message",
     [
-        (["ana", "paz"], {}, "Ask paz to type: meshctl setup exit"),
-        (["--server", "sendmail"], {}, "takes one of: Postfix"),
+        (["ana", "paz"], {}, "Ask paz to run:\n  meshctl setup exit"),
+        (["--server", "sendmail"], {}, "must be one of: Postfix"),
         (["--server", "stalwart"], {}, "not supported for Stalwart"),
         (["--server", "maddy"], {}, "or for maddy"),
-        ([], {"domains": ""}, "Claim your domain first"),
+        ([], {"domains": ""}, "Add your domain first"),
         ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
     ],
 )
@@ -122,13 +122,17 @@ def test_it_refuses_before_any_change(setup, arguments, variables, message):
     "spf, message",
     [
         ({"wanted": "v=spf1 x", "has_record": False}, 'add this record:\n  luz.example. TXT "v=spf1 x"\n'),
-        ({**SPF_IS_RIGHT, "wanted": "v=spf1 x"}, '300 more seconds:\n  luz.example. TXT "v=spf1 x"\n'),
+        (
+            {**SPF_IS_RIGHT, "wanted": "v=spf1 x"},
+            '300 s.\nIn DNS, replace the SPF record ("v=spf1 ...") with this one:'
+            '\n  luz.example. TXT "v=spf1 x"\n',
+        ),
     ],
 )
 def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
     setup.write(spf=spf)
     output = setup.run("eva", pools="pool.example", key="k" * 58)
-    assert message in output and output.endswith("type again: meshctl setup outbound eva\nstatus 1")
+    assert message in output and output.endswith("run:\n  meshctl setup outbound eva\nstatus 1")
     assert setup.conf.read_text() == "name luz\n"
     request = json.loads((setup.directory / "requests").read_text())
     assert [each["address"] for each in request["senders"]] == ["address-of-eva"]
@@ -137,14 +141,14 @@ def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
 
 def test_a_failed_lookup_is_no_pass(setup):
     (setup.directory / "spf").unlink()
-    assert "could not be tested" in setup.run() and setup.conf.read_text() == "name luz\n"
+    assert "Could not check" in setup.run() and setup.conf.read_text() == "name luz\n"
 
 
 def test_a_dynamic_address_without_a_pool_is_named(setup):
-    assert "can change" not in setup.run("--dry-run")
+    assert "dynamic address" not in setup.run("--dry-run")
     setup.write(**{"answer.members": [offer("ana", has_dynamic_address=True)]})
-    assert "can change" in setup.run("--dry-run")
-    assert "can change" not in setup.run("--dry-run", pools="pool.example")
+    assert "dynamic address" in setup.run("--dry-run")
+    assert "dynamic address" not in setup.run("--dry-run", pools="pool.example")
 
 
 @pytest.mark.parametrize(
@@ -158,7 +162,7 @@ def test_a_dynamic_address_without_a_pool_is_named(setup):
 def test_no_lines_are_printed_until_an_exit_works(setup, fault):
     setup.write(**{"answer.check": {"outbound": {**WORKS["outbound"], **fault}}})
     output = setup.run()
-    assert "leave your mail server as it is" in output and setup.password() not in output
+    assert "don't reconfigure your mail server" in output and setup.password() not in output
 
 
 @pytest.mark.parametrize(

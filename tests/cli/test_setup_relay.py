@@ -47,6 +47,7 @@ def listening(program, *addresses):
     return "\n".join(f'LISTEN 0 9 {each}:25 *:* users:(("{program}",pid=7,fd=3))' for each in addresses)
 
 
+REJECTS = "Your mail server rejects external clients on port 26"
 MOVE = "server=$(server_at 25); print_change 25 26"
 BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
 
@@ -59,8 +60,8 @@ BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cu
         ("mailcow/postfix", ["192.0.2.1"], {}, "SMTP_PORT=192.0.2.1:26.", "SMTP_PORT=192.0.2.1:25."),
         ("mailcow/postfix", ["", "2001:db8::1"], {}, 'to "[2001:db8::1]:26:25"', 'to "[2001:db8::1]:25:25"'),
         ("docker-mailserver", ["0.0.0.0"], {}, '"0.0.0.0:25:25" to "0.0.0.0:26:25"', 'to "0.0.0.0:25:25"'),
-        ("stalwartlabs/stalwart", [""], {}, "-p 26:25 in place of -p 25:25", "-p 25:25 in place of -p 26:25"),
-        ("any", [""], OPEN_BY_IPV6, "-p 0.0.0.0:26:25 in place of -p 25:25", "with -p 0.0.0.0:25:25"),
+        ("stalwartlabs/stalwart", [""], {}, "-p 26:25 instead of -p 25:25", "-p 25:25 instead of -p 26:25"),
+        ("any", [""], OPEN_BY_IPV6, "-p 0.0.0.0:26:25 instead of -p 25:25", "with -p 0.0.0.0:25:25"),
         ("any", ["192.0.2.1", "2001:db8::1"], OPEN_BY_IPV6, "without -p [2001:db8::1]:25:25", "192.0.2.1:25"),
         ("any", ["127.0.0.1"], {}, "with -p 127.0.0.1:26:25", "with -p 127.0.0.1:25:25"),
     ],
@@ -75,8 +76,8 @@ def test_a_container_keeps_its_addresses_unless_they_are_unsafe(
 def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(shell, tmp_path):
     docker = inspected("any", "127.0.0.1")
     (tmp_path / "port-25.json").write_text('{"bindings": ["127.0.0.1:25:25"]}')
-    assert "-p 0.0.0.0:26:25 in place of -p 127.0.0.1:25:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
-    assert "-p 127.0.0.1:25:25 in place of -p 0.0.0.0:26:25" in shell(BACK, ONLY_A_PROXY, docker=docker)
+    assert "-p 0.0.0.0:26:25 instead of -p 127.0.0.1:25:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
+    assert "-p 127.0.0.1:25:25 instead of -p 0.0.0.0:26:25" in shell(BACK, ONLY_A_PROXY, docker=docker)
     (tmp_path / "meshd.conf").write_text("home localhost 25 hidden\n")
     assert "with -p 127.0.0.1:26:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
 
@@ -84,18 +85,18 @@ def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(she
 def test_an_open_relay_at_its_new_port_gets_the_mapping_that_mends_it(shell):
     code = "server=Mailu server_port=2526; require_safe_bindings; echo goes on"
     output = shell(code, OPEN_BY_IPV6, docker=inspected("mailu/nginx", "", port=2526))
-    assert '"2526:25" of the service front to "0.0.0.0:2526:25"' in output and "goes on" not in output
+    assert 'front service\'s port "2526:25" to "0.0.0.0:2526:25"' in output and "goes on" not in output
 
 
 @pytest.mark.parametrize(
     "program, addresses, change",
     [
-        ("docker-proxy", ["192.0.2.1"], "-p 192.0.2.1:26:25 in place of -p 192.0.2.1:25:25"),
-        ("docker-proxy", ["0.0.0.0", "[::]"], "-p 26:25 in place of -p 25:25"),
+        ("docker-proxy", ["192.0.2.1"], "-p 192.0.2.1:26:25 instead of -p 192.0.2.1:25:25"),
+        ("docker-proxy", ["0.0.0.0", "[::]"], "-p 26:25 instead of -p 25:25"),
         ("maddy", ["*"], 'to "smtp tcp://0.0.0.0:26"'),
         ("maddy", ["192.0.2.1"], 'to "smtp tcp://192.0.2.1:26"'),
-        ("stalwart", ["*"], "[::]:26 in place of [::]:25"),
-        ("stalwart", ["192.0.2.1"], "write 26 in place of 25 in each rule that has local_port"),
+        ("stalwart", ["*"], "[::]:26 instead of [::]:25"),
+        ("stalwart", ["192.0.2.1"], "Use 26 instead of 25 in every rule that tests local_port"),
         ("mox", ["192.0.2.1"], '"Port: 26"'),
         ("exim4", ["0.0.0.0"], "daemon_smtp_ports = 26"),
         ("smtpd", ["192.0.2.1"], "from 192.0.2.1:25 to 192.0.2.1:26"),
@@ -118,20 +119,20 @@ def replies(code):
         (450, 250, "Passed"),
         (550, 554, "Passed"),
         (250, 451, "Failed"),
-        (250, 0, "Not run"),
-        (0, 550, "Not run"),
-        (None, 250, "Not run"),
-        (250, 550, "At port 26"),
-        (450, 550, "At port 26"),
-        (550, 503, "At port 26"),
-        (None, 530, "At port 26"),
+        (250, 0, "Not tested"),
+        (0, 550, "Not tested"),
+        (None, 250, "Not tested"),
+        (250, 550, REJECTS),
+        (450, 550, REJECTS),
+        (550, 503, REJECTS),
+        (None, 530, REJECTS),
     ],
 )
 def test_only_a_new_refusal_stops_setup(shell, tmp_path, before, after, start):
     if before is not None:
         (tmp_path / "port-25.json").write_text(json.dumps(replies(before)))
     output = shell("server=mox server_port=26; compare_replies; echo goes on", replies(after))
-    assert output.startswith(start) and ("goes on" in output) == (start != "At port 26"), output
+    assert output.startswith(start) and ("goes on" in output) == (start != REJECTS), output
 
 
 def table(name, **chains):

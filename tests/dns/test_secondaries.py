@@ -169,14 +169,14 @@ def test_the_printed_records_delegate_the_pool(c):
         machine.sh("meshctl check")
         wait_until("the wildcard has the publisher's address", has_own_address, machine)
         output = setup_publisher(machine)
-        assert f"{machine.public}   good: this server" in output and "wrong" not in output
+        assert f"{machine.public}   OK (this server)" in output and "wrong" not in output
     wait_until("all zones are equal", are_equal, interval=1)
 
 
 def test_each_secondary_serves_signatures_and_denials_that_verify(c):
     """SPEC 10.8"""
     servers = c.query("ana", "dnssec")["pools"][0]["servers"]
-    assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "good")
+    assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "OK")
     for machine in c.members.values():
         machine.run(
             "ldns-verify-zone", input="\n".join(ask(machine, "+onesoa", *PRIMARY, POOL, "AXFR")) + "\n"
@@ -384,8 +384,10 @@ def corrected_delegation(advice):
     """Returns the parent's records that result from following `setup publisher` line by line."""
     corrected = set()
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
-        replacement = re.search("Write: (.*)", verdict)
-        if "Delete the" in verdict or "Ask who runs" in verdict:  # who answers that it has no such zone
+        replacement = re.search("Use: (.*)", verdict)
+        if (
+            "Delete the" in verdict or "Contact its operator" in verdict
+        ):  # who answers that it has no such zone
             continue
         if replacement and " " not in replacement[1]:  # a host name
             corrected.add(f"{POOL}. NS {replacement[1]}")
@@ -400,11 +402,11 @@ def test_setup_names_each_mistake_in_the_parent_zone(c):
     mistakes = "".join(f"{POOL}. NS {server}\n" for server in servers) + f"{host} A 203.0.113.99\n"
     c.set_zone(POOL_PARENT, mistakes + c.delegation["rosa"])
     advice = setup_publisher(c["ana"])
-    assert advice.count("wrong:") == 3 and f"Write: {host} A 203.0.113.11" in advice
-    assert "203.0.113.12   good" in advice
+    assert advice.count("wrong:") == 3 and f"Use: {host} A 203.0.113.11" in advice
+    assert "203.0.113.12   OK" in advice
 
     c.set_zone(POOL_PARENT, corrected_delegation(advice))
-    assert re.findall(r"^  \S+ NS \S+ +\S+ +(\w+)", setup_publisher(c["ana"]), re.M) == ["good", "good"]
+    assert re.findall(r"^  \S+ NS \S+ +\S+ +(\w+)", setup_publisher(c["ana"]), re.M) == ["OK", "OK"]
 
 
 def test_one_server_may_hold_the_pool_and_its_parent(c):

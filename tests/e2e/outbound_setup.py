@@ -28,10 +28,7 @@ def printed_blocks(output):
 def type_commands(machine, output):
     """Types all commands that the output asks for, in one shell. Fails if one does."""
     lines = [
-        line
-        for sentence, lines in printed_blocks(output)
-        if sentence.endswith(("ype:", "run:"))
-        for line in lines
+        line for sentence, lines in printed_blocks(output) if sentence.endswith("run:") for line in lines
     ]
     assert lines, output
     machine.run("sh", "-ec", "\n".join(lines))

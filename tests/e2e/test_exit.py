@@ -126,9 +126,9 @@ def test_one_command_makes_a_fresh_server_an_exit_and_says_what_it_lends(communi
     ana = community["ana"]
     assert "from 1 to 100000" in ana.sh("meshctl setup exit many --yes", check=False)
     plan = " ".join(ana.sh("meshctl setup exit --dry-run", check=False).split())
-    assert all(words in plan for words in ("The relay:", "200 recipients", "forward", "bounces"))
+    assert all(words in plan for words in ("Start the relay", "200 recipients", "forward", "bounces"))
     assert "Done." in ana.sh("meshctl setup exit 50 --yes")
-    assert ana.sh("meshctl setup exit --dry-run").strip() == "Nothing is missing."
+    assert ana.sh("meshctl setup exit --dry-run").strip() == "No changes are needed."
     wait_for_probe(community)
     assert exit_of(community)["port"] == "untested"
 

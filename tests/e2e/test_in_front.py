@@ -51,7 +51,7 @@ def printed_commands(output):
 def way_back_in(output):
     """Returns its commands, from the output of a setup that has stopped with port 25 closed."""
     assert output.startswith("Port 25 is closed"), output
-    return printed_commands(output.partition("To go back instead")[2])
+    return printed_commands(output.partition("To roll back instead")[2])
 
 
 def received(machine, subject):
@@ -120,7 +120,7 @@ def test_setup_never_removes_another_mta(community):
     paz.write("/var/lib/dpkg/status", without_postfix + exim.replace("daemon-light", "config"))
     assert "apt purge 'exim4*'" in refused(paz, SETUP)
     paz.write("/var/lib/dpkg/status", without_postfix)
-    assert "install postfix postfix-lmdb" in refused(paz, "meshctl setup relay --dry-run")
+    assert "Install postfix and postfix-lmdb" in refused(paz, "meshctl setup relay --dry-run")
     paz.write("/var/lib/dpkg/status", status)
     assert not paz.sh("ls /etc/meshd/undo 2>/dev/null; ss -Hlnt 'sport = :25'")
 
@@ -129,7 +129,7 @@ def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
     paz, provider = community["paz"], community["provider"]
     assert "meshctl setup relay" in refused(paz, "meshctl setup publisher --yes")
     assert "Done." in paz.sh(SETUP)
-    assert paz.sh(SETUP) == "Nothing is missing.\n"
+    assert paz.sh(SETUP) == "No changes are needed.\n"
     community.setup_publisher("paz", "nsd")
     wait_for_pool(community, "paz")
     community.delegate("paz")
@@ -176,7 +176,7 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
         terminal.type("ana.example\n")
         terminal.read_until(f"[{KEY} {CHAIN}]")
         terminal.type(f"{CHAIN} {KEY}\n")
-        assert "are not a TLS key" in terminal.read_until(f"[{KEY} {CHAIN}]")
+        assert "Cannot find a TLS key" in terminal.read_until(f"[{KEY} {CHAIN}]")
         terminal.type("\n")
         ana.run("sh", "-ec", printed_commands(terminal.read_until("press Enter.")))
         terminal.type("\x03")  # Ctrl-C
@@ -185,7 +185,10 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
         assert terminal.read_until("Make these changes?").startswith("Port 25 is closed")
         terminal.type("y\n")
         output = terminal.read_until("Done.")
-    assert "Passed: It answers a stranger as" in output and "Passed: At port 25" in output, output
+    assert (
+        "Passed: Your mail server treats external clients as" in output
+        and "Passed: The relay accepts mail" in output
+    ), output
     changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
     assert sorted(line.split()[0] for line in changed) == ["26", "best_mx_transport", "localhost:25"]
     community.mail.deliver("marta@ana.example")  # by her old MX
@@ -197,10 +200,10 @@ def test_the_relay_stands_in_front_of_a_container(community):
     assert "meshctl config set certificate" in refused(rosa, SETUP)
     rosa.sh("meshctl config set certificate none")
     output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")  # podman 5 records that address
-    assert "-p 26:25 in place of -p 25:25" in output
+    assert "-p 26:25 instead of -p 25:25" in output
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
     output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")
-    assert output.startswith("Port 25 is closed") and "-p 25:25 in place of -p 26:25" in output, output
+    assert output.startswith("Port 25 is closed") and "-p 25:25 instead of -p 26:25" in output, output
     container.start(rosa, 26)
     assert "Done." in rosa.sh(SETUP)
     community.mail.deliver("marta@rosa.example")
@@ -210,7 +213,7 @@ def test_a_container_moves_from_a_high_port(community):
     rosa = community["rosa"]
     container.start(rosa, 2526)
     rosa.sh("meshctl setup home localhost 2526 --yes; meshctl relay-config")
-    assert re.search(r"\b26:25 in place of .*2526:25", rosa.sh(SETUP))
+    assert re.search(r"\b26:25 instead of .*2526:25", rosa.sh(SETUP))
     container.start(rosa, 26)
     assert "home localhost 26" in rosa.sh(SETUP)
     community.mail.deliver("marta@rosa.example")
@@ -262,10 +265,10 @@ def test_a_smarthost_still_gets_the_operators_mail_for_friends(community):
 
 def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
     ana = community["ana"]
-    assert ana.sh(SETUP).endswith("reaches the relay.\nNothing is missing.\n")
+    assert ana.sh(SETUP).endswith("reaches the relay.\nNo changes are needed.\n")
     assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:27", ana.read("/var/log/mail.log"))
     ana.sh("postconf -P smtp/unix/best_mx_transport=; systemctl restart postfix")
-    assert "has not brought a probe" in refused(ana, SETUP)
+    assert "did not reach the relay" in refused(ana, SETUP)
     ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")
 
 
@@ -336,7 +339,7 @@ def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
     rosa.sh("rm /var/home/marta/Maildir/new/*; systemctl start meshd-ingress@libre")
     received(rosa, subject)
     output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
-    assert "Port 25 is closed" in output and printed_commands(output) == way_back
+    assert "Port 25 is now closed" in output and printed_commands(output) == way_back
     ana.run("sh", "-ec", way_back)
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     assert not Path(ana.path(RELAY_CONFIG)).exists()
@@ -353,4 +356,4 @@ def test_the_way_back_is_complete_after_a_restore(community):
     ana.run("sh", "-ec", printed_commands(output))
     community.type("ana", re.search(r"^  (meshctl setup home .*)$", output, re.M)[1])
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
-    assert "port 25 of this machine (Postfix)" in ana.sh("meshctl setup home")
+    assert "port 25 on this machine (Postfix)" in ana.sh("meshctl setup home")

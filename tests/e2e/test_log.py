@@ -79,10 +79,10 @@ def test_the_json_of_each_query_has_its_documented_shape(community):
 def test_setup_asks_before_it_starts_the_relay(community):
     ana = community["ana"]
     ana.sh(f"systemctl stop {RELAY}")
-    assert "The relay: " in ana.sh("echo n | meshctl setup relay", check=False)
+    assert "Start the relay" in ana.sh("echo n | meshctl setup relay", check=False)
     ana.sh(f"! systemctl is-active {RELAY}")
     print(ana.sh("echo y | meshctl setup relay"))
-    assert ana.sh("meshctl setup relay --dry-run") == "Nothing is missing.\n"
+    assert ana.sh("meshctl setup relay --dry-run") == "No changes are needed.\n"
 
 
 def test_an_outage_is_logged(community):

@@ -117,8 +117,8 @@ def check_until_gone(community, code):
 
 def test_without_an_offer_it_says_what_to_ask_for(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
-    assert "takes one of: Postfix" in output
-    output = community.type("vps", re.search(r"Ask a friend to type: (.*)", output)[1])
+    assert "must be one of: Postfix" in output
+    output = community.type("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
     assert "InternalHosts" in output and "without checking DANE" in output
 
 
@@ -135,10 +135,10 @@ def test_spf_comes_before_any_change(community, luz):
 def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
     before = luz.sh("cat /etc/postfix/*.cf")
     with luz.terminal("meshctl", "setup", "outbound") as terminal:
-        assert "exit vps in" in terminal.read_until("Make these changes?")
+        assert '"exit vps" in' in terminal.read_until("Make these changes?")
         terminal.type("y\n")
-        outbound_setup.publish_spf(community, terminal.read_until("Setup waits"))
-        output = terminal.read_until("To see how it left")
+        outbound_setup.publish_spf(community, terminal.read_until("Waiting for DNS"))
+        output = terminal.read_until("Finally, send a message")
     assert luz.sh("cat /etc/postfix/*.cf") == before
     assert community.status("luz")["outbound"]["state"] == "untested"
     outbound_setup.type_commands(luz, output)
@@ -154,7 +154,7 @@ def test_the_screens_show_outbound_mail(community, luz):
     assert "Last 7 days: 1 message, 0 bounced" in screen and "PTR and HELO name are right" in screen
     assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
     community.wait_for_status("luz", "You have used 1 of your 200 recipients")  # and the probes none
-    assert luz.sh("meshctl setup outbound --dry-run") == "Nothing is missing.\n"
+    assert luz.sh("meshctl setup outbound --dry-run") == "No changes are needed.\n"
 
 
 def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
@@ -407,7 +407,9 @@ SUITES = {
 def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
     output = luz.sh(f"{SETUP} --server {suite}")
-    *firewall, (_, settings), _ = outbound_setup.printed_blocks(output.partition("Your exits are ready")[2])
+    *firewall, (_, settings), _, _ = outbound_setup.printed_blocks(
+        output.partition("Your exits are ready")[2]
+    )
     assert bool(firewall) == (suite == "docker-mailserver"), "the first rule serves the others too"
     for _, commands in firewall:
         luz.run("sh", "-ec", "\n".join(commands))
@@ -438,7 +440,7 @@ def test_dropping_an_exit_mentions_spf(community, luz):
 def test_undo_asks_before_it_closes_the_port(community, luz):
     assert "extra.cf: relayhost" in undo_instructions(luz)
     assert luz.sh("ss -Hlnt 'sport = :925'")
-    assert "First remove that smarthost" in luz.sh("meshctl undo outbound </dev/null")
+    assert "Remove the smarthost" in luz.sh("meshctl undo outbound </dev/null")
     wait_until("the port is closed", lambda: not luz.sh("ss -Hlnt 'sport = :925'"))
     wait_until("status omits outbound mail", lambda: "outbound" not in community.status("luz"), SECONDS, 2)
     assert "nothing to undo" in luz.sh("meshctl undo outbound", check=False)

@@ -263,5 +263,5 @@ class TestWireGuard(Scenario):
         line = community.key_line("another").split()
         line[1], line[-1] = "nina", community.key_line("ana").split()[-1]
         output = community["luz"].sh(f"meshctl friend add '{' '.join(line)}'", check=False)
-        assert "key of another server" in output
+        assert "another server's WireGuard key" in output
         wait_until_linked(community, "ana", "luz")

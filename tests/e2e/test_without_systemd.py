@@ -91,7 +91,8 @@ class TestRecipe:
         luz = community["luz"]
         set_up_relay(community["ana"])
         luz.sh(f"meshctl domain add {LUZ}")
-        for line in re.findall(r"^  (.*)$", luz.sh("meshctl setup relay --yes", check=False), re.M):
+        change = luz.sh("meshctl setup relay --yes", check=False).partition("To continue setup")[0]
+        for line in re.findall(r"^  (.*)$", change, re.M):
             luz.sh(line.replace("systemctl restart postfix", "postfix stop; postfix start"))
         set_up_relay(luz)
 

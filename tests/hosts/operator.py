@@ -5,7 +5,7 @@
     ... type: COMMAND          the same
     NAME. A|MX VALUE           a record to enter at her DNS provider
     If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
-    To go back instead ...     nothing from here on: she wants to go on
+    To roll back instead ...   nothing from here on: she wants to go on
 
 A change to a server that is no command is made by servers.py, and any other such advice by Host.by_hand.
 """
@@ -136,7 +136,7 @@ class Operator:
 
     def _follow(self, text, cause="", but=None):
         """Does what the text says, except for typing `but`. Returns whether there was anything to do."""
-        text = text.partition("To go back instead")[0]
+        text = text.partition("To roll back instead")[0]
         has_acted = self._follow_by_hand(" ".join(f"{cause} {text}".split()))
         for part in re.split(r"^(?=If )", text, flags=re.M):
             if has_acted and part.startswith("If "):
@@ -144,7 +144,7 @@ class Operator:
             has_acted |= self._enter_records(part)
             has_acted |= self._host.server.move(" ".join(part.split()))
             for command in self._commands_in(part):
-                if command != but:
+                if command not in (but, "systemctl restart docker"):  # Docker is simulated: see by_hand
                     self._type_command(command)
                     has_acted = True
         return has_acted

@@ -132,7 +132,7 @@ class Container(Postfix):
     _MAPPING = r"((?:\[[0-9a-f:]*\]:|[0-9.]+:)?\d+:25)"
     _CHANGES = (  # patterns with the groups `old` and `new`
         rf'"(?P<old>{_MAPPING})"[^"]* to "(?P<new>{_MAPPING})"',
-        rf'(?P<new>{_MAPPING})"? in place of (?:-p |")?(?P<old>{_MAPPING})',
+        rf'(?P<new>{_MAPPING})"? instead of (?:-p |")?(?P<old>{_MAPPING})',
     )
 
     def __init__(self, host_machine, domain, engine, mappings):

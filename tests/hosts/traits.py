@@ -185,7 +185,7 @@ def mox(host):
 @trait(takes="server", excludes="no_relay", cause="Stalwart")
 def stalwart(host):
     """At any port but 25 it asks for a login, until its rule for that is changed."""
-    host.run_program("stalwart", "0.0.0.0", r"bind the listener \S+ to (\S+):(\d+)")
+    host.run_program("stalwart", "0.0.0.0", r"bind the \S+ listener to (\S+):(\d+)")
     login = (
         "-o {smtpd_sender_restrictions=check_sender_access static:{503 5.5.1 You must authenticate first.}}"
     )
@@ -195,7 +195,7 @@ def stalwart(host):
         host.server.port_options = lambda port: ""
         host.server.start()
 
-    host.by_hand["refuses strangers.*local_port"] = exempt_the_port  # she overlooks it before the move
+    host.by_hand["rejects external.*local_port"] = exempt_the_port  # she overlooks it before the move
 
 
 @trait(takes="server container docker_nat")
@@ -429,7 +429,7 @@ def firewall_reload_flushes_nat(host):
         host.server.engine.restart()
         host.server.start()
 
-    host.by_hand["restart Docker"] = restart_docker
+    host.by_hand["restart [Dd]ocker"] = restart_docker
 
 
 # --- The resolver ---

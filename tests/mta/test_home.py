@@ -52,7 +52,7 @@ class HomeSuite(RecipientFileSuite):
 
     def test_setup_names_the_server_and_changes_nothing(self, mta):
         before = files_outside_meshd()
-        assert "port 25 of this machine" in mta.setup("home")
+        assert "port 25 on this machine" in mta.setup("home")
         assert files_outside_meshd() == before
         assert not os.path.exists("/etc/meshd/undo")
 
@@ -151,7 +151,7 @@ class TestOther(RecipientFileSuite):
         assert mta.recipients("rosa.test") == {}
 
     def test_setup_says_that_it_finds_no_server(self, mta):
-        assert "No program listens at port 25" in mta.setup("home")
+        assert "Nothing is listening on local port 25" in mta.setup("home")
 
     def test_setup_records_a_server_and_undo_removes_it(self, mta, original_configuration):
         mta.setup("home", "--dry-run", "mail.provider.test", "25", fails=True)
@@ -160,7 +160,7 @@ class TestOther(RecipientFileSuite):
         setting = f"mail.provider.test 25 pin {UNKNOWN_PIN}"
         assert "goes to mail.provider.test, port 25" in mta.setup("home", *setting.split())
         assert read(CONF) == f"{original_configuration}home {setting}\n"
-        assert "Nothing is missing" in mta.setup("home", *setting.split())
+        assert "No changes are needed" in mta.setup("home", *setting.split())
         mta.undo("home")
         assert read(CONF) == original_configuration
 

@@ -579,7 +579,7 @@ class TestRelay:
         assert sum(command.startswith("EHLO") for command in home.commands) < 30
 
     def test_logs_no_warning_about_its_configuration(self, relay):
-        assert relay.setup("relay") == "Nothing is missing.\n"
+        assert relay.setup("relay") == "No changes are needed.\n"
         unused = re.findall(
             r"unused parameter: ([^=]+)", run("postconf", "-c", servers.RELAY_ETC, "-n").stdout
         )

@@ -107,7 +107,7 @@ class Member(System):
 
     def _answer_to(self, output):
         """Returns the answer if the output ends with a question, or else None."""
-        if output.endswith("Then press Enter. "):
+        if output.endswith("then press Enter. "):
             self.move_server(output)  # in another terminal
             return ""
         question = re.search(r"^(.*[:?\]])\s\Z", output, re.M)
@@ -173,7 +173,7 @@ class ImageMember(Member):
     def __init__(self, world, name, number, root, image, engine):
         super().__init__(world, name, number, root)
         self.engine = engine
-        self.answers |= {"Which is it?": self.server, "Which files have its TLS key": "none"}
+        self.answers |= {"Which one do you use?": self.server, "Paths to your mail server": "none"}
         shutil.copy(image, self.path("/root"))
 
     def log_in(self):
@@ -210,7 +210,7 @@ class ContainerMember(ImageMember):
         container.start(self, 25, self.engine)
 
     def move_server(self, output):
-        change = re.search(r"with -p ([0.]+:)?(\d+):25 in place of -p ([0.]+:)?25:25", output)
+        change = re.search(r"with -p ([0.]+:)?(\d+):25 instead of -p ([0.]+:)?25:25", output)
         container.start(self, int(change[2]), self.engine)
 
 

@@ -183,8 +183,8 @@ def test_it_sends_through_the_exit(world, box):
     record = re.search(r"\S+ TXT .*", box.sh("meshctl setup outbound --yes", check=False))[0]
     world.set_zone(DOMAIN, world.zones[DOMAIN].replace(OLD_SPF, f"{record}\n"))
     world.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
-    settings = re.split(r"(?:type|run):\n", box.type("meshctl setup outbound", "relayhost"))[-1]
-    for line in re.findall(r"^  (\S.*)$", settings, re.M):
+    settings = re.split(r"run:\n", box.type("meshctl setup outbound", "relayhost"))[-1]
+    for line in re.findall(r"^  (\S.*)$", settings.partition("Finally,")[0], re.M):
         box.run_long(line)
     check_outbound(world, "through the exit")
 

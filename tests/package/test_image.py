@@ -113,7 +113,7 @@ class InFront:
     def test_it_publishes_beside_a_resolver_of_the_host(self, world, eva):
         eva.sh("systemd-run --unit=resolver systemd-socket-activate --datagram -l 127.0.0.53:53 true")
         eva.type(f"meshctl config set pool {POOL}")
-        eva.type("meshctl setup publisher", f"answers for {POOL}")
+        eva.type("meshctl setup publisher", f"is serving {POOL}")
         assert world.dig(POOL, "SOA", eva.public)
         eva.sh("systemctl stop resolver")
 

@@ -47,7 +47,7 @@ SUCCESS = {  # by the beginning of a command: what it prints if it has worked
     "meshctl init": "meshd is running",
     "meshctl friend add": "is your friend now",
     "meshctl setup relay": "Done.",
-    "meshctl setup publisher": f"answers for {POOL}",
+    "meshctl setup publisher": f"is serving {POOL}",
     "meshctl backup": "secret key",
     "meshctl restore": "is restored",
 }
@@ -344,7 +344,7 @@ def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):
     wait_until("no canary is queued", lambda: not rosa.relay_queue())
     rosa.type("apt purge meshd", "undo.sh stops it")
     assert rosa.has_vpn()
-    output = rosa.type("sh /etc/meshd/undo.sh", "The relay is removed", "The VPN is stopped")
+    output = rosa.type("sh /etc/meshd/undo.sh", "Removed the relay", "Stopped the VPN")
     assert not rosa.has_vpn()
     rosa.run_postfix_change(output)
     wait_until("her Postfix has port 25 again", lambda: "0.0.0.0:25 " in rosa.sh("ss -lnt"))

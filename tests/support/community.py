@@ -106,18 +106,18 @@ class Community(World):
             machine.sh("postconf -e inet_interfaces=loopback-only; systemctl try-restart postfix")
         output = machine.sh("meshctl setup relay --yes", check=False)
         self.on_command(name, "meshctl setup relay", output)
-        if "Then type again" in output:
-            for line in re.findall(r"^  (.*)$", output, re.M):
+        if "To continue setup" in output:
+            for line in re.findall(r"^  (.*)$", output.partition("To continue setup")[0], re.M):
                 self.type(name, line)
             output = self.type(name, "meshctl setup relay")
-        assert "Done." in output or "Nothing is missing." in output, output
+        assert "Done." in output or "No changes are needed." in output, output
         return output
 
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
         self[name].sh(f"systemctl start {unit}", check=False)  # as its package does; port 53 may be shared
         output = self.type(name, "meshctl setup publisher --yes")
-        assert f"{unit} answers for" in output, output
+        assert f"{unit} is serving" in output, output
         return output
 
     def add_relay(self, name, number, *friends):

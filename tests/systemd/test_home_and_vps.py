@@ -156,7 +156,9 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
 
 def test_a_message_leaves(story):
     home = story["home"]
-    lines = re.findall(r"^  (\S.*)$", story.type(step("### 4. Send")).rpartition("run:\n")[2], re.M)
+    lines = re.findall(
+        r"^  (\S.*)$", story.type(step("### 4. Send")).rpartition("run:\n")[2].partition("Finally,")[0], re.M
+    )
     assert "ip4:198.51.100.7" in story.zones[DOMAIN] and lines
     for line in lines:
         home.sh(line)

@@ -68,8 +68,8 @@ def test_mail_arrives_without_a_remedy(community):
 
 def test_nsd_starts_beside_the_stub(community):
     output = community.setup_publisher("ana", "nsd")
-    assert "ip-address: 127.0.0.1" in output and "nsd answers for" in output
-    assert "cannot be looked up" not in output
+    assert "ip-address: 127.0.0.1" in output and "nsd is serving" in output
+    assert "Cannot look up" not in output
     community["ana"].sh("systemctl enable nsd")
 
 

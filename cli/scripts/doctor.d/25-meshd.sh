@@ -29,11 +29,13 @@ free_port() (
 check_ports() {
 	listener=$(foreign_listener "$port" meshd)
 	[ -z "$listener" ] || fact port_in_use port "$port" reason "${listener% *}" \
-		steps "$(translate "stop that program. For now, type: kill %s" "${listener##* }")"
+		steps "$(translate "Stop that program. To free the port right now, run:
+			  kill %s" "${listener##* }")"
 	[ -n "$domains" ] || return 0
 	listener=$(foreign_listener "$ingress_port" meshd-ingress)
 	[ -z "$listener" ] || fact port_in_use port "$ingress_port" reason "${listener% *}" \
-		steps "$meshctl config set ingress_port $(free_port)"
+		steps "$(translate "To use a different port, run:
+			  meshctl config set ingress_port %s" "$(free_port)")"
 }
 
 run_check() {

@@ -16,8 +16,7 @@ check_parts() {
 	for part in $(needed_parts); do
 		output=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" setup "$part" --dry-run 2>&1) &&
 			continue
-		# The title, the first missing setting and its purpose.
-		fact setup_missing part "$part" plan "$(printf '%s' "$output" | head -n 3 | paste -sd ' ')"
+		fact setup_missing part "$part" plan "$(printf '%s' "$output" | tr '\t' ' ')"
 	done
 }
 
@@ -25,6 +24,6 @@ run_check() {
 	if [ -n "$vpn_device" ]; then
 		check_parts
 	elif [ -n "$(needed_parts)" ]; then
-		not_run "What setup has written was not tested, because the VPN is down."
+		not_run "The configuration written by setup was not checked because the VPN is down."
 	fi
 }

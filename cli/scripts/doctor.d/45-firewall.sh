@@ -38,11 +38,11 @@ run_check() {
 	# Without these programs, nobody has made any rules.
 	[ "$(id -u)" = 0 ] && { command -v nft || command -v iptables-save; } >/dev/null || return 0
 	if ! read_firewall; then
-		not_run "The firewall was not tested. Neither nft nor iptables lists its rules."
+		not_run "The firewall was not checked because neither nft nor iptables could list its rules."
 		return 0
 	fi
 	ports='' steps=''
 	check_ports
-	! in_image || steps="$(translate "On the host, type:") $steps"
-	[ -z "$ports" ] || fact firewall_blocks detail "$front_end" ports "$ports" steps "$steps"
+	[ -z "$ports" ] ||
+		fact firewall_blocks detail "$front_end" ports "$ports" steps "$(ask_to_run "$steps")"
 }

@@ -11,6 +11,5 @@ run_check() {
 	[ "$(printf '%s\n' "$status" | jq -r .ingress.client)" = blocked ] || return 0
 	steps=$(loopback_opening)
 	[ -n "$steps" ] || return 0
-	! in_image || steps="$(translate "On the host, type:") $steps"
-	fact loopback_filtered steps "$steps"
+	fact loopback_filtered steps "$(ask_to_run "$steps")"
 }

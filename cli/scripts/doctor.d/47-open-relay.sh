@@ -28,7 +28,7 @@ run_check() {
 		;;
 	not_run)
 		not_run_because "$(explain "$(printf '%s\n' "$report" | jq -r .reason)")" \
-			"Your mail server at port %s was not tested for an open relay." "$server_port"
+			"Could not check whether your mail server on port %s is an open relay." "$server_port"
 		;;
 	esac
 }

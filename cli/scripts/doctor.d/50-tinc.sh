@@ -19,13 +19,15 @@ check_connect_to() {
 	other=$(grep -lis '^[[:blank:]]*Address' "$tinc/hosts/"* | sed 's#.*/##' |
 		grep -x '[A-Za-z0-9_]*' | grep -vxF -e "$connect_to" -e "$tinc_name" | head -n 1)
 	if [ -n "$other" ]; then
-		fact tinc_single_link host "$connect_to" steps \
-			"echo 'ConnectTo = $other' >>$tinc/tinc.conf; $meshctl service restart vpn"
+		remedy=$(translate "To connect to a second friend, run:
+			  %s" "echo 'ConnectTo = $other' >>$tinc/tinc.conf; $meshctl service restart vpn")
+		fact tinc_single_link host "$connect_to" steps "$remedy"
 		return
 	fi
-	remedy=$(translate "choose a second friend who has a public address. Give that friend your file \
-		%s/hosts/%s, and put the friend's file into the same directory. NAME is the name of that \
-		file. Type: echo 'ConnectTo = NAME' >>%s/tinc.conf; meshctl service restart vpn" \
+	remedy=$(translate "Choose a second friend with a public address. Send them your host file, \
+		%s/hosts/%s, and save theirs in the same directory. Then, with their file's name as NAME, \
+		run:
+		  echo 'ConnectTo = NAME' >>%s/tinc.conf; meshctl service restart vpn" \
 		"$tinc" "$tinc_name" "$tinc")
 	fact tinc_single_link host "$connect_to" steps "$remedy"
 }

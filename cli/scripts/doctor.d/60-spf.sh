@@ -22,9 +22,9 @@ check_record() {
 			| if contains(":") then "ip6:" + . else "ip4:" + . end] | join(" ")')
 		[ -z "$mechanisms" ] || fact spf_mx domain "$domain" mechanisms "$mechanisms"
 	elif ! printf '%s\n' "$hosts" | grep -qv "$own_name"; then
-		not_run "The SPF record of %s says \"mx\", which now means your relays. Whether it \
-			covers the mail that you send was not tested: this server has no fixed public \
-			address." "$domain"
+		not_run "The SPF record for %s contains \"mx\", which now matches your relays. This server \
+			has no static public address, so check for yourself that the record still covers \
+			your outbound mail." "$domain"
 	fi
 }
 
@@ -43,6 +43,6 @@ run_check() {
 	own_name="^$(printf %.16s "$key")[.]"
 	for domain in $domains; do
 		check_domain ||
-			not_run "The SPF record of %s was not tested, because a DNS lookup failed." "$domain"
+			not_run "The SPF record for %s was not checked because a DNS lookup failed." "$domain"
 	done
 }

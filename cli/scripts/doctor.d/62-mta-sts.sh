@@ -157,34 +157,34 @@ outside_pool() {
 
 # print_policy MODE PATTERN...
 print_policy() {
-	translate "serve these lines, without their indentation, at %s:" "$policy_url"
-	printf 'version: STSv1\nmode: %s\nmax_age: %s\n' "$1" "${max_age:-$MAX_AGE}"
+	translate "Serve this policy, without the indentation, at %s:" "$policy_url"
+	printf '  version: STSv1\n  mode: %s\n  max_age: %s\n' "$1" "${max_age:-$MAX_AGE}"
 	shift
-	printf 'mx: %s\n' "$@"
+	printf '  mx: %s\n' "$@"
 }
 
 print_txt_record() {
-	printf '_mta-sts.%s. TXT "v=STSv1; id=%s"\n' "$domain" "$(date -u +%Y%m%d%H%M%S)"
+	printf '  _mta-sts.%s. TXT "v=STSv1; id=%s"\n' "$domain" "$(date -u +%Y%m%d%H%M%S)"
 }
 
 # print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
 print_mx_records() {
 	if [ -z "$pools" ] && [ "$is_named" = no ]; then
-		translate "add in the DNS of %s:" "$domain"
+		translate "Add these records to the DNS zone for %s:" "$domain"
 		printf '%s' "$status" | jq -r '.mx_addresses[]' | grep -x '[0-9.]*' |
-			while read -r address; do echo "$(own_mx_host). A $address"; done
+			while read -r address; do echo "  $(own_mx_host). A $address"; done
 	fi
-	translate "give %s these MX records, and no others:" "$domain"
+	translate "Replace all MX records for %s with these:" "$domain"
 	printf '%s\n' "$records" | while read -r preference mx_host; do
 		case $mx_host in '' | .) continue ;; esac # no MX, or a null MX
 		is_in_pool "$mx_host" || [ "$mx_host" = "$(own_mx_host)" ] ||
-			echo "$domain. MX $preference $mx_host."
+			echo "  $domain. MX $preference $mx_host."
 	done
 	for mx_host; do
 		! is_in_pool "$mx_host" && is_listed "$mx_host" "$hosts" ||
-			echo "$domain. MX $HOST_PREFERENCE $mx_host."
+			echo "  $domain. MX $HOST_PREFERENCE $mx_host."
 	done
-	echo "$domain. MX $MEMBER_PREFERENCE $(own_mx_host)."
+	echo "  $domain. MX $MEMBER_PREFERENCE $(own_mx_host)."
 }
 
 # --- The steps ---
@@ -200,16 +200,17 @@ report() {
 report_few_certificates() {
 	untested=$(relays_with unknown | paste -sd ' ')
 	if [ -n "$untested" ] && [ -z "$(relays_with invalid)" ]; then
-		not_run "MTA-STS for %s was not tested. These relays gave no TLS session: %s" "$domain" \
+		not_run "MTA-STS for %s was not checked. Could not start a TLS session with: %s" "$domain" \
 			"$untested"
 		return
 	fi
 	detail=$1
 	shift
-	remedy=$(translate "ask your friends who relay to type: meshctl setup certificate")
-	[ -n "$pools" ] || remedy=$(translate "at a relay, get a certificate for a host name that has its \
-		address, for example with certbot. Then type there: meshctl config set certificate KEY_FILE \
-		CHAIN_FILE")
+	remedy=$(translate "Ask your friends who relay for you to run:
+		  {remote}meshctl setup certificate")
+	[ -n "$pools" ] || remedy=$(translate "Get a certificate for a host name that points to one of your \
+		relays, for example with certbot. Then, on that relay, run:
+		  {remote}meshctl config set certificate KEY_FILE CHAIN_FILE")
 	report "$detail" "$remedy" "$@"
 }
 
@@ -225,8 +226,8 @@ offer_policy() {
 	done)
 	remedy=$(
 		print_mx_records $relays
-		translate "Then %s" "$(print_policy enforce $(sorted $own_hosts $relays))"
-		translate "When the TTL of the old MX records is over, add:"
+		print_policy enforce $(sorted $own_hosts $relays)
+		translate "Wait for the old MX records' TTL to expire, then add:"
 		print_txt_record
 	)
 	report offer "$remedy"
@@ -241,9 +242,10 @@ check_policy() {
 	elif [ -n "$relays" ] && [ "$wanted" != "$patterns" ]; then
 		remedy=$(
 			print_policy "$sts_mode" $wanted
-			translate "Then replace the TXT record by:"
+			translate "Then replace the TXT record with:"
 			print_txt_record
-			translate "Then type: meshctl doctor"
+			translate "To see the next step, run:
+				  meshctl doctor"
 		)
 		report policy "$remedy"
 	else
@@ -255,13 +257,16 @@ check_policy() {
 # shellcheck disable=SC2046,SC2086 # one host a word
 check_records() {
 	[ "$(sorted $(outside_pool $hosts) "$@" "$(own_mx_host)")" != "$hosts" ] || return 0
-	report mx "$(print_mx_records "$@" && translate "Then type: meshctl check")"
+	report mx "$(print_mx_records "$@" && translate "Then run:
+		  meshctl check")"
 }
 
 # shellcheck disable=SC2046 # one pattern a word
 check_domain_with_policy() {
 	if ! command -v curl >/dev/null; then
-		not_run "The MTA-STS policy of %s was not tested. First type: apt install curl" "$domain"
+		not_run "The MTA-STS policy for %s was not checked because curl is missing. To install it, \
+			run:
+			  apt install curl" "$domain"
 		return
 	fi
 	policy=$(fetch_policy) && [ "$(policy_field version)" = stsv1 ] && sts_mode=$(policy_field mode)
@@ -271,8 +276,8 @@ check_domain_with_policy() {
 	enforce | testing) check_policy ;;
 	none) check_records ;;
 	*)
-		remedy=$(translate "serve the policy at %s. If you have had none for longer than its \
-			max_age, delete the TXT record _mta-sts.%s" "$policy_url" "$domain")
+		remedy=$(translate "Serve the policy at %s. If it has been gone for longer than its max_age, \
+			you can delete the TXT record _mta-sts.%s instead." "$policy_url" "$domain")
 		report unreadable "$remedy" reason "$(printf '%s\n' "$policy" | head -n 1 | cut -c -200)"
 		;;
 	esac
@@ -299,7 +304,7 @@ run_check() {
 		'ok present') has_policy=yes ;;
 		'ok absent') has_policy=no ;;
 		*)
-			not_run "MTA-STS for %s was not tested, because a DNS lookup failed." "$domain"
+			not_run "MTA-STS for %s was not checked because a DNS lookup failed." "$domain"
 			continue
 			;;
 		esac
@@ -309,7 +314,9 @@ run_check() {
 		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
 		! is_listed "$(own_mx_host)" "$hosts" || is_named=yes
 		if ! may_print_records; then
-			not_run "MTA-STS for %s was not tested. First mend what this shows: meshctl status" \
+			not_run "MTA-STS for %s was not checked because another problem must be fixed first. \
+				To see it, run:
+				  meshctl status" \
 				"$domain"
 			continue
 		fi

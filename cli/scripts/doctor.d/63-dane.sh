@@ -10,7 +10,7 @@ run_check() {
 	# shellcheck source=cli/scripts/resolver.sh
 	. "$share/resolver.sh"
 	if ! resolver=$(find_unvalidating_resolver); then
-		not_run "DNSSEC validation was not tested, because no resolver answered."
+		not_run "DNSSEC validation was not checked because no resolver responded."
 	elif [ -n "$resolver" ]; then
 		fact exit_without_dane address "$resolver" steps "$(print_resolver_fix "$resolver")"
 	fi

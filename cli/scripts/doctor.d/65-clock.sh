@@ -14,7 +14,7 @@ run_check() {
 		# timedatectl needs D-Bus, which small machines lack. That is no news for every `status`.
 		[ -e /run/systemd/timesync/synchronized ] || [ "$depth" = quick ] ||
 			systemd-detect-virt --container --quiet 2>/dev/null ||
-			not_run_because "$answer" "The clock was not tested: timedatectl gives no answer."
+			not_run_because "$answer" "The clock was not checked because timedatectl failed."
 		;;
 	esac
 }

@@ -363,7 +363,7 @@ keep_relay_log_on_disk() {
 # --- Main ---
 
 has_line "$journal_dir/relay" "instance$tab$net" || exit 0
-[ -n "$host" ] || die "%s/key cannot be read." "$etc"
+[ -n "$host" ] || die "Cannot read %s/key." "$etc"
 # Excludes a concurrent run. Whoever can open the file can lock it, so only root may.
 [ -e "$lock" ] || (umask 077 && : >>"$lock")
 exec 9<"$lock"

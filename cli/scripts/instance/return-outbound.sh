@@ -38,4 +38,5 @@ done)
 echo "$ids" | postsuper -c "$relay_config" -e - >/dev/null 2>&1
 # The queue manager rereads the messages that it has already scheduled only when it restarts.
 ! relay_is_running || kill -HUP "$(relay_pid)"
-info "Its queued outbound mail will bounce. The senders are told only if you release its queue."
+info "This friend's queued outbound mail will bounce.
+	The senders are notified only if you release the friend's held mail."

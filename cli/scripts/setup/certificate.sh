@@ -13,8 +13,9 @@ GIVE_UP_DAYS=3 # some senders that check DANE refuse an expired certificate, but
 
 write_options() {
 	[ ! -e "$acme_options" ] || return 0
-	plan_change "%s: options for lego. With them you accept the terms of Let's Encrypt, at \
-		https://letsencrypt.org/repository/, and port 80 must be open." "$acme_options" || return 0
+	plan_change "Create %s with the options for lego, the ACME client.
+		Port 80 must be open. By continuing, you accept the Let's Encrypt terms:
+		https://letsencrypt.org/repository/" "$acme_options" || return 0
 	journal file "$acme_options"
 	contact_domain=${domains%% *}
 	[ -n "$contact_domain" ] || contact_domain=$(relay_host_name)
@@ -46,7 +47,8 @@ request_chain() {
 # ensure_certificate KEY_FILE
 ensure_certificate() {
 	! has_valid_certificate "$1" $RENEW_DAYS 2>/dev/null || return 0
-	plan_change "%s: a new certificate for %s, renewed automatically." "$1" "$(host_names | xargs)" ||
+	plan_change "Update %s with a certificate for %s and renew it automatically." \
+		"$1" "$(host_names | xargs)" ||
 		return 0
 	entry="certificate$tab$etc"
 	has_line "$journal_dir/$part" "$entry" || journal "$entry"
@@ -59,17 +61,20 @@ ensure_certificate() {
 		self_sign "$1"
 		meshctl --net "$net" relay-config
 	fi
-	die "No valid certificate was issued. Check %s, and that the Internet reaches port 80. The log in %s \
-		ends with:
-		%s" "$acme_options" "$state/log" "$(tail -n 3 "$state/log" | sed 's/^/> /')"
+	die "No valid certificate was issued.
+		Check %s and make sure that port 80 is reachable from the Internet.
+		The last lines of %s are:
+		%s" "$acme_options" "$state/log" "$(quote "$(tail -n 3 "$state/log")")"
 }
 
-[ -n "$pools" ] || die "The certificate is for this relay's name in the pool, and there is no pool yet. With \
-	its name, type: meshctl config set pool NAME"
+[ -n "$pools" ] || die "The certificate covers this relay's name in the pool, but there is no pool yet.
+	To set one, run:
+	  meshctl config set pool NAME"
 if [ ! -e "$etc/mx.pem" ] || [ ! -d "$relay_config" ]; then
-	die "Only a relay needs a certificate. Type: meshctl setup relay"
+	die "Only a relay needs a certificate. To make this server a relay, run:
+		  meshctl setup relay"
 fi
-command -v lego >/dev/null || die "Install the package lego first."
+command -v lego >/dev/null || die "The lego package is required. Install it and try again."
 write_options
 ensure_certificate "$etc/mx.pem"
 [ ! -e "$etc/mx-next.pem" ] || ensure_certificate "$etc/mx-next.pem"

@@ -15,18 +15,20 @@ LIMIT_MAX=100000 # as in store/config/config_settings.c
 outbound_limit=${1:-$outbound_limit}
 if [ $# -gt 1 ] || ! printf '%s\n' "$outbound_limit" | grep -qx '[1-9][0-9]\{0,5\}' ||
 	[ "$outbound_limit" -gt $LIMIT_MAX ]; then
-	die "The limit is the number of recipients that each friend may have in a day, from 1 to %s. For \
-		example: meshctl setup exit 200" $LIMIT_MAX
+	die "The limit is the number of recipients per friend per day, from 1 to %s. For example:
+		  meshctl setup exit 200" $LIMIT_MAX
 fi
 
 print_what_is_lent() {
-	announce "Your friends' own mail leaves from this machine, to %s recipients a day for each.
-		You lend them the reputation of your address, also for what their servers forward,
-		and for their bounces. A stranger can cause both, with spam or a forged sender.
-		If that gets your address on a blocklist, your own mail suffers too.
-		You can read their mail. To stop, type: meshctl config set outbound_limit no" \
+	announce "Each friend will be able to send mail from this machine to %s recipients a day.
+		You are lending them your address's reputation. That includes their forwarded
+		mail and bounces, which anyone can trigger with spam or a forged sender.
+		If your address ends up on a blocklist, your own mail suffers too.
+		You will also be able to read their mail." \
 		"$outbound_limit"
-	announce "This applies to every friend, including those you add later."
+	announce "This applies to every friend, including those you add later.
+		If you ever want to stop, run:
+		  meshctl config set outbound_limit no"
 }
 
 warn_of_dkim_signer() {
@@ -37,7 +39,7 @@ warn_of_dkim_signer() {
 
 advise_resolver() {
 	if ! resolver=$(find_unvalidating_resolver); then
-		announce "DNSSEC validation was not tested, because no resolver answered."
+		announce "DNSSEC validation was not checked because no resolver responded."
 	elif [ -n "$resolver" ]; then
 		announce "Note: the resolver %s doesn't validate DNSSEC, so this exit delivers
 			mail without checking DANE.
@@ -49,7 +51,8 @@ wait_for_outbound_port() {
 	tries=$WAIT_TRIES
 	until smtp_check 127.0.0.1 "$OUTBOUND_PORT" >/dev/null; do
 		[ $((tries -= 1)) -gt 0 ] ||
-			die "The relay has not opened port %s. To see why, type: meshctl service log relay" \
+			die "The relay is not listening on port %s. To see why, run:
+				  meshctl service log relay" \
 				"$OUTBOUND_PORT"
 		sleep 0.2
 	done
@@ -59,10 +62,9 @@ wait_for_outbound_port() {
 advise_firewall() {
 	vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
 	read_firewall && is_blocked tcp "$OUTBOUND_PORT" "$vpn_device" || return 0
-	! in_image || opening="$(translate "On the host, type:") $opening"
-	info "This machine's firewall probably blocks port %s, at which your friends submit. Type:" \
+	info "The firewall probably blocks port %s, which your friends use to submit mail." \
 		"$OUTBOUND_PORT"
-	printf '  %s\n' "$opening"
+	ask_to_run "$opening"
 }
 
 # set_up_exit: relay.sh calls this once the relay runs.

@@ -22,10 +22,10 @@ record_home() {
 		exit 2
 	}
 	if [ -n "$old_line" ]; then
-		plan_change "%s in %s, in place of: %s" "$new_line" "$conf" "$old_line" || return 0
+		plan_change "Set \"%s\" in %s, replacing \"%s\"." "$new_line" "$conf" "$old_line" || return 0
 		change_line "$conf" "$old_line" "$new_line"
 	else
-		plan_change "%s in %s" "$new_line" "$conf" || return 0
+		plan_change "Set \"%s\" in %s." "$new_line" "$conf" || return 0
 		add_line "$conf" "$new_line"
 	fi
 	restart "meshd-ingress@$net" # its routing rule names the server's port
@@ -46,8 +46,8 @@ check_setting() (
 	rm -r last-valid # or the ingress would go on with that copy
 	cp "$etc/domains" .
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 && return 0
-	translate "Port %s of this machine is the relay's. Name the port of your own mail server, \
-		such as: meshctl setup home localhost 26" "$(echo "$1" | cut -d ' ' -f 3)"
+	translate "Port %s on this machine belongs to the relay. Use your mail server's port, for example:
+		  meshctl setup home localhost 26" "$(echo "$1" | cut -d ' ' -f 3)"
 	return 1
 )
 
@@ -57,22 +57,24 @@ report_local_server() {
 	program=$(printf '%s\n' "$listeners" | sed -n 's/.*users:(("\([^"]*\)".*/\1/p' | head -n 1)
 	case $listeners in *'("master",'*) program=Postfix ;; esac # its children hold the socket too
 	if [ -n "$listeners" ]; then
-		info "Mail from relays goes to port %s of this machine (%s). That server stays as it is." \
+		info "Relayed mail is delivered to port %s on this machine (%s).
+			Setup does not change that server's configuration." \
 			"$1" "${program:-?}"
 	else
-		info "No program listens at port %s of this machine. That is right if a container \
-			has the port.
-			Otherwise start your mail server, or name it: meshctl setup home HOST PORT" "$1"
+		info "Nothing is listening on local port %s, which is normal if a container publishes it.
+			Otherwise, start your mail server. If it listens somewhere else, run:
+			  meshctl setup home HOST PORT" "$1"
 	fi
 }
 
 # report_recipient_list: tells an operator whose MTA can't list its recipients how to give a list.
 report_recipient_list() {
 	if [ -e "$etc/recipients" ]; then
-		info "While your server is down, relays accept the recipients in %s/recipients." "$etc"
+		info "While your server is down, relays accept mail for the addresses in %s/recipients." \
+			"$etc"
 	elif [ -n "$home_host" ] || [ "$mta" = other ]; then
-		info "While your server is down, relays accept every recipient. To limit that, write your \
-			addresses into %s/recipients, one per line." "$etc"
+		info "While your server is down, relays accept mail for any address in your domains.
+			To restrict that, list your addresses in %s/recipients, one per line." "$etc"
 	fi
 }
 
@@ -84,7 +86,8 @@ if [ $# != 0 ]; then
 fi
 [ "$home_port" != 0 ] || home_port=25
 if [ -n "$home_host" ]; then
-	info "Mail from relays goes to %s, port %s. That server stays as it is." "$home_host" "$home_port"
+	info "Relayed mail is delivered to %s, port %s.
+		Setup does not change that server's configuration." "$home_host" "$home_port"
 else
 	report_local_server "$home_port"
 fi

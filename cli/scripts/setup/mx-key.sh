@@ -16,37 +16,41 @@ pin_of() {
 }
 
 announce_next_key() {
-	plan_change "%s: the next key. It is announced now, and not yet shown." "$next" || return 0
+	plan_change "Create a new key, %s, and publish it in DNS without using it yet." "$next" || return 0
 	create_mx_key "$next"
-	info "In one hour, type again: meshctl setup mx-key"
+	info "To switch to the new key, wait an hour and then run:
+		  meshctl setup mx-key"
 }
 
 require_published() {
 	known_s=$(($(stat -c %Y "$next") + ANNOUNCE_S))
 	[ "$(date +%s)" -ge $known_s ] ||
-		die "The next key is less than an hour old, so senders may not know it yet. Type this \
-			again after %s." "$(date -d "@$known_s" +%H:%M)"
+		die "The new key is less than an hour old, so senders may not have seen it in DNS yet.
+			Run this command again after %s." "$(date -d "@$known_s" +%H:%M)"
 	for pool in $pools; do
 		answers=$(printf '{"domain": "%s", "pin": "%s"}' "$host.$pool" "$(pin_of "$next")" |
 			meshd_job tlsa-check 2>&1) ||
-			die "The name servers of %s cannot be asked: %s" "$pool" "$answers"
+			die "Cannot query the name servers for %s: %s" "$pool" "$answers"
 		lacking=$(printf '%s\n' "$answers" | jq -r '.lacking | join(" ")')
-		[ -z "$lacking" ] || die "These name servers of %s do not serve the next key yet: %s. \
-			Nothing was changed. Type: meshctl status" "$pool" "$lacking"
+		[ -z "$lacking" ] || die "These name servers for %s are not serving the new key yet: %s
+			Nothing was changed. To see why, run:
+			  meshctl status" "$pool" "$lacking"
 	done
 }
 
 show_next_key() {
-	plan_change "The relay shows the next key from now on, and the old one is deleted." || return 0
+	plan_change "Switch the relay to the new key and delete the old one." || return 0
 	mv "$next" "$etc/mx.pem"
 	meshctl --net "$net" relay-config
 }
 
-[ -e "$etc/mx.pem" ] || die "This server has no key to replace. Type: meshctl setup relay"
+[ -e "$etc/mx.pem" ] || die "This server has no key to replace. To set up a relay with a key, run:
+	  meshctl setup relay"
 if [ -e "$next" ]; then
 	require_published
 	[ ! -e "$acme_options" ] || has_valid_certificate "$next" 0 2>/dev/null ||
-		die "The next key has no valid certificate yet. Type: meshctl setup certificate"
+		die "The new key has no valid certificate yet. To get one, run:
+			  meshctl setup certificate"
 	show_next_key
 else
 	announce_next_key

@@ -56,7 +56,8 @@ as_offered() {
 # find_offers: sets $members, and $offers to the names of the friends who offer to be exits and may carry our
 # mail. Fails if there is none, or if one of $chosen is not among them. Root does not trust meshd's names.
 find_offers() {
-	members=$(ask_meshd members) || die "meshd doesn't answer. Type: meshctl doctor"
+	members=$(ask_meshd members) || die "meshd is not responding. To see why, run:
+		  meshctl doctor"
 	offers=$(printf %s "$members" | jq -r '.[] | select(.offers_exit) | .name' |
 		grep -xE '[a-zA-Z0-9][a-zA-Z0-9_.-]*' | xargs)
 	chosen=$(as_offered "$chosen")
@@ -77,16 +78,18 @@ choose_exits() {
 	[ -n "$exits" ] || exit 1 # a program in the pipeline has failed
 	for exit in $offers; do
 		[ -n "$chosen" ] || has_word "$exits" "$exit" ||
-			announce "%s offers to be an exit, too. To add it, type: meshctl setup outbound %s" \
+			announce "%s also offers an exit. You can add it with:
+				  meshctl setup outbound %s" \
 				"$exit" "$exits $exit"
 	done
 }
 
 explain_missing_offer() {
-	[ -z "$offers" ] || info "These friends offer to be your exit: %s" "$offers" >&2
-	info "An exit is a friend who may carry your mail (meshctl friend allow NAME), and who offers \
-		that." >&2
-	die "Ask %s to type: meshctl setup exit" "${exit:-$(translate "a friend")}"
+	[ -z "$offers" ] || info "Available exits: %s" "$offers" >&2
+	info "To send through a friend, you must allow them to carry your mail
+		(meshctl friend allow NAME), and they must offer an exit." >&2
+	die "Ask %s to run:
+		  {remote}meshctl setup exit" "${exit:-$(translate "a friend")}"
 }
 
 # --- SPF ---
@@ -103,7 +106,7 @@ spf_request() {
 spf_changes() {
 	for domain in $domains; do
 		if ! found=$(spf_request "$domain" | meshd_job spf-lookup 2>&1); then
-			info "The SPF record of %s could not be tested: %s" "$domain" "$(explain "$found")"
+			info "Could not check the SPF record for %s: %s" "$domain" "$(explain "$found")"
 			continue
 		fi
 		wanted=$(printf %s "$found" | jq -r .wanted) || exit
@@ -112,11 +115,12 @@ spf_changes() {
 			info "%s has more than one SPF record, so SPF fails for all of its mail. \
 				Replace them all with this one:" "$domain"
 		elif [ "$(printf %s "$found" | jq .has_record)" = true ]; then
-			info "Receivers have to know that your exits send your mail. In DNS, replace the SPF \
-				record (\"v=spf1 ...\") by this one. Their caches may keep the old one \
-				for %s more seconds:" "$(printf %s "$found" | jq .ttl_s)"
+			info "Your SPF record must authorize your exits. Receivers may cache the old one for \
+				%s s.
+				In DNS, replace the SPF record (\"v=spf1 ...\") with this one:" \
+				"$(printf %s "$found" | jq .ttl_s)"
 		else
-			info "Receivers have to know that your exits send your mail. In DNS, add this record:"
+			info "You need an SPF record that authorizes your exits. In DNS, add this record:"
 		fi
 		echo "  $(meshctl spf-line -- "$domain" "$wanted")"
 	done
@@ -129,9 +133,9 @@ require_spf() {
 		[ -n "$changes" ] || return 0
 		if [ "$changes" != "$shown" ]; then
 			printf '%s\n' "$changes"
-			[ -t 1 ] || die "Nothing was changed. Then type again: %s" "$this_command"
-			info "Setup waits for that. You can also press Ctrl-C, and type this command \
-				again later."
+			[ -t 1 ] || die "Nothing was changed. Once DNS is up to date, run:
+				  %s" "$this_command"
+			info "Waiting for DNS. You can also press Ctrl-C and run this command again later."
 		fi
 		shown=$changes
 		sleep $SPF_INTERVAL_S
@@ -141,8 +145,8 @@ require_spf() {
 warn_of_dynamic_addresses() {
 	[ -z "$pools" ] && spf_request "${domains%% *}" | jq -e 'any(.senders[]; .is_dynamic)' >/dev/null ||
 		return 0
-	announce "The address of an exit can change. Your mail then fails SPF, until you have changed the \
-		record. With a pool, the record would follow by itself."
+	announce "One of your exits has a dynamic address. Whenever it changes, your mail will fail
+		SPF until you update the record. A pool would keep the record up to date for you."
 }
 
 # --- The settings ---
@@ -159,12 +163,14 @@ print_what_is_lost() {
 
 ensure_exits() {
 	[ "$exits" != "$(named_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
-	plan_change "%s in %s: your mail leaves through these friends. They can read it, and send mail in \
-		your name." "exit $exits" "$conf" || return 0
+	plan_change "Set \"%s\" in %s.
+		Your exits will be able to read your outbound mail and send mail in your name." \
+		"exit $exits" "$conf" || return 0
 	for exit in $(named_exits); do
 		has_word "$exits" "$exit" ||
-			info "%s is no longer your exit. Remove its address from your SPF records. To see \
-				the address, run: meshctl check" "$exit"
+			info "%s is no longer your exit. Remove its address from your SPF records.
+				You can look up the address with:
+				  meshctl check" "$exit"
 	done
 	# shellcheck disable=SC2086 # one name a word
 	write_exits "$conf" $exits
@@ -172,7 +178,7 @@ ensure_exits() {
 
 ensure_password() {
 	[ ! -e "$password_file" ] || return 0
-	plan_change "%s: the password with which your mail server logs in at port 925 of this machine." \
+	plan_change "Create %s, your mail server's password for local port 925." \
 		"$password_file" || return 0
 	(umask 077 && openssl rand -hex 16 >"$password_file.new")
 	chgrp meshd-ingress "$password_file.new"
@@ -195,8 +201,9 @@ require_working_exit() {
 	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 	! retry $EXIT_WAIT_S outbound_works check || return 0
 	meshctl --net "$net" status || :
-	die "Mail can't leave this way yet, so leave your mail server as it is. Do what is said above. \
-		Then type again: %s" "$this_command"
+	die "Outbound mail is not working yet, so don't reconfigure your mail server.
+		Fix the problem shown above, then run:
+		  %s" "$this_command"
 }
 
 # --- Bounces and auto-replies ---
@@ -248,12 +255,13 @@ this_command="$meshctl setup outbound${1:+ $*}"
 if [ "${1:-}" = --server ]; then
 	named_server=$(echo "$SMARTHOST_SERVERS $UNSUPPORTED_SERVERS" | tr ' ' '\n' |
 		grep -iFx -e "$2") ||
-		die "The option --server takes one of: %s" "$SMARTHOST_SERVERS"
+		die "--server must be one of: %s" "$SMARTHOST_SERVERS"
 	shift 2
 fi
 set -f
 chosen=$*
-[ -n "$domains" ] || die "Claim your domain first. Type: meshctl domain add DOMAIN"
+[ -n "$domains" ] || die "Add your domain first:
+	  meshctl domain add DOMAIN"
 find_sending_server
 choose_exits
 set +f

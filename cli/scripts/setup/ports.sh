@@ -45,8 +45,8 @@ server_has_left_high_port() {
 
 require_free_loopback_port() {
 	! loopback_port_is_taken || [ "$relay" = yes ] ||
-		die "The relay needs port %s at 127.0.0.1, but another service has it. Give that service \
-			another port. Then type this again." "$LOOPBACK_PORT"
+		die "The relay needs port %s on 127.0.0.1, but another service is using it.
+			Move that service to a different port, then run this command again." "$LOOPBACK_PORT"
 }
 
 # advise_low_port: exits with the change that gets rid of a high port. Such a port works, so the status is 0.
@@ -54,15 +54,17 @@ advise_low_port() {
 	[ "$server_port" != 25 ] && has_high_port || return 0
 	[ "$missing" = no ] || [ "$check" = no ] || return 0 # the plan comes first
 	if loopback_port_is_taken; then
-		info "The relay needs port %s at 127.0.0.1, but another service has it. Give that service \
-			another port. Then type this again." "$LOOPBACK_PORT"
+		info "The relay needs port %s on 127.0.0.1, but another service is using it.
+			Move that service to a different port, then run this command again." "$LOOPBACK_PORT"
 		exit 0
 	fi
-	info "Any user of this machine can take a port above 1023, and read the mail that goes there."
-	info "Move your mail server (%s) from port %s to port %s. The relay goes on, and no mail is \
-		lost meanwhile." "$server" "$home_port" "$HOME_PORT"
+	info "Any local user can bind a port above 1023 and read the mail sent to it."
+	info "Move your mail server (%s) from port %s to port %s.
+		The relay keeps running in the meantime, so no mail is lost." \
+		"$server" "$home_port" "$HOME_PORT"
 	print_change "$home_port" "$HOME_PORT"
-	info "Then type again: meshctl setup relay"
+	info "To continue setup afterward, run:
+		  meshctl setup relay"
 	exit 0
 }
 
@@ -70,6 +72,7 @@ advise_low_port() {
 warn_of_open_ports() {
 	first_open=$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null) || return 0
 	[ "$first_open" -gt "$HOME_PORT" ] ||
-		announce "Any user of this machine can take port %s while your mail server is down, and \
-			read your mail: net.ipv4.ip_unprivileged_port_start is %s." "$HOME_PORT" "$first_open"
+		announce "Warning: any local user can bind port %s while your mail server is down and
+			read your mail, because net.ipv4.ip_unprivileged_port_start is %s." \
+			"$HOME_PORT" "$first_open"
 }

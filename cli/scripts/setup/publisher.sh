@@ -46,13 +46,15 @@ require_port_53() {
 	case $holder in
 	'') ;;
 	dnsmasq)
-		die "dnsmasq has port 53 at this server's public address, which %s needs. Unless other \
-			machines use it there, type this line, and then run setup again:
-  %s" "$name_server" "$(dnsmasq_change)"
+		die "dnsmasq is using port 53 on this server's public address, which %s needs.
+			Unless other machines rely on dnsmasq at that address, run:
+			  %s
+			Then run setup again." "$name_server" "$(dnsmasq_change)"
 		;;
 	*)
-		die "%s has port 53 at this server's public address, which %s needs. Make it listen only \
-			at other addresses, such as 127.0.0.1. Then type this again." "$holder" "$name_server"
+		die "%s is using port 53 on this server's public address, which %s needs.
+			Restrict it to other addresses, such as 127.0.0.1, then run this command again." \
+			"$holder" "$name_server"
 		;;
 	esac
 }
@@ -84,19 +86,20 @@ ensure_config_file() {
 	new_text=$(cat)
 	old_text=$(cat "$file" 2>/dev/null) || [ $? = 1 ]
 	[ "$new_text" != "$old_text" ] || return 0
-	plan_change "%s" "$file:
-$new_text" || return 0
+	plan_change "Write %s:
+		%s" "$file" "$new_text" || return 0
 	[ -n "$old_text" ] || journal file "$file"
 	write_lines "$file" "$new_text"
 	needs_restart=yes
 	error=$("$@" 2>&1) && return
 	if [ -n "$old_text" ]; then write_lines "$file" "$old_text"; else rm "$file"; fi
-	die "Nothing was changed. %s rejects the configuration: %s" "$name_server" "$error"
+	die "Nothing was changed. %s rejected the new configuration:
+		%s" "$name_server" "$(quote "$error")"
 }
 
 # ensure_include FILE LINE: appends LINE to FILE, unless it is there.
 ensure_include() {
-	if ! has_line "$1" "$2" && plan_change "%s: %s" "$1" "$2"; then
+	if ! has_line "$1" "$2" && plan_change "Add to %s: %s" "$1" "$2"; then
 		add_line "$1" "$2"
 		needs_restart=yes
 	fi
@@ -219,9 +222,10 @@ END
 configure_powerdns_database() {
 	for pool in $pools; do
 		if pdnsutil list-all-zones 2>/dev/null | grep -qFx "$pool"; then continue; fi
-		plan_change "%s" "pdnsutil create-secondary-zone $pool 127.0.0.1:42" || continue
+		plan_change "Run \"%s\"." "pdnsutil create-secondary-zone $pool 127.0.0.1:42" || continue
 		error=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) ||
-			die "PowerDNS rejects the zone %s: %s" "$pool" "$error"
+			die "PowerDNS rejected the zone %s:
+				%s" "$pool" "$(quote "$error")"
 		journal powerdns "$pool"
 		needs_restart=yes
 	done
@@ -246,11 +250,12 @@ powerdns_dnssec_settings() {
 
 create_powerdns_dnssec_db() {
 	[ ! -e "$powerdns_dnssec_db" ] || return 0
-	plan_change "%s" "pdnsutil create-bind-db $powerdns_dnssec_db" || return 0
+	plan_change "Run \"%s\"." "pdnsutil create-bind-db $powerdns_dnssec_db" || return 0
 	journal file "$powerdns_dnssec_db"
 	error=$(unprivileged --reuid pdns --regid pdns --clear-groups \
 		pdnsutil --config-dir /nonexistent create-bind-db "$powerdns_dnssec_db" 2>&1) ||
-		die "PowerDNS cannot create %s: %s" "$powerdns_dnssec_db" "$error"
+		die "PowerDNS could not create %s:
+			%s" "$powerdns_dnssec_db" "$(quote "$error")"
 	needs_restart=yes
 }
 
@@ -258,7 +263,9 @@ configure_powerdns() {
 	[ -n "$(powerdns_setting 'local-\(address\|port\)')" ] ||
 		choose_addresses "$powerdns_file"
 	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
-	'') die "PowerDNS has no backend. Type: apt install pdns-backend-bind. Then type this again." ;;
+	'') die "PowerDNS has no backend. To install one, run:
+		  apt install pdns-backend-bind
+		Then run setup again." ;;
 	bind) configure_powerdns_files ;;
 	*) configure_powerdns_database ;;
 	esac
@@ -283,11 +290,12 @@ wait_for_zone() {
 	while lacks_zone "$1"; do
 		seconds_left=$((seconds_left - 1))
 		[ $seconds_left != 0 ] ||
-			die "%s doesn't answer for %s yet. To see why, type: meshctl doctor" \
+			die "%s is not serving %s yet. To see why, run:
+				  meshctl doctor" \
 				"$name_server" "$1"
 		sleep 1
 	done
-	info "%s answers for %s." "$name_server" "$1"
+	info "%s is serving %s." "$name_server" "$1"
 }
 
 # explain_shared_parent POOL ADDRESS: covers a parent's name server that also serves the pool. It hides the
@@ -300,7 +308,8 @@ explain_shared_parent() {
 	*) setting="allow-axfr-ips=127.0.0.0/8,::1,$public4" ;;
 	esac
 	info "  The name server %s serves both %s and %s, which hides the delegation." "$2" "${1#*.}" "$1"
-	info "  Allow this machine to transfer %s from it (AXFR). In that zone's configuration: %s" \
+	info "  Allow this machine to transfer %s from it (AXFR) by adding this to the zone's settings:
+		    %s" \
 		"${1#*.}" "$setting"
 }
 
@@ -309,23 +318,24 @@ explain_shared_parent() {
 diagnose_ns_record() {
 	parent=${1#*.} our_host=$host.$1
 	case $2:$3:$4:$5 in
-	server:"$our_host":"$public4":signed) info "good: this server" ;;
-	*:*-????????."$1":"$public4":*) info "wrong: this server's address, but another's name" ;;
-	server:*:"$public4":signed) info "good: this server" ;;
-	*:*."$parent.$parent":*) info "wrong: the name lacks its final dot. Write: %s." "${3%."$parent"}" ;;
+	server:"$our_host":"$public4":signed) info "OK (this server)" ;;
+	*:*-????????."$1":"$public4":*) info "wrong: this server's address under another server's name" ;;
+	server:*:"$public4":signed) info "OK (this server)" ;;
+	*:*."$parent.$parent":*) info "wrong: the trailing dot is missing. Use: %s." "${3%."$parent"}" ;;
 	no-answer:name."$1":-:* | no-answer:host."$1":-:* | no-answer:server."$1":-:*)
 		info "wrong: this is a placeholder, not a host name. Delete the record"
 		;;
 	*:"$our_host":"$public4":*)
-		info "this server, but it doesn't answer there: %s" "$(explain "${5:--}")"
+		info "this server, but not responding at that address: %s" "$(explain "${5:--}")"
 		;;
 	*:"$our_host":*)
-		info "wrong: the glue record is missing or old. Write: %s. A %s" "$our_host" "$public4"
+		info "wrong: the glue record is missing or outdated. Use: %s. A %s" "$our_host" "$public4"
 		;;
 	no-answer:*:-:*) info "wrong: the glue record is missing. Add it" ;;
-	no-answer:*) info "no answer from here: %s. Ask who runs that server" "$(explain "$5")" ;;
-	*:unsigned) info "wrong: its zone is not from meshd. There, type: meshctl setup publisher" ;;
-	*) info "good" ;;
+	no-answer:*) info "not responding to this machine: %s. Contact its operator" "$(explain "$5")" ;;
+	*:unsigned) info "wrong: its zone does not come from meshd. On that server, run:
+		    {remote}meshctl setup publisher" ;;
+	*) echo OK ;;
 	esac
 }
 
@@ -357,7 +367,7 @@ check_delegation() {
 	delegation=$(printf %s "$delegation" | jq -c '.pools[0]')
 	case $(printf %s "$delegation" | jq -r .status) in
 	failed)
-		info "The delegation of %s cannot be looked up: %s" "$1" \
+		info "Cannot look up the delegation for %s: %s" "$1" \
 			"$(explain "$(printf %s "$delegation" | jq -r .reason)")"
 		;;
 	delegated)
@@ -384,28 +394,33 @@ require_outgoing_port_25() {
 		jq -r '.[] | select(.connected and .offers_relay).public4 // empty' |
 		grep -x '[0-9.]*' | head -n 3)
 	if [ -z "$relays" ]; then
-		announce "No other relay is connected yet, so outgoing port 25 is untested. \
-			A publisher needs it."
+		announce "A publisher needs outbound port 25. It was not tested because no other relay is \
+			connected yet."
 		return
 	fi
 	for address in $relays; do
 		problem=$(smtp_check "$address" 25) && return
 	done
-	die "A publisher probes the relays at port 25, and this server reaches none: %s. Ask your provider \
-		to open outgoing port 25. Then type this again." "$problem"
+	die "A publisher probes relays on port 25, but this server cannot reach any:
+		  > %s
+		Ask your provider to open outbound port 25, then run this command again." "$problem"
 }
 
 # --- Main ---
 
 [ -n "$pools" ] ||
-	die "Choose a name for the pool zone. With it, type: meshctl config set pool mx.libre.example"
-[ "$dynamic" = no ] || die "A publisher needs a fixed public address, because the parent zone names it."
+	die "Choose a name for the pool zone first. For example:
+		  meshctl config set pool mx.libre.example"
+[ "$dynamic" = no ] || die "A publisher needs a static public address for its glue record in the parent zone."
 require_public_address
 # A name without relays has the publishers' addresses, where senders must get 4xx (SPEC 10.5).
-[ "$relay" = yes ] || die "A publisher is always a relay. First type: meshctl setup relay"
+[ "$relay" = yes ] || die "A publisher must also be a relay. First run:
+	  meshctl setup relay"
 [ "$publish" = yes ] || require_outgoing_port_25
 name_server=$(find_name_server)
-[ -n "$name_server" ] || die "This machine has no name server. Type: apt install nsd. Then type this again."
+[ -n "$name_server" ] || die "No name server is installed. To install one, run:
+	  apt install nsd
+	Then run setup again."
 
 needs_restart=no
 addresses= # at which the name server is to listen, one a line; empty: as it is configured
@@ -417,7 +432,7 @@ pdns) configure_powerdns ;;
 esac
 # A name server that was set up before, and doesn't answer, has stopped or hangs.
 if [ "$publish:$needs_restart" = yes:no ] && lacks_zone "${pools%% *}" &&
-	plan_change "A restart of %s, which doesn't answer for %s." "$name_server" "${pools%% *}"; then
+	plan_change "Restart %s, which is not serving %s." "$name_server" "${pools%% *}"; then
 	needs_restart=yes
 fi
 enable_role publish "$publish"

@@ -33,8 +33,11 @@ install_packages() {
 	command -v apt-get >/dev/null || die "Install these packages first: %s" "$*"
 	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
 		install "$@" 2>&1) ||
-		die "apt-get has failed. Type: apt update. Then type this again. It said:
-			%s" "$(printf '%s\n' "$output" | tail -n 5)"
+		die "apt-get failed:
+			%s
+			To refresh the package lists, run:
+			  apt update
+			Then run setup again." "$(quote "$output" | tail -n 5)"
 }
 
 # conflicting_package: prints an installed package that apt would remove for Postfix. Exim's configuration
@@ -63,14 +66,16 @@ require_no_conflicting_package() {
 	package=$(conflicting_package)
 	[ -n "$package" ] || return 0
 	seems_unused "$package" ||
-		die "The relay needs the package postfix, and apt would remove %s for it. Setup never \
-			removes a mail server, so this machine can relay only with the container image: see \
-			%s. With the package it can be a home: meshctl setup home" \
+		die "The relay needs Postfix, but installing it would remove %s.
+			Setup never removes a mail server. To run a relay here, use the container image:
+			see %s
+			If you only want to receive mail through your friends' relays, run:
+			  meshctl setup home" \
 			"$package" "$IMAGE_MANUAL"
 	case $package in exim4-*) pattern="'exim4*'" ;; *) pattern=$package ;; esac
-	die "The relay needs Postfix, which conflicts with %s. That package receives no mail from \
-		the Internet, and may have come with the system.
-		If you don't use it, remove it and then repeat this command:
+	die "The relay needs Postfix, which conflicts with %s.
+		That package receives no mail from the Internet and may have come with the system.
+		If you don't use it, remove it and then run setup again:
 		  apt purge %s
 		To keep it, use the container image instead: see %s" "$package" "$pattern" "$IMAGE_MANUAL"
 }
@@ -84,10 +89,10 @@ install_postfix() {
 	packages=$(installed_packages)
 	! printf '%s\n' "$packages" | grep -q '^postfix-lmdb ' || return 0
 	if printf '%s\n' "$packages" | grep -q '^postfix '; then
-		plan_change "apt-get install postfix-lmdb" || return 0
+		plan_change "Install the postfix-lmdb package." || return 0
 	else
-		plan_change "apt-get install postfix postfix-lmdb. Debian's own Postfix stays switched \
-			off." || return 0
+		plan_change "Install postfix and postfix-lmdb, leaving the default Postfix instance \
+			disabled." || return 0
 		echo 'postfix postfix/main_mailer_type select No configuration' | debconf-set-selections
 		for unit in postfix.service postfix@-.service; do
 			journal mask $unit
@@ -100,7 +105,7 @@ install_postfix() {
 # install_nftables: behind NAT, instance/configure.sh needs it.
 install_nftables() {
 	is_behind_nat && ! command -v nft >/dev/null || return 0
-	plan_change "apt-get install nftables" || return 0
+	plan_change "Install the nftables package." || return 0
 	install_packages nftables
 }
 
@@ -123,34 +128,34 @@ ask() {
 # choose_server: asks which server it is, if setup cannot see that, and still has to stand in front of it.
 choose_server() {
 	in_image && { [ "$server_port" = 25 ] || home_is_relay; } || return 0
-	can_ask || die "Setup has to ask about your mail server. At a terminal, and without --yes, type: \
-		meshctl setup relay"
-	info "Setup cannot see your mail server from this container.
-		In a container with a published port, it is one of: %s
-		In the host's network, it is one of: %s" "$CONTAINER_SERVERS" "$HOST_SERVERS"
+	can_ask || die "Setup needs to ask about your mail server. Run it in a terminal, without --yes:
+		  meshctl setup relay"
+	info "Setup cannot detect your mail server from inside this container. The choices are:
+		- In a container with a published port: %s
+		- On the host network: %s" "$CONTAINER_SERVERS" "$HOST_SERVERS"
 	while [ -z "$named_server" ]; do
-		ask '' "Which is it?"
+		ask '' "Which one do you use?"
 		named_server=$(echo "$CONTAINER_SERVERS $HOST_SERVERS" | tr ' ' '\n' |
 			grep -iFx -e "$answer" || :)
 	done
 	server=$named_server
 	case $server in Postfix | Exim) ;; *) return 0 ;; esac
-	info "Make the whole change below. Setup can test the port, but not that your server still writes \
-		to your friends. Send one a message, once you relay for that friend."
+	info "Follow all of the steps below. Setup can test the new port, but not whether your
+		server can still send to your friends. Once you relay for one, send them a message."
 	[ "$server_port" = 25 ] || print_change 25 "$HOME_PORT"
 }
 
 # print_relayed_domains DOMAINS
 print_relayed_domains() {
-	announce "Your mail server also accepts mail for these domains, as their backup MX or their gateway: \
-		%s. The relay will defer that mail, unless you claim them." "$1"
+	announce "Your mail server is also a backup MX or gateway for: %s
+		The relay will defer that mail unless you add those domains." "$1"
 }
 
 # ask_domains: claims those that the operator names.
 ask_domains() {
 	suggest_domains
 	while :; do
-		ask "$suggested" "For which domains does your mail server accept mail?"
+		ask "$suggested" "Which domains does your mail server accept mail for?"
 		[ -n "$answer" ] || return 0
 		answer=$(echo "$answer" | tr , ' ')
 		# shellcheck disable=SC2086 # one domain a word
@@ -170,13 +175,15 @@ choose_domains() {
 	if can_ask; then
 		ask_domains
 	elif [ -n "$relayed" ] && [ "$server_port" = 25 ] && ! relay_is_set_up; then
-		die "Take them out of relay_domains, and have their MX records deleted.
-			If you want to go on accepting their mail, type: meshctl domain add %s" "$relayed"
+		die "Remove them from relay_domains and delete their MX records for this server.
+			If you want to keep accepting their mail instead, run:
+			  meshctl domain add %s" "$relayed"
 	fi
 	[ -n "$domains" ] ||
-		die "The relay passes on only the mail of domains that you have claimed. For each domain \
-			of your mail server (%s), type: meshctl domain add DOMAIN
-			If that server needs no mail from the Internet, let it listen at 127.0.0.1 only." \
+		die "The relay forwards mail to your server (%s) only for domains that you have added.
+			For each of your domains, run:
+			  meshctl domain add DOMAIN
+			If that server needs no mail from the Internet, make it listen on 127.0.0.1 only." \
 			"$server"
 }
 
@@ -186,13 +193,13 @@ is_usable_certificate() {
 
 # certificate_problem VALUE
 certificate_problem() {
-	info "These files are missing, or are not a TLS key and its certificate: %s" "$1"
+	info "Cannot find a TLS key and matching certificate in: %s" "$1"
 }
 
 # ask_certificate DEFAULT: sets $answer to a usable value. A path is relative to the operator's directory.
 ask_certificate() {
 	while :; do
-		ask "$1" "Which files have its TLS key and its certificate? Type both, or none:"
+		ask "$1" "Paths to your mail server's TLS key and certificate (or \"none\"):"
 		answer=$(set -f && for word in $answer; do
 			case $word in none | /*) echo "$word" ;; *) echo "$PWD/$word" ;; esac
 		done | paste -sd ' ')
@@ -208,33 +215,36 @@ choose_certificate() {
 		! is_usable_certificate "$certificate" || return 0
 		[ ! -e "$relay_certificate" ] || return 0 # the relay goes on with that, and `status` says so
 		can_ask || die "%s
-			Type: meshctl config set certificate KEY_FILE CHAIN_FILE" \
+			To set the correct paths, run:
+			  meshctl config set certificate KEY_FILE CHAIN_FILE" \
 			"$(certificate_problem "$certificate")"
 		certificate_problem "$certificate"
 	fi
 	answer=''
 	if in_image; then
-		info "This container sees only the host's files that you have mounted: see %s" "$IMAGE_MANUAL"
+		info "This container can read host files only if you mount them: see %s" "$IMAGE_MANUAL"
 	else
 		answer=$(likely_certificate)
 	fi
 	! can_ask || ask_certificate "$answer"
 	[ -n "$answer" ] ||
-		die "The relay shows senders the certificate of your mail server (%s). Type: \
-			meshctl config set certificate KEY_FILE CHAIN_FILE
-			If it has none, type: meshctl config set certificate none" "$server"
+		die "The relay must present the same certificate as your mail server (%s). Run:
+			  meshctl config set certificate KEY_FILE CHAIN_FILE
+			If your server has no certificate, run:
+			  meshctl config set certificate none" "$server"
 	certificate=$answer
 	ensure_setting certificate "$certificate"
 }
 
 print_losses() {
-	announce "At port 25 it loses AUTH and tests before the greeting."
+	announce "AUTH and pre-greeting tests will no longer be available on port 25."
 }
 
 # require_free_port PORT: the server itself may be there already.
 require_free_port() {
 	[ -z "$(listeners_at "$1")" ] || in_image || [ "$(server_at "$1")" = "$server" ] ||
-		die "Your mail server needs port %s, but another program has it: %s" "$1" "$(server_at "$1")"
+		die "Your mail server needs port %s, but another program is using it: %s" \
+			"$1" "$(server_at "$1")"
 }
 
 # prepare_move: tests the server at port 25, and keeps what setup needs after the move. Sets $change.
@@ -246,10 +256,10 @@ prepare_move() {
 	moves=$(moves_between 25 "$to_port")
 	keep_way_back "$(describe_way_back "$to_port" "$(echo "$moves" | cut -d ' ' -f 2)")"
 	change=$(
-		info "Your mail server (%s) has port 25, which the relay needs. Move it to port %s." \
+		info "Your mail server (%s) is using port 25, which the relay needs. Move it to port %s." \
 			"$server" "$to_port"
 		print_losses
-		info "From this change until setup has started the relay, port 25 is closed."
+		info "After this change, port 25 will be closed until setup starts the relay."
 		print_moves 25 "$to_port" "$moves"
 	)
 }
@@ -258,7 +268,8 @@ prepare_move() {
 wait_for_move() {
 	[ "$server_port" = 25 ] || return 0
 	if [ -e "$way_back" ] && ! port_25_is_taken; then
-		change=$(info "Your mail server has left port 25, but is not at port %s. Start it there." \
+		change=$(info "Your mail server has released port 25 but is not listening on port %s. Start \
+			it on that port." \
 			"$HOME_PORT")
 	else
 		prepare_move
@@ -267,8 +278,9 @@ wait_for_move() {
 	while [ "$server_port" = 25 ]; do
 		! can_ask || port_25_is_open || print_closed_port
 		if can_ask || port_25_is_open; then info "%s" "$change"; else info "%s" "$change" >&2; fi
-		can_ask || die "Then type again: meshctl setup relay"
-		ask '' "Do that in another terminal. Then press Enter."
+		can_ask || die "To continue setup afterward, run:
+			  meshctl setup relay"
+		ask '' "Make the change in another terminal, then press Enter."
 		find_own_server
 	done
 }
@@ -282,20 +294,22 @@ is_in_front() {
 # plan_move: is stand_in_front for --dry-run.
 plan_move() {
 	if [ "$server_port" = 25 ]; then
-		plan_change "The relay stands in front of your mail server (%s), which you move to port %s. \
-			Setup says how, and changes nothing in it." "$server" "$HOME_PORT" || print_losses
+		plan_change "Put the relay in front of your mail server (%s), which must move to port %s.
+			Setup will show you how. It never edits your server's configuration." \
+			"$server" "$HOME_PORT" || print_losses
 		relayed=$(relayed_domains)
 		[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	elif [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
 		print_closed_port
-		info "Go on to open it. To go back instead, \`meshctl undo relay\` says how."
+		info "Continue to reopen the port. For rollback instructions instead, run:
+			  meshctl undo relay"
 	fi
 }
 
 # stand_in_front: has the operator move the server, and tests it there.
 stand_in_front() {
 	[ "$server_port" = 25 ] || [ -n "${MESHD_PLAN:-}" ] || port_25_is_open ||
-		info "Port 25 is closed until the relay runs."
+		info "Port 25 is closed until the relay starts."
 	choose_server
 	[ "$server_port" = 25 ] || [ -e "$way_back" ] || update_way_back # the operator has moved it unasked
 	# A relay that gets a mail server later can't add a domain while `home` still points to port 25.
@@ -328,15 +342,17 @@ adopt_home() {
 
 require_free_outbound_port() {
 	[ "$outbound_limit" = 0 ] || [ -z "$(listeners_at $OUTBOUND_PORT)" ] ||
-		die "Port %s is used by another service. Type: meshctl config set outbound_limit no
-			Then run this again." $OUTBOUND_PORT
+		die "Another service is using port %s, which an exit needs. To turn off the exit, run:
+			  meshctl config set outbound_limit no
+			Then run setup again." $OUTBOUND_PORT
 }
 
 wait_for_greeting() {
 	tries=$WAIT_TRIES
 	until relay_is_running && smtp_check 127.0.0.1 27 >/dev/null; do
 		[ $((tries -= 1)) -gt 0 ] ||
-			die "The relay has not started. To see why, type: meshctl service log relay"
+			die "The relay did not start. To see why, run:
+				  meshctl service log relay"
 		sleep 0.2
 	done
 }
@@ -350,11 +366,12 @@ start_relay() {
 		[ "$check" = yes ] || meshctl --net "$net" relay-config
 		return
 	fi
-	plan_change "The relay: a Postfix of its own at port 25. It accepts and queues mail for \
-		friends." || return 0
+	plan_change "Start the relay, a separate Postfix instance on port 25 that accepts and queues \
+		friends' mail." || return 0
 	relay_is_set_up || journal instance "$net"
 	meshctl --net "$net" relay-config
-	has_systemd || die "Without systemd, start the relay yourself: see meshd(8). Then type this again."
+	has_systemd || die "Without systemd, you must start the relay yourself; see meshd(8).
+		Then run this command again."
 	systemctl enable --quiet "$relay_unit"
 	systemctl restart "$relay_unit" || :
 	wait_for_greeting
@@ -377,14 +394,14 @@ port_25_is_open() {
 }
 
 print_closed_port() {
-	info "Port 25 is closed, so no mail arrives here. Senders will try again for some days."
+	info "Port 25 is closed, so no mail is arriving here. Senders will retry for a few days."
 }
 
 print_way_back() {
 	echo
-	info "To go back instead, type:"
-	! has_relay_role || echo "  meshctl leave"
-	echo "  meshctl undo relay"
+	info "To roll back instead, run:"
+	! has_relay_role || echo "  $meshctl leave"
+	echo "  $meshctl undo relay"
 	cat "$way_back"
 }
 
@@ -407,9 +424,11 @@ report_stop() {
 
 require_preconditions() {
 	require_public_address
-	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. Type: meshctl init" "$etc"
+	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. To create it, run:
+		  meshctl init" "$etc"
 	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
-		die "This machine already relays for the net %s. It can do so for one net only." "$other_net"
+		die "This machine is already a relay for the network %s, and it can relay for only one." \
+			"$other_net"
 	require_no_conflicting_package
 	require_free_outbound_port
 	require_free_loopback_port
@@ -417,7 +436,7 @@ require_preconditions() {
 
 # test_port_25: exits if the relay that has just started does not get mail, or does not pass it on.
 test_port_25() {
-	passed "The relay has port 25."
+	passed "The relay is listening on port 25."
 	[ -z "$server_port" ] || test_through_relay || exit $PORT_IS_CLOSED
 	test_firewall || exit $PORT_IS_CLOSED
 }
@@ -454,8 +473,7 @@ main() {
 	if [ $is_new = yes ] && [ "$check" = no ]; then
 		test_port_25
 	elif [ $is_new = yes ] && firewall_blocks_port_25; then
-		info "This machine's firewall probably blocks port 25 for the relay. Setup says how to open \
-			it."
+		info "The firewall probably blocks port 25 for the relay. Setup will show you how to open it."
 	fi
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
 		test_way_to_friends
@@ -464,7 +482,7 @@ main() {
 	finish
 }
 
-[ "$(id -u)" = 0 ] || die "Type it as root."
+[ "$(id -u)" = 0 ] || die "This command must be run as root."
 # In a subshell, so that its errors can wait, however it ends: by die, by a command that fails, or by Ctrl-C.
 errors=$(mktemp)
 trap 'report_stop $? >&2' EXIT

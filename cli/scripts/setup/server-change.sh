@@ -59,10 +59,6 @@ moves_back() {
 
 # --- Postfix ---
 
-ask_to_type() {
-	if in_image; then info "On the host, type:"; else info "Type:"; fi
-}
-
 # print_postfix_moves MOVES: deletes a service if its successor is there already. Two would stop Postfix.
 print_postfix_moves() {
 	echo "$1" | while read -r old new; do
@@ -93,7 +89,7 @@ loopback_service() {
 # print_postfix_change MOVES: a reload would not do. Each smtpd(8) that has a client keeps the old port until
 # that client has left.
 print_postfix_change() {
-	ask_to_type
+	ask_to_run
 	print_postfix_moves "$1"
 	chroot=n
 	in_image || chroot=$(postconf -hF cleanup/unix/chroot 2>/dev/null)
@@ -109,7 +105,7 @@ print_postfix_change() {
 }
 
 print_postfix_way_back() {
-	ask_to_type
+	ask_to_run
 	for service in $(loopback_service "$1"); do
 		echo "  postconf -MX $service/inet"
 	done
@@ -128,31 +124,32 @@ print_postfix_way_back() {
 # it connects there, to the relay. ignore_target_hosts would bounce the mail of a friend without another
 # relay.
 print_exim_change() {
-	info "In the main part of Exim's configuration, write this. Keep any other port, such as 587:
+	info "Set this in Exim's main configuration section, keeping other ports such as 587:
 		%s" "  daemon_smtp_ports = $1"
-	info "Add this to its router dnslookup, or it freezes its mail for your friends as a loop:
+	info "Add this to the dnslookup router, or Exim will freeze mail to your friends as a loop:
 		%s" "  self = send"
-	info "If local_interfaces has the old port after an address, change it there too. Keep the address."
-	info "Then restart it. Debian and Ubuntu have both in /etc/exim4/exim4.conf.template, or in conf.d."
+	info "If local_interfaces includes the old port, change it there too, but keep the address."
+	info "On Debian and Ubuntu, these settings are in /etc/exim4/exim4.conf.template or conf.d.
+		Then restart Exim."
 }
 
 # print_stalwart_rules FROM TO: its defaults take any port but 25 for one at which users submit mail.
 print_stalwart_rules() {
-	info "Stalwart demands a login, and checks neither SPF nor DMARC, except at one port. So write %s in \
-		place of %s in each rule that has local_port, also where that is the default: under AUTH \
-		stage, EHLO stage, DATA stage (headers), and for SPF, DMARC and reverse IP." "$2" "$1"
+	info "On all ports but one, Stalwart requires a login and skips SPF and DMARC checks.
+		Use %s instead of %s in every rule that tests local_port, including the defaults:
+		AUTH stage, EHLO stage, DATA stage (headers), SPF, DMARC and reverse IP." "$2" "$1"
 }
 
 # print_mapping OLD NEW: says how to change one mapping of a container.
 print_mapping() {
 	case $server/$1/$2 in
-	container/*/-) info "Start its container anew, without -p %s." "$1" ;;
-	container/*) info "Start its container anew, with -p %s in place of -p %s." "$2" "$1" ;;
-	*/-) info "In its compose file, delete the port \"%s\"." "$1" ;;
+	container/*/-) info "Recreate the container without -p %s." "$1" ;;
+	container/*) info "Recreate the container with -p %s instead of -p %s." "$2" "$1" ;;
+	*/-) info "In the compose file, delete the port \"%s\"." "$1" ;;
 	mailcow/\[*) info "In docker-compose.override.yml, change the port \"%s\" to \"%s\"." "$1" "$2" ;;
-	mailcow/*) info "In mailcow.conf, write SMTP_PORT=%s." "${2%:*}" ;;
+	mailcow/*) info "In mailcow.conf, set SMTP_PORT=%s." "${2%:*}" ;;
 	Mailu/*)
-		info "In docker-compose.yml, change the port \"%s\" of the service front to \"%s\"." "$1" "$2"
+		info "In docker-compose.yml, change the front service's port \"%s\" to \"%s\"." "$1" "$2"
 		;;
 	*) info "In compose.yaml, change the port \"%s\" to \"%s\"." "$1" "$2" ;;
 	esac
@@ -162,7 +159,7 @@ print_mapping() {
 print_listener() {
 	case $server in
 	Stalwart)
-		info "In its settings, bind the listener \"smtp\" to %s in place of %s." \
+		info "In Stalwart's settings, bind the \"smtp\" listener to %s instead of %s." \
 			"$(echo "$2" | sed 's/^[*]/[::]/')" "$(echo "$1" | sed 's/^[*]/[::]/')"
 		;;
 	maddy)
@@ -181,22 +178,23 @@ print_moves() {
 	Postfix/25) print_postfix_way_back "$3" ;;
 	Postfix/*) print_postfix_change "$3" ;;
 	Exim/25)
-		info "In Exim's configuration, change %s to 25 in daemon_smtp_ports and local_interfaces, \
-			and delete the line \"self = send\". Then restart it." "$1"
+		info "In Exim's configuration, change %s to 25 in daemon_smtp_ports and local_interfaces
+			and delete the line \"self = send\". Then restart Exim." "$1"
 		;;
 	Exim/*) print_exim_change "$2" ;;
 	mox/*)
-		info "In mox.conf, write \"Port: %s\" under SMTP of the listener public, and leave its IPs \
-			as they are. Then restart it." "$2"
+		info "In mox.conf, set \"Port: %s\" in the public listener's SMTP section.
+			Leave its IPs unchanged. Then restart mox." "$2"
 		;;
 	*)
 		if is_container; then
 			echo "$3" | while read -r old new; do print_mapping "$old" "$new"; done
-			[ "$server" = container ] || info "Then type there: docker compose up -d"
+			[ "$server" = container ] || info "Then, in the same directory, run:
+				  docker compose up -d"
 		else
 			echo "$3" | while read -r old new; do print_listener "$old" "$new"; done
 			[ "$server" != Stalwart ] || print_stalwart_rules "$1" "$2"
-			info "Then restart it."
+			info "Then restart the mail server."
 		fi
 		;;
 	esac
@@ -211,21 +209,21 @@ print_change() {
 
 # describe_way_back PORT BINDINGS: says how $server gets from there back to port 25.
 describe_way_back() {
-	info "Your mail server (%s) needs port 25 back, once the relay is gone." "$server"
+	info "Once the relay is removed, move your mail server (%s) back to port 25." "$server"
 	print_moves "$1" 25 "$(echo "$2" | moves_back)"
 }
 
 # keep_way_back TEXT: writes the file that undo and leave print. undo reverts the setting `home` only if
 # adopt_home writes it, or has written it; a backup has the setting and this file, but not the journal.
 keep_way_back() {
-	[ -n "$1" ] || die "%s could not be written" "$way_back"
+	[ -n "$1" ] || die "Cannot write %s." "$way_back"
 	has_line "$journal_dir/$part" "notice$tab$way_back" || journal notice "$way_back"
 	setup_home="  meshctl setup home ${home_host:-localhost} 25$(home_options)"
 	if home_is_relay || grep -q "${tab}home " "$journal_dir/$part" ||
 		echo "$1" | grep -qFx "$setup_home"; then
 		write_lines "$way_back" "$1"
 	else
-		write_lines "$way_back" "$1$newline$(info "Then type:
+		write_lines "$way_back" "$1$newline$(info "Then run:
 			%s" "$setup_home")"
 	fi
 }

@@ -37,7 +37,7 @@ failed() {
 
 # untested FORMAT [ARG...]: says that a test was not run.
 untested() {
-	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Not run: %s" "$(info "$@")"
+	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Not tested: %s" "$(info "$@")"
 }
 
 # run_tests PORT: sets $report. That has no result if the tests cannot run.
@@ -58,25 +58,26 @@ answers() {
 way_problem() {
 	case $(result .ipv4.cause) in
 	proxy)
-		info "Only a port proxy reaches your mail server at port %s, so it would not see the \
-			senders' addresses. If Docker has lost its firewall rules, restart Docker: \
-			systemctl restart docker
-			If the server never sees them, as in a rootless container, type:
-			%s" "$1" "  meshctl setup home localhost $1 hidden"
+		info "Your mail server is reachable on port %s only through a port proxy, which hides
+			senders' addresses. Docker may have lost its firewall rules. To restore them, run:
+			  systemctl restart docker
+			If your server never sees senders' addresses, as in a rootless container, run:
+			%s" "$1" "  $meshctl setup home localhost $1 hidden"
 		;;
 	rewritten)
-		info "This machine's firewall changes the senders' addresses on their way to port %s. Give \
-			each MASQUERADE rule an outgoing interface." "$1"
+		info "The firewall rewrites senders' addresses on connections to port %s.
+			Restrict each MASQUERADE rule to an outgoing interface." "$1"
 		;;
 	silent)
-		info "Your mail server does not greet a stranger at port %s. The relay brings it senders \
-			through the interface lo, with their own addresses." "$1"
+		info "Your mail server sends no greeting to external clients on port %s.
+			Relayed connections arrive on the lo interface, from the sender's original address." \
+			"$1"
 		opening=$(loopback_opening)
-		[ -z "$opening" ] || info "If the firewall drops them, type this, and add it to the \
-			firewall's file too:
+		[ -z "$opening" ] || info "If the firewall is dropping them, add these rules to its saved \
+			configuration and run:
 			%s" "  $opening"
 		;;
-	*) info "Your mail server does not answer at port %s. Start it." "$1" ;;
+	*) info "Your mail server is not responding on port %s. Make sure that it is running." "$1" ;;
 	esac
 }
 
@@ -86,21 +87,25 @@ require_postmaster() {
 		| select(.postmaster.code >= 500 and .stranger.result != "passed"))
 		| "postmaster@\(.domain): \(.postmaster.reason)"')
 	[ -n "$refusal" ] || return 0
-	die "Your mail server has to accept postmaster at each of your domains. It says: %s
-		To see these domains, type: meshctl domain list" "$refusal"
+	die "Your mail server must accept mail for postmaster at each of your domains, but it replied:
+		  > %s
+		To list your domains, run:
+		  meshctl domain list" "$refusal"
 }
 
 # open_relay_problem: says where the server relays for strangers.
 open_relay_problem() {
-	info "Your mail server is an open relay at port %s of these addresses: %s" "$server_port" \
+	info "Your mail server is an open relay on port %s at: %s" "$server_port" \
 		"$(result '.open_relay.addresses | join(" ")')"
 }
 
 die_of_open_relay() {
 	open_relay_problem >&2
-	die "It must not trust strangers, nor the gateway of its container. If Docker has lost its firewall \
-		rules, restart Docker: systemctl restart docker
-		Then type again: meshctl setup relay"
+	die "It must not trust external clients or its container's gateway.
+		If Docker has lost its firewall rules, run:
+		  systemctl restart docker
+		To continue setup afterward, run:
+		  meshctl setup relay"
 }
 
 # --- Before the move ---
@@ -112,23 +117,23 @@ test_before_move() {
 	if has_result '.open_relay.result == "failed"'; then
 		if ! is_container || ! relays_only_by_ipv6; then die_of_open_relay; fi
 		open_relay_problem
-		info "Docker's port proxy makes it one. The change below ends that."
+		info "The cause is Docker's port proxy. The change below fixes this."
 	fi
 	if is_container && has_result '.ipv4.cause == "proxy"' && ! is_proxy_allowed &&
 		bindings_at 25 | grep -q '^127[.]'; then
-		info "At the loopback address your mail server cannot see the senders' addresses. So the \
-			change below publishes its new port at all IPv4 addresses, where the Internet \
-			reaches it too."
+		info "Your mail server cannot see senders' addresses on a loopback port, so the change below
+			publishes the new port on all IPv4 addresses. This also exposes it to the Internet."
 	elif has_result '.ipv4.cause // "refused" | IN("refused", "no-rule")' && ! answers; then
-		untested "The test of your mail server at port 25. It does not answer there."
+		untested "Your mail server on port 25, because it is not responding."
 	elif ! answers; then
 		die "%s
-			Then type again: meshctl setup relay" "$(way_problem 25)"
+			To continue setup afterward, run:
+			  meshctl setup relay" "$(way_problem 25)"
 	fi
 	require_postmaster
 	[ -z "$public6" ] || ! has_result '.ipv6.result == "failed"' ||
-		info "Your mail server cannot see senders that use IPv6. The relay will ask them to try \
-			again, and they then use IPv4."
+		info "Your mail server cannot see the addresses of IPv6 senders.
+			The relay will defer their mail so that they retry over IPv4."
 }
 
 # keep_record: writes $record. What a server was like before its first move stays there.
@@ -153,15 +158,16 @@ require_safe_bindings() {
 		if has_result '.open_relay.result == "failed"'; then
 			open_relay_problem >&2
 		else
-			info "At the loopback address your mail server cannot see the senders' addresses." >&2
+			info "Your mail server cannot see senders' addresses on a loopback port." >&2
 		fi
 		print_moves "$server_port" "$server_port" "$moves" >&2
-		die "Then type again: meshctl setup relay"
+		die "To continue setup afterward, run:
+			  meshctl setup relay"
 	fi
 	case $(result .open_relay.result) in
-	passed) passed "Your mail server is no open relay, at any address of this machine." ;;
+	passed) passed "Your mail server is not an open relay on any of this machine's addresses." ;;
 	failed) die_of_open_relay ;;
-	*) untested "The test for an open relay. At some address your mail server gave no reply." ;;
+	*) untested "Whether your mail server is an open relay. It did not reply on some addresses." ;;
 	esac
 }
 
@@ -182,22 +188,25 @@ compare_replies() {
 	refusal=$(worse_reply 5)
 	deferral=$(worse_reply 4)
 	if [ -n "$refusal" ]; then
-		info "At port %s your mail server refuses strangers, so mail would bounce. It says: %s
-			It has to treat that port as it treated port 25, without a login." "$server_port" \
+		info "Your mail server rejects external clients on port %s, so mail would bounce:
+			  > %s
+			Configure it to treat that port like port 25, with no login required." \
+			"$server_port" \
 			"$refusal" >&2
 		[ "$server" != Stalwart ] || print_stalwart_rules 25 "$server_port" >&2
-		die "Then type again: meshctl setup relay"
+		die "To continue setup afterward, run:
+			  meshctl setup relay"
 	elif [ -n "$deferral" ]; then
-		failed "Your mail server defers strangers, and did not at port 25. It says: %s" "$deferral"
+		failed "Your mail server defers external clients, which it did not do on port 25:
+			  > %s" "$deferral"
 	elif has_result 'any(.domains[]?; .stranger.result == "not_run")' ||
 		[ "$(recorded 'any(.domains[]?; .stranger.code > 0)')" != true ]; then
-		untested "The comparison with port 25. Setup has no reply from before the move, or none from \
-			now."
+		untested "Whether your server replies as it did on port 25. The old or new reply is missing."
 	else
-		passed "It answers a stranger as it did at port 25."
+		passed "Your mail server treats external clients as it did on port 25."
 	fi
-	[ "$server" != Stalwart ] || untested "The test that it still checks SPF and DMARC. Look for \
-		Authentication-Results in the next message that you get."
+	[ "$server" != Stalwart ] || untested "Whether Stalwart still checks SPF and DMARC.
+		Look for an Authentication-Results header in the next message you receive."
 }
 
 # test_own_server: exits unless the relay can stand in front of the server at $server_port.
@@ -206,20 +215,22 @@ test_own_server() {
 	while can_ask && has_result '.ipv4.cause == "refused"' && ! answers; do # it may still be starting
 		port_25_is_open || print_closed_port
 		way_problem "$server_port"
-		ask '' "Press Enter to test it again, or Ctrl-C for the way back."
+		ask '' "Press Enter to test again, or Ctrl-C for rollback instructions."
 		run_tests "$server_port"
 	done
 	update_way_back
 	require_safe_bindings
 	if [ "$report" = '{}' ]; then
-		die "Setup cannot test your mail server. Type: meshctl doctor"
+		die "Setup cannot test your mail server. To see why, run:
+			  meshctl doctor"
 	elif ! answers; then
 		die "%s
-			Then type again: meshctl setup relay" "$(way_problem "$server_port")"
+			To continue setup afterward, run:
+			  meshctl setup relay" "$(way_problem "$server_port")"
 	elif is_proxy_allowed; then
-		passed "Your mail server answers at port %s." "$server_port"
+		passed "Your mail server responds on port %s." "$server_port"
 	else
-		passed "Your mail server answers at port %s, and sees the sender's address." "$server_port"
+		passed "Your mail server responds on port %s and sees the sender's address." "$server_port"
 	fi
 	compare_replies
 	require_postmaster
@@ -239,7 +250,7 @@ retest_own_server() {
 require_way_to_friends() {
 	postfix_meets_itself || return 0
 	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$OWN_SERVER_TRANSPORT" ] ||
-		die "Your Postfix would bounce its mail for your friends as a loop. Type:
+		die "Your Postfix would bounce mail to your friends as a loop. To prevent that, run:
 			%s" "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
 }
 
@@ -275,23 +286,23 @@ probe_postfix() {
 # test_way_to_friends: exits if the server's mail for friends does not reach the running relay.
 test_way_to_friends() {
 	! is_behind_nat || nft list table ip "$HAIRPIN_TABLE" >/dev/null 2>&1 ||
-		die "This machine is behind NAT, and nftables does not take the rules that lead its own mail \
-			for your friends to the relay. To see why, type: meshctl relay-config"
+		die "This machine is behind NAT, and the nftables rules that redirect your mail for friends
+			to the relay could not be loaded. To see why, run:
+			  meshctl relay-config"
 	! has_own_postfix || postfix_meets_itself || return 0
 	if ! postfix_meets_itself || ! has_systemd; then # the probe is looked for in the journal
-		untested "The test that your mail server can write to your friends. Send one a message, once \
-			you relay for that friend."
+		untested "Sending to your friends. Once you relay for one, send them a message."
 		return 0
 	fi
 	probed_domain=$(probe_domain)
 	if [ -z "$probed_domain" ] || ! postfix status 2>/dev/null; then
-		untested "The probe of your server's mail for friends. Its settings are right. The probe \
-			needs a running Postfix, and this relay in a pool's DNS."
+		untested "Sending to your friends. The settings are correct, but the test needs
+			Postfix to be running and this relay to be listed in a pool's DNS."
 	elif probe_postfix "mesh-probe@$probed_domain"; then
-		passed "Your server's mail for your friends reaches the relay."
+		passed "Mail from your server to your friends reaches the relay."
 	else
-		die "Your Postfix has not brought a probe to the relay, so its mail for your friends may \
-			bounce. Its log says what it did with %s." "mesh-probe@$probed_domain"
+		die "A probe from your Postfix did not reach the relay, so mail to your friends may bounce.
+			Search the Postfix log for %s." "mesh-probe@$probed_domain"
 	fi
 }
 
@@ -306,15 +317,16 @@ has_own_route() {
 # server has accepted it directly, in $report.
 test_through_relay() {
 	if ! has_result '.domains[0].stranger.result == "passed"'; then
-		untested "The test of a message's way through the relay. Your mail server does not accept \
-			the stranger of this test, as with greylisting. Send yourself a message from outside."
+		untested "Delivery through the relay. Your mail server did not accept the test client,
+			perhaps because of greylisting. Send yourself a message from another provider."
 		return 0
 	fi
 	tries=$WAIT_TRIES
 	until has_own_route; do
 		if [ $((tries -= 1)) = 0 ]; then
-			untested "The test of a message's way through the relay. meshd has not given it your \
-				domains yet. Type: meshctl status"
+			untested "Delivery through the relay, which has no routes for your domains yet. To \
+				see why, run:
+				  meshctl status"
 			return 0
 		fi
 		sleep 0.2
@@ -323,11 +335,13 @@ test_through_relay() {
 		sleep $pause
 		report=$(test_server 25 "${domains%% *}") || report='{}'
 		has_result '.domains[0] | any(.stranger, .postmaster; .result == "passed")' || continue
-		passed "At port 25, the relay accepts mail for your server."
+		passed "The relay accepts mail for your server on port 25."
 		return 0
 	done
-	info "The relay does not accept mail for %s. It says: %s
-		To see why, type: meshctl check" "${domains%% *}" \
+	info "The relay is not accepting mail for %s:
+		  > %s
+		To see why, run:
+		  meshctl check" "${domains%% *}" \
 		"$(result '.domains[0].stranger.reason // ""')" >&2
 	return 1
 }
@@ -339,28 +353,30 @@ firewall_blocks_port_25() {
 
 # print_opening: says how to open port 25.
 print_opening() {
-	info "This machine's firewall probably blocks port 25 for the relay."
-	! is_container || info "A container's published ports bypass its rules, but the relay does not."
+	info "The firewall probably blocks port 25 for the relay."
+	! is_container || info "A container's published ports bypass the firewall, but the relay's port does \
+		not."
 	case $front_end in
 	iptables | nftables)
-		info "Add this rule to your firewall's file too, or it is lost at the next boot."
+		info "Also save the rule below in your firewall's configuration, or it will be lost on \
+			reboot."
 		;;
 	esac
-	ask_to_type
-	echo "  $opening"
+	ask_to_run "$opening"
 }
 
 # test_firewall: returns 1 if the firewall has probably closed the port that a container had open.
 test_firewall() {
 	if ! read_firewall; then
-		untested "The test of this machine's firewall. Neither nft nor iptables lists any rules."
+		untested "The firewall, because neither nft nor iptables could list its rules."
 	elif ! is_blocked tcp 25; then
-		passed "This machine's firewall seems to let port 25 through."
+		passed "The firewall appears to allow port 25."
 	elif is_container; then
 		print_opening >&2
 		return 1
 	else
 		announce "%s" "$(print_opening)"
 	fi
-	untested "The test of port 25 from the Internet. Your friends' servers make it; see: meshctl status"
+	untested "Port 25 from the Internet. Your friends' servers will test it. For the result, run:
+		  meshctl status"
 }

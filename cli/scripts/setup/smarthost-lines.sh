@@ -23,7 +23,7 @@ find_sending_server() {
 	elif home_options | grep -qw container; then
 		server=container
 	elif [ -n "$home_host" ] && ! is_own_address "$home_host"; then
-		die "Your mail server is at %s. Only one on this machine can send through the exits." \
+		die "Your mail server is at %s, but only a server on this machine can send through exits." \
 			"$home_host"
 	elif in_image; then
 		server=other
@@ -157,9 +157,9 @@ print_opensmtpd() {
 		echo "  sed -i -e '1i $table' -e '/^table mesh /d'" \
 			"-e 's|$plain_relay|& $relay_host|' $smtpd_conf"
 	else
-		info "In smtpd.conf, put these lines in place of the action that relays your mail:"
+		info "In smtpd.conf, replace the action that relays your outbound mail with these lines:"
 		printf '  %s\n' "$table" "action \"relay\" relay $relay_host"
-		info "Then type:"
+		info "Then run:"
 	fi
 	echo "  (umask 077; echo 'mesh mesh:$password' >$secrets)"
 	echo "  systemctl restart opensmtpd"
@@ -220,9 +220,9 @@ END
 
 # print_other ADDRESS
 print_other() {
-	info "Give your mail server this smarthost (\"relay host\"), for all mail that it sends:"
+	info "Configure your mail server to send all outbound mail through this smarthost (\"relay host\"):"
 	info "  address %s, port 925
-		  STARTTLS, without a check of the certificate
+		  STARTTLS, without certificate verification
 		  AUTH PLAIN, user mesh, password %s" "$1" "$password"
 }
 
@@ -232,14 +232,14 @@ print_docker_mailserver() {
 	info "In mailserver.env, set:"
 	printf '  %s\n' "DEFAULT_RELAY_HOST=[$CONTAINER_ADDRESS]:925" RELAY_USER=mesh \
 		"RELAY_PASSWORD=$password"
-	info "Then type:"
+	info "Then run:"
 	echo "  docker compose up -d"
 }
 
 print_mailu() {
 	info "In mailu.env, set:"
 	printf '  %s\n' "RELAYHOST=[$CONTAINER_ADDRESS]:925" RELAYUSER=mesh "RELAYPASSWORD=$password"
-	info "Then type:"
+	info "Then run:"
 	echo "  docker compose up -d"
 }
 
@@ -251,7 +251,7 @@ print_mailcow() {
   smtp_sasl_password_maps = inline:{[$CONTAINER_ADDRESS]:925=mesh:$password}, \
 proxy:mysql:/opt/postfix/conf/sql/mysql_sasl_passwd_maps_sender_dependent.cf
 END
-	info "The lines must not begin with a blank. Then type:"
+	info "Remove the leading spaces from both lines. Then run:"
 	echo "  docker compose restart postfix-mailcow"
 }
 
@@ -266,7 +266,7 @@ container_networks() {
 # A container's packets meet the firewall's rules for input. Those of this machine's own programs pass lo.
 print_container_firewall() {
 	read_firewall && is_blocked tcp 925 || return 0
-	info "Your firewall keeps containers from that port. On the host, type:"
+	info "Your firewall blocks containers from reaching port 925. On the host, run:"
 	if list_rules | grep -q ufw-user-input; then
 		container_networks | sed "s|.*|  ufw allow from & to $CONTAINER_ADDRESS port 925 proto tcp|"
 	else
@@ -280,8 +280,9 @@ print_container_firewall() {
 print_smarthost_lines() {
 	password=$1
 	case $password in *[!A-Za-z0-9._-]*)
-		die "The password in %s has other characters than letters and digits. Delete that file. Then \
-			type again: meshctl setup outbound" "$password_file"
+		die "The password in %s contains unsupported characters.
+			Delete that file, then run:
+			  meshctl setup outbound" "$password_file"
 		;;
 	esac
 	info "Your exits are ready."
@@ -301,9 +302,11 @@ print_smarthost_lines() {
 		info "Remove any settings for an earlier smarthost, including per-sender ones."
 	case $server in container | other)
 		print_unsupported
-		info "For the lines of a known server, type: meshctl setup outbound --server NAME
-			The names: %s" "${SMARTHOST_SERVERS% other}"
+		info "You can get instructions for a specific server with:
+			  meshctl setup outbound --server NAME
+			NAME is one of: %s" "${SMARTHOST_SERVERS% other}"
 		;;
 	esac
-	info "Send a message to another provider. To see how it left, type: meshctl status"
+	info "Finally, send a message to another provider and check the result with:
+		  meshctl status"
 }

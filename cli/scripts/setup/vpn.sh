@@ -10,28 +10,30 @@ if [ -n "$vpn" ]; then
 	# shellcheck source=/dev/null
 	. "$share/vpn/firewall.sh"
 	if ! firewall_is_current &&
-		plan_change "The firewall of the VPN. It lets friends reach only meshd and the \
-			mail server."; then
+		plan_change "Update the VPN firewall, which lets friends reach only meshd and the \
+			mail ports."; then
 		rules=$(firewall_rules)
 		write_lines "$vpn_directory/firewall.nft" "$rules"
 		nft -f "$vpn_directory/firewall.nft"
 	fi
 	if [ "$vpn" = tinc ] && tinc_needs_sandbox &&
-		plan_change "%s: runs tincd in a sandbox, without root privileges." "$tinc_drop_in"; then
+		plan_change "Install %s to run tincd in a sandbox, without root privileges." \
+			"$tinc_drop_in"; then
 		sh "$share/vpn/confine-tinc.sh" "$net"
 	fi
 	finish
 	exit
 fi
 
-[ -e "$tinc/tinc.conf" ] || die "There is no tinc net %s here, so nothing is to be set up." "$net"
+[ -e "$tinc/tinc.conf" ] || die "Nothing to set up: this machine has no tinc network named %s." "$net"
 
 # By default tinc's back-off grows to 15 minutes.
 if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
-	plan_change "MaxTimeout = 30 in %s/tinc.conf: tinc tries again every 30 seconds at least." \
+	plan_change "Set \"MaxTimeout = 30\" in %s/tinc.conf so that tinc tries to reconnect at least every \
+		30 seconds." \
 		"$tinc"; then
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
-	systemctl reload "tinc@$net" || info "Restart tinc yourself, please."
+	systemctl reload "tinc@$net" || info "Could not reload tinc. Restart it manually."
 fi
 
 finish

@@ -15,12 +15,13 @@ wait_for_page() {
 		! in_image || [ -z "$(ss -Hlnt 'sport = :10656')" ] || return 0 # there ss may name no program
 		sleep 0.2
 	done
-	die "The status page did not start. To see why, type: meshctl service log web"
+	die "The status page did not start. To see why, run:
+		  meshctl service log web"
 }
 
-has_systemd || die "Without systemd, start the status page yourself: see meshd(8)."
+has_systemd || die "Without systemd, you must start the status page yourself; see meshd(8)."
 if ! systemctl is-active --quiet "$web_unit" &&
-	plan_change "The status page and the metrics, at http://127.0.0.1:10656/"; then
+	plan_change "Serve the status page and metrics at http://127.0.0.1:10656/"; then
 	has_line "$journal_dir/$part" "unit$tab$web_unit" || journal unit "$web_unit"
 	systemctl enable --quiet --now "$web_unit"
 	wait_for_page

@@ -14,8 +14,9 @@ grep -qs '^# Made by meshctl init[.]' "$tinc/tinc.conf" || exit 0
 # tincd rereads these files after it has dropped its privileges.
 chmod a+rX "$tinc" "$tinc/tinc.conf" "$tinc"/host* "$tinc"/hosts/*
 setpriv --reuid meshd-tinc --regid meshd-tinc --clear-groups test -r "$tinc/tinc.conf" ||
-	die "The user meshd-tinc cannot read %s. Make sure that this user exists (see meshd(8)) and can \
-		enter /etc/tinc, then run: meshctl setup vpn" "$tinc/tinc.conf"
+	die "The user meshd-tinc cannot read %s.
+		Make sure that this user exists (see meshd(8)) and can access /etc/tinc, then run:
+		  meshctl setup vpn" "$tinc/tinc.conf"
 
 # Networks and backups from version 1.1 have this line, which only root can run.
 replace_line "$tinc/host-up" "systemctl try-reload-or-restart --no-block meshd@$net # a friend is back"

@@ -14,16 +14,17 @@ ipv6_is_off() {
 
 # require_ipv6: exits if the VPN could not get its address.
 require_ipv6() {
-	[ -d $ipv6_conf ] || die "This kernel was started without IPv6, which the VPN uses inside its \
-		tunnel. In /etc/default/grub, replace ipv6.disable=1 by ipv6.disable_ipv6=1: that still \
-		keeps IPv6 off your network. Then type: update-grub; reboot. Or use a VPN of your own, with \
-		IPv4 addresses: meshctl init --vpn-address ADDRESS"
+	[ -d $ipv6_conf ] || die "The kernel was booted without IPv6, which the VPN uses inside its tunnel.
+		In /etc/default/grub, replace ipv6.disable=1 with ipv6.disable_ipv6=1,
+		which still keeps IPv6 off your network. Then run:
+		  update-grub; reboot
+		If you would rather use your own IPv4 VPN, run:
+		  meshctl init --vpn-address ADDRESS"
 	ipv6_is_off default || ipv6_is_off lo || return 0
 	[ ! -w $ipv6_conf/lo/disable_ipv6 ] || return 0
 	file=/etc/sysctl.d/zz-meshd.conf
-	die "IPv6 is switched off, and this container cannot switch it on for the VPN's tunnel. On its host, \
-		type:
-  %s" "printf 'net.ipv6.conf.%s.disable_ipv6=0\\n' default lo >$file; sysctl -p $file"
+	die "IPv6 is disabled, and this container cannot enable it for the VPN. On the host, run:
+		  %s" "printf 'net.ipv6.conf.%s.disable_ipv6=0\\n' default lo >$file; sysctl -p $file"
 }
 
 # address_command INTERFACE: prints the command that gives the tunnel its address, for the VPN's own hooks.

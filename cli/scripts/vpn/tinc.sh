@@ -66,7 +66,7 @@ create() {
 	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
 	sync_tree "$new"
 	replace_file "$new" "$tinc"
-	info "tinc makes a VPN. Its port 655 has to be open, for TCP and UDP."
+	info "Created a tinc VPN. Make sure that port 655 is open for TCP and UDP."
 }
 
 destroy() {

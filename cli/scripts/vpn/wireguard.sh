@@ -25,7 +25,7 @@ needs_tun() {
 }
 
 install_programs() {
-	[ "$vpn_interface" = "$net" ] || die "With WireGuard, the name of the net has 15 characters at most."
+	[ "$vpn_interface" = "$net" ] || die "With WireGuard, the network name is limited to 15 characters."
 	require_program wg-quick wireguard-tools
 	kernel_has_wireguard || require_program wireguard-go wireguard-go
 	install_packages
@@ -63,7 +63,7 @@ create() (
 		$secret
 	END
 	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
-	info "WireGuard makes a VPN. Its port 655 has to be open, for UDP."
+	info "Created a WireGuard VPN. Make sure that port 655 is open for UDP."
 )
 
 destroy() {
@@ -78,8 +78,9 @@ is_up() {
 check_peer() {
 	if has_line "$etc/wireguard.pub" "$2" ||
 		matches -rFx --exclude="$(host_name "$1")" -e "PublicKey = $2" "$peers"; then
-		die "This line has the WireGuard key of another server. Ask your friend for the line that \
-			meshctl key prints there."
+		die "This key line contains another server's WireGuard key. Ask your friend for the output \
+			of:
+			  {remote}meshctl key"
 	fi
 }
 

@@ -146,7 +146,7 @@ def test_tinc_knows_two_friends_and_connects_to_one(community, luz, operator):
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz; sed -i '/^ConnectTo = rosa/d' {TINC}/tinc.conf")
     exchange_host_files(community)
     operator.by_hand(
-        "doctor:tinc_single_link", lambda finding: type_while_ana_is_down(community, finding.remedy)
+        "doctor:tinc_single_link", lambda finding: type_while_ana_is_down(community, finding.command)
     )
     operator.repair("luz")
 

@@ -112,7 +112,7 @@ def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
 @pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_step/unreadable")
 def test_status_sends_her_to_the_doctor_and_neither_prints_an_mx(community):
     community.wait_for_finding("luz", "mx_sts_policy")
-    url = wait_for_doctor(community, "luz", "mta_sts_step/unreadable").extract(r"serve the policy at (\S+)\.")
+    url = wait_for_doctor(community, "luz", "mta_sts_step/unreadable").extract(r"Serve the policy at (\S+)\.")
     assert url.endswith(POLICY.removeprefix("/etc/sts"))
     assert_no_mx_is_offered(community)
     community["luz"].write(POLICY, f"version: STSv1\r\nmode: enforce\r\nmx: mail.{LUZ}\r\nmax_age: 86400\r\n")
@@ -131,14 +131,16 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
     for name, key in keys.items():
         community.type(name, f"{command} --yes")
         assert community[name].read(f"{ETC}/mx.pem").startswith(key)
-        assert "Nothing is missing" in community[name].sh(f"{command} --yes; meshctl setup relay --dry-run")
+        assert "No changes are needed" in community[name].sh(
+            f"{command} --yes; meshctl setup relay --dry-run"
+        )
 
 
 @pytest.mark.remedy("doctor:mta_sts_step/policy", "doctor:mta_sts_step/mx")
 def test_the_policy_comes_first_and_then_the_mx(community):
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
-    assert re.findall(r"^mx: (.*)", policy, re.M) == expected and " MX " not in policy
+    assert re.findall(r"^  mx: (.*)", policy, re.M) == expected and " MX " not in policy
     follow(community, policy)
     records = wait_for_doctor(community, "luz", "mta_sts_step/mx").remedy
     assert OLD_MX in records
@@ -220,7 +222,7 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
 def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
     community.type("paz", "meshctl undo certificate")
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
-    assert re.findall(r"^mx: (\w+)-", policy, re.M) == ["ana"]
+    assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
 
 
 @pytest.mark.remedy("mx_host_harmful/former_relay")

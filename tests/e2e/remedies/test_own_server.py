@@ -187,8 +187,8 @@ def has_finding(community, code):
 
 
 def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
-    assert "is the relay's" in teo.sh("meshctl setup home localhost 25 --yes", check=False)
-    assert "port 26 of this machine (Postfix)" in teo.sh("meshctl setup home localhost 26 --yes")
+    assert "belongs to the relay" in teo.sh("meshctl setup home localhost 25 --yes", check=False)
+    assert "port 26 on this machine (Postfix)" in teo.sh("meshctl setup home localhost 26 --yes")
 
 
 @pytest.mark.remedy("domain_unclaimed")

@@ -123,7 +123,7 @@ def test_setup_says_if_any_user_can_bind_the_ports(community, luz):
     luz.sh("sysctl -qw net.ipv4.ip_unprivileged_port_start=25")
     assert warning in luz.sh("meshctl setup relay --dry-run", check=False)
     luz.sh("sysctl -qw net.ipv4.ip_unprivileged_port_start=1024")
-    assert "Any user" not in community.setup_relay("luz")
+    assert "any local user" not in community.setup_relay("luz").lower()
     assert loopback_ports(luz) == {"27"}
     check_until_green(community)
 

@@ -112,7 +112,7 @@ def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(commu
     wait_until("the relay misses its tables", is_deferred, interval=1)
     rosa.sh(f"systemctl start meshd@{NET}")
     send_through(community, "rosa")
-    assert "Nothing is missing" in rosa.sh("meshctl setup relay --dry-run")
+    assert "No changes are needed" in rosa.sh("meshctl setup relay --dry-run")
 
 
 @pytest.mark.remedy("alert_not_sent")
