@@ -65,7 +65,7 @@ def test_backup_names_a_file_that_restore_would_reject(server, archive, name):
 
 def test_backup_checks_the_archive(server, archive, monkeypatch):
     wrap_tar(server, monkeypatch, "echo damage")
-    assert "not a complete file" in server.refuses("backup", archive)
+    assert "not a complete backup" in server.refuses("backup", archive)
     assert not archive.exists()
 
 
@@ -92,7 +92,7 @@ def test_a_failed_restore_can_be_repeated(server, archive, new, monkeypatch, dir
     shutil.rmtree(scratch, ignore_errors=True)  # a killed meshctl cannot remove it
     wrapper.unlink()
 
-    assert "exists already" not in new.ok("restore", archive)
+    assert "already exists" not in new.ok("restore", archive)
     assert new.snapshot() == server.snapshot() and (new.prefix / VPN_KEY).read_text() == "secret"
     assert [path.name for path in new.prefix.glob("etc/*/*")] == [NET, NET]
 
@@ -121,7 +121,7 @@ def test_a_backup_of_version_1_is_dated_by_its_files(server, archive, new):
         os.utime(path, (0, 1_500_000_000))
     subprocess.run(["tar", "-C", server.prefix, "-cf", archive, "etc"], check=True)
     with Terminal([new.meshctl, "--prefix", new.prefix, "restore", "--yes", archive]) as terminal:
-        assert "last changed on 2017-07-1" in terminal.read_until("is restored")
+        assert "last changed on 2017-07-1" in terminal.read_until("Backup restored")
     assert "out of date" in new.ok("domain", "add", "luz.example")
 
 

@@ -7,7 +7,9 @@ import pytest
 def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     server.append("meshd.conf", "alert_to old@other.example  # my phone\n")
     output = server.ok("config", "set", "alert_to", "new@other.example")
-    assert output.startswith("- alert_to old@other.example\n+ alert_to new@other.example\nmeshd sends a test")
+    assert output.startswith(
+        "- alert_to old@other.example\n+ alert_to new@other.example\nmeshd is sending a test"
+    )
     assert server.read("meshd.conf").endswith("alert_to new@other.example  # my phone\n")
     assert server.ok("config", "get", "alert_to") == "new@other.example\n"
     server.ok("config", "unset", "alert_to")
@@ -48,7 +50,7 @@ def test_set_does_not_replace_several_lines(server):
         (["set", "port", "2587"], "2527 or 2587"),
         (["set", "ingress_port", "2527"], "2527 or 2587"),
         (["set", "quarantine", "0", "0"], "1 to 3650"),
-        (["set", "pol", "mx.a.example"], "do you mean pool?"),
+        (["set", "pol", "mx.a.example"], "Did you mean pool?"),
         (["set", "language", "es\nrelay yes"], "one short line"),
         (["set", "language", ""], "language"),
         (["set", "publish", "yes"], "pool"),

@@ -27,7 +27,7 @@ def test_an_invalid_file_is_reported_and_left_alone(server):
     server.append("meshd.conf", "realy yes\n")
     before = server.snapshot()
     output = server.fails("domain", "add", "luz.example")
-    assert re.search(r'meshd.conf, line \d+: unknown setting "realy". Do you mean relay\?', output)
+    assert re.search(r'meshd.conf, line \d+: unknown setting "realy". Did you mean relay\?', output)
     assert server.snapshot() == before
 
 
@@ -74,5 +74,5 @@ def test_another_user_is_asked_to_be_root(server, command):
     server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 26\n")
     server.prefix.chmod(0o755)
     before = server.snapshot()
-    assert "type it as root" in server.fails(*command.split(), uid=NOBODY)
+    assert "Run this command as root" in server.fails(*command.split(), uid=NOBODY)
     assert server.snapshot() == before

@@ -29,7 +29,7 @@ def test_friend_add_asks_for_consent(server, key_line_of, answer, is_allowed):
         question = terminal.read_until("[y/N]")
         assert "can read" in question and "SPF" in question
         terminal.type(f"{answer}\n")
-        terminal.read_until("Then type here")
+        terminal.read_until("Then, on this server")
     assert server.read("friends").split()[4:] == ["allowed"] * is_allowed
 
 
@@ -162,7 +162,7 @@ def test_remove_says_what_else_goes(server, key_line_of):
     server.ok("config", "add", "queue_quota", "100", "10", "ana")
     output = server.ok("friend", "remove", "ana")
     assert "lan.example" in output and "queue_quota" in output
-    assert "meshd doesn't answer" in output
+    assert "Could not check whether your mail depends" in output
     assert server.read("domains") == server.read("blocked") == ""
     assert server.read("friends").split()[4:] == ["removed", time.strftime("%Y-%m-%d", time.gmtime())]
 
@@ -180,12 +180,12 @@ def test_what_depends_on_a_friend_is_said(server, daemon, key_line_of, verb):
     daemon.answer_to("ask-queues", {"id": 1, "queues": []})
     output = " ".join(server.ok("friend", verb, "ana").split())
     assert "mx.luz.example. A 203.0.113.11 mx.luz.example. AAAA 2001:db8::11" in output
-    assert "your only relay" in output and "your only way to the publishers" in output
+    assert "your only relay" in output and "your only link to the publishers" in output
     assert "queued for you at ana: 7" in output and "bounces" not in output
 
     server.ok("friend", "add", "--allow", line)
     daemon.answer_to("parting", {"records": [{**records[0], "is_needed": True}]})
-    assert "first give it that of another relay" in " ".join(server.ok("friend", verb, "ana").split())
+    assert "first add another relay's address" in " ".join(server.ok("friend", verb, "ana").split())
 
 
 def test_a_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line_of):
@@ -193,7 +193,7 @@ def test_a_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line
     server.ok("friend", "add", line)
     server.ok("friend", "remove", "ana")
     assert "removed" in server.ok("friend", "list")
-    assert "ana is your friend now" in server.ok("friend", "add", line)
+    assert "ana is now your friend" in server.ok("friend", "add", line)
     assert server.read("friends").split() == line.split()[1:5]
     server.ok("friend", "remove", "ana")
     server.ok("block", "ana")
@@ -220,7 +220,9 @@ def test_a_second_block_keeps_the_date_and_the_release(server, key_line_of):
 def test_names_ignore_case(server, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     assert "ana may carry" in server.ok("friend", "allow", "ANA")
-    assert "another friend" in server.refuses("friend", "add", key_line_of("rosa").replace(" rosa ", " Ana "))
+    assert "already have a friend" in server.refuses(
+        "friend", "add", key_line_of("rosa").replace(" rosa ", " Ana ")
+    )
     server.ok("config", "set", "queue_quota", "100", "100", "Ana")
     server.ok("block", "aNa")
     server.ok("unblock", "ANA")

@@ -26,7 +26,7 @@ def test_spanish_is_utf8(blank):
     assert "todavía" in blank.fails("key", lang=SPANISH)
 
 
-@pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Por hacer:"), ("en", SPANISH, "To do:")])
+@pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Prueba con:"), ("en", SPANISH, "Try:")])
 def test_the_setting_overrides_lang(server, setting, lang, prefix):
     server.append("meshd.conf", f"language {setting}\n")
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)

@@ -78,11 +78,11 @@ def init_at_a_terminal(server):
 
 def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
     with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("only press Enter:")
+        terminal.read_until("Otherwise, press Enter:")
         terminal.type("\n")
         terminal.read_until("Name of this server")
         terminal.type("mail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n")
-        output = terminal.read_until("Then paste")
+        output = terminal.read_until("When you have")
     assert 'invalid name "mail-1"' in output
     assert "192.168.1.5 is not a public address" in output
     assert blank.read("meshd.conf").split()[:6:2] == ["name", "vpn_address", "public_address"]
@@ -94,11 +94,11 @@ def test_init_asks_for_the_key_line_and_the_rest_of_the_paste_answers_nothing(bl
     """SPEC 12.2"""
     *fields, _ = key_line_of("ana").split()
     with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("only press Enter:")
+        terminal.read_until("Otherwise, press Enter:")
         terminal.paste(f"'{' '.join(fields)} mx.libre.example' --allow\n{rest}")
         terminal.read_until("Name of this server")
         terminal.type("luz\n10.66.0.21\n8.8.8.8\nn\n")
-        terminal.read_until("Then type here")
+        terminal.read_until("Then, on this server")
     assert blank.read("meshd.conf").split()[:2] == ["name", "luz"]
     assert "mx.libre.example" in blank.read("meshd.conf")
     assert blank.read("friends").split() == fields[1:5]
@@ -106,9 +106,9 @@ def test_init_asks_for_the_key_line_and_the_rest_of_the_paste_answers_nothing(bl
 
 def test_init_creates_nothing_after_a_damaged_key_line(blank):
     with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("only press Enter:")
+        terminal.read_until("Otherwise, press Enter:")
         terminal.type("correomesh1 ana\n")
-        terminal.read_until("Copy all of it")
+        terminal.read_until("the whole line")
     assert not blank.etc.exists()
 
 
@@ -126,7 +126,7 @@ def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):
 
 def test_init_never_replaces_a_key(server):
     key = server.read("key")
-    assert "is a member already" in server.refuses("init", "--yes")
+    assert "is already set up" in server.refuses("init", "--yes")
     (server.etc / "meshd.conf").unlink()
     server.init()
     assert server.read("key") == key
@@ -135,16 +135,16 @@ def test_init_never_replaces_a_key(server):
 @pytest.mark.parametrize(
     "options, message",
     [
-        (["--vpn-address", "10.66.0.300"], "is not the IP address"),
+        (["--vpn-address", "10.66.0.300"], "is not a valid host IP address"),
         (["--vpn-address", "10.66.0.21", "--name="], "needs a name"),
         (["--colour", "red"], 'no option "--colour"'),
         (["--na", "luz"], 'no option "--na"'),
         (["-xy"], 'no option "-xy"'),
-        (["--name=luz", "--", "luz"], "key line: there is none"),
-        (["--net", "--allow"], "is not a net name"),
+        (["--name=luz", "--", "luz"], "key line: not found"),
+        (["--net", "--allow"], "invalid network name"),
         (["--name"], "needs a value"),
         (["--name", "luz\npublish yes"], "one short line"),
-        (["luz"], "key line: there is none"),
+        (["luz"], "key line: not found"),
         (["--name=luz", "--vpn-address=10.66.0.21", "--port=25"], "neither can be 25"),
         (["--name=luz", "--vpn=tinc", "--public-address=10.0.0.1"], "not reachable from the Internet"),
     ],
@@ -161,7 +161,7 @@ def test_other_commands_point_to_init(blank, command):
 
 def test_one_of_several_nets_must_be_chosen(server):
     server.ok("--net", "otra", "init", "--yes", "--name", "luz", "--vpn-address", "10.67.0.21")
-    assert "Choose one of: libre otra" in server.refuses("key")
+    assert "choose one of: libre otra" in server.refuses("key")
     assert "10.67.0.21" in server.ok("key", "--net=otra")
 
 
@@ -182,7 +182,7 @@ def test_a_backup_restores_the_member(server, build):
     restored.prefix.mkdir()
     restored.ok("restore", archive)
     assert restored.key_line() == server.key_line()
-    assert "a member already" in restored.refuses("restore", archive)
+    assert "is already set up" in restored.refuses("restore", archive)
 
 
 def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
@@ -192,7 +192,7 @@ def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
     with tarfile.open(archive) as files:
         last = files.getmembers()[-1].offset
     archive.write_bytes(archive.read_bytes()[:last])
-    assert "not a complete file" in new.refuses("restore", archive)
+    assert "not a complete backup" in new.refuses("restore", archive)
 
 
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGHUP])
@@ -221,16 +221,16 @@ def test_a_backup_goes_through_a_pipe(server, build):
     new.prefix.mkdir()
     line = f'"$0" --prefix {server.prefix} backup - | "$0" --prefix {new.prefix} restore -'
     done = subprocess.run(["sh", "-c", line, build.meshctl], capture_output=True, text=True, check=True)
-    assert "stolen server" in done.stderr and "is restored" in done.stdout
+    assert "impersonate this" in done.stderr and "Backup restored" in done.stdout
     assert new.key_line() == server.key_line()
     assert server.json("backup -") == {"error": {"code": "usage"}}
-    assert "the input is not a complete file" in new.refuses("restore", "-", stdin="")
+    assert "standard input is not a complete backup" in new.refuses("restore", "-", stdin="")
 
 
 @pytest.mark.parametrize("command", ["backup -", "restore -", "rescue - Maildir"])
 def test_a_terminal_is_no_pipe(server, command):
     with Terminal([server.meshctl, "--prefix", server.prefix, *command.split()]) as terminal:
-        terminal.read_until("this is a terminal")
+        terminal.read_until("not a terminal")
 
 
 def test_rescue_says_why_a_backup_is_of_no_use(server, build):
@@ -239,12 +239,14 @@ def test_rescue_says_why_a_backup_is_of_no_use(server, build):
     server.ok("backup", archive)
     maildir = laptop.prefix / "Maildir"
     assert "is a backup of this server" in server.refuses("rescue", archive, maildir)
-    assert "was not made by meshctl init" in laptop.refuses("rescue", archive, maildir)
-    assert "a backup of the net libre" in laptop.refuses("--net", "other", "rescue", archive, maildir)
-    assert "name a backup" in laptop.run("rescue", maildir)[1]
-    assert "has claimed no domain" in server.refuses("rescue", maildir)
+    assert "meshctl did not create it" in laptop.refuses("rescue", archive, maildir)
+    assert "a backup of a different network (libre)" in laptop.refuses(
+        "--net", "other", "rescue", archive, maildir
+    )
+    assert "To use a backup" in laptop.run("rescue", maildir)[1]
+    assert "has no domains" in server.refuses("rescue", maildir)
     archive.write_bytes(archive.read_bytes()[:2000])
-    assert "not a complete file" in laptop.refuses("rescue", archive, maildir)
+    assert "not a complete backup" in laptop.refuses("rescue", archive, maildir)
     assert not list(laptop.prefix.iterdir())
 
 

@@ -7,7 +7,7 @@ import pytest
 
 
 def test_only_a_relay_can_drain(server):
-    assert "has no relay" in server.fails("drain")
+    assert "is not a relay" in server.fails("drain")
     assert "drain" not in server.read("meshd.conf")
     server.ok("drain", "off")
 
@@ -55,5 +55,5 @@ def test_a_relay_stays_while_a_friends_static_mx_may_have_its_address(server, da
     server.append("domains", "luz.example\n")
     daemon.answer([{"domain": name} for name in ("ana.example", "luz.example", "no domain")])
     output = server.ok("leave")
-    assert ("goes on relaying" in output) == ("relay yes" in server.read("meshd.conf")) == stays
+    assert ("will keep relaying" in output) == ("relay yes" in server.read("meshd.conf")) == stays
     assert ("ana.example" in output) == (stays or not host)

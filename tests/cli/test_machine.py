@@ -95,7 +95,7 @@ def test_a_domain_whose_mx_names_a_friend_is_claimed_only_by_force(server, key_l
     server.stub_script("mx-lookup.sh", f"""grep -qF '["b.example"]' && echo '{result}'\n""")
     server.append("domains", "a.example\n")
     output = (server.ok if is_taken else server.refuses)("domain", "add", "a.example", "b.example")
-    assert ("can't be looked up" in output, "belongs to your friend ana" in output) == (
+    assert ("Cannot look up" in output, "belongs to your friend ana" in output) == (
         answer == "no answer",
         not is_taken,
     )
@@ -131,7 +131,7 @@ def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(serve
     card = {"key": key, "name": "ana-x", "card_name": "ana", "vpn_address": "10.66.0.11", "port": 7}
     daemon.answer_to("reload", {})
     daemon.answer_to("find", [{"key": key}], [{**card, "vpn_address": "192.168.1.9"}], [], [card])
-    for complaint in ("does not have the card", "not in your VPN", "there is no member"):
+    for complaint in ("has not received this member's details", "not in your VPN", "no member matches"):
         assert complaint in " ".join(server.run("friend", "add", "ana")[1].split())
     assert "invalid name" in server.refuses("friend", "add", "ana", "as", "a b")
     output = server.ok("friend", "add", "--allow", "ana", "as", "rosa")
@@ -139,7 +139,7 @@ def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(serve
     assert server.read("friends") == f"rosa {key} 10.66.0.11 7 allowed\n"
     daemon.answer_to("find", [{**card, "name": "rosa", "is_friend": True}])
     output = server.ok("friend", "add", "rosa")
-    assert "rosa was your friend already" in output and own_key not in output
+    assert "rosa is already your friend" in output and own_key not in output
     assert server.ok("friend", "list").split() == [
         "rosa",
         key[:16],
@@ -151,14 +151,12 @@ def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(serve
 def test_setup_passes_the_place_of_a_home_to_its_script(server):
     server.stub_script("setup/home.sh", 'echo "$*"; [ "$2" != bad ] || exit 2; [ "$2" != new ] || exit 10\n')
     assert server.ok("setup", "home", "--dry-run", "mail.lan", "26") == "--dry-run mail.lan 26\n"
-    assert "a home is: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
+    assert "expected: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
     assert server.json("setup home --dry-run new") == {"part": "home", "is_complete": False}
     assert server.json("setup home --dry-run") == {"part": "home", "is_complete": True}
     for words in ("publisher mail.lan", "home --print mail.lan", "home --dry-run --yes"):
         server.refuses("setup", *words.split())
-    assert "none of the parts: home, relay, exit, outbound," in " ".join(
-        server.refuses("undo", "all").split()
-    )
+    assert "choose one of: home, relay, exit, outbound," in " ".join(server.refuses("undo", "all").split())
 
 
 def test_completion_offers_the_names_that_fit_the_place(server, key_line_of):
@@ -192,8 +190,8 @@ def test_help_shows_the_forms_the_options_and_the_examples(blank):
     assert noun.startswith("usage: meshctl domain ") and "usage: meshctl domain add [--force] DOMAIN" in noun
     assert noun.count("meshctl domain remove") > 1 and "friend" not in noun.partition("Examples:")[2]
     assert command.startswith("usage: meshctl trace [--since ") and " Options: --since " in command
-    assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... Inspect: status ")
-    assert " Options: --" in overview and overview.endswith("type: meshctl COMMAND --help")
+    assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... Getting started: init ")
+    assert " Options: --" in overview and overview.endswith('COMMAND --help" for details and examples.')
     assert "Options:" not in words_of("members")
 
 

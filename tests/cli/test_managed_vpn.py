@@ -91,7 +91,7 @@ def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
 
 def test_an_interrupted_init_resumes(blank, tinc):
     before = blank.snapshot()
-    assert "is a member already" in blank.refuses("--net", NET, "init", "--yes")
+    assert "is already set up" in blank.refuses("--net", NET, "init", "--yes")
     shutil.rmtree(tinc)
     output = blank.ok("--net", NET, "init", "--yes")
     assert f"{tinc}\n<create>\n" in output
@@ -118,7 +118,7 @@ def test_invalid_tinc_fields_change_nothing(blank, tinc, ana, tail):
 
 
 def test_a_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
-    assert "another VPN" in blank.refuses("friend", "add", key_line_of("ana"))
+    assert "different VPN" in blank.refuses("friend", "add", key_line_of("ana"))
 
 
 def test_a_member_of_the_other_kind_of_vpn_is_refused(blank, tinc, ana):
@@ -240,6 +240,8 @@ def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
         if has_other_net:
             sandbox.write(f"{blank.prefix}/etc/meshd/other/meshd.conf", "")
         text = " ".join(blank.ok("--net", NET, "leave").split())
-        for words in ("leaves its friends", "2. Let the MX of b.example", "3. Wait ten minutes", "4. Then"):
+        for words in ("being withdrawn", "2. Point the MX for b.example", "3. Wait at least ten", " 4. "):
             assert words in text
-        assert text.endswith(f"{last_step} The way back. Mail still needs the VPN. The last step stops it.")
+        assert text.endswith(
+            f"{last_step} The way back. Mail still needs the VPN, so it stays up until the last step."
+        )

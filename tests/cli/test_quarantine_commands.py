@@ -43,7 +43,7 @@ def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quara
         f"{EVICTED['id']}  1 h ago, from ? through ana",
         "  <nico@outside.example> -> <marta@luz.example>",
         "  250 Ok",
-        "  Only the envelope is left: the quarantine was full.",
+        "  Only the envelope was kept because the quarantine was full.",
     ]
     assert server.json("quarantine list") == [
         {**WHOLE, "recipients": [WHOLE["recipient"]], "subject": "año", "has_content": True},
@@ -81,10 +81,10 @@ def test_nothing_is_deleted_unless_each_word_names_one_message(server, quarantin
     for word, complaint in (
         ("aa2", "too short"),
         ("aaaa", "several messages"),
-        ("bbbb", "there is no message"),
+        ("bbbb", "no quarantined message"),
     ):
         assert complaint in server.refuses("quarantine", "delete", "aaa1", word, "aaa2")
-    assert server.ok("quarantine", "delete", "aaa1", "aaa2").count("is deleted") == 2
+    assert server.ok("quarantine", "delete", "aaa1", "aaa2").count("Deleted") == 2
     assert server.ok("quarantine", "list") == "The quarantine is empty.\n"
     assert not list(quarantine.glob("*/*"))
 
@@ -96,10 +96,10 @@ def test_release_says_what_the_ingress_has_done(server, quarantine, monkeypatch)
 
     monkeypatch.setenv("PATH", f"{server.prefix}:{os.environ['PATH']}")
     ingress(f'[ "$*" = "--net {NET} --prefix {server.prefix} --release {WHOLE["id"]}" ]')
-    assert server.ok("quarantine", "release", "aaa1") == f"The mail server has accepted {WHOLE['id']}.\n"
+    assert server.ok("quarantine", "release", "aaa1") == f"The mail server accepted {WHOLE['id']}.\n"
     output = server.fails("quarantine", "release", "aaa2", "aaa1")
-    assert "only the envelope of" in output and "has accepted" in output
+    assert "only the envelope of" in output and "server accepted" in output
     ingress("echo attached")
     assert "as an attachment" in server.ok("quarantine", "release", "aaa1")
     ingress("echo 451 Later >&2; exit 1")
-    assert "stays in the quarantine: 451 Later" in server.fails("quarantine", "release", "aaa1")
+    assert "is still in quarantine: 451 Later" in server.fails("quarantine", "release", "aaa1")

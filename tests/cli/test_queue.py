@@ -101,16 +101,16 @@ def test_a_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
 
 def test_a_member_stands_for_its_routed_domains_if_they_are_well_formed(server, daemon, driver):
     routes = {"a.example": ANA, "rosa.example": ROSA, "; rm -r /": ANA, "b.example": ANA}
-    assert "meshd doesn't" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
+    assert "meshd is not" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
     daemon.answer_to("find", [], [ROSA, {**ANA, "is_friend": False}], [ROSA, ANA])
     for _ in range(2):
-        assert "there is no member ana" in server.refuses("queue", "flush", "ana")
-    assert "meshd doesn't" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
+        assert "no member matches ana" in server.refuses("queue", "flush", "ana")
+    assert "meshd is not" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
     daemon.answer_to("routes", [{"domain": domain, "member": member} for domain, member in routes.items()])
     assert server.ok("queue", "flush", "ana").startswith("Done.")
     server.refuses("queue", "hold", "a..example")
     output = server.fails("queue", "release", "fails.example")
-    assert 'the relay failed at "release"' in output and "Done" not in output
+    assert 'relay operation "release" failed' in output and "Done" not in output
     assert driver() == [("flush", "a.example", "b.example"), ("release", "fails.example")]
 
 
@@ -164,17 +164,17 @@ def test_remove_counts_only_real_mail_that_is_still_queued(server, daemon, key_l
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary]})
     daemon.answer_to("parting", {})
     output = server.ok("friend", "remove", "ana")
-    assert "queued here for ana: 1." in output and "queued for you" not in output
-    assert "New mail for a.example is deferred" in output and "rosa.example" not in output
+    assert "1 message queued here for ana" in output and "queued for you" not in output
+    assert "New mail for a.example is now deferred" in output and "rosa.example" not in output
     server.ok("friend", "add", line)
     here = listing(SELF, message("2", "a@rosa.example"), message("3", "a@stray.example"))
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary, here]})
-    assert "Messages queued" not in server.ok("friend", "remove", "ana")
+    assert " will still " not in server.ok("friend", "remove", "ana")
 
 
 def test_only_a_former_friends_mail_is_forwarded(server, daemon, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
-    assert "there is no former friend ana" in server.fails("queue", "forward", "ana", status=2)
+    assert "no former friend named ana" in server.fails("queue", "forward", "ana", status=2)
     server.ok("friend", "remove", "ana")
     daemon.answer_to("routes", [{"domain": "rosa.example", "member": ROSA}])
     assert "no route to ana" in server.fails("queue", "forward", "ana", status=2)
@@ -190,7 +190,7 @@ def test_no_mail_is_forwarded_that_may_come_back(server, daemon, key_line_of, ho
     server.ok("friend", "remove", "ana")
     server.append("meshd.conf", "pool mx.libre.example\n")
     daemon.answer_to("routes", [{"domain": "ana.example", "member": {"key": line.split()[2]}}])
-    assert "would come back here" in server.fails("queue", "forward", "ana")
+    assert "would loop back" in server.fails("queue", "forward", "ana")
 
 
 def test_a_member_who_is_no_friend_is_blocked_by_the_key_that_meshd_knows(server, daemon, key_line_of):

@@ -38,7 +38,7 @@ def test_each_command_refuses_an_unknown_option_in_one_sentence_with_its_form(se
 
 
 def test_a_net_that_does_not_exist_is_bad_input(server):
-    assert "is in no net otra" in server.refuses("--net", "otra", "key")
+    assert "has no network named otra" in server.refuses("--net", "otra", "key")
 
 
 @pytest.mark.parametrize("manual", ["doc/meshctl.1", "doc/es/meshctl.1"])

@@ -148,12 +148,12 @@ def test_domain_add_refuses_a_friends_domain(world):
     delegate(world, domain, ns=hoster.public)
     refusal = ana.sh(f"meshctl domain add free.{domain} {domain}", check=False)
     assert "your friend luz" in refusal and domain not in ana.sh("meshctl domain list")
-    assert "can't be looked up" not in ana.sh(f"meshctl domain add free.{domain}")
+    assert "Cannot look up" not in ana.sh(f"meshctl domain add free.{domain}")
     ana.sh(re.search("meshctl domain add --force .*", refusal)[0])
     assert domain in ana.sh("meshctl domain list").split()
 
     delegate(world, "lame.example", ns=hoster.public)
-    assert "can't be looked up" in ana.sh("meshctl domain add lame.example")
+    assert "Cannot look up" in ana.sh("meshctl domain add lame.example")
     assert "lame.example" in ana.sh("meshctl domain list")
 
 

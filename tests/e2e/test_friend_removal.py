@@ -85,7 +85,7 @@ class Scenario:
         output = community.type("luz", "meshctl friend remove ana")
         assert re.search(rf"^  \w+\.{LUZ}\. A {community['ana'].public}$", output, re.M)
         output = community.type("ana", "meshctl friend remove luz")
-        assert "queued here for luz: 3" in output and f"New mail for {LUZ} is deferred" in output
+        assert "3 messages queued here for luz" in output and f"New mail for {LUZ} is now deferred" in output
         wait_until_ana_defers(community)
         assert all(reply_of_ana(community)[0] == "4" for _ in range(12))
 
@@ -132,10 +132,10 @@ class Scenario:
         community.type("ana", "meshctl friend remove luz")
         remedy = community.wait_for_finding("ana", "former_friend_away")["remedy"]
         forward = re.search(r"type: (.*)", remedy)[1]
-        assert "would come back here" in community["ana"].sh(f"! {forward}")
+        assert "would loop back" in community["ana"].sh(f"! {forward}")
         set_mx(community, "luz")
         output = community.wait_for_output("ana", forward, "Done.")
-        flush = re.search(r"type: (.*)", output)[1]
+        flush = re.search(r"run:\n  (.*)", output)[1]
         wait_until("the mail has left", lambda: community["ana"].sh(flush) and not queued_at_ana(community))
         wait_until_delivered(community, 6)
 

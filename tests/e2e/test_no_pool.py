@@ -162,7 +162,7 @@ def test_an_outage_is_bridged_also_for_the_friends_own_server(community):
 
 
 def test_a_relay_does_not_leave_while_its_address_is_set(community):
-    assert f"{static_host(community, 'luz')}, an MX of {LUZ}, still has" in community.type(
+    assert f"{static_host(community, 'luz')} (MX for {LUZ}) still points" in community.type(
         "ana", "meshctl leave"
     )
     assert community.status("ana")["offers_relay"]
@@ -200,4 +200,4 @@ def test_the_page_is_set_up_without_the_name_of_the_net(community):
 
 
 def test_now_the_relay_can_leave(community):
-    assert "What is left to do" in community.type("ana", "meshctl leave")
+    assert "Remaining steps" in community.type("ana", "meshctl leave")

@@ -115,7 +115,7 @@ def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):
                 *((each, "secret-2") for each in prompts),
             ]:
                 screen = terminal.read_until(prompt)
-                assert "stolen server" not in screen and "secret-1" not in screen
+                assert "impersonate this" not in screen and "secret-1" not in screen
                 terminal.type(f"{secret}\n")
             terminal.read_until(last_output)
 

@@ -136,7 +136,7 @@ class Scenario:
         rescue.wait_for_copies(new)
         assert "meshd" not in processes_of(laptop)
         output = rescue.end(signal.SIGINT)
-        assert "Relays that have answered: ana." in output and "4 new messages were copied" in output
+        assert "Relays that responded: ana." in output and "4 new messages were copied" in output
         assert numbers_in(copies(laptop)) == old + new
         assert sum(text.endswith(f"\n\n{LARGE_BODY}") for text in copies(laptop)) == 1
         assert laptop.sh(f"find {DESK}/Maildir ! -uid {READER} -o -perm /077") == ""
@@ -176,7 +176,7 @@ class Scenario:
             lambda: re.search(r"^ESTAB +\d+ +\d{5}", community["ana"].sh("ss -Hnt 'dport = :2525'"), re.M),
         )
         community["luz"].sh(f"ip link set wan up; systemctl start {self.unit} {UNITS} {RELAY}")
-        assert "your server is back" in rescue.end()
+        assert "your server comes back" in rescue.end()
         assert numbers_in(copies(laptop)) == had and laptop.sh(f"ls {DESK}/Maildir/tmp") == ""
         self.assert_nothing_is_left(laptop)
         assert_all_arrive_once(community)

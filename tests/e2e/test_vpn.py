@@ -116,7 +116,7 @@ class Scenario:
             line[2], line[3] = genuine[2], genuine[3]
         else:
             line[3] = genuine[3]
-        assert "is your friend now" not in luz.sh(f"meshctl friend add '{' '.join(line)}'", check=False)
+        assert "is now your friend" not in luz.sh(f"meshctl friend add '{' '.join(line)}'", check=False)
         assert luz.sh(f"cat {self.directory}/{self.peers}/* /etc/meshd/{NET}/friends") == before
 
     def test_an_ambiguous_name_befriends_nobody(self, community):
@@ -157,7 +157,7 @@ class Scenario:
         Router(paz)
         community.init("paz", f"--vpn {other}")
         output = paz.sh(f"meshctl friend add '{community.key_line('luz')}'", check=False)
-        remedy = re.search(r"Type: (.*)", output)[1]
+        remedy = re.search(r"run:\n  (.*)", output)[1]
         community.type("paz", f"{remedy} --yes --name paz --test-networks {PUBLIC_NETWORK}")
         assert paz.sh(f"find /etc/{other} -mindepth 1") == ""
 

@@ -64,14 +64,14 @@ def test_an_id_can_be_shortened_while_it_names_one_message(home, quarantine, ref
     home.connect().send()
     assert "several messages" in quarantine("delete", refused[:4]).stdout
     assert "too short" in quarantine("delete", refused[-3:]).stdout
-    assert quarantine("delete", refused[-6:]).stdout == f"{refused} is deleted.\n"
+    assert quarantine("delete", refused[-6:]).stdout == f"Deleted {refused}.\n"
     assert len(home.quarantine()) == 1
 
 
 def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, refused):
     server.replies = {"MAIL": "554 5.7.1 Listed"}
     failure = quarantine("release", refused)
-    assert failure.returncode == 1 and "stays in the quarantine: 554 5.7.1 Listed" in failure.stdout
+    assert failure.returncode == 1 and "is still in quarantine: 554 5.7.1 Listed" in failure.stdout
     error = quarantine("--json", "release", refused).stdout.splitlines()[-1]  # after the text on stderr
     assert schema.check("quarantine release", error) == {"error": {"code": "failed"}}
     server.replies = {}
@@ -131,7 +131,7 @@ def test_release_keeps_the_message_for_those_who_do_not_get_it(home, server, qua
 
 def test_delete(home, quarantine, refused):
     home.wait_for(quarantine_count=1)
-    assert "there is no message" in quarantine("delete", "../status.json").stdout
+    assert "no quarantined message" in quarantine("delete", "../status.json").stdout
     assert schema.check("quarantine delete", quarantine("--json", "delete", refused).stdout) == {}
     assert quarantine().stdout == "The quarantine is empty.\n"
     home.wait_for(quarantine_count=0)

@@ -94,9 +94,9 @@ def test_a_message_is_copied_and_deferred(home, server, start):
     assert copies() == [envelope + body.replace(b"\r", b"").replace(b"..", b".") + b"\n"]
     output = rescue.end(signal.SIGINT)
     for text in (
-        "all users of luz",
+        "all users on luz",
         "unfiltered",
-        "have answered: ana.",
+        "that responded: ana.",
         "1 new message ",
         "mutt -f Maildir",
     ):
@@ -139,7 +139,7 @@ def test_only_relays_are_admitted_and_a_silent_one_is_named(home, start):
     rescue = start("Maildir")
     assert rig.Relay(home.rosa, source=rig.ROSA_VPN).greeting == ""
     assert rig.Relay(home.rosa).greeting == ""
-    assert "Friends that have not: ana." in rescue.end(signal.SIGHUP)
+    assert "No response from: ana." in rescue.end(signal.SIGHUP)
     assert not MAILDIR.exists()
 
 
@@ -155,7 +155,7 @@ def test_the_own_relay_is_heard_at_loopback_despite_idle_connections(home, start
 def test_the_ingress_is_back_after_a_kill_and_half_a_message_leaves_no_file(home, server, start):
     rescue, relay = start("Maildir"), home.connect()
     assert rig.evidence()["listen_reason"]["failure"] == "rescue-runs"
-    assert "running already" in start("Second", waits=False).end(status=2)
+    assert "already running" in start("Second", waits=False).end(status=2)
     assert relay.begin().startswith("354")
     relay.socket.sendall(b"Subject: half\r\n")
     rescue.end(signal.SIGKILL, -signal.SIGKILL)
@@ -182,19 +182,23 @@ def test_a_full_disk_ends_it_and_the_message_is_copied_next_time(home, start):
     "prepare, arguments, sentence",
     [
         ("touch Maildir", "Maildir", "Not a directory"),
-        ("mkdir Maildir; touch Maildir/notes", "Maildir", "has files that are not from"),
-        ("mkdir -p Maildir/cur Maildir/new; touch Maildir/cur/1", "Maildir", "has files that are not from"),
+        ("mkdir Maildir; touch Maildir/notes", "Maildir", "contains files that are not from"),
+        (
+            "mkdir -p Maildir/cur Maildir/new; touch Maildir/cur/1",
+            "Maildir",
+            "contains files that are not from",
+        ),
         ("mkdir -m 1777 Maildir; touch Maildir/rescued", "Maildir", "writable by other users"),
         *(
             ("mkdir empty; mkdir -m 777 pepe; ln -s ../empty pepe/link", path, "contains a symbolic link")
             for path in ("pepe/link", "pepe/link/", "pepe/link/.", f"{DESK}/pepe/link/Maildir")
         ),
-        (":", "--to luz Maildir", "is not a mail address"),
-        (":", "--to @luz.test Maildir", "is not a mail address"),
-        (":", "--to luz@ana.test Maildir", "ana.test is not a domain of luz"),
+        (":", "--to luz Maildir", "is not an email address"),
+        (":", "--to @luz.test Maildir", "is not an email address"),
+        (":", "--to luz@ana.test Maildir", "ana.test is not one of luz's domains"),
         (":", "--minutes 0 Maildir", "from 1 to 60"),
         (":", "--minutes 61 Maildir", "from 1 to 60"),
-        ("echo x >luz.tar", "luz.tar Maildir", "not a complete file of meshctl backup"),
+        ("echo x >luz.tar", "luz.tar Maildir", "not a complete backup"),
     ],
 )
 def test_bad_input_gets_one_sentence_and_changes_nothing(start, prepare, arguments, sentence):

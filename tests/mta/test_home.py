@@ -170,5 +170,5 @@ class TestOther(RecipientFileSuite):
     def test_setup_refuses_a_malformed_server(self, mta, build, original_configuration, arguments):
         environment = {**os.environ, "MESHD_SHARE": mta.share, "LANG": "C"}
         done = run(build.meshctl, "setup", "home", "--yes", *arguments, env=environment, check=False)
-        assert done.returncode == 2 and done.stdout.startswith("meshctl: a home is: HOST PORT")
+        assert done.returncode == 2 and done.stdout.startswith("meshctl: expected: HOST PORT")
         assert read(CONF) == original_configuration

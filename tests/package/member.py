@@ -51,8 +51,8 @@ class Member(System):
         self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
         self.commands, self.transcript, self.key_line = set(), "", None
         self.answers = {  # by the beginning of the question; any other with a default gets Enter
-            "Has a friend sent you": "",
-            "May this friend carry": "y",
+            "If a friend sent you": "",
+            "Allow this friend": "y",
             "Make these changes?": "y",
             "Restore this backup?": "y",
         }

@@ -154,9 +154,9 @@ def test_it_joins_a_relay(box, vps):
         member.run_long("apt install ./meshd_*.deb")
     vps.type("meshctl init")
     vps.type("meshctl setup exit", "Done.")
-    box.answers["Has a friend sent you"] = vps.key_line
+    box.answers["If a friend sent you"] = vps.key_line
     box.type("meshctl init")
-    vps.answers |= {"Paste": box.key_line, "May this friend carry": "n"}
+    vps.answers |= {"Paste": box.key_line, "Allow this friend": "n"}
     vps.type("meshctl friend add")
     box.type(f"meshctl domain add {DOMAIN}")
     for line in re.findall(r"firewall-cmd --permanent .*", box.type("meshctl doctor", "firewall-cmd")):

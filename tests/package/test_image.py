@@ -91,11 +91,11 @@ class InFront:
     def test_two_friends_connect(self, eva, paz):
         eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
         paz.type("apt install ./meshd_*.deb")
-        paz.answers["Its public IP address"] = "auto"
-        paz.answers["Has a friend sent you"] = eva.key_line
+        paz.answers["Public IP address"] = "auto"
+        paz.answers["If a friend sent you"] = eva.key_line
         paz.type("meshctl init", "Install them?", "meshd is running")
         eva.answers["Paste"] = paz.key_line
-        eva.type("meshctl friend add", "is your friend now")
+        eva.type("meshctl friend add", "is now your friend")
         for member in (eva, paz):
             member.type(f"meshctl domain add {member.domain}")
 
@@ -180,7 +180,7 @@ class InFront:
         wait_until("it is copied", lambda: typing.done() or f"message {number}" in laptop.transcript, SECONDS)
         assert not typing.done(), typing.result()
         laptop.press_ctrl_c()
-        assert "Relays that have answered: eva." in typing.result()
+        assert "Relays that responded: eva." in typing.result()
         assert laptop.sh("cd /srv/desk; stat -c '%u %a' Maildir Maildir/new/*") == "4242 700\n4242 600\n"
         assert "correomesh" not in laptop.sh("podman ps --all")
 
@@ -213,7 +213,7 @@ class InFront:
         eva.sh("docker volume rm correomesh")
         eva.type("docker-compose up -d && docker cp eva.tar correomesh:/root")
         eva.type("docker exec -it correomesh bash")
-        eva.type("meshctl restore eva.tar", "is restored")
+        eva.type("meshctl restore eva.tar", "Backup restored")
         eva.type("meshctl setup relay", "Done.")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
 

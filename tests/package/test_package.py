@@ -77,7 +77,7 @@ def test_init_starts_the_unit(debian):
 
 
 def test_the_translation_is_installed(debian):
-    assert "Por hacer" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
+    assert "Para empezar" in debian.sh("LC_ALL=es_ES.UTF-8 meshctl status")
 
 
 @pytest.mark.parametrize("unit", [UNIT, INGRESS, WEB])
@@ -130,7 +130,7 @@ def test_group_meshd_may_query_but_not_configure(debian):
     assert "  ana\n" in debian.sh("su - pepe -c 'meshctl status'")
     assert "as root" in debian.sh("su - pepe -c 'meshctl domain add ana.example'", check=False)
     assert debian.sh("su - pepe -c 'find /etc/meshd/libre/key /etc/meshd/libre/*.pem -readable'") == ""
-    assert "group meshd" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
+    assert "meshd group" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
 
 
 def test_user_meshd_can_write_nothing_that_root_reads(debian):

@@ -45,11 +45,11 @@ SUCCESS = {  # by the beginning of a command: what it prints if it has worked
     "podman load": "Loaded image",
     "podman exec": "correomesh#",
     "meshctl init": "meshd is running",
-    "meshctl friend add": "is your friend now",
+    "meshctl friend add": "is now your friend",
     "meshctl setup relay": "Done.",
     "meshctl setup publisher": f"is serving {POOL}",
     "meshctl backup": "secret key",
-    "meshctl restore": "is restored",
+    "meshctl restore": "Backup restored",
 }
 
 
@@ -89,7 +89,7 @@ class Friends(World):
             if line == "meshctl friend add":
                 self[name].answers["Paste"] = self[next(pasted)].key_line
             elif line == "meshctl init":
-                self[name].answers["Has a friend sent you"] = self["ana"].key_line or ""
+                self[name].answers["If a friend sent you"] = self["ana"].key_line or ""
             expected = [text for start, text in SUCCESS.items() if line.startswith(start)]
             outputs.append(self[name].type(line, *expected))
         return "".join(outputs)

@@ -50,7 +50,7 @@ def with_resolved(root):
 class Vps(Member):
     def __init__(self, world, number):
         super().__init__(world, "vps", number, "/", host="vps", prepare=with_resolved)
-        self.answers["May this friend carry"] = ""
+        self.answers["Allow this friend"] = ""
 
     def log_in(self):
         self.wait_until_booted()
@@ -63,7 +63,7 @@ class Home(Member):
     def __init__(self, world):
         super().__init__(world, "home", 21, "/", host=f"mail.{DOMAIN}", prepare=prepare)
         self.domain, self._world = DOMAIN, world
-        self.answers["Its public IP address"] = ""
+        self.answers["Public IP address"] = ""
 
     def log_in(self):
         super().log_in()
@@ -99,7 +99,7 @@ class Story(World):
         for name, line in commands:
             self.typed.append((name, line))
             other = self["home" if name == "vps" else "vps"]
-            self[name].answers |= dict.fromkeys(("Has a friend sent you", "Paste"), other.key_line or "")
+            self[name].answers |= dict.fromkeys(("If a friend sent you", "Paste"), other.key_line or "")
             output = self[name].install(self._build) if "apt install" in line else self[name].type(line)
         return output
 
@@ -137,7 +137,7 @@ def test_make_the_vps_a_relay_and_an_exit(story):
 
 
 def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
-    assert "luz is your friend now" in story.type(step("### 2. Connect"))
+    assert "luz is now your friend" in story.type(step("### 2. Connect"))
     story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
 
 
@@ -286,7 +286,7 @@ def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build)
     story.set_zone(rosa.domain, f"@ MX 10 mail\nmail A {rosa.public}")
     rosa.log_in()
     rosa.install(build)
-    rosa.answers["Has a friend sent you"] = home.key_line
+    rosa.answers["If a friend sent you"] = home.key_line
     rosa.type("meshctl init")
     home.answers["Paste"] = rosa.key_line
     home.type("meshctl friend add")

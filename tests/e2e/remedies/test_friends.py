@@ -40,7 +40,7 @@ def test_a_newcomer_begins_as_a_relay(community, operator):
     def claim_the_domain(finding):
         add = finding.extract(r"^(.*?)    ").replace("DOMAIN", "paz.example")
         refusal = " ".join(paz.sh(f"! {add}").split())
-        port, command = re.search(r"such as (\d+), and type: (.*?) usage:", refusal).groups()
+        port, command = re.search(r"such as (\d+), then run: (.*?) usage:", refusal).groups()
         paz.sh(f"postconf -F smtp/inet/service={port}; postconf -e inet_interfaces=all")
         community.type("paz", f"systemctl restart postfix; {command} && {add}")
 

@@ -179,7 +179,7 @@ def test_one_relay_writes_for_a_dead_home_and_again_before_mail_bounces(communit
 
         return wait_until(f"{subject!r} arrives", has_arrived, SECONDS, interval=8)
 
-    (notice,) = after(61, "^The mail server of luz is away$")
+    (notice,) = after(61, "^Mail server luz is down$")
     assert notice["Return-Path"] == "<>" and notice["Message-ID"]
     assert "meshctl status" in notice.get_content()
     after(12 * 24 * 60, "^Mail for luz will bounce soon$")
