@@ -60,7 +60,7 @@ enum exit_status backup_file_fail(const struct backup_file *backup)
 }
 
 /* A tar archive ends with two blocks of zeroes. tar itself accepts one that is cut between two files. */
-static bool has_end(struct bytes archive)
+static bool has_tar_trailer(struct bytes archive)
 {
 	enum { END_SIZE = 2 * 512 };
 
@@ -74,7 +74,8 @@ static bool unpack_member(struct backup_file *backup, const char *root)
 	struct config_error error;
 	uint8_t key[KEY_SIZE];
 
-	if (!has_end(buffer_bytes(&backup->archive)) || !run_quietly(tar, buffer_bytes(&backup->archive)))
+	if (!has_tar_trailer(buffer_bytes(&backup->archive)) ||
+	        !run_quietly(tar, buffer_bytes(&backup->archive)))
 		return false;
 	struct net_list nets = autodetect_nets(root, "meshd");
 
@@ -86,15 +87,15 @@ static bool unpack_member(struct backup_file *backup, const char *root)
 }
 
 /* Holds back the signals that would end meshctl with the keys left behind. Children still get Ctrl-C. */
-static void hold_signals(struct backup_file *backup)
+static void block_signals(struct backup_file *backup)
 {
-	static const int endings[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
+	static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
 	sigset_t held;
 
 	sigemptyset(&held);
-	for (size_t i = 0; i < ARRAY_COUNT(endings); i++)
-		sigaddset(&held, endings[i]);
-	backup->holds_signals = sigprocmask(SIG_BLOCK, &held, &backup->old_signal_mask) == 0;
+	for (size_t i = 0; i < ARRAY_COUNT(fatal_signals); i++)
+		sigaddset(&held, fatal_signals[i]);
+	backup->has_blocked_signals = sigprocmask(SIG_BLOCK, &held, &backup->old_signal_mask) == 0;
 }
 
 enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli *cli)
@@ -102,7 +103,7 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 	struct path scratch =
 	        path_join(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", "meshctl-XXXXXX");
 
-	hold_signals(backup);
+	block_signals(backup);
 	if (mkdtemp(scratch.text) == NULL)
 		return fail_file(scratch.text);
 	backup->scratch = scratch;
@@ -127,7 +128,7 @@ void backup_file_remove_unpacked(struct backup_file *backup)
 	if (backup->scratch.text[0] != '\0')
 		run_quietly((const char *[]){"rm", "-rf", backup->scratch.text, NULL}, bytes_of(NULL, 0));
 	config_fini(&backup->config);
-	if (backup->holds_signals)
+	if (backup->has_blocked_signals)
 		sigprocmask(SIG_SETMASK, &backup->old_signal_mask, NULL);
 	*backup = (struct backup_file){.name = backup->name, .archive = backup->archive};
 }

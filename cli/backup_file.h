@@ -18,8 +18,8 @@ struct backup_file {
 	struct path scratch;   /* the private directory; "": there is none */
 	struct paths paths;    /* of the unpacked files */
 	struct config config;
-	bool holds_signals;
-	sigset_t old_signal_mask; /* valid if `holds_signals` */
+	bool has_blocked_signals;
+	sigset_t old_signal_mask; /* valid if `has_blocked_signals` */
 };
 
 /* Reads the file `name`, or standard input if that is "-". Call backup_file_close() in either case. */

@@ -76,7 +76,7 @@ const struct friend *friend_by_key(const struct settings *settings, const uint8_
 	return NULL;
 }
 
-const struct former_friend *former_by_name(const struct settings *settings, const char *typed)
+const struct former_friend *former_friend_by_name(const struct settings *settings, const char *typed)
 {
 	const struct former_friend *found = NULL;
 	size_t length = strlen(typed);
@@ -94,7 +94,7 @@ const struct former_friend *former_by_name(const struct settings *settings, cons
 	return found;
 }
 
-bool names_blocked(const struct blocked *blocked, const char *typed)
+bool blocked_matches(const struct blocked *blocked, const char *typed)
 {
 	size_t length = strlen(typed);
 

@@ -57,10 +57,10 @@ const struct friend *read_friend(const struct config *config, const char *typed)
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
 /* Returns the former friend with this key prefix, or the latest with this name; else NULL. */
-const struct former_friend *former_by_name(const struct settings *settings, const char *typed);
+const struct former_friend *former_friend_by_name(const struct settings *settings, const char *typed);
 
 /* Returns true if `typed` is the name of this blocked member, or at least the KEY8 of its key. */
-bool names_blocked(const struct blocked *blocked, const char *typed);
+bool blocked_matches(const struct blocked *blocked, const char *typed);
 
 /* Returns true if the operator has given a friend exactly this name. */
 bool has_friend_named(const struct settings *settings, const char *name);

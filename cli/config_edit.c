@@ -172,7 +172,7 @@ bool edit_line(
 	return has_matched;
 }
 
-struct friend_line friend_line_of(const struct friend *friend, const char *marks)
+struct friend_line friend_line_of(const struct friend *friend, const char *flags)
 {
 	const struct vpn_hosts *hosts = &friend->vpn_hosts;
 	struct friend_line line;
@@ -180,7 +180,7 @@ struct friend_line friend_line_of(const struct friend *friend, const char *marks
 	snprintf(line.text, sizeof line.text, "%s %s %s %u%s%s%s%s%s%s", friend->name,
 	        key_text(friend->key).text, address_text(&friend->endpoint.address).text,
 	        friend->endpoint.port, hosts->has_none ? " -" : "", hosts->count > 0 ? " " : "",
-	        hosts->list[0].text, hosts->count > 1 ? " " : "", hosts->list[1].text, marks);
+	        hosts->list[0].text, hosts->count > 1 ? " " : "", hosts->list[1].text, flags);
 	return line;
 }
 

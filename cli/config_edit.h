@@ -50,7 +50,7 @@ struct friend_line {
 };
 
 /* Returns the friend's line for the file `friends`, followed by `marks`, such as " allowed". */
-struct friend_line friend_line_of(const struct friend *friend, const char *marks);
+struct friend_line friend_line_of(const struct friend *friend, const char *flags);
 
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum exit_status edit_save(struct edit *edit);

@@ -13,16 +13,16 @@
 enum { TIMEOUT_S = 60 }; /* for each read or write on the socket */
 
 /* Turns each control character in the strings of `value` into "?", so that meshd can begin no line. */
-static void remove_controls(json_t *value)
+static void replace_control_characters(json_t *value)
 {
 	const char *name;
 	json_t *part;
 	char *text;
 
 	for (size_t i = 0; i < json_array_size(value); i++)
-		remove_controls(json_array_get(value, i));
+		replace_control_characters(json_array_get(value, i));
 	json_object_foreach(value, name, part)
-		remove_controls(part);
+		replace_control_characters(part);
 	if (!json_is_string(value))
 		return;
 	text = strdup(json_string_value(value));
@@ -43,7 +43,7 @@ enum exit_status client_call(
 	enum exit_status status = EXIT_OK;
 	int error = errno;
 
-	remove_controls(response);
+	replace_control_characters(response);
 	*answer = json_incref(json_object_get(response, "result"));
 	if (*answer == NULL) {
 		*answer = json_incref(field_object(response, "error"));

@@ -23,7 +23,7 @@ bool fact_is_not_run(const json_t *fact)
 	return field_equals(fact, "code", finding_type(FINDING_CHECK_NOT_RUN)->name);
 }
 
-json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_depth depth, bool may_fail_aloud)
+json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_depth depth, bool reports_errors)
 {
 	static const char *const depth_names[] = {
 	        [FACTS_QUICK] = "quick", [FACTS_ALL] = "all", [FACTS_OFFER_MTA_STS] = "offer-mta-sts"};
@@ -34,10 +34,10 @@ json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_dep
 
 	MEMORY(input != NULL);
 	if (config_load(cli->paths.etc, &config, &error) == RESULT_OK)
-		facts = script_query(cli, &config, "doctor.sh", depth_names[depth], input, may_fail_aloud);
-	else if (may_fail_aloud)
+		facts = script_query(cli, &config, "doctor.sh", depth_names[depth], input, reports_errors);
+	else if (reports_errors)
 		fail_config(cli, &error);
-	if (facts == NULL && !may_fail_aloud)
+	if (facts == NULL && !reports_errors)
 		facts = json_pack("[{s:s, s:s}]", "code", "check_not_run", "test",
 		        _("The local checks did not run; \"meshctl doctor\" shows why."));
 	for (size_t i = 0; i < json_array_size(facts); i++)

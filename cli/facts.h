@@ -21,8 +21,8 @@ bool fact_is_not_run(const json_t *fact);
 
 /*
  * Runs the checks. `status` is meshd's answer to `status`, or NULL if meshd gives none. Returns a new array
- * of findings. If the checks could not run at all, its only finding says so; but if `may_fail_aloud`, it
+ * of findings. If the checks could not run at all, its only finding says so; but if `reports_errors`, it
  * prints why, and returns NULL.
  */
 json_t *facts_gather(
-        const struct cli *cli, const json_t *status, enum facts_depth depth, bool may_fail_aloud);
+        const struct cli *cli, const json_t *status, enum facts_depth depth, bool reports_errors);

@@ -165,7 +165,7 @@ static bool is_printable_ascii(const char *text)
 	return *text == '\0';
 }
 
-struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
+struct keyline_error keyline_parse(const char *pasted, struct keyline *out)
 {
 	char text[KEYLINE_BYTES_MAX];
 	struct line line;
@@ -173,7 +173,7 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 	*out = (struct keyline){0};
 	unwrap(pasted, text);
 	if (!is_printable_ascii(text))
-		return (struct keyline_fault){
+		return (struct keyline_error){
 		        _("key line"), _("not printable ASCII. Copy it again as plain text")};
 	line_split(text, text + strlen(text), &line);
 	unsigned expected = line.count == AT_HOSTS ? AT_HOSTS : POSITIONS;
@@ -183,11 +183,11 @@ struct keyline_fault keyline_parse(const char *pasted, struct keyline *out)
 		        i < line.count ? fields[i].parse(line.fields[i], out) : _("this field is missing");
 
 		if (what != NULL)
-			return (struct keyline_fault){fields[i].name, what};
+			return (struct keyline_error){fields[i].name, what};
 	}
 	if (line.count > POSITIONS)
-		return (struct keyline_fault){_("key line"), _("unexpected text after the last field")};
-	return (struct keyline_fault){NULL, NULL};
+		return (struct keyline_error){_("key line"), _("unexpected text after the last field")};
+	return (struct keyline_error){NULL, NULL};
 }
 
 struct vpn_key_text vpn_key_text(const struct vpn_key *key)

@@ -36,13 +36,13 @@ struct vpn_key_text {
 };
 
 /* A parse error, shown as "FIELD: WHAT". Both strings are translated, and in static storage. */
-struct keyline_fault {
+struct keyline_error {
 	const char *field; /* "key line", "NAME", "KEY", ... */
 	const char *what;  /* what is wrong with the field; NULL: the line is valid */
 };
 
 /* Parses a pasted key line, also one that a mail client has wrapped or quoted with ">". */
-struct keyline_fault keyline_parse(const char *pasted, struct keyline *out);
+struct keyline_error keyline_parse(const char *pasted, struct keyline *out);
 
 /* Writes the line as a string without a newline. `line` must be one that keyline_parse() could return. */
 void keyline_render(const struct keyline *line, char out[KEYLINE_BYTES_MAX]);

@@ -57,7 +57,7 @@ static const char *take_value(char ***at)
 	return NULL;
 }
 
-static void take_global_options(char **argv, struct invocation *call)
+static void parse_global_options(char **argv, struct invocation *call)
 {
 	bool is_literal = false; /* after "--" */
 
@@ -91,7 +91,7 @@ static const char *long_form_of(const char *word)
 	return strcmp(word, "-f") == 0 ? "--follow" : word;
 }
 
-static bool take_command_option(const struct command *command, char ***at, struct cli *cli)
+static bool parse_command_option(const struct command *command, char ***at, struct cli *cli)
 {
 	const char *word = long_form_of(**at);
 
@@ -109,7 +109,7 @@ static bool take_command_option(const struct command *command, char ***at, struc
 }
 
 /* Moves the command's options from cli->argv to cli->options, and counts the arguments that are left. */
-static bool take_arguments(const struct command *command, struct cli *cli)
+static bool parse_arguments(const struct command *command, struct cli *cli)
 {
 	bool is_literal = command->parses_own_options;
 
@@ -118,7 +118,7 @@ static bool take_arguments(const struct command *command, struct cli *cli)
 			cli->argv[cli->argc++] = *at;
 		else if (strcmp(*at, "--") == 0)
 			is_literal = true;
-		else if (!take_command_option(command, &at, cli))
+		else if (!parse_command_option(command, &at, cli))
 			return false;
 	}
 	cli->argv[cli->argc] = NULL;
@@ -268,7 +268,7 @@ static enum exit_status dispatch(struct invocation *call)
 	        .argv = call->words + name_words,
 	};
 
-	if (!take_arguments(call->command, &cli) || select_net(&cli, call) != EXIT_OK)
+	if (!parse_arguments(call->command, &cli) || select_net(&cli, call) != EXIT_OK)
 		return EXIT_FAILED;
 	if (call->command->needs_no_net || call->command->is_plugin)
 		return call->command->run(&cli);
@@ -279,16 +279,16 @@ static enum exit_status dispatch(struct invocation *call)
  * Prints the usage line after a usage error, and ends the output. Returns the exit status, which the code of
  * the reported error decides if there is one.
  */
-static enum exit_status conclude(const struct invocation *call, enum exit_status status)
+static enum exit_status finish_command(const struct invocation *call, enum exit_status status)
 {
 	if (status == EXIT_USAGE && output_error() == ERROR_NONE)
 		fail_as(ERROR_USAGE, "", "%s", _("invalid arguments"));
 	enum error_code error = output_error();
-	bool needs_form = error == ERROR_USAGE || error == ERROR_INVALID_VALUE;
+	bool needs_usage = error == ERROR_USAGE || error == ERROR_INVALID_VALUE;
 
-	if (needs_form && call->command != NULL && call->word_count > 0)
+	if (needs_usage && call->command != NULL && call->word_count > 0)
 		help_print_usage(stderr, call->command);
-	else if (needs_form && call->noun != NULL)
+	else if (needs_usage && call->noun != NULL)
 		help_print_usages(stderr, call->noun);
 	if (!output_fini(status == EXIT_OK))
 		return EXIT_FAILED;
@@ -320,9 +320,9 @@ int main(int argc, char **argv)
 	i18n_init(NULL);
 	if (argc < 1 || sodium_init() < 0)
 		return EXIT_FAILED;
-	take_global_options(argv + 1, &call);
+	parse_global_options(argv + 1, &call);
 	output_init(call.is_json && !call.wants_help, call.is_explained);
-	enum exit_status status = conclude(&call, dispatch(&call));
+	enum exit_status status = finish_command(&call, dispatch(&call));
 
 	free(call.words);
 	return call.command != NULL && call.command->is_plugin ? (int)plugin_status_of(status) : (int)status;

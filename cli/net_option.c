@@ -42,7 +42,7 @@ static bool begins_command(const char *text)
 }
 
 /* Takes `text`, and returns it or an equal one. `status --watch` asks for the same texts again and again. */
-static const char *keep(char *text)
+static const char *intern(char *text)
 {
 	for (unsigned i = 0; i < option.text_count; i++) {
 		if (strcmp(option.texts[i], text) == 0) {
@@ -70,5 +70,5 @@ const char *net_option_add(const char *text)
 		}
 		buffer_append(&out, text++, 1);
 	}
-	return keep((char *)buffer_take_text(&out, &length));
+	return intern((char *)buffer_take_text(&out, &length));
 }

@@ -59,7 +59,7 @@ enum exit_status error_exit_status(enum error_code code)
 /* --- Text --- */
 
 /* See https://no-color.org. */
-static bool shows_colour(FILE *out)
+static bool uses_color(FILE *out)
 {
 	const char *no_color = getenv("NO_COLOR"), *terminal = getenv("TERM");
 
@@ -72,7 +72,7 @@ void print_escaped(FILE *out, const char *text)
 	static const char marks[] = STYLE_END STYLE_STRONG STYLE_GOOD STYLE_WARNING STYLE_BAD;
 	static const char *const sequences[] = {
 	        "\033[0m", "\033[1m", "\033[1;32m", "\033[1;33m", "\033[1;31m"};
-	bool has_colour = shows_colour(out);
+	bool has_color = uses_color(out);
 
 	for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
 		bool is_c0 = (*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f;
@@ -81,7 +81,7 @@ void print_escaped(FILE *out, const char *text)
 
 		if (mark == NULL)
 			fputc(is_c0 || is_c1 ? '?' : *at, out);
-		else if (has_colour)
+		else if (has_color)
 			fputs(sequences[mark - marks], out);
 		if (is_c1)
 			at++;

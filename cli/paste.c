@@ -85,7 +85,7 @@ static void copy_plain(const char *at, char out[PASTE_SIZE])
 }
 
 /* Parses `text` without the punctuation that ends the sentence around it. */
-static struct keyline_fault parse_trimmed(char *text, struct keyline *out)
+static struct keyline_error parse_trimmed(char *text, struct keyline *out)
 {
 	size_t length = strlen(text);
 
@@ -94,29 +94,29 @@ static struct keyline_fault parse_trimmed(char *text, struct keyline *out)
 	return keyline_parse(text, out);
 }
 
-struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out)
+struct keyline_error paste_parse_key_line(const char *text, struct keyline *out)
 {
 	const char *start = find_start(text);
 	char plain[PASTE_SIZE];
 
 	if (start == NULL)
-		return (struct keyline_fault){
+		return (struct keyline_error){
 		        _("key line"), _("not found. A key line begins with correomesh1")};
 	if (find_start(start + 1) != NULL)
-		return (struct keyline_fault){_("key line"), _("found more than one. Paste one at a time")};
+		return (struct keyline_error){_("key line"), _("found more than one. Paste one at a time")};
 	copy_plain(start, plain);
 	plain[0] = FIRST_WORD[0]; /* phones capitalise the first word of a message */
-	struct keyline_fault fault = parse_trimmed(plain, out);
+	struct keyline_error error = parse_trimmed(plain, out);
 
 	/*
 	 * A line break may be inside a wrapped key line, or after its end. So drop lines from the end until
 	 * the rest is valid.
 	 */
-	for (char *end = strrchr(plain, '\n'); fault.what != NULL && end != NULL;
+	for (char *end = strrchr(plain, '\n'); error.what != NULL && end != NULL;
 	        end = strrchr(plain, '\n')) {
 		*end = '\0';
 		if (parse_trimmed(plain, out).what == NULL)
-			fault = (struct keyline_fault){NULL, NULL};
+			error = (struct keyline_error){NULL, NULL};
 	}
-	return fault;
+	return error;
 }

@@ -16,4 +16,4 @@ bool paste_has_key_line(const char *text);
  * it. Undoes the special spaces, dashes and invisible characters that chat and mail programs insert. Fails if
  * `text` has two key lines.
  */
-struct keyline_fault paste_parse_key_line(const char *text, struct keyline *out);
+struct keyline_error paste_parse_key_line(const char *text, struct keyline *out);

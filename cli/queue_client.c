@@ -46,7 +46,7 @@ enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t *
 /* --- The summary --- */
 
 /* Tests whether a summary entry is about the queue at `relay`. Entries for our own queue have no "relay". */
-static bool is_at(const json_t *entry, const json_t *relay)
+static bool is_entry_for_relay(const json_t *entry, const json_t *relay)
 {
 	const char *key = field_flag(relay, "is_self") ? "" : field_text(relay, "key");
 
@@ -69,7 +69,7 @@ static json_t *get_entry(json_t *summary, json_t *relay, const json_t *message)
 		*at = (char)(isgraph(*at & 0x7f) ? tolower(*at & 0x7f) : '?'); /* valid in JSON */
 	for (size_t i = 0; i < json_array_size(summary); i++) {
 		entry = json_array_get(summary, i);
-		if (is_at(entry, relay) && field_equals(entry, "domain", domain) &&
+		if (is_entry_for_relay(entry, relay) && field_equals(entry, "domain", domain) &&
 		        field_flag(entry, "is_outbound") == is_outbound)
 			return entry;
 	}
@@ -128,7 +128,7 @@ static void merge_queue(json_t *summary, const json_t *queue)
 		 */
 		bool has_count = field_integer(entry, "count") > 0;
 
-		if (!is_at(entry, relay))
+		if (!is_entry_for_relay(entry, relay))
 			continue;
 		if (listed != NULL && (is_complete || !has_count))
 			recount(entry, listed);

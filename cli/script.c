@@ -273,27 +273,27 @@ char *script_output(const struct cli *cli, const struct config *config, const ch
 	return result.output;
 }
 
-static json_t *run_for_json(const char *const *argv, const char *input, bool may_fail_aloud)
+static json_t *run_for_json(const char *const *argv, const char *input, bool reports_errors)
 {
 	struct process_result result;
 	json_t *answer = NULL;
 
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &result))
 		answer = json_loads(result.output, 0, NULL);
-	if (answer == NULL && may_fail_aloud)
+	if (answer == NULL && reports_errors)
 		fail("", "%s", result.message);
 	free(result.output);
 	return answer;
 }
 
 json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
-        const char *argument, const char *input, bool may_fail_aloud)
+        const char *argument, const char *input, bool reports_errors)
 {
 	struct path path = script_path(name);
 	const char *const argv[] = {"sh", path.text, argument, NULL};
 
 	define_variables(NULL, cli, config);
-	return run_for_json(argv, input, may_fail_aloud);
+	return run_for_json(argv, input, reports_errors);
 }
 
 json_t *script_query_driver(const struct cli *cli, const char *verb, const char *input)

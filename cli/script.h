@@ -27,10 +27,10 @@ enum exit_status script_run(
 
 /*
  * Runs the script `name`, which reads `input` and prints JSON. Returns that, for json_decref(); or NULL,
- * after printing the script's error if `may_fail_aloud`.
+ * after printing the script's error if `reports_errors`.
  */
 json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
-        const char *argument, const char *input, bool may_fail_aloud);
+        const char *argument, const char *input, bool reports_errors);
 
 /* Runs the script `name` with `input`, and prints nothing. Returns its output, to be freed; "" if it fails.
  */

@@ -161,12 +161,12 @@ static bool check_member(const struct cli *cli)
 /* Unpacks and checks the archive exactly as `restore` will. Prints the error. */
 static bool check_archive(const struct cli *cli, struct bytes archive)
 {
-	struct backup_file trial = {.name = _("the output"), .archive.max = SIZE_MAX};
+	struct backup_file unpacked = {.name = _("the output"), .archive.max = SIZE_MAX};
 
-	buffer_append(&trial.archive, archive.data, archive.length);
-	bool is_valid = backup_file_unpack(&trial, cli) == EXIT_OK;
+	buffer_append(&unpacked.archive, archive.data, archive.length);
+	bool is_valid = backup_file_unpack(&unpacked, cli) == EXIT_OK;
 
-	backup_file_close(&trial);
+	backup_file_close(&unpacked);
 	return is_valid;
 }
 

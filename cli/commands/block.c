@@ -23,7 +23,7 @@ static unsigned find_blocked(const struct settings *settings, const char *word, 
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
 		const struct blocked *blocked = &settings->blocked[i];
 
-		if (names_blocked(blocked, word)) {
+		if (blocked_matches(blocked, word)) {
 			*found = blocked;
 			count++;
 		}
@@ -38,7 +38,7 @@ static unsigned find_blocked(const struct settings *settings, const char *word, 
 static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
         char name[MEMBER_NAME_BYTES])
 {
-	const struct former_friend *former = former_by_name(&config->settings, cli->argv[0]);
+	const struct former_friend *former = former_friend_by_name(&config->settings, cli->argv[0]);
 	const struct blocked *blocked;
 	json_t *member;
 

@@ -78,7 +78,7 @@ static void offer_options(const struct completion *completion, const struct comm
 }
 
 /* Tests whether the command's synopsis has `placeholder`, such as "DOMAIN", for argument `index` (from 0). */
-static bool takes(const struct command *command, unsigned index, const char *placeholder)
+static bool expects_placeholder(const struct command *command, unsigned index, const char *placeholder)
 {
 	const char *at = command->synopsis;
 
@@ -96,7 +96,8 @@ static void offer_names(const struct completion *completion, const struct comman
 	struct net_list nets = autodetect_nets(prefix, "meshd");
 	const char *net = completion->net != NULL ? completion->net : nets.names;
 	bool is_unblock = command->run == command_unblock;
-	bool takes_friend = takes(command, index, "FRIEND") || takes(command, index, "MEMBER");
+	bool takes_friend = expects_placeholder(command, index, "FRIEND") ||
+	                    expects_placeholder(command, index, "MEMBER");
 	struct paths paths;
 	struct config config;
 	struct config_error error;
@@ -115,10 +116,11 @@ static void offer_names(const struct completion *completion, const struct comman
 		if (member_name_check(name, strlen(name)) == RESULT_OK)
 			offer(completion, name);
 	}
-	if (takes(command, index, "DOMAIN") && command_has_noun(command, "route")) {
+	if (expects_placeholder(command, index, "DOMAIN") && command_has_noun(command, "route")) {
 		for (unsigned i = 0; i < settings->static_route_count; i++)
 			offer(completion, settings->static_routes[i].domain.text);
-	} else if (takes(command, index, "DOMAIN") && !takes_friend && command->run != command_domain_add) {
+	} else if (expects_placeholder(command, index, "DOMAIN") && !takes_friend &&
+	           command->run != command_domain_add) {
 		for (unsigned i = 0; i < settings->domain_count; i++)
 			offer(completion, settings->domains[i].text);
 	}
@@ -129,13 +131,13 @@ static enum exit_status offer_argument(const struct completion *completion, cons
 {
 	unsigned index = completion->operand_count - (strchr(command->name, ' ') != NULL ? 2 : 1);
 
-	if (takes(command, index, "FILE") || takes(command, index, "DIRECTORY"))
+	if (expects_placeholder(command, index, "FILE") || expects_placeholder(command, index, "DIRECTORY"))
 		return EXIT_FAILED;
-	if (takes(command, index, "off"))
+	if (expects_placeholder(command, index, "off"))
 		offer(completion, "off");
-	for (unsigned i = 0; takes(command, index, "PART") && setup_parts[i] != NULL; i++)
+	for (unsigned i = 0; expects_placeholder(command, index, "PART") && setup_parts[i] != NULL; i++)
 		offer(completion, setup_parts[i]);
-	for (unsigned i = 0; takes(command, index, "SERVICE") && service_names[i] != NULL; i++)
+	for (unsigned i = 0; expects_placeholder(command, index, "SERVICE") && service_names[i] != NULL; i++)
 		offer(completion, service_names[i]);
 	for (unsigned i = 0;
 	        command_has_noun(command, "config") && index == 0 && config_setting_name(i) != NULL; i++)

@@ -77,7 +77,7 @@ static void count_queued(struct dependents *dependents, const json_t *queue, con
 }
 
 /* Returns meshd's answer to `parting`, or NULL. */
-static json_t *ask_parting(const struct cli *cli, const uint8_t key[KEY_SIZE])
+static json_t *query_friend_removal(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	struct key_text text = key_text(key);
 	json_t *answer;
@@ -90,7 +90,7 @@ static json_t *ask_parting(const struct cli *cli, const uint8_t key[KEY_SIZE])
 
 struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
-	struct dependents dependents = {.friend_removal = ask_parting(cli, key)};
+	struct dependents dependents = {.friend_removal = query_friend_removal(cli, key)};
 	json_t *queue, *listings = NULL;
 
 	add_routed_domains(cli, key, &dependents.routed);
@@ -137,7 +137,7 @@ static void print_records(const json_t *records, const char *name)
 	}
 }
 
-void dependents_print_ours(const struct dependents *dependents, const char *name)
+void dependents_print_local_impact(const struct dependents *dependents, const char *name)
 {
 	if (!dependents->is_known)
 		print("%s",
@@ -171,7 +171,7 @@ void print_exit_removal(const struct settings *settings, const struct friend *fr
 	}
 }
 
-static void print_theirs(const struct dependents *dependents, const char *name)
+static void print_impact_on_friend(const struct dependents *dependents, const char *name)
 {
 	for (unsigned i = 0; i < dependents->routed.count; i++)
 		print(_("New mail for %s is now deferred here. If its MX points to this\n"
@@ -221,39 +221,40 @@ bool friend_removal_is_over(const struct cli *cli, const struct former_friend *f
 {
 	if (!former_friend_is_recent(former, time(NULL)))
 		return true;
-	json_t *answer = ask_parting(cli, former->friend.key);
+	json_t *answer = query_friend_removal(cli, former->friend.key);
 	bool is_over = field_flag(answer, "is_over");
 
 	json_decref(answer);
 	return is_over;
 }
 
-static struct friend_line line_of(const struct former_friend *former)
+static struct friend_line former_friend_line(const struct former_friend *former)
 {
 	time_t removed = (time_t)former->removed_s;
-	char marks[64];
+	char flags[64];
 
-	strftime(marks, sizeof marks,
+	strftime(flags, sizeof flags,
 	        former->is_forwarded ? " removed %Y-%m-%d forwarded" : " removed %Y-%m-%d", gmtime(&removed));
-	return friend_line_of(&former->friend, marks);
+	return friend_line_of(&former->friend, flags);
 }
 
 /* Deletes the link and the line of a former friend. The caller saves the files. */
-static enum exit_status forget(struct edit *edit, const struct former_friend *former)
+static enum exit_status purge_former_friend(struct edit *edit, const struct former_friend *former)
 {
 	edit_line(edit, FILE_FRIENDS, 1, key_text(former->friend.key).text, NULL);
 	return vpn_remove_peer(edit->cli, &edit->config, former->friend.key);
 }
 
 /* Forgets those who were removed long ago. The VPN's monitor ends their links, but cannot edit the file. */
-static enum exit_status forget_old(struct edit *edit)
+static enum exit_status purge_expired_friends(struct edit *edit)
 {
 	const struct settings *settings = &edit->config.settings;
 
 	for (unsigned i = 0; i < settings->former_count; i++) {
 		const struct former_friend *former = &settings->former[i];
 
-		if (!former_friend_is_recent(former, time(NULL)) && forget(edit, former) != EXIT_OK)
+		if (!former_friend_is_recent(former, time(NULL)) &&
+		        purge_former_friend(edit, former) != EXIT_OK)
 			return EXIT_FAILED;
 	}
 	return EXIT_OK;
@@ -264,16 +265,16 @@ static enum exit_status remove_friend(
 {
 	struct former_friend former = {.friend = *friend, .removed_s = time(NULL)};
 
-	if (forget_old(edit) != EXIT_OK ||
-	        friend_removal_save(edit, friend, line_of(&former).text) != EXIT_OK)
+	if (purge_expired_friends(edit) != EXIT_OK ||
+	        friend_removal_save(edit, friend, former_friend_line(&former).text) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("%s is no longer your friend. Ask them to run:\n"
 	        "  {remote}meshctl friend remove %s\n"),
 	        friend->name, edit->config.settings.name);
-	dependents_print_ours(dependents, friend->name);
-	print_theirs(dependents, friend->name);
+	dependents_print_local_impact(dependents, friend->name);
+	print_impact_on_friend(dependents, friend->name);
 	if (friend_removal_is_over(edit->cli, &former))
-		return forget(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
+		return purge_former_friend(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
 	if (vpn_config_kind(&edit->cli->paths) == VPN_UNMANAGED)
 		print(_("Keep %s in your VPN until the queued mail is delivered (16 days at most).\n"),
 		        friend->name);
@@ -313,12 +314,12 @@ static enum exit_status forward(
 	if (domains->count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd has no route to %s"), name);
 	/* An MTA that finds itself behind an MX tries none of the others with that preference. */
-	if (static_mx_leads_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
+	if (static_mx_points_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
 		return fail(
 		        _("Ask the domain's owner to remove this server's address from DNS, then try again."),
 		        "%s", _("the mail would loop back to this server"));
 	former.is_forwarded = true;
-	edit_line(edit, FILE_FRIENDS, 1, key_text(former.friend.key).text, line_of(&former).text);
+	edit_line(edit, FILE_FRIENDS, 1, key_text(former.friend.key).text, former_friend_line(&former).text);
 	if (edit_save(edit) != EXIT_OK)
 		return EXIT_FAILED;
 	print(_("Done. Mail queued for %s will go to their current MX on the next attempt.\n"
@@ -336,7 +337,7 @@ enum exit_status command_queue_forward(struct cli *cli)
 	struct edit edit;
 	struct domain_list domains = {.count = 0};
 	bool is_open = edit_open(&edit, cli);
-	const struct former_friend *former = former_by_name(&edit.config.settings, cli->argv[0]);
+	const struct former_friend *former = former_friend_by_name(&edit.config.settings, cli->argv[0]);
 	enum exit_status status = EXIT_FAILED;
 
 	if (is_open && former == NULL) {

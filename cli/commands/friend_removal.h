@@ -24,7 +24,7 @@ struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SI
 void dependents_fini(struct dependents *dependents);
 
 /* Prints what our own mail needs of the friend `name`: records, queued mail, the way to the publishers. */
-void dependents_print_ours(const struct dependents *dependents, const char *name);
+void dependents_print_local_impact(const struct dependents *dependents, const char *name);
 
 /*
  * Removes the friend's static routes and its queue quota, and replaces its line in `friends` by `line`, or

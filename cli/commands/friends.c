@@ -51,14 +51,14 @@ void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 
 bool friend_parse_key_line(const char *pasted, struct keyline *line)
 {
-	struct keyline_fault fault = paste_parse_key_line(pasted, line);
+	struct keyline_error error = paste_parse_key_line(pasted, line);
 
-	if (fault.what == NULL)
+	if (error.what == NULL)
 		return true;
 	fail_as(ERROR_INVALID_VALUE,
 	        _("Ask your friend to run this and send you the whole line:\n"
 	          "  {remote}meshctl key"),
-	        "%s: %s", fault.field, fault.what);
+	        "%s: %s", error.field, error.what);
 	return false;
 }
 
@@ -134,13 +134,13 @@ static bool rename_member(struct keyline *line, const char *name)
 }
 
 /* Makes a key line from the card of the member that the first argument names. */
-static bool read_member(const struct cli *cli, struct keyline *line, bool *has_asked_us)
+static bool read_member(const struct cli *cli, struct keyline *line, bool *has_requested_friendship)
 {
 	json_t *member = client_require_member(cli, cli->argv[0]);
 	struct config config = {.ingress_port = 0};
 	bool is_good = member != NULL && key_line_of_member(member, line) && load_config(cli, &config);
 
-	*has_asked_us = json_is_true(json_object_get(member, "requests_friendship"));
+	*has_requested_friendship = json_is_true(json_object_get(member, "requests_friendship"));
 	if (is_good && cli->argc == 3)
 		is_good = rename_member(line, cli->argv[2]);
 	/* Our MTA will deliver mail to this address, and a malicious card could name a host in our LAN. */
@@ -206,7 +206,7 @@ static enum exit_status set_consent(const struct cli *cli, bool is_allowed)
 		if (status == EXIT_OK)
 			print_consent(&friend);
 		if (status == EXIT_OK && is_withdrawn) {
-			dependents_print_ours(&dependents, friend.name);
+			dependents_print_local_impact(&dependents, friend.name);
 			print_exit_removal(&edit.config.settings, &friend);
 		}
 		dependents_fini(&dependents);
@@ -317,7 +317,7 @@ enum exit_status friend_add(
 }
 
 /* Tests whether the arguments are "NAME" or "NAME as OTHER", and not a key line. */
-static bool names_a_member(const struct cli *cli)
+static bool has_member_argument(const struct cli *cli)
 {
 	if (cli->argc == 3)
 		return strcmp(cli->argv[1], "as") == 0;
@@ -326,7 +326,7 @@ static bool names_a_member(const struct cli *cli)
 
 enum exit_status command_friend_add(struct cli *cli)
 {
-	bool is_by_name = names_a_member(cli), has_asked_us = false;
+	bool is_by_name = has_member_argument(cli), has_requested_friendship = false;
 	enum reply consent = cli_option(cli, "--allow") != NULL ? REPLY_YES : REPLY_NONE;
 	struct keyline line;
 	struct edit edit;
@@ -335,7 +335,7 @@ enum exit_status command_friend_add(struct cli *cli)
 
 	if (cli_option(cli, "--deny") != NULL)
 		consent = REPLY_NO;
-	if (is_by_name ? !read_member(cli, &line, &has_asked_us) : !read_key_line(cli, &line))
+	if (is_by_name ? !read_member(cli, &line, &has_requested_friendship) : !read_key_line(cli, &line))
 		return EXIT_FAILED;
 	if (edit_open(&edit, cli) && load_public_key(cli, own_key))
 		status = add_friend(&edit, &line, own_key, consent, isatty(STDIN_FILENO));
@@ -347,7 +347,7 @@ enum exit_status command_friend_add(struct cli *cli)
 		        "They will need to paste your key line:\n"),
 		        line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
-	} else if (status == EXIT_OK && !has_asked_us &&
+	} else if (status == EXIT_OK && !has_requested_friendship &&
 	           friend_by_key(&edit.config.settings, line.key) == NULL) {
 		print(_("%s will see your friend request in \"{remote}meshctl status\", along with your "
 		        "key:\n"

@@ -93,7 +93,7 @@ static enum exit_status fail_setting(const struct cli *cli, const struct config_
 }
 
 /* Validates one --SETTING option. Stores it as the answer to its question, or else writes it to `extra`. */
-static enum exit_status take_option(
+static enum exit_status apply_option(
         const struct cli *cli, struct answers *answers, const char *setting, const char *value, FILE *extra)
 {
 	struct config_error error;
@@ -105,9 +105,10 @@ static enum exit_status take_option(
 		return fail_setting(cli, &error);
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
 		bool is_repeatable = id == ASK_POOL || id == ASK_PUBLIC_ADDRESS;
-		bool is_further_line = is_repeatable && answers->values[id][0] != '\0' && value[0] != '\0';
+		bool is_additional_value =
+		        is_repeatable && answers->values[id][0] != '\0' && value[0] != '\0';
 
-		if (strcmp(questions[id].setting, setting) == 0 && !is_further_line) {
+		if (strcmp(questions[id].setting, setting) == 0 && !is_additional_value) {
 			snprintf(answers->values[id], VALUE_SIZE, "%s", value);
 			answers->is_given[id] = true;
 			return EXIT_OK;
@@ -119,7 +120,7 @@ static enum exit_status take_option(
 }
 
 /* Answers the questions on which all members must agree, unless an option has. */
-static bool take_invitation(struct answers *answers, const char *pasted)
+static bool apply_invitation(struct answers *answers, const char *pasted)
 {
 	const struct keyline *line = &answers->inviter;
 
@@ -143,7 +144,7 @@ static bool ask_for_invitation(struct answers *answers)
 
 	friend_read_paste(
 	        _("If a friend sent you a key line, paste it now. Otherwise, press Enter:"), pasted);
-	return pasted[strspn(pasted, " \t\r\n")] == '\0' || take_invitation(answers, pasted);
+	return pasted[strspn(pasted, " \t\r\n")] == '\0' || apply_invitation(answers, pasted);
 }
 
 /*
@@ -219,9 +220,9 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 			status = fail_as(ERROR_INVALID_VALUE, _("Use --vpn tinc or --vpn wireguard."),
 			        _("unsupported VPN type \"%s\""), optarg);
 		else if (option == OPTION_VPN)
-			status = take_option(cli, answers, "vpn_address", optarg, extra);
+			status = apply_option(cli, answers, "vpn_address", optarg, extra);
 		else if (option >= OPTION_FIRST_SETTING)
-			status = take_option(cli, answers,
+			status = apply_option(cli, answers,
 			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
 			        extra);
 		else if (option == ':')
@@ -233,7 +234,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 	MEMORY(fclose(extra) == 0);
 	for (unsigned i = (unsigned)optind - 1; i < cli->argc; i++) /* the words after "--" */
 		snprintf(pasted + strlen(pasted), sizeof pasted - strlen(pasted), "%s ", cli->argv[i]);
-	if (status == EXIT_OK && pasted[0] != '\0' && !take_invitation(answers, pasted))
+	if (status == EXIT_OK && pasted[0] != '\0' && !apply_invitation(answers, pasted))
 		status = EXIT_FAILED;
 	answers->is_interactive = isatty(STDIN_FILENO) && !answers->is_approved && !cli->is_json;
 	return status;

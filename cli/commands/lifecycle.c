@@ -21,7 +21,7 @@
  * Wait before the VPN is stopped, so that friends learn of the drain: meshd signs the beacon that announces
  * it within two seconds.
  */
-enum { FAREWELL_S = 3 };
+enum { DRAIN_ANNOUNCE_S = 3 };
 
 enum exit_status command_drain(struct cli *cli)
 {
@@ -79,7 +79,7 @@ static bool relay_exists(const struct cli *cli)
 }
 
 /* Prints how the operator's own server gets port 25 back, if the relay stands in front of it. */
-static void print_way_back(const struct cli *cli)
+static void print_rollback(const struct cli *cli)
 {
 	char *text = file_read(path_join(cli->paths.etc, "port-25.txt").text);
 
@@ -127,7 +127,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		print(_("%u. Undo the setup and uninstall meshd:\n"
 		        "  meshctl undo && meshctl service stop meshd && apt purge meshd\n"),
 		        step);
-	print_way_back(cli);
+	print_rollback(cli);
 }
 
 /*
@@ -142,7 +142,7 @@ static enum exit_status stop_vpn_if_unused(const struct cli *cli, const struct c
 		print("%s", _("Mail still needs the VPN, so it stays up until the last step.\n"));
 		return EXIT_OK;
 	}
-	sleep(FAREWELL_S);
+	sleep(DRAIN_ANNOUNCE_S);
 	return vpn_stop(cli, config);
 }
 
@@ -165,8 +165,8 @@ static void list_friends_domains(
 }
 
 /* Returns true, and says why, if a static MX of `domain` may still lead here. `answer` is of JOB_MX_HERE. */
-static bool may_lead_here(const struct settings *settings, const char *domain, const struct mx_answer *answer,
-        enum mx_hosts hosts)
+static bool may_point_here(const struct settings *settings, const char *domain,
+        const struct mx_answer *answer, enum mx_hosts hosts)
 {
 	if (answer == NULL || answer->status != MX_LOOKUP_OK) {
 		print(_("Cannot look up the MX records for %s.\n"), domain);
@@ -185,7 +185,7 @@ static bool may_lead_here(const struct settings *settings, const char *domain, c
 	return false;
 }
 
-bool static_mx_leads_here(const struct cli *cli, const struct config *config,
+bool static_mx_points_here(const struct cli *cli, const struct config *config,
         const struct domain_list *domains, enum mx_hosts hosts)
 {
 	struct job_request request = {.type = JOB_MX_HERE, .domains = *domains}; /* borrowed */
@@ -204,7 +204,7 @@ bool static_mx_leads_here(const struct cli *cli, const struct config *config,
 		const char *domain = domains->names[i];
 
 		is_listed |=
-		        may_lead_here(&config->settings, domain, mx_result_find(&result.mx, domain), hosts);
+		        may_point_here(&config->settings, domain, mx_result_find(&result.mx, domain), hosts);
 	}
 	job_result_fini(&result);
 	return is_listed;
@@ -219,7 +219,7 @@ static bool is_in_a_static_mx(const struct cli *cli, const struct config *config
 	struct domain_list domains = {.count = 0};
 
 	list_friends_domains(cli, &config->settings, &domains);
-	bool is_listed = static_mx_leads_here(cli, config, &domains, MX_HOSTS_OF_MEMBERS);
+	bool is_listed = static_mx_points_here(cli, config, &domains, MX_HOSTS_OF_MEMBERS);
 
 	domain_list_fini(&domains);
 	return is_listed;
@@ -230,16 +230,16 @@ enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;
 	enum exit_status status = EXIT_FAILED;
-	bool stays = false;
+	bool keeps_relaying = false;
 
 	if (edit_open(&edit, cli)) {
-		stays = edit.config.settings.relay && is_in_a_static_mx(cli, &edit.config);
-		if (!stays && !edit.config.settings.publish) /* a publisher is always a relay */
+		keeps_relaying = edit.config.settings.relay && is_in_a_static_mx(cli, &edit.config);
+		if (!keeps_relaying && !edit.config.settings.publish) /* a publisher is always a relay */
 			edit_line(&edit, FILE_CONF, 0, "relay", "relay no");
 		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
 		status = edit_save(&edit);
 	}
-	if (status == EXIT_OK && stays) {
+	if (status == EXIT_OK && keeps_relaying) {
 		print("%s",
 		        _("This server will keep relaying for now. Ask those friends to remove its address\n"
 		          "from DNS (\"{remote}meshctl status\" shows them how), then try again:\n"

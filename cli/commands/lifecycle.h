@@ -17,5 +17,5 @@ enum mx_hosts {
  * Returns true, and prints why, if a static MX of one of `domains` has our address, or may have it
  * (SPEC 9.10). It asks the resolver, so an old answer counts until its TTL is over.
  */
-bool static_mx_leads_here(const struct cli *cli, const struct config *config,
+bool static_mx_points_here(const struct cli *cli, const struct config *config,
         const struct domain_list *domains, enum mx_hosts hosts);

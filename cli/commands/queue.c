@@ -23,7 +23,7 @@ static bool add_former_domains(const struct cli *cli, const char *name, struct d
 	struct config_error error;
 
 	config_load(cli->paths.etc, &config, &error);
-	const struct former_friend *former = former_by_name(&config.settings, name);
+	const struct former_friend *former = former_friend_by_name(&config.settings, name);
 	bool is_found = former != NULL;
 
 	if (is_found)
@@ -127,7 +127,7 @@ static bool mark_released(struct edit *edit, const char *name)
 		time_t since = (time_t)blocked->since_s;
 		char date[16], line[KEY_TEXT_BYTES + MEMBER_NAME_BYTES + sizeof date + sizeof " released"];
 
-		if (!names_blocked(blocked, name))
+		if (!blocked_matches(blocked, name))
 			continue;
 		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
 		snprintf(line, sizeof line, "%s %s %s released", key.text, blocked->name, date);

@@ -54,7 +54,7 @@ static int64_t monotonic_s(void)
 
 /* --- While it runs --- */
 
-static enum exit_status fail_unheard(const struct run *run)
+static enum exit_status fail_no_relay_response(const struct run *run)
 {
 	if (run->backup == NULL)
 		return fail("meshctl status", "%s", _("no relay responded"));
@@ -74,13 +74,13 @@ static enum exit_status store(struct run *run, const struct rescue_copy *copy)
 	return EXIT_OK;
 }
 
-static enum exit_status act_on(struct run *run, const struct rescue_report *report)
+static enum exit_status handle_report(struct run *run, const struct rescue_report *report)
 {
 	switch (report->kind) {
 	case RESCUE_LISTENING:
 		return EXIT_OK;
 	case RESCUE_CONNECTED:
-		progress_heard(&run->progress, report->copy.relay);
+		progress_relay_responded(&run->progress, report->copy.relay);
 		return EXIT_OK;
 	case RESCUE_SKIPPED:
 		progress_skipped(&run->progress, report->copy.relay, report->copy.recipients[0].text);
@@ -101,14 +101,14 @@ static enum exit_status act_on(struct run *run, const struct rescue_report *repo
 	        strerror(report->error));
 }
 
-static enum exit_status take_report(struct run *run)
+static enum exit_status receive_report(struct run *run)
 {
 	static struct rescue_report report; /* it is large */
 	enum exit_status status;
 
 	if (!rescue_receive_report(run->rescue_server.socket, &report))
 		return fail("", "%s", _("meshd-ingress exited unexpectedly; all mail is still queued"));
-	status = act_on(run, &report);
+	status = handle_report(run, &report);
 	free(unconst(report.copy.content.data));
 	return status;
 }
@@ -120,7 +120,7 @@ static enum exit_status on_vpn_end(struct run *run)
 	run->end = RESCUE_END_LINK_LOST;
 	if (status == VPN_END_LINK_LOST)
 		return EXIT_OK;
-	return status == VPN_END_NO_LINK ? fail_unheard(run) : EXIT_FAILED;
+	return status == VPN_END_NO_LINK ? fail_no_relay_response(run) : EXIT_FAILED;
 }
 
 /* Stores what the stand-in reports, and sets `run->end`. */
@@ -134,15 +134,15 @@ static enum exit_status copy_until_end(struct run *run)
 
 	for (;;) {
 		int64_t limit_s = (int64_t)run->minutes * 60;
-		bool is_unheard = run->progress.heard_count == 0;
+		bool has_no_response = run->progress.responder_count == 0;
 
-		if (is_unheard && limit_s > SILENCE_MAX_S)
+		if (has_no_response && limit_s > SILENCE_MAX_S)
 			limit_s = SILENCE_MAX_S;
 		int64_t left_s = started_s + limit_s - monotonic_s();
 
 		if (left_s <= 0) {
 			run->end = RESCUE_END_TIME;
-			return is_unheard ? fail_unheard(run) : EXIT_OK;
+			return has_no_response ? fail_no_relay_response(run) : EXIT_OK;
 		}
 		if (poll(inputs, ARRAY_COUNT(inputs), (int)left_s * 1000) <= 0)
 			continue;
@@ -152,7 +152,7 @@ static enum exit_status copy_until_end(struct run *run)
 		}
 		if (inputs[VPN].revents != 0)
 			return on_vpn_end(run);
-		if (take_report(run) != EXIT_OK)
+		if (receive_report(run) != EXIT_OK)
 			return EXIT_FAILED;
 	}
 }
@@ -160,13 +160,13 @@ static enum exit_status copy_until_end(struct run *run)
 /* --- The start --- */
 
 /* Has meshd ask the relays to probe this home now. Without meshd they do within a minute. */
-static void call_relays(const struct run *run)
+static void request_relay_probes(const struct run *run)
 {
-	struct cli impatient = run->cli;
+	struct cli short_timeout = run->cli;
 	json_t *answer = NULL;
 
-	impatient.timeout_s = 1;
-	client_call(&impatient, "check", 0, NULL, &answer);
+	short_timeout.timeout_s = 1;
+	client_call(&short_timeout, "check", 0, NULL, &answer);
 	json_decref(answer);
 }
 
@@ -180,10 +180,10 @@ static enum exit_status start_helpers(struct run *run)
 		return EXIT_FAILED;
 	/* If that fails, no report comes either. The first says that it listens. */
 	rescue_send_digests(run->rescue_server.socket, run->maildir.digests, run->maildir.digest_count);
-	if (take_report(run) != EXIT_OK)
+	if (receive_report(run) != EXIT_OK)
 		return EXIT_FAILED;
 	if (run->backup == NULL) {
-		call_relays(run);
+		request_relay_probes(run);
 		return EXIT_OK;
 	}
 	if (helper_start_vpn(&run->vpn, &run->cli, run->config, run->backup->scratch.text,
@@ -203,17 +203,17 @@ static enum exit_status fail_owner(void)
 /* Turns the signals that would end meshctl into input, so that it can clean up and print its summary. */
 static int catch_signals(void)
 {
-	sigset_t endings;
+	sigset_t fatal_signals;
 
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGTSTP, SIG_IGN); /* a suspended meshctl would keep the home's address */
-	sigemptyset(&endings);
-	sigaddset(&endings, SIGINT);
-	sigaddset(&endings, SIGTERM);
-	sigaddset(&endings, SIGHUP);
-	sigaddset(&endings, SIGQUIT);
-	sigprocmask(SIG_BLOCK, &endings, NULL);
-	return signalfd(-1, &endings, SFD_CLOEXEC);
+	sigemptyset(&fatal_signals);
+	sigaddset(&fatal_signals, SIGINT);
+	sigaddset(&fatal_signals, SIGTERM);
+	sigaddset(&fatal_signals, SIGHUP);
+	sigaddset(&fatal_signals, SIGQUIT);
+	sigprocmask(SIG_BLOCK, &fatal_signals, NULL);
+	return signalfd(-1, &fatal_signals, SFD_CLOEXEC);
 }
 
 static enum exit_status rescue_into(struct run *run, const char *directory)
@@ -223,14 +223,14 @@ static enum exit_status rescue_into(struct run *run, const char *directory)
 
 	run->progress = (struct progress){
 	        .settings = &run->config->settings, .maildir = directory, .is_at_home = run->backup == NULL};
-	if (!owner_enter(&owner))
+	if (!owner_set_effective_ids(&owner))
 		return fail_owner();
 	status = maildir_open(&run->maildir, directory);
-	if (!owner_leave())
+	if (!owner_restore_ids())
 		status = fail_owner();
 	if (status == EXIT_OK)
 		status = start_helpers(run);
-	if (status == EXIT_OK && !owner_become(&owner))
+	if (status == EXIT_OK && !owner_drop_privileges(&owner))
 		status = fail_owner();
 	if (status == EXIT_OK) {
 		progress_begin(&run->progress, run->recipient, run->minutes);
@@ -241,9 +241,9 @@ static enum exit_status rescue_into(struct run *run, const char *directory)
 	if (status == EXIT_OK)
 		progress_end(&run->progress, run->end);
 	progress_fini(&run->progress);
-	if (owner_enter(&owner))
+	if (owner_set_effective_ids(&owner))
 		maildir_close(&run->maildir);
-	return owner_leave() ? status : fail_owner();
+	return owner_restore_ids() ? status : fail_owner();
 }
 
 /* --- The arguments --- */
@@ -315,7 +315,7 @@ static bool is_backup_of_this_machine(const struct run *run, const struct backup
 	return is_same;
 }
 
-static enum exit_status rescue_by_backup(struct run *run, struct backup_file *backup, const char *directory)
+static enum exit_status rescue_from_backup(struct run *run, struct backup_file *backup, const char *directory)
 {
 	run->signals = catch_signals();
 	if (backup_file_unpack(backup, &run->cli) != EXIT_OK)
@@ -360,7 +360,7 @@ enum exit_status command_rescue(struct cli *cli)
 		return rescue_at_home(&run, directory);
 	status = backup_file_read(&backup, cli->argv[0]);
 	if (status == EXIT_OK)
-		status = rescue_by_backup(&run, &backup, directory);
+		status = rescue_from_backup(&run, &backup, directory);
 	backup_file_close(&backup);
 	return status;
 }

@@ -13,7 +13,7 @@ const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", 
 
 struct unit {
 	char name[sizeof "meshd-ingress@" + NET_NAME_MAX];
-	bool is_enabled_alone; /* false: another unit starts it at boot */
+	bool needs_enabling; /* false: another unit starts it at boot */
 	bool has_own_journal;
 };
 
@@ -46,7 +46,7 @@ static enum exit_status find_unit(const struct paths *paths, const char *service
 		service = is_tinc ? "tinc" : "wg-quick";
 	}
 	snprintf(out->name, sizeof out->name, "%s%s@%s", prefix, service, paths->net);
-	out->is_enabled_alone = strcmp(service, "ingress") != 0;
+	out->needs_enabling = strcmp(service, "ingress") != 0;
 	out->has_own_journal = strcmp(service, "relay") == 0;
 	return EXIT_OK;
 }
@@ -70,7 +70,7 @@ static enum exit_status for_each_unit(const struct cli *cli, bool (*action)(cons
 
 static bool restart(const struct unit *unit)
 {
-	if (unit->is_enabled_alone &&
+	if (unit->needs_enabling &&
 	        !run_program((const char *[]){"systemctl", "enable", "--quiet", unit->name, NULL}, NULL))
 		return false;
 	return run_program((const char *[]){"systemctl", "restart", unit->name, NULL}, NULL);

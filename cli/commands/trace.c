@@ -28,14 +28,14 @@ struct trace {
 	time_t since;
 	json_t *messages;
 	json_t *unanswered; /* the relays that did not list their queue, and why */
-	bool is_cut;        /* older messages were left out */
+	bool is_truncated;  /* older messages were left out */
 };
 
 /*
  * Tests whether `address` matches `wanted`, an address or "@DOMAIN", by the same rule as a relay (SPEC 8.13):
  * case is ignored, and so is an extension ("+...") unless `wanted` has one.
  */
-static bool is_wanted(const char *wanted, const char *address)
+static bool address_matches(const char *wanted, const char *address)
 {
 	const char *wanted_domain = strrchr(wanted, '@'), *domain = strrchr(address, '@');
 	size_t wanted_length = (size_t)(wanted_domain - wanted);
@@ -54,7 +54,7 @@ static void append_bounded(struct trace *trace, json_t *list, json_t *message)
 	json_array_append_new(list, message);
 	if (json_array_size(list) > SHOWN_MAX) {
 		json_array_remove(list, 0);
-		trace->is_cut = true;
+		trace->is_truncated = true;
 	}
 }
 
@@ -76,7 +76,7 @@ static void add_queue(struct trace *trace, const json_t *queue)
 	if (strcmp(state, "listed") != 0)
 		json_array_append_new(trace->unanswered,
 		        json_pack("{s:s, s:s}", "relay", field_text(relay, "name"), "state", state));
-	trace->is_cut |= field_integer(queue, "total") > (long long)json_array_size(listed);
+	trace->is_truncated |= field_integer(queue, "total") > (long long)json_array_size(listed);
 	for (size_t i = 0; i < json_array_size(listed); i++) {
 		const json_t *message = json_array_get(listed, i);
 
@@ -102,8 +102,8 @@ struct collector {
 
 static bool is_traced(const struct trace *trace, const struct message_record *record)
 {
-	return record->time_s >= trace->since &&
-	       (is_wanted(trace->address, record->sender) || is_wanted(trace->address, record->recipient));
+	return record->time_s >= trace->since && (address_matches(trace->address, record->sender) ||
+	                                                 address_matches(trace->address, record->recipient));
 }
 
 static json_t *message_of(const struct message_record *record, const char *state)
@@ -281,7 +281,8 @@ enum exit_status command_trace(struct cli *cli)
 	if (status == EXIT_OK)
 		query_print(cli, render_trace,
 		        json_pack("{s:s, s:O, s:O, s:b}", "address", trace.address, "messages",
-		                trace.messages, "unanswered", trace.unanswered, "is_cut", trace.is_cut));
+		                trace.messages, "unanswered", trace.unanswered, "is_cut",
+		                trace.is_truncated));
 	json_decref(trace.messages);
 	json_decref(trace.unanswered);
 	return status;

@@ -24,7 +24,7 @@
 #include "proto/util/buffer.h"
 #include "store/local_addresses.h"
 
-enum { ROUND_S = 10 };
+enum { POLL_INTERVAL_S = 10 };
 
 /* Returns meshd's entry for the friend, borrowed, or NULL. */
 static const json_t *find_entry(const json_t *members, const struct friend *friend)
@@ -105,7 +105,7 @@ static void add_line(struct buffer *lines, const struct settings *settings, cons
 }
 
 /* Runs `vpn.sh follow` with the possible public addresses of each friend that is not connected. */
-static void follow_friends(const struct cli *cli, const struct config *config, enum vpn_kind kind)
+static void update_peer_endpoints(const struct cli *cli, const struct config *config, enum vpn_kind kind)
 {
 	const struct settings *settings = &config->settings;
 	struct buffer lines = {.max = SIZE_MAX};
@@ -114,10 +114,10 @@ static void follow_friends(const struct cli *cli, const struct config *config, e
 	 * If meshd does not answer, every friend looks disconnected. Then leave tinc alone: new addresses
 	 * would make it drop working links, and it resolves host names again by itself.
 	 */
-	bool may_follow = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
+	bool may_update = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
 	size_t length;
 
-	for (unsigned i = 0; may_follow && i < settings->friend_count; i++) {
+	for (unsigned i = 0; may_update && i < settings->friend_count; i++) {
 		const json_t *entry = find_entry(members, &settings->friends[i]);
 
 		if (!field_flag(entry, "connected"))
@@ -134,7 +134,7 @@ static void follow_friends(const struct cli *cli, const struct config *config, e
 }
 
 /* Removes a former friend's link, unless the operator has added that friend again in this moment. */
-static void end_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
+static void remove_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	struct config_directory directory;
 	struct config config;
@@ -149,14 +149,14 @@ static void end_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 	config_directory_close(&directory);
 }
 
-static void end_links(const struct cli *cli, const struct settings *settings)
+static void remove_unused_links(const struct cli *cli, const struct settings *settings)
 {
 	for (unsigned i = 0; i < settings->former_count; i++) {
 		const struct former_friend *former = &settings->former[i];
 		struct address address = vpn_address_of(former->friend.key);
 
 		if (vpn_config_has_peer(&cli->paths, &address) && friend_removal_is_over(cli, former))
-			end_link(cli, former->friend.key);
+			remove_link(cli, former->friend.key);
 	}
 }
 
@@ -171,11 +171,11 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		/* meshd reports an error in the files. */
 		if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
 		        CONFIG_FROM_NOWHERE) {
-			end_links(cli, &config.settings);
-			follow_friends(cli, &config, kind);
+			remove_unused_links(cli, &config.settings);
+			update_peer_endpoints(cli, &config, kind);
 		}
 		config_fini(&config);
-		sleep(ROUND_S);
+		sleep(POLL_INTERVAL_S);
 	}
 	return EXIT_OK;
 }

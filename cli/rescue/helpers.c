@@ -14,7 +14,7 @@
 #include "store/process.h"
 
 /* Moves this process into a new network namespace. Returns the old one, or -1 if it cannot. */
-static int leave_network(void)
+static int enter_new_netns(void)
 {
 	int own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 
@@ -32,16 +32,16 @@ enum exit_status helper_start_rescue_server(
 	const char *const argv[] = {"meshd-ingress", "--net", options->paths->net, "--prefix",
 	        options->paths->prefix, "--rescue", options->is_at_home ? "home" : "backup", "--", minutes,
 	        options->recipient, NULL};
-	int own_network = options->is_at_home ? -1 : leave_network();
+	int original_netns = options->is_at_home ? -1 : enter_new_netns();
 
 	snprintf(minutes, sizeof minutes, "%u", options->minutes);
 	helper->pid = process_attach(argv, false, &helper->socket);
 	int error = errno;
 
-	*is_isolated = own_network >= 0;
+	*is_isolated = original_netns >= 0;
 	if (*is_isolated) {
-		INVARIANT(setns(own_network, CLONE_NEWNET) == 0);
-		close(own_network);
+		INVARIANT(setns(original_netns, CLONE_NEWNET) == 0);
+		close(original_netns);
 	}
 	return helper->pid > 0 ? EXIT_OK : fail("", "%s: %s", argv[0], strerror(error));
 }

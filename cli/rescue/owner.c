@@ -35,18 +35,18 @@ static bool set_groups(const struct owner *owner)
 	return (entry != NULL ? initgroups(entry->pw_name, owner->group) : setgroups(0, NULL)) == 0;
 }
 
-bool owner_enter(const struct owner *owner)
+bool owner_set_effective_ids(const struct owner *owner)
 {
 	return owner->user == getuid() ||
 	       (set_groups(owner) && setegid(owner->group) == 0 && seteuid(owner->user) == 0);
 }
 
-bool owner_leave(void)
+bool owner_restore_ids(void)
 {
 	return seteuid(getuid()) == 0 && setegid(getgid()) == 0;
 }
 
-bool owner_become(const struct owner *owner)
+bool owner_drop_privileges(const struct owner *owner)
 {
 	return owner->user == getuid() ||
 	       (set_groups(owner) && setgid(owner->group) == 0 && setuid(owner->user) == 0);

@@ -20,8 +20,8 @@ struct owner {
 struct owner owner_find(void);
 
 /* Each returns false with errno. The first two switch the rights with which files are opened. */
-bool owner_enter(const struct owner *owner);
-bool owner_leave(void);
+bool owner_set_effective_ids(const struct owner *owner);
+bool owner_restore_ids(void);
 
 /* Gives up root's rights for good. */
-bool owner_become(const struct owner *owner);
+bool owner_drop_privileges(const struct owner *owner);

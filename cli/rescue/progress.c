@@ -17,9 +17,9 @@ static const char *name_of(const struct progress *progress, const uint8_t relay[
 	return friend != NULL ? friend->name : _("a former friend");
 }
 
-static bool was_heard(const struct progress *progress, const uint8_t relay[KEY_SIZE])
+static bool has_responded(const struct progress *progress, const uint8_t relay[KEY_SIZE])
 {
-	return sorted_find(progress->heard, progress->heard_count, KEY_SIZE, relay, by_key) != NULL;
+	return sorted_find(progress->responders, progress->responder_count, KEY_SIZE, relay, by_key) != NULL;
 }
 
 static void print_how_to_read(const char *maildir)
@@ -57,11 +57,11 @@ void progress_begin(const struct progress *progress, const char *recipient, unsi
 	fflush(stdout);
 }
 
-void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE])
+void progress_relay_responded(struct progress *progress, const uint8_t relay[KEY_SIZE])
 {
-	if (was_heard(progress, relay))
+	if (has_responded(progress, relay))
 		return;
-	sorted_get_or_insert(&progress->heard, &progress->heard_count, KEY_SIZE, relay);
+	sorted_get_or_insert(&progress->responders, &progress->responder_count, KEY_SIZE, relay);
 	print(_("Relay %s connected.\n"), name_of(progress, relay));
 	fflush(stdout);
 }
@@ -120,12 +120,12 @@ void progress_copied(struct progress *progress, const struct rescue_copy *copy, 
 		append_message(progress, copy, time_s, subject);
 }
 
-static json_t *heard_names_new(const struct progress *progress)
+static json_t *responder_names_new(const struct progress *progress)
 {
 	json_t *names = json_array();
 
-	for (unsigned i = 0; i < progress->heard_count; i++)
-		json_array_append_new(names, json_string(name_of(progress, progress->heard[i])));
+	for (unsigned i = 0; i < progress->responder_count; i++)
+		json_array_append_new(names, json_string(name_of(progress, progress->responders[i])));
 	return names;
 }
 
@@ -137,7 +137,7 @@ static json_t *silent_names_new(const struct progress *progress)
 	for (unsigned i = 0; i < progress->settings->friend_count; i++) {
 		const struct friend *friend = &progress->settings->friends[i];
 
-		if (friend->is_allowed && !was_heard(progress, friend->key))
+		if (friend->is_allowed && !has_responded(progress, friend->key))
 			json_array_append_new(names, json_string(friend->name));
 	}
 	return names;
@@ -157,7 +157,7 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 	static const char *const end_names[RESCUE_ENDS] = {[RESCUE_END_TIME] = "time",
 	        [RESCUE_END_INTERRUPTED] = "interrupted",
 	        [RESCUE_END_LINK_LOST] = "link_lost"};
-	json_t *heard = heard_names_new(progress), *silent = silent_names_new(progress);
+	json_t *responders = responder_names_new(progress), *silent = silent_names_new(progress);
 
 	print("\n");
 	if (end == RESCUE_END_LINK_LOST)
@@ -166,7 +166,7 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 		          "reclaims its VPN address. If it is still down, run this command again.\n"));
 	else if (end == RESCUE_END_TIME)
 		print("%s", _("Time is up. To fetch newer mail, run this command again.\n"));
-	print_names(_("Relays that responded:"), heard, "");
+	print_names(_("Relays that responded:"), responders, "");
 	print_names(
 	        _("No response from:"), silent, _("If they relay for you, they may have more mail queued."));
 	print_names(_("Skipped domains:"), progress->skipped, _("Their mail was not copied."));
@@ -177,14 +177,14 @@ void progress_end(const struct progress *progress, enum rescue_end end)
 	        progress->copy_count);
 	if (progress->copy_count > 0)
 		print_how_to_read(progress->maildir);
-	print_json(json_pack("{s:s, s:o, s:o, s:O*, s:o}", "end", end_names[end], "heard", heard, "not_heard",
-	        silent, "skipped_domains", progress->skipped, "messages",
+	print_json(json_pack("{s:s, s:o, s:o, s:O*, s:o}", "end", end_names[end], "heard", responders,
+	        "not_heard", silent, "skipped_domains", progress->skipped, "messages",
 	        progress->messages != NULL ? json_incref(progress->messages) : json_array()));
 }
 
 void progress_fini(struct progress *progress)
 {
-	free((void *)progress->heard);
+	free((void *)progress->responders);
 	json_decref(progress->skipped);
 	json_decref(progress->messages);
 }

@@ -17,8 +17,8 @@ struct progress {
 	const struct settings *settings;
 	const char *maildir;
 	bool is_at_home;
-	uint8_t (*heard)[KEY_SIZE]; /* sorted */
-	unsigned heard_count, copy_count;
+	uint8_t (*responders)[KEY_SIZE]; /* sorted */
+	unsigned responder_count, copy_count;
 	json_t *skipped;  /* domains; NULL: none */
 	json_t *messages; /* with --json */
 };
@@ -27,7 +27,7 @@ struct progress {
 void progress_begin(const struct progress *progress, const char *recipient, unsigned minutes);
 
 /* Prints that a relay has answered, unless it has before. */
-void progress_heard(struct progress *progress, const uint8_t relay[KEY_SIZE]);
+void progress_relay_responded(struct progress *progress, const uint8_t relay[KEY_SIZE]);
 
 /* Prints that mail for the domain of `recipient` is being skipped, once for each domain. */
 void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], const char *recipient);
