@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Inspects this machine for what the operator has not stated: the net, and the defaults of `meshctl init`.
+ * Detects values that the operator did not specify: the network name and the defaults for `meshctl init`.
  */
 #pragma once
 
@@ -11,13 +11,13 @@
 
 struct net_list {
 	unsigned count;
-	char names[512]; /* sorted, separated by spaces; cut if there are very many */
+	char names[512]; /* sorted and space-separated; truncated if too long */
 };
 
 /* Lists each valid NET for which PREFIX/etc/PROGRAM/NET/PROGRAM.conf exists. PROGRAM is meshd or tinc. */
 struct net_list autodetect_nets(const char *prefix, const char *program);
 
-/* Each writes a detected default for the setting that it is named after to `out`, or "" if it finds none. */
+/* Each function writes the detected default for its setting to `out`, or "" if it finds none. */
 void autodetect_name(const struct paths *paths, char *out, size_t size);
 void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
 void autodetect_public_address(const struct settings *settings, char *out, size_t size);

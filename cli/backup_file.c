@@ -13,7 +13,7 @@
 #include "store/identity.h"
 #include "store/process.h"
 
-enum { ARCHIVE_SIZE_MAX = 256 * 1024 * 1024 }; /* one with a long list of recipients has a few MiB */
+enum { ARCHIVE_SIZE_MAX = 256 * 1024 * 1024 }; /* even with a long recipient list, a backup is a few MiB */
 
 /* Runs a program without showing its output. */
 static bool run_quietly(const char *const *argv, struct bytes input)
@@ -59,7 +59,7 @@ enum exit_status backup_file_fail(const struct backup_file *backup)
 	return fail_as(ERROR_INVALID_VALUE, "", _("%s is not a complete backup"), backup->name);
 }
 
-/* A tar archive ends with two blocks of zeroes. tar itself accepts one that is cut between two files. */
+/* A tar archive ends with two zero blocks. tar itself misses truncation at a file boundary. */
 static bool has_tar_trailer(struct bytes archive)
 {
 	enum { END_SIZE = 2 * 512 };
@@ -86,7 +86,7 @@ static bool unpack_member(struct backup_file *backup, const char *root)
 	       identity_load(&backup->paths, key, NULL) == RESULT_OK;
 }
 
-/* Holds back the signals that would end meshctl with the keys left behind. Children still get Ctrl-C. */
+/* Blocks signals that would kill meshctl before it deletes the unpacked keys. Children still get Ctrl-C. */
 static void block_signals(struct backup_file *backup)
 {
 	static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};

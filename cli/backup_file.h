@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reads a file of `meshctl backup`, for `restore` and `rescue`. It is unpacked into a private directory in
- * memory, if the machine has /dev/shm, so that the keys of an encrypted backup reach no disk by the way.
+ * Reads a backup for `restore` and `rescue`. It is unpacked into a private directory, under /dev/shm if
+ * possible, so that the keys from an encrypted backup never touch the disk.
  *
- * Functions that return another status than EXIT_OK have printed the error.
+ * Functions print their own errors.
  */
 #pragma once
 
@@ -14,24 +14,24 @@
 
 struct backup_file {
 	const char *name;      /* for messages */
-	struct buffer archive; /* all of the file */
-	struct path scratch;   /* the private directory; "": there is none */
-	struct paths paths;    /* of the unpacked files */
+	struct buffer archive; /* the file's contents */
+	struct path scratch;   /* the private directory, or "" */
+	struct paths paths;    /* where the files were unpacked */
 	struct config config;
 	bool has_blocked_signals;
 	sigset_t old_signal_mask; /* valid if `has_blocked_signals` */
 };
 
-/* Reads the file `name`, or standard input if that is "-". Call backup_file_close() in either case. */
+/* Reads the file `name`, or standard input for "-". Call backup_file_close() even on failure. */
 enum exit_status backup_file_read(struct backup_file *backup, const char *name);
 
 /*
- * Unpacks it, and checks that it has the valid configuration and key of one net: that of --net, if given.
- * From now on Ctrl-C and its like end meshctl only in backup_file_close().
+ * Unpacks the backup and checks that it contains a valid configuration and key for exactly one network, which
+ * must match --net if given. Blocks SIGINT and other fatal signals until the unpacked files are removed.
  */
 enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli *cli);
 
-/* Prints that the file is damaged, or is no backup. */
+/* Reports that the file is damaged or is not a backup. */
 enum exit_status backup_file_fail(const struct backup_file *backup);
 
 /* Returns the translated advice for a user who isn't root and wants to read the backup `name`. */

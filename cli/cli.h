@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What meshctl's commands share: the parsed command line, and helpers that load something or print why they
- * cannot. The table of commands is in command_table.c. Queries go to meshd's control socket; all other
- * commands edit root's files or run a script, and work without meshd.
+ * Code shared by meshctl's commands: the parsed command line, and loading and lookup helpers. Commands are
+ * listed in command_table.c. Queries use meshd's control socket; all other commands edit the configuration or
+ * run a script, and work without meshd.
  */
 #pragma once
 
@@ -14,15 +14,15 @@ enum { COMMAND_OPTIONS_MAX = 4 };
 
 struct cli {
 	/*
-	 * The directories of the selected net (an instance of meshd). paths.net is "" if the command needs no
-	 * net and --net was not given.
+	 * Directories for the selected network (one instance of meshd). paths.net is "" if the command
+	 * doesn't need a network and --net was not given.
 	 */
 	struct paths paths;
-	bool is_json;        /* --json */
-	bool is_explained;   /* --explain: the JSON has "text" and "remedy" beside its codes */
-	const char *command; /* the name of the command */
-	unsigned argc;       /* number of arguments, without options; within the command's min and max */
-	char **argv;         /* NULL-terminated; argv[-1] is the last word of the command's name */
+	bool is_json;      /* --json */
+	bool is_explained; /* --explain: add "text" and "remedy" to the JSON */
+	const char *command;
+	unsigned argc; /* number of arguments, without options; within the command's min and max */
+	char **argv;   /* NULL-terminated; argv[-1] is the last word of the command's name */
 	struct {
 		const char *name, *value; /* NULL: not given */
 	} options[COMMAND_OPTIONS_MAX];
@@ -56,10 +56,10 @@ const struct friend *read_friend(const struct config *config, const char *typed)
  */
 const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
-/* Returns the former friend with this key prefix, or the latest with this name; else NULL. */
+/* Finds a former friend by key prefix or name (the most recently removed wins). Returns NULL if none. */
 const struct former_friend *former_friend_by_name(const struct settings *settings, const char *typed);
 
-/* Returns true if `typed` is the name of this blocked member, or at least the KEY8 of its key. */
+/* Tests whether `typed` is this member's name or a prefix of its key (at least 8 characters). */
 bool blocked_matches(const struct blocked *blocked, const char *typed);
 
 /* Returns true if the operator has given a friend exactly this name. */

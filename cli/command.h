@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The table of meshctl's commands. Parsing, help and completion are all derived from it.
+ * The command table, which drives parsing, help and completion.
  *
- * A new command is one entry in command_table.c, one function in commands/, a paragraph in meshctl(1), and
- * the shape of its JSON in doc/meshctl.schema.json.
+ * To add a command, add an entry to command_table.c, a function in commands/, a paragraph in meshctl(1), and
+ * its JSON output to doc/meshctl.schema.json.
  */
 #pragma once
 
@@ -34,11 +34,11 @@ struct command {
 	const char *name; /* "status", or a noun and a verb: "friend add". "NOUN" alone means "NOUN list" */
 	enum exit_status (*run)(struct cli *cli);
 	enum command_group group;
-	/* The arguments as the usage line shows them; NULL: none. complete.c recognises some placeholders. */
+	/* The arguments for the usage line, or NULL. complete.c recognizes some placeholders. */
 	const char *synopsis;
 	unsigned min_arguments, max_arguments;
 	const char *summary; /* at most 58 columns */
-	const char *details; /* one paragraph for `COMMAND --help`; NULL: none */
+	const char *details; /* for `COMMAND --help`, or NULL; wrapped unless it contains newlines */
 	struct command_option options[COMMAND_OPTIONS_MAX];
 	const char *examples[COMMAND_EXAMPLES_MAX]; /* at least one; each is what follows "meshctl " */
 	bool needs_no_net;                          /* the command works before `init` */
@@ -49,7 +49,7 @@ struct command {
 /* Ends with an entry whose name is NULL. */
 extern const struct command command_table[];
 
-/* The options of every command. Ends with an entry whose name is NULL. */
+/* Options accepted by every command. Ends with an entry whose name is NULL. */
 extern const struct command_option global_options[];
 
 /* Returns the command that is named `first`, or `first` and `second`; NULL if there is none. */

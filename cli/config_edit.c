@@ -37,7 +37,7 @@ static bool check_directory(int directory, const char *path)
 	return false;
 }
 
-/* Locks a file that only root can open. Whoever can read a file or a directory can lock it too. */
+/* Uses a root-only lock file, because any user could flock() a readable file or directory and block us. */
 static int take_lock(int directory, const char *path)
 {
 	int lock = openat(directory, lock_name, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -184,7 +184,7 @@ struct friend_line friend_line_of(const struct friend *friend, const char *flags
 	return line;
 }
 
-/* Asks meshd to reload its files. Succeeds also if meshd is not running, since it reads them at its start. */
+/* Asks meshd to reload. Succeeds even if meshd is not running, since it reads the files at startup. */
 static enum exit_status reload_daemon(const struct cli *cli)
 {
 	json_t *answer;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A transaction on the operator's four configuration files.
+ * Transactional edits to the four configuration files.
  *
- * Lines are changed in memory, and the result is parsed as meshd would parse it. Only if it is valid is each
- * changed file replaced, atomically, with its owner, mode and comments intact. Since this runs as root, it
- * follows no symbolic link, and refuses a directory to which others can write.
+ * Lines are changed in memory and the result is validated with meshd's parser. Each changed file is then
+ * replaced atomically, keeping its owner, mode and comments. Because this runs as root, it never follows
+ * symbolic links and rejects a directory that other users can write to.
  *
- * A function that fails has printed the error.
+ * Functions print their own errors.
  */
 #pragma once
 
@@ -49,14 +49,14 @@ struct friend_line {
 	char text[KEYLINE_BYTES_MAX];
 };
 
-/* Returns the friend's line for the file `friends`, followed by `marks`, such as " allowed". */
+/* Formats the friend's line for the `friends` file, followed by `flags`, such as " allowed". */
 struct friend_line friend_line_of(const struct friend *friend, const char *flags);
 
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum exit_status edit_save(struct edit *edit);
 
-/* Opens /etc/meshd/NET, checks its owner and mode, and locks it. After a failure it is closed. */
+/* Opens /etc/meshd/NET, checks its owner and mode, and locks it. Leaves it closed on failure. */
 bool config_directory_open(const struct cli *cli, struct config_directory *out);
 
-/* Unlocks and closes it, unless it is closed. */
+/* Unlocks and closes the directory. Does nothing if it is already closed. */
 void config_directory_close(struct config_directory *directory);

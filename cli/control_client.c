@@ -12,7 +12,7 @@
 
 enum { TIMEOUT_S = 60 }; /* for each read or write on the socket */
 
-/* Turns each control character in the strings of `value` into "?", so that meshd can begin no line. */
+/* Replaces control characters in all strings with "?", so that meshd cannot inject lines into our output. */
 static void replace_control_characters(json_t *value)
 {
 	const char *name;

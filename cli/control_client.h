@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshctl's calls to meshd (store/control_socket.h), and what it says when they fail.
+ * meshctl's client for the control socket (store/control_socket.h), including error reporting.
  */
 #pragma once
 
@@ -26,11 +26,11 @@ enum exit_status client_fail(void);
 enum exit_status client_fail_with(const struct cli *cli, const json_t *error);
 
 /*
- * Resolves `word`, a name or a prefix of a key, to one member. The operator's name for a friend wins over
- * names that members chose themselves; otherwise a word that matches several members means none.
+ * Resolves a name or key prefix to one member. The operator's name for a friend takes precedence over names
+ * that members chose themselves; any other ambiguous match fails.
  *
- * Returns EXIT_OK with the member's object in `*member`, which the caller json_decref()s; EXIT_FAILED if
- * there is no such member; or EXIT_NO_DAEMON. Prints nothing.
+ * Returns EXIT_OK with the member in `*member`, which the caller json_decref()s; EXIT_FAILED if there is no
+ * such member; or EXIT_NO_DAEMON. Prints nothing.
  */
 enum exit_status client_find_member(const struct cli *cli, char *word, json_t **member);
 

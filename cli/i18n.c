@@ -21,7 +21,7 @@
 
 static char selected_language[sizeof "en"] = "en";
 
-/* Returns the locale that the environment asks for messages, whether or not it is installed. */
+/* Returns the message locale from the environment, whether or not it is installed. */
 static const char *requested_locale(void)
 {
 	static const char *const variables[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
@@ -45,7 +45,7 @@ void i18n_init(const char *language)
 
 	/* Switching to "C" and back makes gettext forget the translations that it has cached. */
 	setlocale(LC_MESSAGES, "C");
-	/* musl ignores LANGUAGE, but takes any name for a locale. glibc has no locale of two letters. */
+	/* musl ignores LANGUAGE but accepts any locale name. glibc rejects a two-letter name. */
 	if (setlocale(LC_MESSAGES, selected_language) == NULL &&
 	        setlocale(LC_MESSAGES, FALLBACK_LOCALE) == NULL)
 		setlocale(LC_MESSAGES, "");

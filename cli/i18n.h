@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Translation of meshctl's messages with gettext. The catalogues are in po/; dev/translations updates them.
+ * Translation of meshctl's messages with gettext. The catalogs are in po/; dev/translations updates them.
  *
  * Many servers have LANG set (by ssh, or in /etc/default/locale) to a locale that was never generated.
  * Plain gettext then falls back to English; this module makes it translate all the same.
@@ -30,11 +30,11 @@ void i18n_init(const char *language);
 /* Returns the selected language as an ISO 639-1 code; "en" in the C locale. */
 const char *i18n_language(void);
 
-/* Returns the directory of the catalogues: $MESHD_SHARE/locale if that is set, else the installed one. */
+/* Returns the directory of the catalogs: $MESHD_SHARE/locale if that is set, else the installed one. */
 const char *i18n_directory(void);
 
 /*
- * Like gettext(), but returns "" for "", where gettext() would return the catalogue's header. The commands in
+ * Like gettext(), but returns "" for "", where gettext() would return the catalog's header. The commands in
  * the result have --net if they need it (net_option.h).
  */
 const char *translate(const char *message) __attribute__((format_arg(1)));

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The key line, which two operators exchange to become friends (SPEC 3.5). No I/O.
+ * The key line that two operators exchange to become friends (SPEC 3.5). No I/O.
  *
  *   correomesh1 NAME KEY ADDRESS PORT POOL [HOSTS VPN_KEY]
  *
- * It is an invitation too: it has all that the members of a community must agree on, for `meshctl init`.
+ * It doubles as an invitation: it contains the settings that `meshctl init` needs to join a community.
  *
- * ADDRESS and PORT are where the member's meshd listens in the VPN. POOL is its first pool, or "-" if it has
- * none. The last two fields are present if
- * `meshctl init` made the VPN. HOSTS is one or two public addresses or host names of the member, separated by
- * a comma; "-" if it has none; "auto" if they aren't known yet. VPN_KEY is its public key for tinc or
- * WireGuard, in base64.
+ * ADDRESS and PORT are where the member's meshd listens in the VPN. POOL is its first pool, or "-". The last
+ * two fields are present only with a managed VPN. HOSTS is one or two comma-separated public addresses or
+ * host names, "-" if there are none, or "auto" if they aren't known yet. VPN_KEY is the tinc or WireGuard
+ * public key in base64.
  */
 #pragma once
 
@@ -28,7 +27,7 @@ struct keyline {
 	uint16_t port;
 	struct domain_name pool; /* "": none */
 	struct vpn_hosts hosts;
-	struct vpn_key vpn_key; /* length 0: the VPN is the operator's own */
+	struct vpn_key vpn_key; /* length 0 unless the VPN is managed */
 };
 
 struct vpn_key_text {
@@ -41,7 +40,7 @@ struct keyline_error {
 	const char *what;  /* what is wrong with the field; NULL: the line is valid */
 };
 
-/* Parses a pasted key line, also one that a mail client has wrapped or quoted with ">". */
+/* Parses a pasted key line, even if a mail client wrapped it or quoted it with ">". */
 struct keyline_error keyline_parse(const char *pasted, struct keyline *out);
 
 /* Writes the line as a string without a newline. `line` must be one that keyline_parse() could return. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshctl: parses the command line by the table in command_table.c, selects the net, runs the command, and
- * turns its outcome into an exit status.
+ * meshctl's entry point: parses the command line using command_table.c, selects the network, runs the command
+ * and maps the result to an exit status.
  *
- * Options may stand anywhere, and are never abbreviated: a script must not break when an option is added.
+ * Options may appear anywhere. They cannot be abbreviated, so adding an option never breaks a script.
  */
 #include <errno.h>
 #include <sodium.h>
@@ -27,8 +27,8 @@ struct invocation {
 	bool is_json, is_explained, wants_help, wants_version;
 	char **words; /* all arguments but the global options, then NULL */
 	unsigned word_count;
-	const struct command *command; /* NULL: none was recognised */
-	const char *noun;              /* the first word if it is a noun of commands ("friend"), or NULL */
+	const struct command *command; /* NULL if not recognized */
+	const char *noun;              /* first word of a two-word command ("friend"), or NULL */
 };
 
 /* --- Options --- */
@@ -83,7 +83,7 @@ static void parse_global_options(char **argv, struct invocation *call)
 	}
 }
 
-/* Expands the two short options, which are those of apt and of tail. */
+/* Expands the two short options: -y (as in apt) and -f (as in tail). */
 static const char *long_form_of(const char *word)
 {
 	if (strcmp(word, "-y") == 0)
@@ -182,7 +182,7 @@ static bool is_command(const char *word, size_t length)
 	return false;
 }
 
-/* Selects the net of --net, or else the only one that is configured. Prints an error if it cannot. */
+/* Selects the network given by --net, or else the only one configured. Prints any error. */
 static enum exit_status select_net(struct cli *cli, const struct invocation *call)
 {
 	bool needs_net = !call->command->needs_no_net;
@@ -214,7 +214,7 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 	return EXIT_OK;
 }
 
-/* Applies the setting `language` of the net that select_net() will choose. Leaves all errors for later. */
+/* Applies the `language` setting of the network that select_net() will choose. Ignores errors. */
 static void select_language(const struct invocation *call)
 {
 	struct net_list nets = autodetect_nets(call->prefix, "meshd");
@@ -276,8 +276,8 @@ static enum exit_status dispatch(struct invocation *call)
 }
 
 /*
- * Prints the usage line after a usage error, and ends the output. Returns the exit status, which the code of
- * the reported error decides if there is one.
+ * Prints the usage line after a usage error and finishes the output. Returns the exit status; a reported
+ * error overrides `status`.
  */
 static enum exit_status finish_command(const struct invocation *call, enum exit_status status)
 {
@@ -314,7 +314,7 @@ int main(int argc, char **argv)
 {
 	struct invocation call = {.prefix = "", .words = allocate((size_t)argc + 1, sizeof(char *))};
 
-	/* meshd, the ingress and the VPN read what we write. Each secret gets a stricter mode of its own. */
+	/* meshd, the ingress and the VPN must be able to read our files. Secrets get stricter modes. */
 	umask(022);
 	add_sbin_to_path();
 	i18n_init(NULL);

@@ -12,10 +12,10 @@
 #define PROGRAM "meshctl"
 #define REMOTE_MARKER "{remote}"
 
-/* Global, as the language is. */
+/* Process-wide, like the locale. */
 static struct {
-	char command[sizeof PROGRAM " --net " + NET_NAME_MAX]; /* "": there is only one net */
-	char **texts;                                          /* each different result of net_option_add() */
+	char command[sizeof PROGRAM " --net " + NET_NAME_MAX]; /* "" if there is only one network */
+	char **texts;                                          /* interned results of net_option_add() */
 	unsigned text_count;
 	is_command_fn *is_command;
 } option;
@@ -41,7 +41,7 @@ static bool begins_command(const char *text)
 	return option.is_command(word, strspn(word, "abcdefghijklmnopqrstuvwxyz-"));
 }
 
-/* Takes `text`, and returns it or an equal one. `status --watch` asks for the same texts again and again. */
+/* Takes ownership of `text` and returns its canonical copy, which keeps `status --watch` from leaking. */
 static const char *intern(char *text)
 {
 	for (unsigned i = 0; i < option.text_count; i++) {

@@ -12,14 +12,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Tests whether the `length` bytes of `word` are the first word of a command. After others, "meshctl" is
- * prose. */
+/* Tests whether the first `length` bytes of `word` are a command name, to tell commands from prose. */
 typedef bool is_command_fn(const char *word, size_t length);
 
-/* Gives all later messages the option "--net NET". */
+/* Adds "--net NET" to the commands in all later messages. */
 void net_option_set(const char *net, is_command_fn *is_command);
 
-/* Returns what the operator has to type before a command: "meshctl", or "meshctl --net NET". */
+/* Returns the command prefix for this machine: "meshctl" or "meshctl --net NET". */
 const char *net_option_command(void);
 
 /*

@@ -32,7 +32,7 @@ static const struct {
 static struct {
 	bool is_json, is_explained, has_result;
 	enum error_code error;
-	json_t *text, *remedy; /* of that error; NULL if it is not UTF-8 */
+	json_t *text, *remedy; /* for that error; NULL if not valid UTF-8 */
 } output;
 
 void output_init(bool is_json, bool is_explained)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What meshctl writes: text for people, JSON for programs, and errors. All text is escaped, since a name, a
- * reason or a file's content may come from somebody else.
+ * meshctl's output: text, JSON and errors. All text is escaped, because names, reasons and file contents may
+ * be untrusted.
  *
- * A command calls both print() and print_json(); --json decides which of them writes. With --json, standard
- * output is exactly one JSON value: the result, or {"error": {"code": ...}}. doc/meshctl.schema.json
- * describes them.
+ * Commands call both print() and print_json(); --json selects which one produces output. With --json,
+ * standard output is exactly one JSON value: the result or {"error": {"code": ...}}. See
+ * doc/meshctl.schema.json.
  */
 #pragma once
 
@@ -36,18 +36,18 @@ enum error_code {
 	ERROR_NONE,
 	ERROR_USAGE,         /* a command, option or argument is unknown or missing */
 	ERROR_INVALID_VALUE, /* an argument is malformed, or would make the configuration invalid */
-	ERROR_NOT_FOUND,     /* an argument names nothing */
-	ERROR_CONFLICT,      /* the command would replace what the operator has decided */
-	ERROR_DECLINED,      /* a question was not answered with yes */
+	ERROR_NOT_FOUND,     /* no such friend, domain, file, etc. */
+	ERROR_CONFLICT,      /* the command would overwrite existing configuration */
+	ERROR_DECLINED,      /* the user did not confirm */
 	ERROR_NO_NET,        /* `init` has not run */
 	ERROR_NO_PERMISSION,
-	ERROR_CONFIG_INVALID, /* the files have an error */
+	ERROR_CONFIG_INVALID, /* a configuration file is invalid */
 	ERROR_NO_DAEMON,
 	ERROR_FAILED, /* anything else */
 };
 
 /*
- * Style markers to embed in a text. print_escaped() turns them into colour on a terminal, and drops them
+ * Style markers to embed in a text. print_escaped() turns them into color on a terminal, and drops them
  * elsewhere. These bytes never occur in UTF-8, so no string from meshd's JSON can contain one.
  */
 #define STYLE_END "\xf8"
@@ -89,9 +89,9 @@ enum reply ask_yes_or_no(const char *question);
 bool confirm(const char *question, const char *remedy);
 
 /*
- * Prints "meshctl: MESSAGE" and, unless `remedy` is "", "To do: REMEDY" to stderr. MESSAGE is one sentence.
- * After ERROR_USAGE and ERROR_INVALID_VALUE main() adds the command's usage line.
- * Returns error_exit_status(code).
+ * Prints "meshctl: MESSAGE" and then `remedy` to stderr, and returns error_exit_status(code). `remedy` is "",
+ * translated sentences with commands on their own lines, or a bare "meshctl ..." command, which is printed
+ * under "Try:". main() adds the usage line after ERROR_USAGE and ERROR_INVALID_VALUE.
  */
 enum exit_status fail_as(enum error_code code, const char *remedy, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
@@ -105,5 +105,5 @@ enum exit_status fail_file(const char *path);
 /* Returns the code of the first error that was reported. */
 enum error_code output_error(void);
 
-/* Returns the exit status with which a command ends after this error. */
+/* Maps an error code to an exit status. */
 enum exit_status error_exit_status(enum error_code code);

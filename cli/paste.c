@@ -20,7 +20,7 @@ static const struct {
         {"\u00ab", "\u00ab", QUOTE},                          /* guillemets */
         {"\u00bb", "\u00bb", QUOTE}, {"\u00ad", "\u00ad", 0}, /* soft hyphen */
         {"\u2000", "\u200a", ' '},                            /* spaces of fixed widths */
-        {"\u200b", "\u200f", 0},                              /* zero width; marks of direction */
+        {"\u200b", "\u200f", 0},                              /* zero-width and directional marks */
         {"\u2010", "\u2015", '-'},                            /* hyphens and dashes */
         {"\u2018", "\u201f", QUOTE},                          /* typographic quotation marks */
         {"\u2028", "\u2029", '\n'},                           /* line and paragraph separator */
@@ -105,12 +105,12 @@ struct keyline_error paste_parse_key_line(const char *text, struct keyline *out)
 	if (find_start(start + 1) != NULL)
 		return (struct keyline_error){_("key line"), _("found more than one. Paste one at a time")};
 	copy_plain(start, plain);
-	plain[0] = FIRST_WORD[0]; /* phones capitalise the first word of a message */
+	plain[0] = FIRST_WORD[0]; /* phones capitalize the first word of a message */
 	struct keyline_error error = parse_trimmed(plain, out);
 
 	/*
-	 * A line break may be inside a wrapped key line, or after its end. So drop lines from the end until
-	 * the rest is valid.
+	 * A line break may be inside a wrapped key line or after it, so drop trailing lines until the rest
+	 * parses.
 	 */
 	for (char *end = strrchr(plain, '\n'); error.what != NULL && end != NULL;
 	        end = strrchr(plain, '\n')) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Finds a key line in what an operator has copied from a chat or a mail. No I/O.
+ * Extracts a key line from text pasted from a chat or email. No I/O.
  */
 #pragma once
 

@@ -11,8 +11,8 @@ struct public_addresses {
 };
 
 /*
- * Returns the addresses in meshd.conf if they are fixed; else those that meshd has found. With "auto" and no
- * answer from meshd, returns those of this machine. Prints nothing.
+ * Returns the addresses from meshd.conf if they are fixed, or else the ones meshd detected. With "auto",
+ * falls back to the local interfaces if meshd does not respond. Prints nothing.
  */
 struct public_addresses public_addresses_get(const struct cli *cli, const struct settings *settings);
 

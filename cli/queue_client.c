@@ -54,8 +54,8 @@ static bool is_entry_for_relay(const json_t *entry, const json_t *relay)
 }
 
 /*
- * Returns the entry for `message` at `relay`. Adds it if there is none. Its domain is the recipient's, but of
- * outbound mail the sender's.
+ * Finds or adds the entry for `message` at `relay`. Entries are keyed by recipient domain, or by sender
+ * domain for outbound mail.
  */
 static json_t *get_entry(json_t *summary, json_t *relay, const json_t *message)
 {

@@ -161,7 +161,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define(out, "certificate", config->certificate);
 }
 
-/* --- The script of a part --- */
+/* --- Setup scripts --- */
 
 static bool write_script(FILE *out, const char *name)
 {

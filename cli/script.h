@@ -26,21 +26,22 @@ enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
 
 /*
- * Runs the script `name`, which reads `input` and prints JSON. Returns that, for json_decref(); or NULL,
- * after printing the script's error if `reports_errors`.
+ * Runs the script `name` with `input` and returns its JSON output, which the caller json_decref()s. On
+ * failure, returns NULL and, with `reports_errors`, prints the script's error.
  */
 json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
         const char *argument, const char *input, bool reports_errors);
 
-/* Runs the script `name` with `input`, and prints nothing. Returns its output, to be freed; "" if it fails.
- */
+/* Runs the script `name` silently with `input`. Returns its output ("" on failure); the caller frees it. */
 char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input);
 
 /* Like script_run(), with `input` as the script's standard input. */
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, const char *input);
 
-/* Starts a script as script_run() would, but like process_attach(). Prints the error if it returns 0. */
+/*
+ * Like script_run(), but in the background (see process_attach()). Prints an error and returns 0 on failure.
+ */
 pid_t script_attach(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, int *socket);
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The managed VPN: a tinc or WireGuard network that `init` creates for a community that has none. It links
- * friends only (SPEC 3.6). Each address is derived from a member's key, so nobody assigns addresses. A
- * network that the operator set up is never changed. cli/scripts/vpn.sh does the work.
+ * The managed VPN: a tinc or WireGuard network created by `init`. It links only friends (SPEC 3.6). Addresses
+ * are derived from member keys, so they need no coordination. A VPN that the operator set up is never
+ * modified. cli/scripts/vpn.sh does the work.
  *
- * Functions that return EXIT_FAILED or false have printed the error.
+ * Functions print their own errors.
  */
 #pragma once
 
@@ -15,8 +15,7 @@
 /* Returns the address that the member with this key has in a managed VPN. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 
-/* Returns true if meshd.conf has an address of a managed VPN, but `init` was interrupted before creating it.
- */
+/* Tests whether meshd.conf has a managed VPN address but `init` was interrupted before creating the VPN. */
 bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 
 /* Tests whether this machine can run a VPN of this kind, before there is a configuration. */
@@ -50,5 +49,5 @@ enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config
 enum exit_status vpn_remove_peer(
         const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
-/* Stops the VPN, also for later boots; its keys stay. Does nothing unless it is managed. */
+/* Stops a managed VPN and disables it at boot, keeping its keys. Does nothing for other VPNs. */
 enum exit_status vpn_stop(const struct cli *cli, const struct config *config);

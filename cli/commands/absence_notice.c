@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl absence-notice away|expiring NAME SECONDS`: prints the subject and body of the mail that a relay
- * sends to a friend's alert address while that friend's home is down. The address may be anybody's, so the
- * mail contains no text that the friend has chosen (SPEC 8.14).
+ * `meshctl absence-notice away|expiring NAME SECONDS`: prints the subject and body of the outage notice that
+ * a relay sends to a friend's alert address. The friend could point that address at a third party, so the
+ * notice contains no text under the friend's control (SPEC 8.14).
  */
 #include <string.h>
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl backup` and `restore`: a tar archive of the keys, the configuration and the VPN's files, with
- * which another machine becomes this member. The state DB is left out; it is a cache.
+ * `meshctl backup` and `restore`. A backup is a tar archive of the keys, configuration and VPN files:
+ * everything another machine needs to take over as this member. The state DB is only a cache and is not
+ * included.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -332,7 +333,7 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 	return EXIT_OK;
 }
 
-/* Installs the packages of each VPN that the archive has, unless this is a test's directory tree. */
+/* Installs the packages for each VPN in the archive. Skipped with --prefix (in tests). */
 static bool install_vpn(const struct cli *target, const struct paths *copy, const struct config *config)
 {
 	static const enum vpn_kind kinds[] = {VPN_TINC, VPN_WIREGUARD};
@@ -384,7 +385,7 @@ static bool attach_terminal(const struct cli *cli)
 	return is_attached;
 }
 
-/* Asks at a terminal. The unpacked keys are removed meanwhile, so that Ctrl-C works and leaves nothing. */
+/* Prompts if there is a terminal. Removes the unpacked keys while waiting, so that Ctrl-C is safe. */
 static bool confirm_restore(const struct cli *cli, struct backup_file *backup)
 {
 	if (cli_option(cli, "--yes") != NULL || !attach_terminal(cli))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl block` and `unblock`. A block ends a friendship at once, and leaves no link for queued mail.
+ * `meshctl block` and `unblock`. Unlike `friend remove`, blocking drops the VPN link immediately, even if
+ * mail is still queued.
  */
 #include <string.h>
 #include <time.h>
@@ -69,7 +70,7 @@ static bool resolve_member(const struct cli *cli, const struct config *config, u
 	return is_known;
 }
 
-/* Keeps the outbound mail that `friend` has queued at this exit from leaving. */
+/* Bounces the outbound mail that `friend` has queued at this exit. */
 static enum exit_status return_outbound_mail(const struct edit *edit, const struct friend *friend)
 {
 	struct address_text address = address_text(&friend->endpoint.address);

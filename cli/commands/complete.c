@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl complete -- WORD...`: prints the possible completions of the last word, one per line.
- * The completion scripts of bash and zsh call it, so they always match the table of commands. It exits with 1
- * if the shell should complete a file name instead.
+ * `meshctl complete -- WORD...`: prints the completions for the last word, one per line. The bash and zsh
+ * completion scripts call this, so they always match the command table. Exits with 1 if the shell should
+ * complete a file name instead.
  *
- * Names come from root's files only, never from meshd: a shell would expand whatever a peer had written.
+ * Names come only from root-owned files, never from meshd, because the shell could expand peer-supplied text.
  */
 #include <string.h>
 
@@ -13,7 +13,7 @@
 
 struct completion {
 	const struct cli *cli;
-	const char *start; /* what has been typed of the word */
+	const char *start; /* the partial word being completed */
 	const char *net;   /* NULL: not given */
 	const char *operands[2];
 	/* number of earlier words that are not options; `operands` has the first two */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl config`: reads and edits the lines of meshd.conf. It checks no value itself: config_parse()
- * validates the whole result before anything is written.
+ * `meshctl config`: reads and edits meshd.conf. Validation is left to config_parse(), which checks the whole
+ * result before anything is written.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -104,8 +104,8 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
 
 /*
- * A server can have a line for each family, and remedies say "config set public_address". An address replaces
- * that of its family. A name, or "auto", stands for both.
+ * public_address can have one line per address family. A new address replaces only the line for its own
+ * family; a host name or "auto" replaces both.
  */
 static void set_public_address(struct edit *edit, const char *line, const json_t *old)
 {
@@ -131,7 +131,7 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 	const char *setting = edit->cli->argv[0];
 	char remedy[LINE_SIZE];
 
-	/* "queue_quota MESSAGES MIB [FRIEND]" replaces only the line of that friend, or the one of none. */
+	/* "queue_quota MESSAGES MIB [FRIEND]" replaces only that friend's quota, or only the default. */
 	if (strcmp(setting, "queue_quota") == 0) {
 		char start[LINE_SIZE];
 		struct line words;
@@ -181,7 +181,7 @@ static bool remove_lines(struct edit *edit, const char *line, const json_t *old)
 	return false;
 }
 
-/* Prints each of `lines` that `others` lacks, in the manner of diff(1). Returns their number. */
+/* Prints the entries of `lines` that are not in `others`, diff-style. Returns how many it printed. */
 static unsigned print_difference(const char *sign, const json_t *lines, const json_t *others)
 {
 	unsigned count = 0;
@@ -223,7 +223,7 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	count += print_difference(STYLE_GOOD "+", new, old);
 	if (count == 0)
 		print("%s", _("Nothing to change.\n"));
-	/* a restart puts the new port into the ingress' routing rule */
+	/* The ingress must restart to update the port in its routing rule. */
 	else if (strcmp(setting, "home") == 0)
 		print("%s", _("To apply the change, run:\n"
 		              "  meshctl service restart ingress\n"));

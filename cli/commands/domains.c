@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl domain` and `route add|remove`: the commands for the file `domains`, which has both our own
- * domains and the static routes. Neither kind of line ever replaces the other.
+ * `meshctl domain` and `route add|remove`. Both edit the `domains` file, which lists local domains and static
+ * routes. A local domain never overwrites a route, or vice versa.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +55,7 @@ static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *
 
 /* --- domain --- */
 
-/* Returns the friend whom the MX records name (SPEC 8.3), or NULL. They are in order of preference. */
+/* Returns the friend that the MX records identify (SPEC 8.3), or NULL. They are sorted by preference. */
 static const struct friend *find_owner(const struct settings *settings, const struct mx_answer *answer)
 {
 	uint8_t key16[KEY16_SIZE];
@@ -70,7 +70,7 @@ static const struct friend *find_owner(const struct settings *settings, const st
 	return NULL;
 }
 
-/* Returns false, after printing an error, if the MX of `domain` names a friend. */
+/* Prints an error and returns false if the MX for `domain` points to a friend. */
 static bool check_owner(const struct settings *settings, const struct mx_result *mx, const char *domain)
 {
 	const struct mx_answer *answer = mx_result_find(mx, domain);
@@ -93,7 +93,7 @@ static bool check_owner(const struct settings *settings, const struct mx_result 
 	return false;
 }
 
-/* Looks up the MX of the arguments that are not claimed yet. Returns false after printing an error. */
+/* Runs check_owner() on each argument that is not yet a local domain. */
 static bool check_owners(const struct cli *cli, const struct config *config)
 {
 	const struct settings *settings = &config->settings;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl friend remove` and `queue forward`. A removed friend keeps a marked line in the file `friends`,
- * from which the ingress and the VPN's monitor know that queued mail may still pass, and until when.
+ * `meshctl friend remove` and `queue forward`. A removed friend stays in the `friends` file, flagged with the
+ * removal date. The ingress and the VPN monitor use that date to decide how long queued mail may still be
+ * delivered.
  */
 #include "cli/commands/friend_removal.h"
 
@@ -15,7 +16,7 @@
 #include "cli/vpn.h"
 #include "proto/wire/canary.h"
 
-/* --- What depends on a friend --- */
+/* --- Impact of removing a friend --- */
 
 static bool has_key(const json_t *member, const uint8_t key[KEY_SIZE])
 {
@@ -76,7 +77,7 @@ static void count_queued(struct dependents *dependents, const json_t *queue, con
 	}
 }
 
-/* Returns meshd's answer to `parting`, or NULL. */
+/* Returns meshd's report on removing this friend, or NULL. */
 static json_t *query_friend_removal(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	struct key_text text = key_text(key);
@@ -96,7 +97,7 @@ struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SI
 	add_routed_domains(cli, key, &dependents.routed);
 	dependents.is_known = client_call(cli, "queue", 0, NULL, &queue) == EXIT_OK;
 	count_queued(&dependents, queue, key);
-	/* meshd's summary is up to a minute old, and counts canaries too. So confirm it with a listing. */
+	/* meshd's summary can be a minute old and includes canaries, so confirm it with a listing. */
 	if (dependents.queued_here + dependents.queued_there > 0 &&
 	        queue_client_ask(cli, NULL, &listings) == EXIT_OK) {
 		queue_summary_merge(queue, listings);
@@ -245,7 +246,7 @@ static enum exit_status purge_former_friend(struct edit *edit, const struct form
 	return vpn_remove_peer(edit->cli, &edit->config, former->friend.key);
 }
 
-/* Forgets those who were removed long ago. The VPN's monitor ends their links, but cannot edit the file. */
+/* Purges former friends past the grace period. The VPN monitor drops their links but cannot edit the file. */
 static enum exit_status purge_expired_friends(struct edit *edit)
 {
 	const struct settings *settings = &edit->config.settings;
@@ -313,7 +314,7 @@ static enum exit_status forward(
 
 	if (domains->count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd has no route to %s"), name);
-	/* An MTA that finds itself behind an MX tries none of the others with that preference. */
+	/* An MTA that finds its own address in an MX record skips all hosts with the same preference. */
 	if (static_mx_points_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
 		return fail(
 		        _("Ask the domain's owner to remove this server's address from DNS, then try again."),

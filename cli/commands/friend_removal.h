@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The steps of `meshctl friend remove` that other commands take too (SPEC 7.6).
+ * Parts of `meshctl friend remove` that other commands share (SPEC 7.6).
  */
 #pragma once
 
 #include "cli/config_edit.h"
 #include "proto/types/domain_list.h"
 
-/* What depends on a friend, as meshd has told it. */
+/* The routes and queued mail that depend on a friend, according to meshd. */
 struct dependents {
-	bool is_known;             /* meshd has answered */
-	json_t *friend_removal;    /* its answer to `parting`, or NULL */
+	bool is_known;             /* false if meshd did not respond */
+	json_t *friend_removal;    /* meshd's report on removing the friend, or NULL */
 	struct domain_list routed; /* the friend's domains that we relay */
-	long long queued_here;     /* messages for the friend, without canaries */
-	long long queued_there;    /* messages for us */
+	long long queued_here;     /* messages for the friend, excluding canaries */
+	long long queued_there;    /* messages for us at the friend's relay */
 };
 
 /* Adds the domains that meshd routes to `key`. Adds none if it does not answer. */
 void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out);
 
-/* Asks meshd. Call it before the files change. Free the result with dependents_fini(). */
+/* Queries meshd. Call this before editing the configuration. Free the result with dependents_fini(). */
 struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE]);
 void dependents_fini(struct dependents *dependents);
 
-/* Prints what our own mail needs of the friend `name`: records, queued mail, the way to the publishers. */
+/* Prints how losing this friend affects our mail: DNS records, queued mail and access to publishers. */
 void dependents_print_local_impact(const struct dependents *dependents, const char *name);
 
 /*
@@ -32,7 +32,7 @@ void dependents_print_local_impact(const struct dependents *dependents, const ch
  */
 enum exit_status friend_removal_save(struct edit *edit, const struct friend *friend, const char *line);
 
-/* Returns true if no mail needs the link to this former friend any more. meshd may be down. */
+/* Tests whether the link to this former friend is no longer needed. Works even if meshd is down. */
 bool friend_removal_is_over(const struct cli *cli, const struct former_friend *former);
 
 /* Reminds the operator of SPF if `friend` is an exit in `settings`, which predate its removal. */

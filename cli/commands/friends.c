@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl friend add`, `allow`, `deny` and `list`. They edit the file `friends`; adding edits the managed
- * VPN with it.
+ * `meshctl friend add`, `allow`, `deny` and `list`. These use the `friends` file; `add` also updates the
+ * managed VPN.
  *
- * A friend is added from a pasted key line, or from the card of a member that meshd knows. Either comes from
- * another party, so it never replaces what belongs to a different friend.
+ * A friend is added from a pasted key line or from a known member's card. Both are untrusted input and must
+ * never overwrite another friend's entry.
  */
 #include "cli/commands/friends.h"
 
@@ -25,7 +25,7 @@
 /* A pasted key line may be wrapped into several lines, so input ends only at a pause this long. */
 enum { PASTE_PAUSE_MS = 300 };
 
-/* --- A key line --- */
+/* --- Adding by key line --- */
 
 void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 {
@@ -46,7 +46,7 @@ void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 		if (piece[length - 1] == '\n' && poll(&input, 1, PASTE_PAUSE_MS) <= 0)
 			break;
 	}
-	tcflush(STDIN_FILENO, TCIFLUSH); /* a last line without its line feed */
+	tcflush(STDIN_FILENO, TCIFLUSH); /* discard an unterminated last line */
 }
 
 bool friend_parse_key_line(const char *pasted, struct keyline *line)
@@ -75,7 +75,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 	return friend_parse_key_line(pasted, line);
 }
 
-/* --- A member's card --- */
+/* --- Adding by member name --- */
 
 /* Builds the key line that `meshctl key` would print at that member. Fails if its card isn't known. */
 static bool key_line_of_member(const json_t *member, struct keyline *line)
@@ -133,7 +133,7 @@ static bool rename_member(struct keyline *line, const char *name)
 	return true;
 }
 
-/* Makes a key line from the card of the member that the first argument names. */
+/* Builds a key line from the card of the member given as the first argument. */
 static bool read_member(const struct cli *cli, struct keyline *line, bool *has_requested_friendship)
 {
 	json_t *member = client_require_member(cli, cli->argv[0]);
@@ -228,8 +228,8 @@ enum exit_status command_friend_deny(struct cli *cli)
 /* --- friend add --- */
 
 /*
- * Checks that the key line is that of a new friend, or matches an existing friend in both name and key.
- * Refuses our own name or key, and a blocked key. Prints the error.
+ * Checks that the key line is for a new friend, or matches an existing friend in both name and key. Rejects
+ * our own name or key and blocked keys. Prints the error.
  */
 static enum exit_status check_identity(
         const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
@@ -384,7 +384,7 @@ static json_t *list_friends(const struct settings *settings)
 	return list;
 }
 
-/* Lists the former friends to whom queued mail may still pass. */
+/* Lists former friends whose queued mail is still being delivered. */
 static json_t *list_former(const struct cli *cli, const struct settings *settings)
 {
 	json_t *list = json_array();

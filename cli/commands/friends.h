@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The steps of `meshctl friend add` that `meshctl init` takes too.
+ * Parts of `meshctl friend add` that `meshctl init` shares.
  */
 #pragma once
 
@@ -10,8 +10,8 @@
 #define PASTE_BYTES_MAX (4 * KEYLINE_BYTES_MAX) /* a key line, and the chat message around it */
 
 /*
- * Reads pasted text from standard input, after showing `prompt` on a terminal. Drops what does not fit.
- * Leaves none of the text behind: the rest would answer the next question, or go to root's shell.
+ * Reads pasted text from standard input, showing `prompt` on a terminal. Excess input is discarded, because
+ * it would otherwise answer the next prompt or be run by root's shell.
  */
 void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX]);
 
@@ -19,10 +19,10 @@ void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX]);
 bool friend_parse_key_line(const char *pasted, struct keyline *line);
 
 /*
- * Writes the friend into the configuration and the managed VPN, and says so. Prints any error.
+ * Adds the friend to the configuration and the managed VPN, and prints the outcome.
  *
- * `consent` says whether the friend may carry our mail. With REPLY_NONE an existing friend stays as it is.
- * For a new one the operator is asked if `may_ask`; otherwise it may not.
+ * `consent` is whether the friend may carry our mail. With REPLY_NONE, an existing friend keeps the current
+ * setting; for a new friend, the operator is prompted if `may_ask`, and otherwise consent is denied.
  */
 enum exit_status friend_add(
         const struct cli *cli, const struct keyline *line, enum reply consent, bool may_ask);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl init` creates a member: its keys, its configuration and, on request, its VPN. Given a friend's key
- * line, it takes the pool and the kind of VPN from that, and adds the friend.
- * `meshctl key` prints its key line.
+ * `meshctl init` creates a member's keys, configuration and, optionally, VPN. Given a friend's key line, it
+ * adds that friend and uses the same pool and VPN type.
+ *
+ * `meshctl key` prints this member's key line.
  */
 #include <fcntl.h>
 #include <getopt.h>
@@ -49,7 +50,7 @@ static const struct question {
 
 struct answers {
 	char values[QUESTION_COUNT][VALUE_SIZE];
-	bool is_given[QUESTION_COUNT]; /* set by an option, even to "": so neither detected nor asked */
+	bool is_given[QUESTION_COUNT]; /* set by an option (even to ""): don't detect or prompt */
 	char *extra_lines;             /* lines for meshd.conf from all other options; to be freed */
 	bool is_interactive;
 	bool is_approved; /* --yes */
@@ -119,7 +120,7 @@ static enum exit_status apply_option(
 	return EXIT_OK;
 }
 
-/* Answers the questions on which all members must agree, unless an option has. */
+/* Copies the pool and VPN type from a friend's key line, unless options already set them. */
 static bool apply_invitation(struct answers *answers, const char *pasted)
 {
 	const struct keyline *line = &answers->inviter;
@@ -137,7 +138,7 @@ static bool apply_invitation(struct answers *answers, const char *pasted)
 	return true;
 }
 
-/* Asks for a friend's key line. It is another party's text, so no screen tells root to give it to a shell. */
+/* Prompts for a friend's key line. It is untrusted, so we never ask root to paste it into a shell. */
 static bool ask_for_invitation(struct answers *answers)
 {
 	char pasted[PASTE_BYTES_MAX];
@@ -148,12 +149,12 @@ static bool ask_for_invitation(struct answers *answers)
 }
 
 /*
- * getopt_long()'s codes for a word that is no option, for our own options and for the settings. The option of
- * a setting has "-" in place of "_".
+ * getopt_long() return values for operands, init's fixed options and the --SETTING options. Option names use
+ * "-" where settings use "_".
  */
 enum { NO_OPTION = 1, OPTION_YES = 'y' };
 enum { OPTION_VPN = 256, OPTION_ALLOW, OPTION_DENY, OPTION_FIRST_SETTING };
-enum { OWN_OPTIONS = 4 }; /* those that are no settings */
+enum { OWN_OPTIONS = 4 }; /* options other than --SETTING */
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
@@ -309,7 +310,7 @@ static void detect(
 		snprintf(value, VALUE_SIZE, "%s", vpn_kind_names[VPN_TINC]);
 }
 
-/* Fills in what no option has given, by detection and, on a terminal, by asking. */
+/* Fills in the answers not given as options, by autodetection and, on a terminal, by prompting. */
 static enum exit_status complete_answers(const struct cli *cli, struct answers *answers)
 {
 	const char *const texts[CONFIG_FILE_COUNT] = {[FILE_CONF] = answers->extra_lines};
@@ -370,7 +371,7 @@ static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SI
 	return text;
 }
 
-/* Checks the answers together, before there is a key. Each by itself is valid. */
+/* Validates the answers as a whole before any key is created. Each was already checked separately. */
 static enum exit_status check_conf(const struct cli *cli, const struct answers *answers)
 {
 	const uint8_t any_key[KEY_SIZE] = {0};
@@ -509,7 +510,7 @@ static bool print_own_key_line(const struct cli *cli)
 	return is_loaded;
 }
 
-/* Adds the inviting friend, if there is one, and prints our key line with what to do with it. */
+/* Adds the inviting friend, if any, and prints our key line with instructions. */
 static enum exit_status exchange_keys(const struct cli *cli, const struct answers *answers)
 {
 	if (!answers->is_invited)
@@ -612,7 +613,7 @@ static enum exit_status add_tls_key(const struct cli *cli)
 	return status;
 }
 
-/* Adds what an existing member lacks: its TLS key, or its VPN. Its settings stay. */
+/* Creates an existing member's missing TLS key or VPN, without changing its settings. */
 static enum exit_status complete_member(const struct cli *cli)
 {
 	struct answers answers = {0};

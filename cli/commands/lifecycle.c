@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl drain` and `leave`: stop relaying, for a while or for good.
+ * `meshctl drain` and `leave`: stop relaying temporarily or permanently.
  */
 #include "cli/commands/lifecycle.h"
 
@@ -69,7 +69,7 @@ static bool has_other_instance(const struct cli *cli)
 	return has_other;
 }
 
-/* Returns true while the relay that `setup relay` has made exists: it may still accept and queue mail. */
+/* Tests whether the relay created by `setup relay` still exists, and so may accept and queue mail. */
 static bool relay_exists(const struct cli *cli)
 {
 	char journal[PATH_SIZE + 32];
@@ -78,7 +78,7 @@ static bool relay_exists(const struct cli *cli)
 	return access(journal, F_OK) == 0;
 }
 
-/* Prints how the operator's own server gets port 25 back, if the relay stands in front of it. */
+/* If the relay is in front of the mail server, prints how to move that server back to port 25. */
 static void print_rollback(const struct cli *cli)
 {
 	char *text = file_read(path_join(cli->paths.etc, "port-25.txt").text);
@@ -112,7 +112,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		print(_("%u. Wait at least ten minutes, until no mail is queued for friends. Check with:\n"
 		        "  meshctl queue\n"),
 		        step++);
-	/* All instances share the package and the changes that setup has made. */
+	/* The package and setup's changes are shared by all networks. */
 	if (has_other_instance(cli))
 		print(_("%u. Remove this network:\n"
 		        "  meshctl --net %s undo vpn && meshctl --net %s service stop meshd ingress && rm -r "
@@ -164,7 +164,7 @@ static void list_friends_domains(
 	json_decref(routes);
 }
 
-/* Returns true, and says why, if a static MX of `domain` may still lead here. `answer` is of JOB_MX_HERE. */
+/* Returns true and prints why if a static MX for `domain` may point here. `answer` is from JOB_MX_HERE. */
 static bool may_point_here(const struct settings *settings, const char *domain,
         const struct mx_answer *answer, enum mx_hosts hosts)
 {
@@ -211,8 +211,8 @@ bool static_mx_points_here(const struct cli *cli, const struct config *config,
 }
 
 /*
- * Tests whether a friend has set our address by hand. Whatever gets port 25 after the relay would bounce that
- * friend's mail.
+ * Tests whether a friend's static MX points to this server. If so, any server that takes over port 25 from
+ * the relay would bounce that friend's mail.
  */
 static bool is_in_a_static_mx(const struct cli *cli, const struct config *config)
 {

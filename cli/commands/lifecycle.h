@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The test of `meshctl leave` that `meshctl queue forward` makes too.
+ * The MX check shared by `meshctl leave` and `meshctl queue forward`.
  */
 #pragma once
 
 #include "cli/cli.h"
 #include "proto/types/domain_list.h"
 
-/* Which MX hosts outside the pools count. */
+/* Which static (non-pool) MX hosts to check. */
 enum mx_hosts {
-	MX_HOSTS_OF_MEMBERS, /* those that begin with a KEY16. With a pool, a failed lookup finds none */
+	/* only hosts whose first label is a KEY16; with a pool, failed lookups are ignored */
+	MX_HOSTS_OF_MEMBERS,
 	MX_HOSTS_ALL,
 };
 
 /*
- * Returns true, and prints why, if a static MX of one of `domains` has our address, or may have it
- * (SPEC 9.10). It asks the resolver, so an old answer counts until its TTL is over.
+ * Returns true and prints the reason if a static MX for any of `domains` points, or may point, to this server
+ * (SPEC 9.10). Uses the system resolver, so a cached record counts until its TTL expires.
  */
 bool static_mx_points_here(const struct cli *cli, const struct config *config,
         const struct domain_list *domains, enum mx_hosts hosts);

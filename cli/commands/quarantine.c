@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl quarantine`: the messages that a relay has accepted and the home's server has refused (SPEC 9.7).
+ * `meshctl quarantine`: manages messages that a relay accepted but the mail server rejected (SPEC 9.7).
  *
- * The directory belongs to the ingress, which faces the network. So meshctl first drops root and becomes
- * the ingress' user: a symbolic link planted in the directory then gives no access to root's files.
+ * The directory belongs to the network-facing ingress. meshctl switches from root to the ingress user first,
+ * so that a planted symbolic link cannot expose root's files.
  */
 #include <errno.h>
 #include <grp.h>
@@ -249,7 +249,7 @@ static void match_entry(void *context, struct quarantine_envelope envelope, bool
 	}
 }
 
-/* Completes `search`, or prints why it does not name one message. */
+/* Finds the single message that matches `search->part`, or prints an error. */
 static enum exit_status find_message(const struct cli *cli, struct search *search)
 {
 	if (strlen(search->part) < ID_PART_MIN)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The commands that only ask meshd and print its answer: as JSON, or through a renderer of cli/render/.
+ * Commands that only query meshd and print the result, as JSON or through a renderer in cli/render/.
  */
 #include "cli/commands/query.h"
 
@@ -49,7 +49,8 @@ enum exit_status query_fetch(
 	if (status == EXIT_NO_DAEMON)
 		return client_fail();
 	if (status == EXIT_OK) {
-		json_object_del(*view, "facts"); /* they have commands for root, so only root may make them */
+		/* Facts suggest commands for root to run, so never accept them from meshd. */
+		json_object_del(*view, "facts");
 		return EXIT_OK;
 	}
 	if (count > 0 && strcmp(field_text(*view, "code"), "unknown_domain") == 0)
@@ -90,8 +91,7 @@ static enum exit_status print_events(const struct cli *cli, json_t *events)
 	return query_print(cli, render_log, events);
 }
 
-/* Prints the last few of `events`, which it releases, and then each new event, also after a restart of meshd.
- */
+/* Prints the last few `events`, frees them, then prints new events as they occur. Survives meshd restarts. */
 static enum exit_status follow_log(const struct cli *cli, json_t *events)
 {
 	enum { SHOWN_FIRST = 10, POLL_MS = 500 };

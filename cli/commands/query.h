@@ -11,6 +11,5 @@
 enum exit_status query_fetch(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view);
 
-/* Prints `view` as JSON or by `render`, with control characters replaced, and releases it. Returns EXIT_OK.
- */
+/* Prints `view` as JSON or through `render`, escaping control characters, and frees it. Returns EXIT_OK. */
 enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view);

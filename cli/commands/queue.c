@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl queue`: lists queued mail, and holds, releases or flushes that of a member or a domain.
+ * `meshctl queue`: lists queued mail, and holds, releases or flushes it by member or domain.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +32,7 @@ static bool add_former_domains(const struct cli *cli, const char *name, struct d
 	return is_found;
 }
 
-/* Adds the domains that are routed to the member `name`, one per line. Reports a failure. */
+/* Adds the domains routed to the member `name`. Prints any error. */
 static enum exit_status add_member_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
 	json_t *member, *routes = NULL;
@@ -138,9 +138,9 @@ static bool mark_released(struct edit *edit, const char *name)
 }
 
 /*
- * Releases the held mail of a member or domain. A blocked member's mail is held by the state of its routes,
- * and is released by a mark in the file `blocked`. Other mail is held in the MTA's queue. One name can need
- * both: that of a friend who was blocked, and came back with a new key.
+ * Releases held mail for a member or domain. A blocked member's mail is held by its routes and released by a
+ * flag in the `blocked` file; other mail is held in the MTA's queue. Both apply if a friend was blocked and
+ * then re-added under the same name with a new key.
  */
 static enum exit_status release(const struct cli *cli, char *name)
 {
@@ -162,7 +162,7 @@ static enum exit_status release(const struct cli *cli, char *name)
 	return EXIT_OK;
 }
 
-/* Prints and releases `summary`, and names the relays that sent no listing. Fails if our own is missing. */
+/* Prints and frees `summary`, then lists unresponsive relays. Fails if the local queue was not listed. */
 static enum exit_status print_queues(const struct cli *cli, json_t *summary, const json_t *queues)
 {
 	json_t *unanswered = json_array();

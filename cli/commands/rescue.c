@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl rescue`: writes copies of the mail that waits at the relays into a Maildir (SPEC 9.12).
+ * `meshctl rescue`: copies mail queued at the relays into a Maildir (SPEC 9.12).
  *
- * It starts the helpers of cli/rescue/helpers.h as root, and then goes on as the owner of the copies. With a
- * backup it restores nothing and starts no meshd, so nothing is signed, and DNS stays as it is.
+ * Starts the helpers (cli/rescue/helpers.h) as root, then drops privileges to the user who will own the
+ * copies. Running from a backup neither restores it nor starts meshd, so nothing is signed and DNS does not
+ * change.
  */
 #include <errno.h>
 #include <poll.h>
@@ -32,9 +33,9 @@ enum {
 };
 
 struct run {
-	struct cli cli; /* its paths are those of the unpacked backup, if there is one */
+	struct cli cli; /* with a backup, its paths point to the unpacked files */
 	const struct config *config;
-	struct backup_file *backup; /* NULL: at the home */
+	struct backup_file *backup; /* NULL when running on the home itself */
 	unsigned minutes;
 	const char *recipient; /* "": all */
 	int signals;           /* a signalfd */
@@ -52,7 +53,7 @@ static int64_t monotonic_s(void)
 	return now.tv_sec;
 }
 
-/* --- While it runs --- */
+/* --- Main loop --- */
 
 static enum exit_status fail_no_relay_response(const struct run *run)
 {
@@ -103,7 +104,7 @@ static enum exit_status handle_report(struct run *run, const struct rescue_repor
 
 static enum exit_status receive_report(struct run *run)
 {
-	static struct rescue_report report; /* it is large */
+	static struct rescue_report report; /* too large for the stack */
 	enum exit_status status;
 
 	if (!rescue_receive_report(run->rescue_server.socket, &report))
@@ -123,7 +124,7 @@ static enum exit_status on_vpn_end(struct run *run)
 	return status == VPN_END_NO_LINK ? fail_no_relay_response(run) : EXIT_FAILED;
 }
 
-/* Stores what the stand-in reports, and sets `run->end`. */
+/* Stores messages from the rescue server until the run ends, and sets `run->end` to the reason. */
 static enum exit_status copy_until_end(struct run *run)
 {
 	enum { SIGNALS, VPN, RESCUE_SERVER };
@@ -157,9 +158,9 @@ static enum exit_status copy_until_end(struct run *run)
 	}
 }
 
-/* --- The start --- */
+/* --- Startup --- */
 
-/* Has meshd ask the relays to probe this home now. Without meshd they do within a minute. */
+/* Asks the relays, through meshd, to probe this home now. Otherwise they do so within a minute. */
 static void request_relay_probes(const struct run *run)
 {
 	struct cli short_timeout = run->cli;
@@ -178,7 +179,7 @@ static enum exit_status start_helpers(struct run *run)
 
 	if (helper_start_rescue_server(&run->rescue_server, &options, &is_isolated) != EXIT_OK)
 		return EXIT_FAILED;
-	/* If that fails, no report comes either. The first says that it listens. */
+	/* A send error shows up as a missing report. The first report confirms that it is listening. */
 	rescue_send_digests(run->rescue_server.socket, run->maildir.digests, run->maildir.digest_count);
 	if (receive_report(run) != EXIT_OK)
 		return EXIT_FAILED;
@@ -191,7 +192,7 @@ static enum exit_status start_helpers(struct run *run)
 		return EXIT_FAILED;
 	run->backup->scratch.text[0] = '\0'; /* the script removes it */
 
-	/* The script writes one byte once the tunnel is there, or else has printed why not. */
+	/* The script writes one byte when the tunnel is up. On failure it prints its own error. */
 	return read(run->vpn.socket, &(char){0}, 1) == 1 ? EXIT_OK : EXIT_FAILED;
 }
 
@@ -200,7 +201,7 @@ static enum exit_status fail_owner(void)
 	return fail("", _("cannot switch to the user who will own the copies: %s"), strerror(errno));
 }
 
-/* Turns the signals that would end meshctl into input, so that it can clean up and print its summary. */
+/* Returns a signalfd for fatal signals, so that meshctl can clean up and print its summary. */
 static int catch_signals(void)
 {
 	sigset_t fatal_signals;
@@ -236,7 +237,7 @@ static enum exit_status rescue_into(struct run *run, const char *directory)
 		progress_begin(&run->progress, run->recipient, run->minutes);
 		status = copy_until_end(run);
 	}
-	helper_stop(&run->rescue_server); /* first, so that the relays hear their connections close */
+	helper_stop(&run->rescue_server); /* before the VPN, so that relays see their connections close */
 	helper_stop(&run->vpn);
 	if (status == EXIT_OK)
 		progress_end(&run->progress, run->end);
@@ -246,7 +247,7 @@ static enum exit_status rescue_into(struct run *run, const char *directory)
 	return owner_restore_ids() ? status : fail_owner();
 }
 
-/* --- The arguments --- */
+/* --- Arguments --- */
 
 static enum exit_status check_recipient(const struct run *run)
 {
@@ -300,7 +301,7 @@ static enum exit_status rescue_at_home(struct run *run, const char *directory)
 	return status;
 }
 
-/* Returns true if this machine is the member of the backup. Its own VPN would fight for the address. */
+/* Tests whether the backup is of this machine, in which case two VPNs would compete for one address. */
 static bool is_backup_of_this_machine(const struct run *run, const struct backup_file *backup)
 {
 	struct config own;

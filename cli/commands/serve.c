@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl metrics`, and `meshctl serve`: the metrics and the status page over HTTP.
+ * `meshctl metrics`, and `meshctl serve`, which serves the metrics and status page over HTTP.
  *
- * The server keeps no state. For each request it asks meshd, through the control socket, and it reads no
- * file for the answer. So its systemd unit can hide the key and the configuration from it.
+ * The server is stateless. It answers each request from meshd's control socket without reading any files, so
+ * its systemd unit can deny it access to the key and configuration.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -98,7 +98,7 @@ static bool write_metrics(void *context, FILE *body, const char *accept_language
 	return true;
 }
 
-/* Writes one word for an uptime monitor. Fails where `meshctl status` is critical, or cannot tell. */
+/* Writes one word for an uptime monitor. Fails if the status is critical or unknown. */
 static bool write_health(void *context, FILE *body, const char *accept_language)
 {
 	const struct server *server = context;

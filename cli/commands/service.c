@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl service`: restarts or stops a service of this net, or shows its log. Remedies name these commands,
- * so the operator needs neither the net's name nor the units'.
+ * `meshctl service`: restarts or stops a service, or shows its log. Suggested fixes use these commands so
+ * that the operator doesn't need to know the systemd unit names.
  */
 #include <string.h>
 #include <unistd.h>
@@ -84,7 +84,7 @@ static bool stop(const struct unit *unit)
 
 static bool show_log(const struct unit *unit)
 {
-	/* With "+", this also has systemd's own lines about the unit. */
+	/* The "+" includes systemd's own messages about the unit. */
 	const char *namespace = unit->has_own_journal ? "--namespace=+meshd-relay" : "--system";
 
 	return run_program(

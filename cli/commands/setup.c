@@ -79,8 +79,7 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	const char *argv[SCRIPT_WORDS_MAX];
 
 	make_argv(cli, is_dry_run, argv);
-	/* After Ctrl-C the script says in which state it leaves the machine. The prompt must not come first.
-	 */
+	/* On Ctrl-C, wait for the script to report the state it left the machine in. */
 	void (*old_handler)(int) = signal(SIGINT, SIG_IGN);
 	int status = run_for_status(argv, script);
 
@@ -93,7 +92,7 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	return status == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
-/* Shows what the script would change and, if that is anything, asks before it runs. */
+/* Shows the script's planned changes, if any, and asks for confirmation before running it. */
 static enum exit_status run_part_if_confirmed(const struct cli *cli, const char *script)
 {
 	const char *argv[SCRIPT_WORDS_MAX];
@@ -193,7 +192,7 @@ static enum exit_status configure_relay(const struct cli *cli, const struct conf
 	return script_run(cli, config, "instance/configure.sh", (const char *[]){NULL});
 }
 
-/* The stamp is taken first. So a change during the run, also one of its own, causes one more. */
+/* Takes the stamp first, so that any change during the run (even by the script) triggers another run. */
 static enum exit_status configure_relay_if_changed(const struct cli *cli, const struct config *config)
 {
 	uint64_t stamp = relay_stamp_take(&cli->paths, config, time(NULL));

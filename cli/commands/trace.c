@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl trace ADDRESS`: where the messages from or to an address are. It joins three sources into one list
- * by time: the queues here and at our relays, the ingress' log, and the quarantine.
+ * `meshctl trace ADDRESS`: finds messages to or from an address. Merges three sources by time: the queues
+ * (local and at our relays), the ingress log and the quarantine.
  *
- * The queues are asked first. A message that is delivered meanwhile then shows twice, and is never missed.
+ * The queues are read first, so a message delivered in the meantime appears twice instead of being missed.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -226,8 +226,8 @@ static void sort_by_time(json_t *list)
 }
 
 /*
- * Parses an address, also in angle brackets, or a domain with or without "@". A domain becomes "@DOMAIN".
- * Prints the error if it is invalid.
+ * Parses an address (angle brackets are optional) or a domain (a leading "@" is optional). A domain becomes
+ * "@DOMAIN". Prints an error for invalid input.
  */
 static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 {

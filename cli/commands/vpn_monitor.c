@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl vpn-monitor`, which the unit meshd-vpn@NET runs as root: brings a link of the managed VPN back
- * after a friend's public address has changed, and its own address after IPv6 was switched off. It also ends
- * the link to a former friend, once no queued mail needs it (SPEC 7.6).
+ * `meshctl vpn-monitor`, run as root by meshd-vpn@NET. Reconnects the managed VPN when a friend's public
+ * address changes, and restores the local VPN address after IPv6 was disabled. Also removes the link to a
+ * former friend once no queued mail needs it (SPEC 7.6).
  *
- * For each friend that is not connected, it gives the VPN the places where that friend may be: the addresses
- * in its card, which other friends pass on; the hosts of its key line; and its host name in the pool. meshd
- * is not trusted, so only public addresses are taken from it. A wrong address only causes a failed
- * connection attempt, because the VPN authenticates peers by key.
+ * For each disconnected friend, it gives the VPN a list of candidate endpoints: the addresses in the friend's
+ * gossiped card, the hosts from its key line, and its host name in the pool. meshd is untrusted, so only
+ * public addresses are accepted from it. A wrong address only causes a failed connection attempt, because the
+ * VPN authenticates peers by key.
  */
 #include <netdb.h>
 #include <stdio.h>
@@ -123,7 +123,7 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 		if (!field_flag(entry, "connected"))
 			add_line(&lines, settings, &settings->friends[i], members);
 	}
-	/* WireGuard resolves no name by itself. tinc keeps the addresses that it was last given. */
+	/* WireGuard never re-resolves host names. tinc keeps the addresses it was last given. */
 	for (unsigned i = 0; kind != VPN_TINC && i < settings->former_count; i++)
 		add_line(&lines, settings, &settings->former[i].friend, members);
 	json_decref(members);
@@ -133,7 +133,7 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 	free(input);
 }
 
-/* Removes a former friend's link, unless the operator has added that friend again in this moment. */
+/* Removes a former friend's link, after checking under the lock that it was not just re-added. */
 static void remove_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	struct config_directory directory;
@@ -168,7 +168,7 @@ enum exit_status command_vpn_monitor(struct cli *cli)
 		struct config config;
 		struct config_error error;
 
-		/* meshd reports an error in the files. */
+		/* Configuration errors are left for meshd to report. */
 		if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) !=
 		        CONFIG_FROM_NOWHERE) {
 			remove_unused_links(cli, &config.settings);

@@ -18,7 +18,7 @@ static int enter_new_netns(void)
 {
 	int own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 
-	/* The first call tests that there is a way back. */
+	/* Call setns() first to make sure that we will be allowed to switch back. */
 	if (own < 0 || (setns(own, CLONE_NEWNET) == 0 && unshare(CLONE_NEWNET) == 0))
 		return own;
 	close(own);

@@ -19,7 +19,7 @@
 
 #define INDEX_FILE "rescued"
 
-enum { RECEIVED_MAX = 2048 }; /* bytes of that header */
+enum { RECEIVED_MAX = 2048 }; /* maximum size of the Received header, in bytes */
 
 static const char *const folders[] = {"cur", "new", "tmp"};
 
@@ -54,7 +54,7 @@ static int count_entries(int parent, const char *name)
 	return count - 2; /* "." and ".." */
 }
 
-/* Returns true if the directory has nothing, or only empty folders of a Maildir. */
+/* Tests whether the directory is empty, apart from empty cur, new and tmp folders. */
 static bool is_empty(int directory)
 {
 	int others = count_entries(directory, ".");
@@ -64,7 +64,7 @@ static bool is_empty(int directory)
 	return others == 0;
 }
 
-/* A line that a full disk has cut is skipped. */
+/* Loads the index file, skipping any line truncated by a full disk. */
 static bool read_marks(struct maildir *maildir)
 {
 	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
@@ -243,7 +243,7 @@ static bool append_marks(const struct maildir *maildir, const struct rescue_copy
 
 bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time_t time_s)
 {
-	/* One name for all, so that the next run replaces what a killed one has left. */
+	/* Always use the same name, so that the next run overwrites leftovers from a killed one. */
 	static const char unfinished[] = "tmp/rescue";
 
 	unlinkat(maildir->directory, unfinished, 0);

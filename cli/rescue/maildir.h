@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The Maildir of `meshctl rescue`. Only its owner can read it. Beside cur, new and tmp it has the file
- * `rescued`, with a mark (proto/ingress/rescue_server.h) on each line. So what was copied once is not
- * transferred again, even if the reader has moved or deleted it.
+ * The Maildir that `meshctl rescue` writes, readable only by its owner. Besides cur, new and tmp, it contains
+ * the file `rescued`, which lists the fingerprints of copied messages (proto/ingress/rescue_server.h). This
+ * prevents a message from being fetched again, even if the user moved or deleted the copy.
  *
- * Nothing is synced: these are copies, and a wait for the disk would hold up the relays.
- * All calls block, and are made with the rights of the owner.
+ * Nothing is synced, because these are only copies and waiting for the disk would stall the relays. All calls
+ * block and must be made with the owner's privileges.
  */
 #pragma once
 
@@ -20,23 +20,23 @@ struct maildir {
 	char *name;       /* within `parent`; owned */
 	int directory;    /* -1: not open */
 	int index;        /* the file `rescued`; -1: not open */
-	bool is_new;      /* we have created it, and have stored nothing */
+	bool is_new;      /* created by this run and still empty */
 	struct rescue_digest *digests;
-	unsigned digest_count; /* of earlier runs */
+	unsigned digest_count; /* loaded from earlier runs */
 };
 
 /*
- * Creates the Maildir, or opens one that is empty or is from an earlier run. Any other directory is refused:
- * it may be somebody's mailbox. So are a directory that others can write to, and a path through a symbolic
- * link in such a directory. Prints the error. Call maildir_close() in either case.
+ * Creates the Maildir, or opens one that is empty or from an earlier run. Rejects any other directory, which
+ * could be a real mailbox. Also rejects a directory that other users can write to, or a path through a
+ * symbolic link in one. Prints any error. Call maildir_close() even on failure.
  */
 enum exit_status maildir_open(struct maildir *maildir, const char *path);
 
-/* Stores a copy whole, or else not at all, and returns false with errno. `time_s` becomes its file's time. */
+/* Stores a copy atomically, with `time_s` as its mtime. On failure, returns false and sets errno. */
 bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time_t time_s);
 
-/* Closes it, and removes a new one that has stayed empty. */
+/* Closes the Maildir, and removes it if it is new and still empty. */
 void maildir_close(struct maildir *maildir);
 
-/* Returns the time in the first header, which is the relay's Received; `otherwise` if it has none. */
+/* Returns the date in the first header (the relay's Received), or `otherwise` if there is none. */
 time_t message_arrival_s(struct bytes content, time_t otherwise);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The user who gets the copies of `meshctl rescue`. meshctl touches the Maildir only with that user's rights,
- * so a symbolic link there leads to nothing of root's.
+ * The user who will own the copies made by `meshctl rescue`. meshctl accesses the Maildir only as that user,
+ * so a symbolic link in it cannot expose root's files.
  */
 #pragma once
 
@@ -14,14 +14,14 @@ struct owner {
 };
 
 /*
- * Returns the user who has called sudo, or else this one. sudo's variables don't reach a container. So in the
- * image it is the owner of the working directory, which the caller has mounted.
+ * Returns the user who ran sudo, or else the current user. In the container image, where sudo's variables are
+ * unavailable, returns the owner of the mounted working directory.
  */
 struct owner owner_find(void);
 
-/* Each returns false with errno. The first two switch the rights with which files are opened. */
+/* Switch the effective user and group to the owner, and back. On failure, return false and set errno. */
 bool owner_set_effective_ids(const struct owner *owner);
 bool owner_restore_ids(void);
 
-/* Gives up root's rights for good. */
+/* Switches to the owner permanently. On failure, returns false and sets errno. */
 bool owner_drop_privileges(const struct owner *owner);

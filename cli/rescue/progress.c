@@ -129,7 +129,7 @@ static json_t *responder_names_new(const struct progress *progress)
 	return names;
 }
 
-/* Only a friend that is allowed can be a relay. The files do not say whether it is one. */
+/* Lists allowed friends that did not respond. The configuration doesn't record which of them are relays. */
 static json_t *silent_names_new(const struct progress *progress)
 {
 	json_t *names = json_array();

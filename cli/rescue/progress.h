@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What `meshctl rescue` prints: what it is about to do, each relay and each copy, and the summary.
+ * Progress output for `meshctl rescue`: an introduction, a line per relay and message, and a summary.
  */
 #pragma once
 
@@ -9,7 +9,7 @@
 #include "cli/cli.h"
 #include "proto/ingress/rescue_server.h"
 
-/* Why a run that has not failed is over. */
+/* Why a successful run ended. */
 enum rescue_end { RESCUE_END_TIME, RESCUE_END_INTERRUPTED, RESCUE_END_LINK_LOST, RESCUE_ENDS };
 
 /* Set the first three fields, and zero the rest. */
@@ -17,16 +17,16 @@ struct progress {
 	const struct settings *settings;
 	const char *maildir;
 	bool is_at_home;
-	uint8_t (*responders)[KEY_SIZE]; /* sorted */
+	uint8_t (*responders)[KEY_SIZE]; /* sorted keys of the relays that responded */
 	unsigned responder_count, copy_count;
 	json_t *skipped;  /* domains; NULL: none */
 	json_t *messages; /* with --json */
 };
 
-/* `recipient` is the only one, or "". */
+/* Prints the introduction. `recipient` is the --to address, or "" for all. */
 void progress_begin(const struct progress *progress, const char *recipient, unsigned minutes);
 
-/* Prints that a relay has answered, unless it has before. */
+/* Reports the first response from each relay. */
 void progress_relay_responded(struct progress *progress, const uint8_t relay[KEY_SIZE]);
 
 /* Prints that mail for the domain of `recipient` is being skipped, once for each domain. */
