@@ -112,7 +112,7 @@ class Scenario:
         status = community.wait_for_status("luz", "meshctl rescue")
         community.rescue = rescue = Rescue(luz, re.search("meshctl rescue .*", status)[0])
         rescue.wait_for_copies(numbers)
-        rescue.wait_for("The relay ana answers", "The relay luz answers", "unfiltered")
+        rescue.wait_for("Relay ana connected", "Relay luz connected", "unfiltered")
         community.wait_for_status("luz", "BEING COPIED")
         assert not re.search("ingress_port|greylist", luz.sh("meshctl doctor; meshctl status"))
         assert numbers_in(copies(luz)) == numbers

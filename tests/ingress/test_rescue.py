@@ -149,7 +149,7 @@ def test_the_own_relay_is_heard_at_loopback_despite_idle_connections(home, start
     with rig.idle_local_connections() as idle:
         assert idle[0].recv(1) == b""
         assert offer(home.connect_as_own_relay(), "A1", "luz") == ["ok", DEFERRAL]
-    rescue.wait_for("The relay luz answers")
+    rescue.wait_for("Relay luz connected")
 
 
 def test_the_ingress_is_back_after_a_kill_and_half_a_message_leaves_no_file(home, server, start):
