@@ -40,7 +40,7 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
 
 	if (settings_former(settings, relay->key) != NULL)
 		return true;
-	return friend != NULL && !friend->is_allowed; /* the own relay is no friend */
+	return friend != NULL && !friend->is_allowed; /* `friend` is NULL for the local relay */
 }
 
 bool admission_domain_has_moved(
@@ -58,13 +58,12 @@ bool admission_domain_has_moved(
 	return true;
 }
 
-/* Returns true if `address` is that of a host in the Internet. */
 static bool is_internet_host(const struct settings *settings, const struct address *address)
 {
 	return settings_is_public(settings, address) || address_is_tunneled(address);
 }
 
-/* Returns true if `address` is in the Internet, and is not one of this machine's own addresses. */
+/* Returns true if `address` belongs to an Internet host other than this machine. */
 static bool is_external(
         const struct settings *settings, struct local_networks networks, const struct address *address)
 {
@@ -79,8 +78,8 @@ static bool is_external(
 }
 
 /*
- * Returns true if `address` is in the subnet of one of our interfaces. Addresses in the setting
- * `test_networks` never are: they stand for Internet hosts, even if a test puts them on our subnet.
+ * Returns true if `address` is on a directly connected subnet. Addresses in `test_networks` are excluded:
+ * they represent Internet hosts even if a test puts them on our subnet.
  */
 static bool is_on_link(
         const struct settings *settings, struct local_networks networks, const struct address *address)
@@ -90,8 +89,8 @@ static bool is_on_link(
 }
 
 /*
- * Behind NAT, this machine reaches its own public address by a rule of cli/scripts/instance/configure.sh, and
- * then comes from here. An exit does so with a friend's mail for our domains.
+ * Source address of hairpin connections. Behind NAT, a rule in cli/scripts/instance/configure.sh lets this
+ * machine reach its public address, for example when an exit sends a friend's mail to a local domain.
  */
 static const struct address hairpin_address = {ADDRESS_V4_BYTES, {127, 0, 0, 27}};
 
@@ -104,8 +103,8 @@ static struct client client_of(const struct address *address, const char *helo, 
 }
 
 /*
- * Returns the client as the relay has named it. One on our own links gets a fallback. If that link is the
- * bridge of the server's container, the server's replies go straight to the real client, and never reach us.
+ * Returns the client as reported by the relay. An on-link client also gets a fallback address: if the link is
+ * the bridge to the server's container, the server's replies go straight to the real client and bypass us.
  */
 static struct client reported_client(
         const struct settings *settings, struct local_networks networks, const struct origin *origin)
@@ -118,8 +117,8 @@ static struct client reported_client(
 }
 
 /*
- * Returns true if a friend's relay has named its own machine or one of its containers, or no client, as for
- * its bounces. It names other private clients by the dummy address, except for this home (SPEC 9.3).
+ * Returns true if the mail originated on a friend's relay: on the host, in a container, or with no client at
+ * all (bounces). Relays report other private clients, except this home, as the dummy address (SPEC 9.3).
  */
 static bool is_local_to_relay(const struct settings *settings, const struct address *address)
 {
@@ -144,7 +143,7 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 
 	if (is_local_relay && address_compare(address, &hairpin_address) == 0 && settings->public4.length > 0)
 		return client_of(&settings->public4, origin->helo, true);
-	/* Our public address stands in for no other client: the server may trust it, and it passes SPF. */
+	/* Never use our public address for other clients: the server may trust it, and it passes SPF. */
 	if (is_local_relay) {
 		bool is_usable = address_is_loopback(address) ||
 		                 (address->length > 0 && address_is_usable_host(address));

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Looks both ways, since the clock may have been set back. */
+/* Checks both directions, since the clock may have been set back. */
 static bool is_within(const struct ingress_status *status, int64_t now_s, int64_t limit_s)
 {
 	return status->kept_last_s >= now_s - limit_s && status->kept_last_s <= now_s + limit_s;

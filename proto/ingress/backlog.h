@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Kept mail: how many messages the relays have queued during the home's last outage, and brought since.
+ * Backlog counters: how many messages each relay queued during the home's last outage and has since
+ * delivered.
  *
- * The home cannot tell when an outage began, since it may have had no power. But the ingress sees which
- * messages come from a queue, and they come in a run. As in a relay's queue, each recipient counts as a
- * message. The counts are only shown; they decide nothing. Times are seconds since 1970.
+ * The home cannot tell when an outage began, since it may have been powered off. Instead, the ingress counts
+ * the burst of queued messages that follows. As in a relay's queue, each recipient counts as one message. The
+ * counts are for display only. Times are seconds since 1970.
  *
  * No I/O, clock, global state or allocation.
  */
@@ -13,13 +14,12 @@
 #include "proto/jobs/ingress_status.h"
 
 enum {
-	BACKLOG_GAP_S = 2 * 3600,     /* a longer pause ends a run; relays retry about hourly */
-	BACKLOG_DISPLAY_S = 24 * 3600 /* after its last message */
+	BACKLOG_GAP_S = 2 * 3600,     /* a longer gap ends a burst; relays retry about hourly */
+	BACKLOG_DISPLAY_S = 24 * 3600 /* how long a burst is reported after its last message */
 };
 
-/* Counts a message that has arrived from a relay's queue. `count` is that relay's, among those of `status`.
- */
+/* Counts a message delivered from a relay's queue. `count` is that relay's entry in `status`. */
 void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s);
 
-/* Returns how many messages of the latest run `relay` has brought; 0 if that run is no longer shown. */
+/* Returns how many messages `relay` delivered in the latest burst, or 0 if the burst is too old. */
 uint64_t backlog_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s);

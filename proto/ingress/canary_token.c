@@ -31,7 +31,7 @@ void canary_token_make(uint8_t token[CANARY_TOKEN_SIZE], const uint8_t secret[CA
 	compute_mac(token + MAC_OFFSET, secret, relay, token);
 }
 
-/* Returns the seconds between a token's time and `now_s`, in either direction: the clock may be set back. */
+/* Returns the absolute difference between a token's timestamp and `now_s`; the clock may have gone back. */
 static uint32_t distance_s(const uint8_t token[CANARY_TOKEN_SIZE], int64_t now_s)
 {
 	uint32_t made_s = 0, age_s;
@@ -42,7 +42,7 @@ static uint32_t distance_s(const uint8_t token[CANARY_TOKEN_SIZE], int64_t now_s
 	return age_s <= INT32_MAX ? age_s : made_s - (uint32_t)now_s;
 }
 
-/* Returns the entry whose time is farthest from `now_s`, among those of `relay`, or of all if it is NULL. */
+/* Returns the entry for `relay` (NULL: any relay) whose timestamp is farthest from `now_s`. */
 static struct canary_arrival *find_farthest(
         const struct ingress_status *status, const uint8_t *relay, int64_t now_s)
 {

@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canary tokens identify the test messages (canaries) that reach us through a relay. meshd makes the tokens,
- * and the ingress lists those that arrive (SPEC 11.4).
+ * Canary tokens identify the test messages (canaries) that reach us through a relay. meshd generates the
+ * tokens, and the ingress lists the ones that arrive (SPEC 11.4).
  *
- * Anybody can write to mesh-canary@, and the list is bounded. If a flood pushed the awaited token out before
- * meshd has read it, a working relay would be removed from DNS. So the ingress has to recognize meshd's
- * tokens:
+ * Anyone can send mail to mesh-canary@, and the list is bounded. If a flood evicted the expected token before
+ * meshd read it, a working relay would be withdrawn from DNS. The ingress therefore authenticates each token:
  *
  *   4 bytes   random
- *   4 bytes   the time of making: seconds since 1970, modulo 2^32, big-endian
- *   8 bytes   keyed BLAKE2b of the 8 bytes above and of the relay's key
+ *   4 bytes   creation time: seconds since 1970, modulo 2^32, big-endian
+ *   8 bytes   keyed BLAKE2b of the 8 bytes above and the relay's key
  *
- * The MAC keeps out made-up tokens. The time keeps a friend who has sent our earlier canaries from displacing
- * a new token with old ones. To all others a token is opaque.
+ * The MAC stops forgeries. The timestamp stops a friend from evicting a new token by replaying old ones.
+ * Tokens are opaque to other members.
  *
- * meshd does not simply write the awaited tokens to a file for the ingress, because each canary would then
- * have to wait for that write.
+ * meshd could pass the expected tokens to the ingress in a file, but every canary would then have to wait for
+ * a write.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -29,9 +28,8 @@ void canary_token_make(uint8_t token[CANARY_TOKEN_SIZE], const uint8_t secret[CA
         const uint8_t relay[KEY_SIZE], int64_t now_s, struct rng *rng);
 
 /*
- * Adds `arrival` to `status->canaries`; if that is full, in place of the token whose time is farthest from
- * `now_s`. Returns false, and changes nothing, if the token was not made for that relay, or is listed
- * already.
+ * Adds `arrival` to `status->canaries`. If the list is full, evicts the token whose timestamp is farthest
+ * from `now_s`. Returns false and changes nothing if the token is a duplicate or is not valid for that relay.
  */
 bool canary_token_record(struct ingress_status *status, const uint8_t secret[CANARY_SECRET_SIZE],
         const struct canary_arrival *arrival, int64_t now_s);

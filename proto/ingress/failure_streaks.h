@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Streaks: counts of the deferrals and refusals with which the home's server has answered real messages since
- * it last accepted one (doc/dev/diagnosis.md).
+ * Failure streaks: counts how many real messages the mail server has deferred or rejected since it last
+ * accepted one (doc/dev/diagnosis.md).
  *
- * A probe ends at RCPT, and a test message would land in somebody's mailbox. So only real mail shows that a
- * content filter is dead, or refuses everything. But it proves nothing: on a quiet domain, greylisting or a
- * little spam gets the same replies, and anybody can send that.
+ * Probes stop at RCPT, because a test message would end up in a user's mailbox. Only real mail can therefore
+ * reveal a content filter that is down or rejecting everything. A streak is just a hint: on a quiet domain,
+ * greylisting or a little spam looks the same, and anyone can send spam.
  *
  * No I/O, clock, global state or allocation.
  */
@@ -16,7 +16,7 @@
 
 enum { STREAK_GAP_S = 2 * 3600 }; /* a longer pause ends a streak; Postfix retries every 70 minutes */
 
-/* Records the server's answer to a message, or a negative one to a recipient. `now_s` is the wall clock. */
+/* Records the server's reply to a message, or a 4xx or 5xx reply to RCPT. `now_s` is wall-clock time. */
 void failure_streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s);
 
 /* Returns the length of the streak, or 0 if it has ended. */

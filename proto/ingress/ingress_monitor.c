@@ -8,7 +8,7 @@
 
 enum {
 	PROBE_POLL_MS = 700,
-	PROBE_WAIT_MS = 100 * 1000, /* two probes, one already running and ours, of up to 50 s each */
+	PROBE_WAIT_MS = 100 * 1000, /* a probe in progress plus ours, at up to 50 s each */
 	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
 };
 
@@ -63,7 +63,7 @@ static bool is_healthy(const struct ingress_monitor *monitor)
 	       !visibility_stops_mail(monitor->status.visibility);
 }
 
-/* Records when the ingress last probed the server. If a later probe is awaited, schedules an early read. */
+/* Records when the ingress last probed the server, and polls again soon if we need a newer probe. */
 static void track_probes(struct ingress_monitor *monitor, const struct context *ctx)
 {
 	struct timestamp now = ctx->now;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/public_clients.h"
 
-/* Returns the index of the entry that makes room for `client`, or `clients->count` if none has to. */
+/* Returns the index of the entry that `client` replaces, or `clients->count` if there is room. */
 static unsigned find_replaced(const struct public_clients *clients, const struct public_client *client)
 {
 	unsigned oldest_of_relay = 0, count_of_relay = 0;

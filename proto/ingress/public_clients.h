@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The latest clients in the Internet whose mail each relay has passed on. They show that a relay can be
- * reached, where no member can probe it: the home's provider may block outgoing port 25.
+ * Tracks the most recent Internet clients seen through each relay. They show that a relay is reachable when
+ * no member can probe it, for example because the home's provider blocks outgoing port 25.
  *
- * The ingress records them, and meshd disregards those that are members. A relay names its clients itself,
- * so this is for the screens only (SPEC 11.3). No I/O, clock or global state.
+ * The ingress records the clients, and meshd ignores any that are members. Since the relay itself reports
+ * them, they are used for display only (SPEC 11.3). No I/O, clock or global state.
  */
 #pragma once
 
@@ -14,8 +14,8 @@
 #include "proto/smtp/envelope.h"
 
 /*
- * Records the client of a message that `relay` has brought, if it is waiting there and has a public IPv4
- * address. Keeps PUBLIC_CLIENTS_PER_RELAY different ones for each relay. `now_s` is since 1970.
+ * Records the client of a live message from `relay` if it has a public IPv4 address. Keeps up to
+ * PUBLIC_CLIENTS_PER_RELAY distinct clients per relay. `now_s` is in seconds since 1970.
  */
 void public_clients_record(struct public_clients *clients, const struct settings *settings,
         const struct admitted_relay *relay, const struct origin *origin, int64_t now_s);

@@ -52,7 +52,7 @@ static bool is_relay(const struct members *members, const struct member *member)
 	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
 }
 
-/* Brings an entry up to date, and returns true if that changed it. */
+/* Updates an entry. Returns true if it changed. */
 static bool update_entry(
         struct admitted_relay *entry, const struct context *ctx, const struct members *members)
 {
@@ -79,9 +79,9 @@ static bool update_entry(
 }
 
 /*
- * Returns true if a former relay has said that it has none of our mail; or if the entry has expired and its
- * member is no longer a friend. A friend's expired entry is kept, in case our clock is wrong; the ingress
- * ignores expired entries anyway.
+ * Returns true if a former relay has confirmed that it holds no mail for us, or if the entry has expired and
+ * the member is no longer a friend. A friend's expired entry is kept in case our clock is wrong; the ingress
+ * ignores it anyway.
  */
 static bool is_obsolete(
         const struct admitted_relay *entry, const struct context *ctx, const struct friend_removals *removals)
@@ -114,7 +114,7 @@ static bool sync_relays(struct relay_roster *roster, const struct context *ctx,
 	return has_changed;
 }
 
-/* Takes the pin of each exit from its card. Returns true if the list has changed. */
+/* Copies each exit's pin from its card. Returns true if the list changed. */
 static bool sync_exits(
         struct relay_roster *roster, const struct settings *settings, const struct members *members)
 {

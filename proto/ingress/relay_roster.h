@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay roster: the friends whose mail the ingress admits (SPEC 9.1), and the file that lists them for the
- * ingress.
+ * Relay roster: the friends allowed to deliver to our ingress (SPEC 9.1), and the file that passes this list
+ * to the ingress.
  *
- * A friend is on the roster from when our card selects it as a relay, until ROSTER_GRACE_S after our card
- * drops it, or until it says FAREWELL (SPEC 7.6). Its pin and public addresses are taken from its own card.
- * Blocking is not decided here: the ingress reads the files `blocked` and `friends` itself, so that changes
- * take effect while meshd is down, and so that undoing a block loses nothing.
+ * A friend joins the roster when our card selects it as a relay. It leaves ROSTER_GRACE_S after being
+ * deselected, or when it sends FAREWELL (SPEC 7.6). Its pin and public addresses come from its card. Blocking
+ * is not handled here: the ingress reads the `blocked` and `friends` files directly, so changes take effect
+ * while meshd is down and unblocking loses nothing.
  *
- * At startup the roster is restored from that file, not from the state DB. Otherwise a damaged DB would make
- * us forget former relays, and the mail in their queues would bounce.
+ * At startup the roster is restored from its file rather than the state DB. Otherwise a corrupt DB would make
+ * us forget former relays, and their queued mail would bounce.
  *
- * The same file has the pins of our exits (SPEC 9.11). They are not restored: an exit that can be reached
- * also sends its card again.
+ * The file also holds our exits' pins (SPEC 9.11). These are not restored, since any reachable exit resends
+ * its card.
  *
- * Task: JOB_RELAY_ROSTER, also at each change.
+ * Task: JOB_RELAY_ROSTER, periodically and on every change.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -23,19 +23,19 @@
 #include "proto/task.h"
 
 /*
- * How long a relay that we no longer select may still have our mail: a lease of 2 days, and the longest queue
- * lifetime. A friend whom the operator has denied or removed gets only FORMER_FRIEND_S.
+ * How long a deselected relay may still hold our mail: the 2-day lease plus the maximum queue lifetime. A
+ * denied or removed friend only gets FORMER_FRIEND_S.
  */
 enum { ROSTER_GRACE_S = (2 + QUEUE_LIFETIME_MAX_DAYS) * 24 * 3600 };
 
-/* All zeroes is an empty roster. */
+/* Zero-initialize before use. */
 struct relay_roster {
 	struct admitted_relay *list; /* sorted by key */
 	unsigned count;
 	struct exit_pin exits[EXITS_MAX];
 	unsigned exit_count;
-	int64_t checked_ms;         /* for the file; see struct roster_request */
-	uint64_t inputs_generation; /* of the cards and settings that `list` follows */
+	int64_t checked_ms;         /* copied to struct roster_request */
+	uint64_t inputs_generation; /* generation of the cards and settings that `list` was built from */
 };
 
 /* Frees the list. */
@@ -44,7 +44,7 @@ void relay_roster_fini(struct relay_roster *roster);
 /* Adds an entry that was read from the file at startup. Call it before the first relay_roster_run(). */
 void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay);
 
-/* Updates the roster from our card and our friends' cards, and asks for a write if it has changed. */
+/* Updates the roster from our card and our friends' cards, and schedules a write if it changed. */
 void relay_roster_run(struct relay_roster *roster, struct context *ctx,
         const struct friend_removals *removals, const struct members *members);
 
@@ -52,5 +52,5 @@ void relay_roster_run(struct relay_roster *roster, struct context *ctx,
 bool relay_roster_has(
         const struct relay_roster *roster, const struct context *ctx, const uint8_t key[KEY_SIZE]);
 
-/* Fills in a write of the file. */
+/* Fills in the JOB_RELAY_ROSTER request that writes the file. */
 bool relay_roster_prepare(const struct relay_roster *roster, struct job_request *request);

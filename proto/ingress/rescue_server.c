@@ -14,26 +14,26 @@ enum { CHUNK_SIZE = 4096, UP_WINDOWS_MAX = 2 };
 
 _Static_assert((int)RESCUE_DIGEST_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
 
-/* Relays quote it in their reports, where rescue_server_has_deferred() finds it. So it must never change. */
+/* Never change this text: rescue_server_has_deferred() matches it in the relays' queue reports. */
 #define DEFERRAL "451 4.3.2 Kept in the queue during meshctl rescue"
 
 struct rescue_server_relay {
 	uint8_t key[KEY_SIZE];
-	unsigned up_windows;  /* that have begun */
-	bool is_reporting_up; /* the latest has not been ended by a 421 */
-	int64_t up_until_ms;  /* when that one is over */
-	size_t spooled_bytes; /* of all its sessions */
+	unsigned up_windows;  /* number of periods in which we reported the home as up */
+	bool is_reporting_up; /* no 421 has ended the current period yet */
+	int64_t up_until_ms;  /* end of the current period */
+	size_t spooled_bytes; /* total across this relay's sessions */
 };
 
 struct rescue_server_session {
 	struct rescue_server *server;
 	struct relay_session base;
-	struct rescue_copy copy; /* of the current transaction */
-	struct buffer spool;     /* its content */
-	bool is_too_large;       /* a part of that content was dropped */
+	struct rescue_copy copy; /* message in the current transaction */
+	struct buffer spool;     /* message content */
+	bool is_too_large;       /* part of the content was dropped */
 };
 
-/* --- Marks --- */
+/* --- Digests --- */
 
 static bool has_digest(const struct rescue_server *server, const struct rescue_digest *digest)
 {
@@ -45,7 +45,7 @@ void rescue_server_add_digest(struct rescue_server *server, const struct rescue_
 	sorted_get_or_insert(&server->digests, &server->digest_count, sizeof *digest, digest->bytes);
 }
 
-/* Hashes `text` with its NUL, which separates it from the next. */
+/* Hashes `text`, including its NUL as a field separator. */
 static void hash_text(crypto_generichash_state *state, const char *text)
 {
 	crypto_generichash_update(state, (const uint8_t *)text, strlen(text) + 1);
@@ -60,7 +60,7 @@ static void begin_digest(
 	hash_text(state, session->base.smtp.envelope.sender);
 }
 
-/* Returns the mark of the recipient that was named last. Queue ids are used again, so it has more. */
+/* Returns the current recipient's digest. Queue IDs are reused, so it also covers the sender and client. */
 static struct rescue_digest recipient_digest(const struct rescue_server_session *session)
 {
 	const struct envelope *envelope = &session->base.smtp.envelope;
@@ -122,17 +122,18 @@ static void spool(struct rescue_server_session *session, struct bytes data)
 
 /* --- Decisions --- */
 
-/* What a command before the message can get. A message itself has no such choice, and nothing means 5xx. */
+/* Possible replies to a command; none is 5xx. The message itself is always deferred. */
 enum decision {
 	PROCEED,     /* 250, or 354 to DATA */
 	DEFER,       /* 451 */
-	REPORT_DOWN, /* 421: the relay queues a live message, and then offers it at once */
+	REPORT_DOWN, /* 421: the relay queues a live message and immediately retries it */
 };
 
 /*
- * Answers a relay's probe. A relay flushes its queue when it sees the home recover, so it is invited by 250.
- * One that believed the home up sees no recovery in that; so one 421 and a second invitation follow. After
- * that the home is away, as it really is, and the relay will flush again when it returns.
+ * Answers a relay's health probe. A relay flushes its queue when it sees the home recover, so we first reply
+ * 250. If the relay already considered the home up, that is not a recovery, so we follow with one 421 and a
+ * second period of 250s. From then on we report the home as down, so that the relay flushes again when it
+ * really comes back.
  */
 static enum decision decide_on_probe(struct rescue_server_relay *relay, int64_t now_ms)
 {
@@ -165,7 +166,7 @@ static enum decision decide_on_recipient(struct rescue_server_session *session)
 	struct rescue_digest digest = recipient_digest(session);
 	struct rescue_copy *copy = &session->copy;
 
-	/* A relay pipelines DATA after recipients that are deferred. That is no reason to hang up. */
+	/* Relays pipeline DATA even if all recipients are deferred; don't count that as an error. */
 	session->base.errors = 0;
 	if (envelope->origin.is_live)
 		return REPORT_DOWN;
@@ -198,7 +199,7 @@ static void answer_command(struct relay_session *base, enum decision decision)
 		relay_session_answer(base, decision == PROCEED ? ANSWER_OK : ANSWER_SERVER_DOWN);
 }
 
-/* Returns the message that has just ended, or NULL if it is not whole or there is a copy already. */
+/* Returns the message just received, or NULL if it is incomplete or was already copied. */
 static const struct rescue_copy *finish_copy(struct rescue_server_session *session)
 {
 	struct rescue_copy *copy = &session->copy;
@@ -258,8 +259,7 @@ struct rescue_server_step rescue_server_step(
 			step.skipped = base->smtp.envelope.recipient;
 			base->smtp.envelope.domain[0] = '\0'; /* so that it is reported once */
 			base->errors = 0;                     /* as in decide_on_recipient() */
-			base->smtp.output =
-			        DEFERRAL "\r\n"; /* or the home would later blame its mail server */
+			base->smtp.output = DEFERRAL "\r\n";  /* so that status won't blame the mail server */
 		}
 		break;
 	}

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The stand-in: what answers in the ingress' place during `meshctl rescue` (SPEC 9.12). It takes a copy of
- * each queued message that a relay offers, and defers the message, so that the original stays queued.
+ * Rescue server: replaces the ingress during `meshctl rescue` (SPEC 9.12). It copies each queued message that
+ * a relay offers and then defers it, so the original stays in the queue.
  *
- * It runs the ingress' own SMTP machine, but hides it: a session is opaque, and no function here takes a
- * verdict or a reply. So a caller has no way to accept or refuse a message. Whatever becomes of a copy, the
- * relay hears the same 451.
+ * It wraps the ingress's SMTP state machine in an opaque session. No function here takes a verdict or a
+ * reply, so callers cannot accept or reject a message. The relay gets the same 451 whether or not the copy is
+ * saved.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -20,31 +20,30 @@ enum {
 	COPY_SIZE_MAX = 100 * 1024 * 1024, /* bytes; no relay accepts a larger message */
 	RESCUE_SERVER_SPOOL_MAX =
 	        256 * 1024 * 1024, /* bytes in memory for one relay; further messages wait */
-	/* For so long NOOP gets 250. A relay counts one recovery in 20 s, and then probes again (SPEC 8.11).
-	 */
+	/* How long NOOP gets 250. A relay counts one recovery per 20 s, then probes again (SPEC 8.11). */
 	RESCUE_UP_WINDOW_MS = 25 * 1000,
 };
 
-/* A hash that stands for a message, or for one recipient of a queue entry, of which there is a copy. */
+/* Identifies a message, or one recipient of a queue entry, that has already been copied. */
 struct rescue_digest {
 	uint8_t bytes[RESCUE_DIGEST_SIZE];
 };
 
-/* A whole message, with the recipients that had no copy of it. */
+/* A complete message and the recipients for whom it has not been copied before. */
 struct rescue_copy {
 	uint8_t relay[KEY_SIZE];
 	struct mailbox sender;
 	struct mailbox recipients[RECIPIENTS_MAX];
 	unsigned recipient_count;                         /* at least 1 */
-	struct rescue_digest digests[1 + RECIPIENTS_MAX]; /* first that of the message */
+	struct rescue_digest digests[1 + RECIPIENTS_MAX]; /* the message's, then the recipients' */
 	unsigned digest_count;                            /* at least 1 */
 	struct bytes content;                             /* as data_decode() writes it */
 };
 
-/* What the sessions share. Set the first two fields, and zero the rest. */
+/* State shared by all sessions. Set the first two fields and zero the rest. */
 struct rescue_server {
 	const struct settings *settings; /* borrowed */
-	const char *only_recipient;      /* borrowed; also stands for its "+" extensions. NULL: all */
+	const char *only_recipient;      /* borrowed; also matches "+" extensions; NULL: all recipients */
 	struct rescue_digest *digests;   /* sorted */
 	unsigned digest_count;
 	struct rescue_server_relay *relays; /* sorted by key */
@@ -57,31 +56,31 @@ struct rescue_server_session;
 struct rescue_server_step {
 	const char *reply;              /* to be sent; NULL: none */
 	const struct rescue_copy *copy; /* to be stored; NULL: none */
-	const char *skipped; /* a recipient that was deferred because its domain is not ours; or NULL */
-	bool is_closed;      /* close the connection after the reply */
+	const char *skipped;            /* recipient deferred because its domain is not local, or NULL */
+	bool is_closed;                 /* close the connection after the reply */
 };
 
 /* Frees the state. Close all sessions first. */
 void rescue_server_fini(struct rescue_server *server);
 
-/* Notes that there is a copy for this mark, such as from an earlier run. */
+/* Marks `digest` as already copied, for example by an earlier run. */
 void rescue_server_add_digest(struct rescue_server *server, const struct rescue_digest *digest);
 
 /*
- * Returns the friend with this VPN address, or NULL if there is none or it is blocked. A backup has no pins
- * of relays, so the managed VPN has to vouch for the address.
+ * Returns the friend with this VPN address, or NULL if it is unknown or blocked. Backups do not contain relay
+ * pins, so we rely on the managed VPN to authenticate the address.
  */
 const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source);
 
 /* Starts a session with an admitted relay. Its first step is the greeting. */
 struct rescue_server_session *rescue_server_open(struct rescue_server *server, const uint8_t relay[KEY_SIZE]);
 
-/* Frees a session, and the part of a message that it has got. NULL is allowed. */
+/* Frees a session, including any partial message. NULL is allowed. */
 void rescue_server_close(struct rescue_server_session *session);
 
 /* Consumes a command or some data from `*input`, which may be empty, and advances it. Time is monotonic. */
 struct rescue_server_step rescue_server_step(
         struct rescue_server_session *session, int64_t now_ms, struct bytes *input);
 
-/* Returns true if it was a stand-in, and not the home's server, that has last deferred this queued mail. */
+/* Returns true if this queued mail was last deferred by a rescue server rather than the mail server. */
 bool rescue_server_has_deferred(const struct queue_stats *queued);

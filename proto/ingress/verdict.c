@@ -69,8 +69,7 @@ static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const u
 	return false;
 }
 
-/* Computes what is the same for each retry of a queued message. The server may defer it before it sees more.
- */
+/* Computes an ID that is stable across retries. Uses only the envelope, since DATA may never be reached. */
 static void compute_message_id(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SIZE])
 {
 	const struct envelope *envelope = facts->envelope;
@@ -85,8 +84,8 @@ static void compute_message_id(const struct verdict_facts *facts, uint8_t id[MES
 }
 
 /*
- * Returns the verdict on what the ingress will not pass on. Anybody can send that, so it must not reach the
- * quarantine while its sender can still be told.
+ * Returns the verdict for mail that the ingress will not forward. Live mail is deferred, since otherwise
+ * anyone could fill the quarantine.
  */
 static struct verdict defer_or_quarantine(const struct envelope *envelope, enum refusal_cause cause)
 {
@@ -134,12 +133,12 @@ enum postmaster verdict_on_postmaster(
 {
 	if (probe->code / 100 == 2)
 		return POSTMASTER_ACCEPTED;
-	/* An earlier refusal may concern the probe's address or name, unless the client has met it too. */
+	/* A rejection before RCPT may be specific to the probe, unless the client failed at the same step. */
 	if (probe->code / 100 == 5 && (probe->step == STEP_RCPT || probe->step == result->step))
 		return POSTMASTER_REFUSED;
 	/*
-	 * A server that is slow is not down, nor is one that hangs up on this client and has banned the
-	 * probe. A client could bring that about, to get its mail queued.
+	 * Don't treat the server as down if it is merely slow, or if it dropped this client and banned the
+	 * probe. A client could provoke either to get its mail queued.
 	 */
 	if (result->code == 0 && result->step < STEP_MAIL && !result->timed_out && probe->code == 0 &&
 	        !probe->timed_out)

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The policy of the ingress: what becomes of a recipient or a message, given what the home's server said
- * (SPEC 9.6).
+ * Ingress policy: maps the mail server's reply to a verdict for a recipient or message (SPEC 9.6).
  *
- * A client that is waiting hears the server's verdict. But a mistake of ours must not cause a bounce, so a
- * refusal is passed on only if the server would have given it directly, too. Nor must the refusal of a queued
- * message, whose sender may be forged. In both cases the message is quarantined instead. A server that also
- * refuses postmaster is taken to be misconfigured, so its 5xx replies count as deferrals.
+ * A live client normally gets the server's reply. To keep our mistakes from causing bounces, a rejection is
+ * only forwarded if the server would also have given it on a direct connection. Rejections of queued mail are
+ * never forwarded, since the sender may be forged. In both cases the message is quarantined instead. A server
+ * that also rejects postmaster is assumed to be misconfigured, and its 5xx replies are treated as deferrals.
  *
  * No I/O, clock or global state.
  */
@@ -20,7 +19,7 @@ enum {
 	PASSES_BEFORE_LOOP = 2, /* the third arrival of a message is a loop */
 	/* A queued message is quarantined if the server defers it this long while it accepts postmaster. */
 	DEFERRAL_LIMIT_MS = 24 * 3600000,
-	/* Relays retry about hourly. After a longer gap than this, a message's deferral time starts anew. */
+	/* Relays retry about hourly. A longer gap than this resets a message's deferral timer. */
 	DEFERRAL_GAP_MS = 6 * 3600000,
 	DEFERRALS_MAX = 65536, /* messages that are tracked: 2 MiB */
 	MESSAGE_ID_SIZE = 16,
@@ -29,9 +28,9 @@ enum {
 /* Why a message was not delivered. */
 enum refusal_cause {
 	CAUSE_NONE,
-	CAUSE_REFUSED,        /* by the server, with 5xx */
-	CAUSE_UNKNOWN_USER,   /* by the server, with 5xx and the enhanced code X.1.1 */
-	CAUSE_UNSAFE_ADDRESS, /* the sender or the recipient can't be passed on */
+	CAUSE_REFUSED,        /* the server replied 5xx */
+	CAUSE_UNKNOWN_USER,   /* the server replied 5xx with enhanced code X.1.1 */
+	CAUSE_UNSAFE_ADDRESS, /* the sender or recipient is not safe to forward */
 	CAUSE_TOO_LARGE,      /* above INGRESS_MESSAGE_MAX */
 	CAUSE_LOOP,
 	CAUSE_DEFERRED_TOO_LONG,
@@ -39,10 +38,10 @@ enum refusal_cause {
 };
 
 enum outcome {
-	OUTCOME_DELIVERED, /* for a recipient: the server has accepted it */
+	OUTCOME_DELIVERED, /* for a recipient: accepted by the server */
 	OUTCOME_DEFERRED,
-	OUTCOME_REFUSED,     /* in the client's own session */
-	OUTCOME_QUARANTINED, /* for a recipient: the message will be, for it */
+	OUTCOME_REFUSED,     /* rejected during the live client's SMTP session */
+	OUTCOME_QUARANTINED, /* for a recipient: its copy will be quarantined */
 	OUTCOMES
 };
 
@@ -51,17 +50,17 @@ struct verdict {
 	enum refusal_cause cause; /* CAUSE_NONE if delivered, or deferred by the server */
 };
 
-/* What our own probe for postmaster says about the server. */
+/* Result of probing the mail server with RCPT TO:<postmaster>. */
 enum postmaster {
-	POSTMASTER_UNKNOWN, /* nothing, as when the server has banned the probe's address */
+	POSTMASTER_UNKNOWN, /* inconclusive, e.g. the probe's address is banned */
 	POSTMASTER_ACCEPTED,
 	POSTMASTER_REFUSED,
 	POSTMASTER_UNREACHABLE, /* the server is down */
 };
 
-/* All that a verdict depends on. The pointers are borrowed. */
+/* The inputs to a verdict. The pointers are borrowed. */
 struct verdict_facts {
-	const uint8_t *relay; /* its key */
+	const uint8_t *relay; /* the relay's key */
 	const struct envelope *envelope;
 	const struct exchange_result *result;
 	bool saw_original_client;
@@ -72,7 +71,7 @@ struct verdict_facts {
 const char *outcome_name(enum outcome outcome);
 const char *refusal_cause_name(enum refusal_cause cause);
 
-/* Queued messages that the server has deferred. All zeroes is an empty table. A restart forgets it. */
+/* Queued messages that the server has deferred. Zero-initialize before use. Not persisted. */
 struct deferrals {
 	struct deferred_message {
 		uint8_t id[MESSAGE_ID_SIZE];
@@ -84,31 +83,31 @@ struct deferrals {
 /* Frees the entries. */
 void deferrals_fini(struct deferrals *deferrals);
 
-/* Decides about the recipient of `envelope` without the server. OUTCOME_DELIVERED: ask the server. */
+/* Checks the current recipient before contacting the server. OUTCOME_DELIVERED means proceed. */
 struct verdict verdict_before_recipient(const struct envelope *envelope);
 
 /*
- * Does the same for a message of `size` bytes. `passes` is how often the message has come through this
- * ingress before.
+ * Like verdict_before_recipient(), for a message of `size` bytes. `passes` is the number of times it has
+ * already passed through this ingress.
  */
 struct verdict verdict_before_message(const struct envelope *envelope, uint64_t size, unsigned passes);
 
-/* Returns what the relay is told after one of these two verdicts. */
+/* Maps the result of a verdict_before_*() function to the reply for the relay. */
 enum answer verdict_local_answer(struct verdict verdict);
 
-/* Returns true if the verdict on this result needs a probe for postmaster at the recipient's domain. */
+/* Returns true if postmaster at the recipient's domain must be probed before judging `result`. */
 bool verdict_needs_postmaster(const struct exchange_result *result);
 
-/* Interprets the result of that `probe`. */
+/* Interprets the postmaster `probe` that followed `result`. */
 enum postmaster verdict_on_postmaster(
         const struct exchange_result *result, const struct exchange_result *probe);
 
 /*
- * Returns true if the result of a probe for postmaster shows that the server lacks the domain, or its
- * postmaster. `is_external`: the probe came from an address that the server may refuse for other reasons.
+ * Returns true if a postmaster probe shows that the domain or its postmaster is not configured on the server.
+ * `is_external` means that the probe came from an untrusted address, which may be rejected for other reasons.
  */
 bool verdict_lacks_domain(const struct exchange_result *probe, bool is_external);
 
-/* Decides after the server was asked about a recipient or a message, and records a deferral. */
+/* Returns the verdict for the server's reply to a recipient or message, and tracks deferrals. */
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts);

@@ -10,8 +10,8 @@ enum {
 	SMALL_CARD_BYTES = 16 * 1024, /* a card up to this size is exempt from the size quota (SPEC 7.2) */
 
 	/*
-	 * A beacon that we already hold is forwarded again only if a peer reports it to be at least this much
-	 * younger. So that happens ALIVE_MS / 30 s = 10 times at most.
+	 * A known beacon is only forwarded again if a peer reports it to be at least this much newer. This
+	 * can happen at most ALIVE_MS / 30 s = 10 times.
 	 */
 	AGE_CORRECTION_MIN_MS = 30000,
 };
@@ -45,8 +45,8 @@ static bool is_same(struct bytes document, const struct raw_document *held)
 }
 
 /*
- * Copies a verified `document` to limit->deferred, where it waits to be installed. Returns false unless it is
- * newer than both `installed` and the document that already waits there.
+ * Stages a copy of a verified `document` in limit->deferred. Returns false unless it is newer than both
+ * `installed` and any document already staged.
  */
 static bool stage(const struct context *ctx, struct document_limit *limit,
         const struct raw_document *installed, struct bytes document, uint64_t seq)
@@ -61,7 +61,7 @@ static bool stage(const struct context *ctx, struct document_limit *limit,
 	return true;
 }
 
-/* Notes that a staged document waits for the rate limit; documents_release() installs it later. */
+/* Records that a staged document is rate-limited; documents_release() installs it later. */
 static enum result defer(struct members *members)
 {
 	members->may_have_deferred = true;
@@ -69,10 +69,10 @@ static enum result defer(struct members *members)
 }
 
 /*
- * Rejects a seq above 2^62 plus the current time in ms. With a fixed limit, somebody who had stolen a key
- * could sign the greatest seq, and the owner could never replace that document. This limit moves with the
- * clock, so a higher seq is valid a moment later. It is 146 million years ahead, so no clock is wrong enough
- * to matter.
+ * Rejects a seq above 2^62 plus the current time in ms. With a fixed limit, an attacker with a stolen key
+ * could sign the maximum seq, and the owner could never replace that document. This limit advances with the
+ * clock, so a higher seq becomes valid a moment later. It is 146 million years ahead, so clock errors are
+ * irrelevant.
  */
 static enum result check_seq(const struct context *ctx, uint64_t seq)
 {
@@ -126,7 +126,7 @@ static void release_card(
 	*update = (struct document_update){.author = author, .is_card = true, .is_significant = true};
 }
 
-/* Returns the size of all cards except those of `author`, including cards that await their rate limit. */
+/* Returns the total size of all other members' cards, including staged ones. */
 static size_t other_cards_bytes(const struct members *members, const struct member *author)
 {
 	size_t total = members->card_bytes - author->card_raw.length;
@@ -149,10 +149,7 @@ static bool fits_size_quota(const struct members *members, const struct member *
 	return total <= (fits_share ? CARDS_BYTES_HARD_MAX : CARDS_BYTES_MAX);
 }
 
-/*
- * Takes only the home (port and pins) from the card of a blocked member whose queued mail the operator has
- * released.
- */
+/* Updates only the home (port and pins) of a blocked member whose queued mail has been released. */
 static void update_blocked_home(
         struct members *members, const struct context *ctx, struct member *author, const struct card *card)
 {
@@ -186,7 +183,7 @@ enum result documents_accept_card(
 	blocked = member_is_self(author) ? NULL : settings_blocked(ctx->settings, author->key);
 	if (blocked != NULL && !blocked->is_released)
 		return RESULT_UNKNOWN_SIGNER;
-	/* Each peer sends the same card. Recognise it without verifying the signature again. */
+	/* Every peer sends the same card, so skip signature verification for duplicates. */
 	if (is_same(document, &author->card_raw) || is_same(document, &author->card_limit.deferred))
 		return RESULT_STALE;
 	TRY(documents_check_card(ctx, document, &card));

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Documents: verifies cards and beacons, and installs them in the member table as fast as rate_limit.h allows
+ * Documents: verifies cards and beacons and installs them in the member table, subject to rate_limit.h
  * (SPEC 4, 7.3, 7.4).
  *
- * Freshness. Clocks of different members are never compared. A beacon travels with its age, which each member
- * measures by its own monotonic clock. Of several reports the lowest age counts, but a beacon is never
- * younger than its first arrival. So a peer that lies about the age cannot make a living member look dead,
- * and can make a dead one look alive only once, for ALIVE_MS.
+ * Freshness never depends on comparing members' clocks. A beacon is sent with its age, which each member
+ * tracks on its monotonic clock. The lowest reported age wins, but a beacon is never considered newer than
+ * its first arrival. A peer that lies about the age therefore cannot make a live member look dead, and can
+ * only make a dead one look alive once, for ALIVE_MS.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -14,21 +14,21 @@
 
 #include "proto/membership/members.h"
 
-/* Total size of all cards. Beyond it, a large card must fit its author's share of this size (SPEC 7.2). */
+/* Soft limit on all cards combined. Above it, a large card must fit its author's share (SPEC 7.2). */
 enum { CARDS_BYTES_MAX = 64 * 1024 * 1024 };
 
 /* Beyond this total, large cards are accepted only from friends. */
 enum { CARDS_BYTES_HARD_MAX = 2 * CARDS_BYTES_MAX };
 
-/* What the installation of a document has changed. */
+/* Describes a newly installed document. */
 struct document_update {
-	struct member *author; /* NULL if the table has no entry for it */
+	struct member *author; /* NULL if not in the member table */
 	bool is_card;          /* else a beacon */
-	bool is_significant; /* a card, or a beacon that says something new or shows its author alive again */
+	bool is_significant;   /* a card, or a beacon that changed or shows that its author is back */
 };
 
 /*
- * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it names none of our pools (SPEC 4.4),
+ * Verifies and decodes a card. Returns RESULT_OTHER_COMMUNITY if it lists none of our pools (SPEC 4.4),
  * RESULT_TOO_LARGE if its seq is over the limit (SPEC 4.3), or the result of card_decode().
  */
 enum result documents_check_card(const struct context *ctx, struct bytes document, struct card *card);
@@ -46,24 +46,25 @@ enum result documents_accept_card(
         struct members *members, struct context *ctx, struct bytes document, struct document_update *update);
 
 /*
- * Like documents_accept_card(), for a beacon that its sender reports to be `age_ms` old. RESULT_OK can also
- * mean that the beacon was held already, and is now known to be much younger.
+ * Like documents_accept_card(), for a beacon reported to be `age_ms` old. Also returns RESULT_OK for a known
+ * beacon that turns out to be much newer than we thought.
  *
- * The beacon of an author that is not admitted gives RESULT_UNKNOWN_SIGNER. If the author has an entry, its
- * newest beacon waits there: it follows the card that admits the author, and arrives before the next walk.
+ * Returns RESULT_UNKNOWN_SIGNER if the author is not admitted. If the author has an entry, its newest beacon
+ * is staged anyway, because a beacon arrives right after the card, before the graph walk that admits the
+ * author.
  */
 enum result documents_accept_beacon(struct members *members, struct context *ctx, struct bytes document,
         uint32_t age_ms, struct document_update *update);
 
 /*
  * Installs a card from the state database, without limits; the settings may not be known yet. Returns its
- * author, or NULL if the card is damaged or not newer than the one held.
+ * author, or NULL if the card is corrupt or not newer than the one held.
  */
 struct member *documents_restore_card(struct members *members, struct context *ctx, struct bytes document);
 
 /*
- * If `member` has just been admitted, makes its card count as new, so that it is announced, and its waiting
- * beacon due. If it has ceased to be admitted, puts its beacon back to wait.
+ * If `member` was just admitted, schedules its card for announcement and its staged beacon for installation.
+ * If it is no longer admitted, moves its beacon back to staging.
  */
 void documents_on_admission_changed(struct members *members, struct member *member);
 

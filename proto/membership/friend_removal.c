@@ -7,7 +7,7 @@
 #include "proto/util/sorted.h"
 #include "proto/wire/schema.h"
 
-/* For a FAREWELL to arrive. If the link ended under it, the other side would wait for it for 16 days. */
+/* Time allowed for FAREWELL to arrive. If the link went down first, the peer would wait 16 days for it. */
 enum { FAREWELL_TRANSIT_MS = 5000 };
 
 static const struct field record_fields[] = {
@@ -47,7 +47,7 @@ static struct friend_removal *get_or_add(struct friend_removals *removals, const
 	if (removal != NULL)
 		return removal;
 	removal = sorted_get_or_insert(&removals->list, &removals->count, sizeof *removal, key);
-	removal->refs.may_have_route = true; /* until friend_removals_run() has looked */
+	removal->refs.may_have_route = true; /* assumed until friend_removals_run() checks */
 	return removal;
 }
 
@@ -61,7 +61,7 @@ void friend_removals_restore(struct friend_removals *removals, struct bytes valu
 		*get_or_add(removals, record.key) = record;
 }
 
-/* Stores `value` as the record of `key`. An empty one deletes it. */
+/* Persists the record for `key`. An empty `value` deletes it. */
 static void store(struct context *ctx, const uint8_t key[KEY_SIZE], struct bytes value)
 {
 	char name[sizeof PERSIST_FRIEND_REMOVAL + KEY_TEXT_LENGTH];
@@ -70,7 +70,7 @@ static void store(struct context *ctx, const uint8_t key[KEY_SIZE], struct bytes
 	context_persist(ctx, name, value);
 }
 
-/* Sets `flag`, which is a field of `parting`, and stores the record if that has changed it. */
+/* Sets `flag`, a field of `removal`, and persists the record if it changed. */
 static void set_flag(
         struct friend_removals *removals, struct context *ctx, struct friend_removal *removal, bool *flag)
 {
@@ -94,14 +94,14 @@ static void forget(struct friend_removals *removals, struct context *ctx, struct
 	removals->generation++;
 }
 
-/* --- Settings and ties --- */
+/* --- Settings and references --- */
 
 static bool is_or_was_friend(const struct context *ctx, const uint8_t key[KEY_SIZE])
 {
 	return settings_friend_or_former(ctx->settings, key) != NULL;
 }
 
-/* Notes what the card and the ties say of the friendship, since they end before the parting does. */
+/* Saves what we know about the friendship, since the card and routes go away before removal completes. */
 static void record_friendship(struct friend_removals *removals, struct context *ctx,
         struct friend_removal *removal, const struct members *members)
 {
@@ -118,15 +118,15 @@ static void record_friendship(struct friend_removals *removals, struct context *
 		set_flag(removals, ctx, removal, &removal->was_removed);
 }
 
-/* If our operator has removed the friend and added it again, that is a new request, and no news. */
+/* Returns true if the peer ended the friendship. A friend we removed and re-added is just a new request. */
 static bool has_left(const struct friend_removal *removal)
 {
 	return removal->has_refused_us && removal->was_mutual && !removal->was_removed;
 }
 
 /*
- * A new request goes into our card only once the other's card is known to have dropped us. Others may still
- * hold its old one, and would take the two for friends.
+ * Keeps a re-added friend out of our card until we see that its card has dropped us. Otherwise members
+ * holding its old card would conclude that the friendship is mutual.
  */
 static bool is_unlisted(
         const struct members *members, const struct member *member, const struct friend_removal *removal)
@@ -136,7 +136,7 @@ static bool is_unlisted(
 	return has_left(removal) || (removal->has_refused_us && removal->was_mutual && may_list_us);
 }
 
-/* A FAREWELL that we have said holds until the next session, also if the operator adds the friend again. */
+/* Once sent, FAREWELL stays in effect until the next session, even if the operator re-adds the friend. */
 static void update_member_flags(const struct friend_removals *removals, struct members *members)
 {
 	for (unsigned i = 0; i < members->count; i++) {
@@ -176,7 +176,7 @@ void friend_removals_run(struct friend_removals *removals, struct context *ctx, 
 	removals->marked_generation = removals->generation;
 }
 
-/* --- What the two sides say --- */
+/* --- Peer messages --- */
 
 void friend_removals_on_refusal(
         struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE])
@@ -220,7 +220,7 @@ bool friend_removals_take_farewell(
 	return true;
 }
 
-/* --- The end --- */
+/* --- Completion --- */
 
 static bool is_recent(const struct context *ctx, const struct former_friend *former)
 {

@@ -87,7 +87,7 @@ struct address grace_period_probed_address(const struct member *member, enum fam
 static void update_tenure(struct context *ctx, struct member *member)
 {
 	int64_t now_s = max_ms(ctx->now.wall_ms / 1000, 1);
-	/* A time in the future was noted before the clock was set back. */
+	/* Clamp timestamps that are in the future because the clock was set back. */
 	int64_t lost_s = member->lost_s != 0 ? min_ms(member->lost_s, now_s) : now_s;
 	bool may_have_name = ctx->settings->publish && member_has_card(member) && !member_is_self(member) &&
 	                     settings_blocked(ctx->settings, member->key) == NULL;
@@ -100,7 +100,7 @@ static void update_tenure(struct context *ctx, struct member *member)
 		set_tenure(ctx, member, 0, 0);
 }
 
-/* Orders by the time for which they were admitted, the longest first. */
+/* Sorts by tenure, longest first. */
 static int compare_tenures(const void *a, const void *b)
 {
 	const struct member *left = *(struct member *const *)a;
@@ -127,7 +127,7 @@ void grace_period_apply(struct members *members, struct context *ctx)
 		set_tenure(ctx, lost[--count], 0, 0);
 	for (unsigned i = 0; i < count; i++) {
 		lost[i]->in_grace_period = true;
-		lost[i]->share = members->self->share / count; /* together, as much as we have */
+		lost[i]->share = members->self->share / count; /* together they get a share equal to ours */
 		members_rank(members, lost[i]);
 	}
 	free(lost);

@@ -18,17 +18,17 @@
 #include "proto/wire/beacon.h"
 
 enum {
-	/* Domains of all friends together; each friend gets an equal part (SPEC 7.2). */
+	/* Limit for all friends' domains combined, divided equally among them (SPEC 7.2). */
 	DOMAINS_MAX = 65536,
-	DISTANCE_INFINITE = 65535, /* no path of friendships leads to the entry */
-	ALIVE_MS = 5 * 60 * 1000,  /* a member that was heard is alive for this long (SPEC 7.4) */
+	DISTANCE_INFINITE = 65535, /* not connected to us in the trust graph */
+	ALIVE_MS = 5 * 60 * 1000,  /* a member counts as alive this long after it was last seen (SPEC 7.4) */
 };
 
 #define PERSIST_RELAY_ABSENCE "relay-absence "
 
 enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
-/* A document as it was signed. */
+/* A signed document in wire format. */
 struct raw_document {
 	uint8_t *data; /* owned; NULL: none */
 	size_t length;
@@ -39,9 +39,9 @@ struct raw_document {
 /* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
 	struct token_bucket bucket;
-	/* Multiplier of the latest charge, from the member's share; 0: none yet. */
+	/* Cost multiplier last applied, derived from the member's share; 0: none yet. */
 	int64_t cost_factor;
-	struct raw_document deferred; /* the newest document that arrived too early */
+	struct raw_document deferred; /* newest document held back by the rate limit */
 	int64_t deferred_signed_ms;   /* monotonic: when it was signed, if it is a beacon */
 };
 
@@ -53,34 +53,33 @@ struct member {
 	bool was_admitted;         /* before the latest walk */
 	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
 	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
-	double share;              /* its part of our resources, in (0, 1]; all shares sum to 1 at most */
+	double share;              /* fraction of our resources, in (0, 1]; shares sum to at most 1 */
 	struct address public[FAMILIES]; /* from its card, if public; length 0: none */
-	/* For each address, the entry of beacon.reached that says "reached there" (SPEC 11.3). */
+	/* Precomputed beacon.reached entry for each public address (SPEC 11.3). */
 	uint8_t reached_entries[FAMILIES][REACHED_ENTRY_SIZE];
 
-	/* Set by grace_period.c, at publishers only */
+	/* Set by grace_period.c, on publishers only */
 	bool in_grace_period; /* no longer admitted, but its name stays in the zone (SPEC 7.5) */
-	int64_t admitted_s;   /* since 1970: when it was first admitted; 0: it has no name */
-	int64_t lost_s;       /* since 1970: when its grace period began; 0: it has not */
-	struct address
-	        reached_at[FAMILIES]; /* where a probe of ours last found its relay; length 0: nowhere */
+	int64_t admitted_s;   /* Unix time of first admission; 0: not in the zone */
+	int64_t lost_s;       /* Unix time when the grace period began; 0: not started */
+	struct address reached_at[FAMILIES]; /* where we last reached its relay; length 0: never */
 
 	/* Set by friend_removal.c */
-	bool is_friendship_over; /* it is not our mutual friend, whatever its card says */
-	bool has_left;           /* it has ended the friendship */
-	bool is_unlisted;        /* our card leaves it out, although our operator lists it */
+	bool is_friendship_over; /* not a mutual friend, even if its card still lists us */
+	bool has_left;           /* the member ended the friendship */
+	bool is_unlisted;        /* omitted from our card despite being in the `friends` file */
 
 	/* Set by documents.c */
 	struct raw_document card_raw;
-	struct card card;      /* a view of card_raw; `domains` is cut to the quota */
-	struct bytes domains;  /* all domains of the card */
+	struct card card;      /* a view of card_raw, with `domains` truncated to the quota */
+	struct bytes domains;  /* the card's full domain list */
 	uint64_t card_counter; /* value of members.card_counter when this card was installed */
 	struct document_limit card_limit;
 	struct raw_document beacon_raw;
 	struct beacon beacon; /* a view of beacon_raw */
-	int64_t beacon_ms;    /* monotonic, may be negative: when it was signed, by its reported age */
+	int64_t beacon_ms;    /* monotonic signing time, from the reported age; may be negative */
 	struct document_limit beacon_limit;
-	int64_t last_seen_ms; /* monotonic: its latest beacon or message; 0: none */
+	int64_t last_seen_ms; /* monotonic time of its latest beacon or message; 0: none */
 
 	/* Set by relay_selection.c */
 	int64_t earlier_absence_ms; /* how long it had been silent when meshd last stopped */
@@ -90,17 +89,16 @@ struct member {
 struct members {
 	struct member **list; /* all entries, sorted by key */
 	unsigned count;
-	/* The members: ourselves, the admitted by descending share of their paths, those in a grace period.
-	 */
+	/* Members in order: this node, admitted members by descending share, then those in a grace period. */
 	struct member **ranked;
 	unsigned ranked_count;
 	struct member *self;
-	uint64_t generation;      /* grows when a card or the set of members has changed */
-	uint64_t card_counter;    /* number of cards installed since the start */
+	uint64_t generation;      /* incremented when a card or the set of members changes */
+	uint64_t card_counter;    /* number of cards installed since startup */
 	size_t card_bytes;        /* size of all installed cards */
-	bool is_stale;            /* a card was installed, and `generation` has not grown yet */
+	bool is_stale;            /* a card was installed since `generation` was last incremented */
 	bool may_have_deferred;   /* false: no entry has a deferred document */
-	uint64_t derived_counter; /* cards up to this card_counter have their quota and public addresses */
+	uint64_t derived_counter; /* quotas and public addresses are computed up to this card_counter */
 	/* Monotonic: the earliest time at which a changed card may trigger a graph walk. */
 	int64_t walk_allowed_ms;
 	int64_t walk_ms; /* monotonic: when the trust graph is walked next */
@@ -121,19 +119,19 @@ struct member *members_find16(const struct members *members, const uint8_t key[K
 /* Makes the next trust_graph_run() walk the graph. Call it when the settings have changed. */
 void members_invalidate(struct members *members);
 
-/* Returns the entry for `key`. A new one is no member, and has DISTANCE_INFINITE. */
+/* Returns the entry for `key`, creating it as a non-member with DISTANCE_INFINITE if needed. */
 struct member *members_get_or_add(struct members *members, const uint8_t key[KEY_SIZE]);
 
-/* Makes `member` a member, and appends it to `ranked`. */
+/* Sets `is_member` and appends the entry to `ranked`. */
 void members_rank(struct members *members, struct member *member);
 
 /* Removes the non-members that have DISTANCE_INFINITE, and deletes their persisted cards. */
 void members_prune(struct members *members, struct context *ctx);
 
-/* Persists `card` as the card of `member`. An empty one deletes it. */
+/* Persists the member's card. An empty `card` deletes the record. */
 void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
 
-/* Persists `record` as the absence of `member` (relay_selection.h). An empty one deletes it. */
+/* Persists how long `member` has been offline (relay_selection.h). An empty `record` deletes it. */
 void member_persist_absence(struct context *ctx, const struct member *member, struct bytes record);
 
 /* Returns a view of the document's bytes, valid until the document is replaced. */
@@ -148,31 +146,31 @@ static inline bool member_is_self(const struct member *member)
 	return member->distance == 0;
 }
 
-/* Returns true if `member` is admitted (SPEC 7.1, 7.2). Only then are its documents passed on. */
+/* Returns true if `member` is admitted (SPEC 7.1, 7.2). Only admitted members' documents are forwarded. */
 static inline bool member_is_admitted(const struct member *member)
 {
 	return member->is_member && !member->in_grace_period;
 }
 
-/* Returns true if a card of `member` is installed. */
+/* Returns true if the member's card is installed. */
 static inline bool member_has_card(const struct member *member)
 {
 	return member->card.key != NULL;
 }
 
-/* Returns true if a beacon of `member` is installed, however old. */
+/* Returns true if the member has a beacon installed, however old. */
 static inline bool member_has_beacon(const struct member *member)
 {
 	return member->beacon.key != NULL;
 }
 
-/* Returns true if our `friends` file names `member` and we do not block it. It may have no card yet. */
+/* Returns true if `member` is in our `friends` file and not blocked. It may have no card yet. */
 static inline bool member_is_friend(const struct member *member)
 {
 	return member->is_member && member->distance == 1;
 }
 
-/* Returns true if the card of `member` lists `key` as a friend. */
+/* Returns true if the member's card lists `key` as a friend. */
 static inline bool member_lists_friend(const struct member *member, const uint8_t key[KEY_SIZE])
 {
 	return sorted_set_contains(member->card.friends, KEY_SIZE, key, KEY_SIZE);
@@ -191,19 +189,19 @@ static inline bool members_are_friends(const struct member *a, const struct memb
 	return member_lists_friend(a, b->key) && member_lists_friend(b, a->key);
 }
 
-/* Returns true if the card of `member` selects `relay` for its mail (SPEC 9.8). */
+/* Returns true if the member's card selects `relay` to carry its mail (SPEC 9.8). */
 static inline bool member_selects(const struct member *member, const struct member *relay)
 {
 	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
-/* Returns true if the card of `member` marks `relay` as left out of DNS (SPEC 11.6). */
+/* Returns true if the member's card excludes `relay` from DNS (SPEC 11.6). */
 static inline bool member_excludes_relay(const struct member *member, const struct member *relay)
 {
 	return sorted_set_contains(member->card.left_out, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
-/* Returns true if the card of `relay` says that it accepts mail for `member` (SPEC 8.1). */
+/* Returns true if the relay's card states that it accepts mail for `member` (SPEC 8.1). */
 static inline bool member_serves(const struct member *relay, const struct member *member)
 {
 	return relay->card.relays &&

@@ -2,7 +2,7 @@
 #include "proto/membership/rate_limit.h"
 
 enum {
-	/* A friend that introduces nobody may sign one document of each kind a second, and 16 kB a second. */
+	/* A friend that introduces no members gets one document of each kind per second, and 16 kB/s. */
 	DOCUMENT_COST_MS = 1000,
 	BYTES_PER_MS = 16,
 	/*
@@ -15,7 +15,7 @@ enum {
 
 static int64_t cost_factor(const struct members *members, const struct member *author)
 {
-	/* The factor is 1 at our own share, which equals that of a friend who introduces nobody. */
+	/* The factor is 1 for our share, which equals the share of a friend that introduces no members. */
 	if (author->share * COST_FACTOR_MAX <= members->self->share)
 		return COST_FACTOR_MAX;
 	return max_ms(1, (int64_t)(members->self->share / author->share + 0.5));

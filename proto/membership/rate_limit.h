@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Rate limit: how fast a peer, or any other member, can have us install and forward its documents (SPEC 7.3).
+ * Limits the rate at which we install and forward each member's documents (SPEC 7.3).
  *
- * Each member has one token bucket for its cards and one for its beacons. The rate follows from the
- * member's share (trust_graph.h). A document that arrives too early is deferred, and a newer one replaces it.
- * Dropping it was rejected: a peer could replay old documents to use up the limit, and so keep the current
- * one out.
+ * Each member has one token bucket for cards and one for beacons, with a rate based on its share
+ * (trust_graph.h). A document over the limit is deferred, and replaced if a newer one arrives. If it were
+ * dropped instead, a peer could suppress the current document by replaying old ones to exhaust the limit.
  *
- * In each function `limit` is one of the two limits of `author`. No I/O, clock or global state.
+ * `limit` is always the author's `card_limit` or `beacon_limit`. No I/O, clock or global state.
  */
 #pragma once
 
 #include "proto/membership/members.h"
 
-/* Returns the monotonic time (ms) from which `limit` admits the next document. Our own have no limit. */
+/* Returns the monotonic time (ms) at which `limit` allows the next document. This node is exempt. */
 int64_t rate_limit_next_allowed_ms(const struct member *author, const struct document_limit *limit);
 
 /* Charges `limit` for a document of `length` bytes. */

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The member's decision: which of its relays its card marks as left out of DNS, and why (SPEC 11.6).
+ * Decides which of our relays our card excludes from DNS, and why (SPEC 11.6).
  *
- * All evidence is first-hand: our session with the relay, the relay's own card and beacon, and the canaries
- * that we have sent ourselves. So no friend can make another look broken. Whether the Internet reaches a
- * relay is for each publisher to decide.
+ * All evidence is first-hand: our session with the relay, its card and beacon, and the canaries we sent. One
+ * friend therefore cannot make another look broken. Each publisher decides separately whether a relay is
+ * reachable from the Internet.
  *
- * A relay fails until its first canary has arrived. But a new relay must not bring a broken one back into
- * DNS, where mail would bounce. So if too few would remain, the untested relays are kept before the others
- * are. A hostile relay gains nothing by staying untested: it could as well pass its canaries.
+ * A relay counts as failing until its first canary arrives. However, adding a relay must not trigger the
+ * fail-open rule and put a broken relay back in DNS, where it would bounce mail. If too few relays would
+ * remain, untested ones are therefore kept first. A hostile relay gains nothing by staying untested, since it
+ * could just as easily pass its canaries.
  *
- * Rejected: further ranks among the failing relays, to fill up half of the list with the least harmful. Each
- * needed a guard against relays that choose how they fail.
+ * Failing relays are not ranked any further, because a hostile relay can choose how it fails.
  *
  * No state, no I/O.
  */
@@ -19,13 +19,10 @@
 
 #include <stdbool.h>
 
-/* One status for each relay. If several apply, the first counts. All after RELAY_CONDITION_GOOD mean "it
- * fails".
- */
+/* If several conditions apply, the first wins. All values after RELAY_CONDITION_GOOD count as failing. */
 enum relay_condition {
-	RELAY_CONDITION_NOT_SERVING, /* we ask it to relay, and it has not agreed yet: it is no relay of ours
-	                              */
-	RELAY_CONDITION_GOOD,        /* a canary has arrived, or none can because no MX names us */
+	RELAY_CONDITION_NOT_SERVING, /* selected, but has not agreed to relay for us yet */
+	RELAY_CONDITION_GOOD,        /* a canary arrived, or none can because no MX points to us */
 	RELAY_CONDITION_DRAINING,
 	RELAY_CONDITION_NO_SESSION,
 	RELAY_CONDITION_MTA_DOWN,
@@ -34,15 +31,15 @@ enum relay_condition {
 	RELAY_CONDITIONS
 };
 
-/* The name of each status in JSON and the log, such as "no_session". */
+/* Names used in JSON and the log, such as "no_session". */
 extern const char *const relay_condition_names[RELAY_CONDITIONS];
 
-/* What we know of one relay. doc/dev/limits.md says how long a fault lasts before it counts. */
+/* Observations of one relay. See doc/dev/limits.md for how long a failure must last before it counts. */
 struct relay_evidence {
-	bool is_serving;  /* its card lists us under `serves`, or it is our own relay */
-	bool is_draining; /* by its beacon */
+	bool is_serving;  /* its card lists us under `serves`, or it is the local relay */
+	bool is_draining; /* according to its beacon */
 	bool has_no_session;
-	bool is_mta_down; /* by its beacon */
+	bool is_mta_down; /* according to its beacon */
 	bool fails_canaries;
 	bool awaits_canary; /* see canary_monitor_awaits_first() */
 };

@@ -12,9 +12,9 @@ enum {
 	/* Walk this often even if nothing changes, to notice the end of a grace period. */
 	WALK_INTERVAL_MS = 3600 * 1000,
 	/*
-	 * A walk costs about 0.2 µs for each key in the members' lists of friends. For each key beyond
-	 * FREE_LISTED_KEYS, the next walk is delayed by 50 times that cost, so that invented members cannot
-	 * keep the CPU busy with new lists of friends.
+	 * A walk costs about 0.2 µs per key in the members' friend lists. Each key beyond FREE_LISTED_KEYS
+	 * delays the next walk by 50 times that cost, so fake members cannot hog the CPU by changing their
+	 * lists.
 	 */
 	FREE_LISTED_KEYS = 4096,
 	LISTED_KEYS_PER_MS = 100,
@@ -98,7 +98,7 @@ static struct path heap_pop(struct walk *walk)
 
 /* --- The walk --- */
 
-/* Divides the share of `introducer` between itself and its friends that no better path has reached. */
+/* Splits the introducer's share between itself and any friends not yet reached by a better path. */
 static void introduce_friends(struct walk *walk, struct member *introducer)
 {
 	struct member *friends[CARD_FRIENDS_MAX];
@@ -143,7 +143,7 @@ static void admit_friends(struct walk *walk)
 		introduce_friends(walk, members->ranked[i]);
 }
 
-/* Admits members along the paths in the heap, and along those that they add, the greatest share first. */
+/* Admits members from the heap, largest share first, pushing the paths to their friends. */
 static void follow_paths(struct walk *walk)
 {
 	while (walk->heap_count > 0 && walk->members->ranked_count < MEMBERS_MAX) {
@@ -187,7 +187,7 @@ static int compare_listers(const void *a, const void *b)
 	return by_key(left->key, right->key);
 }
 
-/* Adds entries for the keys that members list and that are no members, so that their cards are fetched. */
+/* Adds entries for non-members that appear in friend lists, so that we fetch their cards. */
 static void add_candidates(struct walk *walk)
 {
 	struct members *members = walk->members;
@@ -234,7 +234,7 @@ static void reset_entries(struct members *members)
 	}
 }
 
-/* Starts or stops the gossip about each member whose admission has changed, and logs that if `is_logged`. */
+/* Starts or stops gossip for each member whose admission changed, and logs the change if `is_logged`. */
 static void apply_admission_changes(struct walk *walk, bool is_logged)
 {
 	struct members *members = walk->members;
@@ -283,9 +283,9 @@ static void walk_graph(struct members *members, struct context *ctx)
 	free(walk.heap);
 }
 
-/* --- What follows from a card and the settings --- */
+/* --- Fields derived from cards and settings --- */
 
-/* Cuts `member->card.domains` to the number of domains that count for one member (SPEC 7.2). */
+/* Truncates `member->card.domains` to the per-member quota (SPEC 7.2). */
 static void apply_domain_quota(struct member *member, const struct settings *settings)
 {
 	unsigned quota = DOMAINS_MAX / (settings->friend_count + 1);
@@ -343,7 +343,7 @@ int64_t trust_graph_deadline(const struct members *members)
 /* A breadth-first search from our friends. The arrays are indexed like `queue`. */
 struct search {
 	const struct member **queue;
-	const struct member **first_hop; /* the friend through whom each was found */
+	const struct member **first_hop; /* the friend through which each member was reached */
 	unsigned count;
 	uint8_t (*visited)[KEY_SIZE]; /* sorted */
 	unsigned visited_count;
@@ -366,9 +366,8 @@ static bool is_listed(struct bytes keys, const struct member *member)
 }
 
 /*
- * Returns the first hop of a shortest path to one of `targets`, or NULL if there is none. No path leads
- * through `avoided`, which may be NULL. If `avoided` is the only target, a path may end there, but must come
- * through another member.
+ * Returns the first hop of a shortest path to any of `targets`, or NULL. Paths may not pass through `avoided`
+ * (which may be NULL). If `avoided` is the only target, a path may end there, but only via another member.
  */
 static const struct member *find_first_hop(
         const struct members *members, struct bytes targets, const struct member *avoided)

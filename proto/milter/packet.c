@@ -6,9 +6,9 @@
 enum {
 	PROTOCOL_VERSION = 6,
 	CODE_DIGITS = 3,
-	SMTP_TEXT_MAX = 480, /* leaves Postfix some of the 512 bytes of RFC 5321 4.5.3.1.5 */
+	SMTP_TEXT_MAX = 480, /* leaves Postfix room within the 512-byte limit (RFC 5321 4.5.3.1.5) */
 
-	/* What we ask of Postfix. */
+	/* Protocol options that we request from Postfix. */
 	NO_REPLY_TO_HEADER = 0x80,
 	SKIP_UNKNOWN_COMMANDS = 0x100,
 	SKIP_DATA = 0x200,
@@ -18,7 +18,7 @@ enum {
 	NO_REPLY_TO_MAIL = 0x4000,
 	NO_REPLY_TO_END_OF_HEADER = 0x40000,
 	NO_REPLY_TO_BODY = 0x80000,
-	KEEP_LEADING_SPACE = 0x100000, /* of a header's value, which DKIM may have signed */
+	KEEP_LEADING_SPACE = 0x100000, /* in header values, since DKIM may cover it */
 	PROTOCOL_FLAGS = NO_REPLY_TO_HEADER | SKIP_UNKNOWN_COMMANDS | SKIP_DATA | SHOW_REJECTED_RECIPIENTS |
 	                 NO_REPLY_TO_CONNECT | NO_REPLY_TO_HELO | NO_REPLY_TO_MAIL |
 	                 NO_REPLY_TO_END_OF_HEADER | NO_REPLY_TO_BODY | KEEP_LEADING_SPACE,
@@ -92,14 +92,14 @@ struct milter_reply milter_reply_smtp(const char *text)
 	char line[2 * SMTP_TEXT_MAX + sizeof "550 5.0.0 "] = {text[0], text[1], text[2], ' '};
 	size_t length = strlen(line);
 
-	/* Postfix takes a digit here for an enhanced status code, and fails if its class is another. */
+	/* Postfix parses a leading digit as an enhanced status code, and fails if the class doesn't match. */
 	if (words[0] == '\0' || (words[0] >= '0' && words[0] <= '9' && words[0] != text[0])) {
 		memcpy(line + length, text[0] == '4' ? "4.0.0 " : "5.0.0 ", sizeof "5.0.0 ");
 		length = strlen(line);
 	}
 	for (size_t i = 0; words[i] != '\0' && i < SMTP_TEXT_MAX; i++) {
 		if (words[i] == '%')
-			line[length++] = '%'; /* as in a printf format */
+			line[length++] = '%'; /* escaped as in printf() */
 		line[length++] = words[i];
 	}
 	return reply_of('y', bytes_of(line, length + 1));

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The policy of a relay's milter: what the client hears, given what the home said (SPEC 8.9).
+ * Milter policy: maps the home's response to the relay's reply to the client (SPEC 8.9).
  *
- * While the home is up, the client hears its verdict and the relay keeps nothing. Only while the home is away
- * does the relay queue, and only then do the recipient list, the size limit and the quota apply. A home that
- * is slow or busy is not away: otherwise a client could make it so, and fill the quota with mail that the
- * home defers.
+ * While the home is up, the client gets its verdict and the relay stores nothing. The relay only queues while
+ * the home is down, and only then do the recipient list, size limit and quota apply. A slow or busy home does
+ * not count as down; otherwise a client could overload it and fill the quota with mail that it would defer.
  *
  * No state, no I/O.
  */
@@ -13,53 +12,53 @@
 
 #include "proto/wire/card.h"
 
-/* Bytes by which a message may grow on its way, by header lines; a server may count the envelope too. */
+/* Allowance in bytes for headers added in transit, and for servers that count the envelope. */
 enum { MILTER_SIZE_MARGIN = 4096 };
 
-/* What the relay's tables say about a recipient. */
+/* Result of looking up a recipient in the relay's tables. */
 struct milter_route {
 	struct next_hop next_hop;
 	bool is_over_quota;
-	bool is_listed;      /* on the home's recipient list; true if it has none, or a catch-all */
-	uint32_t size_limit; /* of the home's server, in bytes; 0: unknown */
+	bool is_listed;      /* on the home's recipient list; also true with no list or a catch-all */
+	uint32_t size_limit; /* the mail server's limit in bytes; 0: unknown */
 };
 
-/* What the relay knows of the message. */
+/* The message properties that the policy depends on. */
 struct milter_mail {
 	/*
-	 * The client must be named by the dummy address (SPEC 9.3). From the queue, Postfix would name its
-	 * private one, for which the home lets the relay's public address stand in.
+	 * The client must be reported as the dummy address (SPEC 9.3). Such mail cannot be queued: Postfix
+	 * would report the private address, which the home would replace with the relay's public address.
 	 */
 	bool is_masked;
-	uint64_t size; /* in bytes: as declared, until the message has come; 0: unknown */
+	uint64_t size; /* bytes; the declared size until the message arrives; 0: unknown */
 };
 
-/* What came of a step with the home's ingress. */
+/* Outcome of one SMTP step with the home's ingress. */
 enum home_answer {
 	HOME_ACCEPTS,     /* 2xx, or 354 to DATA */
 	HOME_DECLINES,    /* 4xx or 5xx, but not 421 */
-	HOME_IS_DOWN,     /* no connection, not the pinned key, 421, or a link too slow for the message */
-	HOME_LINK_FAILED, /* it has shown the pinned key, and then closed, kept silent or made no sense */
+	HOME_IS_DOWN,     /* no connection, pin mismatch, 421, or a link too slow for the message */
+	HOME_LINK_FAILED, /* authenticated, then disconnected, timed out or sent an invalid reply */
 };
 
 enum milter_decision {
-	MILTER_FORWARD_REPLY, /* the client hears the home's answer */
-	MILTER_QUEUE,         /* the client hears 250, and the relay keeps the message */
+	MILTER_FORWARD_REPLY, /* forward the home's reply to the client */
+	MILTER_QUEUE,         /* reply 250 and queue the message */
 	MILTER_RETRY,         /* 451 */
 	MILTER_NOT_LISTED,    /* 450: the list may be out of date */
 	MILTER_OVER_QUOTA,    /* 452 */
-	MILTER_TOO_LARGE,     /* 452: the home may have raised its limit when it is back */
+	MILTER_TOO_LARGE,     /* 452: the home may come back with a higher limit */
 	MILTER_MASKED,        /* 451 */
 };
 
-/* Decides about a recipient or a message. A message's route is listed if all its recipients are. */
+/* Decides on a recipient or a message. For a message, `route->is_listed` must cover all recipients. */
 enum milter_decision milter_decide(
         const struct milter_route *route, struct milter_mail mail, enum home_answer answer);
 
 /*
- * Decides about the recipient of a member's own canary (SPEC 11.5). It is queued only on request, and only
- * once the home has accepted it, so that none pile up. While the quota is used up it passes live instead: a
- * full quota fails no canary, and canaries are no way around the quota.
+ * Decides on the recipient of a canary that a member sends to itself (SPEC 11.5). To keep canaries from
+ * piling up, one is only queued on request and after the home accepts the recipient. Over quota, it is
+ * forwarded live instead, so that it neither fails nor bypasses the quota.
  */
 enum milter_decision milter_decide_canary(
         const struct milter_route *route, enum home_answer answer, bool wants_queue);

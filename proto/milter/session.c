@@ -16,7 +16,7 @@ enum {
 static const char reply_retry[] = "451 4.4.2 The recipient's server has not answered";
 static const char reply_not_listed[] =
         "450 4.1.1 The recipient's server is away, and has not listed this address";
-static const char reply_over_quota[] = /* also while the queue cannot be listed (SPEC 8.12) */
+static const char reply_over_quota[] = /* also used if the queue cannot be listed (SPEC 8.12) */
         "452 4.2.2 The queue quota for this domain is used up at this relay, or cannot be checked";
 static const char reply_masked[] =
         "451 4.4.1 The recipient's server is away, and this relay queues no mail from private addresses";
@@ -27,8 +27,8 @@ static const char reply_no_route[] = "451 4.1.2 This relay has no route for the 
 static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
 
 /*
- * Returns what the policy needs to know of the message. The own ingress takes any client as it is, and a
- * friend's knows its own address, from which canaries come.
+ * Returns the policy inputs for the message. A private client is not masked for the local ingress, which
+ * accepts any client, or when the client is the home itself, as it is for canaries.
  */
 static struct milter_mail mail_of(const struct milter_session *session)
 {
@@ -64,7 +64,7 @@ static void send_bytes(struct milter_session *session, struct bytes data)
 		return;
 	result = session->io->send(session->io->context, data);
 	if (result == LINK_TIMEOUT && session->transaction.state == MILTER_SENDING)
-		end_link(session, HOME_IS_DOWN); /* it has not got the final dot */
+		end_link(session, HOME_IS_DOWN); /* safe to queue: the home never got the final dot */
 	else if (result != LINK_OK)
 		end_link(session, HOME_LINK_FAILED);
 }
@@ -74,7 +74,7 @@ static void send_text(struct milter_session *session, const char *text)
 	send_bytes(session, text_bytes(text));
 }
 
-/* Reads a reply into `answer`. A positive one has the class `expected`: 2 or 3. */
+/* Reads a reply and sets `transaction.answer`. `expected` is the reply class for success: 2 or 3. */
 static void receive_answer(struct milter_session *session, unsigned expected)
 {
 	struct milter_transaction *transaction = &session->transaction;
@@ -105,8 +105,8 @@ static void encode_xtext(const char *name, char out[3 * HELO_SIZE])
 }
 
 /*
- * Opens the link, and sends all that precedes the first RCPT without waiting for a reply. That saves two
- * round trips. Returns the number of replies to come, with the greeting.
+ * Opens the link and pipelines everything before the first RCPT, which saves two round trips. Returns the
+ * number of pending replies, including the greeting.
  */
 static unsigned open_link(struct milter_session *session)
 {
@@ -137,7 +137,7 @@ static void end_transaction(struct milter_session *session)
 	session->transaction = (struct milter_transaction){.state = MILTER_NO_HOME};
 }
 
-/* Returns the reply for `decision`. `accepted` is the one for what the home has accepted. */
+/* Returns the milter reply for `decision`, using `accepted` if the home's reply was positive. */
 static struct milter_reply reply_to(const struct milter_transaction *transaction,
         enum milter_decision decision, struct milter_reply accepted)
 {
@@ -163,7 +163,7 @@ static struct milter_reply reply_to(const struct milter_transaction *transaction
 
 /* --- The client and the envelope --- */
 
-/* Copies `text` as a string. Returns false, and leaves "", if it does not fit. */
+/* Copies `text` as a C string. If it does not fit, sets `out` to "" and returns false. */
 static bool copy_text(struct bytes text, char *out, size_t size)
 {
 	size_t length = text.length < size ? text.length : 0;
@@ -174,8 +174,8 @@ static bool copy_text(struct bytes text, char *out, size_t size)
 }
 
 /*
- * For a refused recipient, the mailer is "error" and the host is the status code (Postfix's MILTER_README).
- * Only the last restriction in cli/scripts/instance/main.cf gives 4.3.2.
+ * For a rejected recipient, the mailer is "error" and the host is the status code (Postfix's MILTER_README).
+ * Only the last restriction in cli/scripts/instance/main.cf returns 4.3.2.
  */
 static enum postfix_verdict verdict_of(struct bytes macros)
 {
@@ -234,8 +234,8 @@ static void on_helo(struct milter_session *session, struct bytes data)
 }
 
 /*
- * Parses a path as the client has written it; Postfix's own copy is in lower case. Like Postfix, it accepts
- * one without brackets.
+ * Parses the path as the client sent it, because Postfix's copy is lowercased. As in Postfix, the angle
+ * brackets are optional.
  */
 static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
 {
@@ -250,8 +250,9 @@ static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
 }
 
 /*
- * Parsing may have broken a quoted string. The ingress answers too many such errors with 421, which would get
- * the message queued. So these two return false if the ingress could not read the address.
+ * parse_sender() and parse_recipient() return false if the ingress could not parse the result, as with a
+ * broken quoted string. Too many syntax errors make the ingress reply 421, which would get the message
+ * queued.
  */
 static bool parse_sender(struct bytes path, char sender[MAILBOX_SIZE])
 {
@@ -271,7 +272,7 @@ static bool is_size(const char *parameter)
 	return strncasecmp(parameter, "SIZE=", strlen("SIZE=")) == 0;
 }
 
-/* Returns true for a parameter of MAIL that the ingress passes on, if it is one printable word. */
+/* Returns true if `parameter` is a well-formed MAIL parameter that the ingress forwards. */
 static bool is_forwarded_parameter(const char *parameter)
 {
 	return strcasecmp(parameter, "BODY=8BITMIME") == 0 || strcasecmp(parameter, "SMTPUTF8") == 0 ||
@@ -300,8 +301,9 @@ static void on_mail(struct milter_session *session, struct bytes data)
 }
 
 /*
- * Finds the route of `recipient`. Its domain has to be the one by which Postfix would route it from the
- * queue. Otherwise a comment in the address could name a home that is away, to have mail queued for another.
+ * Looks up the route for `recipient`. The domain must match the one Postfix would route queued mail by.
+ * Otherwise a client could put an offline home's domain in an address comment to get mail queued for another
+ * home.
  */
 static bool find_route(
         const struct milter_session *session, const char *recipient, struct milter_route *route)
@@ -318,7 +320,7 @@ static bool find_route(
 	return session->io->find_route(session->io->context, local_part, domain.text, route);
 }
 
-/* Passes a recipient to the ingress, unless the link has ended. */
+/* Sends RCPT to the ingress, opening the link if needed. Does nothing once the link has ended. */
 static void forward_recipient(struct milter_session *session, const char *recipient)
 {
 	struct milter_transaction *transaction = &session->transaction;
@@ -331,14 +333,14 @@ static void forward_recipient(struct milter_session *session, const char *recipi
 	for (unsigned i = 0; i < earlier_replies; i++) {
 		receive_answer(session, 2);
 		if (transaction->answer == HOME_DECLINES)
-			end_link(session, HOME_LINK_FAILED); /* an ingress accepts all of these */
+			end_link(session, HOME_LINK_FAILED); /* an ingress never rejects these commands */
 	}
 	receive_answer(session, 2);
 }
 
 /*
- * Decides about a recipient that the home was asked about. A canary is special only if it comes from the
- * address of its next hop: from the member itself (SPEC 11.5).
+ * Decides on a recipient after forwarding it to the home. A canary only gets special treatment if it comes
+ * from its next hop's address, that is, from the member itself (SPEC 11.5).
  */
 static enum milter_decision decide_recipient(
         struct milter_session *session, const char *recipient, const struct milter_route *route)
@@ -355,7 +357,7 @@ static enum milter_decision decide_recipient(
 	return decision;
 }
 
-/* Takes note of a recipient that is no part of the transaction. Postfix ignores the reply. */
+/* Handles a recipient that Postfix has already rejected. Postfix ignores our reply. */
 static struct milter_reply on_rejected_rcpt(const struct milter_session *session, struct bytes data)
 {
 	char recipient[MAILBOX_SIZE];
@@ -382,7 +384,7 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 	if (!next_hop_equal(&transaction->route.next_hop, &route.next_hop)) {
 		if (transaction->recipient_count > 0)
 			return milter_reply_smtp(reply_other_home);
-		/* A home that defers its recipient at each retry must not hold up another's. */
+		/* Switch homes, so that one that always defers cannot block mail for another. */
 		session->io->disconnect(session->io->context);
 		transaction->state = MILTER_NO_HOME;
 	}
@@ -392,14 +394,14 @@ static struct milter_reply on_rcpt(struct milter_session *session, struct bytes 
 	}
 	forward_recipient(session, recipient);
 	decision = decide_recipient(session, recipient, &route);
-	/* A recipient that the home itself has accepted needs no list, if the home goes away later. */
+	/* A recipient accepted by the home stays accepted, listed or not, if the home goes down later. */
 	transaction->recipient_count += decision == MILTER_QUEUE || transaction->answer == HOME_ACCEPTS;
 	return reply_to(transaction, decision, milter_reply_continue());
 }
 
 /* --- The message --- */
 
-/* Sends a piece of the message, with CRLF for each bare LF, and with dots stuffed (RFC 5321 4.5.2). */
+/* Sends a chunk of the message with dot-stuffing, converting bare LF to CRLF (RFC 5321 4.5.2). */
 static void send_content(struct milter_session *session, struct bytes content)
 {
 	uint8_t *last = &session->transaction.last_byte, chunk[CHUNK_SIZE];
@@ -420,7 +422,7 @@ static void send_content(struct milter_session *session, struct bytes content)
 	}
 }
 
-/* Sends DATA, and the Received header that Postfix does not show us, unless that is done. */
+/* On the first call, sends DATA and a Received header. Postfix hides its Received header from milters. */
 static void begin_message(struct milter_session *session)
 {
 	struct milter_transaction *transaction = &session->transaction;
@@ -473,8 +475,7 @@ static struct milter_reply on_end(struct milter_session *session, struct bytes c
 	session->io->set_timeout(session->io->context, MILTER_VERDICT_TIMEOUT_MS);
 	receive_answer(session, 2);
 	if (transaction->recipient_count == 0)
-		transaction->answer =
-		        HOME_LINK_FAILED; /* never discard or queue what nobody was asked about */
+		transaction->answer = HOME_LINK_FAILED; /* no recipients: neither discard nor queue */
 	reply = reply_to(transaction,
 	        milter_decide(&transaction->route, mail_of(session), transaction->answer),
 	        milter_reply_discard());

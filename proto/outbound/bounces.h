@@ -2,10 +2,10 @@
  *
  * Counts outbound messages and the bounces that exits return for them (doc/dev/diagnosis.md).
  *
- * An exit does not report successful deliveries, so bounces are the only evidence of how receivers treat our
- * mail. A series of them is a warning. Mail to other domains doesn't end the series, because one large
- * provider may reject everything while the others accept. A retry does: a message to the domain of the last
- * bounce that does not come back.
+ * Exits do not report successful deliveries, so bounces are the only evidence of how receivers treat our
+ * mail. A series of bounces raises a warning. Mail to other domains doesn't end the series, because one large
+ * provider may reject everything while the others accept. The series ends when a message to the domain of the
+ * last bounce does not bounce.
  *
  * No I/O, clock or allocation. Times are seconds since 1970.
  */
@@ -16,8 +16,8 @@
 #include "proto/smtp/envelope.h"
 
 enum {
-	BOUNCE_WARNING_THRESHOLD = 3,    /* in one series */
-	BOUNCE_SERIES_GAP_S = 3 * 86400, /* a longer pause ends a series; this one spans a weekend */
+	BOUNCE_WARNING_THRESHOLD = 3,    /* bounces in one series */
+	BOUNCE_SERIES_GAP_S = 3 * 86400, /* a longer gap ends a series; long enough for a weekend */
 	BOUNCE_DELAY_S = 600,            /* a retry that has not bounced by then counts as delivered */
 };
 

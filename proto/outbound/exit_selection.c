@@ -8,7 +8,7 @@ enum {
 	SMTP_TOO_LARGE = 552,
 };
 
-/* --- Which exits, and in what order --- */
+/* --- Selection --- */
 
 static const uint8_t *find_pin(const struct roster_request *roster, const uint8_t key[KEY_SIZE])
 {
@@ -92,7 +92,7 @@ bool exits_sync_status(struct smarthost_status *status, const struct exit_list *
 	return has_changed;
 }
 
-/* --- Their replies --- */
+/* --- Replies --- */
 
 unsigned exit_reply_code(const struct exchange_result *result)
 {
@@ -103,7 +103,7 @@ unsigned exit_reply_code(const struct exchange_result *result)
 		return EXIT_ACCEPTED;
 	if (code == SMTP_BAD_SYNTAX && is_about_address)
 		return code;
-	/* Only a 1.1 exit replies 550 here, by a check of the From header that also hits legitimate mail. */
+	/* Only 1.1 exits reply 550 here, from a From header check that also catches legitimate mail. */
 	if (code / 100 == 5 && code != SMTP_REJECTED && result->step == STEP_MESSAGE)
 		return code;
 	if ((code == SMTP_TOO_LARGE || code == SMTP_NO_STORAGE) && result->step >= STEP_MAIL)

@@ -10,7 +10,7 @@ enum { LIMIT_PERIOD_MS = 24 * 60 * 60 * 1000 };
 
 struct outbound_usage {
 	uint8_t member[KEY_SIZE];
-	int64_t period_end_ms; /* wall clock: a day after the first recipient that is counted */
+	int64_t period_end_ms; /* wall clock: 24 h after the period's first recipient */
 	unsigned recipients;
 };
 
@@ -37,7 +37,7 @@ void outbound_policy_fini(struct outbound_policy *policy)
 	*policy = (struct outbound_policy){.count = 0};
 }
 
-/* Returns the route of the address' domain, or NULL if there is none or it is expired, held or deleted. */
+/* Returns the route for the address's domain, or NULL if it is missing, expired, held or deleted. */
 static const struct route *find_open_route(const struct routes *routes, const char *address)
 {
 	const struct route *route = routes_find(routes, mail_address_domain(address).text);
@@ -128,8 +128,9 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
 }
 
 /*
- * Tests the friend's deferred outbound mail against its quota (SPEC 8.12). Inbound mail is counted
- * separately, so that neither direction can stop the other. Null-sender mail can stop only more of its kind.
+ * Checks the friend's deferred outbound mail against its quota (SPEC 8.12). Inbound mail is counted
+ * separately, so neither direction can block the other. Queued null-sender mail only blocks more null-sender
+ * mail.
  */
 static bool is_over_quota(const struct context *ctx, const struct outbound_policy_inputs *inputs,
         const struct member *friend, bool is_null_sender)
@@ -185,7 +186,7 @@ static bool is_probe_sender(const char *sender)
 	       bytes_equal(bytes_of(sender, (size_t)(at_sign - sender)), text_bytes(OUTBOUND_PROBE_USER));
 }
 
-/* On this machine, the MX of our own domains may resolve to a private address, which the MTA ignores. */
+/* On this machine, a local domain's MX may resolve to a private address, which the MTA ignores. */
 static bool bypasses_mx(const struct context *ctx, const struct routes *routes, const char *recipient)
 {
 	const struct route *route = find_open_route(routes, recipient);

@@ -9,7 +9,7 @@
 
 enum { CREDENTIALS_SIZE = 3 * 256 }; /* RFC 4616 2: three values of up to 255 bytes */
 
-/* No server has this name. Postfix takes a smarthost that has its own name for a loop. */
+/* Use a name that no real server has: Postfix reports a loop if the smarthost greets with Postfix's name. */
 static const char reply_greeting[] = "220 smarthost.invalid ESMTP\r\n";
 static const char reply_start_tls[] = "220 2.0.0 Ready to start TLS\r\n";
 static const char reply_challenge[] = "334 \r\n";
@@ -22,7 +22,7 @@ static const char reply_no_domain[] = "451 4.3.5 This home claims no domain to s
 static const char reply_unsupported_address[] = "451 4.1.3 The recipient's address cannot be passed on\r\n";
 static const char reply_busy[] = "421 4.3.2 Too many connections\r\n";
 
-/* --- The login --- */
+/* --- Authentication --- */
 
 bool smarthost_password_parse(const char *text, struct smarthost_password *out)
 {
@@ -113,8 +113,9 @@ static bool on_auth(struct submission *session, struct submission_rules rules, s
 }
 
 /*
- * Returns true if an exit takes this sender. Any other, as of a forward, would fail SPF there. The null
- * sender must stay: if postmaster is forwarded to a dead address, each bounce would cause another.
+ * Returns true if an exit will accept this sender unchanged. Other senders, as in forwarded mail, would fail
+ * SPF. The null sender must be preserved: if postmaster forwards to a dead address, each bounce would cause
+ * another.
  */
 static bool is_local_sender(const struct envelope *envelope, const struct settings *settings)
 {

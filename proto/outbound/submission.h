@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP server side of the smarthost port: one session with the home's server, which sends (SPEC 9.11).
+ * SMTP server for the smarthost port: one session in which the mail server submits outbound mail (SPEC 9.11).
  *
- * No address identifies that server: a neighbour or any container can reach the port. So the client has to
- * start TLS and log in with AUTH PLAIN (RFC 4954, RFC 4616). Every refusal of our own is 4xx, also for a
- * wrong password, since some servers bounce their mail after a 535.
+ * The source address proves nothing, since other LAN hosts and containers can reach the port. The client must
+ * therefore use STARTTLS and AUTH PLAIN (RFC 4954, RFC 4616). All errors that we generate are 4xx, even for a
+ * wrong password, because some servers bounce mail after a 535.
  *
- * It works like relay_session.h: bytes go in by submission_feed(), replies are left in `smtp.output`, and the
- * caller carries out each `request`. No I/O, clock or allocation.
+ * As with relay_session.h, the caller passes input to submission_feed(), sends `smtp.output` and handles each
+ * `request`. No I/O, clock or allocation.
  */
 #pragma once
 
@@ -18,22 +18,22 @@
 enum {
 	SMARTHOST_PASSWORD_MIN = 16, /* characters; a shorter one could be guessed */
 	SMARTHOST_PASSWORD_MAX = 128,
-	LINES_BEFORE_LOGIN_MAX = 10, /* a server needs five */
+	LINES_BEFORE_LOGIN_MAX = 10, /* a normal client needs five */
 };
 
-/* All zeroes: there is none. The unused bytes are zero too, so that it is compared as a whole. */
+/* Zero-padded so that it can be compared in constant time. All zeros means no password. */
 struct smarthost_password {
 	char text[SMARTHOST_PASSWORD_MAX + 1];
 };
 
-/* Reads the content of the password's file: one printable word. Returns false, and zeroes `out`, if not. */
+/* Parses the password file, which holds one printable word. On error, zeroes `out` and returns false. */
 bool smarthost_password_parse(const char *text, struct smarthost_password *out);
 
 enum submission_request {
 	SUBMIT_NOTHING,
 	SUBMIT_START_TLS, /* send `smtp.output`, do the handshake, and call submission_tls_ready() */
-	/* These are answered by submission_answer(), with what an exit has said. */
-	SUBMIT_RECIPIENT, /* the one of `smtp.envelope` */
+	/* Complete these by passing the exit's reply to submission_answer(). */
+	SUBMIT_RECIPIENT, /* forward `smtp.envelope.recipient` */
 	SUBMIT_DATA,
 	SUBMIT_END, /* the message is complete */
 };
@@ -42,16 +42,16 @@ enum login_attempt { LOGIN_NONE, LOGIN_ACCEPTED, LOGIN_FAILED };
 
 struct submission {
 	struct smtp_server smtp;
-	enum submission_request request; /* unanswered; no input is consumed meanwhile */
-	enum login_attempt attempt;      /* of the last call. MAIL without a login has failed too */
+	enum submission_request request; /* pending request; blocks further input */
+	enum login_attempt attempt;      /* set by the last call; MAIL without AUTH counts as a failure */
 	bool has_tls, is_logged_in;
 
 	char original_sender[MAILBOX_SIZE]; /* before it was rewritten */
 
-	unsigned strikes; /* lines before the login; then bad commands */
+	unsigned strikes; /* counts every line before login, and bad commands after it */
 };
 
-/* What a session reads. Borrowed for a call. */
+/* Session configuration, borrowed for the duration of a call. */
 struct submission_rules {
 	const struct settings *settings;
 	const struct smarthost_password *password;
@@ -61,25 +61,25 @@ struct submission_rules {
 void submission_init(struct submission *session);
 
 /*
- * Consumes one command from `*input`, or message data, and advances `*input`. Call it only while `request`
- * and `smtp.output` are clear; the caller clears `smtp.output` after sending it. All input after STARTTLS is
- * dropped.
+ * Consumes one command or a chunk of message data, and advances `*input`. There must be no pending `request`
+ * or `smtp.output`; the caller clears the output after sending it. Input pipelined after STARTTLS is
+ * discarded.
  *
- * Message data is decoded into `data`, which has space for input->length + 1 bytes. Returns how many bytes
- * were written there.
+ * Message data is decoded into `data`, which must hold input->length + 1 bytes. Returns the number of bytes
+ * decoded.
  */
 size_t submission_feed(
         struct submission *session, struct submission_rules rules, struct bytes *input, uint8_t *data);
 
-/* Answers SUBMIT_START_TLS. */
+/* Completes SUBMIT_START_TLS. */
 void submission_tls_ready(struct submission *session);
 
 /*
- * Answers any other request with `code`, which is that of exit_reply_code(), and sets `smtp.output`. The
- * reply quotes `reason`, as said by the exit `exit_name`; "" if there is no exit.
+ * Completes any other request with a `code` from exit_reply_code(), and sets `smtp.output`. The reply quotes
+ * `reason` and attributes it to `exit_name`, which is "" if there is no exit.
  */
 void submission_answer(
         struct submission *session, unsigned code, const char *exit_name, const struct reason *reason);
 
-/* Ends the session with 421, in place of its `smtp.output`: too many clients are logged in. */
+/* Replaces `smtp.output` with 421 and closes the session. Used when too many clients are logged in. */
 void submission_close_busy(struct submission *session);

@@ -15,7 +15,7 @@ void dialer_fini(struct dialer *dialer)
 	*dialer = (struct dialer){.count = 0};
 }
 
-/* Adds a target to `updated`, with the state that it has in `dialer`. */
+/* Adds a target to `updated`, carrying over its state from `dialer`. */
 static void add_target(struct dialer *updated, const struct dialer *dialer, const struct context *ctx,
         const uint8_t key[KEY_SIZE])
 {
@@ -27,9 +27,7 @@ static void add_target(struct dialer *updated, const struct dialer *dialer, cons
 		*target = *known;
 		return;
 	}
-	/* A new target counts as connected for RECONNECT_GRACE_MS, so that our own restart makes no friend
-	 * look dead.
-	 */
+	/* New targets start out as connected, so that friends don't look dead right after we restart. */
 	target->since_ms = ctx->now.mono_ms;
 	target->connected_until_ms = ctx->now.mono_ms + RECONNECT_GRACE_MS;
 }

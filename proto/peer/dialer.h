@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Dialer: knows for each friend when and where to dial next, and why the last attempt failed (SPEC 5.1).
+ * Dialer: tracks when and where to dial each friend next, and why the last attempt failed (SPEC 5.1).
  *
- * Only friends are dialled, and former friends whose FAREWELL we wait for. peers.c opens the connections and
- * reports their outcome here. After a failure the dialer backs off from 0.5 s to 30 s; for a former friend,
- * to 2 min.
+ * We only dial friends, and former friends that still owe us a FAREWELL. peers.c opens the connections and
+ * reports the outcome here. Failures back off from 0.5 s to 30 s, or to 2 min for a former friend.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -13,10 +12,10 @@
 #include "proto/membership/friend_removal.h"
 #include "proto/peer/disconnect.h"
 
-/* For how long a friend whose session has ended still counts as connected. */
+/* How long a friend still counts as connected after its session ends. */
 enum {
-	RECONNECT_GRACE_MS = 50000, /* after its last bytes: 40 s of silence, and 10 s to reconnect */
-	RESTART_GRACE_MS = 3000,    /* after it has said that it stops: enough for a restart */
+	RECONNECT_GRACE_MS = 50000, /* from the last data received: 40 s timeout plus 10 s to reconnect */
+	RESTART_GRACE_MS = 3000,    /* after a clean shutdown: long enough to restart */
 };
 
 struct dial_target {
@@ -24,35 +23,36 @@ struct dial_target {
 	int64_t next_ms;    /* monotonic: the next dial, unless a connection exists */
 	int64_t backoff_ms; /* the latest delay between two dials; 0: none */
 	int64_t since_ms;   /* monotonic: when the session came up, or the failures began */
-	/* Monotonic: the friend counts as heard until then; NEVER_MS while a session is up. */
+	/* Monotonic: the friend counts as connected until then; NEVER_MS while a session is up. */
 	int64_t connected_until_ms;
 	unsigned failures;           /* failed attempts since the last session */
-	enum disconnect error;       /* of the latest failure; DISCONNECT_NONE if connected or not tried */
+	enum disconnect error;       /* latest failure; DISCONNECT_NONE if connected or not tried */
 	uint32_t errors_seen;        /* errors since the last session, as bits (1 << error) */
-	uint8_t other_key[KEY_SIZE]; /* who answered, if DISCONNECT_WRONG_KEY */
+	uint8_t other_key[KEY_SIZE]; /* the key presented, if DISCONNECT_WRONG_KEY */
 };
 
-/* Zeroed, it is empty. */
+/* Zero-initialize before use. */
 struct dialer {
 	struct dial_target *targets; /* sorted by key */
 	unsigned count;
-	uint64_t inputs_generation; /* of the members and partings when `targets` was built */
+	/* generation of the members and removals that `targets` was built from */
+	uint64_t inputs_generation;
 };
 
 /* Frees the memory that `dialer` owns. */
 void dialer_fini(struct dialer *dialer);
 
-/* Brings the targets up to date. New ones are due at once; the others keep their state. */
+/* Updates the targets. New ones are due immediately; the others keep their state. */
 void dialer_update(struct dialer *dialer, const struct context *ctx, const struct members *members,
         const struct friend_removals *removals);
 
-/* Returns the target for `key`, or NULL if it is none. Valid until the next dialer_update(). */
+/* Returns the target for `key`, or NULL. Valid until the next dialer_update(). */
 struct dial_target *dialer_find(const struct dialer *dialer, const uint8_t key[KEY_SIZE]);
 
 /*
- * Returns where to dial `target`. The address is always that of our `friends` file: a card could name any
- * host. The port alternates between the card's and the file's, since either can be out of date. Port 0 if the
- * target is no longer in that file.
+ * Returns the endpoint to dial. The address always comes from our `friends` file, since a card could point to
+ * any host. The port alternates between the card's and the file's, as either may be stale. The port is 0 if
+ * the target is no longer in the file.
  */
 struct endpoint dialer_endpoint(
         const struct dial_target *target, const struct context *ctx, const struct members *members);
@@ -61,8 +61,8 @@ struct endpoint dialer_endpoint(
 void dialer_on_success(struct dial_target *target, const struct context *ctx);
 
 /*
- * Resets the back-off when a session ends, unless it ended in a refusal within its first minute: a peer that
- * accepts us and then refuses must not be dialled twice a second (SPEC 5.1). Call it before
+ * Resets the backoff when a session ends, unless it ended in a refusal within its first minute: a peer that
+ * accepts us and then refuses must not be dialed twice a second (SPEC 5.1). Call it before
  * dialer_on_failure().
  */
 void dialer_on_session_end(struct dial_target *target, const struct context *ctx, enum disconnect cause);

@@ -11,7 +11,7 @@ enum {
 	CLOCK_SLACK_MS = 1000, /* allowed drift between wall and monotonic clock since our start */
 	FULL_HAVE_INTERVAL_MS = 10 * 60 * 1000,
 	PUSHED_CARD_MAX_BYTES = 4096,              /* a larger card is only announced by HAVE, not pushed */
-	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* per peer: as many cards as it can hold */
+	OFFERS_MAX = MEMBERS_MAX + CANDIDATES_MAX, /* per peer: the most cards a peer can hold */
 };
 
 /* A card that a peer has announced. */
@@ -24,9 +24,9 @@ struct gossip_peer {
 	uint8_t key[KEY_SIZE];
 	struct offer *offers; /* not requested yet; sorted by key */
 	unsigned offer_count;
-	uint8_t requested[WANT_ENTRIES_MAX][KEY_SIZE]; /* entries of our WANT that it has not answered */
+	uint8_t requested[WANT_ENTRIES_MAX][KEY_SIZE]; /* our outstanding WANT entries */
 	unsigned requested_count;
-	uint64_t announced_counter; /* cards up to this card_counter were announced to it */
+	uint64_t announced_counter; /* cards up to this card_counter have been announced */
 	int64_t full_have_ms;       /* monotonic: when the next full HAVE is due */
 	uint64_t served_read;       /* value of peer.reads when the peer last sent WANT */
 	unsigned served_count;      /* number of cards that the peer requested in that read */
@@ -60,8 +60,8 @@ void gossip_set_last_card(struct gossip *gossip, const struct card *card)
 }
 
 /*
- * Returns true if a card of ours with this `seq` (its signing time) predates the start of this process, and
- * we do not have such a card yet.
+ * Returns true if our card with this `seq` (its signing time) predates this process and we still need such a
+ * card.
  */
 static bool is_last_card(const struct gossip *gossip, const struct context *ctx, uint64_t seq)
 {
@@ -71,8 +71,8 @@ static bool is_last_card(const struct gossip *gossip, const struct context *ctx,
 }
 
 /*
- * Returns the version that an offered card of `author` must exceed for us to request it. That is zero for our
- * own card from before the start, which we want although we have signed a newer one since.
+ * Returns the version that an offered card must exceed for us to request it. This is zero for our own card
+ * from before startup, which we want even though we have since signed a newer one.
  */
 static struct version held_version(const struct gossip *gossip, const struct context *ctx,
         const struct member *author, const struct version *offered)
@@ -118,10 +118,7 @@ static void send_list(struct peer *peer, struct context *ctx, enum message_type 
 		peer_send(peer, ctx, &(struct message){.type = type, .entries = entries, .count = count});
 }
 
-/*
- * Sends HAVE: for all members' cards if the periodic full list is due, and in any case for the cards that are
- * new since the last HAVE to this peer.
- */
+/* Sends HAVE for the cards that are new to this peer, or for all cards if the periodic full list is due. */
 static void announce_cards(
         struct gossip_peer *state, struct peer *peer, struct context *ctx, const struct members *members)
 {
@@ -306,9 +303,7 @@ static enum result on_own_card(
 static void handle_rejection(struct context *ctx, struct peers *peers, struct peer *peer,
         const struct document_update *update, enum result result)
 {
-	/*
-	 * These results are no errors: peers differ in which members they know, and which versions they hold.
-	 */
+	/* These are not errors: peers differ in the members they know and the versions they hold. */
 	if (result == RESULT_OK || result == RESULT_STALE || result == RESULT_UNKNOWN_SIGNER)
 		return;
 	/* Honest peers verify before forwarding, so a bad signature closes the session. */

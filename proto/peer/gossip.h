@@ -2,16 +2,16 @@
  *
  * Gossip: spreads cards and beacons over the sessions between friends (SPEC 6.3, 7.3).
  *
- * Push is the fast way: each new beacon and each new small card goes to all other peers at once. No peer is
- * left out, because the graph of friendships is sparse, and we may be a peer's only link to the rest.
+ * Push provides speed: new beacons and small cards are sent to all other peers immediately. No peer is
+ * skipped, because the friendship graph is sparse and we may be a peer's only link to the rest.
  *
- * Anti-entropy is the sure way: peers announce the cards that they hold with HAVE, and fetch newer ones with
- * WANT. All cards are announced when a session comes up and every ten minutes, new ones at the next run. An
- * offer of a card whose author we do not know yet is remembered, since the card that introduces the author
- * may be on its way. A card is always followed by its author's beacon, for the same reason.
+ * Anti-entropy provides reliability: peers announce their cards with HAVE and fetch newer ones with WANT. All
+ * cards are announced when a session comes up and every ten minutes, and new cards on the next run. Offers
+ * for unknown authors are remembered, since the card that introduces the author may still be in transit. For
+ * the same reason, a card is always followed by its author's beacon.
  *
- * Only the documents of admitted members are pushed or announced. Anybody can list keys, and those must cost
- * no traffic beyond the first hop.
+ * Only admitted members' documents are pushed or announced. Anyone can list arbitrary keys as friends, and
+ * those keys must not cause traffic beyond the first hop.
  *
  * Log events: EVENT_DOCUMENT_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -21,20 +21,20 @@
 #include "proto/membership/documents.h"
 #include "proto/peer/peers.h"
 
-enum { WANT_ENTRIES_MAX = 32 }; /* unanswered at a time, in each direction (SPEC 6.3) */
+enum { WANT_ENTRIES_MAX = 32 }; /* outstanding requests in each direction (SPEC 6.3) */
 
 struct gossip_peer;
 
-/* Zeroed, it is empty. */
+/* Zero-initialize before use. */
 struct gossip {
 	struct gossip_peer *peers; /* one for each session that is up, sorted by key */
 	unsigned peer_count;
-	uint64_t own_card_seq; /* the highest seq of a card of ours that a peer has shown (SPEC 4.3) */
+	uint64_t own_card_seq; /* highest seq that peers have reported for our card (SPEC 4.3) */
 
 	/*
-	 * The relays that the last card which we signed before this process started has selected and not left
-	 * out; all others need a first canary (SPEC 11.6). If the state DB did not have that card, it is
-	 * requested from peers.
+	 * The relays that were selected and not excluded in our last card before this process started. All
+	 * others must pass a canary first (SPEC 11.6). If the card is not in the state DB, we request it from
+	 * peers.
 	 */
 	bool has_last_card;
 	uint8_t last_listed[CARD_SELECTED_MAX * KEY16_SIZE];
@@ -44,16 +44,16 @@ struct gossip {
 /* Frees the memory that `gossip` owns. */
 void gossip_fini(struct gossip *gossip);
 
-/* Saves the listed relays of `card`, the last one that we signed before this process started. */
+/* Saves the relays listed in `card`, our last card from before this process started. */
 void gossip_set_last_card(struct gossip *gossip, const struct card *card);
 
-/* Sends a peer whose session has just come up a HAVE for all members' cards, and all beacons. */
+/* Sends a newly connected peer a full HAVE and all beacons. */
 void gossip_on_peer_up(
         struct gossip *gossip, struct context *ctx, const struct members *members, struct peer *peer);
 
 /*
- * Handles HAVE, WANT, CARD or BEACON, and may close the session. Returns true if the modules must
- * run because of it; false for the duplicates and routine beacons that are most of the traffic.
+ * Handles HAVE, WANT, CARD or BEACON; may close the session. Returns true if the modules need to run, and
+ * false for the duplicates and routine beacons that make up most of the traffic.
  */
 bool gossip_on_message(struct gossip *gossip, const struct received *received);
 

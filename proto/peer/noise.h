@@ -24,14 +24,14 @@ enum {
 	NOISE_HASH_SIZE = 64,
 	NOISE_TAG_SIZE = 16,
 	NOISE_MESSAGE_MAX = 65535,
-	NOISE_OVERHEAD_MAX = 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE, /* of a handshake message */
+	NOISE_OVERHEAD_MAX = 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE, /* per handshake message */
 	NOISE_MESSAGES = 3,                                           /* in the handshake */
 };
 
 /* CipherState (Noise §5.1). */
 struct noise_cipher {
 	uint8_t key[NOISE_KEY_SIZE];
-	uint64_t nonce; /* of the next message */
+	uint64_t nonce; /* for the next message */
 	bool has_key;
 };
 
@@ -55,7 +55,7 @@ void noise_init(struct noise_handshake *handshake, bool is_initiator, struct byt
 /* Wipes the handshake. */
 void noise_fini(struct noise_handshake *handshake);
 
-/* Returns true if the next message is ours to write. False once the handshake is complete. */
+/* Returns true if it is our turn to write a handshake message. */
 bool noise_is_writer(const struct noise_handshake *handshake);
 
 /* Returns true once all three messages have been written or read. */
@@ -88,8 +88,8 @@ void noise_split(
 enum result noise_encrypt(struct noise_cipher *cipher, struct bytes plain, uint8_t *out);
 
 /*
- * Decrypts `message` to `out`, which gets NOISE_TAG_SIZE bytes less and may be the same buffer. Returns
- * RESULT_OK, RESULT_TRUNCATED or RESULT_DECRYPT.
+ * Decrypts `message` to `out`, which may be the same buffer. The plaintext is NOISE_TAG_SIZE bytes shorter.
+ * Returns RESULT_OK, RESULT_TRUNCATED or RESULT_DECRYPT.
  */
 enum result noise_decrypt(struct noise_cipher *cipher, struct bytes message, uint8_t *out);
 

@@ -12,8 +12,8 @@
 #define INCOMING_BIT 0x80000000u /* set in the id of an incoming connection; see core_opened() */
 
 enum {
-	CONNECTIONS_MAX = 2 * CARD_FRIENDS_MAX, /* each friend and we may dial at the same moment */
-	REFUSAL_LOG_INTERVAL_MS = 3600 * 1000,  /* a refused key that stays away this long is logged again */
+	CONNECTIONS_MAX = 2 * CARD_FRIENDS_MAX, /* both sides may dial at the same time */
+	REFUSAL_LOG_INTERVAL_MS = 3600 * 1000,  /* a refused key is logged again after a gap this long */
 };
 
 /* --- The list of connections --- */
@@ -36,7 +36,7 @@ struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE])
 	return NULL;
 }
 
-/* Returns true if a session with `key` is up, or we are dialling it. */
+/* Returns true if a session with `key` is up, or we are dialing it. */
 static bool is_connected_or_dialing(const struct peers *peers, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < peers->count; i++) {
@@ -196,7 +196,7 @@ static void close_peer(struct peers *peers, struct context *ctx, struct peer *pe
 	context_emit(ctx, EFFECT_CLOSE, NULL)->session = peer->id;
 }
 
-/* What each reason of REFUSE means to its sender, and to its receiver. */
+/* Maps each REFUSE reason to the disconnect cause on the sending and receiving side. */
 static const struct {
 	enum disconnect sent, received;
 } refusals[REFUSALS] = {
@@ -210,7 +210,7 @@ static const struct {
         [REFUSAL_OTHER_COMMUNITY] = {DISCONNECT_OTHER_COMMUNITY, DISCONNECT_OTHER_COMMUNITY},
 };
 
-/* Tells the peer why, and closes the connection. */
+/* Sends REFUSE and closes the connection. */
 static void refuse(struct peers *peers, struct context *ctx, struct peer *peer, enum refusal refusal)
 {
 	peer_send(peer, ctx, &(struct message){.type = MESSAGE_REFUSE, .refusal = refusal});
@@ -371,7 +371,7 @@ static void record_refusal(
 	memcpy(entry->key, peer->key, KEY_SIZE);
 }
 
-/* Forgets that `key` was refused. Else it would be shown as a stranger once the friendship has ended. */
+/* Forgets that `key` was refused, or it would show up as an unknown peer after the friendship ends. */
 static void forget_refusals(struct peers *peers, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = peers->unknown_peer_count; i-- > 0;) {
@@ -400,7 +400,7 @@ static bool replaces(const struct context *ctx, const struct peer *newer, const 
 	return newer->is_outgoing == has_lower_key;
 }
 
-/* Brings the session with an authenticated peer up. Returns false if it was refused instead. */
+/* Establishes the session with an authenticated peer. Returns false if the peer was refused. */
 static bool establish(struct peers *peers, struct context *ctx, struct peer *peer)
 {
 	enum refusal refusal = check_admission(ctx, peer);
@@ -431,8 +431,8 @@ static bool establish(struct peers *peers, struct context *ctx, struct peer *pee
 }
 
 /*
- * Handles the end of the handshake. Returns true if the session is up. The side that was dialled decides at
- * once; the side that dialled learns from the first message whether it was accepted (SPEC 5.5).
+ * Handles the end of the handshake. Returns true if the session is up. The responder decides immediately; the
+ * initiator learns from the first message whether it was accepted (SPEC 5.5).
  */
 static bool on_authenticated(struct peers *peers, struct context *ctx, struct peer *peer)
 {
@@ -475,7 +475,7 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 {
 	enum result result = message_read(bytes, message);
 
-	if (result == RESULT_UNKNOWN_FORMAT) /* a message type of a later version (SPEC 13.2) */
+	if (result == RESULT_UNKNOWN_FORMAT) /* a message type from a later version (SPEC 13.2) */
 		return PEER_INPUT_NONE;
 	if (result != RESULT_OK) {
 		peers_reject(peers, ctx, peer, result);

@@ -13,7 +13,7 @@ static const char proof_kind[] = "correomesh session";
 
 enum {
 	LENGTH_SIZE = 2,
-	PART_MAX = 16 * 1024 - 1, /* bytes of a message in a frame that we send; we accept larger ones */
+	PART_MAX = 16 * 1024 - 1, /* message bytes per frame when sending; we accept larger frames */
 	/* The caller processes all input before it feeds more, so one frame and one read would be enough. */
 	INPUT_MAX = 4 * (LENGTH_SIZE + NOISE_MESSAGE_MAX),
 	OUTPUT_MAX = 64 * 1024 * 1024, /* bytes; in practice the transport's send queue is the lower limit */

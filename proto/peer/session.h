@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Session: the handshake, encryption and framing of one connection (SPEC 5.2, 5.4). Bytes in, bytes out.
+ * Session: the handshake, encryption and framing for one connection (SPEC 5.2, 5.4).
  *
- * Each Noise message is preceded by its length, in 2 bytes, big-endian; together they are a frame. After the
- * handshake a frame's plaintext is one flag byte (1: the message continues, 0: it ends) and a part of a
- * message. Buffers grow with the bytes that have arrived, never by a length that the peer has announced.
+ * A frame is a 2-byte big-endian length followed by a Noise message. After the handshake, a frame's plaintext
+ * is a flag byte (1: more follows, 0: last) and a message fragment. Buffers grow as data arrives, never based
+ * on a length announced by the peer.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -18,8 +18,8 @@
 enum { PROOF_SIZE = KEY_SIZE + 64 };
 
 /*
- * How this process proves who it is. Noise proves that it holds the secret of its instance key, which is new
- * at each start. The proof, a signature, binds the instance key to the member's key.
+ * This process's credentials. Noise authenticates the instance key, which is regenerated at every start. The
+ * proof is a signature that binds the instance key to the member's key.
  */
 struct identity {
 	uint8_t instance_secret[KEY_SIZE]; /* X25519 */
@@ -44,14 +44,14 @@ struct session {
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
 	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
 	struct hello hello;             /* the peer's; valid once authenticated */
-	/* A handshake payload of the peer has decrypted, so it speaks our protocol and is no port scanner. */
+	/* A handshake payload decrypted successfully, so the peer is not just a port scanner. */
 	bool speaks_protocol;
 	uint8_t *input; /* received, not yet processed */
 	size_t input_length;
 	size_t input_capacity;
 	struct buffer message;    /* the parts of the incoming message so far */
 	bool is_message_complete; /* session_next() has returned `message`; its next call starts a new one */
-	struct buffer output;     /* to be sent; the caller takes it */
+	struct buffer output;     /* data for the caller to send */
 };
 
 /*

@@ -10,7 +10,7 @@ struct claim_source {
 	uint8_t member[KEY_SIZE];
 	uint64_t card_counter;
 	size_t domains_length; /* bytes; the limit on domains (SPEC 7.2) can change it without a new card */
-	bool is_new;           /* the latest claims_update() has read this card anew */
+	bool is_new;           /* the latest claims_update() reread this card */
 
 	/* Used only during claims_update(): whether the source stays, and its index in the new array */
 	bool is_kept;
@@ -32,7 +32,7 @@ static int by_domain_and_member(const void *a, const void *b)
 	return order != 0 ? order : by_key(left->member->key, right->member->key);
 }
 
-/* Returns the source that stands for the present card of `member`, or NULL. */
+/* Returns the source for the member's current card, or NULL. */
 static struct claim_source *find_source(const struct claims *claims, const struct member *member)
 {
 	struct claim_source *source =
@@ -55,7 +55,7 @@ static void add_claims(struct claims *added, const struct member *member, unsign
 	}
 }
 
-/* Drops the claims of the sources that are not kept, without reading their cards. Returns true if any. */
+/* Drops claims from outdated sources without touching their cards. Returns true if any were dropped. */
 static bool drop_outdated(struct claims *claims)
 {
 	unsigned before = claims->count;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Claims: a member claims a domain by listing it in its card. This is one sorted list of the claims of all
- * friends that we serve (relay mail for).
+ * Claims: a member claims a domain by listing it in its card. This module merges the claims of all friends
+ * that we serve (relay mail for) into one sorted list.
  *
- * routes.c walks the list side by side with the route table and the MX cache, and skips the claims that are
- * not pending. Between passes only the claims of changed cards are sorted again.
+ * routes.c walks the list in step with the route table and the MX cache, skipping claims that are not
+ * pending. Only claims from changed cards are re-sorted between passes.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -20,7 +20,7 @@ struct claim {
 };
 
 /*
- * All zeroes is an empty list. Read the claims only right after claims_update(): they point into cards, which
+ * Zero-initialize before use. Read the claims only right after claims_update(): they point into cards, which
  * may be replaced or freed later.
  */
 struct claims {
@@ -38,7 +38,7 @@ void claims_fini(struct claims *claims);
 /* Updates the list to hold exactly the claims of `members`, which must be sorted by key. */
 void claims_update(struct claims *claims, const struct member *const *members, unsigned count);
 
-/* Returns true if the latest update has kept the claims of `member` as they were. */
+/* Returns true if the latest update left the member's claims unchanged. */
 bool claims_are_unchanged(const struct claims *claims, const uint8_t member[KEY_SIZE]);
 
 /* Sets `is_pending` in all claims to `domain`, so that routes.c checks them again. */

@@ -7,7 +7,7 @@
 #include "proto/util/sorted.h"
 
 enum {
-	FAILING_AFTER_MS = 15 * 1000, /* longer than the restart of an MTA */
+	FAILING_AFTER_MS = 15 * 1000, /* longer than an MTA restart */
 	RECOVERY_INTERVAL_MS = 20 * 1000,
 };
 

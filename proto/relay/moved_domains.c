@@ -40,7 +40,7 @@ static bool has_moved(const struct moved_domains *before, const struct context *
 	return mx->verdict == MX_VERDICT_MEMBER && !mx_names_member(mx, ctx->key);
 }
 
-/* `relay` is NULL if we have no card of it. */
+/* `relay` is NULL if we don't have its card. */
 static bool may_have_static_route(const struct member *relay, const char *domain)
 {
 	return relay == NULL || !relay->card.lists_static_routes ||

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Moved domains: our own domains whose MX names another member. The ingress defers their mail (SPEC 9.2).
+ * Moved domains: local domains whose MX now points to another member. The ingress defers their mail
+ * (SPEC 9.2).
  *
- * A relay stops sending such mail once it sees the MX. But one whose meshd is down, or whose lookups fail,
- * goes on with its last route, and the mail would end in mailboxes that nobody reads any more.
+ * A relay stops delivering such mail to us once it sees the new MX. But if its meshd is down or its lookups
+ * fail, it keeps using the old route, and the mail would end up in abandoned mailboxes.
  *
- * A static route takes the place of the MX, so a relay that has one to us is exempt. Its card says so.
+ * A static route overrides the MX, so relays whose cards list one for the domain are exempt.
  *
- * Only a lookup that has succeeded changes the list. So it is restored from the file that the ingress reads.
+ * Only a successful lookup may change the list, so at startup it is restored from the roster file.
  *
- * Task: JOB_RELAY_ROSTER, at each change.
+ * Task: JOB_RELAY_ROSTER, on every change.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -17,21 +18,21 @@
 #include "proto/ingress/relay_roster.h"
 #include "proto/relay/mx_monitor.h"
 
-/* All zeroes is an empty list. */
+/* Zero-initialize before use. */
 struct moved_domains {
 	struct moved_domain *list; /* sorted by domain */
 	unsigned count;
-	uint64_t inputs_generation; /* of the lookups, cards and settings that `list` follows */
+	uint64_t inputs_generation; /* generation of the lookups, cards and settings behind `list` */
 };
 
 void moved_domains_fini(struct moved_domains *moved);
 
-/* Adds a domain that the file had at startup. Call it before the first moved_domains_run(). */
+/* Adds a domain read from the roster file at startup. Call it before the first moved_domains_run(). */
 void moved_domains_restore(struct moved_domains *moved, const char *domain);
 
-/* Updates the list, and asks for a write if it has changed. */
+/* Updates the list and schedules a roster write if it changed. */
 void moved_domains_run(struct moved_domains *moved, const struct context *ctx, const struct members *members,
         const struct relay_roster *roster, const struct mx_monitor *mx);
 
-/* Adds a copy of the list to a write of the file. */
+/* Copies the list into a JOB_RELAY_ROSTER request. */
 void moved_domains_prepare(const struct moved_domains *moved, struct roster_request *request);

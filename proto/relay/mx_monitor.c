@@ -170,8 +170,7 @@ static bool has_name_in_pool(
 	return false;
 }
 
-/* Decides between two keys that an MX names with equal preference. A key without a card is likely mistyped.
- */
+/* Breaks a tie between MX records of equal preference. A key without a card is probably a typo. */
 static bool wins_tie(
         const struct members *members, const uint8_t key[KEY16_SIZE], const uint8_t other[KEY16_SIZE])
 {
@@ -182,7 +181,7 @@ static bool wins_tie(
 	return memcmp(key, other, KEY16_SIZE) < 0;
 }
 
-/* Returns the record that names the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
+/* Returns the MX record that determines the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
 static const struct mx_record *find_owner(const struct context *ctx, const struct members *members,
         const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
 {
@@ -203,7 +202,7 @@ static const struct mx_record *find_owner(const struct context *ctx, const struc
 	return best;
 }
 
-/* Stores the MX records that name a host in a pool, if the domain is one of ours. */
+/* For a local domain, stores the MX records that point into a pool. */
 static void store_pool_records(
         struct mx_status *status, const struct settings *settings, const struct mx_answer *answer)
 {
@@ -265,7 +264,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, const 
 
 	if (verdict != status->verdict || memcmp(owner, status->owner, KEY16_SIZE) != 0) {
 		status->generation = ++monitor->generation;
-		/* The new answer may be forged. Poll often, so that a true answer soon replaces it. */
+		/* The new answer may be forged. Poll frequently so that a genuine answer soon replaces it. */
 		status->fast_until_ms = ctx->now.mono_ms + FAST_PERIOD_MS;
 		if (status->verdict != MX_VERDICT_UNKNOWN)
 			context_event(ctx, &(struct event){.code = EVENT_MX_CHANGED,

@@ -1,25 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * MX monitor: polls the MX records of a set of domains and caches, for each,
- * which member they name.
+ * MX monitor: polls the MX records for a set of domains and caches which member each one points to.
  *
- * An MX host whose first label is its KEY16 is the only proof that a domain belongs to
- * a member (SPEC 8.2). routes.c decides from this cache whose mail to accept,
- * and path_check.c whether our own MX is right. This module decides neither.
+ * An MX host whose first label is a member's KEY16 is the only proof that a domain belongs to that member
+ * (SPEC 8.2). routes.c uses this cache to decide whose mail to accept, and path_check.c to check our own MX.
  *
  * Polling (SPEC 8.4):
  *   new domain, or mx_monitor_refresh()   now, then every 2 min for 1 h
  *   the verdict or the owner changed      every 2 min for 1 h
- *   after that                            hourly; our own domains every 2 min,
- *                                         or every 10 while all is calm (util/steady_state.h)
+ *   after that                            hourly; local domains every 2 min,
+ *                                         or 10 min in steady state (util/steady_state.h)
  *   lookup failed                         back off from 1 min to 1 h;
- *                                         our own domains every minute
+ *                                         local domains every minute
  *
- * The member that claims a domain owns its lookups (task.h). So a friend with thousands of domains whose
- * name servers do not answer delays nobody else.
+ * Lookups are charged to the member that claims the domain (task.h), so a friend with thousands of
+ * unresponsive domains cannot delay anyone else.
  *
- * Invariant (SPEC 8.4): a failed lookup never changes a verdict. A DNS outage
- * must not make a relay reject mail.
+ * Invariant (SPEC 8.4): a failed lookup never changes a verdict. A DNS outage must not make a relay reject
+ * mail.
  *
  * Task: JOB_MX_LOOKUP.
  * Log events: EVENT_MX_CHANGED, EVENT_MX_LOOKUP_FAILED.
@@ -33,9 +31,9 @@
 enum { MX_PREFERRED_MAX = 3 };
 
 enum mx_verdict {
-	MX_VERDICT_UNKNOWN,   /* no lookup has succeeded since the start */
-	MX_VERDICT_MEMBER,    /* at least one MX host names a member */
-	MX_VERDICT_ELSEWHERE, /* there are MX records, but none does */
+	MX_VERDICT_UNKNOWN,   /* no lookup has succeeded since startup */
+	MX_VERDICT_MEMBER,    /* at least one MX record points to a member */
+	MX_VERDICT_ELSEWHERE, /* there are MX records, but none points to a member */
 	MX_VERDICT_ABSENT,    /* no MX record; senders use the A record (RFC 5321 5.1) */
 };
 
@@ -47,28 +45,28 @@ struct mx_status {
 	enum mx_verdict verdict;
 	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: the key that wins by SPEC 8.3 */
 	char *host;                /* the owner's MX host; without an owner, the least preferred; "": no MX */
-	uint16_t preference;       /* of `host` */
-	bool is_static;            /* there is an owner, and no MX host is the owner's name in a pool */
+	uint16_t preference;       /* MX preference of `host` */
+	bool is_static;            /* there is an owner, but none of its MX hosts is in a pool */
 	unsigned record_count;
 	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;
-	bool is_served_only_here; /* it is our own domain, and all its name servers are this machine */
-	enum sts_record sts; /* whether our own domain has an MTA-STS record; kept if that lookup fails */
-	/* Only for our own domains: the MX records that name a single relay in a pool, or a KEY16.POOL. */
+	bool is_served_only_here; /* a local domain whose name servers are all on this machine */
+	enum sts_record sts;      /* whether a local domain has an MTA-STS record; kept if the lookup fails */
+	/* Local domains only: MX records that point to an individual relay in a pool, or to KEY16.POOL. */
 	struct mx_record *pool_records;
 	unsigned pool_record_count;
 
 	/*
-	 * From the latest lookup. If the whole job fails, that says nothing about the domain, so
-	 * `last_lookup` is then MX_LOOKUP_OK.
+	 * Status of the latest lookup. MX_LOOKUP_OK if the whole job failed, since the domain is not to
+	 * blame.
 	 */
 	enum mx_lookup_status last_lookup;
-	const struct reason *reason; /* why it failed; else empty. See reason_store() */
+	const struct reason *reason; /* why the lookup failed, or empty; see reason_store() */
 
-	int64_t fast_until_ms; /* end of polling every 2 min */
+	int64_t fast_until_ms; /* poll every 2 min until then */
 };
 
-/* All zeroes is a monitor without domains. */
+/* Zero-initialize before use. */
 struct mx_monitor {
 	struct mx_status *list; /* sorted by domain */
 	unsigned count;
@@ -88,13 +86,13 @@ void mx_monitor_fini(struct mx_monitor *monitor);
 /* Returns the cached status, or NULL if `domain` is not monitored. Valid until the next non-const call. */
 const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const char *domain);
 
-/* Works like mx_monitor_get(), for a series of domains in ascending order; see sorted_find_next(). */
+/* Like mx_monitor_get(), for a series of domains in ascending order; see sorted_find_next(). */
 const struct mx_status *mx_monitor_get_next(
         const struct mx_monitor *monitor, const char *domain, unsigned *position);
 
 /*
- * Returns true, and sets `key`, if the MX host names a member (SPEC 8.3). In a pool any KEY16 does. Elsewhere
- * only a known one does, since an ordinary label of 16 letters is a KEY16 too.
+ * Returns true and sets `key` if the MX host identifies a member (SPEC 8.3). Inside a pool, any KEY16 counts.
+ * Elsewhere it must be a known key, since any 16-letter label also parses as a KEY16.
  */
 bool mx_host_names_member(
         const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE]);
@@ -107,7 +105,7 @@ static inline bool mx_names_member(const struct mx_status *status, const uint8_t
 
 /*
  * Replaces the set of monitored domains. Domains that stay keep their status
- * and schedule; new ones start as MX_VERDICT_UNKNOWN and are due at once.
+ * and schedule; new ones start as MX_VERDICT_UNKNOWN and are due immediately.
  *
  * `targets` may be in any order and may repeat domains. It is sorted in place.
  */
@@ -126,6 +124,6 @@ void mx_monitor_add_domain(
  */
 void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, struct bytes domains);
 
-/* Stores what `result` says of the monitored `domain`. Returns false if its lookup has failed. */
+/* Stores the lookup result for `domain`. Returns false if the lookup failed. */
 bool mx_monitor_on_result(struct mx_monitor *monitor, struct context *ctx, const struct members *members,
         struct bytes domain, const struct job_result *result);

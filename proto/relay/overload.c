@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/overload.h"
 
-enum { LARGE_BYTES = 1 << 20 }; /* 100 smaller messages together fit into one of the maximum size */
+enum { LARGE_BYTES = 1 << 20 }; /* 100 messages below this take no more space than one of maximum size */
 
 struct usage {
 	unsigned sessions;
@@ -36,7 +36,7 @@ void overload_free_sessions(struct client_session *sessions, unsigned count, uns
 		if (held > most)
 			most = held;
 		if (sessions[i].is_recent)
-			freed++; /* this slot is changing hands without our help */
+			freed++; /* this slot is turning over without eviction */
 	}
 	unsigned allowance = (most + 1) / 2;
 

@@ -7,8 +7,8 @@
 #include "proto/util/sorted.h"
 
 struct chosen_hop {
-	struct next_hop next_hop; /* first, for by_address_and_port() */
-	bool is_current;          /* its route's owner has that address now */
+	struct next_hop next_hop; /* must be first, for by_address_and_port() */
+	bool is_current;          /* the route's owner currently holds this address */
 };
 
 static int by_address_and_port(const void *a, const void *b)
@@ -27,7 +27,7 @@ static bool owner_has_address(
 	return friend != NULL && address_compare(&friend->endpoint.address, address) == 0;
 }
 
-/* Takes `candidate`, unless its address and port have a choice that is as good. */
+/* Selects `candidate` unless its address and port already have an equally good next hop. */
 static void consider(struct pin_conflicts *conflicts, const struct chosen_hop *candidate)
 {
 	size_t size = sizeof *candidate;

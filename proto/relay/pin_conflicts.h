@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Pin conflicts: decides which routes may use a next hop, if they disagree about its TLS key (SPEC 8.8).
+ * Pin conflicts: decides which routes may use a next hop when they disagree about its TLS key (SPEC 8.8).
  *
- * An MTA has one TLS policy for each address and port. But a VPN address can pass from one member to another,
- * while mail for the first is still queued. The member that has the address now sets the pins. A route with
- * other pins waits, even if it shares one: a card can list anybody's pin beside its own.
+ * An MTA has one TLS policy per address and port, but a VPN address can be reassigned while mail for its
+ * previous holder is still queued. The current holder's pins win. A route with different pins is put on hold
+ * even if the sets overlap, because a card can list anyone's pin.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -12,16 +12,16 @@
 
 #include "proto/relay/route_table.h"
 
-/* The next hops that the MTA is to use, one for each address and port. */
+/* The winning next hop for each address and port. */
 struct pin_conflicts {
 	struct chosen_hop *list; /* sorted by address and port */
 	unsigned count;
 };
 
-/* Chooses among the routes that deliver mail. */
+/* Picks the winners among all routes that deliver mail. */
 void pin_conflicts_init(
         struct pin_conflicts *conflicts, const struct context *ctx, const struct routes *routes);
 void pin_conflicts_fini(struct pin_conflicts *conflicts);
 
-/* Returns true if other pins than those of `next_hop` were chosen for its address and port. */
+/* Returns true if `next_hop` lost to a next hop with the same address and port but different pins. */
 bool pin_conflicts_exclude(const struct pin_conflicts *conflicts, const struct next_hop *next_hop);

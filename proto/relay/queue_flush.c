@@ -7,7 +7,7 @@
 #include "proto/util/sorted.h"
 
 enum {
-	SETTLE_MS = 3 * 1000, /* time for the MTA's deliveries to end, before the queue is listed */
+	SETTLE_MS = 3 * 1000, /* lets deliveries finish before the queue is listed */
 	MISSED_FIRST_MS = 15 * 1000,
 	MISSED_LAST_MS = 5 * 60 * 1000,
 };
@@ -17,10 +17,10 @@ struct flush_state {
 	bool is_wanted;
 	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
 	int64_t next_missed_ms;  /* earliest time of a flush for an outage that the probes missed */
-	int64_t backoff_ms;      /* between such flushes; each recovery resets it */
-	unsigned recoveries;     /* of the home, as last seen */
-	unsigned resumptions;    /* of its routes, as last seen */
-	enum home_status status; /* of the home, as last seen */
+	int64_t backoff_ms;      /* delay between missed-outage flushes; reset on recovery */
+	unsigned recoveries;     /* last seen home_state.recoveries */
+	unsigned resumptions;    /* last seen route_owner.resumptions */
+	enum home_status status; /* last seen home_state.status */
 };
 
 void queue_flush_fini(struct queue_flush *flush)
@@ -45,7 +45,7 @@ static bool has_same_homes(const struct queue_flush *flush, const struct home_mo
 	return true;
 }
 
-/* Makes the list have one state for each monitored home, at the same index. */
+/* Rebuilds the state list to parallel `homes->list`. */
 static void list_homes(struct queue_flush *flush, const struct context *ctx, const struct home_monitor *homes)
 {
 	struct subject *subjects = allocate(homes->count + 1, sizeof *subjects);

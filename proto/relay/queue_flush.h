@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue flush: makes the MTA retry a member's queued mail as soon as its home
- * is back (SPEC 8.11), instead of after the MTA's own back-off.
+ * Queue flush: makes the MTA retry a member's queued mail as soon as its home is back (SPEC 8.11), without
+ * waiting for the MTA's backoff.
  *
- * A flush is wanted when the home monitor counts a recovery, and when a hold ends. It is also wanted, with a
- * back-off up to 5 min, when the MTA could not connect to a home that passes its probes: an outage can be
- * shorter than the probe interval, and a flush misses the deliveries that are still waiting for their
- * timeout.
+ * A flush is requested when the home monitor sees a recovery or a hold ends. It is also requested, with a
+ * backoff of up to 5 min, when the MTA failed to connect to a home that passes its probes. This covers
+ * outages shorter than the probe interval, and deliveries that were still timing out during the last flush.
  *
- * A wanted flush waits for a new queue listing, so that only domains with mail are flushed. It also waits
- * until the MTA's lookup tables have the member's current next hop.
+ * A pending flush waits for a fresh queue listing, so that only domains with mail are flushed, and for the
+ * member's current next hop to reach the MTA's lookup tables.
  *
- * This module has no timer. It acts on results of other modules' jobs.
+ * This module has no timer; it reacts to the results of other modules' jobs.
  *
  * Task: JOB_FLUSH. Log events: EVENT_QUEUE_FLUSHED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -20,11 +19,11 @@
 
 #include "proto/relay/route_maps.h"
 
-/* All zeroes is the initial state. */
+/* Zero-initialize before use. */
 struct queue_flush {
 	struct flush_state *list; /* one for each monitored home, sorted by member */
 	unsigned count;
-	uint64_t queue_generation; /* of the listing that was last searched for failed connections */
+	uint64_t queue_generation; /* last queue listing checked for connection failures */
 };
 
 /* Frees the state. */
@@ -34,6 +33,6 @@ void queue_flush_fini(struct queue_flush *flush);
 void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
         const struct route_maps *maps, const struct home_monitor *homes, const struct queue_monitor *queue);
 
-/* Fills in a flush of those of the member's domains that have queued mail. Returns false if none has. */
+/* Fills in a JOB_FLUSH request for the member's domains with queued mail. Returns false if there are none. */
 bool queue_flush_prepare(struct context *ctx, const struct routes *routes, const struct queue_monitor *queue,
         const uint8_t member[KEY_SIZE], struct job_request *request);

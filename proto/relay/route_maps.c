@@ -13,8 +13,7 @@ void route_maps_run(const struct route_maps *maps, const struct context *ctx, co
 		task_want(ctx, JOB_ROUTE_MAPS, NO_SUBJECT);
 }
 
-/* Adds our host name in each pool or NO_POOL, by which reachability probes identify this relay (SPEC 11.2).
- */
+/* Adds our host name in each pool (or NO_POOL). Reachability probes use it to identify us (SPEC 11.2). */
 static void add_probe_hosts(const struct context *ctx, struct route_maps_request *request)
 {
 	const struct settings *settings = ctx->settings;

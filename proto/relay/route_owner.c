@@ -44,7 +44,7 @@ struct next_hop route_owner_wanted_next_hop(
 	return wanted;
 }
 
-/* Charges a change to the owner's rate limit. Returns false, and charges nothing, if it comes too early. */
+/* Charges a change to the owner's rate limit. Returns false without charging if over the limit. */
 static bool charge_change(struct route_owner *owner, int64_t now_ms, const struct next_hop *wanted)
 {
 	bool is_new_port = wanted->home.port != owner->next_hop.home.port;

@@ -122,7 +122,7 @@ const struct friend *route_friend_at(const struct settings *settings, const stru
 	return NULL;
 }
 
-/* Returns the key behind a next hop that no claim will explain: our own or a former friend's. Else NULL. */
+/* Identifies an owner that no claim will reveal: this node or a former friend. Returns its key, or NULL. */
 static const uint8_t *owner_at(const struct context *ctx, const struct address *address)
 {
 	const struct friend *friend = route_friend_at(ctx->settings, address);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Route table: the routes and their owners, how they are found, and how they are stored. routes.c decides
- * what is in it.
+ * Route table: storage, lookup and persistence for routes and their owners. routes.c decides what goes in it.
  *
  * Effects: EFFECT_PERSIST. No I/O, clock or global state. Aborts when out of memory.
  */
@@ -11,49 +10,48 @@
 #include "proto/relay/claims.h"
 #include "proto/relay/route_owner.h"
 
-/* The wait of queued mail before it goes to the member that the MX now names (SPEC 8.6). All zeroes: none. */
+/* Delay before queued mail is handed to a domain's new owner (SPEC 8.6). Zeroed: no hold. */
 struct hold {
 	uint8_t successor[KEY16_SIZE];
-	int64_t until_s;  /* wall clock; it carries the hold over a restart */
-	int64_t until_ms; /* monotonic, so that setting the clock ends no hold; 0: not known since the start
-	                   */
+	int64_t until_s;  /* wall clock, so that the hold survives a restart */
+	int64_t until_ms; /* monotonic, so immune to clock changes; 0: not computed since startup */
 };
 
 struct route {
 	char *domain;
-	uint8_t member[KEY_SIZE]; /* its owner; zeroes: unknown, as the route was imported from the MTA */
+	uint8_t member[KEY_SIZE]; /* the owner; zeros: unknown (imported from the MTA's tables) */
 	unsigned owner_index;     /* cached index of the owner in `routes.owners`; may be stale */
 	enum route_state state;
 	struct lease lease;
-	struct next_hop *imported_next_hop; /* owned: in the MTA's tables, while we knew none; or NULL */
-	uint64_t generation;                /* of the table, when the owner or the state last changed */
+	struct next_hop *imported_next_hop; /* owned; fallback read from the MTA's tables, or NULL */
+	uint64_t generation;                /* table generation when the owner or state last changed */
 
 	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
 	struct hold hold;
 	bool is_confirmed; /* at the last check, a friend that we serve had a valid claim to the domain */
 };
 
-/* All zeroes is an empty table. */
+/* Zero-initialize before use. */
 struct routes {
 	struct route *list; /* sorted by domain */
 	unsigned count;
-	struct route_owner *owners; /* sorted by member: those that have routes */
+	struct route_owner *owners; /* members that have routes, sorted by key */
 	unsigned owner_count;
 	uint8_t (*serves)[KEY16_SIZE]; /* sorted: the friends that we serve, for our card (SPEC 8.1) */
 	unsigned serves_count;
 	uint64_t generation; /* changes whenever the MTA's lookup tables must be rewritten */
 
 	uint64_t input_generation; /* sum of the inputs' generations in the latest pass */
-	struct claims claims;      /* of the friends that we serve */
+	struct claims claims;      /* domains claimed by the friends we serve */
 	/* Sum of the inputs' generations when the MX monitor's domains were last replaced. */
 	uint64_t mx_targets_generation;
 	unsigned mx_additions;        /* domains added to the MX monitor one by one since then */
-	uint64_t mx_generation;       /* of the MX monitor in the latest pass */
-	unsigned settings_generation; /* of the settings in the latest pass */
+	uint64_t mx_generation;       /* MX monitor generation in the latest pass */
+	unsigned settings_generation; /* settings generation in the latest pass */
 	int64_t next_pass_ms;         /* when the next full pass over the routes is due */
 	bool is_counted;              /* `owners` and their route counts agree with `list` */
 	bool have_domains_changed;    /* routes were added or removed since the queue monitor's last update */
-	bool has_imported;            /* the routes that only the MTA's tables had are in `list` */
+	bool has_imported;            /* routes found only in the MTA's tables have been imported */
 };
 
 /* Frees the table and leaves it empty. */
@@ -67,7 +65,7 @@ const struct route_owner *routes_find_owner(const struct routes *routes, const u
 const struct route *routes_find_owned(
         const struct routes *routes, const char *domain, const uint8_t member[KEY_SIZE]);
 
-/* Returns the next hop of the route's owner, else the one that the MTA's tables had; else all zeroes. */
+/* Returns the owner's next hop, falling back to the imported one, or a zeroed struct. */
 struct next_hop routes_next_hop(const struct routes *routes, const struct route *route);
 
 /* Returns the size limit of the route's home, in bytes; 0 if it is not known. */
@@ -88,14 +86,14 @@ static inline bool route_state_delivers(enum route_state state)
 	return route_state_is_leased(state) || state == ROUTE_EXPIRED;
 }
 
-/* Restore a record of kind PERSIST_ROUTE or PERSIST_NEXT_HOP, in any order. A damaged one is ignored. */
+/* Restore PERSIST_ROUTE and PERSIST_NEXT_HOP records, in any order. Invalid records are ignored. */
 void routes_restore_route(struct routes *routes, struct bytes value);
 void routes_restore_next_hop(struct routes *routes, struct bytes value);
 
 /*
- * Adds a route that was found in the MTA's lookup tables, as after the loss of the state DB. It has no owner,
- * unless it leads to our own ingress or to a former friend. If the domain has a route, only notes the next
- * hop.
+ * Adds a route found in the MTA's lookup tables, for example after the state DB was lost. It has no owner
+ * unless it points to the local ingress or a former friend. If the route already exists, only records the
+ * next hop.
  */
 void routes_import(struct routes *routes, struct context *ctx, const struct route_entry *found);
 
@@ -105,7 +103,7 @@ const struct friend *route_friend_at(const struct settings *settings, const stru
 /* Returns true if the MTA's tables may have a route whose owner we don't know. */
 bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings);
 
-/* Notes that routes_import() has been called for all that the MTA's tables have. */
+/* Records that every route in the MTA's tables has been imported. */
 void routes_end_import(struct routes *routes);
 
 /* Frees the routes that were deleted up to `written_generation`, which the MTA's tables now reflect. */
@@ -119,7 +117,7 @@ static inline bool route_is_owned_by(const struct route *route, const uint8_t me
 
 /* --- For routes.c, which changes the table --- */
 
-/* Works like routes_find(), but returns a route that may be modified. */
+/* Like routes_find(), but returns a route that may be modified. */
 struct route *route_table_find(const struct routes *routes, const char *domain);
 
 /* Returns the owner of `route`, or NULL. Tries the cached `owner_index` before it searches. */

@@ -6,7 +6,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* Domains added singly to the MX monitor; beyond that, replacing its whole set is cheaper. */
+/* Beyond this many individual additions, it is cheaper to replace the MX monitor's whole set. */
 enum { MX_ADDITIONS_MAX = 32 };
 
 static int by_target_domain(const void *a, const void *b)
@@ -80,8 +80,8 @@ void route_targets_set_mx(struct routes *routes, struct context *ctx, struct mx_
 }
 
 /*
- * Returns an array, indexed like `owners`, of the route whose domain is the home's target: the owner's first
- * confirmed route, else its first that delivers mail, else NULL. The caller frees the array.
+ * Picks a representative route for each owner's home probe: the first confirmed route, or else the first that
+ * delivers mail, or NULL. Returns an array indexed like `owners`, which the caller frees.
  */
 static const struct route **choose_probe_routes(const struct routes *routes)
 {

@@ -10,20 +10,20 @@
 enum {
 	PASS_INTERVAL_MS = 60 * 1000,
 	HOLD_MS = 4 * 60 * 60 * 1000,
-	/* The MTA caches that it accepts a domain, so mail can still come in after a route has closed. */
+	/* The MTA caches accepted domains, so mail can still arrive after a route closes. */
 	DELETE_DELAY_MS = 10 * 60 * 1000,
 	/* How long a Postfix process may cache a valid recipient: 100 sessions, up to 100 s apart. */
 	RECIPIENT_CACHE_MS = 3 * 60 * 60 * 1000,
 };
 
-/* --- Changes of one route --- */
+/* --- Route state changes --- */
 
 /* One recomputation of the table. */
 struct pass {
 	struct routes *routes;
 	struct context *ctx;
 	const struct route_inputs *inputs;
-	bool is_full;                 /* it checks every claim */
+	bool is_full;                 /* check every claim */
 	const struct member **served; /* sorted by key */
 	unsigned served_count;
 	unsigned mx_position, route_position; /* search cursors in the MX cache and the route table */
@@ -39,7 +39,7 @@ static void mark_changed(struct routes *routes, struct route *route)
 		owner->generation = routes->generation;
 }
 
-/* Sets the state. `cause` goes to the log, if the change is one that is logged. */
+/* Sets the route's state, logging significant transitions with `cause`. */
 static void set_state(struct pass *pass, struct route *route, enum route_state state, const char *cause)
 {
 	struct route_owner *owner = route_table_owner_of(pass->routes, route);
@@ -78,8 +78,8 @@ static void open_route(struct pass *pass, struct route *route)
 }
 
 /*
- * Returns true if the latest queue listing was made so long after the route closed that no more mail can have
- * come in by the route.
+ * Returns true if the route closed long enough before the latest queue listing for that listing to be
+ * complete.
  */
 static bool is_fully_closed(const struct pass *pass, const struct route *route)
 {
@@ -153,7 +153,7 @@ static bool is_released(const struct pass *pass, const struct route *route)
 }
 
 /*
- * Begins or continues to hold queued mail before it goes to `successor`, the member that the MX now names
+ * Starts or continues holding queued mail before it goes to `successor`, the member that the MX now points to
  * (SPEC 8.6). Returns true while the hold lasts.
  */
 static bool hold_for_successor(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
@@ -174,7 +174,7 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 		hold->until_ms = now.mono_ms + HOLD_MS;
 		route_persist(pass->ctx, route);
 	} else if (hold->until_ms == 0) {
-		/* It is from before a restart. More than a whole hold is left if the clock was set back. */
+		/* Restored after a restart. Cap the remaining time in case the clock was set back. */
 		int64_t left_ms = min_ms(hold->until_s * 1000 - now.wall_ms, HOLD_MS);
 
 		hold->until_ms = max_ms(now.mono_ms + left_ms, 1);
@@ -184,7 +184,7 @@ static bool hold_for_successor(struct pass *pass, struct route *route, const uin
 
 /* --- Claimed domains --- */
 
-/* Confirms the route as that of `member`. It first holds the mail that is queued for another owner. */
+/* Confirms `member` as the route's owner. Mail queued for a previous owner is put on hold first. */
 static void confirm_route(struct pass *pass, struct route *route, const struct member *member)
 {
 	route->is_confirmed = true;
@@ -237,8 +237,8 @@ static bool is_claimed_by_a_served_friend(const struct pass *pass, const char *d
 }
 
 /*
- * Decides whether our own claim to `domain` gets its `route`, which may be NULL (SPEC 8.2). Only the MX can
- * give us a route of somebody else: a mistaken claim must not bring a friend's mail into our mailboxes.
+ * Decides whether local `domain` gets its `route`, which may be NULL (SPEC 8.2). Taking over another member's
+ * route requires the MX, so that adding a domain by mistake cannot divert a friend's mail to our mailboxes.
  */
 static bool is_local_claim_valid(const struct pass *pass, const struct route *route, const char *domain)
 {
@@ -247,19 +247,21 @@ static bool is_local_claim_valid(const struct pass *pass, const struct route *ro
 
 	if (verdict == MX_VERDICT_MEMBER && mx_names_member(mx, pass->ctx->key))
 		return true;
-	/* A key that nobody has is a typing error, which must not stop the mail that the old MX brings. */
+	/* An unknown key is probably a typo, and must not stop mail arriving through the old MX. */
 	if (verdict == MX_VERDICT_MEMBER && members_find16(pass->inputs->members, mx->owner) != NULL)
 		return false;
-	/* A new route waits until we know that the tables have none, and that a friend's claim is false. */
+	/*
+	 * Before adding a route, rule out an existing entry in the MTA's tables and a friend's valid claim.
+	 */
 	if (route == NULL)
 		return pass->routes->has_imported &&
 		       (verdict != MX_VERDICT_UNKNOWN || !is_claimed_by_a_served_friend(pass, domain));
 	if (!route_is_owned_by(route, pass->ctx->key))
 		return false;
-	return verdict != MX_VERDICT_UNKNOWN || route->state != ROUTE_ON_HOLD; /* a restart ends no hold */
+	return verdict != MX_VERDICT_UNKNOWN || route->state != ROUTE_ON_HOLD; /* holds survive a restart */
 }
 
-/* Adds or confirms the routes to our own ingress. They follow the settings, and need no card of ours. */
+/* Adds or confirms the routes to the local ingress. They come from the settings, not from our card. */
 static void add_local_routes(struct pass *pass)
 {
 	const struct settings *settings = pass->ctx->settings;
@@ -278,7 +280,7 @@ static void add_local_routes(struct pass *pass)
 	}
 }
 
-/* Marks the claims to `domain` for a new check, and its `route`, which may be NULL, as unconfirmed. */
+/* Marks the claims to `domain` for rechecking, and `route` (which may be NULL) as unconfirmed. */
 static void invalidate_domain(struct routes *routes, struct route *route, const char *domain)
 {
 	if (route != NULL)
@@ -286,10 +288,7 @@ static void invalidate_domain(struct routes *routes, struct route *route, const 
 	claims_mark_pending(&routes->claims, domain);
 }
 
-/*
- * Calls invalidate_domain() for each route, unless it is open and confirmed and its owner's claims are
- * unchanged.
- */
+/* Invalidates each route that is closed or unconfirmed, or whose owner's claims have changed. */
 static void invalidate_unsettled_routes(struct routes *routes)
 {
 	bool *has_same_claims = allocate(routes->owner_count, sizeof *has_same_claims);
@@ -340,7 +339,7 @@ static const struct member *find_friend_for(
 	return domains_contain(member->card.domains, domain) ? member : NULL;
 }
 
-/* Handles a route whose MX names `successor`, a member that we don't serve for this domain (SPEC 8.6). */
+/* Handles a route whose MX points to `successor`, a member we don't serve for this domain (SPEC 8.6). */
 static void follow_mx(struct pass *pass, struct route *route, const uint8_t successor[KEY16_SIZE])
 {
 	const struct members *members = pass->inputs->members;
@@ -365,8 +364,8 @@ static bool is_served(const struct routes *routes, const uint8_t member[KEY_SIZE
 }
 
 /*
- * Keeps the route open until its lease ends (SPEC 8.5), or for as long as the MX is unknown. Renews the lease
- * while the MX is unknown, or names the owner and we still serve the owner.
+ * Keeps the route open until its lease expires (SPEC 8.5), or for as long as the MX is unknown. The lease is
+ * renewed while the MX is unknown or points to an owner that we still serve.
  */
 static void apply_lease(struct pass *pass, struct route *route, const struct mx_status *mx)
 {
@@ -380,8 +379,7 @@ static void apply_lease(struct pass *pass, struct route *route, const struct mx_
 		close_route(pass, route, ROUTE_EXPIRED, "lease-over");
 }
 
-/* Returns the verdict and owner of the domain's MX, or what the operator's static route puts in their place.
- */
+/* Returns the domain's MX verdict and owner. A static route overrides both. */
 static struct mx_status effective_mx(const struct pass *pass, const char *domain)
 {
 	const uint8_t *accepted_from = settings_static_route(pass->ctx->settings, domain);
@@ -426,7 +424,7 @@ static bool is_owner_former_friend(const struct pass *pass, const struct route *
 	       route_policy_is_former_friend(pass->ctx, members_find(pass->inputs->members, route->member));
 }
 
-/* Returns true if the operator has said that the mail for the route's owner shall follow the MX. */
+/* Returns true if the operator chose to deliver this former friend's queued mail by MX lookup. */
 static bool is_forwarded(const struct pass *pass, const struct route *route)
 {
 	const struct former_friend *former = settings_former(pass->ctx->settings, route->member);
@@ -434,7 +432,7 @@ static bool is_forwarded(const struct pass *pass, const struct route *route)
 	return former != NULL && former->is_forwarded;
 }
 
-/* Decides what becomes of a route that nobody whom we serve has a valid claim to. */
+/* Handles a route for which no friend that we serve has a valid claim. */
 static void wind_down_route(struct pass *pass, struct route *route)
 {
 	const struct settings *settings = pass->ctx->settings;
@@ -555,7 +553,7 @@ static void run_pass(
 			wind_down_route(&pass, &routes->list[i]);
 	}
 	if (!settings_has_relay_mta(ctx->settings)) {
-		routes_purge(routes, routes->generation); /* no write of the tables will come */
+		routes_purge(routes, routes->generation); /* there is no table write to wait for */
 		routes->has_imported = false;
 	}
 	update_owners(&pass);

@@ -1,33 +1,30 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Routes: decides which domains this relay handles for its friends and for itself, and the owner
- * and state of each. route_table.h holds them, and route_maps.c writes them into
- * the MTA's lookup tables.
+ * Routes: decides which domains this relay handles, for friends and for itself, and each route's owner and
+ * state. route_table.h stores the routes, and route_maps.c writes them to the MTA's lookup tables.
  *
- * A route is added when a friend that we serve claims the domain, and the MX names that friend
- * (route_policy.h). No message from a peer removes a route, because queued mail without a route would bounce.
- * Instead, a route goes from the open states on the left to a closed one, in which new mail is
- * deferred:
+ * A route is added when a friend we serve claims a domain whose MX points to that friend (route_policy.h).
+ * Peer messages never remove a route, because queued mail without a route would bounce. Instead, a route
+ * moves from an open state (left) to a closed state, in which new mail is deferred:
  *
- *                   lease over (SPEC 8.5),
- *                   or friendship over (7.6)
- *   ACTIVE       ----------------------------> EXPIRED ---+  nothing is
- *   OVER_QUOTA                                            +------------> DELETED
- *   PAUSED       ----------------------------> ON_HOLD ---+  queued
- *                   the MX names another member,
- *                   or the owner is blocked (SPEC 8.6)
+ *                lease expired (SPEC 8.5),
+ *                or friendship ended (7.6)
+ *   ACTIVE     ----------------------------> EXPIRED ---+ nothing is
+ *   OVER_QUOTA                                          +------------> DELETED
+ *   PAUSED     ----------------------------> ON_HOLD ---+ queued
+ *                MX points to another member,
+ *                or owner blocked (SPEC 8.6)
  *
- * When the MX names another member, queued mail is held for 4 h before it goes to that member. So a few
- * minutes of forged DNS don't give away a month of mail. Postfix can't route new mail apart from old mail,
- * so new mail is deferred meanwhile, at the relays that have some queued.
+ * When the MX moves to another member, queued mail is held for 4 h before being handed over, so that a few
+ * minutes of forged DNS cannot steal a month of mail. Postfix cannot route new and old mail separately, so
+ * relays with queued mail defer new mail during the hold.
  *
- * We are the owner of the routes to our own ingress (SPEC 8.2), and differ from a friend in one way: our
- * claim needs no MX, because the domain's old MX leads to this machine too.
+ * We own the routes to the local ingress (SPEC 8.2). Unlike a friend's claims, ours need no MX proof, because
+ * the domain's old MX also points to this machine.
  *
- * A full pass checks every claim: once a minute, and after new settings. The passes between check only the
- * claims whose card or MX has changed, and the claims to domains whose route is closed or unconfirmed.
- *
- * Each pass also tells the MX, home and queue monitors what to watch (route_targets.h).
+ * A full pass checks every claim, once a minute and whenever the settings change. Incremental passes only
+ * check claims whose card or MX changed, or whose route is closed or unconfirmed. Each pass also updates the
+ * targets of the MX, home and queue monitors (route_targets.h).
  *
  * Effects: EFFECT_PERSIST. Log events: EVENT_ROUTE_*.
  * No I/O, clock or global state. Aborts when out of memory.

@@ -37,7 +37,7 @@ static size_t decode_byte(enum data_state *state, uint8_t c, uint8_t *out)
 		*out = '\n';
 		return 1;
 	}
-	*out = ' '; /* for the bare CR */
+	*out = ' '; /* replaces the bare CR */
 	return 1 + decode_in_line(state, c, out + 1);
 }
 

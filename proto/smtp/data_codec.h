@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Converts between the DATA stream of SMTP (RFC 5321 4.5.2) and the form in which the ingress spools a
- * message: lines that end in LF, without dot-stuffing and without any CR, as in a Maildir.
+ * Converts between the SMTP DATA stream (RFC 5321 4.5.2) and the ingress's spool format, which is like
+ * Maildir's: LF line endings, no CRs and no dot-stuffing.
  *
- * Only CRLF "." CRLF ends the input. A bare LF becomes a line end, and a bare CR a space. The encoder writes
- * all line ends and dots anew. So no byte sequence can end the message early at the home's server ("SMTP
- * smuggling"). Both directions stream, in pieces of any size. No I/O, no allocation.
+ * Only CRLF "." CRLF ends the input. A bare LF becomes a line ending and a bare CR becomes a space. The
+ * encoder regenerates all line endings and dot-stuffing, so no byte sequence can end the message early at the
+ * mail server ("SMTP smuggling"). Both directions accept chunks of any size. No I/O, no allocation.
  */
 #pragma once
 
@@ -18,19 +18,19 @@ enum data_state {
 	DATA_IN_LINE,
 	DATA_CR,
 	DATA_DOT,    /* after a dot at the start of a line */
-	DATA_DOT_CR, /* after that dot and a CR */
+	DATA_DOT_CR, /* after a leading dot and a CR */
 	DATA_END,
 };
 
 /*
- * Decodes from `*input`, and advances `*input` to its end, or past the final dot; then `*state` is DATA_END.
- * `*state` begins as DATA_LINE_START. `out` has space for input->length + 1 bytes. Returns the bytes written.
+ * Decodes and consumes `*input`. After the final dot, stops and sets `*state` to DATA_END. Initialize
+ * `*state` to DATA_LINE_START. `out` must hold input->length + 1 bytes. Returns the number of bytes written.
  */
 size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out);
 
 /*
- * Encodes a piece of a spooled message. `*is_line_start` begins as true. `out` has space for twice the
- * input. Returns the bytes written.
+ * Encodes a chunk of a spooled message. Initialize `*is_line_start` to true. `out` must be twice the size of
+ * the input. Returns the number of bytes written.
  */
 size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out);
 
@@ -46,5 +46,5 @@ struct header_counter {
 	bool is_in_body;
 };
 
-/* Scans the next piece of a spooled message. */
+/* Scans the next chunk of a spooled message. */
 void header_counter_feed(struct header_counter *counter, struct bytes chunk);

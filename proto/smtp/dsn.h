@@ -9,7 +9,7 @@
 
 enum { DSN_SCANNED_MAX = 128 * 1024 }; /* bytes; covers the report for 100 recipients */
 
-/* The texts are printable ASCII, truncated to fit. */
+/* The strings are printable ASCII, truncated to fit. */
 struct dsn_failure {
 	char recipient[REASON_SIZE];
 	struct reason diagnostic;

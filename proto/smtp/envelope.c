@@ -5,7 +5,7 @@
 
 enum {
 	FIRST_NON_ASCII = 0x80,
-	PLACEHOLDER = 0x7f, /* DEL: stands in an address for what path_parse() has taken out */
+	PLACEHOLDER = 0x7f, /* DEL: marks where path_parse() removed something */
 };
 
 static bool is_alphanumeric(uint8_t c)
@@ -13,7 +13,9 @@ static bool is_alphanumeric(uint8_t c)
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-/* Checks that `text` is not empty, and has only letters, digits, `marks` and, if allowed, non-ASCII bytes. */
+/*
+ * Returns true if `text` is non-empty and has only alphanumerics, `punctuation` and, optionally, non-ASCII.
+ */
 static bool consists_of(struct bytes text, const char *punctuation, bool allows_utf8)
 {
 	for (size_t i = 0; i < text.length; i++) {
@@ -55,8 +57,8 @@ static size_t find_path_end(struct bytes text)
 }
 
 /*
- * Copies an address. A tab becomes a space, and any other control character LOST. An address that is too long
- * loses its start, marked in the same way, so that its domain stays.
+ * Copies an address, replacing tabs with spaces and other control characters with PLACEHOLDER. An overlong
+ * address is truncated at the front, to preserve its domain, and starts with PLACEHOLDER.
  */
 static void copy_mailbox(struct bytes text, char mailbox[MAILBOX_SIZE])
 {
@@ -141,8 +143,8 @@ bool envelope_set_domain(struct envelope *envelope)
 }
 
 /*
- * Returns true if `local` is a dot-atom or a quoted string (RFC 5321 4.1.2) without "%", "!", "@", ":" or
- * a backslash. Whether it may be other than ASCII is left to the server.
+ * Returns true if `local` is a dot-atom or quoted string (RFC 5321 4.1.2) without "%", "!", "@", ":" or a
+ * backslash. The server decides whether to allow non-ASCII characters.
  */
 static bool is_plain_local_part(struct bytes local)
 {
@@ -159,12 +161,12 @@ static bool is_truncated(const char *mailbox)
 
 enum address_risk recipient_risk(const struct envelope *envelope)
 {
-	/* NODE::USER routes at sendmail, and an open comment hides the domain from Postfix. */
+	/* Sendmail routes NODE::USER, and an unclosed comment hides the domain from Postfix. */
 	static const char routing[] = {'%', '!', '@', ':', '(', PLACEHOLDER, '\0'};
 	const char *recipient = envelope->recipient;
 	struct bytes local = bytes_of(recipient, strlen(recipient) - strlen(envelope->domain) - 1);
 
-	/* A delivery program could take these beginnings for an option, a command or a file. */
+	/* A delivery agent could interpret these prefixes as an option, a command or a file. */
 	if (strchr("-|/", recipient[recipient[0] == '"']) != NULL)
 		return ADDRESS_HARMFUL;
 	if (is_plain_local_part(local))

@@ -17,16 +17,15 @@ static bool is_unverified(const struct exchange *exchange)
 	return exchange->plan.needs_tls && !exchange->is_tls_ready;
 }
 
-/* Returns true while the exchange repeats what the server has accepted on an earlier connection. */
+/* Returns true while replaying recipients that the server accepted on an earlier connection. */
 static bool is_replaying(const struct exchange *exchange)
 {
 	return exchange->recipient_count < exchange->plan.accepted_count;
 }
 
 /*
- * Returns true if the reply says that the recipient does not exist. Exim sends no enhanced status codes, so
- * here, as an exception, the reply's text decides. The texts are those of Exim's default configurations,
- * Debian's and upstream's.
+ * Returns true if the reply means that the recipient does not exist. Exim sends no enhanced status codes, so
+ * as an exception we match the reply text from its default Debian and upstream configurations.
  */
 static bool reports_unknown_user(const struct smtp_reply *reply)
 {
@@ -37,8 +36,8 @@ static bool reports_unknown_user(const struct smtp_reply *reply)
 }
 
 /*
- * Returns true if the reply refuses to relay. Its codes are those of any other policy, so the text decides:
- * that of Postfix, Exim, sendmail and Courier, or chasquid.
+ * Returns true if the reply denies relaying. The codes are the same as for other policy rejections, so we
+ * match the text used by Postfix, Exim, Sendmail, Courier and chasquid.
  */
 static bool denies_relay(const struct smtp_reply *reply)
 {

@@ -11,7 +11,7 @@
 
 static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
 static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
-/* No SIZE: relays keep the one that the home's server has last announced. */
+/* Omits SIZE, so that relays keep the limit last advertised by the mail server. */
 static const char reply_rescue_ehlo[] = "250-ingress.invalid\r\n"
                                         "250-PIPELINING\r\n"
                                         "250-8BITMIME\r\n"
@@ -57,7 +57,7 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	out[length] = '\0';
 }
 
-/* Keeps the id as it is written, if it is safe. */
+/* Stores the queue ID without decoding it, if it is safe. */
 static void set_queue_id(char out[QUEUE_IDENT_SIZE], struct bytes xtext)
 {
 	memset(out, 0, QUEUE_IDENT_SIZE);
@@ -65,7 +65,7 @@ static void set_queue_id(char out[QUEUE_IDENT_SIZE], struct bytes xtext)
 		memcpy(out, xtext.data, xtext.length);
 }
 
-/* Reads the attributes of SPEC 9.3. Other attributes are ignored. */
+/* Parses the XFORWARD attributes in SPEC 9.3 and ignores any others. */
 static void parse_attributes(struct origin *origin, struct bytes text)
 {
 	while (text.length > 0) {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP server side of the ingress: one session with a relay, inside TLS (SPEC 9.2, 9.3).
+ * SMTP server side of the ingress: one session with a relay, over TLS (SPEC 9.2, 9.3).
  *
- * Bytes go in by relay_session_feed(). Replies are left in `smtp.output`. When the session needs I/O or a
- * decision, it sets `request`, which the caller answers with relay_session_answer() or
- * relay_session_forward_reply(). No reply to a queued message is 5xx, since the relay would bounce it. No
- * I/O, clock or allocation.
+ * The caller passes input to relay_session_feed() and sends `smtp.output`. When the session needs I/O or a
+ * decision it sets `request`, which the caller completes with relay_session_answer() or
+ * relay_session_forward_reply(). Queued mail never gets a 5xx, since the relay would bounce it. No I/O, clock
+ * or allocation.
  */
 #pragma once
 
@@ -15,33 +15,33 @@
 /* The caller's answer to a request. */
 enum answer {
 	ANSWER_OK,
-	ANSWER_DEFERRED,            /* 451: the home's server has given no reply that can be passed on */
-	ANSWER_NO_CLIENT,           /* 451: the server cannot be shown this client */
-	ANSWER_DENIED,              /* 451: this relay may bring no live mail */
-	ANSWER_MOVED,               /* 451: the domain's MX names another member */
+	ANSWER_DEFERRED,            /* 451: no usable reply from the mail server */
+	ANSWER_NO_CLIENT,           /* 451: the client's address cannot be presented to the server */
+	ANSWER_DENIED,              /* 451: this relay may not deliver live mail */
+	ANSWER_MOVED,               /* 451: the domain's MX points to another member */
 	ANSWER_NO_SPACE,            /* 452: the message can't be spooled or quarantined */
-	ANSWER_UNSUPPORTED_ADDRESS, /* 451: the sender or the recipient is not passed on */
+	ANSWER_UNSUPPORTED_ADDRESS, /* 451: the sender or recipient cannot be forwarded */
 	ANSWER_LOOP,                /* 451 */
 	ANSWER_TOO_LARGE,           /* 452: above INGRESS_MESSAGE_MAX */
-	ANSWER_HARMFUL_ADDRESS,     /* 553, the only refusal of our own; never for a queued message */
-	ANSWER_SERVER_DOWN,         /* 421, and the session ends. The relay takes the home to be away */
+	ANSWER_HARMFUL_ADDRESS,     /* 553: the only 5xx we generate; never for queued mail */
+	ANSWER_SERVER_DOWN,         /* 421 and disconnect; the relay treats the home as down */
 	ANSWERS
 };
 
 enum request {
 	REQUEST_NONE,
-	REQUEST_HEALTH,    /* NOOP: how is the home's server? */
-	REQUEST_RECIPIENT, /* decide about the recipient of `smtp.envelope` */
+	REQUEST_HEALTH,    /* NOOP: report the mail server's health */
+	REQUEST_RECIPIENT, /* check `smtp.envelope.recipient` */
 	REQUEST_SPOOL,     /* open a file for the message */
-	REQUEST_DELIVERY,  /* the message is complete: decide about it */
+	REQUEST_DELIVERY,  /* deliver the completed message */
 };
 
 struct relay_session {
 	struct smtp_server smtp;
-	enum request request; /* unanswered; no input is consumed meanwhile */
-	uint32_t size_limit;  /* of the home's server, in bytes; 0: none. The caller may set it */
-	bool is_rescue;       /* EHLO offers what rescue_server.h needs. The caller may set it */
-	bool is_canary; /* the only recipient is mesh-canary: a test message, not passed on (SPEC 11.4) */
+	enum request request; /* pending request; blocks further input */
+	uint32_t size_limit;  /* set by the caller: the mail server's limit in bytes; 0: none */
+	bool is_rescue;       /* set by the caller: advertise the extensions for rescue_server.h */
+	bool is_canary; /* the only recipient is mesh-canary; the message is not forwarded (SPEC 11.4) */
 
 	unsigned errors;
 };
@@ -50,20 +50,20 @@ struct relay_session {
 void relay_session_init(struct relay_session *session);
 
 /*
- * Consumes one command from `*input`, or message data, and advances `*input`. Call it only while `request`
- * and `smtp.output` are clear; the caller clears `smtp.output` after sending it.
+ * Consumes one command or a chunk of message data, and advances `*input`. There must be no pending `request`
+ * or `smtp.output`; the caller clears the output after sending it. `settings` provides the local domains.
  *
- * Message data is decoded into `data`, which has space for input->length + 1 bytes. Returns how many bytes
- * were written there. `settings` says which domains are claimed.
+ * Message data is decoded into `data`, which must hold input->length + 1 bytes. Returns the number of bytes
+ * decoded.
  */
 size_t relay_session_feed(
         struct relay_session *session, const struct settings *settings, struct bytes *input, uint8_t *data);
 
-/* Answers the pending request, and sets `smtp.output`. */
+/* Completes the pending request and sets `smtp.output`. */
 void relay_session_answer(struct relay_session *session, enum answer answer);
 
 /*
- * Answers the pending request with the negative reply of the home's server: `text` of struct smtp_reply. A
- * 421 becomes 451, since it says nothing about the session with the relay.
+ * Completes the pending request with the mail server's 4xx or 5xx reply (`text` from struct smtp_reply). A
+ * 421 becomes 451, since our session with the relay stays open.
  */
 void relay_session_forward_reply(struct relay_session *session, const char *text);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reads the commands of an SMTP client (RFC 5321 4.1), for both of the ingress' servers: relay_session.h and
- * submission.h. Words are compared without regard to case. No I/O, no allocation.
+ * Parses SMTP commands (RFC 5321 4.1) for the ingress's two servers, relay_session.h and submission.h.
+ * Comparisons are case-insensitive. No I/O, no allocation.
  */
 #pragma once
 
 #include "proto/smtp/envelope.h"
 
-enum { COMMAND_LINE_MAX = 8192 }; /* holds the longest address that an MTA accepts, with all quoting */
+enum { COMMAND_LINE_MAX = 8192 }; /* fits the longest address an MTA accepts, fully quoted */
 
-/* Collects one line. Zero is the initial state. */
+/* Buffers one command line. Zero-initialize before use. */
 struct command_reader {
 	char line[COMMAND_LINE_MAX];
 	size_t length; /* COMMAND_LINE_MAX: too long; the rest is skipped */
@@ -18,7 +18,7 @@ struct command_reader {
 enum command_line {
 	COMMAND_INCOMPLETE,
 	COMMAND_COMPLETE,
-	COMMAND_MALFORMED, /* it is too long, or ends in a bare LF */
+	COMMAND_MALFORMED, /* too long, or ends in a bare LF */
 };
 
 /*
@@ -33,12 +33,12 @@ bool command_skip(struct bytes *text, const char *prefix);
 /* Returns true if `text` is `word`. */
 bool command_is(struct bytes text, const char *word);
 
-/* Removes and returns what stands before the next `separator`. */
+/* Consumes `*text` through the next `separator` and returns the part before it. */
 struct bytes command_take_word(struct bytes *text, char separator);
 
 /*
- * Parses the arguments of MAIL into `envelope`; returns false if they are malformed. Of the parameters it
- * keeps only SIZE, BODY and SMTPUTF8: those of DSN would cause backscatter.
+ * Parses MAIL arguments into `envelope`; returns false if they are malformed. Only the SIZE, BODY and
+ * SMTPUTF8 parameters are kept, since DSN parameters would cause backscatter.
  */
 bool command_parse_mail(struct bytes arguments, struct envelope *envelope);
 

@@ -39,12 +39,12 @@ struct address_text {
 };
 
 /*
- * Parses a literal such as "10.66.0.21" or "fd66::21": no zone, brackets, octal or blanks. The text needs
+ * Parses a literal such as "10.66.0.21" or "fd66::21": no zone, brackets, octal or spaces. The text needs
  * no terminator. Returns RESULT_OK, or RESULT_MALFORMED and leaves `out` unchanged.
  */
 enum result address_parse(const char *text, size_t length, struct address *out);
 
-/* Takes an address from its 4 or 16 bytes. Returns RESULT_OK, or RESULT_MALFORMED with `out` unchanged. */
+/* Decodes a 4- or 16-byte address. Returns RESULT_OK, or RESULT_MALFORMED with `out` unchanged. */
 enum result address_decode(const uint8_t *bytes, size_t length, struct address *out);
 
 /* Returns the canonical literal (RFC 5952). The address must not be empty. */
@@ -60,26 +60,25 @@ struct address address_network(const struct address *address);
 bool address_is_loopback(const struct address *address);
 
 /*
- * Returns true if the address can be the unicast address of another host. It is not unspecified, in
- * 0.0.0.0/8, multicast, reserved, broadcast, link-local IPv6 or IPv4-compatible. Nor is it loopback, with
- * which a peer could point us at our own services.
+ * Returns true if this can be another host's unicast address. Excludes unspecified, 0.0.0.0/8, multicast,
+ * reserved, broadcast, IPv6 link-local and IPv4-compatible addresses. Also excludes loopback, which a peer
+ * could use to point us at local services.
  */
 bool address_is_usable_host(const struct address *address);
 
 /* Returns true if the address is usable and in none of IANA's special-purpose ranges (RFC 6890). */
 bool address_is_global(const struct address *address);
 
-/* Returns true for 6to4 and Teredo: addresses of hosts in the Internet, although they are not global. */
+/* Returns true for 6to4 and Teredo addresses, which belong to Internet hosts but are not global. */
 bool address_is_tunneled(const struct address *address);
 
-/* Returns true if the address is usable, but means something only inside one network, such as a LAN or a VPN.
- */
+/* Returns true if the address is usable, but only within a private network such as a LAN or VPN. */
 bool address_is_private(const struct address *address);
 
-/* The IPv4 dummy address (RFC 7600). It is nobody's, and no server trusts it. */
+/* The IPv4 dummy address (RFC 7600). It is never assigned to a host, so no server trusts it. */
 extern const struct address dummy_address;
 
-/* Parses "10.66.0.0/16". Returns RESULT_OK, or RESULT_MALFORMED, also if a host bit is set. */
+/* Parses "10.66.0.0/16". Returns RESULT_OK, or RESULT_MALFORMED if it is invalid or has host bits set. */
 enum result prefix_parse(const char *text, size_t length, struct prefix *out);
 
 /* Return true if the address is in the prefix, or in one of `count` prefixes. The families must match. */

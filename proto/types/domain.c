@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A name that passes these checks is written to the MTA's lookup tables and to the zone. A line break in it
- * could add a "*" entry there and reroute all outbound mail. So the checks are allow lists: first of bytes,
- * then of shapes. libidn2 was rejected because it accepts, and maps, far more.
+ * Names that pass these checks are written to the MTA's lookup tables and the zone, where a line break could
+ * inject a "*" entry and reroute all outbound mail. The checks are therefore allowlists, first of characters
+ * and then of structure. We don't use libidn2 because it accepts and maps far more.
  */
 #include "proto/types/domain.h"
 

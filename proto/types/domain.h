@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The syntax of names: domains, member names, local parts, mail addresses and host labels. Pure.
+ * Syntax checks for domains, member names, local parts, mail addresses and host labels. Pure.
  *
- * domain_check() is the only validator of domain names. It is applied to everything from a peer, a file or
- * a command line, and again before a name is written to a lookup table or a zone. It knows syntax only;
- * which domains may be claimed is policy, in relay/.
+ * domain_check() is the only domain name validator. It is applied to all input from peers, files and the
+ * command line, and again before a name is written to a lookup table or zone. It only checks syntax; the
+ * policy on which domains may be claimed is in relay/.
  *
- * A text that comes with a length may hold any bytes, including NUL, and needs no terminator.
+ * Strings passed with a length may contain any bytes, including NUL, and need no terminator.
  */
 #pragma once
 
@@ -30,7 +30,7 @@ struct domain_name {
 	char text[DOMAIN_LENGTH_MAX + 1];
 };
 
-/* Every rule that a domain must meet. store/config/config_error.c has the texts. */
+/* Reasons why a domain is invalid. The messages are in store/config/config_error.c. */
 enum domain_error {
 	DOMAIN_VALID,
 	DOMAIN_EMPTY,

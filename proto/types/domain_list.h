@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A list of names that only grows. Pure; aborts when out of memory.
+ * An append-only list of names. Pure; aborts when out of memory.
  */
 #pragma once
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Evidence: what the latest test of something has shown, and when.
+ * Evidence: the outcome and time of the most recent test.
  *
- * There are three states, because the absence of a failure proves no success. A test that has not run, has
- * failed for a reason of its own, is too old, or whose result is not understood, proves nothing.
+ * There are three states because the absence of a failure does not imply success. A test counts as untested
+ * if it has not run, could not complete, is stale, or gave an unrecognized result.
  */
 #pragma once
 
 #include <stdint.h>
 
 enum evidence_state {
-	EVIDENCE_UNTESTED, /* zero, so that nothing is proven by default */
+	EVIDENCE_UNTESTED, /* zero, so that nothing is verified by default */
 	EVIDENCE_VERIFIED,
 	EVIDENCE_BROKEN,
 };

@@ -6,7 +6,7 @@
  *   KEY16       its first 16 characters (80 bits): the first label of the member's MX host
  *   short form  its first 8 characters (40 bits): for display only, since it can be forged in a day
  *
- * The checksum is the first 4 bytes of BLAKE2b-256("correomesh key line" ‖ key). Base32 is that of
+ * The checksum is the first 4 bytes of BLAKE2b-256("correomesh key line" ‖ key). Base32 follows
  * RFC 4648 6, in lower case and without padding. 36 bytes are 57.6 characters; the last 2 bits must be
  * zero, so each key has exactly one KEY.
  */
@@ -60,5 +60,5 @@ enum key_error key_diagnose(const char *text, size_t length);
 /* Parses a KEY16. Returns false, and leaves `out` unchanged, if the text is not a valid KEY16. */
 bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
 
-/* Parses the first label of a host name, which has further labels, as a KEY16. Works like key16_parse(). */
+/* Like key16_parse(), for the first label of a multi-label host name. */
 bool key16_parse_label(const char *host, uint8_t out[KEY16_SIZE]);

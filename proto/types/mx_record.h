@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * An MX record, as a name server has given it (RFC 1035 3.3.9).
+ * An MX record as returned by a name server (RFC 1035 3.3.9).
  */
 #pragma once
 
@@ -10,6 +10,9 @@
 
 struct mx_record {
 	uint16_t preference;
-	/* Lower case, no final dot, printable, no blank. May fail domain_check(): "." is a null MX. */
+	/*
+	 * Lowercase and printable, without spaces or a trailing dot. May fail domain_check(): "." is a null
+	 * MX.
+	 */
 	char host[DOMAIN_LENGTH_MAX + 1];
 };

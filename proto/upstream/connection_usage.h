@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Who occupies the connections of the home's server (SPEC 9.4).
+ * Limits idle connections to the mail server, and reports which relay is using the most (SPEC 9.4).
  *
- * A server takes few connections: Debian's Exim 20, and Postfix 100. A transaction keeps its own while the
- * relay's client is thinking, so idle clients of one relay could take them all. Therefore only a few idle
- * transactions keep theirs, and the others repeat their envelope when they go on. A transaction becomes idle
- * by the sum of its pauses, so a client cannot stay fresh by sending a recipient now and then.
+ * Servers allow few connections: 20 for Debian's Exim and 100 for Postfix. A transaction holds its connection
+ * while waiting for the relay's client, so idle clients on one relay could exhaust them. Only a few idle
+ * transactions may therefore stay connected; the rest replay their envelope when they resume. Idle time is
+ * cumulative, so a client cannot reset it by sending an occasional recipient.
  *
- * Active connections have no limit: with one for each relay, some slow spam would hold up a sole relay.
+ * Active connections are not limited. With a per-relay limit, a little slow spam could stall a home's only
+ * relay.
  *
  * No I/O, clock, global state or allocation.
  */
@@ -17,29 +18,26 @@
 
 enum {
 	IDLE_AFTER_MS =
-	        3000, /* of pauses; an ordinary sender needs two round trips from RCPT to the final dot */
-	IDLE_CONNECTIONS_MAX = 8, /* of all relays together */
-	/* After the connections have gone, the server's state is that of a probe which they have made fail.
-	 */
+	        3000, /* cumulative; a normal sender needs two round trips from RCPT to the final dot */
+	IDLE_CONNECTIONS_MAX = 8, /* across all relays */
+	/* Keep reporting the top relay this long, since the failed probe it caused may still be showing. */
 	TOP_RELAY_LINGER_MS = 15000,
 };
 
 /* A transaction that has a connection to the server, or is waiting for one. */
 struct upstream_usage {
-	void *owner;          /* the caller's */
-	const uint8_t *relay; /* its key */
-	int64_t paused_ms;    /* for how long it has waited for the relay, in all; 0 while it waits for the
-	                         server */
+	void *owner;          /* opaque pointer for the caller */
+	const uint8_t *relay; /* the relay's key */
+	int64_t paused_ms;    /* total time spent waiting for the relay; 0 while waiting for the server */
 };
 
-/* Sorts `uses` by their pauses, the longest first. Returns how many of the first have to give up their
- * connection. */
+/* Returns how many transactions must release their connection, and sorts them to the front of `uses`. */
 unsigned connection_usage_find_excess_idle(struct upstream_usage *uses, unsigned count);
 
 /*
- * Sets `*occupant` to the relay with the most uses, if there are more in all than idle transactions may have.
- * Otherwise clears it once `*seen_ms`, the monotonic time at which it was set, is long enough ago. Sorts
- * `uses`. Returns true if it now names another relay, or none.
+ * If more than IDLE_CONNECTIONS_MAX connections are in use, sets `*occupant` to the relay with the most and
+ * `*seen_ms` to `now_ms` (monotonic). Otherwise clears `*occupant` after TOP_RELAY_LINGER_MS. May reorder
+ * `uses`. Returns true if the reported relay changed.
  */
 bool connection_usage_update_top_relay(struct occupant *occupant, int64_t *seen_ms, int64_t now_ms,
         struct upstream_usage *uses, unsigned count);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The test whether the home's server relays for strangers: where to ask, whom to name, and what a reply
- * proves. No I/O, clock or global state.
+ * Open relay test for the mail server: which addresses to test, which recipients to use, and how to interpret
+ * the reply. No I/O, clock or global state.
  *
- * A container that trusts its gateway does so behind a port proxy, at which every client has that address.
- * But a server that doesn't trust its gateway counts each refusal against it, and fail2ban may ban it for a
- * week after six. Our own probes come from there. So each proxy is asked only a few times a week.
+ * Behind a port proxy every client appears to come from the container's gateway, so a server that trusts its
+ * gateway is an open relay. If it doesn't, each rejection counts against the gateway, and fail2ban may ban it
+ * for a week after six. Our health probes come from the same address, so each proxy is only tested a few
+ * times a week.
  */
 #pragma once
 
@@ -13,8 +14,8 @@
 #include "proto/upstream/upstream_addr.h"
 
 /*
- * The recipients to name; no message follows. The first has a domain that exists, since a server may refuse
- * any other before it asks whether it relays. The second needs no DNS.
+ * Test recipients; no message is sent. The first uses a real domain, since a server may reject unknown
+ * domains before checking relay access. The second works without DNS.
  */
 #define OPEN_RELAY_RECIPIENT "relay-test@iana.org"
 #define OPEN_RELAY_RECIPIENT_WITHOUT_DNS "relay-test@[192.0.2.1]"
@@ -22,23 +23,23 @@
 enum { PROXY_REFUSAL_MEMORY_S = 7 * 86400 };
 
 enum open_relay_result {
-	OPEN_RELAY_INCONCLUSIVE,   /* no reply, or the server has a fault of its own */
-	OPEN_RELAY_UNKNOWN_DOMAIN, /* a refusal that may hide an open relay */
+	OPEN_RELAY_INCONCLUSIVE,   /* no reply, or a local error on the server */
+	OPEN_RELAY_UNKNOWN_DOMAIN, /* a rejection that may mask an open relay */
 	OPEN_RELAY_DENIED,
 	OPEN_RELAY_CONFIRMED,
 };
 
-/* Returns true if another machine can connect to this address of ours. */
+/* Returns true if other machines can connect to this local address. */
 bool open_relay_is_exposed(const struct address *address);
 
-/* Interprets the result of a stranger's RCPT for one of those recipients. */
+/* Interprets the reply to an external client's RCPT for a test recipient. */
 enum open_relay_result open_relay_classify(const struct exchange_result *result);
 
-/* Returns how many entries, from the index `first` on, have the listener and the family of `proxy`. */
+/* Counts the entries from index `first` onward that match the proxy's listener and address family. */
 unsigned proxy_refusals_count(
         const struct proxy_refusals *refusals, unsigned first, const struct proxy_refusal *proxy);
 
-/* Drops the refusals that are not of the past week, and the oldest beyond half of the table. */
+/* Drops entries that are not from the past week, and keeps at most half a table of the newest. */
 void proxy_refusals_prune(struct proxy_refusals *refusals, int64_t now_s);
 
 /* Appends a refusal, unless the table is full. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/upstream/probe_identity.h"
 
-/* Returns true if the server has turned the probe away, and the reason may be who it is. */
+/* Returns true if the server may have rejected the probe because of its HELO name or address. */
 static bool may_be_identity_rejection(const struct exchange_result *result)
 {
 	struct smtp_reply reply = {.code = 0};
 
-	if (result->code == 0) /* as after fail2ban has banned a container's gateway */
+	if (result->code == 0) /* e.g. fail2ban has banned the container's gateway */
 		return result->step == STEP_GREETING && !result->timed_out;
 	smtp_reply_add_line(&reply, text_bytes(result->text));
 	return result->code >= 400 && result->step <= STEP_RCPT && !result->is_unknown_user &&

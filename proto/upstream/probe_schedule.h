@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * When the ingress probes the home's server. Each round of probes leaves lines in that server's log, so
- * rounds are rare while nothing changes (util/steady_state.h).
+ * Schedules the ingress's probes of the mail server. Every round adds lines to the server's log, so probes
+ * slow down in steady state (util/steady_state.h).
  *
- * An outage still has to show soon. So the ingress watches the server's listening socket, which leaves no
- * line. Where it cannot see that, as on another machine, rounds never become rare. Pure.
+ * To still detect outages quickly, the ingress watches the server's listening socket, which logs nothing. If
+ * the socket is not visible, as with a remote server, probes never slow down. Pure.
  */
 #pragma once
 
@@ -13,20 +13,20 @@
 
 /* Times are monotonic. */
 struct probe_schedule {
-	bool is_wanted;     /* a round is due at once */
+	bool is_wanted;     /* a round is due immediately */
 	int64_t probed_ms;  /* when the latest round began */
-	int64_t changed_ms; /* the latest change or fault */
-	uint32_t socket;    /* as last observed */
+	int64_t changed_ms; /* time of the latest change or failure */
+	uint32_t socket;    /* last seen ID of the server's listening socket */
 };
 
-/* Makes a round due, and counts as a change. */
+/* Requests an immediate round and leaves steady state. */
 void probe_schedule_refresh(struct probe_schedule *schedule, int64_t now_ms);
 
 /*
- * Observes the server, and returns true if a round is due. `socket` is the id of its listening socket, or 0
- * if none is seen. `is_failing` is the result of the latest probes. Call it every second.
+ * Returns true if a round is due. Call it every second. `socket` identifies the server's listening socket (0:
+ * not visible), and `is_failing` is the result of the latest round.
  */
 bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32_t socket, bool is_failing);
 
-/* Notes that a round begins. */
+/* Records the start of a round. */
 void probe_schedule_begin(struct probe_schedule *schedule, int64_t now_ms);

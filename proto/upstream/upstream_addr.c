@@ -5,7 +5,7 @@
 
 #include "proto/util/alloc.h"
 
-enum { HOST_COUNT = 254 }; /* in a /24 */
+enum { HOST_COUNT = 254 }; /* hosts in a /24 */
 
 const struct address upstream_targets[UPSTREAM_FAMILIES] = {
         [UPSTREAM_IPV4] = {ADDRESS_V4_BYTES, {169, 254, 25, 25}},
@@ -81,8 +81,7 @@ struct upstream_route upstream_local_route(
 		if (upstream_family_of(&addr->address) == UPSTREAM_IPV4)
 			route.source = loopback4;
 	} else if (listeners.at_target && listeners.at_loopback) {
-		route.server =
-		        loopback4; /* the port is published at all addresses, so this is the same server */
+		route.server = loopback4; /* published on all addresses, so this is the same server */
 	}
 	return route;
 }
@@ -125,7 +124,7 @@ void upstream_addr_learn(
 
 /* --- The search --- */
 
-/* Returns the place of a local address in the order of a search. */
+/* Returns a local address's rank in the search order, lowest first. */
 static unsigned rank_of(const struct settings *settings, const struct address *address)
 {
 	if (address_compare(address, &upstream_targets[upstream_family_of(address)]) == 0)
@@ -208,7 +207,7 @@ void upstream_addr_search_record(struct upstream_addr_search *search, const stru
 {
 	enum upstream_addr_state state = upstream_addr_state_of(result);
 
-	/* A server that hangs, or a proxy at two addresses, is the same at all. Each try may take long. */
+	/* Attempts are slow, so stop after a hung server or a second proxy: the rest would be the same. */
 	if (result->timed_out || (state == UPSTREAM_ADDR_PROXY && search->best.state == UPSTREAM_ADDR_PROXY))
 		search->next = search->count;
 	if (state > search->best.state)

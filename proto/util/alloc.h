@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Allocation that cannot fail, and growing arrays. Without memory the process exits (assert.h), so no
- * function here returns NULL. The caller releases every result with free().
+ * Allocation helpers and growable arrays. The process exits when out of memory (assert.h), so nothing here
+ * returns NULL. Release all results with free().
  */
 #pragma once
 
@@ -12,19 +12,19 @@
 /* Returns zeroed memory for `count` elements of `size` bytes; `count` may be 0. */
 void *allocate(size_t count, size_t size) __attribute__((returns_nonnull));
 
-/* Returns a copy of `count` elements, followed by one zeroed element, so a copy of characters is a string. */
+/* Returns a copy of `count` elements plus a zeroed terminator, so copying characters yields a C string. */
 void *array_copy(const void *elements, size_t count, size_t size) __attribute__((returns_nonnull));
 
 /* Frees `*text` (NULL is allowed) and replaces it with a NUL-terminated copy of `value`. */
 void text_set(char **text, struct bytes value);
 
 /*
- * array_add() appends a zeroed element; array_insert() inserts one at `index` (0 to *count). Both increment
- * *count, and return the element.
+ * array_add() appends a zeroed element, and array_insert() inserts one at `index` (0 to *count). Both
+ * increment *count and return the element.
  *
- * `array` is the address of the pointer to the elements, which may move. The capacity is not stored: it is
- * the count rounded up to a power of two. So the array must start as NULL and grow only by these functions.
- * The caller may lower *count.
+ * `array` is the address of the array pointer, which may change. The capacity is implicit (the count rounded
+ * up to a power of two), so the array must start as NULL and only grow through these functions. The caller
+ * may reduce *count.
  */
 void *array_add(void *array, unsigned *count, size_t size) __attribute__((returns_nonnull));
 void *array_insert(void *array, unsigned *count, unsigned index, size_t size)

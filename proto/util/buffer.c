@@ -14,7 +14,7 @@ void buffer_fini(struct buffer *buffer)
 	*buffer = (struct buffer){0};
 }
 
-/* Makes space for `length` more bytes and a NUL. Returns false if the buffer has, or now gets, an error. */
+/* Reserves `length` more bytes plus a NUL. Returns false on a new or earlier error. */
 static bool extend(struct buffer *buffer, size_t length)
 {
 	if (length > buffer->max - buffer->length)

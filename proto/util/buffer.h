@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A growing byte buffer with an upper bound. Pure.
+ * A growable byte buffer with a size limit. Pure.
  *
- * Start with `(struct buffer){.max = N}`. The first append that would exceed the bound sets a sticky error,
- * and later ones do nothing, so the caller checks once, at buffer_take().
+ * Initialize with `(struct buffer){.max = N}`. An append that would exceed the limit sets a sticky error and
+ * later appends do nothing, so the caller only needs to check buffer_take().
  */
 #pragma once
 
@@ -14,7 +14,7 @@ struct buffer {
 	uint8_t *data; /* owned */
 	size_t length;
 	size_t capacity;
-	size_t max;        /* bound of `length` */
+	size_t max;        /* upper limit for `length` */
 	enum result error; /* RESULT_OK or RESULT_TOO_LARGE */
 };
 

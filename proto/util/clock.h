@@ -29,7 +29,7 @@ static inline int64_t max_ms(int64_t a_ms, int64_t b_ms)
 }
 
 /*
- * Returns the next delay of an exponential back-off: `first_ms` if `previous_ms` is 0, else twice
+ * Returns the next delay of an exponential backoff: `first_ms` if `previous_ms` is 0, else twice
  * `previous_ms`, but at most `limit_ms`.
  */
 static inline int64_t backoff_next(int64_t previous_ms, int64_t first_ms, int64_t limit_ms)

@@ -14,21 +14,21 @@ enum result {
 	RESULT_TRAILING,       /* bytes follow the last value */
 	RESULT_NONCANONICAL,   /* a value is not in its shortest form */
 	RESULT_MALFORMED,      /* a value has the wrong type, length, range or order */
-	RESULT_UNKNOWN_FORMAT, /* a message type of a later version */
+	RESULT_UNKNOWN_FORMAT, /* a message type from a later version */
 	RESULT_BAD_NAME,       /* a name that types/domain.h rejects */
 	RESULT_BAD_SIGNATURE,
 	RESULT_BAD_KEY,         /* not a usable key, or its checksum is wrong */
 	RESULT_DECRYPT,         /* a Noise message fails authentication */
-	RESULT_UNSOLICITED,     /* a reply to no request of ours */
+	RESULT_UNSOLICITED,     /* a reply that we did not request */
 	RESULT_STALE,           /* a document that is not newer than the one we hold */
 	RESULT_UNKNOWN_SIGNER,  /* a document whose author is not a member */
-	RESULT_OTHER_COMMUNITY, /* a card that names none of our pools */
+	RESULT_OTHER_COMMUNITY, /* a card that lists none of our pools */
 
-	/* One of our limits is reached: reject this input, and go on. */
+	/* A local limit was reached: reject this input and continue. */
 	RESULT_TOO_LARGE, /* a size limit */
 	RESULT_FULL,      /* a limit on a count or a rate */
 
-	/* This machine is at fault: report it, and retry with back-off. */
+	/* This machine is at fault: report it, and retry with backoff. */
 	RESULT_IO,
 	RESULT_BAD_CONFIG,
 

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reasons: why something did not work. No I/O.
+ * Reasons: descriptions of why something failed. No I/O.
  *
- * A reason either quotes another party or a tool, such as an SMTP reply; or it names a failure that left
- * nothing to quote, such as a timeout. The text is for display only, and no decision depends on it. A failure
- * stays typed all the way to meshctl, which words it in the operator's language (cli/render/failure_text.c).
+ * A reason holds either quoted text from a peer or tool, such as an SMTP reply, or a failure code when there
+ * is nothing to quote, such as a timeout. The text is for display only and never affects decisions. Failure
+ * codes are passed unchanged to meshctl, which renders them in the operator's language
+ * (cli/render/failure_text.c).
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
-enum { REASON_SIZE = 200 }; /* of a text, with the NUL */
+enum { REASON_SIZE = 200 }; /* text size, including the NUL */
 
 enum failure {
 	FAILURE_NONE,
 
-	/* A connection */
+	/* Connections */
 	FAILURE_CONNECTION_REFUSED,
 	FAILURE_TIMEOUT,
 	FAILURE_NO_ROUTE,
@@ -64,10 +65,12 @@ enum failure {
 	FAILURES
 };
 
-/* Zeroed, it is empty. */
+/* A zeroed reason is empty. */
 struct reason {
 	enum failure failure;
-	/* Printable ASCII. The quotation; or with a failure, the host or address that has failed, or "". */
+	/*
+	 * Printable ASCII. The quoted text or, if `failure` is set, the affected host or address (may be "").
+	 */
 	char text[REASON_SIZE];
 };
 
@@ -76,13 +79,13 @@ struct reason {
 /* The stable name of each failure, such as "no-route". NULL for FAILURE_NONE. */
 extern const char *const failure_names[FAILURES];
 
-/* Returns a reason that names `failure`. */
+/* Returns a reason with the given failure code. */
 struct reason failure_reason(enum failure failure);
 
-/* Returns a reason that quotes `text`, which may have any bytes. */
+/* Returns a reason that quotes a sanitized copy of `text`. */
 struct reason text_reason(const char *text);
 
-/* Returns `reason` as said of `subject`, a host or an address. */
+/* Returns `reason` with its text prefixed by `subject`, a host or address. */
 struct reason reason_about(const char *subject, struct reason reason);
 
 /* Returns false if the reason is empty. */
@@ -91,13 +94,13 @@ bool reason_is_set(const struct reason *reason);
 /* Returns true if both have the same failure and the same text. */
 bool reason_equal(const struct reason *a, const struct reason *b);
 
-/* For tables with many rows, few of which have a reason: a pointer to `no_reason`, or to an owned copy. */
+/* Shared empty reason. To save memory, rows in large tables point either here or to an owned copy. */
 extern const struct reason no_reason;
 
-/* Replaces such a pointer, which may be NULL, by one to a copy of `reason`. Storing &no_reason frees it. */
+/* Points `*stored` (which may be NULL) at a copy of `reason`. Store &no_reason to free it. */
 void reason_store(const struct reason **stored, const struct reason *reason);
 
-/* Returns the reason as text only, untranslated, for a line that only people read. */
+/* Flattens the reason to untranslated text, for display only. */
 struct reason reason_as_text(struct reason reason);
 
 /* Copies as much of `text` as fits, and replaces each byte that is not printable ASCII by "?". */

@@ -2,9 +2,9 @@
  *
  * Sorted arrays: sort, deduplicate, binary search, insert. Pure.
  *
- * An element begins with the key or name by which it is sorted, so the same comparison function takes an
- * element or a bare key. Everywhere, `size` is that of one element, in bytes. The searches are inline, so
- * that the compiler can inline the comparison function too: the core spends much of its time in them.
+ * Each element starts with its sort key, so one comparison function works for both elements and bare keys.
+ * `size` is always the element size in bytes. The searches are hot paths, and are inline so that the compiler
+ * can inline the comparison too.
  */
 #pragma once
 
@@ -37,7 +37,7 @@ static inline int by_name_at(const void *element, const void *name)
 /* Sorts in place, not stably. Takes linear time if the array is sorted already, as most are. */
 void sorted_sort(void *array, size_t count, size_t size, order_fn order);
 
-/* Sorts, and removes all but one of equal elements. Returns the new count. */
+/* Sorts and removes duplicates. Returns the new count. */
 unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order);
 
 /* Returns the index of the first element that is not less than `wanted`, or `count`. */
@@ -73,8 +73,8 @@ static inline void *sorted_find(
 }
 
 /*
- * Returns the element with `key` of an array in by_key() order; inserts one, zeroed but for the key, if
- * there is none. `array` and `count` are as for array_insert(), and elements may move.
+ * Finds `key` in an array sorted with by_key(), inserting an otherwise zeroed element if it is missing.
+ * `array` and `count` are as for array_insert(), and elements may move.
  */
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key);
 
@@ -86,8 +86,8 @@ void *sorted_find_next(
         const void *array, size_t count, size_t size, const void *wanted, order_fn order, unsigned *position);
 
 /*
- * Adds the sorted elements of `more` to a sorted array, each after those that equal it. `array` points to the
- * array's pointer, which is replaced; the result must not be passed to array_insert().
+ * Merges sorted `more` into a sorted array, placing new elements after equal ones. `array` is the address of
+ * the array pointer, which is replaced. The result must not be passed to array_insert().
  */
 void sorted_merge(
         void *array, unsigned *count, size_t size, const void *more, unsigned more_count, order_fn order);

@@ -1,29 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The one rate limiter: a token bucket in the form of the generic cell rate algorithm (GCRA). Pure.
+ * The token bucket behind all rate limits, implemented as the generic cell rate algorithm (GCRA). Pure.
  *
- * Tokens are milliseconds. Each use has a cost, which the passing of time pays off. So uses that cost
- * `cost_ms` are admitted once per `cost_ms`, after a first burst of `burst_ms / cost_ms`. Times are
- * monotonic.
+ * Tokens are milliseconds: each event adds a debt that is paid off as time passes. Events costing `cost_ms`
+ * are allowed once per `cost_ms`, after an initial burst of `burst_ms / cost_ms`. Times are monotonic.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zeroes is a full bucket. */
+/* A zeroed bucket is full. */
 struct token_bucket {
-	int64_t full_ms; /* when all costs are paid off */
+	int64_t full_ms; /* when the debt reaches zero */
 };
 
-/* Charges `cost_ms`, unless more than `burst_ms` would then be unpaid. Returns true if it has charged. */
+/* Charges `cost_ms` and returns true, unless the debt would exceed `burst_ms`. */
 bool token_bucket_admit(struct token_bucket *bucket, int64_t now_ms, int64_t cost_ms, int64_t burst_ms);
 
-/* Charges `cost_ms` in any case: for work whose cost is known only when it is done. Negative: a refund. */
+/* Charges `cost_ms` unconditionally, for costs known only afterward. A negative cost is a refund. */
 void token_bucket_charge(struct token_bucket *bucket, int64_t now_ms, int64_t cost_ms);
 
-/* Returns the time from which no more than `burst_ms` is unpaid. It may be in the past. */
+/* Returns the time at which the debt drops to `burst_ms`. It may be in the past. */
 int64_t token_bucket_ready_ms(const struct token_bucket *bucket, int64_t burst_ms);
 
-/* Returns how much is unpaid, or 0. */
+/* Returns the current debt, or 0. */
 int64_t token_bucket_debt_ms(const struct token_bucket *bucket, int64_t now_ms);

@@ -2,7 +2,7 @@
  *
  * The beacon: a member's signed statement of its current health, renewed every few minutes (SPEC 4). Pure.
  *
- * A beacon cannot accuse another member (SPEC 4.5), and no publisher decides anything from one.
+ * A beacon cannot report another member as failing (SPEC 4.5), and publishers base no decisions on beacons.
  */
 #pragma once
 
@@ -18,9 +18,9 @@ enum {
 struct beacon {
 	const uint8_t *key;   /* KEY_SIZE bytes: the author */
 	uint64_t seq;         /* wall time of signing, in ms; always increases (SPEC 4.3) */
-	bool mail_up;         /* the author's MTA answers */
+	bool mail_up;         /* the author's MTA is responding */
 	bool draining;        /* the author is about to stop relaying */
-	struct bytes reached; /* set: the relays that it reaches as a publisher, for screens (SPEC 11.3) */
+	struct bytes reached; /* set of relays this publisher can reach; display only (SPEC 11.3) */
 	uint8_t queued_step;  /* how many messages it has queued for friends, in coarse steps */
 	uint8_t oldest_step;  /* the age of the oldest queued message, in coarse steps */
 	bool is_full;         /* its queue has no space for more mail */

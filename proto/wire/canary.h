@@ -15,20 +15,20 @@
 
 enum {
 	CANARY_TOKEN_SIZE = 16,
-	CANARY_SECRET_SIZE = 32, /* bytes of the secret by which a member recognizes its own tokens */
+	CANARY_SECRET_SIZE = 32, /* secret with which a member authenticates its tokens */
 	/* Bytes of a message that are searched for the token; allows for headers that filters add. */
 	CANARY_SCANNED_MAX = 32 * 1024,
 };
 
-/* What became of a canary that has not arrived. */
+/* The last known outcome of a canary that has not arrived. */
 enum canary_outcome {
 	CANARY_NONE,
 	CANARY_UNREACHABLE,   /* there was no SMTP session */
-	CANARY_WRONG_TLS_KEY, /* the relay showed no pinned TLS key: senders that check DANE defer */
+	CANARY_WRONG_TLS_KEY, /* no pinned TLS key presented; DANE senders will defer */
 	CANARY_DEFERRED,      /* 4xx */
 	CANARY_REFUSED,       /* 5xx */
 	CANARY_ACCEPTED,      /* 2xx */
-	CANARY_MTA_DOWN,      /* no job's result: it has arrived, but the relay says that it is down */
+	CANARY_MTA_DOWN,      /* not a job result: the canary arrived, but the relay reports its MTA down */
 	CANARY_OUTCOMES
 };
 
@@ -50,5 +50,5 @@ bool canary_find_token(struct bytes message, uint8_t token[CANARY_TOKEN_SIZE]);
 
 enum canary_kind { CANARY_KIND_NONE, CANARY_KIND_LIVE, CANARY_KIND_QUEUED };
 
-/* Returns the kind of canary that the local part of `mailbox` stands for. */
+/* Returns the canary kind indicated by the mailbox's local part. */
 enum canary_kind canary_kind_of(const char *mailbox);

@@ -26,24 +26,24 @@ enum {
 	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
 
-/* Which program runs the managed VPN (SPEC 3.6). VPN_UNMANAGED: none, the operator has set up the VPN. */
+/* The program that runs the managed VPN (SPEC 3.6). VPN_UNMANAGED: the operator provides the VPN. */
 enum vpn_kind { VPN_UNMANAGED, VPN_TINC, VPN_WIREGUARD, VPN_KINDS };
 
-/* A member's public key in the managed VPN. Its length tells the kind. */
+/* A member's public key for the managed VPN. The length determines the VPN kind. */
 struct vpn_key {
 	size_t length; /* 0: the VPN is not managed */
 	uint8_t bytes[TINC_KEY_SIZE];
 };
 
-/* A member's ingress, at its VPN address. A card names no host (SPEC 8.8). */
+/* A member's ingress. It is always at the member's VPN address; cards cannot specify a host (SPEC 8.8). */
 struct home {
 	uint16_t port; /* 0: the member has no home */
-	/* Of the member's TLS key, which is also its client key when it relays. */
+	/* Pins for the member's TLS key, which is also its client key when relaying. */
 	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned pin_count;
 };
 
-/* The TLS keys that a relay may show at port 25 for names in the pool. Each becomes a TLSA record. */
+/* The TLS keys that a relay may present on port 25 for names in the pool. Each becomes a TLSA record. */
 struct mx_pins {
 	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned count; /* 0: the relay has no such key */
@@ -72,17 +72,17 @@ struct card {
 	struct bytes vpn_key; /* as in struct vpn_key */
 	/* Its ingress cannot pass an IPv6 client address to its mail server (SPEC 10.5). */
 	bool is_ipv4_only;
-	struct bytes left_out; /* set of KEY16s: those of `selected` that it leaves out of DNS */
-	struct bytes dnskey;   /* DNSKEY_SIZE bytes: the key with which it signs the pool; or empty */
+	struct bytes left_out; /* set of KEY16s: selected relays that are excluded from DNS */
+	struct bytes dnskey;   /* its DNSSEC key for the pool (DNSKEY_SIZE bytes), or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
 	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.6) */
 	struct bytes pools;           /* names of its pool zones, encoded like `domains`; empty: none yet */
 	bool lists_static_routes;     /* false: any of its routes may be static (SPEC 9.2) */
-	struct bytes static_routes;   /* their domains, encoded like `domains` */
+	struct bytes static_routes;   /* domains with static routes, encoded like `domains` */
 };
 
-/* Parts of other records. They add no framing of their own. */
+/* Schemas for embedding in other records. They add no framing. */
 extern const struct schema pin_schema, address_schema, mx_pins_schema, next_hop_schema;
 
 /* The fields of a card; exported for generators of test input. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What an exit knows of itself, and of one friend's outbound mail. It tells that friend in EXIT_STATUS
+ * An exit's report on its health and one friend's outbound mail, sent to that friend in EXIT_STATUS
  * (SPEC 6.2). Pure.
  */
 #pragma once
@@ -9,49 +9,49 @@
 #include "proto/types/domain.h"
 #include "proto/util/reason.h"
 
-/* The exit's test of its outgoing port 25 (SPEC 8.15). The numbers are on the wire. */
+/* Result of the exit's outgoing port 25 test (SPEC 8.15). The values are part of the wire format. */
 enum exit_port {
-	EXIT_PORT_UNTESTED = 0, /* it knows no other mail server yet; the first recipient names one */
+	EXIT_PORT_UNTESTED = 0, /* no server to test against until the first recipient */
 	EXIT_PORT_OPEN = 1,
-	EXIT_PORT_BLOCKED = 2, /* it defers every recipient */
+	EXIT_PORT_BLOCKED = 2, /* the exit defers every recipient */
 	EXIT_PORTS = EXIT_PORT_BLOCKED + 1
 };
 
-/* What DNS says of the exit's address and HELO name: the first fault. The numbers are on the wire. */
+/* The first DNS problem with the exit's address or HELO name. The values are part of the wire format. */
 enum exit_names {
 	EXIT_NAMES_UNTESTED = 0, /* DNS has not answered */
 	EXIT_NAMES_OK = 1,
 	EXIT_NAMES_NO_PTR = 2,
-	EXIT_NAMES_PTR_ELSEWHERE = 3,  /* the name in the PTR record does not have the exit's address */
-	EXIT_NAMES_HELO_ELSEWHERE = 4, /* nor does the HELO name, or that is an address literal */
+	EXIT_NAMES_PTR_ELSEWHERE = 3,  /* the PTR name does not resolve to the exit's address */
+	EXIT_NAMES_HELO_ELSEWHERE = 4, /* the HELO name doesn't resolve to it, or is a literal */
 	EXIT_NAMES_STATES = EXIT_NAMES_HELO_ELSEWHERE + 1
 };
 
-/* How the exit greets when it sends this friend's null-sender mail. The numbers are on the wire. */
+/* The HELO that the exit uses for this friend's null-sender mail. The values are part of the wire format. */
 enum bounce_helo {
-	BOUNCE_HELO_UNKNOWN = 0, /* the exit has no name yet, or runs 1.1 and lets every friend use it */
-	BOUNCE_HELO_NAME = 1,    /* with its HELO name, which no other friend gets */
-	BOUNCE_HELO_LITERAL = 2, /* with its address literal */
+	BOUNCE_HELO_UNKNOWN = 0, /* no HELO name yet, or a 1.1 exit, which uses it for all friends */
+	BOUNCE_HELO_NAME = 1,    /* the exit's HELO name, reserved for this friend */
+	BOUNCE_HELO_LITERAL = 2, /* the exit's address literal */
 	BOUNCE_HELOS = BOUNCE_HELO_LITERAL + 1
 };
 
-/* Their names in JSON, such as "blocked" and "no_ptr". */
+/* Names used in JSON, such as "blocked" and "no_ptr". */
 extern const char *const exit_port_keywords[EXIT_PORTS];
 extern const char *const exit_names_keywords[EXIT_NAMES_STATES];
 extern const char *const bounce_helo_keywords[BOUNCE_HELOS];
 
-/* The texts are printable ASCII, unless they come straight from the wire. */
+/* The strings are printable ASCII, unless they come straight from the wire. */
 struct exit_report {
-	uint8_t port;               /* an enum exit_port; on the wire also a value of a later version */
-	uint8_t names;              /* an enum exit_names; likewise */
-	struct address source;      /* the only address from which it sends: IPv4; length 0: not known yet */
+	uint8_t port;               /* enum exit_port; newer peers may send other values */
+	uint8_t names;              /* enum exit_names; newer peers may send other values */
+	struct address source;      /* the exit's sole sending address (IPv4); length 0: unknown */
 	struct domain_name helo;    /* "": not known yet */
 	struct domain_name ptr;     /* the name in the PTR record of `source`; "": none */
-	bool carries_bounces;       /* it takes the null sender */
-	uint32_t limit;             /* recipients a day, for each friend */
-	uint32_t used;              /* of that, by this friend */
-	uint32_t stuck;             /* this friend's recipients that it has tried, and will try again */
-	uint32_t stuck_oldest_s;    /* arrival of the oldest, in seconds since 1970 by the exit's clock */
+	bool carries_bounces;       /* the exit accepts the null sender */
+	uint32_t limit;             /* recipients per day, per friend */
+	uint32_t used;              /* how much of `limit` this friend has used */
+	uint32_t stuck;             /* this friend's deferred recipients */
+	uint32_t stuck_oldest_s;    /* arrival of the oldest deferred one, in Unix time on the exit */
 	struct reason stuck_reason; /* the last reply, or why there was none */
-	uint8_t bounce_helo;        /* an enum bounce_helo; on the wire also a value of a later version */
+	uint8_t bounce_helo;        /* enum bounce_helo; newer peers may send other values */
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How much of a domain's mail has ever expired at one relay. The relay's driver reports it, and EXPIRED
- * passes it on to the domain's owner (SPEC 6.2).
+ * Cumulative count of a domain's messages that expired in one relay's queue. The MTA driver reports it, and
+ * the EXPIRED message forwards it to the domain's owner (SPEC 6.2).
  */
 #pragma once
 

@@ -5,7 +5,7 @@
 
 enum { SMTP_CODE_MAX = 599 };
 
-/* What the last two columns of MESSAGES are made of. */
+/* Macros used in the last two columns of MESSAGES. */
 #define TABLE(record, ...)                                                                                   \
 	.fields = (const struct field[]){__VA_ARGS__},                                                       \
 	.count = sizeof((const struct field[]){__VA_ARGS__}) / sizeof(struct field), .size = sizeof(record)

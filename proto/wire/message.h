@@ -13,19 +13,19 @@
 #include "proto/wire/queued_message.h"
 
 /*
- * All messages, in the order of their numbers. The columns are:
+ * All messages, in numerical order. The columns are:
  *
- *  - The name, after MESSAGE_, and the number of the type. It has a bit in the hello, so it is below 64.
- *  - The function that receives it, and its first argument; see `struct received`. Only core.c reads these.
- *  - Its fields: VALUE(type, member of struct message, max), as in schema.h.
- *  - The schema of its list's entries. Only message.c reads the last two columns.
+ *   - The name (without MESSAGE_) and type number, which must be below 64 to fit the hello's feature mask.
+ *   - The handler and its first argument; see `struct received`. Only core.c uses these.
+ *   - The fields: VALUE(type, member of struct message, max), as in schema.h.
+ *   - The schema for list entries. Only message.c uses the last two columns.
  */
 /* clang-format off */
 #define MESSAGES(X)                                                                                          \
 	/* Gossip: the cards that the sender holds, and a request for newer versions of some. */             \
 	X(HAVE, 1, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
 	X(WANT, 2, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
-	/* Each entry of a WANT gets one. The document is empty if the sender has no newer card. */          \
+	/* One reply per WANT entry. The document is empty if the sender has no newer card. */          \
 	X(CARD, 3, gossip_on_message, &core->gossip,                                                         \
 	  FIELDS(VALUE(FIXED, key, KEY_SIZE), VALUE(BIN, document, CARD_SIZE_MAX)), NO_LIST)                 \
 	X(BEACON, 4, gossip_on_message, &core->gossip,                                                       \
@@ -59,7 +59,7 @@
 	X(RECIPIENTS, 10, on_recipients, core,                                                               \
 	  FIELDS(VALUE(DOMAIN, domain, 0), VALUE(STR, text, RECIPIENTS_BYTES_MAX)), NO_LIST)                 \
 	                                                                                                     \
-	/* The address from which the receiver's VPN packets come (SPEC 4.6). */                            \
+	/* The source address seen on the receiver's VPN packets (SPEC 4.6). */                            \
 	X(SEEN_AT, 13, peers_on_message, &core->peers,                                                       \
 	  FIELDS(VALUE(OPTIONAL_ADDRESS, address, 0)), NO_LIST)                                              \
 	                                                                                                     \
@@ -67,7 +67,7 @@
 	X(ALERT_ADDRESS, 17, outage_notices_on_message, &core->outages,                                    \
 	  FIELDS(VALUE(STR, text, MAIL_ADDRESS_MAX)), NO_LIST)                                               \
 	                                                                                                     \
-	/* A question to a relay for the queued messages of an address, and its answer (SPEC 8.13). */       \
+	/* Request and reply: list a relay's queued messages for an address (SPEC 8.13). */       \
 	X(LIST_QUEUE, 18, queue_listings_on_message, &core->listings,                                        \
 	  FIELDS(VALUE(UINT, query_id, UINT32_MAX), VALUE(STR, text, QUEUED_ADDRESS_SIZE - 1)), NO_LIST)     \
 	X(QUEUE_LIST, 19, queue_queries_on_message, &core->queries,                                          \
@@ -82,10 +82,10 @@
 	X(QUEUE_LOSS, 21, relay_status_on_message, &core->relay_status,                                      \
 	  FIELDS(VALUE(UINT, lost_s, UINT32_MAX), VALUE(UINT, total, UINT32_MAX)), NO_LIST)                  \
 	                                                                                                     \
-	/* After a friendship's end: the sender has none of the receiver's mail (SPEC 7.6). */               \
+	/* After friend removal: the sender holds no more mail for the receiver (SPEC 7.6). */               \
 	X(FAREWELL, 22, peers_on_message, &core->peers, NO_FIELDS, NO_LIST)                                  \
 	                                                                                                     \
-	/* From an exit: its state, and that of the member's outbound mail (SPEC 6.2). */                    \
+	/* From an exit: its health and the state of the member's outbound mail (SPEC 6.2). */                    \
 	X(EXIT_STATUS, 23, relay_status_on_message, &core->relay_status,                                     \
 	  FIELDS(VALUE(UINT, exit.port, UINT8_MAX), VALUE(UINT, exit.names, UINT8_MAX),                      \
 	         VALUE(OPTIONAL_ADDRESS, exit.source, 0), VALUE(STRING, exit.helo.text, 0),                  \
@@ -103,10 +103,10 @@
 /* NOLINTNEXTLINE(cert-int09-c): MESSAGE_TYPES follows the last number */
 enum message_type { MESSAGES(MESSAGE_AS_TYPE) MESSAGE_TYPES };
 
-/* Every member handles the types up to this one, whatever its hello says (SPEC 5.3). */
+/* Every member must handle the types up to this one, regardless of its hello (SPEC 5.3). */
 #define MESSAGE_LAST_MANDATORY MESSAGE_REFUSE
 
-/* Bit N is set if N is one of these types. */
+/* Bit N is set if N is a known message type. */
 #define MESSAGE_TYPE_BITS (MESSAGES(MESSAGE_AS_BIT) 0)
 #define MESSAGE_AS_BIT(name, number, ...) UINT64_C(1) << (number) |
 
@@ -119,11 +119,11 @@ static inline bool message_type_is_known(uint64_t type)
 enum refusal {
 	REFUSAL_UNKNOWN_KEY = 1,     /* the receiver is not the sender's friend */
 	REFUSAL_BLOCKED = 2,         /* the receiver is in the sender's `blocked` file */
-	REFUSAL_DUPLICATE = 3,       /* the two have another session, which stays */
+	REFUSAL_DUPLICATE = 3,       /* another session takes precedence */
 	REFUSAL_STOPPING = 4,        /* the sender is shutting down */
-	REFUSAL_PROTOCOL_ERROR = 5,  /* the receiver has broken the protocol; MESSAGE_ERROR has said how */
-	REFUSAL_VERSION = 6,         /* the two have no version in common */
-	REFUSAL_OTHER_COMMUNITY = 7, /* the two have no pool in common */
+	REFUSAL_PROTOCOL_ERROR = 5,  /* protocol violation; details were sent in MESSAGE_ERROR */
+	REFUSAL_VERSION = 6,         /* no common protocol version */
+	REFUSAL_OTHER_COMMUNITY = 7, /* no common pool */
 	REFUSALS = REFUSAL_OTHER_COMMUNITY + 1
 };
 
@@ -131,9 +131,9 @@ enum refusal {
 enum accept_status {
 	ACCEPT_OK = 1,
 	ACCEPT_MX_UNKNOWN = 2,       /* no MX lookup has succeeded yet */
-	ACCEPT_MX_ELSEWHERE = 3,     /* the MX does not name the member */
-	ACCEPT_MX_OTHER_MEMBER = 4,  /* the MX names another member */
-	ACCEPT_TOO_MANY_DOMAINS = 5, /* the member has as many routes here as one friend may have */
+	ACCEPT_MX_ELSEWHERE = 3,     /* the MX does not point to the member */
+	ACCEPT_MX_OTHER_MEMBER = 4,  /* the MX points to another member */
+	ACCEPT_TOO_MANY_DOMAINS = 5, /* the member has reached the per-friend route limit */
 	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
 	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
 	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.6) */
@@ -149,7 +149,7 @@ enum {
 /* An entry of HAVE and WANT. */
 struct have_entry {
 	const uint8_t *key;     /* KEY_SIZE bytes */
-	struct version version; /* of the card that the sender holds; zeroed: none */
+	struct version version; /* version of the sender's copy of the card; zeroed: none */
 };
 
 /* An entry of QUEUE. */
@@ -158,9 +158,9 @@ struct queue_entry {
 	uint64_t count;      /* messages */
 	uint64_t kib;        /* their total size */
 	uint64_t oldest_s;   /* arrival of the oldest, in seconds since 1970 */
-	struct bytes reason; /* the home's reply or the MTA's message; not sanitised */
-	uint8_t deferral;    /* an enum deferral, or a value of a later version */
-	uint16_t reply_code; /* of the home; 0: none, or not known */
+	struct bytes reason; /* the home's reply or the MTA's message; not sanitized */
+	uint8_t deferral;    /* enum deferral; newer peers may send other values */
+	uint16_t reply_code; /* the home's reply code; 0: none or unknown */
 };
 
 /* An entry of ACCEPT_STATUS. */
@@ -178,13 +178,13 @@ struct message {
 	/* CARD: its author. */
 	const uint8_t *key;
 	struct bytes document; /* CARD, BEACON: signed, and not yet verified */
-	uint32_t age_ms;       /* BEACON: since signing, as the sender has measured it (SPEC 7.4) */
-	enum refusal refusal;  /* REFUSE; 0: a reason of a later version */
+	uint32_t age_ms;       /* BEACON: time since signing, as measured by the sender (SPEC 7.4) */
+	enum refusal refusal;  /* REFUSE; 0: a reason unknown to this version */
 	uint64_t lifetime_s;   /* QUEUE: how long the relay queues a message */
 	uint32_t quota_messages, quota_mib; /* QUEUE: the member's quota at the relay */
 	bool is_home_failing;               /* QUEUE: the relay's probes of the member's home fail */
 	struct bytes domain;                /* RECIPIENTS */
-	/* RECIPIENTS: local parts, each followed by a line feed. ERROR: not sanitised.
+	/* RECIPIENTS: local parts, each followed by a line feed. ERROR: not sanitized.
 	 * ALERT_ADDRESS, LIST_QUEUE: the address, not checked. */
 	struct bytes text;
 	struct address address; /* SEEN_AT; length 0 withdraws the report */
@@ -193,7 +193,7 @@ struct message {
 	uint32_t
 	        total; /* QUEUE_LIST: how many messages match, listed or not. QUEUE_LOSS: how many are lost */
 	uint64_t lost_s;         /* QUEUE_LOSS: when, in seconds since 1970 */
-	struct exit_report exit; /* EXIT_STATUS: not sanitised */
+	struct exit_report exit; /* EXIT_STATUS: not sanitized */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */
 	unsigned count;
@@ -201,18 +201,19 @@ struct message {
 };
 
 /*
- * Decodes one message, which must fill `input`. Returns RESULT_OK, an error of the reader, or
- * RESULT_UNKNOWN_FORMAT for a type of a later version, which the caller ignores (SPEC 13.2).
+ * Decodes one message, which must fill `input`. Returns RESULT_OK, a reader error, or
+ * RESULT_UNKNOWN_FORMAT for a type from a later version, which the caller ignores (SPEC 13.2).
  */
 enum result message_read(struct bytes input, struct message *out);
 
 /* Appends the message. A list must have at most LIST_ENTRIES_MAX entries. */
 void message_write(struct buffer *out, const struct message *message);
 
-/* Reads the next entry of cursor_of(message.list), as the struct that MESSAGES names. Returns false at the
- * end. */
+/*
+ * Reads the next entry from cursor_of(message.list) into the type's entry struct. Returns false at the end.
+ */
 bool message_next_entry(enum message_type type, struct cursor *cursor, void *out);
 
-/* Return the schema of a type's fields, and that of its list's entries (NULL: it has no list). For tests. */
+/* Return the schema for a type's fields, or for its list entries (NULL: no list). For tests. */
 const struct schema *message_schema(enum message_type type);
 const struct schema *message_list_schema(enum message_type type);

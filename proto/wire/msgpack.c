@@ -69,7 +69,7 @@ static const struct format {
 	uint8_t first_tag, last_tag; /* range of the first byte */
 	enum type type;
 	unsigned size; /* bytes of the big-endian number after the tag; 0: the number is tag - first_tag */
-	uint64_t min;  /* a lower number has a shorter format */
+	uint64_t min;  /* smaller numbers must use a shorter format */
 } formats[] = {
         {0x00, 0x7f, TYPE_UINT, 0, 0}, {0x90, 0x9f, TYPE_ARRAY, 0, 0}, {0xc4, 0xc4, TYPE_BIN, 1, 0},
         {0xa0, 0xbf, TYPE_STR, 0, 0}, {0x80, 0x8f, TYPE_MAP, 0, 0}, {0xcc, 0xcc, TYPE_UINT, 1, 0x80},

@@ -17,11 +17,11 @@
 
 /* --- Packing. An error is recorded in the buffer's `error`. --- */
 
-/* Append the header of an array of `count` values, or of a map of `count` pairs. These must follow. */
+/* Append an array or map header. The caller must then append `count` values or pairs. */
 void pack_array(struct buffer *out, size_t count);
 void pack_map(struct buffer *out, size_t count);
 
-/* Append one value of the msgpack type in the name. */
+/* Append one value of the given MessagePack type. */
 void pack_uint(struct buffer *out, uint64_t value);
 void pack_bin(struct buffer *out, const void *data, size_t length);
 void pack_str(struct buffer *out, const char *text, size_t length);
@@ -32,7 +32,7 @@ struct reader {
 	const uint8_t *at;
 	const uint8_t *end;
 	enum result error;
-	bool is_validated; /* the input has been read once without error: skip the checks of its content */
+	bool is_validated; /* the input was already validated, so skip content checks */
 };
 
 /* Starts reading `input`, which is borrowed. */
@@ -64,7 +64,8 @@ struct bytes reader_domain(struct reader *reader);
 /* Reads a bin that passes address_decode(), or an empty one if `is_optional`. */
 struct address reader_address(struct reader *reader, bool is_optional);
 
-/* Skips `count` values of a later version (SPEC 13.1): of any type, nested to any depth, in any encoding. */
+/* Skips `count` values from a later version (SPEC 13.1): of any type, nested to any depth, in any encoding.
+ */
 void reader_skip_extensions(struct reader *reader, uint64_t count);
 
 /* An iterator over an encoded array that has been validated. */

@@ -9,7 +9,7 @@
 /* Frees what `record` owns, and zeroes it. A zeroed record owns nothing. */
 void record_fini(const struct schema *schema, void *record);
 
-/* Overwrites `out`, which must own nothing, with a deep copy of `record`. Views stay views. */
+/* Deep-copies `record` to `out`, which must not own any memory. Views still point to the original data. */
 void record_copy(const struct schema *schema, void *out, const void *record);
 
 /* Returns true if all fields of the schema are equal. Padding and unused entries do not count. */

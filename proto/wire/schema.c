@@ -7,7 +7,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 
-enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* of the struct into which list_read() validates each entry */
+enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* size of the scratch entry that list_read() validates into */
 
 static void store_uint(void *member, size_t size, uint64_t number)
 {
@@ -157,7 +157,7 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 	case FIELD_NAMES:
 	case FIELD_BUFFER:
 	case FIELD_LIST:
-		INVARIANT(false); /* an owned field in MessagePack */
+		INVARIANT(false); /* MessagePack does not support owned fields */
 	}
 }
 
@@ -174,8 +174,7 @@ static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 	return reader->error == RESULT_OK ? count - least : 0;
 }
 
-/* Reads the key of value `index`, if the schema has keys. Those of a later version also count up (SPEC 4.2).
- */
+/* Reads and checks map key `index`, if there are keys. Later versions keep them consecutive (SPEC 4.2). */
 static void read_key(struct reader *reader, const struct schema *schema, uint64_t index)
 {
 	if (schema->framing == FRAMING_MAP && reader_uint(reader, UINT32_MAX) != index)
@@ -213,7 +212,7 @@ bool schema_read(struct reader *reader, const struct schema *schema, void *out)
 	for (unsigned i = 0; i < required; i++) {
 		const struct field *field = &schema->fields[i];
 
-		INVARIANT(!field->is_appended); /* every field after an appended one is appended too */
+		INVARIANT(!field->is_appended); /* appended fields must come last */
 		read_key(reader, schema, i);
 		read_field(reader, field, out);
 		if (field->type == FIELD_ENUM && load_uint((uint8_t *)out + field->offset, field->size) == 0)
@@ -298,11 +297,11 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	case FIELD_NAMES:
 	case FIELD_BUFFER:
 	case FIELD_LIST:
-		INVARIANT(false); /* an owned field in MessagePack */
+		INVARIANT(false); /* MessagePack does not support owned fields */
 	}
 }
 
-/* Returns whether an appended field has the value that its absence stands for. */
+/* Returns true if an appended field is zero and can therefore be omitted. */
 static bool is_zero(const struct field *field, const uint8_t *record)
 {
 	const void *member = record + field->offset;
@@ -349,7 +348,7 @@ unsigned schema_count_appended(const struct schema *schema, const void *record)
 	return end - required;
 }
 
-/* Writes `count` fields, from the one with the index `first`. */
+/* Writes `count` fields, starting at index `first`. */
 static void write_fields(
         struct buffer *out, const struct schema *schema, const void *record, unsigned first, unsigned count)
 {

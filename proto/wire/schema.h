@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Schemas: the one description of each record. Pure.
+ * Schemas: a single description of each record type. Pure.
  *
- * A schema lists the fields of a C struct, each with its name, its type, its bound and its position. The same
- * table drives everything that is done to a record, so no two of these can disagree:
- *	MessagePack, for peers and the state DB		this file
- *	copying, comparing and freeing			record.h
- *	JSON, for workers, scripts and files		store/record_json.h
+ * A schema lists the fields of a C struct with their name, type, limit and offset. The same table drives
+ * every operation on a record, which keeps them consistent:
+ *   MessagePack, for peers and the state DB   this file
+ *   copying, comparing and freeing            record.h
+ *   JSON, for workers, scripts and files      store/record_json.h
  *
- * MessagePack has the fields in the order of the table, and reading skips those that a later version has
- * appended (SPEC 13.1). JSON has them by name.
+ * MessagePack stores fields in table order, and the reader skips any appended by a later version (SPEC 13.1).
+ * JSON stores them by name.
  *
- * A field that is added to a released record goes at the end of its table, and has `is_appended`. Older
- * peers, files and scripts lack it, and then it is read as zero: 0, false, or empty. So zero has to mean what
- * the older version did. MessagePack leaves out the appended fields at the end that are zero, so a record
- *that uses nothing new has the same bytes as before.
+ * To add a field to a released record, put it at the end of the table and set `is_appended`. In data from
+ * older peers, files and scripts it reads as zero (0, false or empty), so zero must mean the old behavior.
+ * MessagePack omits trailing appended fields that are zero, so a record that uses nothing new encodes exactly
+ * as before.
  */
 #pragma once
 
@@ -27,11 +27,11 @@ enum field_type {
 	FIELD_ENUM,    /* an enum that starts at 1: below `max`. A higher value is read as 0 (SPEC 13.2) */
 	FIELD_FLAG,    /* bool: the lowest bit of an integer (SPEC 4.2) */
 	FIELD_COPY,    /* uint8_t[N]: a bin of N bytes */
-	FIELD_KEY,     /* uint8_t[KEY_SIZE]: the same */
+	FIELD_KEY,     /* uint8_t[KEY_SIZE]: like FIELD_COPY */
 	FIELD_STRING,  /* char[N], NUL-terminated: a str of fewer than N bytes, without NUL */
-	FIELD_REASON,  /* struct reason: its text, in the same way. Only JSON has its failure */
+	FIELD_REASON,  /* struct reason: its text as a str; only JSON includes `failure` */
 	FIELD_ADDRESS, /* struct address: a bin of 4 or 16 bytes */
-	FIELD_OPTIONAL_ADDRESS, /* struct address: the same, or an empty bin */
+	FIELD_OPTIONAL_ADDRESS, /* like FIELD_ADDRESS, or an empty bin */
 	FIELD_RECORD,           /* a struct of schema `element` */
 	FIELD_ARRAY,            /* an array with an unsigned count: up to `max` records of schema `element` */
 
@@ -50,23 +50,25 @@ enum field_type {
 };
 
 struct field {
-	const char *name; /* that of the member. NULL: the record is nothing but this value */
+	const char *name; /* the struct member's name; NULL: the record is a single bare value */
 	enum field_type type;
 	size_t offset, size; /* of the member in the struct */
 	uint64_t max;
 	const struct schema *element; /* FIELD_RECORD, FIELD_ARRAY, FIELD_LIST */
 	size_t count_offset;          /* FIELD_ARRAY, FIELD_LIST */
-	/* Older versions lack it. In MessagePack its type must have a zero; see is_zero() in schema.c. */
+	/*
+	 * Missing in older versions. For MessagePack the type needs a zero value; see is_zero() in schema.c.
+	 */
 	bool is_appended;
 
-	/* The rest concerns only JSON. */
+	/* The remaining members apply only to JSON. */
 	const char *const *keywords; /* the name of each value of an enum; NULL: that value is invalid */
 	unsigned keyword_count;
-	/* What each word must pass, such as domain_check(). Any word is printable ASCII without a blank. */
+	/* Extra validator for each word, such as domain_check(). A word is printable ASCII without spaces. */
 	enum result (*check)(const char *word, size_t length);
-	bool is_free_text; /* FIELD_STRING, FIELD_TEXT: not a word, but any UTF-8, or "" */
-	bool is_optional;  /* it may be absent, null or "", and is then zero */
-	bool skips_errors; /* the entries of the list are independent: a bad one costs no other */
+	bool is_free_text; /* FIELD_STRING, FIELD_TEXT: allow any UTF-8, including "" */
+	bool is_optional;  /* may be absent, null or "", which reads as zero */
+	bool skips_errors; /* skip invalid list entries instead of failing the whole list */
 };
 
 /* After `max`, each of these macros takes further members of struct field, such as `.is_optional = true`. */
@@ -98,22 +100,22 @@ struct field {
 #define KEYWORD_FIELD(record, member, table)                                                                 \
 	FIELD(FIELD_UINT, record, member, ARRAY_COUNT(table) - 1, KEYWORDS(table))
 
-/* What encloses the fields on the wire. */
+/* The container that holds the fields on the wire. */
 enum framing {
 	FRAMING_ARRAY,
 	FRAMING_MAP,  /* with the keys 0, 1, 2, ... in order (SPEC 4.2) */
-	FRAMING_NONE, /* the fields are part of an outer array. Only a message can append to them */
+	FRAMING_NONE, /* inlined in an outer array; only messages support appended fields */
 };
 
 struct schema {
 	const struct field *fields;
 	unsigned count;
-	size_t size; /* of the struct */
+	size_t size; /* size of the struct */
 	enum framing framing;
-	bool (*is_valid)(const void *record); /* may be NULL; false is RESULT_MALFORMED */
+	bool (*is_valid)(const void *record); /* optional; returning false causes RESULT_MALFORMED */
 };
 
-/* Initialises the first three members of a struct schema. */
+/* Initializes the first three members of a struct schema. */
 #define SCHEMA(record, table) .fields = (table), .count = ARRAY_COUNT(table), .size = sizeof(record)
 
 /* Return and set the value of a FIELD_UINT or FIELD_ENUM of `record`. */
@@ -134,8 +136,8 @@ bool schema_read(struct reader *reader, const struct schema *schema, void *out);
 void schema_write(struct buffer *out, const struct schema *schema, const void *record);
 
 /*
- * For a message, whose schema has FRAMING_NONE. Its appended fields come after its list, so schema_read() and
- * schema_write() leave them to these functions.
+ * The next functions are for messages, which use FRAMING_NONE. A message's appended fields come after its
+ * list, so schema_read() and schema_write() skip them.
  */
 
 /* Returns the number of fields that every version has. */
@@ -145,7 +147,7 @@ unsigned schema_count_required(const struct schema *schema);
 unsigned schema_count_appended(const struct schema *schema, const void *record);
 void schema_write_appended(struct buffer *out, const struct schema *schema, const void *record);
 
-/* Reads `count` values: appended fields, and then those of a later version. Zeroes the absent fields. */
+/* Reads `count` appended values, skipping any from later versions. Zeroes the absent fields. */
 void schema_read_appended(struct reader *reader, const struct schema *schema, uint64_t count, void *out);
 
 /* Validates an array of up to `max` records. Returns a view of it for cursor_of(), empty on error. */

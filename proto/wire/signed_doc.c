@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-enum { AUTHOR_KEY = 0 }; /* the map key under which a document has its author's public key */
+enum { AUTHOR_KEY = 0 }; /* map key for the author's public key */
 
 int version_compare(const struct version *a, const struct version *b)
 {

@@ -46,11 +46,11 @@ const uint8_t *signed_doc_author(struct bytes document);
 /*
  * Verifies the signature, and only then decodes the body into `out` (SPEC 4.1), whose views point into
  * `document`. `is_verified` skips the signature, for a document that has passed before.
- * Returns RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or an error of the reader.
+ * Returns RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or a reader error.
  */
 enum result signed_doc_decode(
         const struct document_type *type, struct bytes document, bool is_verified, void *out);
 
-/* Encodes and signs `record`. Returns RESULT_OK, and the caller frees *document; or RESULT_TOO_LARGE. */
+/* Encodes and signs `record`. Returns RESULT_OK or RESULT_TOO_LARGE. The caller frees *document. */
 enum result signed_doc_sign(const struct document_type *type, const void *record,
         const uint8_t secret[SECRET_KEY_SIZE], uint8_t **document, size_t *length);

@@ -73,7 +73,7 @@ static bool is_keyword(struct bytes word, const char *keyword)
 	       strncasecmp((const char *)word.data, keyword, word.length) == 0;
 }
 
-/* Notes the extension SIZE. `parameter` is what follows the keyword. */
+/* Records the SIZE extension. `parameter` is the text after the keyword. */
 static void note_size(struct smtp_reply *reply, struct bytes parameter)
 {
 	struct bytes digits = first_word(skip(parameter, 1));
