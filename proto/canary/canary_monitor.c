@@ -421,7 +421,7 @@ void canary_monitor_run(
 		if (has_arrived(relay, &inputs->ingress->status))
 			record_arrival(monitor, ctx, relay);
 		if (monitor->lacks_mx)
-			relay->score = (struct score){.is_broken = false};
+			relay->score = (struct canary_score){.is_broken = false};
 		if (!monitor->can_test || !relay->is_serving) {
 			relay->attempt = (struct canary_attempt){.is_open = false};
 			canary_score_suspend(&relay->score);

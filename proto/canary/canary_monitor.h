@@ -39,7 +39,7 @@ struct canary_attempt {
 struct tested_relay {
 	uint8_t key[KEY_SIZE];
 	bool is_serving; /* its card says so, or it is our own. Others are not tested */
-	struct score score;
+	struct canary_score score;
 	int64_t retest_requested_ms; /* when a retest was last requested */
 	int64_t evidence_ms;         /* when the last canary with a conclusive result was sent */
 

@@ -3,12 +3,12 @@
 
 enum { UNVERIFIED_AFTER_MS = 10 * 1000 }; /* failures for this long end a relay's proven state */
 
-void canary_score_pass(struct score *score, const struct context *ctx)
+void canary_score_pass(struct canary_score *score, const struct context *ctx)
 {
-	*score = (struct score){.arrived_ms = max_ms(ctx->now.mono_ms, 1)};
+	*score = (struct canary_score){.arrived_ms = max_ms(ctx->now.mono_ms, 1)};
 }
 
-void canary_score_fail(struct score *score, const struct canary_failure *failure, int64_t sent_ms)
+void canary_score_fail(struct canary_score *score, const struct canary_failure *failure, int64_t sent_ms)
 {
 	if (failure->outcome != CANARY_NONE) {
 		if (score->failing_ms == 0)
@@ -18,13 +18,14 @@ void canary_score_fail(struct score *score, const struct canary_failure *failure
 	}
 }
 
-void canary_score_suspend(struct score *score)
+void canary_score_suspend(struct canary_score *score)
 {
 	if (!score->is_broken && score->failing_ms != 0)
-		*score = (struct score){.arrived_ms = score->arrived_ms, .was_listed = score->was_listed};
+		*score = (struct canary_score){
+		        .arrived_ms = score->arrived_ms, .was_listed = score->was_listed};
 }
 
-bool canary_score_is_verified(const struct score *score, int64_t now_ms)
+bool canary_score_is_verified(const struct canary_score *score, int64_t now_ms)
 {
 	bool is_in_doubt =
 	        score->failing_ms != 0 && score->failure.at_ms >= score->failing_ms + UNVERIFIED_AFTER_MS;

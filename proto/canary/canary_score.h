@@ -24,7 +24,7 @@ struct canary_failure {
 };
 
 /* All zeroes is a relay that was never tried. */
-struct score {
+struct canary_score {
 	int64_t arrived_ms;            /* the latest arrival */
 	int64_t failing_ms;            /* when the first canary was sent that has failed since */
 	struct canary_failure failure; /* the latest of these */
@@ -33,20 +33,20 @@ struct score {
 };
 
 /* Notes that a canary has arrived, however late. Clears all failures. */
-void canary_score_pass(struct score *score, const struct context *ctx);
+void canary_score_pass(struct canary_score *score, const struct context *ctx);
 
 /*
  * Notes that the canary which was sent at `sent_ms` has not arrived. The outcome
  * CANARY_NONE is a fault of ours, and does not count against the relay.
  */
-void canary_score_fail(struct score *score, const struct canary_failure *failure, int64_t sent_ms);
+void canary_score_fail(struct canary_score *score, const struct canary_failure *failure, int64_t sent_ms);
 
 /*
  * Forgets failures that have not yet made the relay broken. Call it while a fault of ours keeps all canaries
  * from arriving.
  */
-void canary_score_suspend(struct score *score);
+void canary_score_suspend(struct canary_score *score);
 
 /* Returns true if a canary has arrived within CANARY_VALID_MS, and no series of failures casts doubt on it.
  */
-bool canary_score_is_verified(const struct score *score, int64_t now_ms);
+bool canary_score_is_verified(const struct canary_score *score, int64_t now_ms);

@@ -5,7 +5,7 @@
 #include "proto/membership/relay_selection.h"
 
 /* Continues the warning about a dead relay after our card has stopped selecting it. */
-static void check_absent_relays(struct scan *scan)
+static void check_absent_relays(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
@@ -23,7 +23,7 @@ static void check_absent_relays(struct scan *scan)
 }
 
 /* This is usually the diagnosis too, unless an earlier stage is untested, such as an old MX. */
-static void check_outside_mail(struct scan *scan, const struct relay_health *health)
+static void check_outside_mail(struct warning_scan *scan, const struct relay_health *health)
 {
 	const struct member *relay = health->relay;
 	bool has_expired = health->outside_mail_s != 0 && !health->has_recent_outside_mail;
@@ -35,7 +35,7 @@ static void check_outside_mail(struct scan *scan, const struct relay_health *hea
 		        scan->settings->first_domain.text);
 }
 
-void canary_warnings_add(struct scan *scan)
+void canary_warnings_add(struct warning_scan *scan)
 {
 	const struct context *ctx = scan->ctx;
 	const struct health_inputs *inputs = scan->inputs;

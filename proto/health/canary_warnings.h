@@ -9,4 +9,4 @@
 #include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`. */
-void canary_warnings_add(struct scan *scan);
+void canary_warnings_add(struct warning_scan *scan);

@@ -59,8 +59,8 @@ struct finding dnssec_diagnose(const struct context *ctx, const struct health_in
 
 /* --- Warnings about a pool --- */
 
-static struct finding *add(
-        struct scan *scan, const struct guard_view *view, enum finding_code code, const struct member *member)
+static struct finding *add(struct warning_scan *scan, const struct guard_view *view, enum finding_code code,
+        const struct member *member)
 {
 	struct finding *finding = warning_add(scan, code, member != NULL ? member->key : NULL, NULL);
 
@@ -68,8 +68,8 @@ static struct finding *add(
 	return finding;
 }
 
-static struct finding *add_server(struct scan *scan, const struct guard_view *view, enum finding_code code,
-        const struct name_server *server)
+static struct finding *add_server(struct warning_scan *scan, const struct guard_view *view,
+        enum finding_code code, const struct name_server *server)
 {
 	struct finding *finding = add(scan, view, code, members_find(view->members, server->key));
 
@@ -77,8 +77,8 @@ static struct finding *add_server(struct scan *scan, const struct guard_view *vi
 	return finding;
 }
 
-static void add_expiring(
-        struct scan *scan, const struct guard_view *view, const struct name_server *server, int64_t days_left)
+static void add_expiring(struct warning_scan *scan, const struct guard_view *view,
+        const struct name_server *server, int64_t days_left)
 {
 	struct finding *finding = add_server(scan, view, FINDING_NS_FAULTY, server);
 
@@ -97,7 +97,8 @@ static bool is_key_exchange_overdue(const struct guard_view *view)
 	return false;
 }
 
-static void check_server(struct scan *scan, const struct guard_view *view, const struct name_server *server)
+static void check_server(
+        struct warning_scan *scan, const struct guard_view *view, const struct name_server *server)
 {
 	enum copy_verdict verdict = ds_guard_verdict(view, &server->address);
 	const struct zone_copy *copy = pool_find_copy(view->pool, &server->address);
@@ -110,7 +111,7 @@ static void check_server(struct scan *scan, const struct guard_view *view, const
 		add_expiring(scan, view, server, copy_days_left(view->ctx, copy));
 }
 
-static void check_ds_set(struct scan *scan, const struct guard_view *view)
+static void check_ds_set(struct warning_scan *scan, const struct guard_view *view)
 {
 	struct guard_advice advice = ds_guard_advice(view);
 
@@ -129,7 +130,7 @@ static void check_ds_set(struct scan *scan, const struct guard_view *view)
  * removes stolen ones. So it does if it has not reached the parent zone since the start, and therefore signs
  * nothing. Also tells it when DNSSEC is ready to be turned on.
  */
-static void check_publisher(struct scan *scan, const struct guard_view *view)
+static void check_publisher(struct warning_scan *scan, const struct guard_view *view)
 {
 	const struct pool_dnssec *pool = view->pool;
 
@@ -144,7 +145,7 @@ static void check_publisher(struct scan *scan, const struct guard_view *view)
 		add(scan, view, FINDING_DNSSEC_READY, NULL);
 }
 
-static void check_pool(struct scan *scan, const struct guard_view *view)
+static void check_pool(struct warning_scan *scan, const struct guard_view *view)
 {
 	if (view->ctx->settings->publish)
 		check_publisher(scan, view);
@@ -179,8 +180,8 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
  * Warns if an MX host of an own domain lacks TLSA records, but only if the operator can expect DANE: another
  * MX host has TLSA records, or the pool is signed.
  */
-static void check_domain(struct scan *scan, const struct context *ctx, const struct health_inputs *inputs,
-        const struct dane_answer *answer)
+static void check_domain(struct warning_scan *scan, const struct context *ctx,
+        const struct health_inputs *inputs, const struct dane_answer *answer)
 {
 	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, answer->domain);
 	const struct dane_host *unprotected = dane_find_host(answer, false);
@@ -194,7 +195,7 @@ static void check_domain(struct scan *scan, const struct context *ctx, const str
 	finding_set_name(finding->host, unprotected->name);
 }
 
-void dnssec_warnings_add(struct scan *scan)
+void dnssec_warnings_add(struct warning_scan *scan)
 {
 	const struct context *ctx = scan->ctx;
 	const struct health_inputs *inputs = scan->inputs;

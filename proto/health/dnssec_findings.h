@@ -24,7 +24,7 @@ struct guard_view dnssec_guard_view(
  */
 struct finding dnssec_diagnose(const struct context *ctx, const struct health_inputs *inputs);
 
-struct scan;
+struct warning_scan;
 
 /* Adds the warnings to `survey`. */
-void dnssec_warnings_add(struct scan *scan);
+void dnssec_warnings_add(struct warning_scan *scan);

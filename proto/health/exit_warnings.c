@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/exit_warnings.h"
 
-static void check_names(struct scan *scan)
+static void check_names(struct warning_scan *scan)
 {
 	const struct exit_names_result *found = task_get(scan->ctx, JOB_EXIT_NAMES, NO_SUBJECT)->value;
 	struct finding *finding;
@@ -14,7 +14,7 @@ static void check_names(struct scan *scan)
 	finding_set_name(finding->host, found->ptr);
 }
 
-void exit_warnings_add(struct scan *scan)
+void exit_warnings_add(struct warning_scan *scan)
 {
 	const struct exit_port_test *port = scan->inputs->exit_port;
 

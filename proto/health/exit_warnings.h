@@ -8,4 +8,4 @@
 #include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`. */
-void exit_warnings_add(struct scan *scan);
+void exit_warnings_add(struct warning_scan *scan);

@@ -5,7 +5,7 @@
 
 enum { LIFETIME_MAX_S = QUEUE_LIFETIME_MAX_DAYS * 86400 };
 
-static void check_expiring(struct scan *scan, const struct route_owner *owner)
+static void check_expiring(struct warning_scan *scan, const struct route_owner *owner)
 {
 	const struct health_inputs *inputs = scan->inputs;
 	int64_t now_s = scan->ctx->now.wall_ms / 1000;
@@ -22,7 +22,7 @@ static void check_expiring(struct scan *scan, const struct route_owner *owner)
 		finding->detail = "longest_lifetime";
 }
 
-static void check_notice(struct scan *scan, const struct outage *outage)
+static void check_notice(struct warning_scan *scan, const struct outage *outage)
 {
 	const struct observation *seen =
 	        task_get(scan->ctx, JOB_OUTAGE_NOTICE, bytes_of(outage->member, KEY_SIZE));
@@ -31,7 +31,8 @@ static void check_notice(struct scan *scan, const struct outage *outage)
 		warning_add(scan, FINDING_ABSENCE_NOTICE_FAILED, outage->member, seen->reason);
 }
 
-static struct finding *get_or_add(struct scan *scan, enum finding_code code, const uint8_t member[KEY_SIZE])
+static struct finding *get_or_add(
+        struct warning_scan *scan, enum finding_code code, const uint8_t member[KEY_SIZE])
 {
 	for (unsigned i = 0; i < scan->count; i++) {
 		if (scan->list[i].code == code && by_key(scan->list[i].member, member) == 0)
@@ -41,7 +42,7 @@ static struct finding *get_or_add(struct scan *scan, enum finding_code code, con
 }
 
 /* Adds one domain's messages to the warning about the other party. */
-static void check_expired(struct scan *scan, const struct expiry *expiry)
+static void check_expired(struct warning_scan *scan, const struct expiry *expiry)
 {
 	struct finding *finding;
 
@@ -56,7 +57,7 @@ static void check_expired(struct scan *scan, const struct expiry *expiry)
 		finding->expired_s = expiry->counter.last_s;
 }
 
-void expiry_warnings_add(struct scan *scan)
+void expiry_warnings_add(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 

@@ -8,4 +8,4 @@
 #include "proto/health/scan.h"
 
 /* Adds these warnings to `survey`. */
-void expiry_warnings_add(struct scan *scan);
+void expiry_warnings_add(struct warning_scan *scan);

@@ -6,7 +6,7 @@
 
 enum { GOSSIP_MS = 15000 }; /* for a new session to bring the cards of the other members */
 
-static void check_friends(struct scan *scan)
+static void check_friends(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
@@ -16,7 +16,7 @@ static void check_friends(struct scan *scan)
 	}
 }
 
-static void check_queued_mail(struct scan *scan)
+static void check_queued_mail(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 
@@ -37,7 +37,7 @@ static void check_queued_mail(struct scan *scan)
 	}
 }
 
-static bool has_domain_in_pool(const struct scan *scan)
+static bool has_domain_in_pool(const struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		if (!health_uses_no_pool(scan->ctx, scan->inputs, scan->checks->list[i].domain))
@@ -47,7 +47,7 @@ static bool has_domain_in_pool(const struct scan *scan)
 }
 
 /* Tests whether we know a friend's card, and no session is so new that cards are still coming. */
-static bool is_membership_synced(const struct scan *scan)
+static bool is_membership_synced(const struct warning_scan *scan)
 {
 	bool has_card = false;
 
@@ -63,7 +63,7 @@ static bool is_membership_synced(const struct scan *scan)
 }
 
 /* The name servers go on answering for 14 days (SPEC 7.5), so no other test would fail until then. */
-static void check_path_to_publishers(struct scan *scan)
+static void check_path_to_publishers(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;
 
@@ -75,7 +75,7 @@ static void check_path_to_publishers(struct scan *scan)
 		        delegation->list[0].pool);
 }
 
-void friend_removal_warnings_add(struct scan *scan)
+void friend_removal_warnings_add(struct warning_scan *scan)
 {
 	check_friends(scan);
 	check_queued_mail(scan);

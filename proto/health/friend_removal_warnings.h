@@ -8,4 +8,4 @@
 #include "proto/health/scan.h"
 
 /* Adds these warnings to `survey`. */
-void friend_removal_warnings_add(struct scan *scan);
+void friend_removal_warnings_add(struct warning_scan *scan);

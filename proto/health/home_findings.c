@@ -285,13 +285,13 @@ static struct finding find_stuck_messages(const struct home_facts *facts)
 	        finding_with_reason(FINDING_MTA_QUEUE_STUCK, &queued->reason, queued->count), "mailbox");
 }
 
-static void warn(struct scan *scan, const struct home_facts *facts, struct finding finding)
+static void warn(struct warning_scan *scan, const struct home_facts *facts, struct finding finding)
 {
 	if (finding.code != FINDING_NONE)
 		finding_set_name(warning_put(scan, finding)->domain, facts->domain);
 }
 
-void home_warnings_add(struct scan *scan)
+void home_warnings_add(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->domain_count; i++) {
 		const struct home_facts facts = {scan->ctx, scan->inputs, &scan->inputs->ingress->status,

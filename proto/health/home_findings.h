@@ -26,4 +26,4 @@ struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Adds warnings about individual messages that the server has deferred, refused or held. */
-void home_warnings_add(struct scan *scan);
+void home_warnings_add(struct warning_scan *scan);

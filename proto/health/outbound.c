@@ -178,7 +178,7 @@ enum evidence_state outbound_state(const struct context *ctx, const struct healt
 
 /* --- Warnings --- */
 
-static void check_port(struct scan *scan)
+static void check_port(struct warning_scan *scan)
 {
 	const struct smarthost_status *port = port_of(scan->inputs);
 
@@ -192,7 +192,8 @@ static void check_port(struct scan *scan)
 		warning_add(scan, FINDING_SMARTHOST_DOWN, NULL, &port->listen_reason);
 }
 
-static void check_report(struct scan *scan, const uint8_t key[KEY_SIZE], const struct exit_report *report)
+static void check_report(
+        struct warning_scan *scan, const uint8_t key[KEY_SIZE], const struct exit_report *report)
 {
 	int64_t waited_s = scan->ctx->now.wall_ms / 1000 - report->stuck_oldest_s;
 
@@ -207,7 +208,7 @@ static void check_report(struct scan *scan, const uint8_t key[KEY_SIZE], const s
 	}
 }
 
-static void check_exit(struct scan *scan, unsigned index)
+static void check_exit(struct warning_scan *scan, unsigned index)
 {
 	const struct exit_health health = outbound_exit(scan->ctx, scan->inputs, index);
 	const bool is_refused = health.probe != NULL && !health.probe->is_accepted;
@@ -225,7 +226,7 @@ static void check_exit(struct scan *scan, unsigned index)
 	}
 }
 
-static void check_spf(struct scan *scan, const char *domain)
+static void check_spf(struct warning_scan *scan, const char *domain)
 {
 	const struct spf_health health = outbound_spf(scan->ctx, scan->inputs, domain);
 	struct finding *finding;
@@ -237,7 +238,7 @@ static void check_spf(struct scan *scan, const char *domain)
 	finding->address = health.missing_exit->address;
 }
 
-static void check_former_exits(struct scan *scan, const char *domain)
+static void check_former_exits(struct warning_scan *scan, const char *domain)
 {
 	const struct exit_monitor *exits = scan->inputs->exits;
 
@@ -255,7 +256,7 @@ static void check_former_exits(struct scan *scan, const char *domain)
 	}
 }
 
-static void check_server(struct scan *scan)
+static void check_server(struct warning_scan *scan)
 {
 	const struct blockage blockage = find_blockage(scan->ctx, scan->inputs);
 	struct finding *finding;
@@ -267,7 +268,7 @@ static void check_server(struct scan *scan)
 	finding->count = blockage.count;
 }
 
-static void check_bounces(struct scan *scan)
+static void check_bounces(struct warning_scan *scan)
 {
 	const struct bounces *bounces = &port_of(scan->inputs)->bounces;
 	struct finding *finding;
@@ -279,7 +280,7 @@ static void check_bounces(struct scan *scan)
 	finding->count = bounces->series;
 }
 
-void outbound_warnings_add(struct scan *scan)
+void outbound_warnings_add(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->domain_count; i++)
 		check_former_exits(scan, scan->settings->domains[i].text);

@@ -52,7 +52,7 @@ bool outbound_is_listening(const struct health_inputs *inputs);
 enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Adds the warnings about outbound mail. */
-void outbound_warnings_add(struct scan *scan);
+void outbound_warnings_add(struct warning_scan *scan);
 
 /* Tests whether `code` is one of those warnings, and could have ended only for lack of a new test. */
 bool outbound_lacks_evidence(

@@ -12,7 +12,7 @@ static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SI
 }
 
 /* Tests whether we run `server`. Its key is unknown until it has answered, so also compares the address. */
-static bool is_own_name_server(const struct scan *scan, const struct name_server *server)
+static bool is_own_name_server(const struct warning_scan *scan, const struct name_server *server)
 {
 	const struct address *own = &scan->settings->public4;
 
@@ -33,7 +33,7 @@ static bool has_other_working_server(const struct delegation *delegation, const 
 	return false;
 }
 
-static void check_own_name_server(struct scan *scan)
+static void check_own_name_server(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;
 	const char *pending_zone = scan->inputs->host->pending_zone;
@@ -53,7 +53,7 @@ static void check_own_name_server(struct scan *scan)
 }
 
 /* Warns of a name server that still serves our last zone, after `publish no`. */
-static void check_former_name_server(struct scan *scan)
+static void check_former_name_server(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;
 
@@ -71,7 +71,7 @@ static void check_former_name_server(struct scan *scan)
 }
 
 /* Warns if our probes reach no relay, although one is there and says that its MTA is up (SPEC 10.3). */
-static void check_own_probes(struct scan *scan)
+static void check_own_probes(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 
@@ -97,7 +97,7 @@ static bool could_be_second_publisher(const struct member *member, const struct 
 }
 
 /* Returns the key of a friend who could run a second name server beside `only`, or NULL. */
-static const uint8_t *candidate_publisher(const struct scan *scan, const struct name_server *only)
+static const uint8_t *candidate_publisher(const struct warning_scan *scan, const struct name_server *only)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
@@ -109,7 +109,7 @@ static const uint8_t *candidate_publisher(const struct scan *scan, const struct 
 }
 
 /* Warns that `only` is the pool's only name server. If no member could run another, that is just a note. */
-static void add_single_name_server(struct scan *scan, const struct name_server *only)
+static void add_single_name_server(struct warning_scan *scan, const struct name_server *only)
 {
 	const struct members *members = scan->inputs->members;
 	enum finding_code code = FINDING_NO_SECOND_PUBLISHER;
@@ -122,7 +122,7 @@ static void add_single_name_server(struct scan *scan, const struct name_server *
 }
 
 static struct finding *add_name_server(
-        struct scan *scan, enum finding_code code, const struct name_server *server)
+        struct warning_scan *scan, enum finding_code code, const struct name_server *server)
 {
 	bool has_publisher = members_find(scan->inputs->members, server->key) != NULL;
 	struct finding *finding =
@@ -134,7 +134,7 @@ static struct finding *add_name_server(
 }
 
 /* Tests whether another member is silent although we have been up, and connected, long enough to hear it. */
-static bool is_silent(const struct scan *scan, const struct member *member)
+static bool is_silent(const struct warning_scan *scan, const struct member *member)
 {
 	const struct health_inputs *inputs = scan->inputs;
 	int64_t silence_ms = HEALTH_SILENCE_MS + (int64_t)inputs->members->count * HEALTH_BEACON_SPACING_MS;
@@ -145,7 +145,7 @@ static bool is_silent(const struct scan *scan, const struct member *member)
 }
 
 /* Warns of a name server that is down or stale, or whose publisher is silent. */
-static void check_name_server(struct scan *scan, const struct name_server *server)
+static void check_name_server(struct warning_scan *scan, const struct name_server *server)
 {
 	const struct member *publisher = members_find(scan->inputs->members, server->key);
 
@@ -167,7 +167,7 @@ static void check_name_server(struct scan *scan, const struct name_server *serve
 	}
 }
 
-void pool_warnings_add(struct scan *scan)
+void pool_warnings_add(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;
 	unsigned address_count = delegation_address_count(delegation);

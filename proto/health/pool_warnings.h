@@ -8,4 +8,4 @@
 #include "proto/health/scan.h"
 
 /* Adds the warnings to `survey`; none if this server neither publishes the pool nor depends on it. */
-void pool_warnings_add(struct scan *scan);
+void pool_warnings_add(struct warning_scan *scan);

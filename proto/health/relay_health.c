@@ -6,7 +6,7 @@
 static void apply_canary_score(struct relay_health *health, const struct context *ctx,
         const struct health_inputs *inputs, const struct tested_relay *tested)
 {
-	const struct score *score = &tested->score;
+	const struct canary_score *score = &tested->score;
 
 	health->evidence.at_ms = score->arrived_ms;
 	health->is_untestable = !inputs->canaries->has_mx;

@@ -3,7 +3,7 @@
 
 #include "proto/util/alloc.h"
 
-struct finding *warning_put(struct scan *scan, struct finding finding)
+struct finding *warning_put(struct warning_scan *scan, struct finding finding)
 {
 	struct finding *slot = &scan->discarded;
 	/* After a long outage every relay reports expired mail, and the owner needs all the counts. */
@@ -18,24 +18,24 @@ struct finding *warning_put(struct scan *scan, struct finding finding)
 }
 
 struct finding *warning_add(
-        struct scan *scan, enum finding_code code, const uint8_t *member, const struct reason *reason)
+        struct warning_scan *scan, enum finding_code code, const uint8_t *member, const struct reason *reason)
 {
 	return warning_put(scan, finding_make(code, member, reason));
 }
 
-bool scan_is_older_than(const struct scan *scan, int64_t since_ms, int64_t duration_ms)
+bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64_t duration_ms)
 {
 	return since_ms != 0 && scan->ctx->now.mono_ms > since_ms + duration_ms;
 }
 
-const struct member *scan_friend_at(const struct scan *scan, unsigned index)
+const struct member *scan_friend_at(const struct warning_scan *scan, unsigned index)
 {
 	const struct member *member = members_find(scan->inputs->members, scan->settings->friends[index].key);
 
 	return member != NULL && member_is_friend(member) ? member : NULL;
 }
 
-bool scan_member_has_left(const struct scan *scan, const struct member *member)
+bool scan_member_has_left(const struct warning_scan *scan, const struct member *member)
 {
 	bool offers_nothing =
 	        member_has_card(member) && !member->card.relays && member->card.domains.length == 0;

@@ -18,7 +18,7 @@ enum {
 };
 
 /* Set the four inputs, which are borrowed, and zero the rest. The caller frees `list`. */
-struct scan {
+struct warning_scan {
 	const struct context *ctx;
 	const struct settings *settings;
 	const struct health_inputs *inputs;
@@ -33,17 +33,17 @@ struct scan {
  * Adds a warning, unless a limit is reached. Returns it so that the caller can set further fields; the
  * pointer is never NULL, and valid until the next warning is added.
  */
-struct finding *warning_put(struct scan *scan, struct finding finding);
+struct finding *warning_put(struct warning_scan *scan, struct finding finding);
 
 /* Works like warning_put(), for the warning that finding_make() builds from these arguments. */
-struct finding *warning_add(
-        struct scan *scan, enum finding_code code, const uint8_t *member, const struct reason *reason);
+struct finding *warning_add(struct warning_scan *scan, enum finding_code code, const uint8_t *member,
+        const struct reason *reason);
 
 /* Tests whether the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
-bool scan_is_older_than(const struct scan *scan, int64_t since_ms, int64_t duration_ms);
+bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64_t duration_ms);
 
 /* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
-const struct member *scan_friend_at(const struct scan *scan, unsigned index);
+const struct member *scan_friend_at(const struct warning_scan *scan, unsigned index);
 
 /* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
-bool scan_member_has_left(const struct scan *scan, const struct member *member);
+bool scan_member_has_left(const struct warning_scan *scan, const struct member *member);

@@ -199,7 +199,7 @@ static struct finding find_mismatch(const struct comparison *comparison, const s
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
-void static_mx_warnings_add(struct scan *scan)
+void static_mx_warnings_add(struct warning_scan *scan)
 {
 	const struct domain_auditor *auditor = scan->inputs->auditor;
 	struct relay_health serving[CARD_SELECTED_MAX];

@@ -35,4 +35,4 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
         const struct mx_status *mx, const struct relay_health *serving, unsigned count);
 
 /* Warns of each static MX that lacks a relay which it should have, or has one that does not suit. */
-void static_mx_warnings_add(struct scan *scan);
+void static_mx_warnings_add(struct warning_scan *scan);

@@ -31,7 +31,7 @@ void warnings_fini(struct warnings *warnings)
 	*warnings = (struct warnings){0};
 }
 
-static void add_plain(struct scan *scan, enum finding_code code)
+static void add_plain(struct warning_scan *scan, enum finding_code code)
 {
 	warning_add(scan, code, NULL, NULL);
 }
@@ -44,7 +44,7 @@ static bool relays_for_friends(const struct context *ctx, const struct health_in
 }
 
 /* Warns of faults that the path checks would report, for a server that has no own domain to check. */
-static void check_without_domains(struct scan *scan)
+static void check_without_domains(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 	const struct settings *settings = scan->settings;
@@ -64,7 +64,7 @@ static void check_without_domains(struct scan *scan)
 		add_plain(scan, FINDING_NO_TLS_KEY);
 }
 
-static void check_relay_mta(struct scan *scan)
+static void check_relay_mta(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 	const struct observation *probe = task_get(scan->ctx, JOB_MTA_PROBE, NO_SUBJECT);
@@ -82,7 +82,7 @@ static void check_relay_mta(struct scan *scan)
 		warning_add(scan, FINDING_OWN_SERVER_UNSAFE, NULL, NULL)->detail = "high_port";
 }
 
-static void check_certificates(struct scan *scan)
+static void check_certificates(struct warning_scan *scan)
 {
 	const struct mta_monitor *mta = scan->inputs->mta;
 
@@ -95,7 +95,7 @@ static void check_certificates(struct scan *scan)
 }
 
 /* Warns if the latest job of a task that writes a file has failed. */
-static void check_write(struct scan *scan, enum job type, const char *detail)
+static void check_write(struct warning_scan *scan, enum job type, const char *detail)
 {
 	const struct observation *seen = task_get(scan->ctx, type, NO_SUBJECT);
 
@@ -103,7 +103,7 @@ static void check_write(struct scan *scan, enum job type, const char *detail)
 		warning_add(scan, FINDING_STATE_NOT_WRITABLE, NULL, seen->reason)->detail = detail;
 }
 
-static void check_ingress(struct scan *scan)
+static void check_ingress(struct warning_scan *scan)
 {
 	const struct ingress_monitor *ingress = scan->inputs->ingress;
 
@@ -114,7 +114,7 @@ static void check_ingress(struct scan *scan)
 		add_plain(scan, FINDING_CLIENT_HIDDEN_REMOTE);
 }
 
-static void check_alerts(struct scan *scan)
+static void check_alerts(struct warning_scan *scan)
 {
 	const struct observation *seen = task_get(scan->ctx, JOB_ALERT, NO_SUBJECT);
 
@@ -123,7 +123,7 @@ static void check_alerts(struct scan *scan)
 }
 
 /* The job tests the resolver first. If it fails for another reason, nothing is known of the resolver. */
-static void check_resolver(struct scan *scan)
+static void check_resolver(struct warning_scan *scan)
 {
 	const struct observation *seen = task_get(scan->ctx, JOB_DELEGATION, NO_SUBJECT);
 
@@ -136,7 +136,7 @@ static void check_resolver(struct scan *scan)
 		warning_put(scan, finding_pending("resolver", seen->reason))->found_in = STAGE_NONE;
 }
 
-static void check_daemon(struct scan *scan)
+static void check_daemon(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 
@@ -158,7 +158,7 @@ static void check_daemon(struct scan *scan)
 }
 
 /* Warns, and returns true, if our dynamic public address cannot be found by DNS or from friends' reports. */
-static bool check_dynamic_address(struct scan *scan)
+static bool check_dynamic_address(struct warning_scan *scan)
 {
 	const struct public_address *own = scan->inputs->public_address;
 	const struct observation *lookup = task_get(scan->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
@@ -176,7 +176,7 @@ static bool check_dynamic_address(struct scan *scan)
 	return true;
 }
 
-static void check_public_address(struct scan *scan)
+static void check_public_address(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 	int64_t offered_ms = inputs->announce->relaying_since_ms;
@@ -203,7 +203,7 @@ static void check_public_address(struct scan *scan)
 
 /* --- The DNS of own domains --- */
 
-static void check_domain_dns(struct scan *scan)
+static void check_domain_dns(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		const char *domain = scan->checks->list[i].domain;
@@ -224,7 +224,7 @@ static void check_domain_dns(struct scan *scan)
  * Tests whether a friend may be dialing an address that this VPS no longer has. The managed VPN recovers by
  * itself only if we can dial that friend.
  */
-static bool may_have_old_address(const struct scan *scan, const struct friend *friend)
+static bool may_have_old_address(const struct warning_scan *scan, const struct friend *friend)
 {
 	const struct settings *settings = scan->settings;
 
@@ -234,7 +234,7 @@ static bool may_have_old_address(const struct scan *scan, const struct friend *f
 	       (friend->vpn_hosts.has_none || health_connected_count(scan->inputs) == 0);
 }
 
-static void check_friends(struct scan *scan)
+static void check_friends(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
@@ -257,8 +257,8 @@ static void check_friends(struct scan *scan)
 /* --- Our mail at our relays --- */
 
 /* Adds a warning that `count` messages were found lost at the wall clock's `lost_s`. */
-static void add_loss(
-        struct scan *scan, enum finding_code code, const uint8_t *member, int64_t lost_s, uint64_t count)
+static void add_loss(struct warning_scan *scan, enum finding_code code, const uint8_t *member, int64_t lost_s,
+        uint64_t count)
 {
 	struct timestamp now = scan->ctx->now;
 	struct finding *finding = warning_add(scan, code, member, NULL);
@@ -267,7 +267,7 @@ static void add_loss(
 	finding->since_ms = now.mono_ms - max_ms(now.wall_ms - lost_s * 1000, 0);
 }
 
-static void check_reported_loss(struct scan *scan, const struct member *relay)
+static void check_reported_loss(struct warning_scan *scan, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
@@ -282,14 +282,14 @@ static bool is_deferred_by_server(const struct queue_stats *stats)
 
 /* Adds the warning that our server defers the messages that `relay` has queued. */
 static struct finding *add_deferral(
-        struct scan *scan, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
+        struct warning_scan *scan, const uint8_t relay[KEY_SIZE], const struct queue_stats *stats)
 {
 	return warning_put(scan,
 	        finding_with_detail(finding_make(FINDING_MTA_DEFERS, relay, &stats->reason), "reported"));
 }
 
 /* Warns of the first domain whose messages wait at our own relay, because our server defers them. */
-static void check_own_relay_queue(struct scan *scan)
+static void check_own_relay_queue(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 
@@ -305,7 +305,7 @@ static void check_own_relay_queue(struct scan *scan)
 }
 
 /* Warns of the first domain whose messages our MTA defers, or that `relay` holds. */
-static void check_reported_queue(struct scan *scan, const struct member *relay)
+static void check_reported_queue(struct warning_scan *scan, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
@@ -327,7 +327,7 @@ static void check_reported_queue(struct scan *scan, const struct member *relay)
 }
 
 /* Warns if `relay` has mail for a domain that we no longer claim, as after restoring an old backup. */
-static void check_stranded_mail(struct scan *scan, const struct member *relay)
+static void check_stranded_mail(struct warning_scan *scan, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(scan->inputs, relay);
 
@@ -346,7 +346,7 @@ static void check_stranded_mail(struct scan *scan, const struct member *relay)
 }
 
 /* Warns if our quota at `relay` is used up. */
-static void check_own_quota(struct scan *scan, const struct member *relay)
+static void check_own_quota(struct warning_scan *scan, const struct member *relay)
 {
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		const struct path_check *check = &scan->checks->list[i];
@@ -362,7 +362,7 @@ static void check_own_quota(struct scan *scan, const struct member *relay)
 	}
 }
 
-static void check_own_mail(struct scan *scan)
+static void check_own_mail(struct warning_scan *scan)
 {
 	check_own_relay_queue(scan);
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
@@ -386,7 +386,7 @@ static void check_own_mail(struct scan *scan)
 
 /* --- Friends' mail at this relay --- */
 
-static void check_homes(struct scan *scan)
+static void check_homes(struct warning_scan *scan)
 {
 	const struct home_monitor *monitor = scan->inputs->home_monitor;
 
@@ -403,7 +403,7 @@ static void check_homes(struct scan *scan)
 	}
 }
 
-static void check_queue_loss(struct scan *scan)
+static void check_queue_loss(struct warning_scan *scan)
 {
 	const struct queue_monitor *queue = scan->inputs->queue;
 	uint64_t count = 0;
@@ -414,7 +414,7 @@ static void check_queue_loss(struct scan *scan)
 		add_loss(scan, FINDING_QUEUE_DELETED, NULL, queue->lost_s, count);
 }
 
-static void check_quotas(struct scan *scan)
+static void check_quotas(struct warning_scan *scan)
 {
 	const struct routes *routes = scan->inputs->routes;
 
@@ -427,7 +427,7 @@ static void check_quotas(struct scan *scan)
 	}
 }
 
-static void check_blocked_mail(struct scan *scan)
+static void check_blocked_mail(struct warning_scan *scan)
 {
 	const struct routes *routes = scan->inputs->routes;
 
@@ -453,7 +453,7 @@ static void check_blocked_mail(struct scan *scan)
  * Warns of friend requests, in order of the requester's share of trust (trust_graph.h). Fake members have
  * small shares, so they cannot crowd out an honest request.
  */
-static void check_friend_requests(struct scan *scan)
+static void check_friend_requests(struct warning_scan *scan)
 {
 	const struct member *requests[FRIEND_REQUESTS_EXAMINED];
 	unsigned count =
@@ -466,7 +466,7 @@ static void check_friend_requests(struct scan *scan)
 	}
 }
 
-static void check_unknown_peers(struct scan *scan)
+static void check_unknown_peers(struct warning_scan *scan)
 {
 	const struct peers *peers = scan->inputs->peers;
 
@@ -484,7 +484,7 @@ static void check_unknown_peers(struct scan *scan)
 }
 
 /* This is only advice, and sends no alert: anybody can point a domain's MX here. */
-static void check_unclaimed_domains(struct scan *scan)
+static void check_unclaimed_domains(struct warning_scan *scan)
 {
 	const struct unclaimed_domains *unclaimed = scan->inputs->unclaimed;
 
@@ -507,7 +507,7 @@ static const struct finding *find_same(
 	return NULL;
 }
 
-static bool is_explained(const struct scan *scan, const struct finding *warning)
+static bool is_explained(const struct warning_scan *scan, const struct finding *warning)
 {
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		if (finding_explains(&scan->checks->list[i].diagnosis, true, warning))
@@ -521,7 +521,7 @@ static bool is_explained(const struct scan *scan, const struct finding *warning)
 }
 
 /* Drops the warnings whose cause is present (findings.def). A dropped warning still explains others. */
-static void drop_explained(struct scan *scan)
+static void drop_explained(struct warning_scan *scan)
 {
 	bool is_dropped[WARNINGS_MAX] = {false};
 	unsigned count = 0;
@@ -536,7 +536,7 @@ static void drop_explained(struct scan *scan)
 }
 
 /* Replaces the warnings with the list of `survey`, taking ownership of it, and logs the differences. */
-static void replace(struct warnings *warnings, struct context *ctx, struct scan *scan)
+static void replace(struct warnings *warnings, struct context *ctx, struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {
 		struct event event = finding_event(&warnings->list[i], EVENT_WARNING_CLEARED);
@@ -564,12 +564,13 @@ static void replace(struct warnings *warnings, struct context *ctx, struct scan 
 void warnings_run(struct warnings *warnings, struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks)
 {
-	struct scan scan;
+	struct warning_scan scan;
 
 	if (!health_timer_is_due(&warnings->timer, inputs, ctx->now.mono_ms))
 		return;
 	health_timer_restart(&warnings->timer, inputs, ctx->now.mono_ms);
-	scan = (struct scan){.ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
+	scan = (struct warning_scan){
+	        .ctx = ctx, .settings = ctx->settings, .inputs = inputs, .checks = checks};
 	if (checks->count == 0)
 		check_without_domains(&scan);
 	else

@@ -6,33 +6,33 @@
 
 #include "proto/canary/canary_score.h"
 
-static struct score passed_at(int64_t at_ms)
+static struct canary_score passed_at(int64_t at_ms)
 {
-	struct score score = {.is_broken = true};
+	struct canary_score score = {.is_broken = true};
 
 	canary_score_pass(&score, &(struct context){.now.mono_ms = at_ms});
 	assert_false(score.is_broken);
 	return score;
 }
 
-static void fail_at(struct score *score, int64_t at_ms)
+static void fail_at(struct canary_score *score, int64_t at_ms)
 {
 	canary_score_fail(score, &(struct canary_failure){.outcome = CANARY_DEFERRED, .at_ms = at_ms}, at_ms);
 }
 
 static void a_proof_lasts_15_minutes(void **state)
 {
-	struct score score = passed_at(1000);
+	struct canary_score score = passed_at(1000);
 
 	(void)state;
 	assert_true(canary_score_is_verified(&score, 900999));
 	assert_false(canary_score_is_verified(&score, 901000));
-	assert_false(canary_score_is_verified(&(struct score){.arrived_ms = 0}, 1));
+	assert_false(canary_score_is_verified(&(struct canary_score){.arrived_ms = 0}, 1));
 }
 
 static void failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30(void **state)
 {
-	struct score score = passed_at(1);
+	struct canary_score score = passed_at(1);
 
 	(void)state;
 	canary_score_fail(&score, &(struct canary_failure){.outcome = CANARY_NONE}, 2);
@@ -50,7 +50,7 @@ static void failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30
 
 static void a_suspension_forgets_failures_that_have_decided_nothing(void **state)
 {
-	struct score score = passed_at(1);
+	struct canary_score score = passed_at(1);
 
 	(void)state;
 	fail_at(&score, 1000);

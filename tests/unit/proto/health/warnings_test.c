@@ -23,7 +23,7 @@ static const struct finding *expect_warning(
 
 static void expiries_at_eight_relays_are_all_listed(void **state)
 {
-	struct scan scan = {.count = 0};
+	struct warning_scan scan = {.count = 0};
 
 	(void)state;
 	for (unsigned i = 0; i < 8; i++) {
