@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The socket at which the relay's milter names each domain that Postfix has deferred for lack of a route
- * (proto/health/unclaimed_domains.h). A datagram is one domain, and gets no answer.
+ * (proto/monitors/unclaimed_domains.h). A datagram is one domain, and gets no answer.
  *
  * It lies beside the milter's table, whose directory gives it the milter's group. No other user may write to
  * it: a datagram can carry a lingering TCP socket, and the reader then waits until that is closed.

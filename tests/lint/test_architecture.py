@@ -31,6 +31,7 @@ LAYERS = (
     "proto/pool",
     "proto/canary",
     "proto/announce",
+    "proto/monitors",
     "proto/health",
     "proto/core",  # the files core*.[ch]
     "store",

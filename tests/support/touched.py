@@ -21,6 +21,7 @@ USERS = {
     "debian/": ("tests/package/",),
     "po/": ("tests/cli/",),
     "proto/health/": ("tests/cli/test_screens.py", "tests/e2e/remedies/"),
+    "proto/monitors/": ("tests/cli/test_screens.py", "tests/e2e/remedies/"),
     "proto/peer/": ("tests/unit/", "tests/conformance/"),
     "store/config": ("tests/cli/test_config",),
     "tests/unit/noise_main.c": ("tests/unit/",),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/domain_auditor.h"
+#include "proto/monitors/domain_auditor.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/former_friends.h"
+#include "proto/monitors/former_friends.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/unclaimed_domains.h"
+#include "proto/monitors/unclaimed_domains.h"
 
 #include "proto/relay/mx_monitor.h"
 

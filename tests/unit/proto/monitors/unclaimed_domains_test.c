@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/health/unclaimed_domains.h"
+#include "proto/monitors/unclaimed_domains.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/support/fixtures.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/dane_monitor.h"
+#include "proto/monitors/dane_monitor.h"
 
 #include <stdlib.h>
 

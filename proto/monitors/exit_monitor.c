@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "proto/health/exit_monitor.h"
+#include "proto/monitors/exit_monitor.h"
 
 #include <stdio.h>
 

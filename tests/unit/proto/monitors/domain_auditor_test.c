@@ -4,7 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
-#include "proto/health/domain_auditor.h"
+#include "proto/monitors/domain_auditor.h"
 #include "tests/unit/support/fixtures.h"
 
 static struct domain_auditor auditor;
