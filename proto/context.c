@@ -68,8 +68,8 @@ struct event_record event_record_of(const struct event *event)
 }
 
 /*
- * Returns the name that our own configuration gives to `key`, or "". The name in the member's card is not
- * used, because it could imitate a friend's.
+ * Returns the locally configured name for `key`, or "". The name in the member's card is not used, because it
+ * could impersonate a friend.
  */
 static const char *operator_name_for(const struct context *ctx, const uint8_t *key)
 {

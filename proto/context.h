@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What all modules of one core share: its identity, the settings, the current time, the random generator,
- * and the queue of effects. No I/O, clock or global state.
+ * State shared by all modules of a core: identity, settings, current time, random generator and effect queue.
+ * No I/O, clock or global state.
  */
 #pragma once
 
@@ -19,7 +19,7 @@ struct context {
 	const uint8_t *secret;        /* our secret key: 64 bytes, borrowed */
 	struct settings *settings;    /* owned; NULL until the first core_settings() */
 	unsigned settings_generation; /* increases with each reload */
-	struct timestamp now;         /* the time of the input that is being handled */
+	struct timestamp now;         /* time of the current input */
 	int64_t started_ms;           /* monotonic time of the first core_settings() */
 	int64_t changed_ms;           /* monotonic time of the latest context_note_change() */
 	struct rng rng;
@@ -30,33 +30,33 @@ struct context {
 	unsigned effect_count, effects_taken;
 };
 
-/* Frees the settings and the effects that were not taken. */
+/* Frees the settings and any pending effects. */
 void context_fini(struct context *ctx);
 
 /*
- * Queues an effect, and returns it so that the caller can fill it in; the pointer is valid until the next one
- * is queued. Takes the content of `data`, and leaves it empty. NULL: the effect has no data.
+ * Queues an effect and returns it for the caller to fill in. The pointer is valid until the next effect is
+ * queued. Moves the contents of `data`, which may be NULL, into the effect.
  */
 struct effect *context_emit(struct context *ctx, enum effect_type type, struct buffer *data);
 
 /* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
-/* Notes a change or a fault, so that checks are frequent for some time (util/steady_state.h). */
+/* Records a change or failure, which makes checks run more often for a while (util/steady_state.h). */
 static inline void context_note_change(struct context *ctx)
 {
 	ctx->changed_ms = ctx->now.mono_ms;
 }
 
-/* Returns true while checks may be rare. */
+/* Returns true in steady state, when checks can run less often. */
 static inline bool context_is_steady(const struct context *ctx)
 {
 	return is_steady_since(ctx->changed_ms, ctx->now.mono_ms);
 }
 
 /*
- * Queues an EFFECT_LOG for `event`, which is borrowed, unless the rate limit drops it (event_limit.h). Each
- * event is a change of state, so it ends the calm, unless it is about a member that is no friend.
+ * Queues an EFFECT_LOG with a copy of `event`, subject to the rate limit (event_limit.h). Every event is a
+ * state change, so it also ends steady state, unless it concerns a member that is not a friend.
  */
 void context_event(struct context *ctx, const struct event *event);
 
@@ -65,19 +65,16 @@ void context_event(struct context *ctx, const struct event *event);
  */
 void context_log_summaries(struct context *ctx);
 
-/*
- * Returns a self-contained copy of `event`, with sanitized text. Of `member` and `relay` it sets the keys,
- * but leaves the names empty.
- */
+/* Returns a self-contained copy of `event` with sanitized text. Member and relay names are left empty. */
 struct event_record event_record_of(const struct event *event);
 
 /* Implements core_effect_next(). */
 bool context_effect_next(struct context *ctx, struct effect *out);
 
-/* Returns `ms` plus a random part of up to a quarter, so that periodic work does not synchronize. */
+/* Returns `ms` plus up to 25% of random jitter, so that periodic work does not synchronize. */
 int64_t context_jitter(struct context *ctx, int64_t ms);
 
-/* Returns true, and clears `*pending_id`, if `id` is the awaited answer. `*pending_id` 0: none is awaited. */
+/* Returns true and clears `*pending_id` if it equals `id`. A `*pending_id` of 0 never matches. */
 static inline bool match_pending_id(uint64_t *pending_id, uint64_t id)
 {
 	if (*pending_id == 0 || *pending_id != id)

@@ -144,7 +144,8 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	core->ctx.settings_generation++;
 	members_invalidate(&core->members);
 	tasks_trigger(&core->ctx, ON_RELOAD);
-	task_restart(&core->ctx, JOB_HOST_LOOKUP, NO_SUBJECT); /* the name may have changed */
+	/* the configured host name may have changed */
+	task_restart(&core->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
 	mta_monitor_apply_settings(&core->mta, copy);
 	queue_monitor_watch_local_domains(&core->home_queue, copy);
 	core_run_all(core);
@@ -184,8 +185,8 @@ static bool on_accept_status(struct core *core, const struct received *received)
 }
 
 /*
- * Passes a peer's message to the receiver in its row of MESSAGES. Returns false if the message has changed
- * nothing. That is common, because the same beacon arrives from every peer.
+ * Dispatches a peer's message to its handler in the MESSAGES table. Returns false if nothing changed, which
+ * is common because the same beacon arrives from every peer.
  */
 static bool dispatch_message(struct core *core, struct peer *peer, const struct message *message)
 {

@@ -26,13 +26,13 @@ struct network_view;
 /* Returns a new core, never NULL. `secret`, libsodium's Ed25519 secret key of 64 bytes, must outlive it. */
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 
-/* Frees the core and the effects that were not taken. NULL is allowed. */
+/* Frees the core and any pending effects. Accepts NULL. */
 void core_destroy(struct core *core);
 
-/* Restores a value that an EFFECT_PERSIST has stored. A malformed or outdated value is ignored. */
+/* Restores a value saved by EFFECT_PERSIST. Malformed and obsolete values are ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
-/* Each restores one entry of what JOB_RELAY_ROSTER wrote last. */
+/* Restore one entry from the roster file that JOB_RELAY_ROSTER last wrote. */
 void core_restore_relay(struct core *core, const struct admitted_relay *relay);
 void core_restore_moved_domain(struct core *core, const char *domain);
 
@@ -48,7 +48,7 @@ void core_opened(struct core *core, struct timestamp now, uint32_t session, cons
 /* Reports that a connection has ended, or that a dial has failed. */
 void core_closed(struct core *core, struct timestamp now, uint32_t session, enum disconnect cause);
 
-/* Passes bytes that a connection has received, in pieces of any size. An unknown session is ignored. */
+/* Feeds in bytes received on a connection, in chunks of any size. Unknown sessions are ignored. */
 void core_recv(struct core *core, struct timestamp now, uint32_t session, struct bytes bytes);
 
 /* Passes the result of an EFFECT_JOB to the module that started the job. */
@@ -58,8 +58,8 @@ void core_job_done(struct core *core, struct timestamp now, const struct job_res
 void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool ok, struct bytes reason);
 
 /*
- * Reports that the VPN has gained or lost its path to `address`; length 0: to any address. The hint is not
- * trusted: it only brings the next dial and the next home probe forward.
+ * Reports that the VPN gained or lost its route to `address` (to any address, if its length is 0). The hint
+ * is untrusted and only expedites the next dial and home probe.
  */
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
@@ -69,15 +69,15 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
  */
 void core_server_hint(struct core *core, struct timestamp now, bool is_listening);
 
-/* Tells the peers that this node stops (SPEC 5.6). Carry out the effects, then destroy the core. */
+/* Notifies peers that this node is stopping (SPEC 5.6). Carry out the effects, then destroy the core. */
 void core_stop(struct core *core, struct timestamp now);
 
 /* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h tracks their progress. */
 void core_check(struct core *core, struct timestamp now);
 
 /*
- * Asks our own MTA and our relays for the queued messages from or to `address`; "@DOMAIN" stands for a
- * domain, "" for all. Returns an id for core_view_queue_query(), or 0 if `address` is none of these.
+ * Queries the local MTA and our relays for queued messages from or to `address`. "@DOMAIN" matches a domain
+ * and "" matches everything. Returns an id for core_view_queue_query(), or 0 if `address` is invalid.
  */
 uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address);
 
@@ -93,7 +93,7 @@ void core_set_host_status(struct core *core, const struct host_status *status);
 /* Stores a copy of the addresses that the agent observes (network_view.h). Call it when they have changed. */
 void core_set_network(struct core *core, struct timestamp now, const struct network_view *network);
 
-/* Logs an event of the daemon through the rate limit of the core. */
+/* Logs a daemon event, subject to the core's rate limit. */
 void core_log(struct core *core, struct timestamp now, const struct event *event);
 
 /*
@@ -103,8 +103,7 @@ void core_log(struct core *core, struct timestamp now, const struct event *event
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request);
 
-/* Reports that our relay has deferred a recipient at `domain`, which passes domain_check(), for lack of a
- * route. */
+/* Reports that our relay deferred a recipient because `domain` has no route. It must pass domain_check(). */
 void core_report_deferred(struct core *core, struct timestamp now, const char *domain);
 
 /* Does the work that is due. An early call is harmless. */

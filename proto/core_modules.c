@@ -1,24 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The table of the core's modules, and the loop that runs them.
+ * The module table and the loop that runs it.
  *
  * A module has two entry points. run() does whatever is due and may be called at any time. deadline() is
- * pure: it returns the monotonic time at which run() next has work if no input arrives, or NEVER_MS.
- * After an input all modules run, in the order of the table. After a timer only those run that are due.
+ * pure: it returns the monotonic time at which run() next has work if no input arrives, or NEVER_MS. After an
+ * input, all modules run in table order; after a timer, only those that are due.
  *
- * Most inputs change nothing that a given module reads. So a run() with more than a little work first
- * compares the generations (change counters) of its inputs with those of its last run, and returns if they
- * are equal and nothing is due.
+ * Most inputs do not affect a given module, so an expensive run() first compares the generations (change
+ * counters) of its inputs with the last ones it saw, and returns early if they match and nothing is due.
  */
 #include "proto/core_state.h"
 
 enum {
 	/*
-	 * Later modules change the inputs of earlier ones, so the pass over all modules is repeated, at most
-	 * this often. Any work that is left waits for the next tick.
+	 * Later modules can change the inputs of earlier ones, so the pass is repeated up to this many times.
+	 * Remaining work waits for the next tick.
 	 */
 	PASSES_MAX = 4,
-	REFRESH_INTERVAL_MS = 2000, /* minimum time between carrying out two REFRESH requests of one peer */
+	REFRESH_INTERVAL_MS = 2000, /* minimum interval between REFRESH requests from one peer */
 };
 
 static struct announce_inputs announce_inputs_of(const struct core *core)
@@ -371,7 +370,7 @@ static int64_t zone_due(const struct core *core)
 	return zone_publisher_deadline(&core->zone);
 }
 
-/* Returns a number that changes whenever a module changes what an earlier one reads. */
+/* Returns a counter that changes whenever a module modifies the input of an earlier module. */
 static uint64_t shared_generation(const struct core *core)
 {
 	return core->members.generation + core->mx_monitor.generation + core->routes.generation +
@@ -445,7 +444,9 @@ static int64_t warnings_due(const struct core *core)
 	return warnings_deadline(&core->warnings);
 }
 
-/* Keeps checks frequent while mail may be failing. A lesser warning can stand for months, so it does not. */
+/*
+ * Prevents steady state while mail may be failing. Minor warnings are ignored, as they can last for months.
+ */
 static void run_steady_state(struct core *core)
 {
 	for (unsigned i = 0; i < core->path_checks.count; i++) {
@@ -538,7 +539,7 @@ static const struct module {
         {run_quarantine_notice, never_due},
         {run_event_log, event_log_due},
 
-        /* The jobs that are due, or that the modules above have asked for */
+        /* Jobs that are due or were requested by the modules above */
         {run_tasks, tasks_due},
         {run_check_round, never_due},
 };

@@ -37,8 +37,8 @@ struct core {
 	struct public_address public_address;     /* our public address, if it is dynamic */
 	struct mta_monitor mta;                   /* the relay's MTA */
 	struct queue_monitor queue;               /* the relay's queue, by routed domain */
-	struct queue_monitor home_queue;          /* the queue of the home's server, by own domain */
-	struct mx_monitor mx_monitor;             /* which member the MX of each domain names */
+	struct queue_monitor home_queue;          /* the mail server's queue, by local domain */
+	struct mx_monitor mx_monitor;             /* which member each domain's MX points to */
 	struct home_monitor home_monitor;         /* health of the next hops */
 	struct routes routes;                     /* the domains that we relay */
 	struct route_maps route_maps;             /* the routes in the MTA's lookup tables */
@@ -47,31 +47,31 @@ struct core {
 	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
 	struct outage_notices outages;            /* notices to friends whose homes are down */
-	struct expired_mail expired_mail;         /* here and at our relays */
-	struct queue_listings listings;           /* friends' questions about their queued mail */
-	struct queue_queries queries;             /* our operator's questions about queued mail */
+	struct expired_mail expired_mail;         /* mail that expired here or at our relays */
+	struct queue_listings listings;           /* queue queries from friends */
+	struct queue_queries queries;             /* queue queries from the operator */
 	struct relay_status relay_status;         /* what friends report to us */
 	struct outbound_policy outbound_policy;   /* which outbound mail friends may send through us */
 	struct exit_reporter exit_reporter;       /* what we report as an exit */
 	struct relay_roster roster;               /* the relays that our ingress admits */
-	struct moved_domains moved_domains;       /* those whose mail it defers */
+	struct moved_domains moved_domains;       /* domains that moved to another member */
 	struct ingress_monitor ingress;           /* what our ingress reports */
-	struct exit_monitor exits;                /* the friends through which our own mail leaves */
+	struct exit_monitor exits;                /* probes of our exits and SPF records */
 	struct delegation delegation;             /* NS delegation of the pool zones */
 	struct dnssec_monitor dnssec;             /* DS records and signatures of the pool zones */
 	struct domain_auditor auditor;            /* name servers and other MX hosts of our domains */
 	struct dane_monitor dane;                 /* TLSA records of our domains' MX hosts */
 	struct reachability reachability;         /* probes of relays from the Internet */
 	struct canary_monitor canaries;           /* test messages through our relays */
-	struct relay_list relay_list;             /* which of them our card leaves out of DNS */
+	struct relay_list relay_list;             /* which relays we want in DNS */
 	struct zone_publisher zone;               /* the pool zone for our name server, if we publish */
 	struct path_checks path_checks;           /* diagnoses of our own domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
-	struct warnings warnings;                 /* problems outside those diagnoses */
+	struct warnings warnings;                 /* all other problems */
 	struct alerts alerts;                     /* alerts sent to the operator */
 	struct quarantine_notice notice;          /* quarantine notices mailed to the postmaster */
-	struct unclaimed_domains unclaimed;       /* deferred here, although their MX leads here */
-	struct host_status host;                  /* what the agent knows of this machine */
+	struct unclaimed_domains unclaimed;       /* unrouted domains whose MX points here */
+	struct host_status host;                  /* host state reported by the agent */
 
 	bool is_dirty;                          /* an input has arrived: all modules must run */
 	int64_t deadlines_ms[CORE_MODULES_MAX]; /* monotonic; each module's deadline after the last pass */
@@ -86,10 +86,10 @@ void core_run_due(struct core *core);
 /* Marks the core dirty and runs all modules. Call it after each input that changed a module's state. */
 void core_run_all(struct core *core);
 
-/* Does what a REFRESH from `key` asks for: looks up its MX, probes its home, sends a canary (SPEC 6.4). */
+/* Handles a REFRESH from `key`: looks up its MX, probes its home and sends a canary (SPEC 6.4). */
 void core_refresh_member(struct core *core, const uint8_t key[KEY_SIZE]);
 
-/* Returns pointers to the modules that routes follow. */
+/* Returns pointers to the modules that routes are derived from. */
 struct route_inputs core_route_inputs(struct core *core);
 
 /* Returns pointers to the modules that an exit reports on. */
@@ -101,5 +101,5 @@ struct zone_view core_zone_view(const struct core *core);
 /* Returns pointers to the modules that the health checks read. */
 struct health_inputs core_health_inputs(const struct core *core);
 
-/* Asks our relays, our own among them, to retry the mail that they have queued for us (SPEC 6.4). */
+/* Asks our relays, including the local one, to retry our queued mail (SPEC 6.4). */
 void core_request_retry(struct core *core);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Connects tasks to the modules that fill in their requests and take their results (struct task_hooks). A
- * task that only looks something up needs no entry: its readers call task_get().
+ * Connects each task to the module that builds its requests and handles its results (struct task_hooks).
+ * Simple lookups need no entry; their consumers call task_get().
  */
 #include "proto/core_state.h"
 #include "proto/ingress/rescue_server.h"
@@ -40,8 +40,8 @@ void core_request_retry(struct core *core)
 }
 
 /*
- * Asks each relay to retry whose mail was last deferred by `meshctl rescue`. If that ran beside this server,
- * the relay may have seen no outage.
+ * Requests a retry from each relay whose mail was last deferred by `meshctl rescue`. If the rescue server ran
+ * alongside this one, the relay may never have seen an outage, and would not flush its queue.
  */
 static void request_rescued_mail(struct core *core)
 {
@@ -64,7 +64,10 @@ static bool finish_ingress(struct core *core, const struct observation *seen, co
 	bool is_healthy = ingress_monitor_on_result(&core->ingress, &core->ctx, result);
 
 	(void)seen;
-	/* The relays' probes name no recipient, and a stand-in passes them. So they miss these recoveries. */
+	/*
+	 * Relays cannot detect these two recoveries: their probes send no RCPT, and also succeed against a
+	 * rescue server.
+	 */
 	if ((was_rejecting && !ingress_monitor_server_rejects(&core->ingress)) ||
 	        (was_yielding && !ingress_monitor_yields_to_rescue(&core->ingress)))
 		core_request_retry(core);
@@ -218,7 +221,7 @@ static bool prepare_helo(struct core *core, struct bytes subject, struct job_req
 static bool finish_helo(struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	(void)result;
-	task_refresh(&core->ctx, JOB_EXIT_NAMES, NO_SUBJECT); /* the name may have changed */
+	task_refresh(&core->ctx, JOB_EXIT_NAMES, NO_SUBJECT); /* the HELO name may have changed */
 	return seen->failures == 0;
 }
 
@@ -229,7 +232,7 @@ static bool prepare_exit_names(struct core *core, struct bytes subject, struct j
 	return settings_is_exit(core->ctx.settings);
 }
 
-/* Only a relay that somebody has reached can show that the fault is ours. */
+/* Adds relays known to be reachable, so that a failure to connect indicates a problem on our side. */
 static void add_reached_relays(const struct core *core, struct exit_port_request *request)
 {
 	struct health_inputs inputs = core_health_inputs(core);

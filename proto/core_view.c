@@ -78,7 +78,7 @@ struct exit_report core_view_exit(const struct core *core, const uint8_t *friend
 
 /* --- Members --- */
 
-/* Returns the name that the operator's files give to `key`, or NULL. */
+/* Returns the locally configured name for `key`, or NULL. */
 static const char *configured_name(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = core->ctx.settings;
@@ -237,7 +237,7 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 	return handle;
 }
 
-/* Adds the record unless the list has it: several domains can have the same MX host. */
+/* Adds a record, skipping duplicates: several domains can share an MX host. */
 static void add_static_record(
         struct static_record_view **list, unsigned *count, struct static_record_view record)
 {
@@ -397,7 +397,7 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 		size_t length = strlen(view.preferred_hosts);
 
 		if (domain_host_is_a_relay(&inputs, domain, status->preferred[i]))
-			continue; /* mail takes the same path there */
+			continue; /* just another name for our relays */
 		snprintf(view.preferred_hosts + length, sizeof view.preferred_hosts - length, "%s%s",
 		        length > 0 ? ", " : "", status->preferred[i]);
 	}

@@ -8,12 +8,12 @@
 
 enum effect_type {
 	EFFECT_SEND,  /* write `data` to `session` */
-	EFFECT_DIAL,  /* connect `session` to `endpoint`; answer by core_opened() or core_closed() */
+	EFFECT_DIAL,  /* connect `session` to `endpoint`; then call core_opened() or core_closed() */
 	EFFECT_CLOSE, /* close `session` once its data is written */
 	/* Store `data` under `name`; empty data deletes the entry. The core tolerates a lost write. */
 	EFFECT_PERSIST,
-	EFFECT_ZONE, /* serve zone `name` from `data` (pool/zone_record.h); answer by core_zone_done() */
-	EFFECT_JOB,  /* run `request`; answer by core_job_done() */
+	EFFECT_ZONE, /* serve zone `name` from `data` (pool/zone_record.h); then call core_zone_done() */
+	EFFECT_JOB,  /* run `request`; then call core_job_done() */
 	EFFECT_LOG,  /* log `data`, which is a struct event_record (event.h) */
 };
 

@@ -19,10 +19,10 @@ enum event_code {
 	/* Sessions (SPEC 5) */
 	EVENT_PEER_UP,
 	EVENT_PEER_DOWN,
-	EVENT_PEER_REFUSED, /* we have refused a peer's session */
+	EVENT_PEER_REFUSED, /* we rejected a peer's session */
 	EVENT_DIAL_FAILED,
 	EVENT_MESSAGE_REJECTED,
-	EVENT_ERROR_REPORTED, /* the peer has rejected something that we sent */
+	EVENT_ERROR_REPORTED, /* the peer rejected something we sent */
 
 	/* Membership (SPEC 4, 7) */
 	EVENT_MEMBER_ADDED,
@@ -30,8 +30,8 @@ enum event_code {
 	EVENT_DOCUMENT_REJECTED,
 	EVENT_DOCUMENT_DEFERRED,
 	EVENT_CLONE_DETECTED,
-	EVENT_PUBLIC_ADDRESS_FOUND, /* a dynamic address of ours has changed to `address` (SPEC 4.6) */
-	EVENT_CARD_TRUNCATED,       /* our own card has no space for all claimed domains */
+	EVENT_PUBLIC_ADDRESS_FOUND, /* our dynamic address changed to `address` (SPEC 4.6) */
+	EVENT_CARD_TRUNCATED,       /* not all local domains fit in our card */
 
 	/* Relaying (SPEC 8) */
 	EVENT_ROUTE_ADDED,
@@ -63,16 +63,16 @@ enum event_code {
 	EVENT_RELAY_WITHDRAWN,
 	EVENT_ZONE_WRITTEN,
 	EVENT_ZONE_FAILED,
-	EVENT_RECORD_SKIPPED, /* a record is left out of the zone `domain`; `reason` is its owner name */
+	EVENT_RECORD_SKIPPED, /* a record was omitted from zone `domain`; `reason` is its owner name */
 	EVENT_DS_ADDED,       /* the parent zone has a new DS for `domain`; `reason` is the record */
-	EVENT_DS_REMOVED,     /* a DS has left the parent zone; same fields */
+	EVENT_DS_REMOVED,     /* a DS was removed from the parent zone; same fields */
 	EVENT_DNSKEY_ADDED,   /* we have found the DNSKEY that a DS record refers to */
 	EVENT_PROBE_CHANGED,  /* `cause` is the new status of the probes of `member` at `address` */
 
 	/* Canaries (SPEC 11.4); `member` is our relay, `cause` an outcome and `reason` the reply */
 	EVENT_CANARIES_ARRIVE,
 	EVENT_CANARIES_FAIL,
-	EVENT_RELAY_LISTED, /* our card no longer leaves the relay out of DNS; `cause` is its status */
+	EVENT_RELAY_LISTED, /* our card now wants the relay in DNS; `cause` is its status */
 	EVENT_RELAY_UNLISTED,
 
 	/* Health */
@@ -83,8 +83,8 @@ enum event_code {
 	EVENT_ALERT_RAISED,  /* `reason` is the alert's subject */
 	EVENT_ALERT_CLEARED, /* `reason` is the alert's subject */
 	EVENT_ALERT_FAILED,
-	EVENT_ALERT_ADDRESS_CHANGED, /* `member` has given or withdrawn its address for absence notices */
-	EVENT_OUTAGE_NOTICE,         /* we have mailed `member` that its home is down (SPEC 8.14) */
+	EVENT_ALERT_ADDRESS_CHANGED, /* `member` set or cleared its address for outage notices */
+	EVENT_OUTAGE_NOTICE,         /* we notified `member` that its home is down (SPEC 8.14) */
 	EVENT_QUARANTINE_NOTICE,
 
 	/* The ingress (SPEC 9) */
@@ -99,7 +99,7 @@ enum event_code {
 	EVENT_SMARTHOST_OPEN,
 	EVENT_SMARTHOST_CLOSED,
 	EVENT_SMARTHOST_FAILED,
-	EVENT_LOGIN_FAILED, /* at the smarthost port, from `address` */
+	EVENT_LOGIN_FAILED, /* on the smarthost port, from `address` */
 
 	/* The daemon around the core */
 	EVENT_STARTED,
@@ -121,7 +121,7 @@ enum event_code {
 	EVENT_CODES
 };
 
-/* An event as its source describes it. All pointers are borrowed for the call; NULL and 0 mean "not set". */
+/* An event to be logged. Pointers are borrowed for the call; NULL and 0 mean unset. */
 struct event {
 	enum event_code code;
 	const uint8_t *member;         /* KEY_SIZE bytes: the member or peer concerned */
@@ -129,23 +129,20 @@ struct event {
 	const char *domain;            /* a domain, zone or host name */
 	const struct address *address; /* length 0 also means "not set" */
 	const char *job;               /* the name of a job; static storage */
-	const char *cause;             /* the name of a code of ours, such as "timeout"; static storage */
-	const char *detail;            /* of the finding that is the cause; static storage */
+	const char *cause;             /* a keyword such as "timeout"; static storage */
+	const char *detail;            /* the finding's detail, if `cause` is a finding; static storage */
 	struct reason reason;
-	const char *software; /* name and version that a peer reports; any bytes */
+	const char *software; /* name and version reported by a peer; unsanitized */
 	uint64_t count;
 };
 
-/* A member as the log names it. */
+/* Identifies a member in the log. */
 struct event_party {
-	char name[MEMBER_NAME_BYTES];  /* the operator's name for it; "" if it is no friend */
+	char name[MEMBER_NAME_BYTES];  /* locally configured name; "" if not a friend */
 	char key[KEY_POOL_LENGTH + 1]; /* KEY16; "" if the field is not set */
 };
 
-/*
- * A self-contained copy of a struct event, which can be queued: the data of EFFECT_LOG. Unset fields are
- * zero.
- */
+/* The payload of EFFECT_LOG: a self-contained copy of a struct event. Unset fields are zero. */
 struct event_record {
 	enum event_code code;
 	enum event_code suppressed; /* only for EVENT_SUPPRESSED */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Rate limit of the event log, so that a hostile peer can neither flood it nor hide other events in it.
+ * Rate-limits the event log, so that a hostile peer cannot flood it or drown out other events.
  *
- * Each pair of event code and source has a token bucket. A source is one friend, or all other keys
- * together, or this node itself. So the number of buckets is bounded by the operator's own configuration.
- * Dropped events are counted, and the count is logged later. No I/O, clock or global state.
+ * There is one token bucket per event code and source. A source is this node, one friend, or all other keys
+ * combined, so the local configuration bounds the number of buckets. Dropped events are counted and
+ * summarized later. No I/O, clock or global state.
  */
 #pragma once
 
@@ -20,9 +20,9 @@ enum {
 };
 
 enum event_source {
-	EVENT_SOURCE_LOCAL,  /* the event names no other member */
-	EVENT_SOURCE_FRIEND, /* the event names a friend */
-	EVENT_SOURCE_OTHERS, /* the event names any other key */
+	EVENT_SOURCE_LOCAL,  /* not about another member */
+	EVENT_SOURCE_FRIEND, /* about a friend */
+	EVENT_SOURCE_OTHERS, /* about any other key */
 };
 
 struct event_bucket {

@@ -6,7 +6,7 @@
 
 #include "proto/util/alloc.h"
 
-/* --- Requests of several jobs --- */
+/* --- Shared request schemas --- */
 
 static const struct schema nothing_schema = {.count = 0};
 
@@ -44,7 +44,7 @@ static const char *const sts_records[] = {
         [STS_RECORD_UNKNOWN] = "unknown",
 };
 
-/* A bad record costs the whole answer: the others could assign the domain to the wrong member. */
+/* One bad record invalidates the whole answer, since the rest could assign the domain to the wrong member. */
 static const struct field mx_answer_fields[] = {
         DOMAIN_FIELD(struct mx_answer, domain),
         KEYWORD_FIELD(struct mx_answer, status, mx_statuses),
@@ -391,7 +391,7 @@ static const struct schema outage_notice_request_schema = {
 
 /* --- The table of jobs --- */
 
-/* The record is one member of struct job_request or struct job_result; or its fields are spread over it. */
+/* A record is either one member of struct job_request or job_result, or (WHOLE) several top-level fields. */
 #define REQUEST(member, schema) {&(schema), offsetof(struct job_request, member)}
 #define RESULT(member, schema) {&(schema), offsetof(struct job_result, member)}
 #define WHOLE(schema) {&(schema), 0}
@@ -402,9 +402,8 @@ static const struct schema outage_notice_request_schema = {
 #define HOURS(n) MINUTES(60 * (n))
 
 /*
- * A task that can find that mail fails has a `steady_ms` of 10 minutes at most, so that no screen stays green
- * for
- * 15. Those on which failover and the flush of a queue depend have none.
+ * Tasks that can detect a mail failure have a `steady_ms` of at most 10 minutes, so that status shows the
+ * failure within 15. Tasks that drive failover or queue flushing never slow down.
  */
 const struct job_type job_types[JOBS] = {
         [JOB_MX_LOOKUP] = {"mx-lookup", WHOLE(domains_schema), RESULT(mx, mx_result_schema),
@@ -417,7 +416,7 @@ const struct job_type job_types[JOBS] = {
                         .batch_max = 32,
                         .jobs_max = 4,
                         .is_paced = true}},
-        /* A publisher probes more often, and so does anybody after a failure (reachability.c). */
+        /* Probes are more frequent on a publisher and after a failure (reachability.c). */
         [JOB_RELAY_PROBE] = {"relay-probe", REQUEST(relay_probe, relay_probe_request_schema),
                 RESULT(relay_probe, relay_probe_result_schema),
                 .task = {.lane = LANE_RELAYS,
@@ -465,7 +464,7 @@ const struct job_type job_types[JOBS] = {
                         .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
                         .interval_ms = MINUTES(1),
                         .retry_ms = SECONDS(15)}},
-        /* While mail flows, recipients keep the result fresh (exit_port.h). */
+        /* Outbound traffic also refreshes this result (exit_port.h). */
         [JOB_EXIT_PORT] = {"exit-port", REQUEST(exit_port, exit_port_request_schema),
                 RESULT(exit_port, exit_port_result_schema),
                 .task = {.lane = LANE_RELAYS,
@@ -513,7 +512,7 @@ const struct job_type job_types[JOBS] = {
         [JOB_ROUTE_MAPS] = {"set-routes", REQUEST(route_maps, route_maps_request_schema),
                 RESULT(route_maps, route_maps_result_schema),
                 .task = {.lane = LANE_THIS_MACHINE, .retry_ms = SECONDS(1), .retry_max_ms = MINUTES(1)}},
-        /* It is repeated in case somebody has deleted the file. */
+        /* Repeated periodically in case the file was deleted. */
         [JOB_RELAY_ROSTER] = {"relay-roster", REQUEST(roster, roster_schema), NOTHING,
                 .task = {.lane = LANE_THIS_MACHINE,
                         .triggers = ON_CHECK,
@@ -525,7 +524,7 @@ const struct job_type job_types[JOBS] = {
                         .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
                         .interval_ms = SECONDS(20),
                         .retry_ms = SECONDS(3)}},
-        /* A retry of a notice is a duplicate if only the final SMTP reply was lost. So retries are slow. */
+        /* Retry slowly: if only the final SMTP reply was lost, each retry sends a duplicate. */
         [JOB_QUARANTINE_NOTICE] = {"quarantine-notice", WHOLE(domains_schema), NOTHING,
                 .task = {.lane = LANE_NOTICES,
                         .pause_ms = HOURS(24),

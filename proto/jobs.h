@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs: the work that the core hands to the agent because it may block (DNS
- * queries, SMTP probes, calls of the MTA's tools). This file owns the request
- * and the result of each job.
+ * Requests and results for jobs: work that the core delegates to the agent because it may block, such as DNS
+ * queries, SMTP probes and MTA commands.
  *
- * The scheduler (task.h) decides when a job starts. The
- * agent answers each request exactly once, by core_job_done(). Every job is
- * idempotent, and may fail.
+ * The scheduler (task.h) decides when a job starts. The agent answers each request exactly once, through
+ * core_job_done(). Every job is idempotent and may fail.
  *
- * Results are validated by their schemas (jobs.c): domains pass domain_check(), and each `reason` is
- * printable ASCII. A reason is text of another party or of a tool. It is for display only: no decision may
+ * Results are validated against their schemas (jobs.c): domains pass domain_check(), and each `reason` is
+ * printable ASCII. A reason comes from a remote party or a tool and is for display only; no decision may
  * depend on it.
  *
  * No I/O, clock or global state. Aborts when out of memory.
@@ -32,8 +30,8 @@
 #include "proto/wire/record.h"
 
 /*
- * All jobs. X(NAME, name) is JOB_NAME, which the function job_name() in agent/jobs/ carries out. DRIVER(NAME)
- * is a verb of the MTA driver. The comments name the fields of struct job_request and struct job_result.
+ * The job list. X(NAME, name) defines JOB_NAME, implemented by job_name() in agent/jobs/. DRIVER(NAME) is
+ * implemented by the MTA driver. Each comment gives the job_request and job_result fields used.
  */
 /* clang-format off */
 #define JOB_LIST(X, DRIVER)                                                                                  \
@@ -43,7 +41,7 @@
 	X(RELAY_PROBE, relay_probe)                                                                          \
 	/* `canary`: send a canary to a relay, over the VPN (SPEC 11.5) */                                   \
 	X(CANARY, canary)                                                                                    \
-	/* `home_probe`: ask a next hop how its server is (SPEC 9.2) */                                      \
+	/* `home_probe`: check the mail server behind a next hop (SPEC 9.2) */                                      \
 	X(HOME_PROBE, home_probe)                                                                            \
 	/* `exit_probe`: begin a transaction at one of our exits (SPEC 8.15) */                              \
 	X(EXIT_PROBE, exit_probe)                                                                            \
@@ -57,7 +55,7 @@
 	X(EXIT_NAMES, exit_names)                                                                            \
 	/* `domains` -> `queue`: mail that is queued for them at the relay */                                \
 	DRIVER(QUEUE)                                                                                        \
-	/* `domains` -> `queue`: the same in the queue of the home's own server */                           \
+	/* `domains` -> `queue`: likewise for the local mail server's queue */                           \
 	DRIVER(HOME_QUEUE)                                                                                   \
 	/* `domains` -> nothing: retry their queued mail now */                                              \
 	DRIVER(FLUSH)                                                                                        \
@@ -83,7 +81,7 @@
 	X(DANE_LOOKUP, dane_lookup)                                                                          \
 	/* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.6) */                            \
 	X(HOST_LOOKUP, host_lookup)                                                                          \
-	/* `domains` -> `mx`: only the records that name a member, or this machine */                        \
+	/* `domains` -> `mx`: only records that point to a member or this machine */                        \
 	X(MX_HERE, mx_here)                                                                                  \
 	/* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */                   \
 	X(SIGN_ZONE, sign_zone)                                                                              \
@@ -91,7 +89,7 @@
 	X(SOA_SERIAL, soa_serial)                                                                            \
 	/* `alert` -> nothing: tell the operator */                                                          \
 	X(ALERT, alert)                                                                                      \
-	/* `absence` -> nothing: mail a friend whose home is away (SPEC 8.14) */                             \
+	/* `outage` -> nothing: notify a friend whose home is down (SPEC 8.14) */                             \
 	X(OUTAGE_NOTICE, outage_notice)                                                                    \
 	/* `zone`, `own_label` -> `domain_audit`: test its name servers and MX hosts */                      \
 	X(DOMAIN_AUDIT, domain_audit)                                                                        \
@@ -108,7 +106,7 @@ enum job_error {
 	JOB_ERROR_FAILED,    /* the worker or its tool reported a failure; `reason` has its message */
 	JOB_ERROR_TIMEOUT,   /* it was killed at its time limit */
 	JOB_ERROR_SPAWN,     /* no process could be started */
-	JOB_ERROR_MALFORMED, /* its output is not understood; `reason` has the first bad value */
+	JOB_ERROR_MALFORMED, /* invalid output; `reason` has the first bad value */
 	JOB_ERRORS
 };
 
@@ -118,7 +116,7 @@ enum job_error {
 enum { MX_RECORDS_MAX = 64 };
 
 enum mx_lookup_status {
-	MX_LOOKUP_OK,        /* two name servers, or the only one, gave `records` */
+	MX_LOOKUP_OK,        /* two name servers (or the only one) agree on `records` */
 	MX_LOOKUP_NO_ANSWER, /* no authoritative server answered */
 	MX_LOOKUP_NO_QUORUM, /* servers answered, but no two agree */
 	MX_LOOKUP_MALFORMED, /* the answer is too large, or not understood */
@@ -131,7 +129,7 @@ struct mx_answer {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum mx_lookup_status status;
 	struct reason reason;     /* why the lookup failed; unset if MX_LOOKUP_OK */
-	bool is_served_only_here; /* one of our domains, and all its name servers are this machine */
+	bool is_served_only_here; /* a local domain whose name servers are all on this machine */
 	enum sts_record sts;
 	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
 	unsigned record_count;
@@ -149,14 +147,14 @@ struct relay_probe_request {
 	struct address address;           /* public; the port is 25 */
 	char host[DOMAIN_LENGTH_MAX + 1]; /* the relay's host name in the pool (SPEC 3.4) */
 	uint8_t key[KEY_SIZE];            /* expected in the reply to mesh-probe@host (SPEC 11.2) */
-	struct mx_pins pins;              /* TLS keys that the relay may show for `host` */
+	struct mx_pins pins;              /* acceptable TLS keys for `host` */
 };
 
 enum relay_probe_status {
 	RELAY_PROBE_UNREACHABLE,   /* no SMTP session */
-	RELAY_PROBE_INCONCLUSIVE,  /* a server defers, or ends the session, without naming the key */
-	RELAY_PROBE_WRONG_HOST,    /* a server accepts or refuses, without naming the key */
-	RELAY_PROBE_CONFIRMED,     /* the server named the key, and showed a pinned TLS key */
+	RELAY_PROBE_INCONCLUSIVE,  /* a server deferred or disconnected without returning the key */
+	RELAY_PROBE_WRONG_HOST,    /* a server accepted or rejected without returning the key */
+	RELAY_PROBE_CONFIRMED,     /* the server returned the key and presented a pinned TLS key */
 	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.2) */
 };
 
@@ -168,11 +166,11 @@ struct relay_probe_result {
 /* --- JOB_CANARY --- */
 
 struct canary_request {
-	struct address address;             /* the relay's in the VPN, or loopback for our own */
+	struct address address;             /* the relay's VPN address, or loopback for the local relay */
 	char host[DOMAIN_LENGTH_MAX + 1];   /* the MX host, for SNI */
-	struct mx_pins pins;                /* TLS keys that the relay may show */
-	bool is_queued;                     /* it is to come back through the relay's queue */
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the recipient */
+	struct mx_pins pins;                /* acceptable TLS keys */
+	bool is_queued;                     /* deliver through the relay's queue instead of live */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* recipient domain */
 	uint8_t token[CANARY_TOKEN_SIZE];
 };
 
@@ -189,9 +187,9 @@ struct home_probe_request {
 
 enum home_status {
 	HOME_UNKNOWN,     /* not probed yet, or the job failed */
-	HOME_GOOD,        /* the home showed a pinned TLS key, and its server accepts mail */
-	HOME_TEMPFAIL,    /* the home showed a pinned TLS key, but its server has a fault */
-	HOME_WRONG_KEY,   /* a server answers there, but showed no pinned key */
+	HOME_GOOD,        /* the TLS key matches and the mail server accepts mail */
+	HOME_TEMPFAIL,    /* the TLS key matches, but the mail server is failing */
+	HOME_WRONG_KEY,   /* a server answered, but its TLS key is not pinned */
 	HOME_UNREACHABLE, /* no SMTP session, or the ingress cannot reach its server */
 	HOME_STATUSES
 };
@@ -199,20 +197,20 @@ enum home_status {
 struct home_probe_result {
 	enum home_status status;
 	struct reason reason; /* what went wrong; unset if HOME_GOOD */
-	uint32_t size_limit;  /* in bytes: the SIZE that the ingress has announced; 0: it has not */
+	uint32_t size_limit;  /* SIZE advertised by the ingress, in bytes; 0 if none */
 };
 
 /* --- JOB_MTA_PROBE --- */
 
 struct mta_probe_result {
-	bool is_up; /* the MTA lets a mail transaction begin at port 25 of our VPN address */
+	bool is_up; /* the MTA accepts a transaction on port 25 of our VPN address */
 	/* The MTA is not up, but answers with a 4xx for a local problem, such as a full disk. */
 	bool is_deferring;
 	struct reason reason; /* why the MTA is not up */
 
 	struct mx_pins default_key; /* the MTA's TLS key without SNI; at most one pin */
 
-	/* Of the operator's own server on this machine */
+	/* Problems with the operator's mail server on this machine */
 	bool has_high_port; /* it uses a port that any local user can bind */
 	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
 
@@ -227,10 +225,10 @@ struct mta_probe_result {
 struct queue_stats {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint64_t count;   /* messages, at least 1 */
-	uint64_t kib;     /* their size together */
+	uint64_t kib;     /* total size */
 	int64_t oldest_s; /* arrival of the oldest, wall clock */
 	enum deferral deferral;
-	int64_t oldest_unheld_s; /* if DEFERRAL_HELD: arrival of the oldest that is not held; 0: all are */
+	int64_t oldest_unheld_s; /* if DEFERRAL_HELD: arrival of the oldest unheld message, or 0 */
 	uint16_t reply_code;     /* if DEFERRAL_REPLY: 400 to 599 */
 	struct reason reason;    /* the reply or the MTA's message; may be "" */
 };
@@ -240,24 +238,26 @@ struct queue_stats {
  * job_result.rejected is 0.
  */
 struct queue_result {
-	struct message_times stuck;  /* only of JOB_HOME_QUEUE: when deferred and held mail arrived */
+	struct message_times stuck;  /* JOB_HOME_QUEUE only: arrival times of deferred and held mail */
 	struct message_times others; /* likewise for the rest of that queue */
 	struct queue_stats *domains;
 	unsigned count;
-	/* Deferred outbound mail, by the sender's domain: at a home for its exits, at an exit for the
-	 * Internet. */
+	/*
+	 * Deferred outbound mail by sender domain: bound for an exit (at a home) or the Internet (at an
+	 * exit).
+	 */
 	struct queue_stats *outbound;
 	unsigned outbound_count;
 	bool lacks_smarthost; /* only for JOB_HOME_QUEUE: the server is known not to use the smarthost port */
-	/* Only of JOB_QUEUE: when the queue was last found deleted (0: never), and what was listed before. */
+	/* JOB_QUEUE only: when the queue was last found deleted (0 if never), and its last known contents. */
 	int64_t lost_s;
 	struct queue_stats *lost;
 	unsigned lost_count;
-	struct expiry_counter *expired; /* only of JOB_QUEUE */
+	struct expiry_counter *expired; /* JOB_QUEUE only */
 	unsigned expired_count;
-	uint64_t lifetime_s; /* for how long the MTA keeps mail; 0: unknown */
+	uint64_t lifetime_s; /* maximum queue lifetime; 0 if unknown */
 	bool has_free_kib;
-	uint64_t free_kib; /* on the file system of the queue */
+	uint64_t free_kib; /* free space on the queue's file system */
 };
 
 /* --- JOB_DELEGATION --- */
@@ -265,8 +265,8 @@ struct queue_result {
 enum {
 	DELEGATION_POOLS_MAX = 2,
 	/*
-	 * Twice the addresses that a correct KEY16.POOL can have (8 relays, 2 families). So even a truncated
-	 * list contains an address that does not belong there.
+	 * Twice the maximum for a correct KEY16.POOL (8 relays, 2 families), so that a truncated list always
+	 * includes a bogus address.
 	 */
 	NAME_ADDRESSES_MAX = 4 * CARD_SELECTED_MAX,
 };
@@ -287,15 +287,15 @@ struct name_server_answer {
 	bool is_authoritative;
 	struct reason reason; /* why there was no authoritative answer */
 	uint32_t serial;
-	uint16_t key_tag;    /* of the signature on its SOA record; 0: none */
+	uint16_t key_tag;    /* key tag of the SOA signature; 0 if unsigned */
 	bool lacks_own_name; /* it answered that `own_name` has no A record: mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for `own_name` */
 	unsigned own_address_count;
-	struct address address6; /* its IPv6 address, also if it was not asked there; length 0: none */
+	struct address address6; /* its IPv6 address, even if not queried; length 0 if none */
 };
 
 enum pool_status {
-	POOL_LOOKUP_FAILED, /* the parent zone could not be asked; proves nothing */
+	POOL_LOOKUP_FAILED, /* the parent zone could not be queried; inconclusive */
 	POOL_NOT_DELEGATED, /* the parent zone has no NS record for it */
 	POOL_DELEGATED,
 };
@@ -334,9 +334,9 @@ struct recipient_lists {
 /* --- JOB_ROUTE_MAPS --- */
 
 enum route_state {
-	ROUTE_ACTIVE,     /* pass new mail to the home, or queue it while that is away; deliver */
+	ROUTE_ACTIVE,     /* pass new mail to the home, or queue it if the home is down */
 	ROUTE_OVER_QUOTA, /* pass new mail to the home, but queue none; deliver what is queued */
-	ROUTE_PAUSED,     /* the queue cannot be listed; in a request it is ROUTE_OVER_QUOTA */
+	ROUTE_PAUSED,     /* the queue cannot be listed; sent to the driver as ROUTE_OVER_QUOTA */
 	ROUTE_EXPIRED,    /* the lease has ended (SPEC 8.5): defer new mail; deliver what is queued */
 	ROUTE_ON_HOLD,    /* defer new mail; hold what is queued */
 	ROUTE_DELETED,    /* remove the domain from the tables */
@@ -346,8 +346,8 @@ enum route_state {
 struct route_entry {
 	char *domain; /* owned */
 	enum route_state state;
-	struct next_hop next_hop; /* no pins: keep the next hop that the tables have */
-	uint32_t size_limit;      /* of the home, in bytes; 0: unknown. It stays with the next hop */
+	struct next_hop next_hop; /* if it has no pins, keep the next hop already in the tables */
+	uint32_t size_limit;      /* the home's limit in bytes, or 0; stored with the next hop */
 };
 
 struct route_maps_request {
@@ -358,7 +358,7 @@ struct route_maps_request {
 	unsigned count;
 };
 
-/* The routes that the request has not named, or has named without pins: they keep their next hop. */
+/* Routes that kept their existing next hop, because the request omitted them or gave no pins. */
 struct route_maps_result {
 	struct route_entry *unlisted;
 	unsigned count;
@@ -367,7 +367,7 @@ struct route_maps_result {
 /* --- JOB_INGRESS_STATUS --- */
 
 struct ingress_result {
-	bool has_listener;            /* some program listens at the port of the ingress */
+	bool has_listener;            /* something is listening on the ingress port */
 	bool is_disk_full;            /* the ingress has no space for an ordinary message */
 	struct ingress_status report; /* zeroed: the ingress has never written its status file */
 };
@@ -384,17 +384,17 @@ struct host_lookup_result {
 enum alert_kind {
 	ALERT_FIRING,
 	ALERT_RESOLVED, /* these problems have ended */
-	ALERT_TEST,     /* it only shows that alerts arrive */
+	ALERT_TEST,     /* verifies that alerts are delivered */
 	ALERT_KINDS
 };
 
-/* The names of the kinds, in requests and for alert_command. */
+/* Names for enum alert_kind, used in requests and passed to alert_command. */
 extern const char *const alert_kind_names[ALERT_KINDS];
 
-/* meshctl words the alert. It goes to the setting alert_command, or else to alert_to. */
+/* meshctl renders the text, which goes to alert_command if that is set, otherwise to alert_to. */
 struct alert_request {
 	enum alert_kind kind;
-	struct domain_list subjects; /* own domains, and names of warnings; none only if ALERT_TEST */
+	struct domain_list subjects; /* local domains and warning names; empty only for ALERT_TEST */
 	/* If it can't be sent, mail it to our postmaster. The job then fails with FAILURE_POSTMASTER_ONLY. */
 	bool wants_local_copy;
 };
@@ -403,12 +403,12 @@ struct alert_request {
 
 enum notice_kind { NOTICE_HOME_DOWN, NOTICE_EXPIRING, NOTICE_KINDS };
 
-/* The names of the kinds, in the log and in requests. */
+/* Names for enum notice_kind, used in requests and the log. */
 extern const char *const notice_kind_names[NOTICE_KINDS];
 
 struct outage_notice_request {
 	enum notice_kind kind;
-	char name[MEMBER_NAME_BYTES];       /* our operator's name for the friend */
+	char name[MEMBER_NAME_BYTES];       /* locally configured name of the friend */
 	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
 	/* NOTICE_HOME_DOWN: since the home went down; NOTICE_EXPIRING: until the oldest message bounces. */
 	uint64_t duration_s;
@@ -443,7 +443,7 @@ struct job_request {
 /* Initialise with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */
 struct job_result {
 	enum job type;
-	uint64_t id; /* of the EFFECT_JOB */
+	uint64_t id; /* id of the EFFECT_JOB */
 	enum job_error error;
 	struct reason reason; /* describes the error, or quotes the first rejected entry */
 	/* Number of entries in the job's output that could not be parsed, and were skipped. */
@@ -486,13 +486,13 @@ struct job_type {
 
 extern const struct job_type job_types[JOBS];
 
-/* The entries of results that have one for each domain or pool. */
+/* Schemas for the per-domain and per-pool entries in results. */
 extern const struct schema mx_answer_schema, queue_stats_schema, pool_answer_schema, recipient_list_schema;
 
 /* Finds a job by its name. Returns false if there is none. */
 bool job_find(const char *name, enum job *type);
 
-/* Return the record that job_types[] describes, within `request` or `result`. */
+/* Return a pointer to the part of `request` or `result` that its job type uses. */
 void *job_request_record(const struct job_request *request);
 void *job_result_record(const struct job_result *result);
 

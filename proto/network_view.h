@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The addresses that the agent observes: this machine's own public ones, and those that friends' VPN packets
- * come from. The agent passes them to core_set_network().
+ * Addresses that the agent observes and passes to core_set_network(): this machine's public addresses, and
+ * the source addresses of friends' VPN packets.
  */
 #pragma once
 
 #include "proto/wire/card.h"
 
-/* The address from which a friend's VPN packets arrive here. Behind NAT it is that of the friend's router. */
+/* The source address of a friend's VPN packets. Behind NAT, this is the friend's router. */
 struct sighting {
 	uint8_t friend[KEY_SIZE];
 	struct address address;
@@ -16,5 +16,5 @@ struct sighting {
 /* Has no padding, and unused entries are zero, so memcmp() can detect a change. */
 struct network_view {
 	struct address local4, local6; /* public addresses of this machine itself; length 0: none */
-	struct sighting sightings[CARD_FRIENDS_MAX]; /* the first with an empty address ends the list */
+	struct sighting sightings[CARD_FRIENDS_MAX]; /* terminated by an empty address */
 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The operator's configuration, as far as the core needs it, as one value. store/config/config_parse.c fills
- * it in, and meshd.conf(5) describes it. The core keeps its own copy, so a reload is atomic. Pure.
+ * The parts of the configuration that the core needs. Filled in by store/config/config_parse.c and documented
+ * in meshd.conf(5). The core keeps its own copy, so reloads are atomic. Pure.
  */
 #pragma once
 
@@ -13,12 +13,12 @@ enum { ALERT_COMMAND_SIZE = 500 };
 
 enum {
 	RELAY_PORT = 25,
-	RELAY_LOOPBACK_PORT = 27,         /* where the relay takes mail from the operator's own Postfix */
+	RELAY_LOOPBACK_PORT = 27,         /* for mail from the operator's own Postfix */
 	RELAY_SPARE_LOOPBACK_PORT = 2527, /* used while another program has port 27 */
-	RELAY_OUTBOUND_PORT = 2587,       /* where it takes friends' outbound mail */
+	RELAY_OUTBOUND_PORT = 2587,       /* for friends' outbound mail */
 };
 
-/* Where the home's server hands over the mail that it sends (SPEC 9.11). Only root can bind the port. */
+/* The privileged port on which the mail server submits outbound mail (SPEC 9.11). */
 enum { SMARTHOST_PORT = 925 };
 #define SMARTHOST_USER "mesh"
 
@@ -34,13 +34,13 @@ enum { QUEUE_LIFETIME_MIN_DAYS = 30, QUEUE_LIFETIME_MAX_DAYS = 100 };
 /* The default quota holds 30 days of mail, at about 330 messages and 135 MiB a day. */
 enum { QUOTA_DEFAULT_MESSAGES = 10000, QUOTA_DEFAULT_MIB = 4096 };
 
-/* With less space a disk is full. The relay's Postfix then defers all mail: 1.5 x message_size_limit. */
+/* Below this (1.5 x message_size_limit), the disk counts as full and the relay's Postfix defers all mail. */
 enum { DISK_FREE_MIN_MB = 150 };
 
-/* The setting `home`: where the ingress finds the server with the mailboxes. */
+/* The `home` setting: how the ingress reaches the mail server. */
 struct home_server {
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address; "": any address of this machine */
-	uint16_t port;                    /* 0: not set, so port 25 */
+	uint16_t port;                    /* 0 means 25 */
 	uint8_t pins[PINS_MAX][PIN_SIZE];
 	unsigned pin_count; /* 0: its certificate must be valid for `host` */
 	bool uses_proxy;    /* it expects the PROXY protocol */
@@ -49,19 +49,19 @@ struct home_server {
 	 * client's address.
 	 */
 	bool is_container;
-	bool is_hidden; /* a port proxy may pass messages on, although it hides their clients */
+	bool is_hidden; /* allow delivery through a port proxy that hides client addresses */
 };
 
-/* What the setting `public_address` gives. */
+/* The form of the `public_address` setting. */
 enum address_source {
-	ADDRESS_FIXED,   /* addresses, or nothing */
+	ADDRESS_FIXED,   /* literal addresses, or unset */
 	ADDRESS_AUTO,    /* "auto" */
 	ADDRESS_BY_NAME, /* a host name */
 };
 
 enum { VPN_HOSTS_MAX = 2 }; /* an address of each family */
 
-/* Where the managed VPN of a member is found in the Internet, by its key line (SPEC 3.5). */
+/* A member's public endpoints for the managed VPN, from its key line (SPEC 3.5). */
 struct vpn_hosts {
 	struct domain_name list[VPN_HOSTS_MAX]; /* host names or addresses */
 	unsigned count;
@@ -73,28 +73,30 @@ struct vpn_hosts {
 struct friend
 {
 	uint8_t key[KEY_SIZE];
-	char name[MEMBER_NAME_BYTES];   /* our operator's name for it; its card may have another */
+	char name[MEMBER_NAME_BYTES];   /* local name, which may differ from the one in its card */
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
 	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
 	struct vpn_hosts vpn_hosts;
 	bool is_allowed; /* our operator lets it carry our mail, as a relay and as an exit (SPEC 9.8) */
 };
 
-/* How long queued mail can still pass after a friend is removed or denied, whatever the queue lifetime. */
+/*
+ * How long queued mail is still delivered after a friend is removed or denied, regardless of queue lifetime.
+ */
 enum { FORMER_FRIEND_S = 16 * 24 * 3600 };
 
-/* A line of `friends` that is marked as removed. It is no friend, but queued mail still passes (SPEC 7.6). */
+/* An entry in `friends` that is marked as removed. Its queued mail is still delivered (SPEC 7.6). */
 struct former_friend {
 	struct friend friend;
 	int64_t removed_s; /* seconds since 1970 */
-	bool is_forwarded; /* the mail that we have queued for it follows its MX */
+	bool is_forwarded; /* deliver its queued mail by MX lookup instead */
 };
 
 /* A line of `blocked`: a member that gets no session, route or DNS record from us. */
 struct blocked {
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES]; /* for display only; not validated */
-	int64_t since_s;              /* seconds since 1970; 0: unknown, and taken as long ago */
+	int64_t since_s;              /* Unix time; 0 if unknown, treated as long ago */
 	bool is_released;             /* its queued mail is delivered, not held */
 };
 
@@ -112,7 +114,7 @@ struct settings {
 	enum address_source public_source;
 	struct domain_name public_host; /* if ADDRESS_BY_NAME */
 	struct domain_name helo_name;   /* "": JOB_HELO_LOOKUP finds one */
-	struct vpn_key vpn_key;         /* of the managed VPN; goes into the card */
+	struct vpn_key vpn_key;         /* managed VPN key, published in our card */
 	struct home ingress;            /* ingress port, and pin of tls.pem (none if unreadable) */
 	uint8_t dnskey[DNSKEY_SIZE];    /* public DNSSEC key of our pool zones, if we publish */
 	struct mx_pins mx_pins;         /* pins of mx.pem and mx-next.pem, if readable */
@@ -121,23 +123,25 @@ struct settings {
 	struct domain_name pools[POOLS_MAX];
 	unsigned pool_count;
 	bool relay;                     /* accept inbound mail for friends */
-	bool has_relay_queue;           /* the relay's queue directory exists, as it does after `relay no` */
+	bool has_relay_queue;           /* the queue directory exists, even after `relay no` */
 	bool publish;                   /* serve the pool zone to the local name server */
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
 	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
-	bool outbound_bounces;          /* the operator has agreed to carry friends' null sender */
+	bool outbound_bounces;          /* also relay friends' bounces (null sender) */
 	struct home_server home_server; /* where the ingress delivers */
 	struct queue_quota queue_quota; /* for friends without their own quota; zeroed: the default */
-	unsigned quarantine_days;       /* how long the ingress keeps a refused message */
+	unsigned quarantine_days;       /* how long the ingress keeps a rejected message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
-	/* The friends through which our own mail leaves, by name. See settings_exit(). */
+	/* Names of the friends that send our outbound mail. See settings_exit(). */
 	struct exit_name {
 		char text[MEMBER_NAME_BYTES];
 	} exits[EXITS_MAX];
 	unsigned exit_count;
-	/* The claim that stands first in `domains`; "": none. Its postmaster sends forwards and alerts. */
+	/*
+	 * The first local domain in `domains`, or "". Its postmaster is the sender for forwards and alerts.
+	 */
 	struct domain_name first_domain;
 
 	char alert_to[MAIL_ADDRESS_MAX + 1]; /* gets our alerts and our relays' notices; "": none */
@@ -152,7 +156,7 @@ struct settings {
 	unsigned former_count;
 	const struct blocked *blocked;
 	unsigned blocked_count;
-	const struct domain_name *domains; /* our claims: the mailboxes are at our home */
+	const struct domain_name *domains; /* local domains */
 	unsigned domain_count;
 	const struct static_route *static_routes;
 	unsigned static_route_count;
@@ -178,15 +182,15 @@ const struct former_friend *settings_former(const struct settings *settings, con
 const struct friend *settings_friend_or_former(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 const struct blocked *settings_blocked(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
-/* Returns true while the link and the ingress' admission may stay. `now_s` is in seconds since 1970. */
+/* Returns true while a former friend may keep its VPN link and ingress access. `now_s` is Unix time. */
 static inline bool former_friend_is_recent(const struct former_friend *former, int64_t now_s)
 {
 	return now_s < former->removed_s + FORMER_FRIEND_S;
 }
 
 /*
- * Returns the friend that `exits[index]` names. Returns NULL if there is no such friend, or it may not carry
- * our mail. That is no error in the configuration, so that a friend can be removed at any time.
+ * Returns the friend named by `exits[index]`, or NULL if it is unknown or not allowed to carry our mail. This
+ * is not a configuration error, so that a friend can be removed at any time.
  */
 const struct friend *settings_exit(const struct settings *settings, unsigned index);
 
@@ -199,7 +203,7 @@ const struct friend *settings_friend_named(const struct settings *settings, cons
 /* Returns the queue quota for a member: its own, else the one for all friends, else the default. */
 struct queue_quota settings_queue_quota(const struct settings *settings, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if the relay's MTA exists. After `relay no` it still carries own and queued mail. */
+/* Returns true if the relay's MTA exists. After `relay no`, it still handles local and queued mail. */
 static inline bool settings_has_relay_mta(const struct settings *settings)
 {
 	return settings->relay || settings->has_relay_queue;
@@ -211,7 +215,10 @@ static inline bool settings_is_exit(const struct settings *settings)
 	return settings->outbound_limit > 0 && !settings->observe;
 }
 
-/* Returns true for a port that is the relay's. RELAY_LOOPBACK_PORT is not: the relay leaves it to a home. */
+/*
+ * Returns true if `port` is reserved for the relay. RELAY_LOOPBACK_PORT is not, since a mail server may use
+ * it.
+ */
 static inline bool settings_is_relay_port(uint16_t port)
 {
 	return port == RELAY_PORT || port == RELAY_SPARE_LOOPBACK_PORT;
@@ -220,13 +227,10 @@ static inline bool settings_is_relay_port(uint16_t port)
 /* Returns true if we claim the domain. */
 bool settings_claims(const struct settings *settings, const char *domain);
 
-/*
- * Returns true if the server with the mailboxes is on this machine: `home` is not set, or is localhost or a
- * loopback address.
- */
+/* Returns true if the mail server is on this machine: `home` is unset, localhost or a loopback address. */
 bool settings_home_is_local(const struct settings *settings);
 
-/* Returns true if both settings `home` lead to the same server in the same way. Pins don't count. */
+/* Returns true if two `home` settings specify the same server and connection method, ignoring pins. */
 bool settings_home_equal(const struct home_server *a, const struct home_server *b);
 
 /* Returns the key of the member to which the domain has a static route, or NULL. */
@@ -235,7 +239,7 @@ const uint8_t *settings_static_route(const struct settings *settings, const char
 /* Returns true if the address is global, or in one of the test networks. */
 bool settings_is_public(const struct settings *settings, const struct address *address);
 
-/* Stands for the pool in the host name of a relay that has none (SPEC 3.4). It never resolves (RFC 6761). */
+/* Placeholder pool for the host name of a relay that has none (SPEC 3.4). Never resolves (RFC 6761). */
 #define NO_POOL "invalid"
 
 /* The names of the pools, encoded as in a card's `pools` field. */
@@ -249,7 +253,7 @@ struct pools_text settings_pools_text(const struct settings *settings);
 /* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);
 
-/* Returns the friend whose KEY16 this is, or NULL. */
+/* Returns the friend with this KEY16, or NULL. */
 const struct friend *settings_friend16(const struct settings *settings, const uint8_t key16[KEY16_SIZE]);
 
 /* Returns true if `host` is one label below one of our pools, and not KEY16.POOL: a single server's name. */

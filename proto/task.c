@@ -6,11 +6,10 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* Subjects that wait for their owner's other jobs are offered a turn this often. */
+/* How often to reconsider subjects that are blocked by their owner's job limit. */
 enum { ROUND_INTERVAL_MS = WORKER_HELD_MS };
 
-/* For a subject's priority: the least duration of a job, and how long a new subject is taken to have waited.
- */
+/* Priority parameters: the minimum job duration, and the waiting time credited to a new subject. */
 enum { DURATION_MIN_MS = 1000, HEAD_START_MS = 5 * 60 * 1000 };
 
 /* One subject of one task. Times are monotonic. */
@@ -18,14 +17,14 @@ struct entry {
 	struct observation seen; /* owns its subject, and its reason (reason_store()) */
 	uint8_t owner[KEY16_SIZE];
 	uint64_t job_id;       /* the job in flight; 0: none */
-	int64_t due_ms;        /* NEVER_MS: it rests, or the job in flight will set it */
-	int64_t normal_due_ms; /* the due time that the calm has put off; NEVER_MS: none */
+	int64_t due_ms;        /* NEVER_MS if idle, or until the running job finishes */
+	int64_t normal_due_ms; /* due time to restore when steady state ends, or NEVER_MS */
 	int64_t paused_until_ms;
 	int64_t backoff_ms;
 	double share;
-	int64_t duration_ms; /* of its longest recent job */
+	int64_t duration_ms; /* duration of its longest recent job */
 	int64_t started_ms;  /* when its latest job began; may be negative */
-	double priority;     /* while due entries are sorted: see `share` in struct subject */
+	double priority;     /* sort key for due entries; see `share` in struct subject */
 	bool is_waiting;     /* it is due, but waits for the next round */
 	bool is_unchecked;   /* see tasks_are_checking() */
 };
@@ -33,8 +32,8 @@ struct entry {
 struct schedule {
 	struct entry *entries; /* sorted by subject */
 	unsigned count;
-	int64_t due_ms;   /* no entry can start earlier, except those that wait */
-	int64_t round_ms; /* the next turn of the entries that wait; NEVER_MS: there are none */
+	int64_t due_ms;   /* earliest start time among entries without `is_waiting` */
+	int64_t round_ms; /* when to reconsider waiting entries; NEVER_MS if none */
 };
 
 /* A job in flight. It outlives a subject that is removed or restarted, since it still has a process. */
@@ -269,7 +268,7 @@ static unsigned jobs_of(const struct tasks *tasks, enum job type, const uint8_t 
 	return count;
 }
 
-/* Returns 0 if fewer than `limit` workers of the lane are held; else when the next is released. */
+/* Returns 0 if fewer than `limit` of the lane's slots are in use, otherwise the time the next is released. */
 static int64_t lane_free_ms(const struct context *ctx, enum lane lane, unsigned limit)
 {
 	int64_t free_ms = NEVER_MS;
@@ -326,8 +325,7 @@ struct turn {
 	unsigned count;
 };
 
-/* Orders by priority, then by due time. Of those that were refreshed, the one goes first whose latest job is
- * the oldest. */
+/* Orders by priority, then by due time, then least recently run first. */
 static int by_urgency(const struct entry *left, const struct entry *right)
 {
 	double lead = left->priority - right->priority;
@@ -363,7 +361,7 @@ static bool prepare(const struct tasks *tasks, struct bytes subject, struct job_
 	return true;
 }
 
-/* Queues an EFFECT_JOB, which takes over `request`. Returns its id. */
+/* Queues an EFFECT_JOB, which takes ownership of `request`. Returns its id. */
 static uint64_t emit_job(struct context *ctx, const struct job_request *request)
 {
 	struct effect *effect = context_emit(ctx, EFFECT_JOB, NULL);
@@ -372,7 +370,7 @@ static uint64_t emit_job(struct context *ctx, const struct job_request *request)
 	return effect->id = ++ctx->last_id;
 }
 
-/* Takes entries from the front of `turn`, and starts one job for them, unless none has anything to do. */
+/* Starts one job for a batch of entries from the front of `turn`, if any of them has work. */
 static void start_job(struct context *ctx, enum job type, struct turn *turn)
 {
 	struct job_request request = {.type = type};
@@ -417,7 +415,7 @@ static void take_turn(struct context *ctx, enum job type, struct turn *turn, boo
 
 	while (!must_wait && turn->count > 0 && may_start(ctx, type, owner))
 		start_job(ctx, type, turn);
-	/* An owner without a job is held up only by a full lane, and takes the next worker that is free. */
+	/* An owner with no running job is blocked only by a full lane, and gets the next free slot. */
 	must_wait = must_wait || (turn->count > 0 && jobs_of(ctx->tasks, type, owner) > 0);
 	for (unsigned i = 0; i < turn->count; i++)
 		turn->entries[i]->is_waiting = must_wait;
@@ -528,7 +526,7 @@ static void finish(struct context *ctx, const struct running_job *running_job, s
 {
 	const struct task_hooks *hooks = &ctx->tasks->hooks[running_job->type];
 	bool is_good = result->error == JOB_OK;
-	/* It decays slowly, so that a subject gains no priority by alternating fast and slow answers. */
+	/* Decay the duration slowly, so that alternating fast and slow answers gains no priority. */
 	int64_t least_ms = entry->duration_ms * 3 / 4;
 
 	entry->duration_ms =

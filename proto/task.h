@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The scheduler: decides when each job starts, and keeps what the jobs have found.
+ * The scheduler: decides when each job starts and stores the results.
  *
- * A task is a type of job with its schedule: one row of `job_types`. It has subjects (domains, members, or
- * just NO_SUBJECT), and for each subject one observation. Modules name the subjects, fill in requests and
- * read results. They keep no job id, due time or back-off. The agent starts each job at once and has no
- * queue, so the simulator sees every wait.
+ * A task is a job type plus its schedule, one row of `job_types`. It has subjects (domains, members, or just
+ * NO_SUBJECT), each with one observation. Modules supply subjects, build requests and read results; they do
+ * not track job ids, due times or backoff. The agent starts every job immediately, so all waiting happens
+ * here, where the simulator can see it.
  *
- * A subject has one job at a time. If two times are set for its next job, the earlier one wins. A subject
- * that is made due while its job runs gets another job afterwards, since the first may predate the change.
+ * A subject runs one job at a time. If it is scheduled twice, the earlier time wins. If it becomes due while
+ * its job is running, it gets another job afterward, since the first may predate the change.
  *
- * A task with `steady_ms` has that longer interval while the context is calm. When the calm ends, each of its
- * subjects is due as if it had had the short one. So one change or fault has everything checked soon.
+ * In steady state, a task uses its longer `steady_ms` interval, if it has one. When steady state ends, every
+ * subject reverts to its normal due time, so any change or failure triggers a prompt recheck of everything.
  *
- * Jobs wait for other parties, who may be slow on purpose. Two limits keep one from delaying another:
+ * Jobs wait for remote parties, which may be deliberately slow. Two limits isolate them from each other:
  *
- *  - Each subject has an owner: ourselves, or a friend. An owner has at most `jobs_max` jobs of a task in
- *    flight, so its slow jobs hold up only its own. The operator chooses the friends, which bounds the total.
- *  - Each task has a lane, by whom it waits for. A lane has LANE_WORKERS, which bounds a burst of processes.
- *    A job holds its worker for WORKER_HELD_MS at most; after that it is waiting, which costs nothing. Owners
- *    take turns, and half of the workers are kept for those who have no job of the task yet.
+ * - Each subject has an owner: this node or a friend. An owner runs at most `jobs_max` jobs per task, so
+ *   slow jobs delay only that owner. The number of configured friends bounds the total.
+ * - Each task belongs to a lane with LANE_WORKERS slots, which limits bursts of new processes. A job
+ *   releases its slot after WORKER_HELD_MS, since by then it is just waiting. Owners take turns, and half
+ *   of the slots are reserved for owners that are not yet running a job for the task.
  *
  * Effects: EFFECT_JOB. No I/O, clock or global state. Aborts when out of memory.
  */
@@ -34,45 +34,45 @@ enum { LANE_WORKERS = 16, WORKER_HELD_MS = 1000 };
 /* The subject of a task that has only one. */
 #define NO_SUBJECT ((struct bytes){NULL, 0})
 
-/* Returns a subject that the scheduler has passed as a string. */
+/* Converts a subject supplied by the scheduler, which is NUL-terminated, to a string. */
 static inline const char *subject_text(struct bytes subject)
 {
 	return (const char *)subject.data;
 }
 
-/* What the jobs for one subject have found. Times are monotonic; 0: never. */
+/* The job results for one subject. Times are monotonic; 0 means never. */
 struct observation {
-	struct bytes subject; /* followed by a NUL */
-	const void *value;    /* the record of the latest successful job, if the task keeps it; else NULL */
-	int64_t value_ms;     /* when the latest successful job began */
-	int64_t attempted_ms; /* when the latest job began that has ended, successful or not */
-	unsigned failures;    /* how many jobs have failed since the latest success */
-	int64_t failing_ms;   /* when the first of those ended; 0 unless there are `failures` */
+	struct bytes subject;        /* followed by a NUL */
+	const void *value;           /* latest successful result if `keeps_value` is set, else NULL */
+	int64_t value_ms;            /* when the latest successful job began */
+	int64_t attempted_ms;        /* start time of the last finished job, successful or not */
+	unsigned failures;           /* how many jobs have failed since the latest success */
+	int64_t failing_ms;          /* time of the first of those failures, or 0 */
 	const struct reason *reason; /* why the latest job failed; else empty */
 };
 
 /* Connects a task to its module. Neither function may add or remove subjects. Each may be NULL. */
 struct task_hooks {
 	/*
-	 * Adds `subject` to `request`. Returns false if there is nothing to do; the subject then rests until
-	 * it is made due again. NULL: the subject, if it has a name, is added to `request->domains`.
+	 * Adds `subject` to `request`. Returns false if there is nothing to do, which leaves the subject idle
+	 * until it is scheduled again. If NULL, a named subject is added to `request->domains`.
 	 */
 	bool (*prepare)(struct core *core, struct bytes subject, struct job_request *request);
 	/*
-	 * Takes the result, which is borrowed; `seen` is up to date. Returns true if the next job can wait
-	 * for the task's interval, false for a retry with back-off. NULL: only a failed job is retried.
+	 * Handles the borrowed result; `seen` is already updated. Returns true to wait for the normal
+	 * interval, or false to retry with backoff. If NULL, only failed jobs are retried.
 	 */
 	bool (*finish)(struct core *core, const struct observation *seen, const struct job_result *result);
 };
 
-/* A subject, and on whose behalf its jobs run. The pointers are borrowed for the call. */
+/* A subject and its owner. Pointers are borrowed for the call. */
 struct subject {
 	struct bytes name;
 	const uint8_t *owner; /* KEY16_SIZE bytes of a friend; NULL: ourselves */
 	/*
-	 * If not 0, due subjects start in the order of this share, times the time since their latest job
-	 * began, divided by the duration of their recent jobs. So many slow subjects with small shares delay
-	 * another of the same owner by one job at most, and none waits for ever. A new one has a head start.
+	 * Optional scheduling weight. Due subjects start in descending order of share * (time since the last
+	 * job started) / (recent job duration). Many slow, low-share subjects thus delay another subject of
+	 * the same owner by at most one job, and none starves. New subjects get a head start.
 	 */
 	double share;
 };
@@ -94,23 +94,24 @@ int64_t tasks_deadline(const struct context *ctx);
 /* Records the end of a job, and schedules the next. `result` is borrowed. An unknown id is ignored. */
 void tasks_on_result(struct context *ctx, const struct job_result *result);
 
-/* Calls task_refresh() for all subjects of the tasks that have `trigger`. ON_RELOAD also follows the
- * settings. */
+/*
+ * Calls task_refresh() for all subjects of the tasks with `trigger`. ON_RELOAD first updates the subjects
+ * from the settings.
+ */
 void tasks_trigger(struct context *ctx, enum trigger trigger);
 
-/* Returns true until each subject in `lane` that ON_CHECK has made due has ended a job that began after it.
- */
+/* Returns true until every subject in `lane` triggered by ON_CHECK has completed a new job. */
 bool tasks_are_checking(const struct context *ctx, enum lane lane);
 
-/* --- For modules. A subject that the task does not have is ignored. --- */
+/* --- For modules. Unknown subjects are ignored. --- */
 
 /*
- * Replaces the subjects of a task; `list` is sorted by name, without repetitions. Those that stay keep their
- * observation and schedule. A new one is due at once if the task has an interval.
+ * Replaces a task's subjects. `list` must be sorted by name, without duplicates. Existing subjects keep their
+ * observation and schedule. New ones are due immediately if the task has an interval.
  */
 void task_set_subjects(const struct context *ctx, enum job type, const struct subject *list, unsigned count);
 
-/* Adds one subject, unless the task has it. Much cheaper than replacing a large set. */
+/* Adds a subject if it is not already present. Much cheaper than replacing a large set. */
 void task_add_subject(const struct context *ctx, enum job type, const struct subject *subject);
 
 /* Returns the observation; an empty one if there is none. Valid until the next input of the core. */
@@ -120,15 +121,15 @@ const struct observation *task_get(const struct context *ctx, enum job type, str
 bool task_is_busy(const struct context *ctx, enum job type);
 
 /*
- * Makes a resting subject due. Does nothing while a job runs or is scheduled, so it cuts no back-off short.
- * Call it in each pass for as long as there is work.
+ * Makes an idle subject due. Does nothing if a job is running or scheduled, so it never shortens a backoff.
+ * Call it on every pass while there is work to do.
  */
 void task_want(const struct context *ctx, enum job type, struct bytes subject);
 
 /* Makes the subject due by `at_ms` (monotonic). */
 void task_schedule(const struct context *ctx, enum job type, struct bytes subject, int64_t at_ms);
 
-/* Makes the subject due in `wait_ms`; or in `steady_ms`, if the context is calm and stays so. */
+/* Makes the subject due in `wait_ms`, or in `steady_ms` as long as steady state lasts. */
 void task_poll(
         const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t steady_ms);
 
@@ -139,10 +140,10 @@ void task_refresh(const struct context *ctx, enum job type, struct bytes subject
 void task_restart(const struct context *ctx, enum job type, struct bytes subject);
 
 /*
- * Works like task_restart() if a job in flight is older than WORKER_HELD_MS and another can start beside it;
- * else like task_refresh(). For a job that may be stuck on a network path which has changed since.
+ * Like task_restart() if the running job is older than WORKER_HELD_MS and the owner has room for another;
+ * otherwise like task_refresh(). Use it when a job may be stuck on a network path that has since changed.
  */
 void task_restart_if_stalled(const struct context *ctx, enum job type, struct bytes subject);
 
-/* Lets no job for the subject start before `until_ms` (monotonic), whatever makes it due. */
+/* Prevents any job for the subject from starting before `until_ms` (monotonic). */
 void task_pause(const struct context *ctx, enum job type, struct bytes subject, int64_t until_ms);

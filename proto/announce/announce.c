@@ -8,20 +8,18 @@
 
 enum {
 	BEACON_INTERVAL_MS = 120000, /* a member stays alive (ALIVE_MS) even if one beacon is lost */
-	/*
-	 * Members that neither relay nor publish send less often in a large community: this long per member.
-	 */
+	/* Per-member beacon interval in a large community, for nodes that neither relay nor publish. */
 	BEACON_PER_MEMBER_MS = 7000,
 	BEACON_INTERVAL_MIN_MS = 2000,
 	MTA_PROBE_WAIT_MS = 5000,
 	/*
-	 * Time alone can change the card: the weekly sample of relays is redrawn, or a relay has been silent
-	 * too long.
+	 * The card can change without any input: the weekly relay sample is redrawn, or a silent relay times
+	 * out.
 	 */
 	CARD_CHECK_INTERVAL_MS = 60000,
 	/*
-	 * Two servers with the same key keep outbidding each other's beacons. The gap is at most the slowest
-	 * rate limit, 60 s (SPEC 7.3), plus transit time.
+	 * Two servers that share a key keep superseding each other's beacons. The gap between conflicts is at
+	 * most the slowest rate limit (60 s, SPEC 7.3) plus transit time.
 	 */
 	CONFLICT_WINDOW_MS = 150000,
 	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
@@ -37,7 +35,7 @@ static uint64_t next_seq(const struct context *ctx, uint64_t last)
 
 /* --- Card --- */
 
-/* A card that is not signed yet, with the storage of its lists. */
+/* An unsigned card and the buffers that back its lists. */
 struct draft {
 	struct card card;
 	struct buffer friends;
@@ -54,7 +52,10 @@ static void write_lists(struct draft *draft, const struct settings *settings, co
 	draft->friends = (struct buffer){.max = (size_t)CARD_FRIENDS_MAX * KEY_SIZE};
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
 		const struct member *friend = members_find(members, settings->friends[i].key);
-		/* Its new card cannot reach us. With the old one, others would still see a path here. */
+		/*
+		 * This friend removed us, but its new card cannot reach us. If we still listed it, members
+		 * holding its old card would see a trust path that no longer exists.
+		 */
 		bool is_unlisted = friend != NULL && friend->is_unlisted;
 
 		if (!is_unlisted && settings_blocked(settings, settings->friends[i].key) == NULL)
@@ -69,7 +70,7 @@ static void write_lists(struct draft *draft, const struct settings *settings, co
 	}
 }
 
-/* Names our static routes in the card, unless there are too many. */
+/* Lists our static routes in the card, if they all fit. */
 static void write_static_routes(struct draft *draft, const struct settings *settings)
 {
 	size_t length = 0;
@@ -85,7 +86,7 @@ static void write_static_routes(struct draft *draft, const struct settings *sett
 	draft->card.static_routes = buffer_bytes(&draft->static_routes);
 }
 
-/* Returns those of `selected` that we leave out of DNS, stored in `out`. */
+/* Stores the selected relays that we exclude from DNS in `out` and returns them. */
 static struct bytes list_excluded_relays(const struct announce_inputs *inputs, struct bytes selected,
         uint8_t out[CARD_SELECTED_MAX][KEY16_SIZE])
 {
@@ -140,8 +141,8 @@ static void draft_init(struct draft *draft, const struct context *ctx, const str
 	snprintf(card->name, sizeof card->name, "%s", settings->name);
 	snprintf(card->software, sizeof card->software, "%s", SOFTWARE_NAME);
 	/*
-	 * Friends accept our mail only if our card has a pin (SPEC 8.1). So if the TLS key cannot be read,
-	 * keep the previous card's `home`.
+	 * Friends accept our mail only if our card has a pin (SPEC 8.1), so keep the previous card's `home`
+	 * if the TLS key is unreadable.
 	 */
 	card->home = settings->ingress.pin_count > 0 ? settings->ingress : members->self->card.home;
 }
@@ -260,8 +261,8 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
 		interval_ms = BEACON_INTERVAL_MIN_MS;
 	/*
-	 * Only members that neither relay nor publish slow down as the community grows. Members rely on the
-	 * others' beacons, and any member can inflate the member count.
+	 * Relays and publishers never slow down as the community grows, because members depend on their
+	 * beacons and any member can inflate the member count.
 	 */
 	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
 		interval_ms = max_ms(interval_ms, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Announce: signs our own card and beacon, and pushes them to the peers (SPEC 4).
+ * Signs our card and beacon and pushes them to our peers (SPEC 4).
  *
- * The card is signed whenever its content changes; the beacon also every two minutes. Peers may hold a newer
- * document of ours, from before a disk was lost or the clock was set back. Then we sign one with a higher
- * seq. If that happens again and again, a clone of this server is running (SPEC 4.3).
+ * Both are re-signed when their content changes, and the beacon is also refreshed every two minutes. After a
+ * disk loss or a backward clock step, peers may hold one of our documents with a higher seq than ours, in
+ * which case we supersede it. If that keeps happening, a clone of this server is running (SPEC 4.3).
  *
  * Log events: EVENT_CARD_TRUNCATED, EVENT_CLONE_DETECTED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -15,27 +15,27 @@
 #include "proto/peer/gossip.h"
 #include "proto/reports/queue_level.h"
 
-/* All zeroes: nothing was signed yet. All times are monotonic; 0 means "never". */
+/* Zero-initialize before use. Times are monotonic; 0 means never. */
 struct announce {
 	uint64_t inputs_generation; /* sum of the inputs' generations when the card was last checked */
-	int64_t card_check_ms;      /* when the card is compared again without any change of input */
+	int64_t card_check_ms;      /* when to recheck the card even if no input changes */
 	unsigned absent_relays;     /* relays_count_absent() when the card was last checked */
 	int64_t beacon_ms;          /* when our last beacon was signed */
-	uint64_t beacon_seq;        /* its seq */
+	uint64_t beacon_seq;        /* seq of that beacon */
 	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
 	int64_t conflict_ms;        /* when the latest such beacon was noticed */
-	int64_t relaying_since_ms;  /* since when our card says that we relay */
+	int64_t relaying_since_ms;  /* when our card started offering relay service */
 };
 
-/* What the documents say besides the settings. All is borrowed. The lists are sorted, as in card.h. */
+/* Document content that does not come from the settings. Pointers are borrowed; lists are sorted (card.h). */
 struct announce_inputs {
 	const struct mta_monitor *mta;
 	struct queue_level queue;
 	struct bytes serves;    /* KEY16s of the friends whose mail we accept */
-	struct bytes wanted;    /* KEY16s of the selected relays that are not left out of DNS */
+	struct bytes wanted;    /* KEY16s of the selected relays that we want in DNS */
 	struct bytes reached;   /* relays that we have reached as a publisher */
-	uint64_t peer_card_seq; /* the highest seq of a card of ours that a peer has shown */
-	bool is_ipv4_only;      /* the home's server cannot be shown an IPv6 client (SPEC 10.5) */
+	uint64_t peer_card_seq; /* highest seq that a peer has reported for our card */
+	bool is_ipv4_only;      /* IPv6 client addresses cannot be passed to the mail server (SPEC 10.5) */
 };
 
 /* Signs, installs and pushes the documents that are due. Calling it early is harmless. */

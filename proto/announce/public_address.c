@@ -10,7 +10,7 @@ static bool is_same(const struct address *a, const struct address *b)
 	return address_compare(a, b) == 0;
 }
 
-/* --- What we tell friends --- */
+/* --- Reports to friends --- */
 
 static struct address observed_address_of(const struct network_view *network, const uint8_t friend[KEY_SIZE])
 {
@@ -37,7 +37,7 @@ static void send_seen_at(const struct network_view *network, struct context *ctx
 	}
 }
 
-/* --- What friends tell us --- */
+/* --- Reports from friends --- */
 
 /*
  * Returns how many friends see us at `address`. A publisher, or our only friend, counts as WITNESSES_MIN
@@ -63,7 +63,10 @@ static unsigned count_witnesses(const struct context *ctx, const struct peers *p
 	return count;
 }
 
-/* Returns the public IPv4 address that has enough witnesses, and more than any other; else length 0. */
+/*
+ * Returns the public IPv4 address with the most witnesses, or an empty one if there are too few or it is a
+ * tie.
+ */
 static struct address consensus_address(
         const struct context *ctx, const struct peers *peers, const struct delegation *delegation)
 {
@@ -96,7 +99,7 @@ bool public_address_prepare(const struct context *ctx, struct job_request *reque
 	return ctx->settings->public_source == ADDRESS_BY_NAME;
 }
 
-/* --- The addresses in force --- */
+/* --- Current addresses --- */
 
 static void update_address(struct context *ctx, struct address *current, const struct address *found)
 {
@@ -152,6 +155,6 @@ void public_address_run(struct public_address *state, struct context *ctx, const
 	settings->public4 = state->current4;
 	settings->public6 = state->current6;
 	ctx->settings_generation++;
-	task_refresh(ctx, JOB_HELO_LOOKUP, NO_SUBJECT); /* the name may be that of the old address */
+	task_refresh(ctx, JOB_HELO_LOOKUP, NO_SUBJECT); /* the HELO name may belong to the old address */
 	task_refresh(ctx, JOB_EXIT_NAMES, NO_SUBJECT);
 }

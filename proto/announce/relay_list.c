@@ -15,7 +15,7 @@ struct relay_decision relay_list_get(const struct relay_list *list, const uint8_
 	return relay != NULL ? relay->decision : (struct relay_decision){RELAY_CONDITION_NOT_SERVING, true};
 }
 
-/* Returns from when the relay counts as without a session; NEVER_MS while one is up, and for our own. */
+/* Returns when the relay counts as disconnected; NEVER_MS if it is connected or is the local relay. */
 static int64_t session_fails_ms(const struct listed_relay *relay, const struct peers *peers)
 {
 	const struct dial_target *target = dialer_find(&peers->dialer, relay->key);

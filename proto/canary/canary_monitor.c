@@ -10,10 +10,10 @@ enum {
 	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
 	QUEUED_STEADY_INTERVAL_MS =
-	        20 * 60 * 1000, /* with two more intervals, less than the 30 minutes of SPEC 11.5 */
+	        20 * 60 * 1000, /* leaves two canary intervals before the 30-minute limit (SPEC 11.5) */
 	/*
-	 * A relay is suspect after 15 * N real messages in a row came by other relays, where N relays are
-	 * selected. By chance that happens at most once in three million times.
+	 * With N selected relays, a relay is suspect once 15 * N consecutive real messages have arrived
+	 * through the others. The odds of that happening by chance are below one in three million.
 	 */
 	MISSED_PER_RELAY_MAX = 15,
 	REFRESH_GAP_MS = 2000, /* minimum gap between a relay's canaries when a retest is requested */
@@ -102,7 +102,7 @@ static void sync_relays(
 	monitor->count = count;
 }
 
-/* Returns the MX of our domain with this index if it names us, so that relays route the domain; else NULL. */
+/* Returns the MX status of local domain `index` if it points to us (so relays route it), otherwise NULL. */
 static const struct mx_status *own_mx(const struct context *ctx, const struct mx_monitor *mx, unsigned index)
 {
 	const struct mx_status *status = mx_monitor_get(mx, ctx->settings->domains[index].text);
@@ -138,7 +138,7 @@ static void keep_token(struct tested_relay *relay, const uint8_t token[CANARY_TO
 	memcpy(relay->tokens[relay->token_count++], token, CANARY_TOKEN_SIZE);
 }
 
-/* Addresses the canary to the next of our domains, round-robin, whose MX names us. */
+/* Picks the recipient domain round-robin among the local domains whose MX points to us. */
 static void choose_domain(
         struct canary_request *canary, const struct context *ctx, const struct mx_monitor *mx, unsigned turn)
 {
@@ -171,7 +171,7 @@ bool canary_monitor_prepare(struct canary_monitor *monitor, struct context *ctx,
 		canary->pins = member->card.mx_pins;
 	canary->is_queued = relay->round % 2 == 1;
 	choose_domain(canary, ctx, inputs->mx, relay->round / 2);
-	/* The ingress checks the token against the key by which it knows the relay. */
+	/* The token must use the same relay key that the ingress will verify it with. */
 	canary_token_make(canary->token, ctx->settings->canary_secret,
 	        by_key(relay->key, ctx->key) == 0 ? own_relay_key : relay->key, ctx->now.wall_ms / 1000,
 	        &ctx->rng);
@@ -199,7 +199,7 @@ bool canary_monitor_is_busy(const struct canary_monitor *monitor)
 	return false;
 }
 
-/* --- The end of a canary --- */
+/* --- Canary results --- */
 
 static bool has_arrived(const struct tested_relay *relay, const struct ingress_status *status)
 {
@@ -232,19 +232,21 @@ static void end_attempt(struct tested_relay *relay, const struct context *ctx, i
 	task_schedule(ctx, JOB_CANARY, subject_of(relay), next_ms);
 }
 
-/* Returns when a failed canary is repeated. The wait doubles, from the first failure or a later retest. */
+/*
+ * Returns when to retry a failed canary. The delay doubles, starting from the first failure or latest retest.
+ */
 static int64_t retry_ms(const struct tested_relay *relay)
 {
 	int64_t failed_ms = relay->sent_ms - max_ms(relay->score.failing_ms, relay->retest_requested_ms);
 
 	if (relay->attempt.failure.outcome == CANARY_NONE)
-		return NEVER_MS; /* the job has failed, and the scheduler retries it */
+		return NEVER_MS; /* the job itself failed; the scheduler retries it */
 	return relay->sent_ms + min_ms(failed_ms + REFRESH_GAP_MS, CANARY_INTERVAL_MS);
 }
 
 /*
- * Live and queued canaries take turns. But a queued one makes the relay sync its disk, and tests a way that
- * no mail takes while we are up. So it skips most of its turns while all is calm.
+ * Alternates between live and queued canaries. In steady state most queued canaries are skipped: they force a
+ * disk sync at the relay and test a path that mail does not use while we are up.
  */
 static void advance_round(struct tested_relay *relay, const struct context *ctx)
 {
@@ -260,7 +262,7 @@ static void record_arrival(struct canary_monitor *monitor, struct context *ctx, 
 	bool has_changed = relay->score.arrived_ms == 0 || relay->score.is_broken;
 
 	canary_score_pass(&relay->score, ctx);
-	monitor->adopted_count = 0; /* a relay that we select from now on is new, also if we once had it */
+	monitor->adopted_count = 0; /* relays selected from now on must pass a first canary */
 	if (relay->reports_mta_down && relay->arrival_while_down.outcome == CANARY_NONE)
 		relay->arrival_while_down =
 		        (struct canary_failure){.outcome = CANARY_MTA_DOWN, .at_ms = ctx->now.mono_ms};
@@ -293,7 +295,7 @@ void canary_monitor_on_result(struct canary_monitor *monitor, struct context *ct
 	INVARIANT(relay != NULL);
 	struct canary_attempt *attempt = &relay->attempt;
 
-	if (!attempt->is_open) /* a canary has arrived meanwhile */
+	if (!attempt->is_open) /* a canary arrived in the meantime */
 		return;
 	if (result->error == JOB_OK) {
 		attempt->failure.outcome = result->canary.outcome;
@@ -308,7 +310,7 @@ void canary_monitor_on_result(struct canary_monitor *monitor, struct context *ct
 	task_pause(ctx, JOB_CANARY, subject_of(relay), attempt->accepted_ms + ARRIVAL_WAIT_MS);
 }
 
-/* Does what due_ms() has announced. */
+/* Times out the canary or polls for its arrival. Called at due_ms(). */
 static void await_arrival(struct canary_monitor *monitor, struct context *ctx, struct tested_relay *relay)
 {
 	struct canary_attempt *attempt = &relay->attempt;
@@ -326,9 +328,9 @@ static void await_arrival(struct canary_monitor *monitor, struct context *ctx, s
 /* --- Real mail --- */
 
 /*
- * Updates `missed`: the real mail that other friends have brought since each relay's last message. The
- * ingress counts over a sliding window of days, so its totals can also fall; a fall counts as no mail. Our
- * own relay does not count, since it also brings mail that has not followed the MX.
+ * Updates each relay's `missed` count. The ingress counts over a sliding window of days, so a total can
+ * decrease, which is treated as no new mail. The local relay is ignored because it also carries mail that was
+ * not routed by MX.
  */
 static void count_real_mail(struct canary_monitor *monitor, const struct canary_inputs *inputs)
 {
@@ -366,9 +368,9 @@ uint64_t canary_monitor_missed(const struct canary_monitor *monitor, const uint8
 	return relay->missed;
 }
 
-/* --- What a relay says of itself --- */
+/* --- Relay beacons --- */
 
-/* Notes whether a friend says that its MTA is down, and tests it when that begins. */
+/* Tracks whether a friend's beacon reports its MTA as down, and retests the relay when it first does. */
 static void check_beacon(struct canary_monitor *monitor, const struct context *ctx,
         const struct members *members, struct tested_relay *relay)
 {
@@ -390,7 +392,7 @@ bool canary_monitor_has_port_conflict(const struct tested_relay *relay, int64_t 
 	       now_ms >= relay->arrival_while_down.at_ms + CANARY_BROKEN_AFTER_MS;
 }
 
-/* --- Which relays are tested --- */
+/* --- Scheduling --- */
 
 static void list_subjects(const struct canary_monitor *monitor, const struct context *ctx)
 {

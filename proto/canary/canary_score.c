@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/canary/canary_score.h"
 
-enum { UNVERIFIED_AFTER_MS = 10 * 1000 }; /* failures for this long end a relay's proven state */
+enum { UNVERIFIED_AFTER_MS = 10 * 1000 }; /* how long canaries may fail before the relay is unverified */
 
 void canary_score_pass(struct canary_score *score, const struct context *ctx)
 {

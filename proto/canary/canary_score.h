@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Trial: what the canaries through one relay have shown (SPEC 11.5).
+ * Scores one relay by the canaries sent through it (SPEC 11.5).
  *
- * Only an arrival is good news. One failure proves little: the relay may be rewriting its lookup tables. So
- * more canaries follow quickly, and the relay is broken once they have failed for CANARY_BROKEN_AFTER_MS.
+ * Only an arrival counts as success. A single failure means little, since the relay may be rebuilding its
+ * lookup tables. Failed canaries are retried quickly, and the relay is marked broken once they have been
+ * failing for CANARY_BROKEN_AFTER_MS.
  *
- * No effects. All times are monotonic, and 0 means "never" or "not so".
+ * No effects. Times are monotonic; 0 means unset.
  */
 #pragma once
 
@@ -14,39 +15,38 @@
 enum {
 	CANARY_INTERVAL_MS = 200 * 1000, /* through a working relay; up to 250 s with jitter */
 	CANARY_BROKEN_AFTER_MS = 30 * 1000,
-	CANARY_VALID_MS = 15 * 60 * 1000, /* an arrival proves the relay for this long */
+	CANARY_VALID_MS = 15 * 60 * 1000, /* how long a relay stays verified after an arrival */
 };
 
 struct canary_failure {
-	enum canary_outcome outcome; /* CANARY_NONE: there is none */
+	enum canary_outcome outcome; /* CANARY_NONE if nothing failed */
 	struct reason reply;         /* the relay's reply, or the error */
 	int64_t at_ms;
 };
 
-/* All zeroes is a relay that was never tried. */
+/* All zeroes for an untested relay. */
 struct canary_score {
 	int64_t arrived_ms;            /* the latest arrival */
-	int64_t failing_ms;            /* when the first canary was sent that has failed since */
-	struct canary_failure failure; /* the latest of these */
+	int64_t failing_ms;            /* send time of the first failed canary since that arrival */
+	struct canary_failure failure; /* the latest failure */
 	bool is_broken;
-	bool was_listed; /* by our last card before the start */
+	bool was_listed; /* our card listed the relay before the restart */
 };
 
-/* Notes that a canary has arrived, however late. Clears all failures. */
+/* Records an arrival, however late, and clears all failures. */
 void canary_score_pass(struct canary_score *score, const struct context *ctx);
 
 /*
- * Notes that the canary which was sent at `sent_ms` has not arrived. The outcome
- * CANARY_NONE is a fault of ours, and does not count against the relay.
+ * Records that the canary sent at `sent_ms` did not arrive. CANARY_NONE indicates a local error and does not
+ * count against the relay.
  */
 void canary_score_fail(struct canary_score *score, const struct canary_failure *failure, int64_t sent_ms);
 
 /*
- * Forgets failures that have not yet made the relay broken. Call it while a fault of ours keeps all canaries
- * from arriving.
+ * Discards recent failures, unless the relay is already broken. Call while a local problem blocks all
+ * canaries.
  */
 void canary_score_suspend(struct canary_score *score);
 
-/* Returns true if a canary has arrived within CANARY_VALID_MS, and no series of failures casts doubt on it.
- */
+/* Returns true if a canary arrived within CANARY_VALID_MS and there have been no sustained failures since. */
 bool canary_score_is_verified(const struct canary_score *score, int64_t now_ms);

@@ -122,7 +122,7 @@ static bool is_test_due(const struct alerts *alerts, const struct context *ctx)
 	return settings_want_alerts(ctx->settings) && memcmp(&alerts->verified, &wanted, sizeof wanted) != 0;
 }
 
-/* --- What fails --- */
+/* --- Failing subjects --- */
 
 static void note_failing(struct alerts *alerts, struct context *ctx, const char *subject)
 {
@@ -143,16 +143,16 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	}
 }
 
-/* Lost mail leaves nothing to fix, but its owner must know. */
+/* Lost mail cannot be fixed, but still warrants an alert. */
 static bool is_loss(enum finding_code code)
 {
 	return code == FINDING_MAIL_EXPIRED || code == FINDING_QUEUED_MAIL_LOST;
 }
 
 /*
- * Tests whether a warning needs action. Draining and observe mode do not: the operator chose them. That
- * alerts fail cannot be told by an alert. An unreached relay is only advice, but it is the only sign of a
- * closed port 25 that a home without other probers gets.
+ * Returns true if a warning should trigger an alert. Draining and observe mode are deliberate, and an alert
+ * about failing alerts would not arrive. An unreached relay is only advisory, but if no other member probes
+ * it, this is the only sign that its port 25 is closed.
  */
 static bool deserves_alert(const struct finding *warning)
 {
@@ -282,7 +282,7 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 
 	if (alert->is_failing || alert->is_hidden)
 		return false;
-	/* The notice of an outage's end waits like any other, so that it can count what the relays kept. */
+	/* Delay the recovery notice as usual, so that it can include the backlog that the relays deliver. */
 	if (check != NULL && check->state == EVIDENCE_VERIFIED &&
 	        (!alert->is_raised || alert->failing_ms == 0))
 		return true;
@@ -291,7 +291,7 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 	return ctx->now.mono_ms >= alert->failing_ms + ALERT_CLEAR_MS;
 }
 
-/* --- Telling the operator --- */
+/* --- Sending alerts --- */
 
 /* Tests whether the same finding is still present for another member, and so is not resolved. */
 static bool affects_other_member(const struct alerts *alerts, const struct alert *alert)
@@ -332,13 +332,13 @@ static enum alert_kind kind_of(const struct alert *due)
 	return due->is_failing ? ALERT_FIRING : ALERT_RESOLVED;
 }
 
-/* The postmaster gets an alert that can't leave once, and then its recovery notice. */
+/* The postmaster gets one copy of an undeliverable alert, and later its recovery notice. */
 static bool wants_local_copy(const struct alert *due)
 {
 	return due->is_failing ? !due->has_local_copy : !due->is_raised;
 }
 
-/* Returns the kind of message to send next. Retries must not hold up one that the postmaster could get. */
+/* Picks the kind of alert to send next, so that retries do not delay a copy for the postmaster. */
 static enum alert_kind next_kind(
         const struct alerts *alerts, const struct context *ctx, const struct path_checks *checks)
 {

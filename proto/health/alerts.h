@@ -1,27 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Alerts: decides when to tell the operator, by mail or by a command. It does nothing unless `alert_to` or
- * `alert_command` is set.
+ * Decides when to alert the operator. Does nothing unless `alert_to` or `alert_command` is set.
  *
- * The subject of an alert is an own domain that is broken, or the code of a warning that needs action. One
- * alert is sent when a subject has been failing for ALERT_DELAY_S, and one when that is over. A single
- * alert covers all subjects that are due together.
+ * An alert's subject is either a broken local domain or the code of a warning that needs action. One alert is
+ * sent once the subject has been failing for ALERT_DELAY_S, and another when it recovers. Subjects that are
+ * due together share a message. Warnings about members are tracked per member, so a relay that has been dead
+ * for months does not mask the next failure.
  *
- * A warning about a member is a separate subject for each member, so that a relay that has been dead for
- * months doesn't hide the next one.
+ * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime.
  *
- * An alert that can't be sent is retried, and the local postmaster gets one copy in the meantime.
+ * Each subject is persisted with the time it started failing, so a restart does not repeat, lose or delay an
+ * alert. The checks need time to rediscover a problem after startup, so a restored alert is kept for at least
+ * ALERT_RELEARN_MS, unless it is for a domain whose path check passes.
  *
- * A subject is persisted with the wall time at which it began to fail. So restarts neither repeat an alert,
- * nor lose or postpone one. After a start the checks need time to find a fault again, so a restored alert is
- * not cleared for ALERT_RELEARN_MS. The exception is a domain whose path check passes: its alert is cleared
- * at once.
+ * A successful alert marks the destination as verified, and a failed one clears that mark. An unverified
+ * destination gets a test alert. New settings are therefore tested immediately, and the warning about failed
+ * alerts (warnings.c) clears as soon as sending works.
  *
- * A destination is proven by an alert that was sent there, and no longer after one that has failed. While it
- * is not proven, a test is due. So a new setting is tested at once, and the warning of a failure (warnings.c)
- * lasts exactly until something can be sent.
- *
- * Task: JOB_ALERT. Effects:  EFFECT_PERSIST.
+ * Task: JOB_ALERT. Effects: EFFECT_PERSIST.
  * Log events: EVENT_ALERT_RAISED, EVENT_ALERT_CLEARED, EVENT_ALERT_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -36,19 +32,19 @@ enum {
 	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
 	ALERT_START_MS = 60 * 1000,     /* after a start, other services may still be coming up */
 	ALERT_RELEARN_MS = 600 * 1000,  /* after a start, the slowest warnings reappear within this time */
-	ALERT_CLEAR_MS = 60 * 1000,     /* a fault must be gone for this long to count as over */
+	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that reappears after this long counts as new */
 };
 
 struct alert {
 	char subject[DOMAIN_LENGTH_MAX + 1]; /* "DOMAIN", "FINDING" or "FINDING KEY16" */
-	uint64_t since_s;                    /* since 1970: when it began to fail */
-	bool is_raised;                      /* the operator was told that it fails */
-	bool has_local_copy;                 /* the postmaster was told, because the alert could not leave */
+	uint64_t since_s;                    /* when it started failing (Unix time) */
+	bool is_raised;                      /* the operator has been alerted */
+	bool has_local_copy;                 /* sending failed, so the postmaster got a copy */
 
 	/* Not persisted */
 	bool is_failing;    /* the subject was failing in the latest alerts_run() */
-	bool is_hidden;     /* it was not, but there was no evidence of a recovery either */
+	bool is_hidden;     /* not seen failing, but no evidence of recovery either */
 	int64_t failing_ms; /* monotonic: when it last failed; 0: not since meshd started */
 	bool is_in_request; /* the pending job covers it */
 };
@@ -63,9 +59,9 @@ struct alert_destination {
 struct alerts {
 	struct alert *list; /* sorted by subject */
 	unsigned count;
-	struct alert_destination verified;   /* where the latest alert went; empty if it failed */
-	struct alert_destination in_request; /* of the pending job; not persisted */
-	enum alert_kind kind_in_request;     /* likewise */
+	struct alert_destination verified;   /* destination of the last alert; empty if it failed */
+	struct alert_destination in_request; /* destination of the pending job; not persisted */
+	enum alert_kind kind_in_request;     /* kind of the pending job; not persisted */
 };
 
 /* Frees the memory that `alerts` owns. */
@@ -77,16 +73,16 @@ void alerts_restore(struct alerts *alerts, struct bytes value);
 /* Works like alerts_restore(), for PERSIST_ALERT_DESTINATION. */
 void alerts_restore_destination(struct alerts *alerts, struct bytes value);
 
-/* Notes which subjects fail, and asks for an alert if one is due. Call it after each warnings_run(). */
+/* Updates the failing subjects and schedules an alert if one is due. Call after each warnings_run(). */
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks, const struct warnings *warnings);
 
 /*
- * Fills in all due alerts of one kind (failure or recovery); or else a test. Returns false
+ * Builds a request with all due alerts of one kind (failure or recovery), or else a test alert. Returns false
  * if nothing is due.
  */
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
         struct job_request *request);
 
-/* Takes the result of JOB_ALERT. `result` is borrowed. */
+/* Handles the result of JOB_ALERT. */
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result);

@@ -32,7 +32,7 @@ static bool is_publisher_address(const struct health_inputs *inputs, const struc
 	return false;
 }
 
-/* Tests whether the answer of `server` is that for a name without relays (SPEC 10.5). */
+/* Returns true if `server` gave the fallback answer for a member without relays (SPEC 10.5). */
 static bool returns_only_publishers(const struct health_inputs *inputs, const struct name_server *server)
 {
 	for (unsigned i = 0; i < server->own_address_count; i++) {
@@ -71,7 +71,7 @@ static struct finding check_answer(const struct context *ctx, const struct healt
 	return finding;
 }
 
-/* Tests whether another name server of the pool than that of `wrong` gives a right answer. */
+/* Returns true if a name server of the same pool, other than the one in `wrong`, answers correctly. */
 static bool other_server_is_correct(const struct context *ctx, const struct health_inputs *inputs,
         const struct finding *wrong, const struct relay_health *serving, unsigned serving_count)
 {
@@ -97,7 +97,7 @@ void answer_audit_run(struct answer_audit *audit, const struct context *ctx,
 		struct finding finding =
 		        check_answer(ctx, inputs, &delegation->list[i], serving, serving_count);
 
-		/* A server that gives no address at all has findings of its own. */
+		/* An empty answer is reported elsewhere. */
 		if (delegation->list[i].own_address_count > 0 && finding.code != FINDING_NONE)
 			*worst = finding;
 	}

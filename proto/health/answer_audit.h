@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Answer audit: compares what each name server of the pool answers for our name, KEY16.POOL, with our list of
- * relays (SPEC 10.7).
+ * Compares the addresses that each pool name server returns for our name, KEY16.POOL, with our relay list
+ * (SPEC 10.7).
  *
- * A publisher, or whoever takes over its name server, could send all our mail to an address of its choice, or
- * to one hostile relay. We cannot prevent that, but we can notice it.
+ * A publisher, or an attacker who controls its name server, could redirect all our mail to an arbitrary
+ * address or to one hostile relay. We cannot prevent that, but we can detect it.
  *
- * After an honest change the answers lag for some seconds. So a wrong answer first makes our domains
- * untested, and is an alarm only when lookups have found wrong answers for 90 s.
+ * Answers lag for a few seconds after a legitimate change, so a wrong answer only marks our domains as
+ * untested until it has persisted for 90 s.
  *
  * No I/O, clock or global state.
  */
@@ -15,16 +15,16 @@
 
 #include "proto/health/relay_health.h"
 
-/* Zeroed, it has found no fault. */
+/* Zero-initialize before use. */
 struct answer_audit {
 	/*
-	 * FINDING_NS_MISLEADS for a foreign address, or FINDING_POOL_RELAYS_MISSING; before that
-	 * FINDING_PENDING. FINDING_NONE if all answers are right.
+	 * FINDING_NONE if all answers are correct, FINDING_PENDING until a wrong answer is confirmed, then
+	 * FINDING_NS_MISLEADS (unknown address) or FINDING_POOL_RELAYS_MISSING.
 	 */
 	struct finding finding;
-	int64_t wrong_ms; /* monotonic: since when some answer has been wrong; 0: none is */
+	int64_t wrong_ms; /* when wrong answers began (monotonic); 0 if all are correct */
 };
 
-/* Judges the name servers' latest answers. `serving` is the result of relay_health_list(). */
+/* Checks the name servers' latest answers. `serving` comes from relay_health_list(). */
 void answer_audit_run(struct answer_audit *audit, const struct context *ctx,
         const struct health_inputs *inputs, const struct relay_health *serving, unsigned serving_count);

@@ -15,14 +15,17 @@ static void check_absent_relays(struct warning_scan *scan)
 		        member_selects(scan->inputs->members->self, friend))
 			continue;
 		if (domain_auditor_lists(scan->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
-			continue; /* still in a static MX, which is that domain's diagnosis */
+			continue; /* still in a static MX; the domain's diagnosis reports it */
 		finding = warning_add(scan, FINDING_RELAY_WITHDRAWN, friend->key, NULL);
 		finding->detail = "absent";
 		finding->is_removable = true;
 	}
 }
 
-/* This is usually the diagnosis too, unless an earlier stage is untested, such as an old MX. */
+/*
+ * Warns if a relay cannot be probed and external mail has stopped arriving through it. The domain's diagnosis
+ * usually reports this too, but an untested earlier stage, such as an old MX host, can hide it.
+ */
 static void check_outside_mail(struct warning_scan *scan, const struct relay_health *health)
 {
 	const struct member *relay = health->relay;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The warnings that follow from canaries (SPEC 11.6): of relays that are out of DNS because canaries
- * fail. A broken relay that is still in DNS is reported in the domain's diagnosis instead (relay_health.h).
- * Pure.
+ * Warnings about relays that were withdrawn from DNS because their canaries fail (SPEC 11.6). A broken relay
+ * that is still in DNS appears in the domain's diagnosis instead (relay_health.h). Pure.
  */
 #pragma once
 

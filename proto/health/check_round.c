@@ -3,8 +3,8 @@
 
 enum {
 	/*
-	 * A relay does not acknowledge a REFRESH message; it only reports what has changed. So the test of
-	 * the relays waits a fixed time for such reports.
+	 * Relays do not acknowledge REFRESH and only report changes, so the relay test waits a fixed time for
+	 * reports.
 	 */
 	REPORT_WAIT_MS = 600,      /* the minimum wait */
 	BAD_REPORT_WAIT_MS = 12000 /* if a relay's next report or delivery may clear a diagnosis */
@@ -78,7 +78,7 @@ static bool relays_are_pending(const struct progress *progress)
 static const struct {
 	const char *name;
 	enum lane lane;
-	bool (*is_pending)(const struct progress *progress); /* for more than its jobs; may be NULL */
+	bool (*is_pending)(const struct progress *progress); /* extra condition to wait for, or NULL */
 } tests[CHECK_TESTS] = {
         [TEST_SERVER] = {"server", LANE_THIS_MACHINE, server_is_pending},
         [TEST_DNS] = {"dns", LANE_NAME_SERVERS, NULL},

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Check round: which of the tests that `meshctl check` has started are still under way.
+ * Tracks which of the tests started by `meshctl check` are still running.
  *
- * Each test is a lane of the scheduler (task.h), which knows when all its results are newer than the request.
- * Some tests also wait for what no job brings, such as a relay's report.
+ * Each test corresponds to a scheduler lane (task.h) and finishes when all results in that lane are newer
+ * than the request. Some tests also wait for input that does not come from a job, such as a relay's report.
  *
  * No I/O, clock or global state.
  */
@@ -25,10 +25,10 @@ struct check_round {
 	bool is_pending[CHECK_TESTS];
 };
 
-/* Begins a round at `now_ms`. One that is under way begins anew. */
+/* Starts a round at `now_ms`, restarting any round in progress. */
 void check_round_start(struct check_round *round, int64_t now_ms);
 
-/* Notes the tests that have ended. Run the monitors and `checks` first. */
+/* Marks finished tests. Run the monitors and path checks first. */
 void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks);
 

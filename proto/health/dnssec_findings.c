@@ -126,9 +126,9 @@ static void check_ds_set(struct warning_scan *scan, const struct guard_view *vie
 }
 
 /*
- * Warns a publisher if it cannot validate the DS set: it then neither adds new keys to its DNSKEY set nor
- * removes stolen ones. So it does if it has not reached the parent zone since the start, and therefore signs
- * nothing. Also tells it when DNSSEC is ready to be turned on.
+ * Warns a publisher that cannot validate the DS set, and so can neither add new keys to its DNSKEY set nor
+ * remove stolen ones. Also warns if signing is suspended because the parent zone has been unreachable since
+ * startup, and reports when DNSSEC is ready to be enabled.
  */
 static void check_publisher(struct warning_scan *scan, const struct guard_view *view)
 {

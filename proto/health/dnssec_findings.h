@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The findings about the pools' signatures and DS records, and about DANE for own domains
- * (doc/dev/diagnosis.md).
+ * Findings about pool signatures, DS records, and DANE for local domains (doc/dev/diagnosis.md).
  *
- * Signatures matter only while a pool has a DS, and we blame a name server only while the DS set validates:
+ * Signatures matter only if the pool has a DS record. A name server is blamed only if the DS set validates;
  * otherwise our own clock or resolver may be at fault.
  *
  * No state, no I/O. Aborts when out of memory.

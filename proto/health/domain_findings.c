@@ -82,8 +82,8 @@ static bool have_same_records(const struct audited_server *a, const struct audit
 }
 
 /*
- * Tests whether we hear from a friend that relays for us, and all such friends accept the domain. That shows
- * that they have found our name in its MX.
+ * Returns true if at least one of our remote relays is online and all online ones accept the domain, which
+ * shows that they found our name in its MX records.
  */
 static bool relays_accept_domain(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
@@ -233,8 +233,8 @@ struct finding domain_diagnose_servers(
 enum { IMPLICIT_MX_PREFERENCE = 10 };
 
 /*
- * Tests whether Cloudflare has made up `host`. It does so for an MX whose host is proxied, and gives the new
- * name the true addresses. The operator never sees that name, so no remedy can use it.
+ * Returns true if `host` was synthesized by Cloudflare, which replaces a proxied MX host with a generated
+ * name for the real addresses. The operator never sees that name, so a remedy must not mention it.
  */
 static bool is_proxied(const struct audited_host *host)
 {
@@ -262,7 +262,7 @@ static bool is_relay_address(const struct health_inputs *inputs, const struct ad
 	return false;
 }
 
-/* Tests whether `host` is another name of our relays, such as the one in a relay's certificate. */
+/* Returns true if `host` is another name for our relays, such as the name in a relay's certificate. */
 static bool points_to_relays(const struct health_inputs *inputs, const struct audited_host *host)
 {
 	for (unsigned i = 0; i < host->address_count; i++) {
@@ -292,7 +292,7 @@ static struct finding diagnose_host(
 	if (host->status == MX_HOST_REFUSES)
 		return host_finding(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
 	if (points_to_relays(inputs, host))
-		return plain_finding(FINDING_NONE); /* canaries test those */
+		return plain_finding(FINDING_NONE); /* relays are tested by canaries */
 	if (host->status == MX_HOST_UNREACHABLE && is_proxied(host))
 		return proxied_host_finding(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
@@ -317,7 +317,7 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 		finding.preference = host->preference;
 		if (host->is_member_alias)
 			return finding;
-		/* A relay defers a domain whose MX names no member. Any other answer is another server's. */
+		/* A relay would defer this domain, so a 2xx or 5xx reply must come from another server. */
 		if (is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
 		        host->status != MX_HOST_REFUSES)
 			return proxied_host_finding(FINDING_MX_WRONG_NAME, host);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the audit of an own domain shows (doc/dev/diagnosis.md). A sender asks any one name server, and tries
- * any one MX host. So a single server or host that makes mail fail is a failure, however many others work.
+ * Interprets the audit of a local domain (doc/dev/diagnosis.md). A sender may pick any name server and any MX
+ * host, so a single one that breaks delivery is a failure even if all the others work.
  *
- * The audit is made from this machine, which may not see the DNS as senders do (split horizon). Where there
- * is evidence of that, the domain is untested, not broken.
+ * The audit runs on this machine, which may see different DNS data than senders do (split horizon). If there
+ * is evidence of that, the domain is reported as untested rather than broken.
  *
  * Pure.
  */
@@ -17,10 +17,7 @@
 struct finding domain_diagnose_servers(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/*
- * Returns the diagnosis of the domain's MX hosts outside the pools, or FINDING_NONE. `preference` is that of
- * our own MX record.
- */
+/* Diagnoses the domain's non-pool MX hosts, or returns FINDING_NONE. `preference` is from our MX record. */
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference);
 
@@ -28,32 +25,33 @@ struct finding domain_diagnose_hosts(
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
 
 /*
- * Detects split-horizon DNS: a name server on this machine gives us an MX without our name, while our relays
- * see one with it.
+ * Detects split-horizon DNS: a name server on this machine returns MX records that omit our name, while our
+ * relays see records that include it.
  */
 bool domain_has_split_horizon(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Tests whether the domain's MX has our name in `pool`. If no MX names us yet, only the first pool counts. */
+/*
+ * Returns true if the domain's MX uses our name in `pool`. Assumes the first pool if no MX points to us yet.
+ */
 bool domain_uses_pool(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);
 
 /*
- * For a domain whose MX names no member: returns FINDING_MX_WRONG_NAME if a host is a member's CNAME, or may
- * be our name, which the DNS provider has replaced.
+ * For a domain whose MX points to no member, returns FINDING_MX_WRONG_NAME if an MX host is a CNAME for a
+ * member, or appears to be our name as rewritten by the DNS provider.
  */
 struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain);
 
 /*
- * Fits `invitation`, a FINDING_MX_ABSENT or FINDING_MX_ELSEWHERE, to what the audit has seen, so that the
- * printed records bounce no mail. The domain's own address stays an MX only if it is our server's, an MX that
- * refuses the domain is to be deleted, and an alias has to go before there can be an MX.
+ * Adjusts `advice` (FINDING_MX_ABSENT or FINDING_MX_ELSEWHERE) to the audit results, so that the suggested
+ * records cannot bounce mail. The implicit MX is kept only if it is our server, an MX host that rejects the
+ * domain should be deleted, and a CNAME must be removed before an MX can be added.
  */
 struct finding domain_adjust_mx_advice(
         const struct health_inputs *inputs, const char *domain, struct finding advice);
 
-/* Tests whether the MX host `name` of an own domain is not this server, and has only our relays' addresses.
- */
+/* Returns true if MX host `name` is not this server and resolves only to our relays. */
 bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);
 
 /* Tests whether the latest audit of `domain` got no answer from its name servers or from our resolver. */

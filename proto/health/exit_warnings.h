@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The warnings of an exit about itself (SPEC 8.15): its outgoing port 25, its PTR record and its HELO name.
- * Pure.
+ * An exit's warnings about its own outgoing port 25, PTR record and HELO name (SPEC 8.15). Pure.
  */
 #pragma once
 

@@ -41,7 +41,7 @@ static struct finding *get_or_add(
 	return warning_add(scan, code, member, NULL);
 }
 
-/* Adds one domain's messages to the warning about the other party. */
+/* Adds one domain's expired messages to the warning for that relay (our mail) or friend (their mail). */
 static void check_expired(struct warning_scan *scan, const struct expiry *expiry)
 {
 	struct finding *finding;

@@ -6,7 +6,7 @@
 
 #include "proto/util/assert.h"
 
-/* The names by which the column `causes` refers to rows. They have the values of enum finding_code. */
+/* Identifiers for the `causes` column of findings.def, with the same values as enum finding_code. */
 enum {
 	no_cause,
 #define FINDING(code, name, stage, severity, causes) name,

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Findings: what the health checks report, as a code with typed fields.
+ * Findings are the output of the health checks: a code plus typed fields. findings.def lists the codes, and
+ * cli/render/messages.h has the text. There are three kinds:
  *
- * A diagnosis is the finding that explains why a stage of an own domain's mail path fails (path_check.h).
- * A warning is any other finding (warnings.h). A fact is one that only root can see (cli/facts.h).
- * The wording is meshctl's; see cli/render/messages.h.
+ *     diagnosis   explains why a stage of a local domain's mail path fails (path_check.h)
+ *     warning     any other problem that meshd finds (warnings.h)
+ *     fact        a problem that only root can detect (cli/facts.h)
  *
- * findings.def lists them all.
  * No I/O, clock or global state.
  */
 #pragma once
@@ -20,25 +20,25 @@
 #include "proto/types/evidence.h"
 #include "proto/util/reason.h"
 
-/* The conditions for mail to reach an own domain, in the order in which an operator establishes them. */
+/* The requirements for mail to reach a local domain, in the order an operator sets them up. */
 enum stage {
-	STAGE_MTA,          /* the ingress runs, and the server behind it accepts the domain */
-	STAGE_RELAYS,       /* a friend relays for us, or we do so alone */
+	STAGE_MTA,          /* the ingress is running and the mail server accepts the domain */
+	STAGE_RELAYS,       /* a friend relays for us, or we are our own sole relay */
 	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
 	STAGE_MX,           /* the domain's MX names us */
-	STAGE_REACHABILITY, /* real messages come through each relay that is in DNS */
+	STAGE_REACHABILITY, /* mail gets through every relay that is in DNS */
 	STAGE_HOME,         /* the relays reach the ingress */
 	STAGE_NONE,         /* for warnings, which belong to no stage */
-	STAGE_ANY,          /* only in the table: each finding has its own; see finding_stage() */
+	STAGE_ANY,          /* findings.def only: the stage varies; see finding_stage() */
 };
 enum { STAGES = STAGE_NONE };
 
-/* In ascending order. From SEVERITY_ACTION on, a diagnosis marks its stage as broken; below, as untested. */
+/* Ascending. A diagnosis of SEVERITY_ACTION or above marks its stage broken; a lower one, untested. */
 enum severity {
 	SEVERITY_INFO,    /* has no remedy: the operator can only wait */
 	SEVERITY_ADVICE,  /* has a remedy, but nothing is known to be broken */
 	SEVERITY_ACTION,  /* has a remedy, which the operator should apply */
-	SEVERITY_FAILING, /* the same, and even as a warning it makes the server's state HEALTH_FAILING */
+	SEVERITY_FAILING, /* like SEVERITY_ACTION, but even a warning causes HEALTH_FAILING */
 };
 
 enum finding_code {
@@ -58,24 +58,26 @@ struct finding_type {
 	unsigned causes[FINDING_CAUSES_MAX]; /* read them with finding_code_explains() */
 };
 
-/* Fields that the code does not set are zero. */
+/* Fields that do not apply to `code` are zero. */
 struct finding {
 	enum finding_code code;
-	enum stage found_in; /* the stage whose check has made this diagnosis */
+	enum stage found_in; /* the stage that produced this diagnosis */
 	int64_t since_ms;    /* monotonic: when the condition began, or was first seen */
 	bool has_member;
-	uint8_t member[KEY_SIZE];           /* whom it concerns; also the source of `reason`, if remote */
+	uint8_t member[KEY_SIZE];           /* the member concerned, and the source of a remote `reason` */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* a mail domain */
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name server or an MX host */
-	uint16_t preference;              /* of the MX `host` */
+	uint16_t preference;              /* MX preference of `host` */
 	struct address address;
-	/* We have seen `host` or `member` do harm or leave, and the rest work. */
+	/*
+	 * It is safe to advise removing `host` or `member`: it is harmful or has left, and the others work.
+	 */
 	bool is_removable;
 	uint64_t count;       /* messages */
 	int64_t expired_s;    /* wall clock */
-	const char *detail;   /* the name of a code of ours, such as "no-route"; static storage */
-	struct reason reason; /* text of another party or of a tool: quoted, never matched */
+	const char *detail;   /* a keyword such as "no-route"; static storage */
+	struct reason reason; /* text from a peer or tool; for display only */
 };
 
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
@@ -94,9 +96,9 @@ enum stage finding_stage(const struct finding *finding);
 bool finding_code_explains(enum finding_code cause, enum finding_code effect);
 
 /*
- * Tests whether `warning` is only a symptom of `cause`: the table says so, and they don't name different
- * members, domains, pools or hosts. If `cause` is the diagnosis of an own domain (`is_diagnosis`), it also
- * explains a warning that says the same, and may count as broken_domain.
+ * Returns true if `warning` is merely a symptom of `cause`: findings.def links them, and they do not concern
+ * different members, domains, pools or hosts. A domain's diagnosis (`is_diagnosis`) also explains an
+ * identical warning, and matches broken_domain if the domain is broken.
  */
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning);
 
@@ -109,7 +111,7 @@ struct finding finding_make(enum finding_code code, const uint8_t *member, const
 /* Returns `finding` with `detail`, which must have static storage. */
 struct finding finding_with_detail(struct finding finding, const char *detail);
 
-/* Returns FINDING_PENDING for the test that `detail` names, with a copy of `reason` (or NULL). */
+/* Returns FINDING_PENDING for the test named by `detail`. `reason` is copied and may be NULL. */
 struct finding finding_pending(const char *detail, const struct reason *reason);
 
 /* Returns the diagnosis whose state is worse: broken, then untested. If they are equal, returns `first`. */

@@ -4,7 +4,7 @@
 #include "proto/health/path_check.h"
 #include "proto/membership/trust_graph.h"
 
-enum { GOSSIP_MS = 15000 }; /* for a new session to bring the cards of the other members */
+enum { GOSSIP_MS = 15000 }; /* time for a new session to sync the member cards */
 
 static void check_friends(struct warning_scan *scan)
 {
@@ -46,7 +46,7 @@ static bool has_domain_in_pool(const struct warning_scan *scan)
 	return false;
 }
 
-/* Tests whether we know a friend's card, and no session is so new that cards are still coming. */
+/* Returns true if we have at least one friend's card and no new session is still syncing cards. */
 static bool is_membership_synced(const struct warning_scan *scan)
 {
 	bool has_card = false;
@@ -62,7 +62,9 @@ static bool is_membership_synced(const struct warning_scan *scan)
 	return has_card;
 }
 
-/* The name servers go on answering for 14 days (SPEC 7.5), so no other test would fail until then. */
+/*
+ * Our name stays in the pool for 14 days after the path is lost (SPEC 7.5), so no other check would notice.
+ */
 static void check_path_to_publishers(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The warnings about what a friendship's end leaves behind (SPEC 7.6): a friend who has removed us, mail that
- * cannot reach a former friend, and a lost way to the publishers. Pure.
+ * Warnings related to friend removal (SPEC 7.6): a friend removed us, queued mail cannot reach a former
+ * friend, or we lost our trust path to the publishers. Pure.
  */
 #pragma once
 

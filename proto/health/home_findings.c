@@ -8,11 +8,11 @@
 #include "proto/wire/smtp_reply.h"
 
 enum {
-	STUCK_IN_A_ROW = 2, /* one message doesn't speak for the whole server */
-	TRANSFER_S = 30,    /* Postfix dates a message from its start, the ingress from its end */
+	STUCK_IN_A_ROW = 2, /* one stuck message does not mean the server is stuck */
+	TRANSFER_S = 30,    /* Postfix timestamps the start of a transfer, the ingress its end */
 };
 
-/* What the diagnosis of one domain reads. */
+/* Inputs for diagnosing one domain. */
 struct home_facts {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
@@ -49,8 +49,7 @@ static struct finding diagnose_machine(const struct home_facts *facts)
 	return plain_finding(FINDING_NONE);
 }
 
-/* Returns true if the server has failed its probe while the clients of a relay had many of its connections.
- */
+/* Returns true if the server failed its probe while one relay's clients held many of its connections. */
 static bool is_overloaded(const struct ingress_status *report)
 {
 	return report->occupant.connections > 0 &&
@@ -118,7 +117,7 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return plain_finding(checked != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
-/* Returns a finding if the server has deferred or refused at least this many real messages in a row. */
+/* Returns a finding if the server deferred or rejected at least this many real messages in a row. */
 static struct finding find_streak(const struct home_facts *facts, unsigned deferrals, unsigned refusals)
 {
 	const struct streak *deferred = &facts->report->streaks.deferred;
@@ -136,7 +135,7 @@ static struct finding find_streak(const struct home_facts *facts, unsigned defer
 	return plain_finding(FINDING_NONE);
 }
 
-/* An outsider can provoke any number of these replies, so they never make the domain broken. */
+/* Any sender can provoke deferrals and rejections, so a streak never marks the domain as broken. */
 static struct finding diagnose_streaks(const struct home_facts *facts)
 {
 	return find_streak(facts, STREAK_UNTESTED_THRESHOLD, STREAK_UNTESTED_THRESHOLD);
@@ -153,7 +152,7 @@ static bool is_mailbox_problem(const struct queue_stats *queued)
 	return reply.has_enhanced_code && reply.subject == SMTP_SUBJECT_MAILBOX;
 }
 
-/* Tests whether the server can't reach its content filter or mailbox store, which no message can cause. */
+/* Returns true if the server cannot reach its content filter or mailbox store, regardless of the message. */
 static bool is_service_down(const struct queue_stats *queued)
 {
 	static const char prefix[] = "connect to ";
@@ -188,8 +187,8 @@ static unsigned count_accepted(const struct home_facts *facts, int64_t since_s)
 }
 
 /*
- * Returns a finding if the server's queue stops all mail, not just some. Takes the latest few stuck messages:
- * if the server has accepted more than those since the first of them arrived, the rest were delivered.
+ * Returns a finding if all mail is stuck in the server's queue, not just some. Looks at the last few stuck
+ * messages: if the server accepted more than those in the same period, the others must have been delivered.
  */
 static struct finding find_blocked_queue(const struct home_facts *facts, const struct queue_stats *queued)
 {
@@ -209,7 +208,10 @@ static struct finding find_blocked_queue(const struct home_facts *facts, const s
 	unsigned accepted = count_accepted(facts, stuck->times_s[first]);
 	int64_t last_s = stuck->times_s[stuck->count - 1];
 
-	/* A message accepted long after the last stuck one was delivered, however the stuck ones arrived. */
+	/*
+	 * A message accepted well after the last stuck one was delivered, even if the stuck ones bypassed the
+	 * ingress.
+	 */
 	if (accepted > stuck->count - first || count_accepted(facts, last_s + QUEUE_STALLED_S) > 0)
 		return plain_finding(FINDING_NONE);
 	if (queued->deferral != DEFERRAL_HELD)
@@ -236,8 +238,8 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 }
 
 /*
- * Checks that our own relay gets the domain's mail to the ingress. Mail that the server has deferred is left
- * to diagnose_streaks(), since greylisting does that.
+ * Checks that the local relay delivers the domain's mail to the ingress. Deferrals by the mail server may
+ * just be greylisting, so they are left to diagnose_streaks().
  */
 static struct finding diagnose_own_relay(const struct home_facts *facts)
 {
@@ -298,7 +300,7 @@ void home_warnings_add(struct warning_scan *scan)
 		        scan->settings->domains[i].text, scan->ctx->now.wall_ms / 1000};
 
 		warn(scan, &facts, find_stuck_messages(&facts));
-		if (i == 0) /* the ingress counts for all domains together */
+		if (i == 0) /* streaks are counted across all domains */
 			warn(scan, &facts,
 			        find_streak(&facts, DEFERRAL_WARNING_THRESHOLD, REJECTION_WARNING_THRESHOLD));
 	}

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The diagnosis of STAGE_MTA: can this machine take a message for an own domain, and put it into a mailbox?
+ * Diagnoses STAGE_MTA: can this machine accept mail for a local domain and deliver it to a mailbox?
  *
- * The evidence is that of doc/dev/diagnosis.md: the ingress' probe for postmaster, the server's replies to
- * real messages, the server's own queue, where the driver can list it, and the queue of our own relay.
+ * The evidence is the ingress's postmaster probe, the mail server's replies to real messages, its queue (if
+ * the driver can list it), and the local relay's queue. See doc/dev/diagnosis.md.
  *
  * Pure.
  */
@@ -13,17 +13,15 @@
 #include "proto/health/scan.h"
 
 enum {
-	DEFERRAL_WARNING_THRESHOLD = 2,  /* this many deferrals in a row cause a warning */
-	REJECTION_WARNING_THRESHOLD = 4, /* likewise refusals, which are more common */
-	STREAK_UNTESTED_THRESHOLD = 10,  /* this many of either make the server untested */
-	QUEUE_STALLED_S = 10 * 60,       /* a message that has not even been tried for so long is stuck */
+	DEFERRAL_WARNING_THRESHOLD = 2,  /* consecutive deferrals */
+	REJECTION_WARNING_THRESHOLD = 4, /* consecutive rejections, which are more common */
+	STREAK_UNTESTED_THRESHOLD = 10,  /* this many of either marks the server as untested */
+	QUEUE_STALLED_S = 10 * 60,       /* a message with no delivery attempt by then is stuck */
 };
 
-/*
- * Returns the diagnosis for `domain`, or FINDING_NONE. A fault takes precedence over a missing test result.
- */
+/* Returns the diagnosis for `domain`, or FINDING_NONE. A failure takes precedence over a pending test. */
 struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Adds warnings about individual messages that the server has deferred, refused or held. */
+/* Adds warnings about individual messages that the server deferred, rejected or held. */
 void home_warnings_add(struct warning_scan *scan);

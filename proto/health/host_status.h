@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Facts about this machine that only the agent can observe. It passes them to core_set_host_status().
- * All zeroes means that everything is in order.
+ * Host state that only the agent can observe, passed in through core_set_host_status(). All zeroes means
+ * healthy.
  */
 #pragma once
 

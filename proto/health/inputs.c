@@ -127,7 +127,7 @@ bool health_both_behind_nat(
 	if (settings->vpn_key.length == 0 || settings->public4.length > 0 ||
 	        settings->public_source != ADDRESS_FIXED)
 		return false;
-	/* An answer from the friend's machine, also a refusal, shows that the link exists. */
+	/* Any response, even a refused connection, shows that the VPN link works. */
 	if (target->error != DISCONNECT_TIMEOUT && target->error != DISCONNECT_NO_ROUTE)
 		return false;
 	if (!member_has_card(friend))

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the health checks read from the other modules, and when they read it.
+ * Inputs, shared predicates and timing for the health checks.
  *
- * Health follows from almost all state of the core, which changes too often to evaluate it after each input.
- * So a check runs when the core is called for some other reason: after HEALTH_INTERVAL_MIN_MS if `generation`
- * has changed, else after HEALTH_INTERVAL_IDLE_MS. It wakes the core only if it has not run for
- * HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces a check, so that a query sees current results.
+ * Health depends on nearly all core state, which changes too often to re-evaluate after every input. Checks
+ * instead piggyback on other calls into the core, at most every HEALTH_INTERVAL_MIN_MS if `generation`
+ * changed and every HEALTH_INTERVAL_IDLE_MS otherwise. They wake the core themselves only after
+ * HEALTH_INTERVAL_MAX_MS. core_refresh_health() forces a run so that queries see current results.
  */
 #pragma once
 
@@ -90,17 +90,17 @@ unsigned health_connected_count(const struct health_inputs *inputs);
 /* Tests whether our last attempt to reach this friend got no answer at all, not even a refusal. */
 bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t friend[KEY_SIZE]);
 
-/* Tests whether we have a session with `member`, or have heard its beacon recently. */
+/* Returns true if we have a session with `member` or received its beacon recently. */
 bool health_is_online(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
 
-/* Tests whether we hear a publisher other than this server. */
+/* Returns true if a publisher other than this server is online. */
 bool health_has_online_publisher(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
- * Tests whether `relay` is reached from the Internet. Our own probes decide; another member's word counts
- * only where they show nothing. Nobody tests the only publisher, so it counts as reached while this machine
- * still has its public address.
+ * Returns true if `relay` is reachable from the Internet. Our own probes take precedence; other members'
+ * reports count only if ours are inconclusive. A sole publisher has no one to probe it, so it considers
+ * itself reachable as long as it keeps its public address.
  */
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
@@ -109,21 +109,21 @@ bool health_is_reached(
 bool health_has_address(const struct member *member, const struct address *address);
 
 /*
- * Tests whether `relay` has lost the IPv4 address in its card: our probes find another server there, whatever
- * others say. We cannot probe our own relay. It has lost its address if this machine sends from another one,
- * and nobody reaches it at the old one.
+ * Returns true if `relay` no longer has the IPv4 address in its card, that is, our probes find another server
+ * there. The local relay cannot be probed; it has lost its address if this machine now sends from a different
+ * one and no member can reach the old one.
  */
 bool health_has_lost_address(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
 
-/* Tests the same for `address`, which is one of the relay's public addresses, of either family. */
+/* Like health_has_lost_address(), for one of the relay's public addresses, IPv4 or IPv6. */
 bool health_has_lost_given_address(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, const struct address *address);
 
 /*
- * Tests whether the managed VPN cannot link us with this friend because neither has a public address. A
- * public IPv6 address is disregarded if dialing keeps failing while other members hear the friend: routers
- * often block inbound IPv6.
+ * Returns true if the managed VPN cannot connect us to this friend because neither side has a public address.
+ * Routers often block inbound IPv6, so a public IPv6 address is ignored if dials keep failing while the
+ * friend's beacons still arrive through other members.
  */
 bool health_both_behind_nat(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *friend);
@@ -131,20 +131,20 @@ bool health_both_behind_nat(
 /* Returns what `relay` currently reports to us; an empty report if nothing. Never NULL. */
 const struct relay_report *health_report_of(const struct health_inputs *inputs, const struct member *relay);
 
-/* Returns how many messages for our `domain` are queued at `relay`, by its report. */
+/* Returns the number of messages that `relay` reports as queued for our `domain`. */
 uint64_t health_reported_count(
         const struct health_inputs *inputs, const struct member *relay, const char *domain);
 
 /*
- * Tests whether the queue report of `relay` tells of the present: it is heard, and its MTA is up. Without the
- * MTA it cannot list its queue, and so cannot take back what it has reported.
+ * Returns true if the queue report from `relay` is current: the relay is online and its MTA is up. With the
+ * MTA down, it cannot list its queue to update the report.
  */
 bool health_has_current_report(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
 
 /*
- * Tests whether `relay` serves us, and has a current report that it cannot deliver to us. If so, stores the
- * reason that this gives, or "".
+ * Returns true if `relay` serves us and currently reports that it cannot deliver to us. If so, sets
+ * `*reason`, which may be empty.
  */
 bool health_reports_delivery_failure(const struct context *ctx, const struct health_inputs *inputs,
         const struct member *relay, struct reason *reason);
@@ -155,7 +155,7 @@ bool health_reports_delivery_failure(const struct context *ctx, const struct hea
  */
 const char *health_delivery_detail(const struct health_inputs *inputs, const struct member *relay);
 
-/* Tests whether an own domain does without a pool: we have none, or its MX has our name only elsewhere. */
+/* Returns true if a local domain uses no pool: none is configured, or the domain has only a static MX. */
 bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
@@ -164,7 +164,7 @@ struct mx_record health_mx_record(const struct mx_status *status);
 /* The schedule of one health check. With all zeroes, the check is due at once. */
 struct health_timer {
 	int64_t deadline_ms; /* monotonic: the latest time for the next check */
-	uint64_t generation; /* of the inputs at the latest check */
+	uint64_t generation; /* input generation at the last check */
 };
 
 /* Returns true if the check may run again. `now_ms` is monotonic. */

@@ -39,7 +39,7 @@ struct finding mx_guard_before(
 	return finding_make(mx->sts == STS_RECORD_PRESENT ? FINDING_MX_STS_POLICY : FINDING_NONE, NULL, NULL);
 }
 
-/* Tests whether the first label of `host` ends as a host name of `key` does: with "-" and KEY8 (SPEC 3.4). */
+/* Returns true if the first label of `host` ends in "-KEY8" for `key` (SPEC 3.4). */
 static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
 {
 	size_t length = strcspn(host, ".");

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * MX guard: what DANE and MTA-STS require of an own domain's MX records (SPEC 9.9). path_check.c asks
- * it before it invites the operator to add our name, and again once the MX has that name.
+ * Checks a local domain's MX records against DANE and MTA-STS requirements (SPEC 9.9). path_check.c calls
+ * this before advising the operator to add our MX record, and again once the record exists.
  *
- * meshd knows only whether a domain announces an MTA-STS policy. The policy itself is on a web server, and
- * `meshctl doctor` reads it.
+ * meshd knows only whether a domain announces an MTA-STS policy. `meshctl doctor` fetches the policy itself.
  *
  * No I/O, clock or global state.
  */
@@ -16,7 +15,9 @@
 struct finding mx_guard_before(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);
 
-/* Returns what is wrong with the other records of an MX that names us, or FINDING_NONE. */
+/*
+ * Checks the other MX records of a domain that already points to us. Returns FINDING_NONE if they are fine.
+ */
 struct finding mx_guard_after(const struct context *ctx, const struct members *members,
         const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count);
 

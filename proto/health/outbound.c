@@ -28,7 +28,7 @@ bool outbound_is_listening(const struct health_inputs *inputs)
 
 /* --- An exit --- */
 
-/* Returns the problem of struct exit_health, or NULL. `probe` may be NULL. */
+/* Returns the value for exit_health.problem, or NULL. `probe` may be NULL. */
 static const char *problem_of(const struct exit_target *target, const struct exit_probe_result *probe)
 {
 	if (!target->has_offer)
@@ -108,7 +108,7 @@ struct spf_health outbound_spf(
 	return health;
 }
 
-/* --- The whole --- */
+/* --- Overall state --- */
 
 static enum evidence_state best_exit_state(const struct context *ctx, const struct health_inputs *inputs)
 {
@@ -129,7 +129,7 @@ struct blockage {
 	const struct reason *reason; /* may be NULL */
 };
 
-/* Only a Postfix on this host shows us its queue. For other servers, the smarthost port is the evidence. */
+/* We can inspect the queue only for a local Postfix. For other servers, rely on smarthost port activity. */
 static struct blockage find_blockage(const struct context *ctx, const struct health_inputs *inputs)
 {
 	const struct smarthost_status *port = port_of(inputs);
@@ -185,7 +185,7 @@ static void check_port(struct warning_scan *scan)
 	if (scan->settings->exit_count == 0)
 		warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_exit";
 	if (!scan->inputs->ingress->is_running)
-		return; /* that is the diagnosis of each domain */
+		return; /* already reported in each domain's diagnosis */
 	if (!port->is_open)
 		warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL)->detail = "no_password";
 	else if (reason_is_set(&port->listen_reason))

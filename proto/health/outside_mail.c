@@ -24,7 +24,7 @@ static int64_t age_max_s(
 
 	if (probe->reach != REACH_SILENT || (!probe->was_reached && reachability_all_failed(reachability)))
 		return OUTSIDE_MAIL_VALID_S;
-	/* Our probes can get out, so their failure is news. */
+	/* Our outgoing port 25 works, so a failed probe overrides any earlier message. */
 	return min_ms((ctx->now.mono_ms - probe->failing_ms) / 1000, OUTSIDE_MAIL_VALID_S);
 }
 

@@ -13,14 +13,14 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* What the diagnosis of one domain reads. */
+/* Inputs for diagnosing one domain. */
 struct path {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
 	const struct finding *answers; /* what is wrong with the name servers' answers for our name */
 	const struct member *relays[CARD_SELECTED_MAX]; /* selected by our card; may include this server */
 	unsigned relay_count;
-	struct relay_health serving[CARD_SELECTED_MAX]; /* those of them that serve us */
+	struct relay_health serving[CARD_SELECTED_MAX]; /* the selected relays that serve us */
 	unsigned serving_count;
 	const char *domain;
 	const struct mx_status *mx; /* NULL: not monitored yet */
@@ -72,7 +72,7 @@ static struct finding not_connected(const struct peers *peers, const uint8_t key
 	return finding;
 }
 
-/* Returns why the first friend whose dial has failed is not connected, or FINDING_NONE. */
+/* Diagnoses the first failed connection attempt to a friend, or returns FINDING_NONE. */
 static struct finding diagnose_dials(const struct settings *settings, const struct peers *peers)
 {
 	for (unsigned i = 0; i < peers->dialer.count; i++) {
@@ -88,7 +88,7 @@ static struct finding diagnose_dials(const struct settings *settings, const stru
 	return plain_finding(FINDING_NONE);
 }
 
-/* Returns why we select no friend: the first that offers is absent or lacks our consent, or none offers. */
+/* Explains why no friend is selected as a relay: a candidate is offline or not allowed, or there is none. */
 static struct finding diagnose_offers(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -104,7 +104,7 @@ static struct finding diagnose_offers(const struct path *path)
 	return plain_finding(FINDING_NO_RELAY_OFFERED);
 }
 
-/* Without a pool, one of our relays has to suit a static MX. */
+/* Without a pool, at least one relay must be eligible for a static MX. */
 static struct finding diagnose_suitability(const struct path *path)
 {
 	if (!path->uses_no_pool)
@@ -117,8 +117,8 @@ static struct finding diagnose_suitability(const struct path *path)
 }
 
 /*
- * Tests whether our own relay is the only one, so that our mail depends on no friend. Until we have a
- * friend's card, we cannot know that. A relay that we allow, but have lost, is a fault.
+ * Returns true if the local relay is our only one, so that our mail depends on no friend. Returns false until
+ * we have a friend's card, and if an allowed relay has been lost, since that is a failure.
  */
 static bool is_own_sole_relay(const struct path *path)
 {
@@ -133,7 +133,7 @@ static bool is_own_sole_relay(const struct path *path)
 		if (friend == NULL || !member_has_card(friend))
 			continue;
 		if (relay_is_absent(path->ctx, friend) && health_connected_count(path->inputs) > 0)
-			continue; /* it was only a warning while we still selected it, and stays one */
+			continue; /* a dead relay remains a warning after we deselect it */
 		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
 			return false;
 		knows_a_friend = true;
@@ -149,7 +149,7 @@ static bool is_dns_down(const struct path *path)
 	if (seen->failures > 0 && (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
 	                                  seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER))
 		return true;
-	/* A resolver on this machine or in the router passes that test from its cache. */
+	/* A resolver on this machine or the router can pass the test above from its cache. */
 	for (unsigned i = 0; i < settings->domain_count; i++) {
 		if (!domain_gets_no_dns_answer(path->inputs, settings->domains[i].text))
 			return false;
@@ -252,7 +252,7 @@ static struct finding diagnose_pool_outage(const struct path *path)
 	return finding;
 }
 
-/* Returns a diagnosis if a name server gives a foreign address for our name, or none at all. */
+/* Returns a diagnosis if a name server returns an unknown address for our name, or none at all. */
 static struct finding diagnose_pool_answers(const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
@@ -299,7 +299,9 @@ static struct finding classify_mx_host(const struct path *path, const char *host
 	return plain_finding(FINDING_MX_ELSEWHERE);
 }
 
-/* Classifies an MX that names another key. A member with our own name is probably our old server. */
+/*
+ * Classifies an MX that points to another key. A member with the same name as us is probably our old server.
+ */
 static struct finding classify_mx_owner(const struct path *path)
 {
 	const struct member *owner = members_find16(path->inputs->members, path->mx->owner);
@@ -316,8 +318,8 @@ static bool advises_adding_mx(enum finding_code code)
 }
 
 /*
- * Returns `invitation`, a diagnosis that tells the operator to add our MX record. If DANE or MTA-STS stands
- * in the way, or is still being looked up, returns that finding instead.
+ * Returns `advice`, a diagnosis that tells the operator to add our MX record. If DANE or MTA-STS prevents
+ * that, or is still being looked up, returns that finding instead.
  */
 static struct finding advise_adding_mx(const struct path *path, struct finding advice)
 {
@@ -370,12 +372,12 @@ static struct finding diagnose_mx(const struct path *path)
 /* --- STAGE_HOME --- */
 
 /*
- * Checks that relays can deliver to our ingress. The stage fails only if all relays that we hear report that
- * they cannot; if only some do, warnings.c warns of those.
+ * Checks that relays can deliver to our ingress. The stage fails only if every online relay reports a
+ * failure; warnings.c covers partial failures.
  */
 static struct finding diagnose_home(const struct path *path)
 {
-	struct finding diagnosis = finding_pending("relays", NULL); /* if we hear no relay */
+	struct finding diagnosis = finding_pending("relays", NULL); /* if no relay is online */
 
 	if (is_own_sole_relay(path))
 		return plain_finding(FINDING_NONE); /* STAGE_MTA covers our own relay */
@@ -399,8 +401,8 @@ static struct finding diagnose_home(const struct path *path)
 /* --- STAGE_REACHABILITY --- */
 
 /*
- * Tests whether we are the only ones who probe `relay`, since there is no other publisher. A probe without an
- * answer then shows little: our own provider may block outgoing port 25.
+ * Returns true if no publisher probes `relay`, leaving only our own probes. An unanswered probe then means
+ * little, because our provider may block outgoing port 25.
  */
 static bool is_only_prober(const struct path *path, const struct member *relay)
 {
@@ -441,9 +443,9 @@ static struct finding diagnose_relay_access(const struct path *path, const struc
 }
 
 /*
- * Returns a diagnosis if senders can hand the mail to none of our relays. One working relay is enough,
- * because senders try all addresses of an MX (RFC 5321 5.1). But no sender goes on after a stranger's 5xx,
- * and no publisher takes that address out of a static MX.
+ * Returns a diagnosis if none of our relays accepts mail from senders. One working relay is normally enough,
+ * because senders try every address of an MX (RFC 5321 5.1). The exception is an unrelated server at an
+ * address in a static MX: its 5xx replies are final, and no publisher can withdraw the address.
  */
 static struct finding diagnose_all_relay_access(const struct path *path)
 {
@@ -462,8 +464,8 @@ static struct finding diagnose_all_relay_access(const struct path *path)
 }
 
 /*
- * Before a static MX is set: returns what is missing until the address of a friend's relay can be printed.
- * If none of them suits, that of our own will do.
+ * For a domain whose static MX is not set up yet, explains why we cannot suggest a relay address. Friends'
+ * relays come first; the local relay is used if none of them is eligible.
  */
 static struct finding diagnose_candidates(const struct path *path)
 {
@@ -492,8 +494,8 @@ static struct finding diagnose_candidates(const struct path *path)
 }
 
 /*
- * Checks that mail comes through the relays. Reports a known cause (unreachable, not accepting, home down)
- * rather than "canaries fail", unless a relay refuses canaries with 5xx: then mail bounces.
+ * Checks that mail gets through the relays. Prefers a specific cause (unreachable, not accepting, home down)
+ * to "canaries fail", unless a relay rejects canaries with 5xx, which means that mail is bouncing.
  */
 static struct finding diagnose_reachability(const struct path *path)
 {
@@ -514,7 +516,9 @@ static struct finding diagnose_reachability(const struct path *path)
 	return *path->answers;
 }
 
-/* Adds to diagnose_home() that a relay may hold mail from before the domain was ours (SPEC 8.6). */
+/*
+ * Like diagnose_home(), but also reports mail that a relay holds from before we owned the domain (SPEC 8.6).
+ */
 static struct finding diagnose_arrival(const struct path *path)
 {
 	for (unsigned i = 0; i < path->serving_count && mx_names_us(path); i++) {
@@ -537,7 +541,7 @@ static int64_t mta_tested_ms(const struct path *path)
 	return path->inputs->ingress->tested_ms;
 }
 
-/* Returns when a friend that relays for us was last heard. */
+/* Returns the time of the last message from any friend that relays for us. */
 static int64_t relays_heard_ms(const struct path *path)
 {
 	int64_t last_seen_ms = 0;
@@ -588,8 +592,8 @@ static const struct {
 };
 
 /*
- * Rates how strongly a diagnosis speaks against changing the MX now: 2 if its stage is broken, 1 if a test is
- * pending, else 0.
+ * Rates a diagnosis as a reason to postpone an MX change: 2 if its stage is broken, 1 if a test is pending,
+ * otherwise 0.
  */
 static unsigned obstacle_weight(const struct finding *finding)
 {
@@ -599,13 +603,13 @@ static unsigned obstacle_weight(const struct finding *finding)
 	        finding_type(code)->severity == SEVERITY_ADVICE)
 		return 0;
 	if (relay_health_is_unsent(finding))
-		return 0; /* that test needs the MX */
+		return 0; /* canaries cannot run until the MX is set */
 	return finding_state(code) == EVIDENCE_BROKEN ? 2 : 1;
 }
 
 /*
- * Tests whether `later` replaces `earlier`, the first broken stage so far. A missing friend can wait while
- * the MX leads to one who no longer relays.
+ * Returns true if `later` should replace `earlier`, the first broken stage so far. An MX that still points to
+ * a former relay is more urgent than a missing relay.
  */
 static bool takes_precedence(const struct finding *later, const struct finding *earlier)
 {
@@ -692,7 +696,7 @@ static bool update_mx(struct path_check *check, const struct mx_status *mx)
 	return true;
 }
 
-/* Tests whether every name server of the pools gives our relays, and nothing else speaks against that MX. */
+/* Returns true if every pool name server returns our relays and nothing else prevents switching the MX. */
 static bool is_pool_ready(const struct path *path)
 {
 	const struct delegation *delegation = path->inputs->delegation;
@@ -708,7 +712,7 @@ static bool is_pool_ready(const struct path *path)
 	       mx_guard_before(path->ctx, path->inputs, path->mx).code == FINDING_NONE;
 }
 
-/* Turns `path` to an own domain. A relay is in DNS only if an MX of that domain leads to it. */
+/* Points `path` at a local domain. A relay counts as in DNS only if that domain's MX resolves to it. */
 static void select_domain(struct path *path, const char *domain)
 {
 	path->domain = domain;

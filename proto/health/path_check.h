@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Path checks: for each own domain, the evidence for each stage of its mail path (enum stage). The domain is
- * broken if any stage is, and proven only if all are. Its diagnosis is that of the first broken stage, or
- * else of the first untested one. On a new server the diagnoses are the steps that remain to be done.
+ * Evaluates each stage (enum stage) of every local domain's mail path. A domain is broken if any stage is
+ * broken, and verified only if all are verified. Its diagnosis comes from the first broken stage, or else the
+ * first untested one. On a new server, the diagnoses are the remaining setup steps.
  *
- * The checks start no jobs; they only read what other modules know (inputs.h).
+ * The checks start no jobs; they only read the state of other modules (inputs.h).
  *
- * Effects: REFRESH to our relays when the MX of an own domain has changed (SPEC 6.4).
+ * Effects: REFRESH to our relays when a local domain's MX changes (SPEC 6.4).
  * Log events: EVENT_HEALTH_OK, EVENT_HEALTH_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -22,10 +22,10 @@ struct path_check {
 	struct evidence stages[STAGES];
 	struct finding diagnosis; /* FINDING_NONE if all stages are proven */
 	int64_t changed_ms;       /* monotonic: when `state` last changed; 0: never ran */
-	struct mx_record mx;      /* as last seen, to notice a change */
+	struct mx_record mx;      /* last value seen, for change detection */
 	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
-	bool is_static;           /* `mx` is our name outside the pools (static_mx.h) */
-	bool is_pool_ready;       /* if so: our name in the first pool can replace it now */
+	bool is_static;           /* `mx` is a static MX (static_mx.h) */
+	bool is_pool_ready;       /* our name in the first pool can now replace the static MX */
 };
 
 /* All zeroes is a valid state without domains. */
@@ -33,7 +33,7 @@ struct path_checks {
 	struct path_check *list; /* sorted by domain */
 	unsigned count;
 	uint64_t generation;          /* changes with the set of domains, and with any domain's state */
-	unsigned settings_generation; /* of the settings from which `list` was built */
+	unsigned settings_generation; /* settings that `list` was built from */
 	struct answer_audit audit;
 	struct health_timer timer;
 };

@@ -70,7 +70,7 @@ static void check_former_name_server(struct warning_scan *scan)
 	}
 }
 
-/* Warns if our probes reach no relay, although one is there and says that its MTA is up (SPEC 10.3). */
+/* Warns if our probes reach no relay, even though one is online and reports its MTA as up (SPEC 10.3). */
 static void check_own_probes(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -133,7 +133,7 @@ static struct finding *add_name_server(
 	return finding;
 }
 
-/* Tests whether another member is silent although we have been up, and connected, long enough to hear it. */
+/* Returns true if a member is silent even though we have been connected long enough to receive its beacon. */
 static bool is_silent(const struct warning_scan *scan, const struct member *member)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -160,7 +160,7 @@ static void check_name_server(struct warning_scan *scan, const struct name_serve
 		bool is_abandoned = publisher != NULL && scan_member_has_left(scan, publisher);
 		struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);
 
-		/* Silence alone proves nothing: the fault may be on our way there. */
+		/* A missing answer alone does not justify removal; the problem may be on our side. */
 		finding->detail = is_abandoned ? "abandoned" : "down";
 		finding->is_removable =
 		        is_abandoned && has_other_working_server(scan->inputs->delegation, server);

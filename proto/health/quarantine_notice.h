@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Quarantine notice: decides when to tell the postmaster that messages were quarantined (SPEC 9.7).
+ * Decides when to notify the postmaster about quarantined messages (SPEC 9.7).
  *
- * Their senders got no bounce, so nobody else knows. A notice is due when the quarantine has a message that
- * is newer than the last notice, and at most once a day, also across restarts.
+ * The senders get no bounce, so this is the only notification. A notice is due when the quarantine has a
+ * message newer than the last notice, but at most once a day, even across restarts.
  *
  * Task: JOB_QUARANTINE_NOTICE. Effects: EFFECT_PERSIST.
  * Log events: EVENT_QUARANTINE_NOTICE.
@@ -21,18 +21,18 @@ struct quarantine_notice {
 		uint64_t sent_s;   /* since 1970: when the last notice was sent; 0: never */
 		uint64_t newest_s; /* since 1970: the newest message that it covered */
 	} last;
-	bool is_restored;      /* the pause has yet to be derived from `last` */
+	bool is_restored;      /* `last` was just restored; the daily limit is not applied yet */
 	uint64_t job_newest_s; /* since 1970: the newest message that the notice in flight covers */
 };
 
 /* Restores what was persisted. Ignores a value that it does not understand. */
 void quarantine_notice_restore(struct quarantine_notice *notice, struct bytes value);
 
-/* Asks for a notice if the quarantine has a new message. */
+/* Schedules a notice if the quarantine has a new message. */
 void quarantine_notice_run(
         struct quarantine_notice *notice, struct context *ctx, const struct ingress_monitor *ingress);
 
-/* Fills in the notice. Returns false if there is no new message any more. */
+/* Builds the notice request. Returns false if there are no longer any new messages. */
 bool quarantine_notice_prepare(struct quarantine_notice *notice, const struct context *ctx,
         const struct ingress_monitor *ingress, struct job_request *request);
 

@@ -116,8 +116,9 @@ static enum concern concern_of(const struct relay_health *health)
 }
 
 /*
- * Tests whether a broken relay bounces or swallows mail. One that is down only costs a retry. And a canary
- * can wait in an honest relay's queue, behind junk that our server is slow to refuse.
+ * Returns true if a broken relay bounces or silently drops mail. A relay that is merely down only causes a
+ * retry. If the relay has a backlog, the canary may just be queued behind spam that our server is slow to
+ * reject.
  */
 static bool loses_mail(const struct relay_health *health)
 {

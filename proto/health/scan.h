@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Survey: one evaluation of all warnings. warnings.c begins it, and each check adds what it finds.
+ * Collects the warnings from one pass over all checks. warnings.c starts the scan, and each check adds to it.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -45,5 +45,5 @@ bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64
 /* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */
 const struct member *scan_friend_at(const struct warning_scan *scan, unsigned index);
 
-/* Tests whether the member's last card and beacon are those that `meshctl leave` produces. */
+/* Returns true if the member's last card and beacon show that it ran `meshctl leave`. */
 bool scan_member_has_left(const struct warning_scan *scan, const struct member *member);

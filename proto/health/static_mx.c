@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-/* What the verdict on one host reads. */
+/* Inputs for checking one static MX host. */
 struct comparison {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
@@ -89,7 +89,7 @@ static struct finding diagnose_addresses(const struct comparison *comparison, co
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
-/* Tests whether `host` is KEY16.ZONE.DOMAIN: what a zone file makes of KEY16.ZONE without a final dot. */
+/* Returns true if `host` is KEY16.ZONE.DOMAIN, the result of omitting the final dot in a zone file. */
 static bool has_origin_appended(const char *host, const char *zone, const char *domain)
 {
 	char appended[2 * (DOMAIN_LENGTH_MAX + 1) + 1];

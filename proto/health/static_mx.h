@@ -1,29 +1,30 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Static MX: our name outside the pools, such as KEY16.DOMAIN, whose addresses the domain's owner sets by
- * hand (SPEC 9.10). No publisher follows the relays there, so this file compares the addresses that the
- * domain audit has found with our relays, and says which the name should have.
+ * Checks static MX hosts: names for us outside the pools, such as KEY16.DOMAIN, whose address records the
+ * operator maintains by hand (SPEC 9.10). No publisher keeps them current, so this module compares the
+ * addresses found by the domain audit with our relays and reports what the records should be.
  *
- * A relay that is only down is no fault here: senders try the next address, and the canaries report it.
+ * A relay that is merely down is not an error here: senders try the next address, and canaries report it.
  *
- * Pure. `serving` and `count` are the result of relay_health_list().
+ * Pure. `serving` and `count` come from relay_health_list().
  */
 #pragma once
 
 #include "proto/health/relay_health.h"
 #include "proto/health/scan.h"
 
-/* Tests whether a static MX can name the relay: its address is fixed, and it does not drain. */
+/* Returns true if the relay can be used in a static MX: it has a fixed address and is not draining. */
 bool static_mx_is_eligible(const struct relay_health *relay);
 
 /*
- * Tests whether a static MX should have the relay's IPv4 address now: it suits, our card does not leave it
- * out, and no other server answers there. Our own relay counts from its start, until a probe has failed.
+ * Returns true if a static MX should list the relay's IPv4 address now: the relay is eligible, our card does
+ * not exclude it, and no other server answers at that address. The local relay qualifies from startup until a
+ * probe fails.
  */
 bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay);
 
-/* Tests whether our first probe of a friend's relay that suits has not ended. No address is printed then. */
+/* Returns true until every eligible remote relay has been probed. No addresses are suggested before then. */
 bool static_mx_awaits_probe(
         const struct health_inputs *inputs, const struct relay_health *serving, unsigned count);
 
@@ -34,5 +35,5 @@ bool static_mx_awaits_probe(
 struct finding static_mx_diagnose(const struct context *ctx, const struct health_inputs *inputs,
         const struct mx_status *mx, const struct relay_health *serving, unsigned count);
 
-/* Warns of each static MX that lacks a relay which it should have, or has one that does not suit. */
+/* Warns about each static MX that is missing a relay or lists an ineligible one. */
 void static_mx_warnings_add(struct warning_scan *scan);

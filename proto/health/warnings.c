@@ -43,7 +43,7 @@ static bool relays_for_friends(const struct context *ctx, const struct health_in
 	return inputs->routes->count > 0 || health_serves_a_friend(ctx, inputs);
 }
 
-/* Warns of faults that the path checks would report, for a server that has no own domain to check. */
+/* On a server with no local domains, warns about the problems that path checks would otherwise report. */
 static void check_without_domains(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -122,7 +122,9 @@ static void check_alerts(struct warning_scan *scan)
 		warning_add(scan, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
 }
 
-/* The job tests the resolver first. If it fails for another reason, nothing is known of the resolver. */
+/*
+ * JOB_DELEGATION tests the resolver first. If it fails for another reason, the resolver's state is unknown.
+ */
 static void check_resolver(struct warning_scan *scan)
 {
 	const struct observation *seen = task_get(scan->ctx, JOB_DELEGATION, NO_SUBJECT);
@@ -256,7 +258,7 @@ static void check_friends(struct warning_scan *scan)
 
 /* --- Our mail at our relays --- */
 
-/* Adds a warning that `count` messages were found lost at the wall clock's `lost_s`. */
+/* Warns that `count` messages were found to be lost at Unix time `lost_s`. */
 static void add_loss(struct warning_scan *scan, enum finding_code code, const uint8_t *member, int64_t lost_s,
         uint64_t count)
 {
@@ -394,7 +396,7 @@ static void check_homes(struct warning_scan *scan)
 		const struct home_state *home = &monitor->list[i];
 
 		if (memcmp(home->target.member, scan->ctx->key, KEY_SIZE) == 0)
-			continue; /* home_findings.c diagnoses our own */
+			continue; /* home_findings.c covers our own home */
 		if (settings_former(scan->settings, home->target.member) != NULL)
 			continue; /* it matters only while mail is queued: see friend_removal_warnings.c */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
@@ -483,7 +485,7 @@ static void check_unknown_peers(struct warning_scan *scan)
 	}
 }
 
-/* This is only advice, and sends no alert: anybody can point a domain's MX here. */
+/* Advisory only, with no alert, because anyone can point a domain's MX here. */
 static void check_unclaimed_domains(struct warning_scan *scan)
 {
 	const struct unclaimed_domains *unclaimed = scan->inputs->unclaimed;
@@ -630,7 +632,7 @@ static const struct finding *worst_diagnosis(const struct path_checks *checks, e
 	return worst;
 }
 
-/* Returns a warning that is grave enough to make the overall state HEALTH_FAILING, or NULL. */
+/* Returns a warning severe enough to make the overall state HEALTH_FAILING, or NULL. */
 static const struct finding *worst_warning(const struct warnings *warnings)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {

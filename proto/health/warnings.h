@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Warnings: everything that the operator should know besides the diagnoses of own domains, and the
- * summary of both, which becomes the headline of `meshctl status`.
+ * Warnings cover every problem other than a local domain's diagnosis. This module also summarizes both for
+ * the headline of `meshctl status`.
  *
- * Other members have only limited influence on the warnings (SPEC 12.2). Each warning that rests on a peer's
- * report names that peer, and ends when the peer stops repeating it. Warnings that non-friends can cause are
- * few, come last, and never change the summary.
+ * Other members have limited influence here (SPEC 12.2). A warning based on a peer's report identifies that
+ * peer and clears when the report is no longer repeated. The few warnings that non-friends can cause are
+ * listed last and never affect the summary.
  *
  * Log events: EVENT_WARNING_RAISED, EVENT_WARNING_CLEARED.
  * No I/O, clock or global state. Aborts when out of memory.

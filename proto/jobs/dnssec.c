@@ -66,7 +66,7 @@ static const struct field zone_copy_fields[] = {
 };
 static const struct schema zone_copy_schema = {SCHEMA(struct zone_copy, zone_copy_fields)};
 
-/* No entry is skipped: an incomplete DS set would take a publisher's key out of the zone. */
+/* Bad entries fail the whole result: an incomplete DS set would remove a publisher's key from the zone. */
 static const struct field pool_dnssec_result_fields[] = {
         KEYWORD_FIELD(struct pool_dnssec_result, status, ds_statuses),
         REASON_FIELD(struct pool_dnssec_result, reason),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The requests and results of the jobs for DNSSEC and DANE. A part of jobs.h, whose rules apply.
+ * Requests and results for the DNSSEC and DANE jobs. The conventions in jobs.h apply.
  */
 #pragma once
 
@@ -10,7 +10,7 @@
 
 /* --- JOB_SIGN_ZONE --- */
 
-/* A zone on its way to the signer, and back. */
+/* A zone sent to or returned by the signer. */
 struct wire_zone {
 	uint32_t serial;   /* request: the last SOA serial used; result: the new SOA's serial */
 	int64_t expires_s; /* result: when its signatures expire, wall clock */
@@ -29,14 +29,14 @@ struct pool_dnssec_request {
 	struct address servers[POOL_COPIES_MAX]; /* the name servers whose copies of the zone are checked */
 	unsigned count;
 	/*
-	 * The pool had a DS before. Then validate even an answer without signatures, since anybody could
-	 * forge one.
+	 * The pool previously had a DS record, so even an unsigned answer must be validated, as it could be
+	 * forged.
 	 */
 	bool had_ds;
 };
 
 enum ds_status {
-	DS_UNKNOWN,         /* the parent zone was not asked yet, or does not answer */
+	DS_UNKNOWN,         /* the parent zone has not been queried or did not answer */
 	DS_PARENT_UNSIGNED, /* no chain of trust leads to the parent zone, so a DS there has no effect */
 	DS_NOT_VALIDATED,   /* the parent zone has signatures, but its answer did not validate */
 	DS_VALIDATED,       /* the DS set, which may be empty, is validated from the root */
@@ -47,7 +47,7 @@ enum ds_status {
 enum signature_status {
 	SIGNATURE_NO_ANSWER,
 	SIGNATURE_MISSING,
-	SIGNATURE_INVALID, /* not made for these records by any key of the zone */
+	SIGNATURE_INVALID, /* does not verify with any of the zone's keys */
 	SIGNATURE_EXPIRED,
 	SIGNATURE_NOT_YET_VALID,
 	SIGNATURE_VALID,
@@ -55,8 +55,8 @@ enum signature_status {
 };
 
 /*
- * The pool zone as one name server serves it. Its signatures are checked against that server's own DNSKEY
- * set, so they prove nothing unless a DS names the key.
+ * The pool zone as served by one name server. Signatures are checked against that server's own DNSKEY set, so
+ * they prove nothing unless a DS record matches the key.
  */
 struct zone_copy {
 	struct address address;
@@ -64,8 +64,8 @@ struct zone_copy {
 	enum signature_status status;
 
 	/* If SIGNATURE_VALID */
-	uint8_t signer[DNSKEY_SIZE]; /* the one key that has signed both */
-	int64_t expires_s;           /* of the earliest signature, wall clock */
+	uint8_t signer[DNSKEY_SIZE]; /* the key that made both signatures */
+	int64_t expires_s;           /* earliest signature expiry (Unix time) */
 	uint8_t keys[POOL_KEYS_MAX][DNSKEY_SIZE];
 	unsigned key_count;
 };
@@ -73,10 +73,10 @@ struct zone_copy {
 struct pool_dnssec_result {
 	enum ds_status status;
 	struct reason reason;               /* if DS_UNKNOWN or DS_NOT_VALIDATED */
-	struct ds_record ds[POOL_KEYS_MAX]; /* if DS_NOT_VALIDATED, only what the parent zone seems to have */
+	struct ds_record ds[POOL_KEYS_MAX]; /* untrusted if DS_NOT_VALIDATED */
 	unsigned ds_count;
 	uint32_t ds_ttl_s, ns_ttl_s; /* in the parent zone; 0: it has no such record */
-	/* Since 1970: the validity period of the parent's signature on the DS set, not verified; 0: none. */
+	/* Unverified validity period of the parent's DS signature (Unix time); 0 if none. */
 	int64_t inception_s, expiration_s;
 	struct zone_copy *copies; /* owned */
 	unsigned copy_count;
@@ -86,7 +86,7 @@ struct pool_dnssec_result {
 
 enum {
 	DANE_DOMAINS_PER_JOB = 8,
-	DANE_HOSTS_MAX = 8, /* of one domain; further MX hosts are not looked up */
+	DANE_HOSTS_MAX = 8, /* per domain; further MX hosts are not looked up */
 };
 
 enum dane_status {

@@ -12,43 +12,44 @@
 
 enum {
 	AUDIT_HOSTS_MAX = 16, /* MX hosts that are tested; senders try far fewer */
-	/* More than our relays can have (8, in 2 families), so a truncated list shows a foreign address. */
+	/*
+	 * More than our relays can have (8 relays, 2 families), so a truncated list includes a bogus address.
+	 */
 	AUDIT_ADDRESSES_MAX = 17,
 };
 
-/* What one name server of the domain answers. */
+/* The answer from one of the domain's name servers. */
 struct audited_server {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	bool is_local;        /* it is this machine, and may show us another view than it shows senders */
-	bool has_answered;    /* authoritatively; if false, of the fields below only `reason` is set */
-	struct reason reason; /* why it has not answered */
+	bool is_local;        /* runs on this machine, so senders may see a different view */
+	bool has_answered;    /* answered authoritatively; if false, only `reason` is set below */
+	struct reason reason; /* why it did not answer */
 
 	bool is_alias;             /* the domain is a CNAME; the records are those of its target, if any */
 	struct mx_record *records; /* by preference, then host; owned */
 	unsigned record_count;
-	uint32_t ttl_s;                  /* of those records */
+	uint32_t ttl_s;                  /* TTL of `records` */
 	enum signature_status signature; /* if DELEGATION_SIGNED: the worse of DNSKEY and MX */
-	int64_t expires_s;               /* if SIGNATURE_EXPIRED: since when, wall clock */
+	int64_t expires_s;               /* expiry (Unix time), if SIGNATURE_EXPIRED */
 };
 
 /* In ascending precedence: a host with several addresses gets the highest status of any of them. */
 enum mx_host_status {
-	MX_HOST_UNREACHABLE, /* it has no public address, we got no SMTP session, or it refuses only us */
+	MX_HOST_UNREACHABLE, /* no public address, no SMTP session, or it blocks only us */
 	MX_HOST_OURS,        /* this machine, or the server in the setting `home`; the ingress tests it */
 	MX_HOST_DEFERS,      /* 4xx, at or before RCPT for postmaster */
 	MX_HOST_ACCEPTS,
 	MX_HOST_REFUSES, /* 5xx for the user or the domain, or it is a null MX (RFC 7505) */
-	/* Our own name outside the pools. It is not probed: static_mx.h compares its addresses with our
-	   relays. */
+	/* Our static MX. It is not probed; static_mx.h compares its addresses with our relays. */
 	MX_HOST_STATIC,
-	MX_HOST_STATIC_UNRESOLVED, /* the same, but its name servers have not answered */
+	MX_HOST_STATIC_UNRESOLVED, /* a static MX whose name servers did not answer */
 	MX_HOST_STATUSES
 };
 
-/* A host outside the pools that any of the name servers gives as an MX. */
+/* A non-pool MX host returned by any of the name servers. */
 struct audited_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
-	uint16_t preference;              /* the lowest that any name server gives for it */
+	uint16_t preference;              /* lowest preference that any name server returned */
 	enum mx_host_status status;
 	bool is_member_alias; /* a CNAME of a member's name, which proves no ownership (SPEC 8.2) */
 	bool has_other_ipv4;  /* it has a public IPv4 address that is not our server's */
@@ -69,15 +70,15 @@ bool audited_host_has(const struct audited_host *host, const struct address *add
 enum delegation_security {
 	DELEGATION_UNKNOWN, /* the parent zone did not answer */
 	DELEGATION_UNSIGNED,
-	DELEGATION_SIGNED, /* the parent has a DS record of an algorithm that we know */
+	DELEGATION_SIGNED, /* the parent has a DS record with a supported algorithm */
 	DELEGATION_SECURITIES
 };
 
 struct domain_audit {
 	enum delegation_security security;
 	struct reason reason;    /* why there are no servers, or else why `security` is unknown */
-	bool resolver_answers;   /* no name server has answered us, but our resolver has an MX record */
-	bool is_own_implicit_mx; /* the domain has no MX, and its own addresses are those of our server */
+	bool resolver_answers;   /* direct queries failed, but our resolver returned an MX record */
+	bool is_own_implicit_mx; /* the domain has no MX, and its address records point to our server */
 
 	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */
 	unsigned server_count;

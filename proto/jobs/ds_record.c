@@ -16,7 +16,7 @@ static uint16_t key_tag_of(const uint8_t data[DNSKEY_DATA_SIZE])
 	return (uint16_t)(sum + (sum >> 16));
 }
 
-/* Hashes `name` in wire format: each label after its length, then the empty label of the root. */
+/* Hashes `name` in wire format: length-prefixed labels, ending with the empty root label. */
 static void hash_name(crypto_hash_sha256_state *state, const char *name)
 {
 	uint8_t length;

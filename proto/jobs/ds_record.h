@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * DS records (RFC 4034 5), by which a parent zone names the keys of a pool. Pure.
+ * DS records (RFC 4034 5) for a pool's keys. Pure.
  *
- * Each publisher has one key: ECDSA P-256 (RFC 6605), with the flags of a key-signing key. It signs all
- * RRsets. So the public key alone determines the DNSKEY record, and with the pool's name the DS record.
+ * Each publisher signs all RRsets with a single ECDSA P-256 key (RFC 6605) that has the KSK flags. The public
+ * key therefore determines the DNSKEY record and, together with the pool name, the DS record.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ enum {
 	DS_DIGEST_MAX = 64, /* bytes; SHA-384, the longest in use, has 48 */
 };
 
-/* Any DS record, also of an algorithm that we do not use. Unused bytes are zero. */
+/* A DS record of any algorithm. Unused bytes are zero. */
 struct ds_record {
 	uint16_t key_tag;
 	uint8_t algorithm;
@@ -30,11 +30,11 @@ struct ds_text {
 	char text[sizeof "65535 255 255 " + 2 * DS_DIGEST_MAX];
 };
 
-/* Returns the DS record, with SHA-256, that names `key` for `zone`, which passes domain_check(). */
+/* Returns the SHA-256 DS record for `key` in `zone`, which must pass domain_check(). */
 struct ds_record ds_record_of(const char *zone, const uint8_t key[DNSKEY_SIZE]);
 
-/* Returns true if both have the same data. */
+/* Returns true if the records have the same RDATA. */
 bool ds_record_equal(const struct ds_record *a, const struct ds_record *b);
 
-/* Returns the data as in a zone file: KEY_TAG ALGORITHM DIGEST_TYPE DIGEST. */
+/* Formats the RDATA for a zone file: KEY_TAG ALGORITHM DIGEST_TYPE DIGEST. */
 struct ds_text ds_record_text(const struct ds_record *record);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The requests and results of the two tests that an exit makes of itself (SPEC 8.15).
+ * Requests and results for an exit's two self-checks (SPEC 8.15).
  */
 #pragma once
 
@@ -12,18 +12,18 @@
 
 enum { EXIT_PORT_RELAYS_MAX = 2 };
 
-/* Whom to try at port 25, in this order. The test ends with the first connection. */
+/* Targets to try on port 25, in order. The check stops at the first successful connection. */
 struct exit_port_request {
 	struct address relays[EXIT_PORT_RELAYS_MAX];
 	unsigned relay_count;
-	struct domain_list domains; /* their MX hosts */
+	struct domain_list domains; /* domains whose MX hosts to try */
 };
 
 struct exit_port_result {
-	enum exit_port port; /* EXIT_PORT_UNTESTED: none of them has a public IPv4 address, other than ours */
-	/* The domain whose MX has answered, or if none has, the first that was tried; "": a relay. */
+	enum exit_port port; /* EXIT_PORT_UNTESTED if no target has a public IPv4 address other than ours */
+	/* The domain whose MX answered, or else the first one tried; "" if the target was a relay. */
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	struct reason reason; /* if EXIT_PORT_BLOCKED: how the first attempt ended, and where */
+	struct reason reason; /* if EXIT_PORT_BLOCKED: target and error of the first attempt */
 };
 
 /* --- JOB_EXIT_NAMES --- */

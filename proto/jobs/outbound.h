@@ -10,12 +10,12 @@
 /* --- JOB_EXIT_PROBE --- */
 
 struct exit_probe_request {
-	struct next_hop next_hop; /* its address in the VPN, and its pins. The port is RELAY_OUTBOUND_PORT */
-	char domain[DOMAIN_LENGTH_MAX + 1]; /* of the sender */
+	struct next_hop next_hop; /* the exit's VPN address and pins; the port is RELAY_OUTBOUND_PORT */
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* sender domain */
 };
 
 struct exit_probe_result {
-	bool is_accepted;    /* the exit showed a pinned key, and accepted each command */
+	bool is_accepted;    /* the exit presented a pinned key and accepted every command */
 	struct reason reply; /* its last reply, or why there is none */
 };
 
@@ -32,28 +32,26 @@ enum {
 struct spf_sender {
 	struct address address;
 	bool is_dynamic; /* it may change */
-	bool is_former;  /* it is no longer an exit's, so only an "ip4:" with exactly this address counts */
-	bool is_listed;  /* only in a result: the SPF record lets it send */
+	bool is_former;  /* a former exit's address; only an exact "ip4:" match counts */
+	bool is_listed;  /* result only: the SPF record authorizes it */
 };
 
 struct spf_request {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	/* The name in the pool whose SPF record follows dynamic addresses (SPEC 10.5); "": we have no pool.
-	 */
+	/* The pool name whose SPF record tracks dynamic addresses (SPEC 10.5); "" if we have no pool. */
 	char include[DOMAIN_LENGTH_MAX + 1];
 	struct spf_sender senders[SPF_SENDERS_MAX];
 	unsigned count;
 };
 
 struct spf_result {
-	struct spf_sender senders[SPF_SENDERS_MAX]; /* those of the request */
+	struct spf_sender senders[SPF_SENDERS_MAX]; /* same senders as in the request */
 	unsigned count;
 	bool has_record;
 	bool has_duplicate; /* there are several records, which makes all of them invalid */
 	bool uses_mx;       /* the record authorizes the domain's own MX hosts */
-	uint32_t ttl_s;     /* of that record */
-	/* If a sender is not listed: the record that lists all, and all that the present one does. Else "".
-	 */
+	uint32_t ttl_s;     /* TTL of the SPF record */
+	/* The suggested record: the current one plus the missing senders. Empty if none is missing. */
 	char wanted[SPF_RECORD_MAX + 1];
 };
 

@@ -1,48 +1,48 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The schedule of a type of job: its part of a row of `job_types` (jobs.c). task.h carries it out.
+ * Scheduling parameters for a job type, set in `job_types` (jobs.c) and applied by task.h.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Whom a job waits for. */
+/* Groups jobs by the party they wait for, so that a slow party cannot delay unrelated jobs. */
 enum lane {
-	LANE_THIS_MACHINE, /* its MTAs, its ingress, its disk */
+	LANE_THIS_MACHINE, /* local MTAs, ingress and disk */
 	LANE_NAME_SERVERS,
 	LANE_RELAYS,
 	LANE_HOMES,
 	LANE_NOTICES, /* the mail servers of the operator and of friends */
 };
 
-/* Events that make all subjects of a task due. Each also ends the calm. */
+/* Events that make all subjects of a task due and end steady state. */
 enum trigger {
 	ON_RELOAD = 1,       /* new settings */
 	ON_CHECK = 2,        /* `meshctl check`, which waits for the results */
-	ON_SERVER_HINT = 4,  /* a mail server of this machine has begun or ceased to listen */
+	ON_SERVER_HINT = 4,  /* a local mail server started or stopped listening */
 	ON_DNSSEC_CHECK = 8, /* `meshctl dnssec` */
 };
 
 enum subjects {
 	SUBJECTS_SINGLE,        /* only NO_SUBJECT */
 	SUBJECTS_LOCAL_DOMAINS, /* the domains that we claim */
-	SUBJECTS_POOLS,         /* the pools of the settings */
-	SUBJECTS_LISTED,        /* those that the module names */
+	SUBJECTS_POOLS,         /* the configured pools */
+	SUBJECTS_LISTED,        /* supplied by the module */
 };
 
 struct task {
 	enum lane lane;
 	enum subjects subjects;
-	unsigned triggers;    /* of enum trigger */
-	int64_t interval_ms;  /* from a good result to the next job; 0: only on demand */
-	int64_t steady_ms;    /* takes its place while nothing changes (util/steady_state.h); 0: it stays */
-	int64_t spacing_ms;   /* the interval is at least this much for each subject */
+	unsigned triggers;    /* bitmask of enum trigger */
+	int64_t interval_ms;  /* delay after a good result; 0 to run only on demand */
+	int64_t steady_ms;    /* interval in steady state (util/steady_state.h); 0 for no change */
+	int64_t spacing_ms;   /* the interval is at least this times the number of subjects */
 	int64_t pause_ms;     /* after a good result no job starts for this long, even on demand */
-	int64_t retry_ms;     /* after any other result; 0: as after a good one */
-	int64_t retry_max_ms; /* `retry_ms` doubles up to this; 0: it stays */
-	unsigned batch_max;   /* subjects in one job, all of one owner; 0: one */
-	unsigned jobs_max;    /* in flight for one owner; 0: one */
-	bool keeps_value;     /* the observation keeps the latest result; not with `batch_max` */
+	int64_t retry_ms;     /* delay after a bad result; 0 to use the normal interval */
+	int64_t retry_max_ms; /* `retry_ms` doubles up to this limit; 0 for no backoff */
+	unsigned batch_max;   /* subjects per job, all with the same owner; 0 means 1 */
+	unsigned jobs_max;    /* concurrent jobs per owner; 0 means 1 */
+	bool keeps_value;     /* store the latest result in the observation; excludes `batch_max` */
 	bool is_paced;        /* an owner with a backlog starts `jobs_max` jobs a second at most */
 };

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * DANE monitor: polls, for each own domain, whether it is signed and which of its MX hosts have TLSA records.
- * One MX host without TLSA defeats DANE: an attacker on the path can make the other hosts seem down.
+ * Polls each local domain to learn whether it is signed and which of its MX hosts have TLSA records. A single
+ * host without TLSA defeats DANE, because an on-path attacker can make the others appear down.
  *
- * It also polls a minute after the owner of an MX has changed. A failed lookup changes nothing.
+ * An extra lookup runs a minute after an MX changes owner. Failed lookups keep the previous result.
  *
  * Task: JOB_DANE_LOOKUP.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -22,11 +22,11 @@ struct dane_monitor {
 /* Frees the memory that `monitor` owns. */
 void dane_monitor_fini(struct dane_monitor *monitor);
 
-/* Follows changes of the settings and of `mx_monitor`. */
+/* Reacts to changes in the settings and in `mx_monitor`. */
 void dane_monitor_run(
         struct dane_monitor *monitor, const struct context *ctx, const struct mx_monitor *mx_monitor);
 
-/* Stores what `result` says of `domain`. Returns false if its lookup has failed. */
+/* Stores the result for `domain`. Returns false if the lookup failed. */
 bool dane_monitor_on_result(
         struct dane_monitor *monitor, const char *domain, const struct job_result *result);
 

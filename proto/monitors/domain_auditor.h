@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Domain auditor: starts jobs that test each own domain's name servers and its MX hosts outside the pool
- * (doc/dev/diagnosis.md), and keeps the results. domain_findings.h draws the conclusions.
+ * Schedules audits of each local domain's name servers and non-pool MX hosts, and stores the results for
+ * domain_findings.h to interpret (doc/dev/diagnosis.md).
  *
- * The MX monitor asks only as many name servers as a relay needs to route mail. A sender may ask any of them,
- * and may deliver to any MX host.
+ * The MX monitor queries only enough name servers to route mail. The audit is broader because a sender may
+ * use any name server and any MX host.
  *
- * Task: JOB_DOMAIN_AUDIT, also at once when the MX monitor sees a change.
+ * Task: JOB_DOMAIN_AUDIT, also triggered when the MX monitor sees a change.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -23,7 +23,7 @@ struct mx_summary {
 
 struct audited_domain {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	int64_t audited_ms; /* monotonic: when `audit` came; 0: never, or the last job failed */
+	int64_t audited_ms; /* time of `audit` (monotonic); 0 if none or the last job failed */
 	struct domain_audit audit;
 	struct reason reason; /* why the last job failed; else "" */
 
@@ -34,7 +34,7 @@ struct audited_domain {
 struct domain_auditor {
 	struct audited_domain *list; /* sorted by domain */
 	unsigned count;
-	unsigned settings_generation; /* of the settings from which `list` was built */
+	unsigned settings_generation; /* settings that `list` was built from */
 };
 
 /* Frees all results. */
@@ -43,15 +43,14 @@ void domain_auditor_fini(struct domain_auditor *auditor);
 /* Returns the entry of an own domain, or NULL. The pointer is valid until the next non-const call. */
 const struct audited_domain *domain_auditor_get(const struct domain_auditor *auditor, const char *domain);
 
-/* Tests whether a static MX of `domain` (NULL: of any own domain) has `address`. */
+/* Returns true if a static MX for `domain` (for any local domain, if NULL) resolves to `address`. */
 bool domain_auditor_lists(
         const struct domain_auditor *auditor, const char *domain, const struct address *address);
 
-/* Follows changes of the settings and of `mx_monitor`. */
+/* Reacts to changes in the settings and in `mx_monitor`. */
 void domain_auditor_run(
         struct domain_auditor *auditor, const struct context *ctx, const struct mx_monitor *mx_monitor);
 
-/* Stores the audit of `domain`. Returns false if no name server has answered, or a static MX has no address.
- */
+/* Stores the audit of `domain`. Returns false if no name server answered or a static MX has no address. */
 bool domain_auditor_on_result(struct domain_auditor *auditor, const struct context *ctx, const char *domain,
         const struct job_result *result);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Exit monitor: has each exit that the operator has named probed, and each own domain's SPF record compared
- * with their addresses. The scheduler keeps the results, and outbound.h judges them.
+ * Schedules probes of the configured exits, and checks of each local domain's SPF record against their
+ * addresses. The scheduler stores the results and health/outbound.h evaluates them.
  *
- * It remembers each address until no SPF record lists it, because the next tenant of a former exit's address
- * could otherwise send mail in our name.
+ * A former exit's address is remembered until no SPF record lists it, because the next user of that address
+ * could otherwise send mail as us.
  *
  * Effects: EFFECT_PERSIST.
- * Tasks: JOB_EXIT_PROBE, whose subjects are the exits' keys, and JOB_SPF_LOOKUP.
+ * Tasks: JOB_EXIT_PROBE (one subject per exit key) and JOB_SPF_LOOKUP.
  * No I/O, clock or global state.
  */
 #pragma once
@@ -27,7 +27,7 @@ struct exit_monitor_inputs {
 	const struct relay_status *reports;
 };
 
-/* What we know of an exit without asking it. If any of this changes, it is probed again. */
+/* An exit's state according to its card, session and report. A change triggers a new probe or SPF lookup. */
 struct exit_target {
 	uint8_t key[KEY_SIZE];
 	struct next_hop next_hop;
@@ -39,7 +39,7 @@ struct exit_target {
 struct exit_monitor {
 	struct exit_target targets[EXITS_MAX]; /* sorted by key; only those whose card we have */
 	unsigned count;
-	struct address used[USED_ADDRESSES_MAX]; /* by current and former exits */
+	struct address used[USED_ADDRESSES_MAX]; /* addresses of current and former exits */
 	unsigned used_count;
 };
 
@@ -49,7 +49,7 @@ struct address exit_address(const struct card *card, const struct exit_report *r
 /* Restores a record of the kind PERSIST_EXIT_ADDRESS. */
 void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value);
 
-/* Follows the settings, the exits' cards and their reports. */
+/* Updates the targets from the settings and from the exits' cards and reports. */
 void exit_monitor_run(
         struct exit_monitor *monitor, struct context *ctx, const struct exit_monitor_inputs *inputs);
 

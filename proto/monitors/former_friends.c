@@ -33,8 +33,8 @@ bool former_friends_has(const struct former_friends *former, const uint8_t key[K
 }
 
 /*
- * Records the friends that our card names but the settings no longer do. The card is persisted, so this also
- * finds a friend that was removed while meshd was stopped.
+ * Records friends that are in our card but no longer in the settings. The card is persisted, so this also
+ * catches removals made while meshd was stopped.
  */
 static void add_removed(struct former_friends *former, struct context *ctx, struct bytes friends_in_card)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Former friends: those whom the operator has removed, for as long as their cards still name us.
+ * Remembers the friends that the operator removed, for as long as their cards still list us.
  *
- * Such a card looks like a friend request, and its author goes on dialing us. Neither is news for the
- * operator. An entry ends with the first card that does not name us, so a later request is shown again.
+ * Such a card looks like a friend request, and its author keeps dialing us; neither should raise a warning.
+ * The entry is dropped once the card stops listing us, so a later request is reported again.
  *
  * Effects: EFFECT_PERSIST under PERSIST_FORMER_FRIEND.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -18,7 +18,7 @@
 struct former_friends {
 	uint8_t (*keys)[KEY_SIZE]; /* sorted */
 	unsigned count;
-	unsigned settings_generation; /* of the settings that were last compared with our card */
+	unsigned settings_generation; /* settings last compared with our card */
 };
 
 /* Frees the list. */
@@ -28,8 +28,8 @@ void former_friends_fini(struct former_friends *former);
 void former_friends_restore(struct former_friends *former, struct bytes value);
 
 /*
- * Adds friends that the operator has removed, and drops entries that have ended. Call it before our own card
- * is updated from new settings: the old card shows who was a friend.
+ * Adds newly removed friends and drops obsolete entries. Call before our card is updated from new settings,
+ * because the old card shows who was a friend.
  */
 void former_friends_run(struct former_friends *former, struct context *ctx, const struct members *members);
 

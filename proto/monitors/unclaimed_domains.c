@@ -89,7 +89,7 @@ void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *
 		task_want(ctx, JOB_MX_HERE, NO_SUBJECT);
 }
 
-/* Returns true if the MX names us; or names no member, and has a host at our address. */
+/* Returns true if the MX has our member name, or has no member name but resolves to our address. */
 static bool points_to_us(
         const struct context *ctx, const struct members *members, const struct mx_answer *answer)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Unclaimed domains: those whose mail our relay defers for lack of a route, although their MX leads here.
- * Most often the operator has added one to his own server, and has forgotten to claim it.
+ * Detects domains whose MX points here but whose mail our relay defers because they have no route. Usually
+ * the operator added the domain to the mail server and forgot to claim it.
  *
- * Anybody can make the relay defer any domain, so nothing here grows with the reports. Of those that come
- * between two lookups, a random sample is looked up; and a full list drops a random entry. So a flood can
- * delay the finding of a real domain, whose senders retry, but cannot prevent it.
+ * Anyone can make the relay defer any domain, so all state is fixed in size. Each lookup covers a random
+ * sample of the domains reported since the last one, and a full list evicts a random entry. Real senders
+ * retry, so a flood can delay detection but cannot prevent it.
  *
  * Task: JOB_MX_HERE.
  * No I/O, clock or global state.
@@ -25,7 +25,7 @@ enum {
 struct unclaimed_domains {
 	struct domain_name sample[UNCLAIMED_SAMPLE_MAX]; /* for the next lookup */
 	unsigned sample_count;
-	uint32_t report_count; /* from which `sample` was drawn */
+	uint32_t report_count; /* number of reports that `sample` was drawn from */
 
 	struct unclaimed_domain {
 		struct domain_name name;
@@ -34,10 +34,10 @@ struct unclaimed_domains {
 	unsigned found_count;
 };
 
-/* Notes that the relay has deferred a recipient at `domain`, which passes domain_check(). */
+/* Records that the relay deferred a recipient in `domain`, which must pass domain_check(). */
 void unclaimed_domains_report(struct unclaimed_domains *unclaimed, struct context *ctx, const char *domain);
 
-/* Forgets the domains that are claimed by now, or get no more mail. Asks for a lookup of the sample. */
+/* Drops domains that are now claimed or no longer get mail, and schedules a lookup of the sample. */
 void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *ctx);
 
 /* Returns the monotonic time (ms) at which unclaimed_domains_run() next has work, or NEVER_MS. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * MTA monitor: probes the relay's MTA, and caches whether it is up, and its default TLS key.
+ * Probes the relay's MTA and caches its state and default TLS key.
  *
- * Without a relay it probes nothing, since port 25 may then be the operator's own server, and the MTA counts
+ * Without a relay, port 25 may belong to the operator's mail server, so nothing is probed and the MTA counts
  * as down.
  *
- * Invariant: a failed probe never clears what is known.
+ * Invariant: a probe that fails to run never clears the cached state.
  *
  * Task: JOB_MTA_PROBE.
  * Log events: EVENT_MTA_UP and EVENT_MTA_DOWN.
@@ -18,8 +18,8 @@
 /* All zeroes is a monitor without results. */
 struct mta_monitor {
 	bool is_known;        /* a probe has run since the start */
-	bool is_up;           /* the MTA lets an SMTP transaction begin; false until `is_known` */
-	bool is_deferring;    /* not up: it answers 4xx for trouble of its own, such as a full disk */
+	bool is_up;           /* the MTA accepts a transaction; false until `is_known` */
+	bool is_deferring;    /* down, replying 4xx because of a local problem such as a full disk */
 	int64_t since_ms;     /* monotonic: when `is_up` last changed */
 	struct reason reason; /* why it is down or not known; else "" */
 
@@ -30,7 +30,7 @@ struct mta_monitor {
 	uint64_t generation;        /* changes with `is_known`, `is_up`, `has_*` and `default_key` */
 };
 
-/* Takes the default key from our last card. It holds until a probe finds another. */
+/* Restores the default key from our last card, for use until a probe finds a different one. */
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
 
 /*
@@ -39,7 +39,7 @@ void mta_monitor_restore(struct mta_monitor *mta, const struct card *last);
  */
 struct mx_pins mta_announced_pins(const struct mta_monitor *mta, const struct settings *settings);
 
-/* Forgets the MTA if the new settings have none. */
+/* Resets the monitor if the new settings have no relay MTA. */
 void mta_monitor_apply_settings(struct mta_monitor *mta, const struct settings *settings);
 
 /* Stores the result of a probe. Returns true if the MTA is up. */

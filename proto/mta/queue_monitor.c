@@ -116,7 +116,7 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 
 static void store_loss(struct queue_monitor *queue, const struct queue_result *listing, int64_t now_s)
 {
-	/* A home can be down for as long as its mail would have been kept. */
+	/* Report lost mail for a full queue lifetime, since its home may be down that long. */
 	int64_t shown_s = listing->lost_count > 0 ? (int64_t)queue->lifetime_s : EMPTY_LOSS_SHOWN_S;
 	bool is_shown = now_s - listing->lost_s < shown_s;
 
@@ -150,7 +150,7 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 		                                                      : EVENT_QUEUE_LISTING_OK,
 		                           .reason = queue->reason});
 	queue->is_failing = is_failing;
-	/* Mail that waits may be stuck, so it is watched at the short interval however calm all else is. */
+	/* Queued mail may be stuck, so keep polling at the short interval even in steady state. */
 	if (queue->count > 0 || queue->outbound_count > 0)
 		task_schedule(ctx, result->type, NO_SUBJECT,
 		        ctx->now.mono_ms + job_types[result->type].task.interval_ms);

@@ -10,8 +10,8 @@
 _Static_assert((int)POOLS_MAX <= (int)DELEGATION_POOLS_MAX, "one job covers all pools");
 
 enum {
-	FAULT_POLL_INTERVAL_MS = 15000, /* so that a repair shows soon */
-	CHANGE_DELAY_MS = 2000,         /* a publisher needs about this long to follow a new card */
+	FAULT_POLL_INTERVAL_MS = 15000, /* detect recovery quickly */
+	CHANGE_DELAY_MS = 2000,         /* about the time a publisher needs to apply a new card */
 };
 
 void delegation_fini(struct delegation *delegation)
@@ -60,8 +60,8 @@ unsigned delegation_count_answers(const struct delegation *delegation, const str
 }
 
 /*
- * Returns the member whose card has the address of `server`, or NULL. Of several, it is the one whose KEY8 is
- * in the server's name, or else the one with the greatest share.
+ * Returns the member whose card has the address of `server`, or NULL. If several match, prefers the one whose
+ * KEY8 is in the server's name, then the one with the largest trust share.
  */
 static const struct member *find_publisher(const struct members *members, const struct name_server *server)
 {
@@ -192,7 +192,9 @@ static bool is_behind(const struct delegation *delegation, const struct name_ser
 	return false;
 }
 
-/* Returns since when `server` has been behind with this serial; `now_ms` if it was not at the last lookup. */
+/*
+ * Returns when `server` fell behind with this serial, or `now_ms` if it was current at the previous lookup.
+ */
 static int64_t behind_since_ms(
         const struct delegation *previous, const struct name_server *server, int64_t now_ms)
 {

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Delegation: polls the NS records of each pool in its parent zone, and what each of these name servers
- * answers. The members that run them are the publishers (SPEC 10.1); a member cannot declare itself a
- * publisher.
+ * Polls each pool's NS records in the parent zone and queries those name servers. The members that run them
+ * are the publishers (SPEC 10.1); a member cannot declare itself one.
  *
- * It polls every minute, or every five while all is calm (util/steady_state.h); every 15 s while a name
- * server is down or has no address for our KEY16.POOL; after 5 s if the lookup failed. A failed lookup
- * changes nothing. A new card of ours may change the answers for our name, so after one the interval starts
- * at 2 s and grows.
+ * The interval is one minute, or five in steady state (util/steady_state.h). It drops to 15 s while a name
+ * server is down or has no address for our KEY16.POOL. A failed lookup keeps the previous result and is
+ * retried after 5 s. When our card changes, the answers may change too, so polling restarts at 2 s and backs
+ * off.
  *
  * Task: JOB_DELEGATION.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -26,10 +25,8 @@ struct name_server {
 	bool is_authoritative;  /* it answered for the pool; else the fields after `reason` are unset */
 	struct reason reason;   /* why it is not authoritative */
 	uint32_t serial;
-	uint16_t key_tag; /* of the key that signs its copy; 0: none */
-	/*
-	 * Monotonic: since when its serial is behind that of another server with its key tag; 0: it is not.
-	 */
+	uint16_t key_tag; /* tag of the key that signs its zone; 0 if unsigned */
+	/* When its serial fell behind another server with the same key tag (monotonic); 0 if up to date. */
 	int64_t stale_ms;
 	bool lacks_own_name; /* it has no address for our KEY16.POOL, so our mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for that name */
@@ -39,48 +36,49 @@ struct name_server {
 
 /* All zeroes is the initial state. All times are monotonic. */
 struct delegation {
-	uint64_t card_seq;    /* of our latest card; 0: none */
-	int64_t card_ms;      /* when that card was new */
-	int64_t seen_ms;      /* the latest answer of a parent zone; 0: none since the start */
-	struct reason reason; /* why a parent zone could not be asked; else "" */
-	bool is_undelegated;  /* the parent zones name no name server */
+	uint64_t card_seq;    /* seq of our latest card, or 0 */
+	int64_t card_ms;      /* when that card was issued */
+	int64_t seen_ms;      /* when a parent zone last answered; 0 if not since startup */
+	struct reason reason; /* why the parent zone lookup failed, or empty */
+	bool is_undelegated;  /* the parent zones have no NS records for the pools */
 	struct name_server *list;
 	unsigned count;
-	uint8_t (*publishers)[KEY_SIZE]; /* sorted, each once */
+	uint8_t (*publishers)[KEY_SIZE]; /* sorted, without duplicates */
 	unsigned publisher_count;
-	uint64_t members_generation; /* of the cards in which the publishers were found; 0: none */
+	uint64_t members_generation; /* member generation that `publishers` was built from, or 0 */
 };
 
 /* Frees the memory that `delegation` owns. */
 void delegation_fini(struct delegation *delegation);
 
 /*
- * Finds the member behind each name server, if the servers or the cards have changed. A card can name any
- * address, so the result is good for the screens, but must not reach the zone or a DS record.
+ * Matches each name server to the member that runs it, if the servers or cards have changed. A card can claim
+ * any address, so the result is for display and must not influence zone contents or DS records.
  */
 void delegation_find_publishers(struct delegation *delegation, const struct members *members);
 
-/* Forgets the name servers if there is no pool any more, since no lookup would replace them. */
+/* Clears the name servers if no pool is configured, since no lookup would replace them. */
 void delegation_apply_settings(struct delegation *delegation, const struct settings *settings);
 
 /* Shortens the intervals if `card_seq`, the seq of our card, has changed. */
 void delegation_on_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
 
-/* Fills in a lookup. Without a pool the job only tests this machine's resolver, as each DNS job does first.
+/*
+ * Builds the lookup request. Without a pool, the job only runs the resolver test that starts every DNS job.
  */
 void delegation_prepare(const struct context *ctx, struct job_request *request);
 
-/* Stores its result. Returns false unless all parent zones have answered. Invalidates the lists. */
+/* Stores the lookup result, invalidating the old lists. Returns false unless all parent zones answered. */
 bool delegation_on_result(
         struct delegation *delegation, struct context *ctx, const struct job_result *result);
 
 /* Returns the number of different addresses among the name servers of all pools. */
 unsigned delegation_address_count(const struct delegation *delegation);
 
-/* Returns true if the latest answer of `server` for our name has `address`. */
+/* Returns true if `server` last returned `address` for our name. */
 bool name_server_returns(const struct name_server *server, const struct address *address);
 
-/* Returns how many name servers give `address` for our name. */
+/* Counts the name servers that return `address` for our name. */
 unsigned delegation_count_answers(const struct delegation *delegation, const struct address *address);
 
 /* Returns `publishers` as a byte range. */

@@ -41,10 +41,12 @@ const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monito
 
 bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now)
 {
-	/* What the clock, as it is set now, would have shown then. So an old answer stays evidence. */
+	/*
+	 * Express the time of the answer in the current wall clock, so that an old answer can still check it.
+	 */
 	int64_t answered_s = (now.wall_ms - (now.mono_ms - pool->answered_ms)) / 1000;
 
-	/* With a wrong clock nothing validates, so after a loss of state the DS is only a seeming one. */
+	/* Nothing validates with a wrong clock, so after state loss an unvalidated DS must count too. */
 	if (!pool_has_ds(pool) && !pool->seems_to_have_ds)
 		return false;
 	if (pool->expiration_s == 0)
@@ -99,7 +101,7 @@ enum { BEFORE_STARTUP_MS = 1 }; /* the earliest time that does not mean "never" 
 struct stored_keys {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	struct bytes dnskeys; /* DNSKEY_SIZE bytes each */
-	uint32_t used;        /* a bit for each of them: a delegated name server has signed with it */
+	uint32_t used;        /* bitmask of the keys that a delegated name server has signed with */
 };
 _Static_assert(POOL_KEYS_MAX <= 32, "each key needs a bit of stored_keys.used");
 
@@ -155,7 +157,7 @@ void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value)
 	}
 }
 
-/* --- The keys that the DS records name --- */
+/* --- Matching keys to DS records --- */
 
 static void log_key(
         struct context *ctx, enum event_code code, const struct pool_dnssec *pool, const struct pool_key *key)
@@ -175,7 +177,7 @@ static unsigned index_of_ds(const struct pool_key *keys, unsigned count, const s
 	return index;
 }
 
-/* Stores `dnskey` if a DS record names it. Where the key came from does not matter. */
+/* Stores `dnskey` if a DS record matches it, regardless of where the key came from. */
 static void offer_key(struct pool_dnssec *pool, struct context *ctx, const uint8_t dnskey[DNSKEY_SIZE])
 {
 	struct ds_record ds = ds_record_of(pool->pool, dnskey);
@@ -223,7 +225,7 @@ static int compare_keys(const void *a, const void *b)
 	return memcmp(one->ds.digest, other->ds.digest, DS_DIGEST_MAX);
 }
 
-/* Replaces the DS set by a validated one. Records that stay keep what is known of them. */
+/* Replaces the DS set with a validated one. Unchanged records keep their state. */
 static void replace_ds_set(
         struct pool_dnssec *pool, struct context *ctx, const struct pool_dnssec_result *result)
 {
@@ -290,7 +292,7 @@ static bool is_recent(const struct pool_dnssec *pool, int64_t since_ms)
 	return since_ms != 0 && pool->checked_ms < since_ms + UNSETTLED_MS;
 }
 
-/* Schedules the next lookup, if that is to come before the task's own interval. */
+/* Schedules an earlier lookup than the task's default interval, if needed. */
 static void schedule_lookup(const struct pool_dnssec *pool, struct context *ctx)
 {
 	struct bytes subject = text_bytes(pool->pool);
@@ -302,7 +304,7 @@ static void schedule_lookup(const struct pool_dnssec *pool, struct context *ctx)
 		context_note_change(ctx);
 		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + UNSETTLED_POLL_INTERVAL_MS);
 	}
-	if (ctx->settings->publish) /* resolvers fail while its zone lacks a key that has a DS */
+	if (ctx->settings->publish) /* validation fails while our zone lacks a key that has a DS */
 		task_schedule(ctx, JOB_POOL_DNSSEC, subject, pool->checked_ms + POLL_INTERVAL_MS);
 	else if (pool_has_ds(pool))
 		task_poll(ctx, JOB_POOL_DNSSEC, subject, POLL_INTERVAL_MS,
@@ -355,7 +357,7 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 
 		if (key->is_known)
 			update_key_usage(pool, delegation, key);
-		/* Otherwise a publisher that was removed would seem to be joining after our next start. */
+		/* Persist this, or a removed publisher would appear to be joining after we restart. */
 		if (!was_used && key->used_ms != 0)
 			persist_keys(pool, ctx);
 	}
@@ -410,7 +412,7 @@ bool dnssec_monitor_prepare(struct dnssec_monitor *monitor, const struct context
 	return true;
 }
 
-/* Asks for the first lookup, and for another if the name servers have changed. */
+/* Schedules the first lookup, and another whenever the name servers change. */
 static void refresh_on_ns_change(
         const struct pool_dnssec *pool, const struct context *ctx, const struct delegation *delegation)
 {

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * DNSSEC monitor: polls the DS records of each pool, and how each name server's copy of the zone is signed.
- * The DS records determine which keys belong in the pool's DNSKEY set (SPEC 10.8).
+ * Polls each pool's DS records and the signatures on each name server's copy of the zone. The DS records
+ * determine which keys belong in the pool's DNSKEY set (SPEC 10.8).
  *
- * Any key in that set can sign anything. So a key counts only if a validated DS names it; whether it came
- * from a card or from a name server's answer does not matter. A lookup that fails or does not validate
- * changes nothing, and the keys are remembered across restarts: without another publisher's key, resolvers
- * that have our DNSKEY set would reject that publisher's answers.
+ * Any key in that set can sign anything, so a key is accepted only if it matches a validated DS record,
+ * whether it came from a card or from a name server. Keys survive restarts and failed or unvalidated lookups:
+ * if our DNSKEY set lacked another publisher's key, resolvers that cached it would reject that publisher's
+ * answers.
  *
- * It polls when the name servers change, and every minute; a member that does not publish, every five minutes
- * while there is no DS, and every ten while all is calm (util/steady_state.h). For two minutes after a copy
- * lacks a key or validation fails, it polls every 10 s.
+ * Lookups run every minute and whenever the name servers change. Non-publishers slow to five minutes if there
+ * is no DS record, and to ten in steady state (util/steady_state.h). After a missing key or a validation
+ * failure, the interval is 10 s for two minutes.
  *
  * Task: JOB_POOL_DNSSEC. Effects: EFFECT_PERSIST under PERSIST_POOL_KEYS.
  * Log events: EVENT_DS_ADDED, EVENT_DS_REMOVED, EVENT_DNSKEY_ADDED.
@@ -26,12 +26,12 @@
 /* One validated DS record. All times are monotonic. */
 struct pool_key {
 	struct ds_record ds;
-	bool is_known; /* we have the key that it names */
+	bool is_known; /* we have the matching DNSKEY */
 	uint8_t dnskey[DNSKEY_SIZE];
-	int64_t seen_ms;          /* since when we know of the DS */
-	int64_t used_ms;          /* when a delegated name server last signed with it; 0: none has */
-	int64_t served_ms;        /* since when all valid zone copies have this DNSKEY; 0: one lacks it */
-	int64_t missing_since_ms; /* since when a valid zone copy lacks it; 0: none does */
+	int64_t seen_ms;          /* when we first saw the DS record */
+	int64_t used_ms;          /* when a delegated name server last signed with it, or 0 */
+	int64_t served_ms;        /* when it appeared in all valid zone copies; 0 if one lacks it */
+	int64_t missing_since_ms; /* when a valid zone copy was first seen without it, or 0 */
 };
 
 /* The DNSSEC state of one pool. All times are monotonic. */
@@ -39,30 +39,30 @@ struct pool_dnssec {
 	char pool[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
 	struct pool_key keys[POOL_KEYS_MAX];
 	unsigned key_count;
-	bool is_confirmed; /* `keys` were validated since the start, and are not only remembered */
+	bool is_confirmed; /* `keys` were validated since startup, not just restored */
 
 	/* From the latest lookup */
-	int64_t checked_ms; /* when it ended; 0: none has ended since the start */
+	int64_t checked_ms; /* when it finished; 0 if none has since startup */
 	enum ds_status status;
 	struct reason reason;  /* if DS_UNKNOWN or DS_NOT_VALIDATED */
-	int64_t failing_ms;    /* since when `reason` is set; 0: it is not */
+	int64_t failing_ms;    /* when lookups started failing, or 0 */
 	bool seems_to_have_ds; /* the parent zone returned a DS, whether validated or not */
 	uint32_t ds_ttl_s, ns_ttl_s;
 	struct zone_copy *copies;
 	unsigned copy_count;
 
-	/* From the latest lookup that the parent zone has answered with a signed DS set */
-	int64_t inception_s, expiration_s; /* since 1970: of its signature on the DS set; 0: there is none */
+	/* From the latest lookup that returned a signed DS set */
+	int64_t inception_s, expiration_s; /* validity of the DS signature (Unix time), or 0 */
 	int64_t answered_ms;
 
-	struct pool_dnssec_request last_request; /* the latest request */
+	struct pool_dnssec_request last_request;
 };
 
 /* All zeroes is the initial state. */
 struct dnssec_monitor {
 	struct pool_dnssec pools[POOLS_MAX];
-	unsigned settings_generation; /* of the settings that `pools` was last updated from */
-	uint64_t members_generation;  /* of the cards that were last searched for keys */
+	unsigned settings_generation; /* settings that `pools` was last updated from */
+	uint64_t members_generation;  /* member generation last searched for keys */
 };
 
 /* Frees the memory that `monitor` owns. */
@@ -71,15 +71,15 @@ void dnssec_monitor_fini(struct dnssec_monitor *monitor);
 /* Restores what was persisted under PERSIST_POOL_KEYS. Ignores a value that it does not understand. */
 void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value);
 
-/* Follows changes of the settings and of the name servers, and searches new cards for keys. */
+/* Reacts to changed settings and name servers, and searches new cards for keys. */
 void dnssec_monitor_run(struct dnssec_monitor *monitor, struct context *ctx, const struct members *members,
         const struct delegation *delegation);
 
-/* Fills in a lookup of the pool `name`. Returns false until its name servers are known. */
+/* Builds the lookup request for pool `name`. Returns false until its name servers are known. */
 bool dnssec_monitor_prepare(struct dnssec_monitor *monitor, const struct context *ctx,
         const struct delegation *delegation, const char *name, struct job_request *request);
 
-/* Stores the result of that lookup. */
+/* Stores the result of JOB_POOL_DNSSEC. */
 void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ctx,
         const struct members *members, const struct delegation *delegation, const char *name,
         const struct job_result *result);
@@ -100,7 +100,7 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
  */
 bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now);
 
-/* Returns the entry whose DS names `dnskey`, or NULL. */
+/* Returns the entry whose DS record matches `dnskey`, or NULL. */
 const struct pool_key *pool_find_key(const struct pool_dnssec *pool, const uint8_t dnskey[DNSKEY_SIZE]);
 
 /* Returns the zone copy that the name server at `address` serves, or NULL if that server was not checked. */

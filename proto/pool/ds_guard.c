@@ -103,7 +103,7 @@ static bool is_running(const struct guard_view *view, const struct member *membe
 	return member_is_self(member) || member_is_alive(member, view->ctx->now.mono_ms);
 }
 
-/* Returns the verdict on a valid copy whose key no DS names. */
+/* Returns the verdict for a validly signed copy whose key has no DS record. */
 static enum copy_verdict verdict_without_ds(const struct guard_view *view, const struct zone_copy *copy)
 {
 	const struct settings *settings = view->ctx->settings;
@@ -247,14 +247,14 @@ static void advise_own_ds(const struct guard_view *view, struct guard_advice *ad
 static int64_t own_ns_wait_ms(const struct guard_view *view, const struct pool_key *key)
 {
 	int64_t now_ms = view->ctx->now.mono_ms;
-	/* A resolver with the old DS set rejects our DNSKEY set; one with an old DNSKEY set, our answers. */
+	/* A cached old DS set would invalidate our DNSKEY set, and a cached old DNSKEY set our answers. */
 	int64_t ds_cached_until_ms = key->seen_ms + (int64_t)view->pool->ds_ttl_s * 1000;
 	int64_t keys_cached_until_ms = (key->served_ms != 0 ? key->served_ms : now_ms) + ZONE_TTL_MS;
 
 	return max_ms(ds_cached_until_ms, keys_cached_until_ms) - now_ms;
 }
 
-/* Returns the entry for our own key, if a DS names it. */
+/* Returns the entry for our key, or NULL if it has no DS record. */
 static const struct pool_key *own_key(const struct guard_view *view)
 {
 	struct bytes dnskey = view->members->self->card.dnskey;

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The guard of the DS records: says which change to the parent zone is due, and safe now (SPEC 10.9).
+ * Determines the next safe change to the pool's DS and NS records in the parent zone (SPEC 10.9).
  *
- * A wrong DS stops the mail of all members from every sender whose resolver validates, and only the holder of
- * the parent zone can repair it. So meshctl prints a DS or an NS record only when this file allows it:
+ * A wrong DS record blocks mail to all members from every validating sender, and only the parent zone's owner
+ * can fix it. meshctl therefore prints a DS or NS record only when this module allows it:
  *
- *   turning DNSSEC on   add all DS records at once, when every name server serves a good copy of the zone
- *   adding a publisher  first add its DS; add its NS when every server has its key, and no cache has the
- *                       old DS set
- *   removing one        first remove its NS; remove its DS when no cache has the old NS set
+ *     enabling DNSSEC        add all DS records together, once every name server has a good zone
+ *     adding a publisher     add its DS first; add its NS once every server has its key and the
+ *                            old DS set has expired from caches
+ *     removing a publisher   remove its NS first; remove its DS once the old NS set has expired
  *
- * The only DS that it offers for adding is that of our own key. Rejected: those of other publishers. Before
- * there is a DS their answers can be forged, and so can a card that agrees with the forgery.
+ * We only ever suggest adding the DS record for our own key. Until another publisher has a DS record, its
+ * answers can be forged, and so can a card that matches the forgery.
  *
  * No state, no I/O.
  */
@@ -20,8 +20,8 @@
 #include "proto/pool/dnssec_monitor.h"
 
 /*
- * A zone copy whose signatures expire in fewer days is stale. Those of a working publisher have 29 days or
- * more left; 22 if its clock is a week behind.
+ * A zone copy is stale if its signatures expire sooner than this. A working publisher has at least 29 days
+ * left, or 22 if its clock is a week behind.
  */
 enum { COPY_DAYS_LEFT_MIN = 21 };
 
@@ -32,7 +32,7 @@ enum copy_verdict {
 	COPY_INVALID,
 	COPY_EXPIRED,
 	COPY_NOT_YET_VALID,
-	COPY_FOREIGN_KEY, /* it is at our address, but neither we nor a DS have its key */
+	COPY_FOREIGN_KEY, /* served at our address, but the key is not ours and has no DS */
 	COPY_STALE,       /* there is no DS yet, and its publisher has stopped signing */
 	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
 	COPY_LACKS_KEY,   /* its DNSKEY set lacks the key of another name server */
@@ -43,14 +43,14 @@ enum copy_verdict {
 /* What a DS record is used for. */
 enum ds_role {
 	DS_IN_USE,  /* a delegated name server signs with its key, or would if it worked */
-	DS_JOINING, /* its publisher runs, and has no NS record yet */
+	DS_JOINING, /* its publisher is running but has no NS record yet */
 	DS_UNUSED,  /* its publisher's NS record is gone */
 	DS_NO_KEY,  /* no card and no name server has its key */
 	DS_ROLES
 };
 
 enum guard_step {
-	STEP_PENDING,           /* the first lookup has not ended */
+	STEP_PENDING,           /* the first lookup has not finished */
 	STEP_LOOKUP_FAILED,     /* the DS set is unknown, or not validated */
 	STEP_PARENT_UNSIGNED,   /* DNSSEC cannot be turned on */
 	STEP_REPAIR_SERVERS,    /* a name server's verdict is not COPY_GOOD */
@@ -65,7 +65,7 @@ enum guard_step {
 	GUARD_STEPS
 };
 
-/* All that the guard reads. The pointers are borrowed. */
+/* Inputs to the DS guard. Pointers are borrowed. */
 struct guard_view {
 	const struct context *ctx;
 	const struct members *members;
@@ -78,10 +78,10 @@ struct guard_advice {
 	int64_t wait_ms;
 	struct advised_record {
 		struct ds_record ds;
-		const struct member *publisher; /* whose key it names; NULL: unknown */
+		const struct member *publisher; /* owner of the key; NULL if unknown */
 	} records[POOL_KEYS_MAX];
 	unsigned record_count;
-	bool may_add_own_ns; /* our NS record would do no harm, whatever `step` is */
+	bool may_add_own_ns; /* our NS record is safe to add, regardless of `step` */
 };
 
 /* Returns the next step for the operator of this server. */
@@ -99,7 +99,7 @@ enum ds_role ds_guard_role(const struct guard_view *view, const struct pool_key 
 /* Returns the member that `key` seems to belong to, or NULL. Cards are the only evidence. */
 const struct member *ds_guard_publisher(const struct guard_view *view, const struct pool_key *key);
 
-/* Returns for how many whole days the signatures of a valid copy still last. */
+/* Returns the number of whole days until a valid copy's signatures expire. */
 int64_t copy_days_left(const struct context *ctx, const struct zone_copy *copy);
 
 /* Returns copy_days_left() of the oldest good copy at a delegated server; INT64_MAX if there is none. */

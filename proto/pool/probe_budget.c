@@ -10,16 +10,16 @@
 enum scope { SCOPE_FAMILY, SCOPE_ADDRESS, SCOPES };
 
 static const struct {
-	int64_t cost_ms; /* one probe in this time */
-	int64_t burst;   /* probes at once */
+	int64_t cost_ms; /* sustained interval between probes */
+	int64_t burst;   /* probes allowed in a burst */
 } rates[SCOPES] = {
-        [SCOPE_FAMILY] = {2000, 32},  /* as many as the scheduler runs at a time */
-        [SCOPE_ADDRESS] = {15000, 4}, /* as often as one relay is retried */
+        [SCOPE_FAMILY] = {2000, 32},  /* burst matches the scheduler's concurrency */
+        [SCOPE_ADDRESS] = {15000, 4}, /* rate matches the retry interval for one relay */
 };
 
 struct probe_account {
 	uint8_t sponsor[KEY_SIZE];
-	struct address address; /* for a whole family, its bytes are zero. No public address is like that */
+	struct address address; /* all-zero bytes (never a public address) for a whole family */
 	struct token_bucket bucket;
 };
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Probe budget: limits a publisher's probes of addresses at which no relay is known to answer (SPEC 11.3).
+ * Limits a publisher's probes of addresses where no relay is known to answer (SPEC 11.3).
  *
- * Any member can invent relays, and give them the address of somebody else's server. So each sponsor
- * (members.h) has a rate for failed probes: one for all addresses of a family, and a lower one for each
- * address. A sponsor's invented members use up only that sponsor's rates. The families are apart, because at
- * a publisher without IPv6 all those probes fail.
+ * Any member can invent relays that point to a third party's server. Failed probes are therefore rate-limited
+ * per sponsor (members.h), with one limit per address family and a lower one per address. Fake members use up
+ * only their own sponsor's budget. The families are separate because every IPv6 probe fails on a publisher
+ * without IPv6.
  *
- * A probe is charged when it starts, and refunded if it succeeds. So any number of real relays can be probed
- * after a start.
+ * A probe is charged when it starts and refunded if it succeeds, so any number of real relays can be probed
+ * at startup.
  *
  * No effects. Times are monotonic. Aborts when out of memory.
  */
@@ -19,9 +19,9 @@
 
 struct probe_account;
 
-/* Zeroed, nothing is charged. */
+/* Zero-initialize before use. */
 struct probe_budget {
-	struct probe_account *accounts; /* sorted; one that is paid off is removed */
+	struct probe_account *accounts; /* sorted; accounts without debt are removed */
 	unsigned count;
 };
 
@@ -32,10 +32,10 @@ void probe_budget_fini(struct probe_budget *budget);
 int64_t probe_budget_ready_ms(
         const struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE], const struct address *address);
 
-/* Charges a probe that starts. */
+/* Charges for a probe that is about to start. */
 void probe_budget_charge(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
         const struct address *address, int64_t now_ms);
 
-/* Takes back the charge for a probe that has succeeded. */
+/* Refunds the charge for a successful probe. */
 void probe_budget_refund(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
         const struct address *address, int64_t now_ms);

@@ -10,9 +10,9 @@
 
 enum {
 	PUBLISHER_INTERVAL_MS = 100000,
-	DYNAMIC_INTERVAL_MS = 45000, /* at a publisher: a dynamic address may have passed to another MTA */
+	DYNAMIC_INTERVAL_MS = 45000, /* publishers only: a dynamic address may be reassigned */
 	RETRY_MIN_MS = 15000,
-	SILENT_AFTER_MS = 30000, /* of failures, so that an outage of 20 s takes no relay out of DNS */
+	SILENT_AFTER_MS = 30000, /* failures must last this long, so a 20 s outage withdraws no relay */
 };
 
 void reachability_fini(struct reachability *reachability)
@@ -55,7 +55,9 @@ static struct probe_name name_of(const struct probe_target *target, enum family 
 	return name;
 }
 
-/* Each friend owns the probes of its relay. We own all others, which take turns by their shares. */
+/*
+ * Probes of a friend count against that friend's job limit. All others share ours, weighted by trust share.
+ */
 static void list_subjects(
         const struct reachability *reachability, const struct context *ctx, const struct members *members)
 {
@@ -178,8 +180,7 @@ bool reachability_prepare(struct reachability *reachability, const struct contex
 		return false;
 	if (!is_budgeted(relay, result))
 		return true;
-	/* All that wait for one budget become due together, and the scheduler offers the most urgent first.
-	 */
+	/* Probes waiting on the same budget become due together, and the scheduler picks the most urgent. */
 	ready_ms = probe_budget_ready_ms(&reachability->budget, relay->sponsor, &result->address);
 	if (ready_ms > ctx->now.mono_ms) {
 		task_schedule(ctx, JOB_RELAY_PROBE, subject, ready_ms);
@@ -189,7 +190,7 @@ bool reachability_prepare(struct reachability *reachability, const struct contex
 	return true;
 }
 
-/* --- What follows from the results --- */
+/* --- Derived state --- */
 
 static int compare_entries(const void *a, const void *b)
 {
@@ -197,9 +198,9 @@ static int compare_entries(const void *a, const void *b)
 }
 
 /*
- * Lists for our beacon the relays that our probes have reached. If not all fit, IPv4 goes before IPv6, and
- * then relays with a greater share (trust_graph.h) go first. Unless we publish, it lists only relays without
- * a pool: nobody else tells those that the Internet reaches them.
+ * Lists the reached relays for our beacon. If they do not all fit, IPv4 comes before IPv6, then larger trust
+ * shares first (trust_graph.h). Non-publishers list only relays without a pool, which have no other way to
+ * learn that they are reachable.
  */
 static void list_reached(
         struct reachability *reachability, const struct context *ctx, const struct members *members)
@@ -365,7 +366,7 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 	schedule_next_probe(result, ctx, subject, is_dynamic);
 }
 
-/* --- What others say --- */
+/* --- Reports from other members --- */
 
 static bool reports_reachable(
         const struct context *ctx, const struct member *prober, const struct member *relay)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reachability: probes relays at their public addresses, as an external sender would, and owns the results
- * (SPEC 11). A publisher probes all relays every 100 s, and decides from that (relay_filter.h). Any other
- * member probes only its own relays, every 5 minutes, for its screens. After a failure the interval starts at
- * 15 s. A publisher's beacon says whom it has reached. That is shown to people, and decides nothing.
+ * Probes relays at their public addresses, as an external sender would, and stores the results (SPEC 11). A
+ * publisher probes all relays every 100 s to decide which to publish (relay_filter.h). Other members probe
+ * only their own relays, every 5 minutes, for status output. Retries start at 15 s. A publisher's beacon
+ * lists the relays it reached, for display only.
  *
- * A probe can take a minute, and a malicious member can invent many relays that are this slow. So each friend
- * owns the probes of its relay (task.h), and the other relays take turns by their shares (trust_graph.h).
- * Unless their latest probe has succeeded, they also have to fit their sponsor's budget (probe_budget.h).
+ * A probe can take a minute, and a malicious member can invent many slow relays. Each friend's relay
+ * therefore has its own job limit (task.h), and the other relays are prioritized by trust share
+ * (trust_graph.h). They are also subject to their sponsor's budget (probe_budget.h) unless their last probe
+ * succeeded.
  *
  * Task: JOB_RELAY_PROBE.
  * Log events: EVENT_PROBE_CHANGED.
@@ -21,23 +22,22 @@
 #include "proto/pool/relay_filter.h"
 
 enum {
-	PROBE_VALID_MS = 5 * 60 * 1000, /* a publisher's beacon is believed for this long */
+	PROBE_VALID_MS = 5 * 60 * 1000, /* how long a publisher's reachability report stays valid */
 	REACHED_ENTRIES_MAX = BEACON_SIZE_MAX / 2 / REACHED_ENTRY_SIZE,
 };
 
-/* What the probes of one address of one relay have found. Times are monotonic; 0 means "never" or "not so".
- */
+/* Probe results for one address of one relay. Times are monotonic; 0 means unset. */
 struct probe_result {
 	struct address address; /* a change resets all other fields; length 0: nothing to probe */
 	unsigned pool_index;    /* the probe uses the relay's host name in this pool (modulo pool_count) */
 
 	int64_t probed_ms;              /* end of the latest probe; reachability_refresh() resets it to 0 */
-	bool has_status;                /* a probe has run without an error of the job */
-	enum relay_probe_status status; /* of the latest such probe */
+	bool has_status;                /* at least one probe job ran to completion */
+	enum relay_probe_status status; /* result of the latest completed probe */
 	struct reason reason;           /* unless RELAY_PROBE_CONFIRMED */
 	int64_t failing_ms;             /* the first failure since the latest success */
-	enum reach reach;               /* what follows from all probes so far */
-	bool was_reached;               /* by any of them */
+	enum reach reach;               /* conclusion from all probes so far */
+	bool was_reached;               /* at least one probe succeeded */
 };
 
 struct probe_target {
@@ -45,17 +45,17 @@ struct probe_target {
 	struct probe_result results[FAMILIES];
 };
 
-/* Zeroed, it is empty. */
+/* Zero-initialize before use. */
 struct reachability {
 	struct probe_target *targets; /* sorted by key */
 	unsigned target_count;
-	uint64_t members_generation; /* of the member table that `targets` was made from */
+	uint64_t members_generation; /* member generation that `targets` was built from */
 	bool has_new_result;         /* since the latest reachability_run() */
 	struct probe_budget budget;
 
 	uint64_t generation; /* changes with an address or a `reach` */
 
-	/* For our beacon: the relays that we reach, sorted. Unless we publish, only those without a pool. */
+	/* Reached relays for our beacon, sorted. Non-publishers list only relays that have no pool. */
 	uint8_t reached[REACHED_ENTRIES_MAX][REACHED_ENTRY_SIZE];
 	unsigned reached_count;
 	bool has_probed_all; /* no target is waiting for its first result */
@@ -68,13 +68,13 @@ void reachability_fini(struct reachability *reachability);
 void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members);
 
 /*
- * Fills in a probe. Returns false if the relay lacks that address or a host name, or if the budget has no
- * room yet; the probe is then scheduled for later.
+ * Builds a probe request. Returns false if the relay has no such address or no host name, or if the budget is
+ * exhausted, in which case the probe is rescheduled.
  */
 bool reachability_prepare(struct reachability *reachability, const struct context *ctx,
         const struct members *members, struct bytes subject, struct job_request *request);
 
-/* Stores the result of that probe. */
+/* Stores the result of JOB_RELAY_PROBE. */
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
         const struct members *members, struct bytes subject, const struct job_result *job);
 
@@ -82,26 +82,26 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 void reachability_refresh(struct reachability *reachability, const struct context *ctx);
 
 /*
- * Returns what our own probes have found at the current address of `relay`. Never NULL: all zeroes if it is
- * not probed. Valid until the next reachability_run().
+ * Returns our probe results for the current address of `relay`; all zeroes (never NULL) if it is not probed.
+ * Valid until the next reachability_run().
  */
 const struct probe_result *reachability_get(
         const struct reachability *reachability, const struct member *relay, enum family family);
 
-/* Returns true if we have probed relays, and reach none of them. */
+/* Returns true if we probed at least one relay and reached none. */
 bool reachability_all_failed(const struct reachability *reachability);
 
 /*
- * Returns true if our own probes show that senders do not get `relay` at its IPv4 address: another server
- * answers there, or it is silent while we reach other relays. If we reach none, silence shows nothing, since
+ * Returns true if our probes show that senders cannot reach `relay` over IPv4: another server answers there,
+ * or it does not respond while other relays do. If no relay responds, the result is inconclusive, because
  * many providers block outgoing port 25.
  */
 bool reachability_shows_unreachable(const struct reachability *reachability, const struct member *relay);
 
 /*
- * Returns true if a recent beacon of a publisher says that it reaches `relay` at its IPv4 address. What a
- * publisher says of itself is ignored. While no publisher is known, the friends who may carry our mail
- * count as such. For screens only (SPEC 11.3).
+ * Returns true if a publisher's recent beacon reports `relay` as reachable over IPv4. Self-reports are
+ * ignored. If no publisher is known, reports from allowed friends count instead. For display only
+ * (SPEC 11.3).
  */
 bool relay_is_reported_reachable(const struct context *ctx, const struct members *members,
         const struct delegation *delegation, const struct member *relay);

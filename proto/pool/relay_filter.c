@@ -5,8 +5,8 @@
 
 void relay_filter(struct relay_verdict *relays, unsigned count)
 {
-	unsigned wanted = 0;  /* the relays that the card does not leave out */
-	unsigned reached = 0; /* those of them that we reach */
+	unsigned wanted = 0;  /* relays that the card does not exclude */
+	unsigned reached = 0; /* wanted relays that are reachable */
 
 	for (unsigned i = 0; i < count; i++) {
 		wanted += !relays[i].is_left_out;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay filter: a publisher's decision which of a member's relays it lists under that member's name
- * (SPEC 10.4).
+ * Decides which of a member's relays a publisher lists under that member's name (SPEC 10.4).
  *
- * It rests on the member's card and on the publisher's own probes. Nothing that a relay or another publisher
- * says enters it, so nobody can take a relay out of DNS by lying about it, or by withholding its beacons.
+ * The decision depends only on the member's card and the publisher's own probes. Reports from relays and
+ * other publishers are ignored, so no one can remove a relay from DNS by lying about it or withholding its
+ * beacons.
  *
  * No state, no I/O.
  */
@@ -14,7 +14,7 @@
 
 struct member; /* proto/membership/members.h */
 
-/* What our own probes say about one address of a relay (SPEC 11.3). */
+/* The reachability of one relay address, according to our own probes (SPEC 11.3). */
 enum reach {
 	REACH_UNPROBED,
 	REACH_REACHED,
@@ -26,18 +26,18 @@ enum reach {
 enum listing {
 	LISTING_REACHED,     /* listed */
 	LISTING_FAIL_OPEN,   /* listed although it is silent, because fewer than half would remain */
-	LISTING_LAST_RESORT, /* listed although the card leaves it out, because no other is reached */
-	LISTING_EXCLUDED,    /* not listed, because the card leaves it out */
-	LISTING_SILENT,      /* this and the following are not listed, because of `enum reach` */
+	LISTING_LAST_RESORT, /* listed although the card excludes it, because no other is reachable */
+	LISTING_EXCLUDED,    /* not listed, because the card excludes it */
+	LISTING_SILENT,      /* this and the rest: not listed, for the matching `enum reach` reason */
 	LISTING_UNPROBED,
 	LISTING_WRONG_HOST,
 	LISTINGS
 };
 
-/* What a publisher knows of one relay of a member, and what follows from that. */
+/* The filter's input and result for one of a member's relays. */
 struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
-	bool is_left_out;           /* by the member's card */
+	bool is_left_out;           /* excluded by the member's card */
 	bool has_dynamic_address;
 	enum reach reach; /* at its IPv4 address */
 
@@ -48,8 +48,8 @@ struct relay_verdict {
 void relay_filter(struct relay_verdict *relays, unsigned count);
 
 /*
- * Returns true if an address may be in the zone at all (SPEC 10.3). A dynamic address that is silent may be
- * another party's by now.
+ * Returns true if an address is eligible for the zone (SPEC 10.3). An unresponsive dynamic address may have
+ * been reassigned.
  */
 static inline bool address_may_be_listed(enum reach reach, bool is_dynamic)
 {

@@ -6,13 +6,15 @@
 #include "proto/util/alloc.h"
 
 enum {
-	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* bytes of a key that a host label shows */
+	KEY8_SIZE = KEY_SHORT_LENGTH * 5 / 8, /* key bytes encoded in a host label */
 	LABELS_SIZE = sizeof "_spf." + KEY_POOL_LENGTH + sizeof ".out", /* fits _spf.KEY16 and KEY16.out */
 };
 
 /* --- The relays of a member --- */
 
-/* Returns what our probes say about an address of `relay`. Our own count as reached (SPEC 11.3). */
+/*
+ * Returns the reachability of an address of `relay`. Our own addresses always count as reached (SPEC 11.3).
+ */
 static enum reach reach_of(const struct zone_view *view, const struct member *relay, enum family family)
 {
 	if (member_is_self(relay) && relay->public[family].length != 0)
@@ -82,7 +84,7 @@ uint64_t zone_relays_digest(const struct zone_view *view)
 	return digest;
 }
 
-/* --- What the records depend on --- */
+/* --- Hashing the inputs --- */
 
 static void append_delegation(struct buffer *out, const struct delegation *delegation)
 {
@@ -239,10 +241,9 @@ static void add_pins(struct builder *builder, const char *owner, const struct me
 }
 
 /*
- * Adds TLSA records for all MTAs that may answer at the name of `member`, so that the records stay as they
- * are while relays leave and enter DNS. A relay without a key does not turn DANE off for the others. But if
- * no relay has a key, there are no records: with only the publisher's key, DANE senders would deliver to no
- * relay.
+ * Adds TLSA records for every MTA that may answer for `member`, so that they stay stable as relays enter and
+ * leave DNS. One relay without a key does not disable DANE for the others. If no relay has a key, no records
+ * are added, because the publisher's key alone would make DANE senders reject every relay.
  */
 static void add_member_pins(struct builder *builder, const char *owner, const struct member *member)
 {
@@ -281,8 +282,8 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	if (!is_any_listed)
 		add_address(builder, owner, &builder->ctx->settings->public4);
 	/*
-	 * The member's ingress cannot pass an IPv6 client address to its mail server. The server would see
-	 * the relay's address instead, and SPF would fail. So publish no AAAA records.
+	 * Omit AAAA records if the member's ingress cannot pass IPv6 client addresses to its mail server. The
+	 * server would see the relay's address instead, and SPF would fail.
 	 */
 	if (member->card.is_ipv4_only)
 		return;
@@ -306,8 +307,8 @@ static bool is_exit(const struct builder *builder, const struct member *member)
 }
 
 /*
- * Adds the SPF record of `member`, which lists its exits. Only a relay that it selects can be one: a friend's
- * own flag must not let that friend pass SPF.
+ * Adds the SPF record that lists the exits of `member`. Only its selected relays qualify, so that a friend
+ * cannot pass SPF just by declaring itself an exit.
  */
 static void add_spf(struct builder *builder, const struct member *member)
 {

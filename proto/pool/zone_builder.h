@@ -26,7 +26,7 @@
 #include "proto/pool/relay_filter.h"
 #include "proto/pool/zone_record.h"
 
-/* All that a zone is made from. */
+/* Inputs for building a zone. */
 struct zone_view {
 	const struct members *members;
 	const struct delegation *delegation;
@@ -38,12 +38,12 @@ struct zone_view {
 unsigned zone_relays(const struct zone_view *view, const struct member *member,
         struct relay_verdict verdicts[CARD_SELECTED_MAX]);
 
-/* Returns a number that changes when a result of our probes does, or any member's list of relays. */
+/* Returns a digest that changes with our probe results and with any member's relay list. */
 uint64_t zone_relays_digest(const struct zone_view *view);
 
 /*
- * Hashes all that zone_relays() and zone_build() read, at a small part of their cost. While the hash stays
- * the same, so do their results.
+ * Hashes the inputs of zone_relays() and zone_build(), as a cheap way to detect that their results are
+ * unchanged.
  */
 void zone_hash_inputs(const struct context *ctx, const struct zone_view *view, uint8_t hash[HASH_SIZE]);
 

@@ -191,9 +191,7 @@ static void publish_if_changed(
 	snprintf(effect->name, sizeof effect->name, "%s", pool);
 }
 
-/*
- * Marks all zones as outdated, and logs the changes of published relays, if the zones' inputs have changed.
- */
+/* If the inputs have changed, marks all zones as outdated and logs changes to the published relays. */
 static void invalidate_if_changed(
         struct zone_publisher *publisher, struct context *ctx, const struct zone_view *view)
 {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Zone publisher: decides when the pool zones are built, hands each changed one to the agent (meshd's I/O
- * layer), and logs which relays have entered or left DNS, and why.
+ * Decides when to rebuild the pool zones, passes changed zones to the agent (meshd's I/O layer), and logs
+ * which relays enter or leave DNS and why.
  *
- * After a start the name server goes on serving its last copy until we know enough (SPEC 10.6). From then on
- * the zones are rebuilt at most 1 s after a probe or a card changes a list, 10 s after any other input, and
- * every 50 s, for renewals and retries. A build ends at once if the hash of its inputs is unchanged.
+ * After startup, the name server keeps serving its old copy until we have warmed up (SPEC 10.6). Zones are
+ * then rebuilt within 1 s of a change to a probe result or relay list, within 10 s of any other input, and
+ * every 50 s for renewals and retries. A build is skipped if its input hash is unchanged.
  *
- * The agent signs what it gets. So a zone is also handed over unchanged, once a day, and after the wall clock
- * has jumped. A zone with a DS is held back until our clock is checked, and while it is so far off that
+ * The agent signs each zone it receives, so unchanged zones are resent daily and after a clock jump. A zone
+ * with a DS record is withheld until our clock has been checked, and while the clock is so far off that
  * senders might reject the signatures.
  *
  * Effects: EFFECT_ZONE.
@@ -21,25 +21,25 @@
 
 struct publication;
 
-/* Zeroed, it has published nothing. */
+/* Zero-initialize before use. */
 struct zone_publisher {
 	struct pool_zone {
-		uint64_t pending_id;             /* of the EFFECT_ZONE in flight; 0: none */
-		uint8_t pending_hash[HASH_SIZE]; /* of its records */
-		unsigned pending_count;          /* their number */
-		uint8_t served_hash[HASH_SIZE];  /* of the records that the agent has accepted */
+		uint64_t pending_id;             /* id of the EFFECT_ZONE in flight, or 0 */
+		uint8_t pending_hash[HASH_SIZE]; /* hash of the pending records */
+		unsigned pending_count;          /* number of pending records */
+		uint8_t served_hash[HASH_SIZE];  /* hash of the records that the agent accepted */
 		bool is_current;                 /* the zone was built since `inputs_hash` last changed */
 		int64_t sent_s;                  /* wall clock: when the agent last got the zone */
 		bool is_failing;
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
-	bool is_ready;                  /* the warm-up after the start is over (SPEC 10.6) */
+	bool is_ready;                  /* warm-up is complete (SPEC 10.6) */
 	int64_t built_ms;               /* monotonic: the latest build; 0: none */
 	uint64_t relays_digest;         /* zone_relays_digest() at that build */
 	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
 	int64_t next_ms;                /* monotonic: when zone_publisher_run() next has work */
-	struct reason reason;           /* why the agent has refused the latest zone; "": it has not */
+	struct reason reason;           /* why the agent rejected the latest zone, or empty */
 };
 
 /* Frees the memory that `publisher` owns. */
@@ -51,7 +51,6 @@ void zone_publisher_run(struct zone_publisher *publisher, struct context *ctx, c
 /* Returns the monotonic time (ms) at which zone_publisher_run() next has work, or NEVER_MS. */
 int64_t zone_publisher_deadline(const struct zone_publisher *publisher);
 
-/* Takes the agent's answer to the EFFECT_ZONE `id`. A zone that has failed is sent again at the next build.
- */
+/* Handles the result of EFFECT_ZONE `id`. A failed zone is resent at the next build. */
 void zone_publisher_on_result(
         struct zone_publisher *publisher, struct context *ctx, uint64_t id, bool is_ok, struct bytes reason);

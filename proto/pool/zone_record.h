@@ -9,7 +9,7 @@
 #include "proto/wire/card.h"
 
 enum {
-	ZONE_TTL_S = 60, /* of all records */
+	ZONE_TTL_S = 60, /* TTL of every record */
 
 	/*
 	 * A name server serves its copy for ZONE_EXPIRE_S after it last heard from meshd. The signatures must
@@ -22,7 +22,7 @@ enum {
 	ZONE_SIGNATURE_LIFETIME_S = ZONE_EXPIRE_S + ZONE_RENEWAL_S + ZONE_DAY_S,
 	ZONE_SIGNATURE_BACKDATE_S = 30 * ZONE_DAY_S, /* our clock may be ahead of a resolver's */
 
-	/* Bounds of the RRsets. BIND refuses a zone that has one of more than 100 records. */
+	/* RRset size limits. BIND rejects a zone with more than 100 records in an RRset. */
 	ZONE_NS_MAX = 16,
 	ZONE_SRV_MAX = 32,
 	ZONE_EXITS_MAX = CARD_SELECTED_MAX, /* in a member's SPF record */
@@ -54,7 +54,7 @@ struct zone_record {
 	};
 };
 
-/* Returns the records of an EFFECT_ZONE, which keeps owning them, and their number in `*count`. */
+/* Returns the records of an EFFECT_ZONE and sets `*count`. The effect retains ownership. */
 static inline const struct zone_record *zone_records_of(const struct effect *effect, size_t *count)
 {
 	*count = effect->length / sizeof(struct zone_record);

@@ -23,7 +23,7 @@ static void add_usage(struct exit_report *report, const struct context *ctx, con
 		report->used += outbound_policy_used(inputs->policy, ctx, ctx->settings->friends[i].key);
 }
 
-/* Bounces have no sender by which to tell their friend, and nobody waits for them. So they do not count. */
+/* Bounces are skipped: a null sender cannot be attributed to a friend, and no one is waiting for them. */
 static void add_stuck_mail(
         struct exit_report *report, const struct exit_inputs *inputs, const uint8_t *friend)
 {

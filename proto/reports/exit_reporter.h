@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Exit reporter: sums up the state of this exit, and sends it in EXIT_STATUS to the members that select us
- * (SPEC 6.2). Each learns only of its own mail. relay_status.c is the receiving side.
+ * Summarizes this exit's state and sends it in EXIT_STATUS to the members that select us (SPEC 6.2). Each
+ * member sees figures for its own mail only. relay_status.c is the receiving side.
  *
  * Effects: EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -14,10 +14,10 @@
 /* All zeroes: this server has not been an exit since meshd started. */
 struct exit_reporter {
 	struct feeds feeds;
-	bool was_enabled; /* reports go on after the end, to say so */
+	bool was_enabled; /* keep reporting after the exit is disabled, so that members find out */
 };
 
-/* All are borrowed. */
+/* All pointers are borrowed. */
 struct exit_inputs {
 	const struct members *members;
 	const struct routes *routes;
@@ -25,10 +25,10 @@ struct exit_inputs {
 	const struct outbound_policy *policy;
 };
 
-/* Returns what `friend` is told. With NULL, the figures are those of all friends together. */
+/* Returns the report for `friend`, or the totals for all friends if it is NULL. */
 struct exit_report exit_reporter_describe(
         const struct context *ctx, const struct exit_inputs *inputs, const uint8_t *friend);
 
-/* Sends the reports that are due. feeds_deadline() says when that is next. */
+/* Sends the reports that are due. Use feeds_deadline() to schedule the next call. */
 void exit_reporter_run(struct exit_reporter *reporter, struct context *ctx, const struct peers *peers,
         const struct exit_inputs *inputs);

@@ -123,7 +123,7 @@ static void send_counters(const void *data, struct context *ctx, struct feed *fe
 	free(counters);
 }
 
-/* --- Forgetting --- */
+/* --- Aging out --- */
 
 static void count_down(struct expiry *expiry, struct context *ctx, const struct peers *peers)
 {
@@ -137,7 +137,7 @@ static void count_down(struct expiry *expiry, struct context *ctx, const struct 
 	persist_put(ctx, PERSIST_EXPIRY, identity_of(expiry), &record_schema, expiry);
 }
 
-/* Returns true while the record is shown or sent, or keeps a repeated counter from looking new. */
+/* Returns true while the record is still displayed or sent, or is needed to recognize a repeated counter. */
 static bool is_needed(const struct expiry *expiry, const struct context *ctx, const struct routes *routes)
 {
 	return expiry->hours_left > 0 || settings_friend(ctx->settings, expiry->owner) != NULL ||

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Expired mail: tracks what has outlived a relay's queue, at the relay and at the mail's owner (SPEC 6.2).
+ * Tracks mail that expired in a relay's queue, both at the relay and at the mail's owner (SPEC 6.2).
  *
- * The owner may return months later, and may no longer select the relay. A relay therefore repeats its
- * running totals for as long as the two are friends, and each side remembers how much its operator has
- * already been shown. That needs no acknowledgement, and lost state only repeats a warning.
+ * The owner may return months later and may no longer select the relay. The relay therefore repeats its
+ * running totals for as long as the two are friends, and each side remembers how much it has already shown
+ * its operator. No acknowledgment is needed, and losing state only repeats a warning.
  *
  * Effects: EFFECT_SEND, EFFECT_PERSIST. No I/O, clock or global state. Aborts when out of memory.
  */
@@ -15,7 +15,7 @@
 
 #define PERSIST_EXPIRY "expiry "
 
-/* Counted while meshd runs, and at a relay only while the owner is connected. */
+/* How long a warning lasts. Counts only meshd uptime and, at a relay, only while the owner is connected. */
 enum { EXPIRY_SHOWN_HOURS = 7 * 24 };
 
 /* One domain at one relay. This server is the relay, the owner, or both. */
@@ -23,7 +23,7 @@ struct expiry {
 	uint8_t relay[KEY_SIZE];
 	uint8_t owner[KEY_SIZE];
 	struct expiry_counter counter;
-	uint32_t new_count;  /* the messages that the current warning is about; 0: there is no warning */
+	uint32_t new_count;  /* messages covered by the current warning; 0 if none */
 	uint32_t hours_left; /* until that warning ends */
 };
 
@@ -31,7 +31,7 @@ struct expiry {
 struct expired_mail {
 	struct expiry *list;
 	unsigned count;
-	uint64_t generation;  /* changes with each counter */
+	uint64_t generation;  /* incremented when a counter changes */
 	int64_t next_hour_ms; /* monotonic; 0: not set yet */
 	struct feeds feeds;
 };
@@ -42,11 +42,11 @@ void expired_mail_fini(struct expired_mail *expired);
 /* Restores a record of kind PERSIST_EXPIRY. A damaged one is ignored. */
 void expired_mail_restore(struct expired_mail *expired, struct bytes value);
 
-/* Stores the counters in a listing of our own relay's queue. */
+/* Records the expiry counters from a listing of the local relay's queue. */
 void expired_mail_on_listing(struct expired_mail *expired, struct context *ctx, const struct routes *routes,
         const struct queue_result *listing);
 
-/* Stores the counters for our own domains in a friend's EXPIRED message. */
+/* Records the counters for local domains from a friend's EXPIRED message. */
 bool expired_mail_on_message(struct expired_mail *expired, const struct received *received);
 
 /* Returns the monotonic time (ms) at which expired_mail_run() next has work, or NEVER_MS. */

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Feeds: the schedule by which state is pushed to friends. A relay feeds its
- * status to the members that select it, and a member its recipient lists to its
- * relays.
+ * A feed pushes state to friends on a schedule: a relay's status to the members that select it, or a member's
+ * recipient lists to its relays.
  *
- * A feed is sent when the session opens, after each change of its source but at
- * most every 5 s, and every 10 min in any case. The receiver drops what is not
- * repeated within FEED_EXPIRY_MS.
+ * A feed is sent when the session opens, when its source changes (at most every 5 s), and every 10 minutes
+ * regardless. The receiver drops state that is not refreshed within FEED_EXPIRY_MS.
  *
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -20,11 +18,11 @@ enum {
 	FEED_CHANNELS = 3,
 };
 
-/* What one friend was sent in its current session. */
+/* Feed state for one friend's current session. */
 struct feed {
 	uint8_t member[KEY_SIZE];
 	uint32_t session;
-	uint64_t version; /* of the source, when it was last sent */
+	uint64_t version; /* source version last sent */
 	bool is_behind;   /* the source has changed since it was last sent */
 	int64_t not_before_ms, repeat_ms;
 	uint8_t digests[FEED_CHANNELS][HASH_SIZE]; /* see feed_send_if_changed() */
@@ -34,14 +32,14 @@ struct feed {
 struct feeds {
 	struct feed *list; /* sorted by member */
 	unsigned count;
-	uint64_t inputs_generation; /* of the sessions and the members, at the latest pass */
-	uint64_t version;           /* of the source, at that pass */
+	uint64_t inputs_generation; /* session and member generation at the last pass */
+	uint64_t version;           /* source version at the last pass */
 	int64_t next_ms;            /* monotonic: when the first feed is due */
 };
 
-/* What is fed, and to whom. */
+/* Defines a feed's content and subscribers. */
 struct feed_source {
-	uint64_t version; /* changes whenever there may be something else to send */
+	uint64_t version; /* changes whenever the content may have changed */
 	bool (*is_subscriber)(const struct members *members, const struct member *friend);
 	void (*send)(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
 	        const struct member *friend);
@@ -65,7 +63,7 @@ int64_t feeds_deadline(const struct feeds *feeds);
 void feeds_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct feed_source *source);
 
-/* Makes the periodic repetition for `member` due now, within the rate limit, if it has a feed. */
+/* Schedules a full resend to `member`, if it has a feed, as soon as the rate limit allows. */
 void feeds_repeat(struct feeds *feeds, const uint8_t member[KEY_SIZE]);
 
 /*

@@ -26,7 +26,7 @@ struct local_recipients {
 /* Frees the lists and the feeds. */
 void local_recipients_fini(struct local_recipients *local);
 
-/* Fills in a listing. Returns false if we claim no domain. */
+/* Builds the listing request. Returns false if there are no local domains. */
 bool local_recipients_prepare(const struct context *ctx, struct job_request *request);
 
 /* Sends the lists to each relay for which an update is due. */
@@ -34,8 +34,8 @@ void local_recipients_run(struct local_recipients *local, struct context *ctx, c
         const struct members *members);
 
 /*
- * Call it when `relay` has sent an ACCEPT_STATUS, before that is stored in `status`. Repeats the lists if the
- * relay may have got a new route, since until then it has ignored that domain's list (SPEC 8.10).
+ * Call when `relay` sends ACCEPT_STATUS, before storing it in `status`. Resends the lists if the relay may
+ * have gained a route, because it ignores lists for domains that it does not route (SPEC 8.10).
  */
 void local_recipients_on_accept_status(
         struct local_recipients *local, const struct relay_status *status, const uint8_t relay[KEY_SIZE]);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Absence notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.14). This module
- * implements both sides. As a member it sends its `alert_to` address to its relays. As a relay it keeps the
- * addresses of its friends, and decides when to mail them a notice.
+ * Outage notices: a dead home cannot alert its operator, so one of its relays does (SPEC 8.14). This module
+ * implements both sides. A member sends its `alert_to` address to its relays; a relay stores those addresses
+ * and decides when to send a notice.
  *
- * The relays do not coordinate. Each finds its position among the member's live relays, and waits a day
- * longer than the relay before it. So only one notice comes at first, and the next relay covers for one that
- * cannot send.
+ * Relays do not coordinate. Each one finds its position among the member's live relays and waits a day longer
+ * than the previous one. Only one notice arrives at first, and the next relay covers for one that cannot
+ * send.
  *
- * A friend can name anybody's address. So the text is fixed, and the limits are per friend: no
- * new address, outage or restart resets them.
+ * A friend could supply anyone's address, so the text is fixed and rate limits apply per friend. A new
+ * address, outage or restart does not reset them.
  *
- * Task: JOB_OUTAGE_NOTICE. Effects: EFFECT_SEND; EFFECT_PERSIST.
+ * Task: JOB_OUTAGE_NOTICE. Effects: EFFECT_SEND, EFFECT_PERSIST.
  * Log events: EVENT_ALERT_ADDRESS_CHANGED, EVENT_OUTAGE_NOTICE.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -25,21 +25,21 @@
 enum {
 	OUTAGE_DELAY_S = 3600, /* how long a home is down before the first relay sends a notice */
 	/*
-	 * Delay from one relay to the next; also the least time between two "home is away" notices of one
-	 * relay.
+	 * Delay between successive relays, and the minimum interval between one relay's "home is down"
+	 * notices.
 	 */
 	OUTAGE_DAY_S = 24 * 3600,
 	EXPIRY_LEAD_S = 3 * OUTAGE_DAY_S, /* the first relay warns this long before a message bounces */
 	EXPIRY_INTERVAL_S = 7 * OUTAGE_DAY_S,
 };
 
-/* One friend. The times are seconds since 1970; 0: never. */
+/* Outage state for one friend. Times are Unix times; 0 means never. */
 struct outage {
 	uint8_t member[KEY_SIZE];
 	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
-	uint64_t down_since_s;              /* since when its home is down; 0: it is up */
+	uint64_t down_since_s;              /* when its home went down; 0 if it is up */
 	uint64_t sent_s[NOTICE_KINDS];
-	enum notice_kind job_kind; /* of the notice in flight; not persisted */
+	enum notice_kind job_kind; /* kind of the notice in flight; not persisted */
 	bool is_due;               /* a notice has yet to be sent; not persisted */
 };
 
@@ -68,12 +68,11 @@ int64_t seconds_until_mail_expires(const struct routes *routes, const struct que
 /* Returns the monotonic time (ms) at which outage_notices_run() next has work, or NEVER_MS. */
 int64_t outage_notices_deadline(const struct outage_notices *notices);
 
-/* Sends our own address where it is due, notes which homes are down, and asks for the notices that are due.
- */
+/* Sends our alert address to our relays, tracks which homes are down, and schedules due notices. */
 void outage_notices_run(struct outage_notices *notices, struct context *ctx, const struct peers *peers,
         const struct routes *routes, const struct route_inputs *inputs);
 
-/* Fills in the notice to `member`. Returns false if none is due any more. */
+/* Builds the notice request for `member`. Returns false if the notice is no longer due. */
 bool outage_notices_prepare(struct outage_notices *notices, const struct context *ctx,
         const struct routes *routes, const struct route_inputs *inputs, const uint8_t member[KEY_SIZE],
         struct job_request *request);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue level: what a relay's beacon tells all members of its queue (SPEC 4.5). The number of messages and
- * the age of the oldest are rounded down to a few coarse steps, so that the beacon rarely changes and reveals
- * no individual messages. No state, no I/O.
+ * The queue summary in a relay's beacon (SPEC 4.5). The message count and oldest age are rounded down to a
+ * few coarse steps, so that the beacon rarely changes and does not reveal individual messages. No state, no
+ * I/O.
  */
 #pragma once
 
@@ -17,6 +17,6 @@ struct queue_level {
 struct queue_level queue_level_of(
         const struct context *ctx, const struct queue_monitor *queue, const struct routes *routes);
 
-/* Return the least number of messages, and the least age, that a step stands for. Any step is allowed. */
+/* Return the lower bound of a step, as a message count or an age. Out-of-range steps are clamped. */
 uint64_t queue_level_messages(uint8_t queued_step);
 uint64_t queue_level_age_s(uint8_t oldest_step);

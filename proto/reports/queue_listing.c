@@ -75,7 +75,7 @@ bool queue_listings_prepare(struct queue_listings *listings, struct context *ctx
 	return false;
 }
 
-/* A bounce on its way out belongs to nobody. */
+/* Outbound bounces have no sender, so they belong to no member. */
 static bool belongs_to(
         const struct routes *routes, const struct queued_message *message, const uint8_t member[KEY_SIZE])
 {

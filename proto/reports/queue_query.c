@@ -62,7 +62,7 @@ const struct queue_query *queue_queries_get(const struct queue_queries *queries,
 	return id != 0 && query->id == id ? query : NULL;
 }
 
-/* Returns the answer that `relay` still owes to `query`, or NULL. `query` may be NULL. */
+/* Returns the pending answer from `relay`, or NULL. `query` may be NULL. */
 static struct queue_answer *find_pending_answer(
         const struct queue_query *query, const uint8_t relay[KEY_SIZE])
 {
@@ -117,7 +117,7 @@ bool queue_queries_prepare(struct queue_queries *queries, const struct context *
 		return false;
 	if (listing_prepare(routes, NULL, queries->slots[slot].address, request))
 		return true;
-	answer->state = ANSWER_LISTED; /* the last route has gone meanwhile */
+	answer->state = ANSWER_LISTED; /* the last route was removed in the meantime */
 	return false;
 }
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Queue queries: find out for the operator which messages are queued, here for friends and at our relays for
- * us (SPEC 8.13). `meshctl queue` and `meshctl trace` start a query, and poll until it has all answers.
+ * Collects queue listings for the operator: friends' mail queued here, and our mail queued at our relays
+ * (SPEC 8.13). `meshctl queue` and `meshctl trace` start a query and poll until all answers are in.
  *
- * A relay's answer cannot be verified. It counts only once, and only from a relay that was asked.
+ * Answers cannot be verified. We accept only one from each relay, and only from relays that we queried.
  *
- * Effects: JOB_LIST_MESSAGES; EFFECT_SEND.
+ * Effects: JOB_LIST_MESSAGES, EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -19,7 +19,7 @@ enum answer_state {
 	ANSWER_PENDING,
 	ANSWER_LISTED,
 	ANSWER_FAILED,        /* the queue could not be listed there */
-	ANSWER_NOT_CONNECTED, /* there was no session in which to ask */
+	ANSWER_NOT_CONNECTED, /* no session with that relay */
 	ANSWER_STATES
 };
 
@@ -66,14 +66,13 @@ uint32_t queue_queries_start(struct queue_queries *queries, struct context *ctx,
  */
 const struct queue_query *queue_queries_get(const struct queue_queries *queries, uint32_t id);
 
-/* Stores a QUEUE_LIST message, if it is awaited. */
+/* Stores a QUEUE_LIST message if it answers a pending query. */
 bool queue_queries_on_message(struct queue_queries *queries, const struct received *received);
 
-/* Fills in the listing of our own queue, whose subject is the query's slot. Returns false if none is needed.
- */
+/* Builds the request to list the local queue for the query in `slot`. Returns false if it is not needed. */
 bool queue_queries_prepare(struct queue_queries *queries, const struct context *ctx,
         const struct routes *routes, uint8_t slot, struct job_request *request);
 
-/* Stores the result of that listing. */
+/* Stores the local queue listing for the query in `slot`. */
 void queue_queries_on_result(struct queue_queries *queries, const struct context *ctx, uint8_t slot,
         const struct job_result *result);

@@ -40,7 +40,7 @@ static struct bytes local_parts_of(const struct friend_recipients *list)
 	return bytes_of(list->local_parts, list->length);
 }
 
-/* Returns the lines that are "*" or a local part that may stand in a lookup table. The caller frees them. */
+/* Returns the lines that are "*" or a local part that is safe for a lookup table. The caller frees them. */
 static struct buffer valid_local_parts(struct bytes lines)
 {
 	struct buffer valid = {.max = SIZE_MAX};
@@ -151,7 +151,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 {
 	struct domain_name domain = domain_name_of(message->domain);
 
-	/* Ignore the list without logging: members send their lists even before their MX names them. */
+	/* Not worth logging: members send their lists even before their MX points to them. */
 	if (routes_find_owned(routes, domain.text, sender->key) == NULL)
 		return;
 	struct buffer valid = valid_local_parts(message->text);

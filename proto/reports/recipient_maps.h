@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Recipient maps: the recipient lists that friends have sent for their domains
- * (RECIPIENTS, SPEC 8.10), and their copy in the MTA's lookup tables. While a
- * home is down, the MTA accepts mail only for listed recipients; for a domain
- * without a list it accepts all. The lists of our own routes are written with them, as they were last listed.
+ * Stores the recipient lists that friends send (RECIPIENTS, SPEC 8.10) and writes them to the MTA's lookup
+ * tables, along with the latest lists for our own routed domains. While a home is down, the MTA accepts only
+ * listed recipients, or all recipients if the domain has no list.
  *
- * A list counts only from the owner of the domain's route. It is dropped when the route gets another owner,
- * or when its owner is connected but no longer resends it. It does not expire while the owner is offline:
+ * Only the owner of a domain's route may supply its list. The list is dropped when the route changes owner,
+ * or when the owner is connected but stops resending it. It never expires while the owner is offline, since
  * that is when it is needed.
  *
- * The MTA's tools rebuild all tables at each write, so large lists would slow every friend's route changes.
- * The lists are therefore bounded by their size in the tables: 1 MiB for one friend, 16 MiB for all. A domain
- * whose list doesn't fit is treated as having no list.
+ * Every write rebuilds all tables, so large lists would slow down route changes for everyone. Table size is
+ * therefore limited to 1 MiB per friend and 16 MiB in total. A list that does not fit is treated as absent.
  *
  * Task: JOB_RECIPIENT_MAPS. Effects: EFFECT_PERSIST.
  * Log events: EVENT_MAPS_WRITTEN, EVENT_MAPS_FAILED, EVENT_MESSAGE_REJECTED.
@@ -39,7 +37,7 @@ struct recipient_maps {
 
 	bool needs_write;
 	int64_t next_sweep_ms;
-	uint64_t routes_generation; /* of the route table when the lists were last checked for expiry */
+	uint64_t routes_generation; /* route generation at the last sweep */
 	uint64_t own_generation;    /* changes with our own lists and routes */
 };
 
@@ -56,14 +54,14 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 /* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
 int64_t recipient_maps_deadline(const struct recipient_maps *maps);
 
-/* Drops the lists that have expired or lost their route, and asks for a write if any has changed. */
+/* Drops lists that expired or lost their route, and schedules a write if anything changed. */
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes, const struct local_recipients *own);
 
-/* Fills in a write of all lists, also of our `own`. Returns false if this machine has no maps. */
+/* Builds the request to write all lists, including `own`. Returns false if this machine has no maps. */
 bool recipient_maps_prepare(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
         const struct recipient_lists *own, struct job_request *request);
 
-/* Logs the end of a write. Returns false if it has failed. */
+/* Logs the result of a write. Returns false if it failed. */
 bool recipient_maps_on_result(
         struct recipient_maps *maps, struct context *ctx, const struct observation *seen);

@@ -70,7 +70,7 @@ static struct queue_entry entry_of_stats(const struct queue_stats *queued)
 	};
 }
 
-/* Returns true if the home answers our probes, but would not take mail. */
+/* Returns true if the home responds to our probes but would not accept mail. */
 static bool is_refusing(const struct home_state *home)
 {
 	return home->status == HOME_TEMPFAIL || home->status == HOME_WRONG_KEY;

@@ -85,7 +85,7 @@ static void store_refusals(
 	report->refusals_expire_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
-/* A relay whose probe of our home has got no reply sends the name of the failure instead. */
+/* If a relay's probe of our home got no reply, the entry carries a failure name instead of reply text. */
 static struct reason reason_of(const struct queue_entry *entry)
 {
 	struct reason reason = NO_REASON;
@@ -133,7 +133,7 @@ static void store_loss(struct relay_report *report, const struct context *ctx, c
 	report->loss_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
-/* Empties a name that has a character which no host name or address literal has. */
+/* Clears a name that contains characters not valid in a host name or address literal. */
 static void drop_bad_name(struct domain_name *name)
 {
 	for (const char *next = name->text; *next != '\0'; next++) {
@@ -153,7 +153,7 @@ static void store_exit(struct relay_report *report, const struct context *ctx, c
 		exit->names = EXIT_NAMES_UNTESTED;
 	if (exit->bounce_helo >= BOUNCE_HELOS)
 		exit->bounce_helo = BOUNCE_HELO_UNKNOWN;
-	/* It is printed for an SPF record. */
+	/* This address ends up in a suggested SPF record, so it must be a public IPv4 address. */
 	if (exit->source.length != 4 || !settings_is_public(ctx->settings, &exit->source))
 		exit->source = (struct address){.length = 0};
 	drop_bad_name(&exit->helo);

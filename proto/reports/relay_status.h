@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Relay status: what friends have reported to this member. Its relays report
- * the domains that they don't accept (ACCEPT_STATUS) and the mail that they
- * have queued (QUEUE) or lost (QUEUE_LOSS). Those that are exits also report on its outbound mail
- * (EXIT_STATUS).
+ * Stores the reports from our relays: domains they do not accept (ACCEPT_STATUS), mail they have queued
+ * (QUEUE) or lost (QUEUE_LOSS) and, from exits, the state of our outbound mail (EXIT_STATUS).
  *
- * A report is one friend's unverified statement. No route and no record depends on it, and code that displays
- * it must name the friend: even a `reason` that reads like a reply of our own MTA is the friend's text. A
- * report is dropped when it is no longer repeated, and when its sender is no longer entitled to send it (for
- * example, it is no longer our relay).
+ * Reports are unverified, so no route or DNS record depends on them. Code that displays one must attribute
+ * it: even a `reason` that looks like a reply from our own MTA was written by the friend. A report is dropped
+ * when it is not refreshed or its sender is no longer our relay.
  *
  * Log events: EVENT_MESSAGE_REJECTED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -23,7 +20,7 @@ struct domain_refusal {
 	enum accept_status status;
 };
 
-/* All that one friend currently reports. Each part ends at its monotonic `*_expires_ms`; 0: it is absent. */
+/* One friend's current reports. Each part expires at its monotonic `*_expires_ms`, which is 0 if absent. */
 struct relay_report {
 	uint8_t relay[KEY_SIZE];
 
@@ -31,15 +28,15 @@ struct relay_report {
 	unsigned refusal_count;
 	int64_t refusals_expire_ms;
 
-	struct queue_stats *queued; /* sorted. A `count` of 0 stands for a probe that our home refused */
+	struct queue_stats *queued; /* sorted; a `count` of 0 describes a failed probe of our home */
 	unsigned queued_count;
-	uint64_t lifetime_s;      /* for how long the relay keeps mail; 0: unknown */
+	uint64_t lifetime_s;      /* the relay's queue lifetime; 0 if unknown */
 	struct queue_quota quota; /* the relay's limit on our queued mail */
 	bool is_home_failing;     /* its probes of our home fail */
 	int64_t queued_expires_ms;
 
-	int64_t lost_s;         /* by the relay's clock: when it found its queue deleted */
-	uint32_t lost_messages; /* ours that it had last seen there */
+	int64_t lost_s;         /* when the relay found its queue deleted, by its own clock */
+	uint32_t lost_messages; /* our messages in its last listing before that */
 	int64_t loss_expires_ms;
 
 	struct exit_report exit; /* sanitised; read it with relay_status_exit() */
@@ -50,7 +47,7 @@ struct relay_report {
 struct relay_status {
 	struct relay_report *reports; /* sorted by key */
 	unsigned report_count;
-	uint64_t members_generation; /* of the member table when the reports' senders were last checked */
+	uint64_t members_generation; /* member generation at the last check of the senders */
 };
 
 /* Frees all reports. */
@@ -69,7 +66,7 @@ const struct exit_report *relay_status_exit(const struct relay_status *status, c
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);
 
-/* Stores one of these messages, if its sender is entitled to send it. */
+/* Stores a report message, provided that it comes from one of our relays. */
 bool relay_status_on_message(struct relay_status *status, const struct received *received);
 
 /* Returns the monotonic time (ms) at which a report next expires, or NEVER_MS. */
