@@ -22,7 +22,7 @@ STUBS = {
     "ss": "cat ss",
     "nft": "cat nft",
     "ip": "cat ip",
-    "postconf": 'cat "postconf.$2"',
+    "postconf": '[ "$2" != "$failing_parameter" ] && { cat "postconf.$2" || :; }',
     "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # each wait ends at once
     "meshd": "cat >>requests; cat spf",
     "meshctl": 'case $1 in spf-line) exec "$real_meshctl" "$@" ;; esac; cat "answer.$4"',
@@ -203,6 +203,22 @@ def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
     output = setup.run("--server", "postfix")
     assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
     assert "-X smtp_tls_wrappermode default_transport\n" in output
+
+
+@pytest.mark.parametrize(
+    "parameter",
+    [
+        "smtp_sasl_password_maps",
+        "smtp_tls_security_level",
+        "smtp_tls_wrappermode",
+        "default_transport",
+        "transport_maps",
+    ],
+)
+def test_prints_no_postfix_commands_if_postconf_fails(setup, parameter):
+    output = setup.run("--server", "postfix", failing_parameter=parameter)
+    assert f"  postconf {parameter}\n" in output and output.endswith("status 1")
+    assert "postconf -e" not in output and setup.password() not in output
 
 
 @pytest.mark.parametrize("before, after", [("", "may"), ("dane", "dane"), ("secure", "may")])

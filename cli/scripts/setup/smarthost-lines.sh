@@ -53,9 +53,13 @@ begin_commands() {
 	info "To make %s send through your exits, run:" "$server"
 }
 
-# postfix_value PARAMETER: prints nothing in the image, whose postconf knows only the relay.
+# postfix_value PARAMETER: prints nothing in the image, whose postconf sees only the relay. Exits if postconf
+# fails, since commands based on an empty value would discard the real one. Call it only in an assignment.
 postfix_value() {
-	in_image || postconf -h "$1" 2>/dev/null || :
+	in_image || postconf -h "$1" 2>/dev/null ||
+		die "Cannot read your Postfix settings. To see why, run:
+			  postconf %s
+			Then run setup again. For generic instructions instead, add --server other." "$1"
 }
 
 has_sasl_plain() {
@@ -69,12 +73,14 @@ postfix_conflicts() {
 	for parameter in smtp_tls_wrappermode smtp_sasl_mechanism_filter smtp_sasl_tls_security_options \
 		smtp_sender_dependent_authentication sender_dependent_relayhost_maps \
 		sender_dependent_default_transport_maps; do
-		case $(postfix_value $parameter) in
+		value=$(postfix_value $parameter) || exit
+		case $value in
 		'' | no | \$smtp_sasl_security_options) ! in_image || echo $parameter ;;
 		*) echo $parameter ;;
 		esac
 	done
-	case $(postfix_value default_transport) in error* | *:?*) echo default_transport ;; esac
+	value=$(postfix_value default_transport) || exit
+	case $value in error* | *:?*) echo default_transport ;; esac
 }
 
 # The password's key is the bare address, because Postfix looks that up in every table before it tries the
@@ -83,8 +89,11 @@ print_postfix() {
 	file=$postfix_config_dir/smarthost
 	level=$(postfix_value smtp_tls_security_level)
 	has_word 'encrypt dane' "${level:-none}" || level=may # the others want no TLS, or a CA's certificate
-	other_tables=$(postfix_value smtp_sasl_password_maps | sed "s|texthash:$file,* *||; s/'/'\\\\''/g")
-	conflicts=$(postfix_conflicts | xargs)
+	other_tables=$(postfix_value smtp_sasl_password_maps)
+	other_tables=$(printf '%s\n' "$other_tables" | sed "s|texthash:$file,* *||; s/'/'\\\\''/g")
+	conflicts=$(postfix_conflicts)
+	conflicts=$(echo "$conflicts" | xargs)
+	transport_maps=$(postfix_value transport_maps)
 	changed="relayhost smtp_tls_security_level smtp_sasl_auth_enable smtp_sasl_security_options"
 	changed="$changed smtp_sasl_password_maps${conflicts:+ $conflicts}"
 	case $conflicts in *sender_dependent*)
@@ -102,7 +111,7 @@ print_postfix() {
 END
 	[ -z "$conflicts" ] || echo "  postconf -X $conflicts"
 	echo "  systemctl reload postfix"
-	if in_image || [ -n "$(postfix_value transport_maps)" ]; then
+	if in_image || [ -n "$transport_maps" ]; then
 		info "Entries in transport_maps override this. Remove any that send mail to the Internet."
 	fi
 }
