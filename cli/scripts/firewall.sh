@@ -65,17 +65,17 @@ allow_command() {
 	esac
 }
 
-# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block that port. Then sets $opening
+# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block that port. Then sets $firewall_fix
 # to the commands that open it, and $front_end to ufw, firewalld, iptables or nftables.
 is_blocked() {
-	opening=''
+	firewall_fix=''
 	for chain in $(dropping_chains); do
 		chain=$(printf '%s\n' "$chain" | tr / ' ')
 		! is_accepted "$chain" "$@" || continue
 		front_end=$(front_end_of "$chain")
-		opening="${opening:+$opening; }$(allow_command "$chain" "$1" "$2")"
+		firewall_fix="${firewall_fix:+$firewall_fix; }$(allow_command "$chain" "$1" "$2")"
 	done
-	[ -n "$opening" ]
+	[ -n "$firewall_fix" ]
 }
 
 # --- The interface lo, over which the ingress connects from foreign addresses ---

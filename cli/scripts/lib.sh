@@ -118,7 +118,7 @@ explain() {
 # unprivileged OPTION... PROGRAM [ARGUMENT...]: runs PROGRAM with these options of setpriv(1), and returns its
 # status. Another process of that user could take PROGRAM over, and keep its descriptors. So PROGRAM gets none
 # of our terminal, not even for output, since such a descriptor can be read too. It writes to pipes, and
-# loses control characters in its errors. The new session keeps it from opening /dev/tty. The status is 1 if
+# loses control characters in its errors. The new session keeps it from firewall_fix /dev/tty. The status is 1 if
 # its output cannot be written, which PROGRAM itself may not notice.
 unprivileged() (
 	set +e

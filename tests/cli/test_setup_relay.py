@@ -53,7 +53,7 @@ BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cu
 
 
 @pytest.mark.parametrize(
-    "image, addresses, report, change, way_back",
+    "image, addresses, report, change, rollback",
     [
         ("ghcr.io/mailu/nginx", ["192.0.2.1"], {}, 'front to "192.0.2.1:26:25"', 'to "192.0.2.1:25:25"'),
         ("mailcow/postfix", [""], {}, "SMTP_PORT=26.", "SMTP_PORT=25."),
@@ -67,10 +67,10 @@ BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cu
     ],
 )
 def test_a_container_keeps_its_addresses_unless_they_are_unsafe(
-    shell, image, addresses, report, change, way_back
+    shell, image, addresses, report, change, rollback
 ):
     assert change in shell(MOVE, report, docker=inspected(image, *addresses))
-    assert way_back in shell(BACK, report, docker=inspected(image, *addresses))
+    assert rollback in shell(BACK, report, docker=inspected(image, *addresses))
 
 
 def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(shell, tmp_path):
@@ -150,7 +150,7 @@ IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --
 
 
 @pytest.mark.parametrize(
-    "outputs, opening",
+    "outputs, firewall_fix",
     [
         ({"nft": ""}, None),
         ({"nft": BESIDE_DOCKER, "ufw": "Status: active"}, "ufw allow 25/tcp"),
@@ -164,9 +164,9 @@ IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --
         ({"nft": "", "iptables_legacy_save": IPTABLES % "user"}, None),
     ],
 )
-def test_only_a_rule_that_incoming_packets_pass_opens_a_port(shell, outputs, opening):
-    output = shell('if firewall_blocks_port_25; then echo "$opening"; else echo open; fi', **outputs)
-    assert output.startswith(opening or "open"), output
+def test_only_a_rule_that_incoming_packets_pass_opens_a_port(shell, outputs, firewall_fix):
+    output = shell('if firewall_blocks_port_25; then echo "$firewall_fix"; else echo open; fi', **outputs)
+    assert output.startswith(firewall_fix or "open"), output
 
 
 def test_a_certificate_is_usable_only_with_its_key_and_undamaged(shell):

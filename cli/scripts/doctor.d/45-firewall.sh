@@ -10,7 +10,7 @@
 check_port() {
 	is_blocked "$@" || return 0
 	ports="${ports:+$ports, }$2/$1"
-	steps="${steps:+$steps; }$opening"
+	steps="${steps:+$steps; }$firewall_fix"
 }
 
 check_ports() {

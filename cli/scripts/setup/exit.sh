@@ -64,7 +64,7 @@ advise_firewall() {
 	read_firewall && is_blocked tcp "$OUTBOUND_PORT" "$vpn_device" || return 0
 	info "The firewall probably blocks port %s, which your friends use to submit mail." \
 		"$OUTBOUND_PORT"
-	ask_to_run "$opening"
+	ask_to_run "$firewall_fix"
 }
 
 # set_up_exit: relay.sh calls this once the relay runs.

@@ -169,7 +169,7 @@ ask_domains() {
 
 # choose_domains: mail for a domain that is not claimed would be deferred until its sender gives up.
 choose_domains() {
-	[ "$server_port" = 25 ] || [ ! -e "$record" ] || [ -z "$domains" ] || return 0 # asked before the move
+	[ "$server_port" = 25 ] || [ ! -e "$baseline_file" ] || [ -z "$domains" ] || return 0 # asked before the move
 	relayed=$(relayed_domains)
 	[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	if can_ask; then

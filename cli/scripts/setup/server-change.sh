@@ -49,7 +49,7 @@ moves_between() {
 # moves_back <BINDINGS: prints the moves that take these back to port 25. A container that setup has taken
 # off the loopback address returns there.
 moves_back() {
-	loopback=$(recorded '.bindings[]' | grep -m 1 '^127[.]' || :)
+	loopback=$(baseline '.bindings[]' | grep -m 1 '^127[.]' || :)
 	while read -r old; do
 		new=$(with_port "$old" 25)
 		case $old in 0.0.0.0:*:*) new=${loopback:-$new} ;; esac
@@ -110,7 +110,7 @@ print_postfix_way_back() {
 		echo "  postconf -MX $service/inet"
 	done
 	print_postfix_moves "$1"
-	old_transport=$(recorded .best_mx_transport)
+	old_transport=$(baseline .best_mx_transport)
 	case $old_transport in
 	'' | "${OWN_SERVER_TRANSPORT%:*}":*) echo "  postconf -X best_mx_transport" ;;
 	*) echo "  postconf -e 'best_mx_transport=$old_transport'" ;;

@@ -8,7 +8,7 @@
 # better than a closed port.
 
 report='{}'                # the latest result of test_server
-record=$etc/port-25.json   # the server as it was at port 25; setup may be typed again after the move
+baseline_file=$etc/port-25.json   # the server as it was at port 25; setup may be typed again after the move
 
 # result FILTER [OPTION...]: prints what this filter of jq(1) makes of $report.
 result() {
@@ -20,9 +20,9 @@ has_result() {
 	[ "$(result "$1")" = true ]
 }
 
-# recorded FILTER: is result for $record. Prints nothing if there is none.
-recorded() {
-	[ ! -e "$record" ] || jq -r "$1" "$record"
+# baseline FILTER: is result for $baseline_file. Prints nothing if there is none.
+baseline() {
+	[ ! -e "$baseline_file" ] || jq -r "$1" "$baseline_file"
 }
 
 # passed FORMAT [ARG...]: says that a test has passed.
@@ -49,7 +49,7 @@ run_tests() {
 # --- What holds before and after the move ---
 
 # answers: succeeds if $report has a way to the server.
-answers() {
+is_reachable() {
 	has_result '.ipv4.result == "passed" or .ipv6.result == "passed"' ||
 		{ is_proxy_allowed && has_result '.ipv4.cause == "proxy"'; }
 }
@@ -72,10 +72,10 @@ way_problem() {
 		info "Your mail server sends no greeting to external clients on port %s.
 			Relayed connections arrive on the lo interface, from the sender's original address." \
 			"$1"
-		opening=$(loopback_opening)
-		[ -z "$opening" ] || info "If the firewall is dropping them, add these rules to its saved \
+		firewall_fix=$(loopback_opening)
+		[ -z "$firewall_fix" ] || info "If the firewall is dropping them, add these rules to its saved \
 			configuration and run:
-			%s" "  $opening"
+			%s" "  $firewall_fix"
 		;;
 	*) info "Your mail server is not responding on port %s. Make sure that it is running." "$1" ;;
 	esac
@@ -123,9 +123,9 @@ test_before_move() {
 		bindings_at 25 | grep -q '^127[.]'; then
 		info "Your mail server cannot see senders' addresses on a loopback port, so the change below
 			publishes the new port on all IPv4 addresses. This also exposes it to the Internet."
-	elif has_result '.ipv4.cause // "refused" | IN("refused", "no-rule")' && ! answers; then
+	elif has_result '.ipv4.cause // "refused" | IN("refused", "no-rule")' && ! is_reachable; then
 		untested "Your mail server on port 25, because it is not responding."
-	elif ! answers; then
+	elif ! is_reachable; then
 		die "%s
 			To continue setup afterward, run:
 			  meshctl setup relay" "$(way_problem 25)"
@@ -136,16 +136,16 @@ test_before_move() {
 			The relay will defer their mail so that they retry over IPv4."
 }
 
-# keep_record: writes $record. What a server was like before its first move stays there.
+# keep_record: writes $baseline_file. What a server was like before its first move stays there.
 keep_record() {
-	! relay_is_set_up || [ ! -e "$record" ] || return 0
+	! relay_is_set_up || [ ! -e "$baseline_file" ] || return 0
 	transport=''
 	[ "$server" != Postfix ] || in_image || transport=$(postconf -h best_mx_transport 2>/dev/null)
-	has_line "$journal_dir/$part" "file$tab$record" || journal file "$record"
+	has_line "$journal_dir/$part" "file$tab$baseline_file" || journal file "$baseline_file"
 	bindings=$(bindings_at 25)
-	record_text=$(result --arg bindings "$bindings" --arg transport "$transport" \
+	baseline_json=$(result --arg bindings "$bindings" --arg transport "$transport" \
 		'{domains, bindings: ($bindings | split("\n")), best_mx_transport: $transport}')
-	write_lines "$record" "$record_text"
+	write_lines "$baseline_file" "$baseline_json"
 }
 
 # --- After the move ---
@@ -175,7 +175,7 @@ require_safe_bindings() {
 # recorded one. Greylisting, or a check of the stranger's name, gives the same reply before and after. A
 # demand to log in (RFC 4954 has 530, Stalwart 503) is worse than any other.
 worse_reply() {
-	result --argjson before "$(recorded '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
+	result --argjson before "$(baseline '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
 		def rank: if IN(503, 530) then 6 else . / 100 | floor end;
 		first(.domains[]? | .domain as $domain | .stranger | select((.code / 100 | floor) == $class)
 			| ($before | map(select(.domain == $domain).stranger.code | select(. > 0))) as $codes
@@ -200,7 +200,7 @@ compare_replies() {
 		failed "Your mail server defers external clients, which it did not do on port 25:
 			  > %s" "$deferral"
 	elif has_result 'any(.domains[]?; .stranger.result == "not_run")' ||
-		[ "$(recorded 'any(.domains[]?; .stranger.code > 0)')" != true ]; then
+		[ "$(baseline 'any(.domains[]?; .stranger.code > 0)')" != true ]; then
 		untested "Whether your server replies as it did on port 25. The old or new reply is missing."
 	else
 		passed "Your mail server treats external clients as it did on port 25."
@@ -212,7 +212,7 @@ compare_replies() {
 # test_own_server: exits unless the relay can stand in front of the server at $server_port.
 test_own_server() {
 	run_tests "$server_port"
-	while can_ask && has_result '.ipv4.cause == "refused"' && ! answers; do # it may still be starting
+	while can_ask && has_result '.ipv4.cause == "refused"' && ! is_reachable; do # it may still be starting
 		port_25_is_open || print_closed_port
 		way_problem "$server_port"
 		ask '' "Press Enter to test again, or Ctrl-C for rollback instructions."
@@ -223,7 +223,7 @@ test_own_server() {
 	if [ "$report" = '{}' ]; then
 		die "Setup cannot test your mail server. To see why, run:
 			  meshctl doctor"
-	elif ! answers; then
+	elif ! is_reachable; then
 		die "%s
 			To continue setup afterward, run:
 			  meshctl setup relay" "$(way_problem "$server_port")"
@@ -346,7 +346,7 @@ test_through_relay() {
 	return 1
 }
 
-# firewall_blocks_port_25: succeeds if it probably does. Sets $opening and $front_end, as is_blocked does.
+# firewall_blocks_port_25: succeeds if it probably does. Sets $firewall_fix and $front_end, as is_blocked does.
 firewall_blocks_port_25() {
 	read_firewall && is_blocked tcp 25
 }
@@ -362,7 +362,7 @@ print_opening() {
 			reboot."
 		;;
 	esac
-	ask_to_run "$opening"
+	ask_to_run "$firewall_fix"
 }
 
 # test_firewall: returns 1 if the firewall has probably closed the port that a container had open.

@@ -279,7 +279,7 @@ print_container_firewall() {
 	if list_rules | grep -q ufw-user-input; then
 		container_networks | sed "s|.*|  ufw allow from & to $CONTAINER_ADDRESS port 925 proto tcp|"
 	else
-		echo "  $opening"
+		echo "  $firewall_fix"
 	fi
 }
 
