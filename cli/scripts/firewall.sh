@@ -111,7 +111,7 @@ accept_commands() {
 	done
 }
 
-# loopback_opening: prints the commands that let all packets on lo pass, in one line; or nothing.
-loopback_opening() {
+# loopback_allow_commands: prints the commands that let all packets on lo pass, in one line; or nothing.
+loopback_allow_commands() {
 	accept_commands | paste -sd ';' | sed 's/;/; /g'
 }

@@ -404,7 +404,7 @@ set_relay_paths() {
 }
 set_relay_paths "${net:-}"
 
-way_back=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
+rollback_file=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
 
 # has_address ADDRESS: succeeds if one of this machine's interfaces has it. Exits if ip(8) fails.
 has_address() {
@@ -446,8 +446,8 @@ relay_is_running() {
 	case $relay_sockets in *"(\"master\",pid=$(relay_pid),"*) ;; *) return 1 ;; esac
 }
 
-# listeners_at PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
-listeners_at() {
+# listeners_on PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
+listeners_on() {
 	ss -Hlntp "sport = :$1" | grep -vF "(\"master\",pid=$(relay_pid)," | awk '{
 		program = /"master"/ ? "master" : (split($0, part, "\"") > 1 ? part[2] : "?")
 		sub(/:[0-9]+$/, "", $4)
@@ -455,9 +455,9 @@ listeners_at() {
 	}'
 }
 
-# foreign_programs_at_port_25: prints those that would get connections from other machines.
-foreign_programs_at_port_25() {
-	listeners_at 25 | awk '$1 !~ /^(127[.]|\[::1\])/ { print $2 }'
+# other_programs_on_port_25: prints those that would get connections from other machines.
+other_programs_on_port_25() {
+	listeners_on 25 | awk '$1 !~ /^(127[.]|\[::1\])/ { print $2 }'
 }
 
 # is_postfix_ignored: succeeds if the `mta` setting overrides a configured Postfix. That may be deliberate,
@@ -473,8 +473,8 @@ print_postfix_ignored() {
 		  meshctl config unset mta" "$mta"
 }
 
-# is_own_address HOST: succeeds if this name or address leads to this machine.
-is_own_address() {
+# is_local_address HOST: succeeds if this name or address leads to this machine.
+is_local_address() {
 	for address in $(getent ahosts "$1" | cut -d ' ' -f 1 | sort -u); do
 		[ "$address" != "$public4" ] || return 0
 		! ip route get "$address" 2>/dev/null | grep -q '^local ' || return 0
@@ -485,7 +485,7 @@ is_own_address() {
 # home_is_relay: succeeds if the ingress would deliver to the relay, which passes the mail back to it.
 home_is_relay() {
 	case $home_port in 0 | 25 | 2527) ;; *) return 1 ;; esac
-	[ -z "$home_host" ] || is_own_address "$home_host"
+	[ -z "$home_host" ] || is_local_address "$home_host"
 }
 
 # helo_name: prints this machine's HELO name (SPEC 8.16), which may be an address literal. meshd has stored
@@ -505,8 +505,8 @@ relay_host_name() {
 
 # --- The name server ---
 
-# behind_nat ADDRESS: prints this public address if the machine has it, or else the one that NAT maps it to.
-behind_nat() {
+# local_address_for ADDRESS: prints this public address if the machine has it, or else the one that NAT maps it to.
+local_address_for() {
 	if has_address "$1"; then
 		echo "$1"
 	else
@@ -518,7 +518,7 @@ behind_nat() {
 # without loopback if a resolver is there.
 name_server_addresses() {
 	ss -Hlnup 'src 127.0.0.1:53' | grep -qvE '"(nsd|knotd|named|pdns_server)' || echo 127.0.0.1
-	behind_nat "$public4"
+	local_address_for "$public4"
 	[ -z "$public6" ] || [ ! -d /proc/sys/net/ipv6 ] || echo "$public6"
 }
 
@@ -611,7 +611,7 @@ member_name() {
 
 # --- Outbound mail ---
 
-named_exits() {
+configured_exits() {
 	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
 }
 

@@ -107,8 +107,8 @@ END
 	info "In your SPF records, replace the exits with the address that will send your mail."
 }
 
-# warn_of_closing: the server's own settings are the operator's to change. At a terminal, asks.
-warn_of_closing() {
+# confirm_smarthost_removal: the server's own settings are the operator's to change. At a terminal, asks.
+confirm_smarthost_removal() {
 	info "This closes port 925. Remove the smarthost from your mail server's settings first,
 		or your outbound mail will stay in its queue and bounce after a few days."
 	print_smarthost_removal
@@ -126,11 +126,11 @@ close_smarthost_port() {
 
 # has_smarthost_port: succeeds if this net has any part of it. A restored backup comes without a journal.
 has_smarthost_port() {
-	[ -n "${etc:-}" ] && { [ -e "$etc/smarthost-password" ] || [ -n "$(named_exits)" ]; }
+	[ -n "${etc:-}" ] && { [ -e "$etc/smarthost-password" ] || [ -n "$(configured_exits)" ]; }
 }
 
 undo_smarthost_port() {
-	warn_of_closing
+	confirm_smarthost_removal
 	close_smarthost_port "$etc"
 	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
 	info "%s: restored the previous settings." outbound
@@ -235,7 +235,7 @@ vpns=''
 case ${1:-} in '' | vpn) vpns=$(list_managed_vpns) ;; esac
 [ "$parts" != vpn ] || [ -e "$journal_dir/vpn" ] || parts=''
 [ -n "$parts$vpns" ] || info "There is nothing to undo."
-! is_selected smarthost || warn_of_closing
+! is_selected smarthost || confirm_smarthost_removal
 
 relay_net=''
 [ ! -e "$journal_dir/relay" ] || relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay")

@@ -81,8 +81,8 @@ install_all() {
 	install_programs
 }
 
-# destroy_former: deletes the managed VPN of the other kind, which an earlier init has made.
-destroy_former() (
+# destroy_previous_vpn: deletes the managed VPN of the other kind, which an earlier init has made.
+destroy_previous_vpn() (
 	vpn=$former
 	# shellcheck source=/dev/null
 	. "$share/lib.sh"
@@ -111,7 +111,7 @@ start_vpn() {
 	fi
 	systemctl enable "$vpn_unit" 2>/dev/null
 	systemctl start "$vpn_unit"
-	keep_loopback
+	ensure_loopback_ipv6
 }
 
 # shellcheck source=/dev/null
@@ -120,7 +120,7 @@ case $verb in
 check) check_machine ;;
 create)
 	install_all "$2"
-	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_former
+	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_previous_vpn
 	[ "$former" = "$vpn" ] || create
 	[ "$vpn" != tinc ] || sh "$share/vpn/confine-tinc.sh" "$net"
 	start_vpn
@@ -139,7 +139,7 @@ remove-peer)
 		  meshctl friend add"
 	;;
 follow)
-	keep_address
+	ensure_vpn_address
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
 	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules
 	with_lock follow

@@ -48,8 +48,8 @@ def listening(program, *addresses):
 
 
 REJECTS = "Your mail server rejects external clients on port 26"
-MOVE = "server=$(server_at 25); print_change 25 26"
-BACK = 'server=$(server_at 25); describe_way_back 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
+MOVE = "server=$(server_on 25); print_change 25 26"
+BACK = 'server=$(server_on 25); describe_rollback 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
 
 
 @pytest.mark.parametrize(

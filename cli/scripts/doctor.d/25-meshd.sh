@@ -10,9 +10,9 @@ check_running() {
 	fact meshd_down reason "$line"
 }
 
-# foreign_listener PORT PROGRAM: prints "NAME PID" of the first listener that is not PROGRAM, and that gets
+# conflicting_listener PORT PROGRAM: prints "NAME PID" of the first listener that is not PROGRAM, and that gets
 # what comes to PORT at our VPN address. A program chooses its name, so only the last PID of a line is sure.
-foreign_listener() {
+conflicting_listener() {
 	ss -Hlntp "sport = :$1" | grep -F -e "$vpn_address:" -e "$vpn_address]:" -e '0.0.0.0:'"$1" \
 		-e "*:$1" -e "[::]:$1" |
 		sed -n 's/^[^"]*users:(("\([^"]*\)\(".*\)\?",pid=\([0-9]*\),fd=[0-9]*)) *$/\1 \3/p' |
@@ -22,17 +22,17 @@ foreign_listener() {
 # free_port: prints another port for the ingress.
 free_port() (
 	candidate=$((ingress_port + 10))
-	while [ -n "$(listeners_at $candidate)" ]; do candidate=$((candidate + 10)); done
+	while [ -n "$(listeners_on $candidate)" ]; do candidate=$((candidate + 10)); done
 	echo $candidate
 )
 
 check_ports() {
-	listener=$(foreign_listener "$port" meshd)
+	listener=$(conflicting_listener "$port" meshd)
 	[ -z "$listener" ] || fact port_in_use port "$port" reason "${listener% *}" \
 		steps "$(translate "Stop that program. To free the port right now, run:
 			  kill %s" "${listener##* }")"
 	[ -n "$domains" ] || return 0
-	listener=$(foreign_listener "$ingress_port" meshd-ingress)
+	listener=$(conflicting_listener "$ingress_port" meshd-ingress)
 	[ -z "$listener" ] || fact port_in_use port "$ingress_port" reason "${listener% *}" \
 		steps "$(translate "To use a different port, run:
 			  meshctl config set ingress_port %s" "$(free_port)")"

@@ -5,6 +5,6 @@
 
 run_check() {
 	[ -n "$domains" ] && [ -z "$home_host" ] && is_postfix_ignored || return 0
-	listeners_at "$((home_port == 0 ? 25 : home_port))" | grep -q ' master$' || return 0
+	listeners_on "$((home_port == 0 ? 25 : home_port))" | grep -q ' master$' || return 0
 	not_run "%s" "$(print_postfix_ignored)"
 }

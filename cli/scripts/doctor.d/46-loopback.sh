@@ -9,7 +9,7 @@
 
 run_check() {
 	[ "$(printf '%s\n' "$status" | jq -r .ingress.client)" = blocked ] || return 0
-	steps=$(loopback_opening)
+	steps=$(loopback_allow_commands)
 	[ -n "$steps" ] || return 0
 	fact loopback_filtered steps "$(ask_to_run "$steps")"
 }

@@ -6,8 +6,8 @@
 
 is_slow=yes
 
-# is_worth_asking: fails if status is red already: for an open relay, or since no stranger gets an answer.
-is_worth_asking() {
+# should_probe: fails if status is red already: for an open relay, or since no stranger gets an answer.
+should_probe() {
 	printf '%s\n' "$status" | jq -e '(.ingress.client | IN("visible", "proxied", "hidden"))
 		and (.ingress.server | IN("down", "defers") | not)
 		and all(.warnings[]; .code != "open_relay")' >/dev/null
@@ -15,8 +15,8 @@ is_worth_asking() {
 
 run_check() {
 	[ -n "$domains" ] && [ "$(id -u)" = 0 ] || return 0
-	[ -z "$home_host" ] || is_own_address "$home_host" || return 0
-	is_worth_asking || return 0
+	[ -z "$home_host" ] || is_local_address "$home_host" || return 0
+	should_probe || return 0
 
 	server_port=$home_port
 	[ "$server_port" != 0 ] || server_port=25

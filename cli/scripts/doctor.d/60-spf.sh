@@ -39,7 +39,7 @@ check_domain() {
 
 run_check() {
 	[ "$relay" = no ] || return 0
-	[ -z "$(named_exits)" ] || return 0 # the mail leaves from their addresses, which meshd looks for
+	[ -z "$(configured_exits)" ] || return 0 # the mail leaves from their addresses, which meshd looks for
 	own_name="^$(printf %.16s "$key")[.]"
 	for domain in $domains; do
 		check_domain ||

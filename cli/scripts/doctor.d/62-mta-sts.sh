@@ -61,15 +61,15 @@ certificate_state() {
 	echo unknown
 }
 
-# leads_to HOST ADDRESS: succeeds if public DNS gives HOST that IPv4 address.
-leads_to() {
+# resolves_to HOST ADDRESS: succeeds if public DNS gives HOST that IPv4 address.
+resolves_to() {
 	printf '{"domains": ["%s"]}' "$1" | meshd_job host-lookup 2>/dev/null |
 		jq -e --arg address "$2" '.address4 == $address' >/dev/null
 }
 
-# test_own_names NAME VPN_ADDRESS PUBLIC_ADDRESS: prints "valid HOST" if the relay shows a CA's certificate
+# test_certificate_names NAME VPN_ADDRESS PUBLIC_ADDRESS: prints "valid HOST" if the relay shows a CA's certificate
 # for a host name that leads to it. Otherwise prints "invalid NAME", or "unknown NAME" without a session.
-test_own_names() {
+test_certificate_names() {
 	if ! session=$(start_tls "$2" -noservername); then
 		echo "unknown $1"
 		return
@@ -77,7 +77,7 @@ test_own_names() {
 	for own_name in $(printf '%s\n' "$session" | as_meshd openssl x509 -noout -ext subjectAltName \
 		2>/dev/null | tr -s ', ' '\n' | sed -n 's/^DNS:\([[:alnum:]][[:alnum:].-]*\)$/\L\1/p' |
 		head -n $NAMES_MAX); do
-		leads_to "$own_name" "$3" &&
+		resolves_to "$own_name" "$3" &&
 			handshake "$2" "$own_name" -verify_hostname "$own_name" -verify_return_error &&
 			echo "valid $own_name" && return
 	done
@@ -89,7 +89,7 @@ test_relay() {
 	if [ -n "$pools" ]; then
 		echo "$(certificate_state "$1" "$2") $1"
 	else
-		test_own_names "$@"
+		test_certificate_names "$@"
 	fi
 }
 
@@ -132,8 +132,8 @@ wanted_relays() {
 	done
 }
 
-# own_mx_host: prints our name, as the MX of $domain has it or will have it.
-own_mx_host() {
+# member_mx_host: prints our name, as the MX of $domain has it or will have it.
+member_mx_host() {
 	if [ -n "$pools" ]; then
 		member_name
 	else
@@ -169,22 +169,22 @@ print_txt_record() {
 
 # print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
 print_mx_records() {
-	if [ -z "$pools" ] && [ "$is_named" = no ]; then
+	if [ -z "$pools" ] && [ "$mx_points_to_us" = no ]; then
 		translate "Add these records to the DNS zone for %s:" "$domain"
 		printf '%s' "$status" | jq -r '.mx_addresses[]' | grep -x '[0-9.]*' |
-			while read -r address; do echo "  $(own_mx_host). A $address"; done
+			while read -r address; do echo "  $(member_mx_host). A $address"; done
 	fi
 	translate "Replace all MX records for %s with these:" "$domain"
 	printf '%s\n' "$records" | while read -r preference mx_host; do
 		case $mx_host in '' | .) continue ;; esac # no MX, or a null MX
-		is_in_pool "$mx_host" || [ "$mx_host" = "$(own_mx_host)" ] ||
+		is_in_pool "$mx_host" || [ "$mx_host" = "$(member_mx_host)" ] ||
 			echo "  $domain. MX $preference $mx_host."
 	done
 	for mx_host; do
 		! is_in_pool "$mx_host" && is_listed "$mx_host" "$hosts" ||
 			echo "  $domain. MX $HOST_PREFERENCE $mx_host."
 	done
-	echo "  $domain. MX $MEMBER_PREFERENCE $(own_mx_host)."
+	echo "  $domain. MX $MEMBER_PREFERENCE $(member_mx_host)."
 }
 
 # --- The steps ---
@@ -237,7 +237,7 @@ offer_policy() {
 check_policy() {
 	relays=$(sorted $(wanted_relays))
 	wanted=$(sorted $(outside_pool $patterns) $relays)
-	if [ -z "$relays" ] && { [ "$sts_mode" = enforce ] || [ "$is_named" = yes ]; }; then
+	if [ -z "$relays" ] && { [ "$sts_mode" = enforce ] || [ "$mx_points_to_us" = yes ]; }; then
 		report_few_certificates no_certificate
 	elif [ -n "$relays" ] && [ "$wanted" != "$patterns" ]; then
 		remedy=$(
@@ -256,7 +256,7 @@ check_policy() {
 # check_records HOST...: reports unless the MX hosts in a pool are exactly these and our own name.
 # shellcheck disable=SC2046,SC2086 # one host a word
 check_records() {
-	[ "$(sorted $(outside_pool $hosts) "$@" "$(own_mx_host)")" != "$hosts" ] || return 0
+	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_mx_host)")" != "$hosts" ] || return 0
 	report mx "$(print_mx_records "$@" && translate "Then run:
 		  meshctl check")"
 }
@@ -286,7 +286,7 @@ check_domain_with_policy() {
 # may_print_records: succeeds if the MX names us, or if `meshctl status` leaves only MTA-STS in the way of
 # that. While an earlier stage is broken, the states of the relays say nothing about them.
 may_print_records() {
-	printf '%s' "$status" | jq -e --arg domain "$domain" --arg named "$is_named" '.domains[]
+	printf '%s' "$status" | jq -e --arg domain "$domain" --arg named "$mx_points_to_us" '.domains[]
 		| select(.domain == $domain)
 		| .diagnosis.code == "mx_sts_policy" or ($named == "yes" and
 			all(.stages[] | select(.stage | IN("mta", "relays", "dns")); .state != "broken"))
@@ -297,7 +297,7 @@ run_check() {
 	set -f
 	relay_states=''
 	for domain in $domains; do
-		sts_mode='' max_age='' is_named=no
+		sts_mode='' max_age='' mx_points_to_us=no
 		policy_url=https://mta-sts.$domain/.well-known/mta-sts.txt
 		answer=$(mx_of "$domain" 2>/dev/null)
 		case $(printf %s "$answer" | jq -r '.status + " " + .sts') in
@@ -312,7 +312,7 @@ run_check() {
 
 		records=$(printf %s "$answer" | jq -r '.records[] | "\(.preference) \(.host)"')
 		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
-		! is_listed "$(own_mx_host)" "$hosts" || is_named=yes
+		! is_listed "$(member_mx_host)" "$hosts" || mx_points_to_us=yes
 		if ! may_print_records; then
 			not_run "MTA-STS for %s was not checked because another problem must be fixed first. \
 				To see it, run:

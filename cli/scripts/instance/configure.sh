@@ -126,13 +126,13 @@ relay_process() {
 main_cf() {
 	sessions=$(session_limit "$(relay_process)")
 	first_domain=${domains%% *}
-	shown_certificate=$relay_certificate
-	[ -e "$shown_certificate" ] || shown_certificate=$etc/mx.pem
+	default_certificate=$relay_certificate
+	[ -e "$default_certificate" ] || default_certificate=$etc/mx.pem
 	relay_name=$(unique_name)
 	bind_address=$(source_address)
 	sni_maps=$(mx_key_maps)
 	vpn_pattern=$(echo "$friend_addresses$vpn_address" | sed 's/[.]/[.]/g; s/ /|/g')
-	checksums=$(cksum "$shown_certificate" "$etc/mx.pem" "$etc/tls.pem") || [ $? = 1 ] # one is missing
+	checksums=$(cksum "$default_certificate" "$etc/mx.pem" "$etc/tls.pem") || [ $? = 1 ] # one is missing
 	checksum=$(echo "$checksums" | cksum)
 	cat "$templates/main.cf" - <<END
 
@@ -157,8 +157,8 @@ meshd_vpn_addresses = $vpn_pattern
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
 meshd_tls_key = $etc/tls.pem
 tls_server_sni_maps = $sni_maps
-smtpd_tls_key_file = $shown_certificate
-smtpd_tls_cert_file = $shown_certificate
+smtpd_tls_key_file = $default_certificate
+smtpd_tls_cert_file = $default_certificate
 # A renewed certificate changes this sum, and so makes Postfix reload:
 # $checksum
 END
@@ -177,8 +177,8 @@ master_cf() {
 	services=$(sed -e "s|@PROGRAMS@|$share/relay|; s|@MESHD@|$meshd|; s|@NET@|$net|" \
 		-e "s|@SENDMAIL@|$postfix_command_dir/sendmail|" "$@")
 	printf '%s\n' "$services" |
-		awk -v unusable=" $unusable " '/^[^\t]/ { is_left_out = index(unusable, " " $1 " ") && NF }
-			!is_left_out'
+		awk -v unusable=" $unusable " '/^[^\t]/ { is_omitted = index(unusable, " " $1 " ") && NF }
+			!is_omitted'
 	literal_transport
 }
 
@@ -313,7 +313,7 @@ is_unusable() {
 }
 
 postfix_would_loop() {
-	postfix_meets_itself && [ -z "$(postconf -hx best_mx_transport 2>/dev/null)" ]
+	postfix_may_see_mx_loop && [ -z "$(postconf -hx best_mx_transport 2>/dev/null)" ]
 }
 
 CERTIFICATE_WARNING_DAYS=14 # our daily renewal has then been failing for almost a week
@@ -340,7 +340,7 @@ is_certificate_expiring() (
 	[ $left -lt $((CERTIFICATE_WARNING_DAYS * 86400)) ] && [ $left -lt $(((end - start) / 6)) ]
 )
 
-write_marks() {
+write_flag_files() {
 	set_flag_if port-taken is_unusable 25
 	set_flag_if port-27-taken is_unusable 127.0.0.1:$LOOPBACK_PORT
 	set_flag_if port-2587-taken is_unusable $OUTBOUND_PORT
@@ -386,7 +386,7 @@ relay_is_running || postpone_missed_retries || :
 unusable=$(unusable_services)
 unusable=$(echo "$unusable" | xargs)
 write_configuration
-write_marks || : # on a full disk
+write_flag_files || : # on a full disk
 if ! has_tables; then
 	create_tables
 	action=restart

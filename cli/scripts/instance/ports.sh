@@ -21,17 +21,17 @@ can_bind() {
 	return 1
 }
 
-# home_is_here: succeeds if the setting `home` names a port of this machine.
-home_is_here() {
-	[ "$home_port" != 0 ] && { [ -z "$home_host" ] || is_own_address "$home_host"; }
+# home_is_local: succeeds if the setting `home` names a port of this machine.
+home_is_local() {
+	[ "$home_port" != 0 ] && { [ -z "$home_host" ] || is_local_address "$home_host"; }
 }
 
 loopback_port_is_taken() {
-	! can_bind $LOOPBACK_PORT 127.0.0.1 || { [ "$home_port" = $LOOPBACK_PORT ] && home_is_here; }
+	! can_bind $LOOPBACK_PORT 127.0.0.1 || { [ "$home_port" = $LOOPBACK_PORT ] && home_is_local; }
 }
 
 home_has_high_port() {
-	[ "$home_port" -ge $FIRST_UNPRIVILEGED_PORT ] && [ -n "$domains" ] && home_is_here
+	[ "$home_port" -ge $FIRST_UNPRIVILEGED_PORT ] && [ -n "$domains" ] && home_is_local
 }
 
 # has_high_port: succeeds if the relay or the server behind it uses a port that any local user can bind.

@@ -19,7 +19,7 @@ if [ $# -gt 1 ] || ! printf '%s\n' "$outbound_limit" | grep -qx '[1-9][0-9]\{0,5
 		  meshctl setup exit 200" $LIMIT_MAX
 fi
 
-print_what_is_lent() {
+print_exit_risks() {
 	announce "Each friend will be able to send mail from this machine to %s recipients a day.
 		You are lending them your address's reputation. That includes their forwarded
 		mail and bounces, which anyone can trigger with spam or a forged sender.
@@ -74,7 +74,7 @@ set_up_exit() {
 	ensure_setting outbound_bounces yes
 	part=relay
 	[ "$missing" = yes ] || [ "$check" = no ] || return 0
-	print_what_is_lent
+	print_exit_risks
 	warn_of_dkim_signer
 	advise_resolver
 	[ "$missing" = yes ] && [ "$check" = no ] || return 0

@@ -38,7 +38,7 @@ require_published() {
 	done
 }
 
-show_next_key() {
+activate_next_key() {
 	plan_change "Switch the relay to the new key and delete the old one." || return 0
 	mv "$next" "$etc/mx.pem"
 	meshctl --net "$net" relay-config
@@ -51,7 +51,7 @@ if [ -e "$next" ]; then
 	[ ! -e "$acme_options" ] || has_valid_certificate "$next" 0 2>/dev/null ||
 		die "The new key has no valid certificate yet. To get one, run:
 			  meshctl setup certificate"
-	show_next_key
+	activate_next_key
 else
 	announce_next_key
 fi

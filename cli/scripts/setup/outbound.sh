@@ -24,8 +24,8 @@ EXITS_MAX=8
 conf=$etc/meshd.conf
 password_file=$etc/smarthost-password
 
-# ask_meshd COMMAND: prints its JSON. For root, meshctl would also examine the machine.
-ask_meshd() {
+# query_meshd COMMAND: prints its JSON. For root, meshctl would also examine the machine.
+query_meshd() {
 	as_meshd meshctl --net "$net" --json "$1"
 }
 
@@ -45,8 +45,8 @@ has_word() {
 
 # --- The exits ---
 
-# as_offered NAMES: prints these names in the letter case that they have in $offers.
-as_offered() {
+# normalize_exit_names NAMES: prints these names in the letter case that they have in $offers.
+normalize_exit_names() {
 	for word in $1; do
 		has_word "$offers" "$word" && echo "$word" && continue
 		echo "$offers" | tr ' ' '\n' | grep -m 1 -iFx -e "$word" || echo "$word"
@@ -56,11 +56,11 @@ as_offered() {
 # find_offers: sets $members, and $offers to the names of the friends who offer to be exits and may carry our
 # mail. Fails if there is none, or if one of $chosen is not among them. Root does not trust meshd's names.
 find_offers() {
-	members=$(ask_meshd members) || die "meshd is not responding. To see why, run:
+	members=$(query_meshd members) || die "meshd is not responding. To see why, run:
 		  meshctl doctor"
 	offers=$(printf %s "$members" | jq -r '.[] | select(.offers_exit) | .name' |
 		grep -xE '[a-zA-Z0-9][a-zA-Z0-9_.-]*' | xargs)
-	chosen=$(as_offered "$chosen")
+	chosen=$(normalize_exit_names "$chosen")
 	for exit in $chosen; do
 		has_word "$offers" "$exit" || return
 	done
@@ -71,7 +71,7 @@ find_offers() {
 choose_exits() {
 	retry $OFFER_WAIT_S find_offers || explain_missing_offer
 	exits=$chosen
-	for exit in $(as_offered "$(named_exits)"); do
+	for exit in $(normalize_exit_names "$(configured_exits)"); do
 		[ -n "$chosen" ] || ! has_word "$offers" "$exit" || exits="${exits:+$exits }$exit"
 	done
 	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
@@ -151,7 +151,7 @@ warn_of_dynamic_addresses() {
 
 # --- The settings ---
 
-print_what_is_lost() {
+print_outbound_limitations() {
 	announce "Sending through an exit differs from sending directly:
 		- MTA-STS and your server's own TLS policies no longer apply.
 		- DANE applies only if the exit runs version 2.0 or later and its resolver
@@ -162,11 +162,11 @@ print_what_is_lost() {
 }
 
 ensure_exits() {
-	[ "$exits" != "$(named_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
+	[ "$exits" != "$(configured_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
 	plan_change "Set \"%s\" in %s.
 		Your exits will be able to read your outbound mail and send mail in your name." \
 		"exit $exits" "$conf" || return 0
-	for exit in $(named_exits); do
+	for exit in $(configured_exits); do
 		has_word "$exits" "$exit" ||
 			info "%s is no longer your exit. Remove its address from your SPF records.
 				You can look up the address with:
@@ -190,7 +190,7 @@ ensure_password() {
 
 # outbound_works status|check
 outbound_works() {
-	ask_meshd "$1" | jq -e '.outbound
+	query_meshd "$1" | jq -e '.outbound
 		| .is_listening and any(.exits[]?; .probe.is_accepted and .state != "broken")' >/dev/null
 }
 
@@ -208,7 +208,7 @@ require_working_exit() {
 
 # --- Bounces and auto-replies ---
 
-is_in_own_domain() {
+is_in_local_domain() {
 	for domain in $domains; do
 		case .$1 in *."$domain") return 0 ;; esac
 	done
@@ -228,13 +228,13 @@ advise_helo_spf() {
 
 # A 1.1 exit greets with its name for every friend, so an SPF record there would let them all pass as us.
 advise_null_sender() {
-	status=$(ask_meshd status || :)
+	status=$(query_meshd status || :)
 	for exit in $exits; do
 		report=$(printf %s "$status" |
 			jq --arg exit "$exit" '.outbound.exits[]? | select(.name == $exit).report')
 		greeting=$(printf %s "$report" | jq -r .bounce_helo)
 		helo=$(printf %s "$report" | jq -r .helo | grep -m 1 -xE '[a-z0-9.-]+' || :)
-		if [ "$greeting" = name ] && is_in_own_domain "$helo"; then
+		if [ "$greeting" = name ] && is_in_local_domain "$helo"; then
 			advise_helo_spf "$helo" "$(printf %s "$report" | jq -r .address)"
 		elif [ "$greeting" = literal ]; then
 			info "%s greets with an address literal for your bounces and auto-replies, so they
@@ -253,7 +253,7 @@ advise_null_sender() {
 [ "$check" = no ] || shift
 this_command="$meshctl setup outbound${1:+ $*}"
 if [ "${1:-}" = --server ]; then
-	named_server=$(echo "$SMARTHOST_SERVERS $UNSUPPORTED_SERVERS" | tr ' ' '\n' |
+	chosen_server=$(echo "$SMARTHOST_SERVERS $UNSUPPORTED_SERVERS" | tr ' ' '\n' |
 		grep -iFx -e "$2") ||
 		die "--server must be one of: %s" "$SMARTHOST_SERVERS"
 	shift 2
@@ -265,7 +265,7 @@ chosen=$*
 find_sending_server
 choose_exits
 set +f
-[ "$check" = yes ] || print_what_is_lost
+[ "$check" = yes ] || print_outbound_limitations
 warn_of_dynamic_addresses
 if [ "$check" = no ]; then
 	require_spf
@@ -274,7 +274,7 @@ fi
 ensure_exits
 ensure_password
 if [ "$check" = yes ]; then
-	[ "$missing" = no ] || print_what_is_lost
+	[ "$missing" = no ] || print_outbound_limitations
 	finish
 else
 	require_working_exit

@@ -5,29 +5,29 @@
 # stands in front of it. These functions find it, and what it has. server-change.sh says what to change in it,
 # and server-tests.sh tests the result. None of them changes it.
 #
-# To add a server: a pattern in server_at, a name in one of the lists, and a case in print_moves.
+# To add a server: a pattern in server_on, a name in one of the lists, and a case in print_moves.
 
 WAIT_TRIES=150 # of 0.2 s
-OWN_SERVER_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
+BEST_MX_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
 
-# In the image, the operator chooses $named_server from these.
+# In the image, the operator chooses $chosen_server from these.
 CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'
 HOST_SERVERS='Postfix Exim Stalwart mox maddy other'
-named_server=''
+chosen_server=''
 
 # --- Finding it ---
 
-# has_own_postfix: succeeds if the system's Postfix is configured. One that setup has installed is not.
-has_own_postfix() {
+# has_system_postfix: succeeds if the system's Postfix is configured. One that setup has installed is not.
+has_system_postfix() {
 	[ -e "$postfix_config_dir/main.cf" ] || return
 	[ "$mta" != postfix ] || return 0
 	# Version 1.1 stored `mta other` if Postfix was installed after init.
-	! in_image && { listeners_at 25 && listeners_at 26; } | grep -q ' master$'
+	! in_image && { listeners_on 25 && listeners_on 26; } | grep -q ' master$'
 }
 
 # postfix_services PORT: prints the services of that Postfix at PORT, but for those at a loopback address.
 postfix_services() {
-	has_own_postfix || return 0
+	has_system_postfix || return 0
 	postconf -M 2>/dev/null | awk -v port="$1" '
 		$2 != "inet" || $1 ~ /^(localhost|127[.][0-9.]+|\[::1\]):/ { next }
 		$1 ~ "(^|:)" port "$" || (port == 25 && $1 ~ /(^|:)smtp$/) { print $1 }'
@@ -38,15 +38,15 @@ postfix_is_loopback_only() {
 		grep -Eqvx 'loopback-only|localhost|127[.][0-9.]+|\[?::1]?'
 }
 
-# postfix_meets_itself: succeeds if that Postfix can find its own address behind a friend's MX record.
-postfix_meets_itself() {
-	has_own_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
+# postfix_may_see_mx_loop: succeeds if that Postfix can find its own address behind a friend's MX record.
+postfix_may_see_mx_loop() {
+	has_system_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
 		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
 }
 
-# container_at PORT: prints the image of the container that publishes PORT, and then each mapping of that
+# container_on PORT: prints the image of the container that publishes PORT, and then each mapping of that
 # port as the operator has written it: [ADDRESS:]PORT:INNER_PORT.
-container_at() {
+container_on() {
 	for engine in docker podman; do
 		containers=$(timeout 10 $engine ps -q 2>/dev/null) || continue
 		[ -n "$containers" ] || continue
@@ -60,16 +60,16 @@ container_at() {
 		first(.[][] | [.Config.Image, mappings] | select(length > 1))[]'
 }
 
-# server_at PORT: prints the name of the server that has PORT.
-server_at() {
+# server_on PORT: prints the name of the server that has PORT.
+server_on() {
 	if in_image; then
-		echo "${named_server:-$(translate "outside this container")}"
+		echo "${chosen_server:-$(translate "outside this container")}"
 		return
 	fi
-	program=$(listeners_at "$1" | awk '{ print $2; exit }')
+	program=$(listeners_on "$1" | awk '{ print $2; exit }')
 	image=''
 	case $program in '' | docker-proxy | dockerd | conmon | rootless* | pasta*)
-		image=$(container_at "$1" | head -n 1)
+		image=$(container_on "$1" | head -n 1)
 		image=${image:-$program} # root does not see another user's containers
 		;;
 	esac
@@ -91,14 +91,14 @@ is_container() {
 
 # listening_addresses PORT: prints each as ADDRESS:PORT. All addresses of both families are "*".
 listening_addresses() {
-	listeners_at "$1" | awk -v port="$1" '{ print $1 ":" port }' | sort -u
+	listeners_on "$1" | awk -v port="$1" '{ print $1 ":" port }' | sort -u
 }
 
-# bindings_at PORT: prints how $server names what it has at PORT, one a line: a container's mappings, the
+# bindings_on PORT: prints how $server names what it has at PORT, one a line: a container's mappings, the
 # services of Postfix, or ADDRESS:PORT.
-bindings_at() (
+bindings_on() (
 	if is_container; then
-		mappings=$(container_at "$1" | tail -n +2)
+		mappings=$(container_on "$1" | tail -n +2)
 		[ -n "$mappings" ] || mappings=$(listening_addresses "$1" | sed 's/$/:25/')
 		case $mappings in '' | *'*'* | *'[::]'*0.0.0.0* | *0.0.0.0*'[::]'*) mappings=$1:25 ;; esac
 		echo "$mappings"
@@ -113,7 +113,7 @@ bindings_at() (
 
 # port_25_is_taken: succeeds if another server has the port, or will take it at its next start.
 port_25_is_taken() {
-	[ -z "$(foreign_programs_at_port_25)" ] || return 0
+	[ -z "$(other_programs_on_port_25)" ] || return 0
 	can_bind 25 0.0.0.0 :: || return 0 # only a Postfix at 127.0.0.1 leaves the rest to the relay
 	[ -z "$(postfix_services 25)" ] || postfix_is_loopback_only || return 0
 	# A container's port may have no listener, only a NAT rule.
@@ -121,23 +121,23 @@ port_25_is_taken() {
 		smtp_check "$vpn_address" 25 >/dev/null
 }
 
-# find_own_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
-find_own_server() {
+# find_mail_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
+find_mail_server() {
 	server_port='' server=''
 	if port_25_is_taken; then
 		server_port=25
 	elif server_has_left_high_port; then
 		server_port=$HOME_PORT
 	elif ! home_is_relay; then
-		[ -n "$home_host" ] && ! is_own_address "$home_host" || server_port=$home_port
-	elif [ -n "$(listeners_at "$HOME_PORT"; postfix_services "$HOME_PORT")" ] ||
-		[ -n "$(container_at "$HOME_PORT")" ] ||
+		[ -n "$home_host" ] && ! is_local_address "$home_host" || server_port=$home_port
+	elif [ -n "$(listeners_on "$HOME_PORT"; postfix_services "$HOME_PORT")" ] ||
+		[ -n "$(container_on "$HOME_PORT")" ] ||
 		smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
 		server_port=25 # the ingress delivers there
 	fi
-	[ -z "$server_port" ] || server=$(server_at "$server_port")
+	[ -z "$server_port" ] || server=$(server_on "$server_port")
 }
 
 # home_options: prints the words of the setting `home` that follow its port, each after a space.

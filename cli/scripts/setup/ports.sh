@@ -8,30 +8,30 @@ HOME_PORTS='26 28 29 30' # the first that is free
 
 # port_is_used PORT: succeeds if a program or a container has it, or if Debian's Postfix will take it.
 port_is_used() {
-	[ -n "$(listeners_at "$1"; postfix_services "$1"; container_at "$1")" ]
+	[ -n "$(listeners_on "$1"; postfix_services "$1"; container_on "$1")" ]
 }
 
 # choose_home_port: sets $HOME_PORT. A server that has taken port 25 back returns to its own. One that has
 # still to move gets the first port that no other program has. So one that has moved is at the last port that
 # is used.
 choose_home_port() {
-	if home_is_here && ! home_is_relay && ! home_has_high_port &&
+	if home_is_local && ! home_is_relay && ! home_has_high_port &&
 		[ "$home_port" != "$LOOPBACK_PORT" ]; then
 		HOME_PORT=$home_port
 		return
 	fi
-	mover='' last_used=''
+	moving_server='' last_used=''
 	if port_25_is_taken; then
-		mover=$(server_at 25)
+		moving_server=$(server_on 25)
 	elif home_has_high_port && port_is_used "$home_port"; then
-		mover=$(server_at "$home_port")
+		moving_server=$(server_on "$home_port")
 	fi
 	for HOME_PORT in $HOME_PORTS; do
 		port_is_used "$HOME_PORT" || break
-		[ "$(server_at "$HOME_PORT")" != "$mover" ] || break
+		[ "$(server_on "$HOME_PORT")" != "$moving_server" ] || break
 		last_used=$HOME_PORT
 	done
-	[ -z "$mover" ] && [ -n "$last_used" ] || return 0
+	[ -z "$moving_server" ] && [ -n "$last_used" ] || return 0
 	# A relay without domains may have no mail server at all, and another service at that port.
 	if [ -n "$domains$(postfix_services "$last_used")" ] ||
 		smtp_check "$vpn_address" "$last_used" >/dev/null; then
@@ -68,8 +68,8 @@ advise_low_port() {
 	exit 0
 }
 
-# warn_of_open_ports: rootless containers often need this setting. Then no port is safe from local users.
-warn_of_open_ports() {
+# warn_of_unprivileged_ports: rootless containers often need this setting. Then no port is safe from local users.
+warn_of_unprivileged_ports() {
 	first_open=$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null) || return 0
 	[ "$first_open" -gt "$HOME_PORT" ] ||
 		announce "Warning: any local user can bind port %s while your mail server is down and

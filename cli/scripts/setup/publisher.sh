@@ -41,7 +41,7 @@ other_listeners() {
 
 # require_port_53: exits if another program gets the queries from the Internet.
 require_port_53() {
-	holder=$(other_listeners | awk -v outer="$(behind_nat "$public4")" -v outer6="$public6" \
+	holder=$(other_listeners | awk -v outer="$(local_address_for "$public4")" -v outer6="$public6" \
 		'$1 == "*" || $1 == "0.0.0.0" || $1 == outer || $1 == outer6 { print $2; exit }')
 	case $holder in
 	'') ;;
@@ -61,7 +61,7 @@ require_port_53() {
 
 # dnsmasq_change: prints the command that makes dnsmasq leave the interface of the public address alone.
 dnsmasq_change() {
-	interface=$(ip -o address show to "$(behind_nat "$public4")" | awk '{ print $2; exit }')
+	interface=$(ip -o address show to "$(local_address_for "$public4")" | awk '{ print $2; exit }')
 	printf '%s' "printf '%s\\n' bind-dynamic except-interface=$interface" \
 		' >/etc/dnsmasq.d/meshd.conf && systemctl restart dnsmasq'
 }

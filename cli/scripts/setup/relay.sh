@@ -55,10 +55,10 @@ seems_unused() {
 	case $1 in
 	exim4-config) ;;
 	exim4-*)
-		[ ! -e "$exim_config_dir/exim4.conf" ] && ! foreign_programs_at_port_25 | grep -q exim &&
+		[ ! -e "$exim_config_dir/exim4.conf" ] && ! other_programs_on_port_25 | grep -q exim &&
 			grep -qs "^dc_eximconfig_configtype='local'" "$exim_config_dir/update-exim4.conf.conf"
 		;;
-	*) [ -z "$domains$(foreign_programs_at_port_25)" ] ;;
+	*) [ -z "$domains$(other_programs_on_port_25)" ] ;;
 	esac
 }
 
@@ -133,12 +133,12 @@ choose_server() {
 	info "Setup cannot detect your mail server from inside this container. The choices are:
 		- In a container with a published port: %s
 		- On the host network: %s" "$CONTAINER_SERVERS" "$HOST_SERVERS"
-	while [ -z "$named_server" ]; do
+	while [ -z "$chosen_server" ]; do
 		ask '' "Which one do you use?"
-		named_server=$(echo "$CONTAINER_SERVERS $HOST_SERVERS" | tr ' ' '\n' |
+		chosen_server=$(echo "$CONTAINER_SERVERS $HOST_SERVERS" | tr ' ' '\n' |
 			grep -iFx -e "$answer" || :)
 	done
-	server=$named_server
+	server=$chosen_server
 	case $server in Postfix | Exim) ;; *) return 0 ;; esac
 	info "Follow all of the steps below. Setup can test the new port, but not whether your
 		server can still send to your friends. Once you relay for one, send them a message."
@@ -236,15 +236,15 @@ choose_certificate() {
 	ensure_setting certificate "$certificate"
 }
 
-print_losses() {
+print_relay_limitations() {
 	announce "AUTH and pre-greeting tests will no longer be available on port 25."
 }
 
 # require_free_port PORT: the server itself may be there already.
 require_free_port() {
-	[ -z "$(listeners_at "$1")" ] || in_image || [ "$(server_at "$1")" = "$server" ] ||
+	[ -z "$(listeners_on "$1")" ] || in_image || [ "$(server_on "$1")" = "$server" ] ||
 		die "Your mail server needs port %s, but another program is using it: %s" \
-			"$1" "$(server_at "$1")"
+			"$1" "$(server_on "$1")"
 }
 
 # prepare_move: tests the server at port 25, and keeps what setup needs after the move. Sets $change.
@@ -252,13 +252,13 @@ prepare_move() {
 	to_port=$HOME_PORT
 	require_free_port "$to_port"
 	relay_is_running || test_before_move
-	keep_record
+	save_baseline
 	moves=$(moves_between 25 "$to_port")
-	keep_way_back "$(describe_way_back "$to_port" "$(echo "$moves" | cut -d ' ' -f 2)")"
+	save_rollback "$(describe_rollback "$to_port" "$(echo "$moves" | cut -d ' ' -f 2)")"
 	change=$(
 		info "Your mail server (%s) is using port 25, which the relay needs. Move it to port %s." \
 			"$server" "$to_port"
-		print_losses
+		print_relay_limitations
 		info "After this change, port 25 will be closed until setup starts the relay."
 		print_moves 25 "$to_port" "$moves"
 	)
@@ -267,61 +267,61 @@ prepare_move() {
 # wait_for_move: returns once the server has left port 25. Without a terminal, it exits instead.
 wait_for_move() {
 	[ "$server_port" = 25 ] || return 0
-	if [ -e "$way_back" ] && ! port_25_is_taken; then
+	if [ -e "$rollback_file" ] && ! port_25_is_taken; then
 		change=$(info "Your mail server has released port 25 but is not listening on port %s. Start \
 			it on that port." \
 			"$HOME_PORT")
 	else
 		prepare_move
 	fi
-	! firewall_blocks_port_25 || print_opening
+	! firewall_blocks_port_25 || print_firewall_fix
 	while [ "$server_port" = 25 ]; do
 		! can_ask || port_25_is_open || print_closed_port
 		if can_ask || port_25_is_open; then info "%s" "$change"; else info "%s" "$change" >&2; fi
 		can_ask || die "To continue setup afterward, run:
 			  meshctl setup relay"
 		ask '' "Make the change in another terminal, then press Enter."
-		find_own_server
+		find_mail_server
 	done
 }
 
-# is_in_front: succeeds if the relay runs, and passes mail to the server at its present port.
-is_in_front() {
+# is_behind_relay: succeeds if the relay runs, and passes mail to the server at its present port.
+is_behind_relay() {
 	[ "$server_port" = "$home_port" ] && [ "$server_port" != 25 ] && [ "$relay" = yes ] &&
 		relay_is_running
 }
 
-# plan_move: is stand_in_front for --dry-run.
+# plan_move: is move_server_behind_relay for --dry-run.
 plan_move() {
 	if [ "$server_port" = 25 ]; then
 		plan_change "Put the relay in front of your mail server (%s), which must move to port %s.
 			Setup will show you how. It never edits your server's configuration." \
-			"$server" "$HOME_PORT" || print_losses
+			"$server" "$HOME_PORT" || print_relay_limitations
 		relayed=$(relayed_domains)
 		[ -z "$relayed" ] || print_relayed_domains "$relayed"
-	elif [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
+	elif [ -e "$rollback_file" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
 		print_closed_port
 		info "Continue to reopen the port. For rollback instructions instead, run:
 			  meshctl undo relay"
 	fi
 }
 
-# stand_in_front: has the operator move the server, and tests it there.
-stand_in_front() {
+# move_server_behind_relay: has the operator move the server, and tests it there.
+move_server_behind_relay() {
 	[ "$server_port" = 25 ] || [ -n "${MESHD_PLAN:-}" ] || port_25_is_open ||
 		info "Port 25 is closed until the relay starts."
 	choose_server
-	[ "$server_port" = 25 ] || [ -e "$way_back" ] || update_way_back # the operator has moved it unasked
+	[ "$server_port" = 25 ] || [ -e "$rollback_file" ] || update_rollback # the operator has moved it unasked
 	# A relay that gets a mail server later can't add a domain while `home` still points to port 25.
-	[ -n "$domains" ] || ! relay_is_set_up || adopt_home
+	[ -n "$domains" ] || ! relay_is_set_up || update_home_setting
 	choose_domains
 	choose_certificate
 	wait_for_move
-	[ -z "$server_port" ] || test_own_server # the setting `home` may name a container's own address
+	[ -z "$server_port" ] || test_mail_server # the setting `home` may name a container's own address
 }
 
-# adopt_home: has the ingress deliver to the server's new port.
-adopt_home() {
+# update_home_setting: has the ingress deliver to the server's new port.
+update_home_setting() {
 	if server_has_left_high_port; then
 		home_port=$HOME_PORT
 	elif home_is_relay; then
@@ -341,7 +341,7 @@ adopt_home() {
 # --- The instance ---
 
 require_free_outbound_port() {
-	[ "$outbound_limit" = 0 ] || [ -z "$(listeners_at $OUTBOUND_PORT)" ] ||
+	[ "$outbound_limit" = 0 ] || [ -z "$(listeners_on $OUTBOUND_PORT)" ] ||
 		die "Another service is using port %s, which an exit needs. To turn off the exit, run:
 			  meshctl config set outbound_limit no
 			Then run setup again." $OUTBOUND_PORT
@@ -388,7 +388,7 @@ port_25_is_open() {
 	if relay_is_running; then
 		has_relay_role
 	else
-		[ -n "$(foreign_programs_at_port_25)" ] || [ -n "$(container_at 25)" ] ||
+		[ -n "$(other_programs_on_port_25)" ] || [ -n "$(container_on 25)" ] ||
 			smtp_check "$vpn_address" 25 >/dev/null
 	fi
 }
@@ -397,27 +397,27 @@ print_closed_port() {
 	info "Port 25 is closed, so no mail is arriving here. Senders will retry for a few days."
 }
 
-print_way_back() {
+print_rollback() {
 	echo
 	info "To roll back instead, run:"
 	! has_relay_role || echo "  $meshctl leave"
 	echo "  $meshctl undo relay"
-	cat "$way_back"
+	cat "$rollback_file"
 }
 
-# report_stop STATUS: prints the errors of main. If the operator's server has left port 25 and the relay does
+# report_errors STATUS: prints the errors of main. If the operator's server has left port 25 and the relay does
 # not serve it, says that before them, and the way back after them.
-report_stop() {
+report_errors() {
 	set +e
 	trap '' INT
 	is_closed=no
-	if [ "$1" != 0 ] && [ "$1" != 10 ] && [ -e "$way_back" ] && [ -z "${MESHD_IN_DOCTOR:-}" ]; then
+	if [ "$1" != 0 ] && [ "$1" != 10 ] && [ -e "$rollback_file" ] && [ -z "${MESHD_IN_DOCTOR:-}" ]; then
 		[ "$1" != $PORT_IS_CLOSED ] && port_25_is_open || is_closed=yes
 	fi
 	[ $is_closed = no ] || print_closed_port
 	cat "$errors"
 	rm -f "$errors"
-	[ $is_closed = no ] || print_way_back
+	[ $is_closed = no ] || print_rollback
 }
 
 # --- Main ---
@@ -444,7 +444,7 @@ test_port_25() {
 main() {
 	require_preconditions
 	choose_home_port
-	find_own_server
+	find_mail_server
 	case $server in '' | '?' | master | Postfix)
 		[ -n "${MESHD_IN_DOCTOR:-}" ] || ! is_postfix_ignored || print_postfix_ignored
 		;;
@@ -452,20 +452,20 @@ main() {
 	is_new=yes
 	if [ -z "$server_port" ]; then
 		[ "$relay" = no ] || ! relay_is_running || is_new=no
-	elif is_in_front; then
+	elif is_behind_relay; then
 		is_new=no
-		retest_own_server
+		retest_mail_server
 	elif [ "$check" = yes ]; then
 		plan_move
 	fi
 	install_postfix
 	install_nftables
 	if [ -n "$server_port" ] && [ $is_new = yes ]; then
-		warn_of_open_ports
-		[ "$check" = yes ] || stand_in_front
-		adopt_home
+		warn_of_unprivileged_ports
+		[ "$check" = yes ] || move_server_behind_relay
+		update_home_setting
 	fi
-	[ "$server_port" = 25 ] || require_way_to_friends # still 25 only with --dry-run
+	[ "$server_port" = 25 ] || require_best_mx_transport # still 25 only with --dry-run
 	ensure_mx_key
 	start_relay
 	[ "${is_exit:-no}" = no ] || set_up_exit # see exit.sh
@@ -476,7 +476,7 @@ main() {
 		info "The firewall probably blocks port 25 for the relay. Setup will show you how to open it."
 	fi
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
-		test_way_to_friends
+		test_mail_to_friends
 	fi
 	advise_low_port
 	finish
@@ -485,6 +485,6 @@ main() {
 [ "$(id -u)" = 0 ] || die "This command must be run as root."
 # In a subshell, so that its errors can wait, however it ends: by die, by a command that fails, or by Ctrl-C.
 errors=$(mktemp)
-trap 'report_stop $? >&2' EXIT
+trap 'report_errors $? >&2' EXIT
 trap 'echo; exit 1' HUP INT TERM
 (main) 2>"$errors"

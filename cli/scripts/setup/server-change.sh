@@ -6,7 +6,7 @@
 # A server keeps its addresses. At one that it did not have, a port proxy may bring it strangers from an
 # address that it trusts. There are two exceptions, both for containers; see safe_mapping.
 #
-# A list of moves has a line "OLD NEW" for each binding (see bindings_at). NEW is "-" if the binding goes.
+# A list of moves has a line "OLD NEW" for each binding (see bindings_on). NEW is "-" if the binding goes.
 
 # --- The moves ---
 
@@ -39,16 +39,16 @@ safe_mapping() {
 
 # moves_between FROM TO: prints the moves that take $server from one port to the other.
 moves_between() {
-	bindings_at "$1" | while read -r old; do
+	bindings_on "$1" | while read -r old; do
 		new=$(with_port "$old" "$2")
 		! is_container || new=$(safe_mapping "$new")
 		[ "$old" = "$new" ] || echo "$old $new"
 	done
 }
 
-# moves_back <BINDINGS: prints the moves that take these back to port 25. A container that setup has taken
+# rollback_moves <BINDINGS: prints the moves that take these back to port 25. A container that setup has taken
 # off the loopback address returns there.
-moves_back() {
+rollback_moves() {
 	loopback=$(baseline '.bindings[]' | grep -m 1 '^127[.]' || :)
 	while read -r old; do
 		new=$(with_port "$old" 25)
@@ -97,14 +97,14 @@ print_postfix_change() {
 		! in_image && [ -n "$(postconf -M "$service/inet" 2>/dev/null)" ] ||
 			echo "  postconf -M '$service/inet=$service inet n - $chroot - - smtpd'"
 	done
-	echo "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'"
+	echo "  postconf -e 'best_mx_transport=$BEST_MX_TRANSPORT'"
 	# Setup masked these units if it installed Postfix for the relay alone.
 	in_image || [ "$(systemctl is-enabled postfix 2>/dev/null)" != masked ] ||
 		echo "  systemctl unmask postfix postfix@- && systemctl enable postfix"
 	echo "  systemctl restart postfix"
 }
 
-print_postfix_way_back() {
+print_postfix_rollback() {
 	ask_to_run
 	for service in $(loopback_service "$1"); do
 		echo "  postconf -MX $service/inet"
@@ -112,7 +112,7 @@ print_postfix_way_back() {
 	print_postfix_moves "$1"
 	old_transport=$(baseline .best_mx_transport)
 	case $old_transport in
-	'' | "${OWN_SERVER_TRANSPORT%:*}":*) echo "  postconf -X best_mx_transport" ;;
+	'' | "${BEST_MX_TRANSPORT%:*}":*) echo "  postconf -X best_mx_transport" ;;
 	*) echo "  postconf -e 'best_mx_transport=$old_transport'" ;;
 	esac
 	echo "  systemctl restart postfix"
@@ -175,7 +175,7 @@ print_listener() {
 # print_moves FROM TO MOVES: says how the operator makes these moves.
 print_moves() {
 	case $server/$2 in
-	Postfix/25) print_postfix_way_back "$3" ;;
+	Postfix/25) print_postfix_rollback "$3" ;;
 	Postfix/*) print_postfix_change "$3" ;;
 	Exim/25)
 		info "In Exim's configuration, change %s to 25 in daemon_smtp_ports and local_interfaces
@@ -207,36 +207,36 @@ print_change() {
 
 # --- The way back ---
 
-# describe_way_back PORT BINDINGS: says how $server gets from there back to port 25.
-describe_way_back() {
+# describe_rollback PORT BINDINGS: says how $server gets from there back to port 25.
+describe_rollback() {
 	info "Once the relay is removed, move your mail server (%s) back to port 25." "$server"
-	print_moves "$1" 25 "$(echo "$2" | moves_back)"
+	print_moves "$1" 25 "$(echo "$2" | rollback_moves)"
 }
 
-# keep_way_back TEXT: writes the file that undo and leave print. undo reverts the setting `home` only if
-# adopt_home writes it, or has written it; a backup has the setting and this file, but not the journal.
-keep_way_back() {
-	[ -n "$1" ] || die "Cannot write %s." "$way_back"
-	has_line "$journal_dir/$part" "notice$tab$way_back" || journal notice "$way_back"
+# save_rollback TEXT: writes the file that undo and leave print. undo reverts the setting `home` only if
+# update_home_setting writes it, or has written it; a backup has the setting and this file, but not the journal.
+save_rollback() {
+	[ -n "$1" ] || die "Cannot write %s." "$rollback_file"
+	has_line "$journal_dir/$part" "notice$tab$rollback_file" || journal notice "$rollback_file"
 	setup_home="  meshctl setup home ${home_host:-localhost} 25$(home_options)"
 	if home_is_relay || grep -q "${tab}home " "$journal_dir/$part" ||
 		echo "$1" | grep -qFx "$setup_home"; then
-		write_lines "$way_back" "$1"
+		write_lines "$rollback_file" "$1"
 	else
-		write_lines "$way_back" "$1$newline$(info "Then run:
+		write_lines "$rollback_file" "$1$newline$(info "Then run:
 			%s" "$setup_home")"
 	fi
 }
 
-# update_way_back: follows the server's bindings, without the faults that $report shows. The old text stays
+# update_rollback: follows the server's bindings, without the faults that $report shows. The old text stays
 # if setup cannot see now which server it is.
-update_way_back() {
-	if [ -e "$way_back" ] && { [ "$server" = '?' ] || { in_image && [ -z "$named_server" ]; }; }; then
-		keep_way_back "$(cat "$way_back")"
+update_rollback() {
+	if [ -e "$rollback_file" ] && { [ "$server" = '?' ] || { in_image && [ -z "$chosen_server" ]; }; }; then
+		save_rollback "$(cat "$rollback_file")"
 		return
 	fi
-	bindings=$(bindings_at "$server_port" | while read -r binding; do
+	bindings=$(bindings_on "$server_port" | while read -r binding; do
 		if is_container; then safe_mapping "$binding"; else echo "$binding"; fi
 	done)
-	keep_way_back "$(describe_way_back "$server_port" "$bindings")"
+	save_rollback "$(describe_rollback "$server_port" "$bindings")"
 }

@@ -54,8 +54,8 @@ is_reachable() {
 		{ is_proxy_allowed && has_result '.ipv4.cause == "proxy"'; }
 }
 
-# way_problem PORT: says why no stranger reaches the server there.
-way_problem() {
+# explain_unreachable PORT: says why no stranger reaches the server there.
+explain_unreachable() {
 	case $(result .ipv4.cause) in
 	proxy)
 		info "Your mail server is reachable on port %s only through a port proxy, which hides
@@ -72,7 +72,7 @@ way_problem() {
 		info "Your mail server sends no greeting to external clients on port %s.
 			Relayed connections arrive on the lo interface, from the sender's original address." \
 			"$1"
-		firewall_fix=$(loopback_opening)
+		firewall_fix=$(loopback_allow_commands)
 		[ -z "$firewall_fix" ] || info "If the firewall is dropping them, add these rules to its saved \
 			configuration and run:
 			%s" "  $firewall_fix"
@@ -99,7 +99,7 @@ open_relay_problem() {
 		"$(result '.open_relay.addresses | join(" ")')"
 }
 
-die_of_open_relay() {
+die_open_relay() {
 	open_relay_problem >&2
 	die "It must not trust external clients or its container's gateway.
 		If Docker has lost its firewall rules, run:
@@ -115,12 +115,12 @@ test_before_move() {
 	(require_resolver) 2>&1 || : # only friends' routes need it, and they can come later
 	run_tests 25
 	if has_result '.open_relay.result == "failed"'; then
-		if ! is_container || ! relays_only_by_ipv6; then die_of_open_relay; fi
+		if ! is_container || ! relays_only_by_ipv6; then die_open_relay; fi
 		open_relay_problem
 		info "The cause is Docker's port proxy. The change below fixes this."
 	fi
 	if is_container && has_result '.ipv4.cause == "proxy"' && ! is_proxy_allowed &&
-		bindings_at 25 | grep -q '^127[.]'; then
+		bindings_on 25 | grep -q '^127[.]'; then
 		info "Your mail server cannot see senders' addresses on a loopback port, so the change below
 			publishes the new port on all IPv4 addresses. This also exposes it to the Internet."
 	elif has_result '.ipv4.cause // "refused" | IN("refused", "no-rule")' && ! is_reachable; then
@@ -128,7 +128,7 @@ test_before_move() {
 	elif ! is_reachable; then
 		die "%s
 			To continue setup afterward, run:
-			  meshctl setup relay" "$(way_problem 25)"
+			  meshctl setup relay" "$(explain_unreachable 25)"
 	fi
 	require_postmaster
 	[ -z "$public6" ] || ! has_result '.ipv6.result == "failed"' ||
@@ -136,13 +136,13 @@ test_before_move() {
 			The relay will defer their mail so that they retry over IPv4."
 }
 
-# keep_record: writes $baseline_file. What a server was like before its first move stays there.
-keep_record() {
+# save_baseline: writes $baseline_file. What a server was like before its first move stays there.
+save_baseline() {
 	! relay_is_set_up || [ ! -e "$baseline_file" ] || return 0
 	transport=''
 	[ "$server" != Postfix ] || in_image || transport=$(postconf -h best_mx_transport 2>/dev/null)
 	has_line "$journal_dir/$part" "file$tab$baseline_file" || journal file "$baseline_file"
-	bindings=$(bindings_at 25)
+	bindings=$(bindings_on 25)
 	baseline_json=$(result --arg bindings "$bindings" --arg transport "$transport" \
 		'{domains, bindings: ($bindings | split("\n")), best_mx_transport: $transport}')
 	write_lines "$baseline_file" "$baseline_json"
@@ -166,7 +166,7 @@ require_safe_bindings() {
 	fi
 	case $(result .open_relay.result) in
 	passed) passed "Your mail server is not an open relay on any of this machine's addresses." ;;
-	failed) die_of_open_relay ;;
+	failed) die_open_relay ;;
 	*) untested "Whether your mail server is an open relay. It did not reply on some addresses." ;;
 	esac
 }
@@ -209,16 +209,16 @@ compare_replies() {
 		Look for an Authentication-Results header in the next message you receive."
 }
 
-# test_own_server: exits unless the relay can stand in front of the server at $server_port.
-test_own_server() {
+# test_mail_server: exits unless the relay can stand in front of the server at $server_port.
+test_mail_server() {
 	run_tests "$server_port"
 	while can_ask && has_result '.ipv4.cause == "refused"' && ! is_reachable; do # it may still be starting
 		port_25_is_open || print_closed_port
-		way_problem "$server_port"
+		explain_unreachable "$server_port"
 		ask '' "Press Enter to test again, or Ctrl-C for rollback instructions."
 		run_tests "$server_port"
 	done
-	update_way_back
+	update_rollback
 	require_safe_bindings
 	if [ "$report" = '{}' ]; then
 		die "Setup cannot test your mail server. To see why, run:
@@ -226,7 +226,7 @@ test_own_server() {
 	elif ! is_reachable; then
 		die "%s
 			To continue setup afterward, run:
-			  meshctl setup relay" "$(way_problem "$server_port")"
+			  meshctl setup relay" "$(explain_unreachable "$server_port")"
 	elif is_proxy_allowed; then
 		passed "Your mail server responds on port %s." "$server_port"
 	else
@@ -236,22 +236,22 @@ test_own_server() {
 	require_postmaster
 }
 
-# retest_own_server: for a relay that stands in front already. `meshctl status` has all other faults.
-retest_own_server() {
+# retest_mail_server: for a relay that stands in front already. `meshctl status` has all other faults.
+retest_mail_server() {
 	[ -z "${MESHD_IN_DOCTOR:-}" ] || return 0
 	run_tests "$server_port"
-	[ "$check" = yes ] || update_way_back
+	[ "$check" = yes ] || update_rollback
 	require_safe_bindings
 }
 
 # --- The server's own mail for friends ---
 
-# require_way_to_friends: Postfix calls that a loop, and bounces the message unless best_mx_transport is set.
-require_way_to_friends() {
-	postfix_meets_itself || return 0
-	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$OWN_SERVER_TRANSPORT" ] ||
+# require_best_mx_transport: Postfix calls that a loop, and bounces the message unless best_mx_transport is set.
+require_best_mx_transport() {
+	postfix_may_see_mx_loop || return 0
+	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$BEST_MX_TRANSPORT" ] ||
 		die "Your Postfix would bounce mail to your friends as a loop. To prevent that, run:
-			%s" "  postconf -e 'best_mx_transport=$OWN_SERVER_TRANSPORT'; postfix reload"
+			%s" "  postconf -e 'best_mx_transport=$BEST_MX_TRANSPORT'; postfix reload"
 }
 
 # probe_domain: prints a domain that leads Postfix to the public address, if there is one. An address literal
@@ -283,14 +283,14 @@ probe_postfix() {
 	done
 }
 
-# test_way_to_friends: exits if the server's mail for friends does not reach the running relay.
-test_way_to_friends() {
+# test_mail_to_friends: exits if the server's mail for friends does not reach the running relay.
+test_mail_to_friends() {
 	! is_behind_nat || nft list table ip "$HAIRPIN_TABLE" >/dev/null 2>&1 ||
 		die "This machine is behind NAT, and the nftables rules that redirect your mail for friends
 			to the relay could not be loaded. To see why, run:
 			  meshctl relay-config"
-	! has_own_postfix || postfix_meets_itself || return 0
-	if ! postfix_meets_itself || ! has_systemd; then # the probe is looked for in the journal
+	! has_system_postfix || postfix_may_see_mx_loop || return 0
+	if ! postfix_may_see_mx_loop || ! has_systemd; then # the probe is looked for in the journal
 		untested "Sending to your friends. Once you relay for one, send them a message."
 		return 0
 	fi
@@ -308,8 +308,8 @@ test_way_to_friends() {
 
 # --- Port 25 ---
 
-# has_own_route: succeeds once meshd has given the relay the route for the first of $domains.
-has_own_route() {
+# has_local_route: succeeds once meshd has given the relay the route for the first of $domains.
+has_local_route() {
 	as_meshd cut -d ' ' -f 1,2 "$var/tables/routes" 2>/dev/null | grep -qFx "${domains%% *} active"
 }
 
@@ -322,7 +322,7 @@ test_through_relay() {
 		return 0
 	fi
 	tries=$WAIT_TRIES
-	until has_own_route; do
+	until has_local_route; do
 		if [ $((tries -= 1)) = 0 ]; then
 			untested "Delivery through the relay, which has no routes for your domains yet. To \
 				see why, run:
@@ -351,8 +351,8 @@ firewall_blocks_port_25() {
 	read_firewall && is_blocked tcp 25
 }
 
-# print_opening: says how to open port 25.
-print_opening() {
+# print_firewall_fix: says how to open port 25.
+print_firewall_fix() {
 	info "The firewall probably blocks port 25 for the relay."
 	! is_container || info "A container's published ports bypass the firewall, but the relay's port does \
 		not."
@@ -372,10 +372,10 @@ test_firewall() {
 	elif ! is_blocked tcp 25; then
 		passed "The firewall appears to allow port 25."
 	elif is_container; then
-		print_opening >&2
+		print_firewall_fix >&2
 		return 1
 	else
-		announce "%s" "$(print_opening)"
+		announce "%s" "$(print_firewall_fix)"
 	fi
 	untested "Port 25 from the Internet. Your friends' servers will test it. For the result, run:
 		  meshctl status"

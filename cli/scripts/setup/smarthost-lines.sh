@@ -18,22 +18,22 @@ CONTAINER_ADDRESS=169.254.25.25
 
 # find_sending_server: sets $server to one of SMARTHOST_SERVERS.
 find_sending_server() {
-	if [ -n "$named_server" ]; then
-		server=$named_server
+	if [ -n "$chosen_server" ]; then
+		server=$chosen_server
 	elif home_options | grep -qw container; then
 		server=container
-	elif [ -n "$home_host" ] && ! is_own_address "$home_host"; then
+	elif [ -n "$home_host" ] && ! is_local_address "$home_host"; then
 		die "Your mail server is at %s, but only a server on this machine can send through exits." \
 			"$home_host"
 	elif in_image; then
 		server=other
 	else
-		server=$(server_at "$((home_port == 0 ? 25 : home_port))")
+		server=$(server_on "$((home_port == 0 ? 25 : home_port))")
 	fi
 	case $server/$mta in
 	smtpd/*) server=OpenSMTPD ;;
 	'?/exim') server=Exim ;;
-	'?/postfix') ! has_own_postfix || server=Postfix ;;
+	'?/postfix') ! has_system_postfix || server=Postfix ;;
 	esac
 	if has_word "$UNSUPPORTED_SERVERS" "$server"; then
 		print_unsupported >&2

@@ -33,9 +33,9 @@ address_command() {
 		"ip address replace $vpn_address/64 dev $1 nodad"
 }
 
-# keep_loopback: lets IPv6 pass lo. If the operator switches IPv6 on again, the kernel sees no change at lo,
+# ensure_loopback_ipv6: lets IPv6 pass lo. If the operator switches IPv6 on again, the kernel sees no change at lo,
 # so ::1 is put back here.
-keep_loopback() {
+ensure_loopback_ipv6() {
 	if ipv6_is_off lo; then
 		echo 0 >$ipv6_conf/lo/disable_ipv6 || return 0
 		ip address del ::1/128 dev lo
@@ -46,11 +46,11 @@ keep_loopback() {
 	fi
 }
 
-# keep_address: gives a running tunnel its address. `sysctl --system` takes it away each time that it
+# ensure_vpn_address: gives a running tunnel its address. `sysctl --system` takes it away each time that it
 # switches IPv6 off.
-keep_address() {
+ensure_vpn_address() {
 	[ -n "$(ip -o link show dev "$vpn_interface" up 2>/dev/null)" ] || return 0
-	keep_loopback
+	ensure_loopback_ipv6
 	[ -z "$(ip -o address show to "$vpn_address")" ] || return 0
 	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" || return # no address without it
 	sh -c "$(address_command "$vpn_interface")"

@@ -141,8 +141,8 @@ list_links() {
 	}'
 }
 
-# record_sighting NAME ADDRESS: writes only a change, since meshd may be reading.
-record_sighting() {
+# record_peer_address NAME ADDRESS: writes only a change, since meshd may be reading.
+record_peer_address() {
 	recorded=
 	[ ! -e "$run/seen/$1" ] || read -r recorded <"$run/seen/$1"
 	[ "$recorded" = "$2" ] || echo "$2" >"$run/seen/$1"
@@ -172,9 +172,9 @@ follow() {
 	list_links | while read -r peer peer_key received seen; do
 		count_silence "$peer" "$received"
 		if [ "$silence" -lt $SILENT_ROUNDS ]; then
-			record_sighting "$peer" "$seen"
+			record_peer_address "$peer" "$seen"
 		else
-			record_sighting "$peer" '' # the endpoint is our own guess now
+			record_peer_address "$peer" '' # the endpoint is our own guess now
 			redial "$peer" "$peer_key" </dev/null
 		fi
 	done
