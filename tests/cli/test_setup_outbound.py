@@ -61,9 +61,9 @@ class Setup:
             **{"PATH": f"{self.directory}/bin:/usr/bin:/bin", "real_meshctl": str(self.build.meshctl)},
             **variables,
         }
-        lines = (share / "setup/smarthost-lines.sh").read_text()
+        lines = (share / "setup/smarthost-config.sh").read_text()
         self.write(lines="smtpd_conf=./smtpd.conf exim_config_dir=./exim4\n" + lines)
-        text = (share / script).read_text().replace('"$share/setup/smarthost-lines.sh"', "./lines")
+        text = (share / script).read_text().replace('"$share/setup/smarthost-config.sh"', "./lines")
         code = f'. {share}/lib.sh\nas_meshd() {{ "$@"; }}\n{text}'
         done = subprocess.run(
             ["sh", "-c", code, "sh", *arguments],

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-FILES = ("lib.sh", "firewall.sh", "setup/own-server.sh", "setup/server-change.sh", "setup/server-tests.sh")
+FILES = ("lib.sh", "firewall.sh", "setup/mail-server.sh", "setup/server-move.sh", "setup/server-tests.sh")
 OPEN_BY_IPV6 = {"open_relay": {"result": "failed", "addresses": ["2001:db8::1"]}}
 ONLY_A_PROXY = {"ipv4": {"result": "failed", "cause": "proxy"}}
 

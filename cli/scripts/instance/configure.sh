@@ -10,8 +10,8 @@
 set -eu
 # shellcheck source=../lib.sh
 . "$share/lib.sh"
-# shellcheck source=../setup/own-server.sh
-. "$share/setup/own-server.sh"
+# shellcheck source=../setup/mail-server.sh
+. "$share/setup/mail-server.sh"
 # shellcheck source=ports.sh
 . "$share/instance/ports.sh"
 # shellcheck source=memory.sh

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced after setup/own-server.sh, and shares its variables
+# shellcheck shell=sh disable=SC2034,SC2154 # sourced after setup/mail-server.sh, and shares its variables
 #
 # Which ports the relay listens at. Postfix does not start if it cannot bind one of them, and any local user
 # can hold a port above 1023. So the relay leaves out each port that is taken, and takes it once it is free.

@@ -12,10 +12,10 @@ export LC_ALL=C
 part=smarthost
 # shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
-# shellcheck source=cli/scripts/setup/own-server.sh
-. "$share/setup/own-server.sh"
-# shellcheck source=cli/scripts/setup/smarthost-lines.sh
-. "$share/setup/smarthost-lines.sh"
+# shellcheck source=cli/scripts/setup/mail-server.sh
+. "$share/setup/mail-server.sh"
+# shellcheck source=cli/scripts/setup/smarthost-config.sh
+. "$share/setup/smarthost-config.sh"
 
 OFFER_WAIT_S=20
 EXIT_WAIT_S=90

@@ -9,10 +9,10 @@ export LC_ALL=C
 part=relay
 # shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
-# shellcheck source=cli/scripts/setup/own-server.sh
-. "$share/setup/own-server.sh"
-# shellcheck source=cli/scripts/setup/server-change.sh
-. "$share/setup/server-change.sh"
+# shellcheck source=cli/scripts/setup/mail-server.sh
+. "$share/setup/mail-server.sh"
+# shellcheck source=cli/scripts/setup/server-move.sh
+. "$share/setup/server-move.sh"
 # shellcheck source=cli/scripts/setup/server-tests.sh
 . "$share/setup/server-tests.sh"
 # shellcheck source=cli/scripts/instance/ports.sh

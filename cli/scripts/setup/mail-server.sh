@@ -2,7 +2,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
 #
 # The operator's own mail server, if it is on this machine. It has to give port 25 to the relay, which then
-# stands in front of it. These functions find it, and what it has. server-change.sh says what to change in it,
+# stands in front of it. These functions find it, and what it has. server-move.sh says what to change in it,
 # and server-tests.sh tests the result. None of them changes it.
 #
 # To add a server: a pattern in server_on, a name in one of the lists, and a case in print_moves.
