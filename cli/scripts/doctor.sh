@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2317 # meshctl sets the variables; the checks call the helpers
 #
-# doctor.sh quick|all|offer-mta-sts <STATUS: prints, as a JSON array, the facts about this machine that meshd
-# cannot see. It changes nothing. STATUS is meshd's answer to `status`, or "null" if meshd gives none.
-# cli/facts.c runs it, and proto/health/findings.def says what each fact means.
+# doctor.sh quick|all|offer-mta-sts <STATUS: prints a JSON array of facts about this machine that meshd cannot
+# see. Changes nothing. STATUS is meshd's reply to `status`, or "null" if meshd is not responding. cli/facts.c
+# runs this script, and proto/health/findings.def defines the facts.
 #
-# Each file in doctor.d/ is one check. They run in the order of their names, causes before effects. A check
-# is sourced in a subshell, and defines:
+# Each file in doctor.d/ is one check. Checks run in name order, so that causes come before their effects.
+# Each is sourced in a subshell and defines:
 #
-#   run_check  the function, which reports with `fact` or `not_run`, and prints nothing else
-#   is_slow    yes if it takes seconds, or asks other machines; "quick" leaves it out
-#   needs      the programs without which it cannot run
+#   run_check  the check itself, which prints only through `fact` and `not_run`
+#   is_slow    yes if it takes seconds or contacts other machines; "quick" skips it
+#   needs      the programs that it requires
 #
-# A check has three results. It is silent if it has passed, or does not apply to this machine. It calls `fact`
-# if it has failed, and `not_run` if it has no answer. One that ends with a status other than 0 has not run.
+# A check prints nothing if it passes or does not apply, calls `fact` if it fails, and calls `not_run` if it
+# is inconclusive. A nonzero exit status also counts as not run.
 set -u
 share=$(dirname "$0")
 depth=$1
@@ -27,28 +27,28 @@ command -v jq >/dev/null || die "The jq package is required. Install it and try 
 vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }') # empty: the VPN is down
 export status vpn_device
 
-# --- For the checks ---
+# --- Helpers for checks ---
 
-# fact CODE [NAME VALUE]...: reports a row of findings.def. Each NAME is a placeholder of its message in
-# cli/render/fact_messages.c; or "detail"; or "reason", for another program's text, which is shown as a quote.
+# fact CODE [NAME VALUE]...: reports a finding from findings.def. Each NAME is a placeholder in the finding's
+# message (cli/render/fact_messages.c), "detail", or "reason" (another program's output, shown quoted).
 fact() {
 	jq -nc '$ARGS.positional | [range(0; length; 2) as $i | {key: .[$i], value: .[$i + 1]}]
 		| from_entries' --args -- code "$@" || exit
 }
 
-# not_run FORMAT [ARG...]: reports a test without a result. The message says what was not tested, and why.
+# not_run FORMAT [ARG...]: reports an inconclusive check. The message explains what was skipped and why.
 not_run() {
 	not_run_because '' "$@"
 }
 
-# not_run_because TEXT FORMAT [ARG...]: is not_run, and quotes the text of another program.
+# not_run_because TEXT FORMAT [ARG...]: like not_run, but also quotes TEXT, another program's output.
 not_run_because() (
 	quotation=$1
 	shift
 	fact check_not_run test "$(info "$@")" reason "$quotation"
 )
 
-# shell_word TEXT: prints TEXT as one word of a command. It is for names that another user may have chosen.
+# shell_word TEXT: quotes TEXT for use in a printed command. Use it for names that other users control.
 shell_word() {
 	case $1 in
 	*[!A-Za-z0-9_./-]*) jq -nr '$ARGS.positional[0] | gsub("[[:cntrl:]]"; "?") | @sh' --args -- "$1" ;;
@@ -56,7 +56,7 @@ shell_word() {
 	esac
 }
 
-# tinc_setting NAME FILE: prints each value of a setting in a file below /etc/tinc/NET, one a line.
+# tinc_setting NAME FILE: prints a setting's values from a file under /etc/tinc/NET, one per line.
 tinc_setting() {
 	sed -n "s/^[[:blank:]]*$1[[:blank:]=]*\([^[:blank:]]*\).*/\1/Ip" "$tinc/$2" 2>/dev/null
 }

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and its caller
 #
-# Reads this machine's firewall, for `meshctl doctor` and `meshctl setup relay`.
+# Inspects this machine's firewall for `meshctl doctor` and `meshctl setup`.
 #
-# A rule set cannot be evaluated by reading it. But if a chain drops what no rule accepts, and none of its
-# rules accepts a port, then that port is probably blocked.
+# This is a heuristic: a port is considered blocked if a chain drops packets by default and none of its rules
+# accepts that port.
 
-# list_rules: prints the rules of nftables and iptables. Fails if neither program lists any. ufw and Docker
-# need only iptables, so nft may be missing.
+# list_rules: prints the nftables and iptables rules, or fails if neither can be listed. nft may be missing,
+# since ufw and Docker need only iptables.
 list_rules() {
 	if nft list ruleset 2>/dev/null; then
 		iptables-legacy-save 2>/dev/null || :
@@ -16,21 +16,21 @@ list_rules() {
 	fi
 }
 
-# read_firewall: sets $input_rules, or fails. Omits our own tables, which only narrow the others.
+# read_firewall: sets $input_rules, or fails. Omits our own tables, which never open a port.
 read_firewall() {
 	input_rules=$(list_rules) || return
 	input_rules=$(printf '%s\n' "$input_rules" | sed '/^table inet meshd_/,/^}/d') || return
 	input_rules=$(printf '%s\n' "$input_rules" | awk -f "$share/input-rules.awk")
 }
 
-# dropping_chains: prints each as FAMILY/TABLE/CHAIN. One for IPv6 alone counts only if there is no other:
-# ufw and its like have the same rules for both families, unless the operator wants no IPv6.
+# dropping_chains: prints each default-drop chain as FAMILY/TABLE/CHAIN. IPv6-only chains count only if there
+# are no others: front ends like ufw use the same rules for both families unless IPv6 is blocked on purpose.
 dropping_chains() (
 	chains=$(printf '%s\n' "$input_rules" | cut -f 1 | uniq | tr ' ' /)
 	printf '%s\n' "$chains" | grep -v '^ip6/' || printf '%s\n' "$chains"
 )
 
-# is_accepted CHAIN PROTOCOL PORT [INTERFACE]: succeeds if a rule accepts that port, or all of that interface.
+# is_accepted CHAIN PROTOCOL PORT [INTERFACE]: succeeds if a rule accepts the port or the whole interface.
 is_accepted() {
 	printf '%s\n' "$input_rules" | grep -F "$1$tab" | grep -Eq \
 		-e "$2 dport ([^a-z]*[^0-9])?$3([^0-9].*)?accept" \
@@ -39,7 +39,7 @@ is_accepted() {
 		-e "-i ${4:--} -j ACCEPT"
 }
 
-# front_end_of CHAIN: prints the program with which the operator changes it.
+# front_end_of CHAIN: prints the name of the tool that manages CHAIN.
 front_end_of() {
 	if [ "${1#ip* }" = "filter INPUT" ] && ufw status 2>/dev/null | grep -q '^Status: active'; then
 		echo ufw
@@ -65,8 +65,8 @@ allow_command() {
 	esac
 }
 
-# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block that port. Then sets $firewall_fix
-# to the commands that open it, and $front_end to ufw, firewalld, iptables or nftables.
+# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block the port. If so, sets
+# $firewall_fix to the commands that open it and $front_end to ufw, firewalld, iptables or nftables.
 is_blocked() {
 	firewall_fix=''
 	for chain in $(dropping_chains); do
@@ -78,10 +78,10 @@ is_blocked() {
 	[ -n "$firewall_fix" ]
 }
 
-# --- The interface lo, over which the ingress connects from foreign addresses ---
+# --- The lo interface, which the ingress uses to connect from external clients' addresses ---
 
-# filtering_chains: prints "FAMILY TABLE CHAIN HOOK" for each chain of nftables that may drop IPv4 on lo.
-# Those of fail2ban are left out: its bans should hold for relayed mail too.
+# filtering_chains: prints "FAMILY TABLE CHAIN HOOK" for each nftables chain that may drop IPv4 on lo. Skips
+# fail2ban's chains, because its bans should apply to relayed mail too.
 filtering_chains() {
 	nft -j list ruleset 2>/dev/null | jq -r '[.nftables[].rule // empty] as $rules
 		| .nftables[].chain // empty | select(.type == "filter" and (.hook | IN("input", "output")))
@@ -111,7 +111,7 @@ accept_commands() {
 	done
 }
 
-# loopback_allow_commands: prints the commands that let all packets on lo pass, in one line; or nothing.
+# loopback_allow_commands: prints one line of commands that allow all traffic on lo, if any are needed.
 loopback_allow_commands() {
 	accept_commands | paste -sd ';' | sed 's/;/; /g'
 }

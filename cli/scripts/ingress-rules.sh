@@ -1,13 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# ingress-rules.sh NET [PORT]: lets meshd-ingress connect to the local mail server from the original
-# client's address. Root runs it before the ingress starts. PORT replaces that of the setting `home`.
-# agent/ingress/upstream/transparent.h explains the ports, and proto/upstream/upstream_addr.h the addresses. It can be repeated,
-# and IPv6 may be missing.
+# ingress-rules.sh NET [PORT]: adds the routing rules that let meshd-ingress connect to the local mail server
+# from the original client's address. Runs as root before the ingress starts, is idempotent, and works without
+# IPv6. PORT overrides the port in the `home` setting. See agent/ingress/upstream/transparent.h for the ports
+# and proto/upstream/upstream_addr.h for the addresses.
 #
-# ingress-rules.sh --remove: deletes the rules, which all nets share. The IPv4 address stays while a net has
-# a smarthost password: without it, a container would send that password to the gateway.
+# ingress-rules.sh --remove: deletes the rules, which all networks share. Keeps the IPv4 address while any
+# network has a smarthost password, because a container would otherwise send that password to the gateway.
 set -eu
 TABLE=109
 TARGET4=169.254.25.25/32
@@ -20,13 +20,13 @@ rule() {
 
 # add_rules -4|-6 TARGET SAMPLE_CLIENT
 #
-# A rule without a preference goes just ahead of all others. So do those of a tunnel that starts later; the
-# ingress then exits, and this script moves ours ahead again. Preference 0 would always win, but then all
-# later rules get 0 too, which reverses their order and breaks wg-quick.
+# A rule without a preference is inserted ahead of the existing ones, so a tunnel that starts later can
+# override ours. The ingress then exits, and this script moves our rules to the front again. Preference 0
+# would always win, but later rules would then get 0 too, which reverses their order and breaks wg-quick.
 add_rules() {
 	ip "$1" address replace "$2" dev lo || return
 	ip "$1" route replace local default dev lo table $TABLE || return
-	# A container's replies are routed before NAT gives them the published port: they have port 25.
+	# A container's replies are routed before NAT, while their source port is still 25.
 	for source_port in "$port" 25; do
 		if ! ip "$1" route get "$3" ipproto tcp sport "$source_port" dport 954 2>/dev/null |
 			grep -q '^local '; then

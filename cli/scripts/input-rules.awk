@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Reads the output of `nft list ruleset` and `iptables-save`. For each input chain that drops what no rule
-# accepts, prints "FAMILY TABLE CHAIN", a tab and a rule: once for each rule of that chain, and of the chains
-# to which it leads. No other rule opens a port of this machine. Docker's, for one, are for forwarded packets.
+# Reads the output of `nft list ruleset` and `iptables-save`. For each input chain that drops by default,
+# prints "FAMILY TABLE CHAIN<tab>RULE" for every rule in that chain or reachable from it. Other rules cannot
+# open a local port; Docker's, for example, apply only to forwarded packets.
 
 function add_rule(chain,    i) {
 	rules[chain, ++rule_count[chain]] = $0
@@ -37,7 +37,7 @@ function print_rules(input, chain,    i) {
 /hook input/ { is_input = 1 }
 /^\t\t/ && chain != "" { $1 = $1; add_rule(chain) }
 
-# The chain's policy, or a last rule without a condition. Others, such as fail2ban's, accept the rest.
+# A chain drops by default through its policy or an unconditional rule. fail2ban's chains do neither.
 is_input && /policy drop|^(counter packets [0-9]* bytes [0-9]* )?(drop|reject.*)$/ { add_dropping(chain) }
 
 # --- iptables-save ---

@@ -1,37 +1,37 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
 #
-# Functions for the scripts that root runs. `meshctl setup PART` puts this file before the part; doctor.sh,
-# vpn.sh and undo.sh source it. meshctl (cli/script.c) sets these variables:
+# Shared functions for the scripts that run as root. `meshctl setup PART` prepends this file to the part's
+# script; the other scripts source it. meshctl (cli/script.c) sets these variables:
 #
-#   net                  name of the instance
-#   meshctl              what the operator types for it: "meshctl", with --net if there are several
-#   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and the directory of these scripts
+#   net                  the network's name
+#   meshctl              for printed commands: "meshctl", plus --net if there are several networks
+#   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and this directory
 #   tinc, wireguard      /etc/tinc/NET and /etc/wireguard, whether or not they exist
-#   vpn                  tinc or wireguard if `meshctl init` created the VPN; else empty
-#   name, key, host      the member's name, its KEY, and its host's label in the pool zone;
-#                        key and host are empty if the user cannot read the key file
-#   labels               the KEY16 of each friend and of the member, separated by spaces
-#   mta                  the operator's own mail server: postfix, exim or other
+#   vpn                  tinc or wireguard if `meshctl init` created the VPN; otherwise empty
+#   name, key, host      the member's name, KEY, and host label in the pool zone;
+#                        key and host are empty if the key file is unreadable
+#   labels               our KEY16 and each friend's, separated by spaces
+#   mta                  the operator's mail server: postfix, exim or other
 #   vpn_address, port    where meshd listens
 #   ingress_port         where relays deliver our mail
-#   public4, public6     the public addresses; empty: none, or not known yet
-#   dynamic              yes if they may change; else no
-#   pools, domains       the pool zones and the claimed domains, separated by spaces
+#   public4, public6     the public addresses; empty if absent or not known yet
+#   dynamic              yes if the public addresses may change; otherwise no
+#   pools, domains       the pool zones and the local domains, separated by spaces
 #   relay, publish       yes or no
 #   queue_lifetime       in days
 #   relay_log            memory or disk
-#   outbound_limit       recipients per friend and day; 0: no outbound mail
-#   disk_free_min_mb     with less space, a disk counts as full
-#   home_host, home_port from the setting `home`; for this machine home_host is empty; home_port 0: not set
-#   certificate          that setting: "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty: not set
+#   outbound_limit       recipients per friend per day; 0 if this is not an exit
+#   disk_free_min_mb     a disk with less free space counts as full
+#   home_host, home_port the `home` setting; the host is empty for this machine, and the port is 0 if unset
+#   certificate          "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty if unset
 #
-# paths.sh adds the paths that differ between systems. After the package is removed, undo.sh runs without the
-# variables above, with copies of this file and of that.
+# paths.sh adds the system-specific paths. After the package is removed, undo.sh runs with copies of this file
+# and paths.sh, but without the variables above.
 #
 # `set -e` ignores a failure inside a condition, on the left of a pipe, or in a $(...) that is not a whole
 # assignment, and Debian 12's sh has no pipefail. Before writing or deleting anything based on a program's
-# output, assign that output to a variable in a command of its own.
+# output, assign that output to a variable in a separate command.
 
 # shellcheck source=/dev/null
 [ -z "${share:-}" ] || . "$share/paths.sh"
@@ -40,26 +40,27 @@ tab=$(printf '\t')
 newline='
 '
 
-# in_image: succeeds in the container of debian/image. It has the host's network, but sees neither the host's
-# processes nor its files.
+# in_image: succeeds inside our container image (debian/image), which shares the host's network but cannot see
+# its processes or files.
 in_image() {
 	[ -n "${MESHD_IN_IMAGE:-}" ]
 }
 
-# has_systemd: fails where the operator starts the services, as meshd(8) says. The image imitates systemd.
+# has_systemd: fails if the operator must start services manually (see meshd(8)). The image emulates systemd.
 has_systemd() {
 	[ -d /run/systemd/system ]
 }
 
 # --- Messages ---
 #
-# A message is an English printf format and its arguments. dev/translations extracts it from the calls of
-# every function whose comment has a synopsis with the same last two arguments as that of translate, below.
-# The format is one double-quoted word without variables. Tabs in it are dropped, so it can be continued on
-# an indented line, after a backslash. Without the backslash the line break is part of the message.
+# A message is an English printf format plus arguments. dev/translations extracts it from calls to any
+# function whose synopsis comment ends in the same two arguments as translate's. The format must be a single
+# double-quoted string without variables. Tabs are stripped, so continuation lines can be indented. A line
+# break is part of the message unless it follows a backslash. Put each command on its own line, indented by
+# two spaces after the tabs.
 
-# translate FORMAT [ARG...]: prints the message in the language of MESHD_LANGUAGE or LANG. It stays English
-# if gettext or the catalogue is missing, as after the package was removed.
+# translate FORMAT [ARG...]: prints the message in the language set by MESHD_LANGUAGE or LANG. Falls back to
+# English if gettext or the catalog is missing, for example after the package is removed.
 translate() (
 	set -f
 	IFS=$tab format=''
@@ -91,7 +92,7 @@ info() {
 	translate "$@" | tr -d '\000-\010\013-\037\177'
 }
 
-# die FORMAT [ARG...]: prints the message as an error, and exits with 1.
+# die FORMAT [ARG...]: prints the message to standard error and exits with status 1.
 die() {
 	info "$@" >&2
 	exit 1
@@ -108,18 +109,19 @@ ask_to_run() {
 	[ $# = 0 ] || printf '  %s\n' "$1"
 }
 
-# explain REASON: prints a reason from the output of one of meshd's jobs, in the operator's language.
+# explain REASON: translates a failure reason from a meshd job into a message for the operator.
 explain() {
 	LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" explain -- "$1"
 }
 
 # --- Privileges ---
 
-# unprivileged OPTION... PROGRAM [ARGUMENT...]: runs PROGRAM with these options of setpriv(1), and returns its
-# status. Another process of that user could take PROGRAM over, and keep its descriptors. So PROGRAM gets none
-# of our terminal, not even for output, since such a descriptor can be read too. It writes to pipes, and
-# loses control characters in its errors. The new session keeps it from firewall_fix /dev/tty. The status is 1 if
-# its output cannot be written, which PROGRAM itself may not notice.
+# unprivileged OPTION... PROGRAM [ARGUMENT...]: runs PROGRAM under setpriv(1) with these options and returns
+# its status, or 1 if its output cannot be written.
+#
+# Another process of the same user could hijack PROGRAM and keep its descriptors, so PROGRAM never gets our
+# terminal; even an output descriptor would be readable. It writes to pipes and runs in a new session, without
+# access to /dev/tty. Control characters are stripped from its standard error.
 unprivileged() (
 	set +e
 	[ ! -t 0 ] || exec </dev/null
@@ -138,8 +140,8 @@ unprivileged() (
 	exit "${helper_status:-1}"
 )
 
-# as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or as nobody. Root reads whatever meshd
-# can write only in this way.
+# as_meshd PROGRAM [ARGUMENT...]: runs PROGRAM as the owner of $var, or else as "nobody". Always use this to
+# read files that meshd can write.
 as_meshd() {
 	if getent group meshd-ingress >/dev/null; then
 		set -- --groups meshd-ingress "$@"
@@ -150,48 +152,48 @@ as_meshd() {
 		--regid "$(stat -c %g "$var" 2>/dev/null || id -g nobody)" "$@"
 }
 
-# meshd_job NAME <REQUEST: runs a job of meshd, with its rights. proto/jobs.c has the fields of its JSON.
+# meshd_job NAME <REQUEST: runs a meshd job as the meshd user. See proto/jobs.c for the JSON fields.
 meshd_job() {
 	as_meshd meshd --net "$net" --job "$1"
 }
 
-# mx_of DOMAIN: prints the answer of the job mx-lookup.
+# mx_of DOMAIN: prints the mx-lookup job's answer for DOMAIN.
 mx_of() {
 	printf '{"domains": ["%s"]}' "$1" | meshd_job mx-lookup | jq -c '.answers[0]'
 }
 
-# delegation_of POOL: prints the result of the job delegation. Its answer is .pools[0].
+# delegation_of POOL: prints the delegation job's result. The answer is in .pools[0].
 delegation_of() {
 	printf '{"pools": [{"pool": "%s"}]}' "$1" | meshd_job delegation
 }
 
-# smtp_check ADDRESS PORT [DOMAIN...]: prints the result of the job smtp-check, or why there is no session.
+# smtp_check ADDRESS PORT [DOMAIN...]: prints the smtp-check job's result, or the connection error.
 smtp_check() {
 	jq -n '$ARGS.positional | {address: .[0], port: (.[1] | tonumber), domains: .[2:]}' --args "$@" |
 		meshd_job smtp-check 2>&1
 }
 
-# test_server PORT [DOMAIN...]: tests the mail server at that port of this machine with the ingress' own code,
-# for root. Adds the routing rule for PORT. Prints one object, in which each "result" is "passed", "failed" or
-# "not_run", and each "reason" is a reply or something for `explain`:
+# test_server PORT [DOMAIN...]: tests the local mail server on PORT using the ingress's own code. Needs root,
+# and adds the routing rule for PORT. Prints a JSON object in which each "result" is "passed", "failed" or
+# "not_run", and each "reason" is an SMTP reply or an argument for `explain`:
 #
-#   ipv4, ipv6   the way for foreign clients: result, address, reason, and a cause: "refused", "silent",
-#                "no-rule", "rewritten", "proxy", or "" if the way is direct
-#   domains      a list of: domain; stranger and postmaster, which are the result, code and reason of RCPT
-#                for postmaster from a foreign client and from this machine
-#   open_relay   result, reason, the addresses that relay, and the number of those that are unanswered
+#   ipv4, ipv6   the upstream address for external clients: result, address, reason, and cause ("refused",
+#                "silent", "no-rule", "rewritten", "proxy", or "" for a direct connection)
+#   domains      for each domain, the result, code and reason for RCPT TO postmaster, sent from an external
+#                address ("stranger") and from this machine ("postmaster")
+#   open_relay   result, reason, the addresses that relay, and how many addresses did not reply
 test_server() {
-	sh "$share/ingress-rules.sh" "$net" "$1" >/dev/null 2>&1 || : # the result says so
+	sh "$share/ingress-rules.sh" "$net" "$1" >/dev/null 2>&1 || : # a failure shows up as "no-rule"
 	meshd-ingress --net "$net" --helo "$(helo_name 2>/dev/null)" --test-server "$@"
 }
 
-# lacks_zone POOL: succeeds unless this machine's name server is seen to answer for the pool.
+# lacks_zone POOL: succeeds unless the local name server returns an SOA record for POOL.
 lacks_zone() {
 	! printf '{"zone": "%s"}' "$1" | meshd_job soa-serial | jq .soa_serial | grep -q '^[1-9]'
 }
 
-# require_resolver: exits if this machine's resolver doesn't work. Says so if that could not be tested. Each
-# DNS job tests the resolver first, and this one has nothing else to do.
+# require_resolver: exits if the resolver is not working, and warns if it could not be tested. Every DNS job
+# tests the resolver first, so an empty request is enough.
 require_resolver() {
 	resolver_failure=$(echo '{"pools": []}' | meshd_job delegation 2>&1) && return
 	case $(printf %s "$resolver_failure" | jq -r .failure 2>/dev/null) in
@@ -210,21 +212,21 @@ require_resolver() {
 	esac
 }
 
-# --- Changes and their journal ---
+# --- The plan and the undo journal ---
 #
-# Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and
-# ends with finish. With --dry-run it changes nothing. meshctl shows the output of such a run, asks, and runs
-# the script again with that output in MESHD_PLAN. A script exits with 2 if its arguments are wrong.
+# Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and ends
+# with finish. With --dry-run it changes nothing. meshctl shows the dry run's output, asks for confirmation,
+# and reruns the script with that output in MESHD_PLAN. Exit status 2 means invalid arguments.
 
 check=no   # yes: --dry-run was given
 missing=no # yes: a change was planned
-journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one file for each part; only root writes here
+journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # split into words part; only root writes here
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --dry-run ] || check=yes
 [ $check = yes ] || [ "$(id -u)" = 0 ] || die "This command must be run as root."
 
-# announce FORMAT [ARG...]: is info, unless the operator has read the message in the plan.
+# announce FORMAT [ARG...]: like info, but skips a message that was already shown in the plan.
 announce() {
 	announcement=$(info "$@")
 	case ${MESHD_PLAN:-} in
@@ -233,7 +235,8 @@ announce() {
 	esac
 }
 
-# plan_change FORMAT [ARG...]: announces a change. Succeeds if the caller is to make it, fails with --dry-run.
+# plan_change FORMAT [ARG...]: announces a change as a list item. Succeeds if the caller should make the
+# change, and fails with --dry-run.
 plan_change() {
 	if [ $missing = no ] && [ $check = no ]; then
 		[ -n "${MESHD_PLAN:-}" ] || info "Making these changes:"
@@ -245,15 +248,15 @@ plan_change() {
 	[ $check = no ]
 }
 
-# journal KIND FIELD...: records a change for undo.sh, which lists the kinds. No field may be empty, or
-# contain a tab or a line break.
+# journal KIND FIELD...: records a change for undo.sh, which lists the kinds. Fields must not be empty or
+# contain tabs or newlines.
 journal() (
 	[ -d "$journal_dir" ] || mkdir -p "$journal_dir"
 	IFS=$tab
 	printf '%s\n' "$*" >>"$journal_dir/$part" && sync "$journal_dir/$part"
 )
 
-# matches ARGUMENT...: is `grep -qs`, but exits if grep was killed or could not run.
+# matches ARGUMENT...: like `grep -qs`, but exits if grep was killed or could not run.
 matches() {
 	grep -qs "$@" && return
 	[ $? -le 2 ] || exit 1
@@ -265,19 +268,18 @@ has_line() {
 	matches -Fx -e "$2" "$1"
 }
 
-# replace_file NEW FILE: renames NEW, so that a power cut can neither empty FILE nor bring the old one back.
+# replace_file NEW FILE: renames NEW to FILE, syncing both so that the change survives a power failure.
 replace_file() {
 	sync "$1" && mv -T "$1" "$2" && sync "$(dirname "$2")"
 }
 
-# sync_tree DIRECTORY: writes it to the disk, with all that it holds.
+# sync_tree DIRECTORY: flushes DIRECTORY and its contents to disk.
 sync_tree() {
 	find "$1" -exec sync {} +
 }
 
-# write_file FILE TEXT: creates or replaces FILE at once, with exactly TEXT. A server that reads it meanwhile,
-# or after a crash or on a full disk, finds the old text or the new. Owner, mode and a symbolic link stay.
-# No server reads the temporary file from a conf.d, since its name begins with a dot.
+# write_file FILE TEXT: atomically creates or replaces FILE with exactly TEXT. Preserves the owner and mode,
+# and follows a symlink. The temporary file's name starts with a dot so that conf.d patterns don't match it.
 write_file() {
 	try_write_file "$(readlink -f -- "$1")" "$2" || die "Cannot write %s." "$1"
 }
@@ -291,13 +293,13 @@ try_write_file() (
 	printf '%s' "$2" >"$new" && replace_file "$new" "$1"
 )
 
-# write_lines FILE TEXT: is write_file with a final line feed.
+# write_lines FILE TEXT: like write_file, but adds a final newline.
 write_lines() {
 	write_file "$1" "$2
 "
 }
 
-# add_line FILE LINE: appends LINE, and journals that. Creates FILE if it is missing.
+# add_line FILE LINE: appends LINE, creating FILE if necessary, and journals the change.
 add_line() {
 	journal line "$1" "$2"
 	# The final dot protects trailing line feeds from the command substitution.
@@ -305,7 +307,7 @@ add_line() {
 	write_lines "$1" "${old_lines%.}$2"
 }
 
-# change_line FILE OLD NEW: like replace_line, and journals that.
+# change_line FILE OLD NEW: like replace_line, but journals the change.
 change_line() {
 	journal change "$1" "$2" "$3"
 	replace_line "$1" "$2" "$3"
@@ -325,14 +327,15 @@ replace_line() (
 	write_file "$1" "${text%.}"
 )
 
-# restart SERVICE: restarts it now, and again after undo.
+# restart SERVICE: restarts SERVICE now and records that undo must restart it too.
 restart() {
 	journal restart "$1"
 	service "$1" restart </dev/null >/dev/null 2>&1 || info "Could not restart %s. Restart it manually." \
 		"$1"
 }
 
-# require_public_address: exits unless this server has a public IPv4 address, or waits to learn a dynamic one.
+# require_public_address: exits unless this server has a public IPv4 address or is still discovering a dynamic
+# one.
 require_public_address() {
 	[ "$dynamic" = no ] || [ -n "$public6" ] || return 0
 	[ -n "$public4" ] || [ -z "$public6" ] ||
@@ -344,7 +347,7 @@ require_public_address() {
 		  meshctl config add public_address ADDRESS"
 }
 
-# ensure_setting SETTING VALUE: gives a setting of meshd.conf this value.
+# ensure_setting SETTING VALUE: plans and makes this change in meshd.conf, if needed.
 ensure_setting() {
 	old_line=$(grep -m 1 "^[[:blank:]]*$1[[:blank:]]" "$etc/meshd.conf") || [ $? = 1 ]
 	[ "$old_line" != "$1 $2" ] || return 0
@@ -356,15 +359,15 @@ ensure_setting() {
 	fi
 }
 
-# enable_role SETTING VALUE: sets "relay" or "publish" to yes in meshd.conf, unless VALUE is yes already.
+# enable_role SETTING CURRENT_VALUE: sets "relay" or "publish" to yes in meshd.conf and reloads meshd.
 enable_role() {
 	[ "$2" = yes ] || ensure_setting "$1" yes
 	# Without systemd, meshd notices the change within seconds.
 	[ $check = yes ] || [ $missing = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
 }
 
-# finish: ends a part. After changes, shows the new status. With --dry-run, exits with 10 if something is
-# missing.
+# finish: ends a setup script, showing the new status if anything changed. With --dry-run, exits with status
+# 10 if changes are needed.
 finish() {
 	if [ $missing = no ]; then
 		info "No changes are needed."
@@ -380,7 +383,7 @@ finish() {
 
 # --- The VPN ---
 
-# The interface, the files and the unit of the managed VPN. The last two also hold for any tinc network.
+# The managed VPN's interface, directory and unit. The last two are also valid for an unmanaged tinc network.
 vpn_interface=$(printf %.15s "${net:-}")
 case ${vpn:-} in
 wireguard) vpn_directory=$wireguard/$net.d vpn_unit=wg-quick@$net ;;
@@ -396,38 +399,38 @@ tinc_needs_sandbox() {
 
 # --- The relay ---
 
-# set_relay_paths NET: the unit, the generated configuration, the queue, and Postfix's caches.
+# set_relay_paths NET: sets the relay's unit name and its configuration, queue and data directories.
 set_relay_paths() {
 	relay_unit=meshd-relay@$1 relay_config=/etc/meshd-relay/$1
 	relay_queue=/var/spool/meshd-relay/$1 relay_data=/var/lib/meshd-relay/$1
-	relay_certificate=$relay_config/certificate.pem # the last good copy of the operator's
+	relay_certificate=$relay_config/certificate.pem # last valid copy of the operator's certificate
 }
 set_relay_paths "${net:-}"
 
-rollback_file=${etc:-}/port-25.txt # says how the operator's server gets its port back, if the relay has taken it
+rollback_file=${etc:-}/port-25.txt # instructions for moving the mail server back to port 25
 
-# has_address ADDRESS: succeeds if one of this machine's interfaces has it. Exits if ip(8) fails.
+# has_address ADDRESS: succeeds if ADDRESS is assigned to a local interface. Exits if ip(8) fails.
 has_address() {
 	[ -n "$1" ] || return
 	address_listing=$(ip -o address show to "$1") || exit
 	[ -n "$address_listing" ]
 }
 
-# is_behind_nat: succeeds if the public IPv4 address is known, and this machine does not have it.
+# is_behind_nat: succeeds if the public IPv4 address is known but not assigned to a local interface.
 is_behind_nat() {
 	[ -n "$public4" ] && ! has_address "$public4"
 }
 
-HAIRPIN_TABLE=meshd_hairpin # of nftables, in the family ip; see instance/configure.sh
+HAIRPIN_TABLE=meshd_hairpin # nftables table; see instance/configure.sh
 
 relay_log_on_disk=/etc/systemd/journald@meshd-relay.conf.d/disk.conf # exists with "relay_log disk"
 
-# restart_relay_log: has the relay's journal read its settings again.
+# restart_relay_log: restarts the relay's journald instance to apply new settings.
 restart_relay_log() {
 	systemctl try-restart systemd-journald@meshd-relay 2>/dev/null || :
 }
 
-# keep_relay_log_in_memory: ends "relay_log disk", and deletes what was stored.
+# keep_relay_log_in_memory: reverts "relay_log disk" and deletes the stored logs.
 keep_relay_log_in_memory() {
 	[ -e $relay_log_on_disk ] || return 0
 	rm $relay_log_on_disk
@@ -435,18 +438,18 @@ keep_relay_log_in_memory() {
 	rm -f /var/log/journal/*.meshd-relay/*
 }
 
-# relay_pid: prints the process id that the relay's master had last.
+# relay_pid: prints the last known PID of the relay's master process.
 relay_pid() {
 	! read -r last_pid 2>/dev/null <"$relay_queue/pid/master.pid" || echo "$last_pid"
 }
 
-# relay_is_running: it leaves out a port that another program has.
+# relay_is_running: checks ports 25 and 27, since the relay skips a port that another program is using.
 relay_is_running() {
 	relay_sockets=$(ss -Hlntp 'sport = :25 or sport = :27') || exit
 	case $relay_sockets in *"(\"master\",pid=$(relay_pid),"*) ;; *) return 1 ;; esac
 }
 
-# listeners_on PORT: prints "ADDRESS PROGRAM" for each socket that listens there and is not the relay's.
+# listeners_on PORT: prints "ADDRESS PROGRAM" for each socket listening on PORT, except the relay's.
 listeners_on() {
 	ss -Hlntp "sport = :$1" | grep -vF "(\"master\",pid=$(relay_pid)," | awk '{
 		program = /"master"/ ? "master" : (split($0, part, "\"") > 1 ? part[2] : "?")
@@ -455,7 +458,7 @@ listeners_on() {
 	}'
 }
 
-# other_programs_on_port_25: prints those that would get connections from other machines.
+# other_programs_on_port_25: prints the programs, other than the relay, that listen on a non-loopback address.
 other_programs_on_port_25() {
 	listeners_on 25 | awk '$1 !~ /^(127[.]|\[::1\])/ { print $2 }'
 }
@@ -473,7 +476,7 @@ print_postfix_ignored() {
 		  meshctl config unset mta" "$mta"
 }
 
-# is_local_address HOST: succeeds if this name or address leads to this machine.
+# is_local_address HOST: succeeds if this name or address refers to this machine.
 is_local_address() {
 	for address in $(getent ahosts "$1" | cut -d ' ' -f 1 | sort -u); do
 		[ "$address" != "$public4" ] || return 0
@@ -482,14 +485,14 @@ is_local_address() {
 	return 1
 }
 
-# home_is_relay: succeeds if the ingress would deliver to the relay, which passes the mail back to it.
+# home_is_relay: succeeds if the `home` setting points to a relay port, which would create a mail loop.
 home_is_relay() {
 	case $home_port in 0 | 25 | 2527) ;; *) return 1 ;; esac
 	[ -z "$home_host" ] || is_local_address "$home_host"
 }
 
-# helo_name: prints this machine's HELO name (SPEC 8.16), which may be an address literal. meshd has stored
-# it, so only plain characters pass. If the job fails, a relay keeps its current name.
+# helo_name: prints this machine's HELO name (SPEC 8.16), which may be an address literal. The value comes
+# from meshd, so it is validated. If the job fails, a relay keeps its current name.
 helo_name() {
 	echo '{}' | meshd_job helo-name 2>/dev/null | jq -r .helo_name 2>/dev/null |
 		LC_ALL=C grep -m 1 -xE '[a-z0-9.-]+|\[(IPv6:)?[0-9a-f.:]+\]' ||
@@ -497,7 +500,7 @@ helo_name() {
 		echo "[${public4:-127.0.0.1}]"
 }
 
-# relay_host_name: prints the relay's host name in the first pool (SPEC 3.4), at which probes find it.
+# relay_host_name: prints the relay's host name in the first pool (SPEC 3.4), which probes use.
 relay_host_name() {
 	set -- "${pools:-invalid}"
 	echo "${host:-mx}.${1%% *}"
@@ -505,7 +508,7 @@ relay_host_name() {
 
 # --- The name server ---
 
-# local_address_for ADDRESS: prints this public address if the machine has it, or else the one that NAT maps it to.
+# local_address_for ADDRESS: prints this public address if it is local, or else our address behind the NAT.
 local_address_for() {
 	if has_address "$1"; then
 		echo "$1"
@@ -514,8 +517,8 @@ local_address_for() {
 	fi
 }
 
-# name_server_addresses: prints the addresses that a publisher's name server needs, one a line. It does
-# without loopback if a resolver is there.
+# name_server_addresses: prints the addresses for a publisher's name server to listen on, one per line. Omits
+# 127.0.0.1 if a resolver is using it.
 name_server_addresses() {
 	ss -Hlnup 'src 127.0.0.1:53' | grep -qvE '"(nsd|knotd|named|pdns_server)' || echo 127.0.0.1
 	local_address_for "$public4"
@@ -524,8 +527,8 @@ name_server_addresses() {
 
 # --- Keys and certificates ---
 
-# self_signed OPTION...: runs `openssl req` for a certificate that outlives any server. DANE checks only the
-# key, but some senders look at the dates all the same.
+# self_signed OPTION...: creates a 100-year certificate with `openssl req`. DANE checks only the key, but some
+# senders check the dates anyway.
 self_signed() {
 	names=DNS:$(relay_host_name)
 	for pool in ${pools:-}; do names="$names,DNS:*.$pool"; done
@@ -542,24 +545,24 @@ create_mx_key() (
 	replace_file "$1.new" "$1"
 )
 
-# ensure_mx_key: creates the key that this server shows at port 25 for names in the pool (SPEC 8.7). It
-# stays after undo: copies of the zone may name it for weeks.
+# ensure_mx_key: creates the TLS key used on port 25 for names in the pool (SPEC 8.7). Undo keeps it, because
+# stale copies of the zone may pin it for weeks.
 ensure_mx_key() {
 	[ ! -e "$etc/mx.pem" ] || return 0
 	plan_change "Create %s, the TLS key that senders verify with DANE." "$etc/mx.pem" || return 0
 	create_mx_key "$etc/mx.pem"
 }
 
-# certificate_pair "KEY_FILE CHAIN_FILE": prints the key and then the certificates, as far as they can be
-# read. The argument is a value of the setting `certificate`, so it may be one file with both.
+# certificate_pair "KEY_FILE CHAIN_FILE": prints the key and then the certificates, skipping anything
+# unreadable. As in the `certificate` setting, the argument may be a single file that contains both.
 certificate_pair() {
 	[ -f "${1%% *}" ] && [ -f "${1##* }" ] || return 0
 	awk '/^-----BEGIN .*PRIVATE KEY-/, /^-----END /' <"${1%% *}" || :
 	awk '/^-----BEGIN CERTIFICATE-/, /^-----END /' <"${1##* }" || :
 }
 
-# is_valid_pair TEXT: succeeds if that output of certificate_pair has a key, a certificate for that key, and
-# no damaged certificate after it.
+# is_valid_pair TEXT: succeeds if TEXT, from certificate_pair, has a key, a matching certificate and a
+# well-formed chain.
 is_valid_pair() (
 	exec 2>/dev/null
 	public_key=$(printf '%s\n' "$1" | openssl pkey -passin pass: -pubout) &&
@@ -567,20 +570,20 @@ is_valid_pair() (
 		printf '%s\n' "$1" | openssl crl2pkcs7 -nocrl -certfile /dev/stdin >/dev/null
 )
 
-# is_certificate "KEY_FILE CHAIN_FILE": succeeds if the relay can show these files.
+# is_certificate "KEY_FILE CHAIN_FILE": succeeds if the relay can use these files.
 is_certificate() {
 	is_valid_pair "$(certificate_pair "$1")"
 }
 
-acme_options=${etc:-}/acme-options # exists while `meshctl setup certificate` is in force
+acme_options=${etc:-}/acme-options # exists from `meshctl setup certificate` until its undo
 
-# host_names: prints this relay's host name in each pool, one a line.
+# host_names: prints this relay's host name in each pool, one per line.
 host_names() {
 	for pool in $pools; do echo "$host.$pool"; done
 }
 
-# has_valid_certificate FILE DAYS: succeeds if the first certificate in FILE is from a CA that this machine
-# trusts, is for all host names, and is valid in DAYS days.
+# has_valid_certificate FILE DAYS: succeeds if the first certificate in FILE is from a trusted CA, covers all
+# of our host names, and is valid for at least DAYS more days.
 has_valid_certificate() {
 	for host_name in $(host_names); do
 		openssl verify -verify_hostname "$host_name" -purpose sslserver -untrusted "$1" "$1" >&2 ||
@@ -589,8 +592,8 @@ has_valid_certificate() {
 	openssl x509 -in "$1" -noout -checkend $(($2 * 86400)) >&2
 }
 
-# replace_certificates FILE <CHAIN: replaces what follows the key in FILE, atomically. Its time stays: that is
-# the age of the key.
+# replace_certificates FILE <CHAIN: atomically replaces the certificates after the key in FILE. Preserves the
+# mtime, which records the key's age.
 replace_certificates() (
 	cp -p "$1" "$1.new"
 	{ openssl pkey -in "$1" && cat; } >"$1.new" || exit
@@ -598,7 +601,7 @@ replace_certificates() (
 	replace_file "$1.new" "$1"
 )
 
-# self_sign FILE: gives the key in FILE a self-signed certificate again.
+# self_sign FILE: replaces the certificates in FILE with a self-signed one.
 self_sign() (
 	chain=$(self_signed -key "$1") || exit
 	printf '%s\n' "$chain" | replace_certificates "$1"

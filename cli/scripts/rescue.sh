@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets
 #
-# rescue.sh SCRATCH PID FRIENDS: runs the managed VPN of a backup for `meshctl rescue` (cli/rescue/helpers.h).
-# Of the backup it takes only keys and addresses, and runs no hook.
+# rescue.sh SCRATCH PID FRIENDS: runs the managed VPN from a backup for `meshctl rescue`
+# (cli/rescue/helpers.h). Uses only the backup's keys and addresses, and never runs its hooks.
 #
-#	SCRATCH	the private directory in which the backup is unpacked. It is removed at the end
-#	PID	the process into whose network namespace the tunnel goes; 0: it stays here, behind a firewall
-#	FRIENDS	a line "VPN_ADDRESS HOST..." for each
+#	SCRATCH	private directory with the unpacked backup; removed on exit
+#	PID	move the tunnel into this process's network namespace; 0 keeps it here, behind a firewall
+#	FRIENDS	one "VPN_ADDRESS HOST..." line per friend
 #
-# It writes one byte once the tunnel is there, and ends when its input does. Two machines with one VPN address
-# take each other's links. So it also ends when a link is lost: the home may be back.
+# Writes one byte when the tunnel is up, and exits at the end of its input. Also exits when a link drops: the
+# home may be back online, and two machines with the same VPN address would steal each other's links.
 #
-# rescue/KIND.sh has require_programs, start_tunnel, which creates $tunnel, and watch_links, which is called
-# once a second. That sets has_link, and exits with LINK_LOST.
+# rescue/KIND.sh defines require_programs, start_tunnel (creates $tunnel) and watch_links (called once a
+# second; sets has_link or exits with LINK_LOST).
 set -eu
 scratch=$1 namespace_pid=$2 friends=$3
 tunnel=rescue$$ children='' has_link=no
@@ -23,7 +23,7 @@ LINK_WAIT_S=40
 clean_up() {
 	set +e
 	trap '' TERM USR1 USR2
-	# shellcheck disable=SC2086 # one argument for each
+	# shellcheck disable=SC2086 # split into words
 	kill $children
 	wait
 	inside ip link delete "$tunnel" || ip link delete "$tunnel"
@@ -31,18 +31,20 @@ clean_up() {
 	rm -rf "$scratch"
 } >/dev/null 2>&1
 
-# inside COMMAND...: runs a command in the tunnel's network.
+# inside COMMAND...: runs a command in the tunnel's network namespace.
 inside() {
 	$enter env "$@"
 }
 
-# start COMMAND...: runs a program until the end. It gets none of our sockets, which meshctl waits for.
+# start COMMAND...: runs a background process until we exit. It must not inherit our sockets, because meshctl
+# waits for them to close.
 start() {
 	"$@" </dev/null >>"$scratch/log" 2>&1 3<&- &
 	children="$children $!"
 }
 
-# require_program PROGRAM PACKAGE: installs nothing, since nothing is to stay behind.
+# require_program PROGRAM PACKAGE: adds PACKAGE to $packages if PROGRAM is missing. Rescue never installs
+# anything.
 require_program() {
 	command -v "$1" >/dev/null || packages="${packages:+$packages }$2"
 }
@@ -97,9 +99,9 @@ configure_tunnel() {
 enter=''
 trap clean_up EXIT
 trap '' PIPE
-trap 'sleep 0.3; exit 0' TERM # the end of the stand-in's connections is still on its way
+trap 'sleep 0.3; exit 0' TERM # let the rescue server's connections finish closing
 if [ "$namespace_pid" != 0 ]; then
-	exec 4<"/proc/$namespace_pid/ns/net" # it has to outlive the stand-in
+	exec 4<"/proc/$namespace_pid/ns/net" # keeps the namespace alive after the rescue server exits
 	enter="nsenter --net=/proc/$$/fd/4"
 fi
 # shellcheck source=/dev/null
@@ -114,7 +116,7 @@ packages=''
 [ "$namespace_pid" != 0 ] || require_program nft nftables
 require_programs
 [ -z "$packages" ] || die "Install these packages first: %s" "$packages"
-# In a namespace of our own, IPv6 can be switched on if the kernel has it.
+# In our own namespace, we can enable IPv6 as long as the kernel supports it.
 if [ "$namespace_pid" = 0 ] || [ ! -d "$ipv6_conf" ]; then require_ipv6; fi
 start_tunnel
 printf .

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh source-path=SCRIPTDIR
 #
-# meshctl undo [PART]: reverts the changes of `meshctl setup PART`, or of all parts, and stops the VPN that
-# `meshctl init` created. It replays the journals in /etc/meshd/undo backwards. Whatever the operator has
-# changed since then stays.
+# meshctl undo [PART]: reverts the changes made by `meshctl setup PART`, or by all parts, and stops the VPN
+# that `meshctl init` created. Replays the journals in /etc/meshd/undo in reverse, preserving the operator's
+# later edits.
 #
-# When the package is removed, this file, lib.sh and paths.sh are copied to /etc/meshd. So it must work
-# without meshctl, its variables, and any other file of the package.
+# When the package is removed, this file, lib.sh and paths.sh are copied to /etc/meshd, so it must work
+# without meshctl, its variables or any other packaged file.
 set -eu
 # shellcheck source=lib.sh
 . "${share:=$(dirname "$0")}/lib.sh"
@@ -23,8 +23,8 @@ queued_domains() {
 		| select($sender != "MAILER-DAEMON" or $routed == "" or IN($routed | split("\n")[]))'
 }
 
-# stop_relay NET: stops it, or exits if its queue is not known to be empty. The listing is made while the
-# relay is stopped, since it could miss a message that moves from one queue to another.
+# stop_relay NET: stops the relay. Restarts it and exits unless its queue is empty. The queue is listed while
+# the relay is stopped, since a live listing could miss a message moving between queues.
 stop_relay() {
 	[ "$1" = "${net:-$1}" ] ||
 		die "The relay on this machine belongs to the network %s. To remove it, run:
@@ -107,7 +107,7 @@ END
 	info "In your SPF records, replace the exits with the address that will send your mail."
 }
 
-# confirm_smarthost_removal: the server's own settings are the operator's to change. At a terminal, asks.
+# confirm_smarthost_removal: explains how to reconfigure the mail server and, on a terminal, asks to continue.
 confirm_smarthost_removal() {
 	info "This closes port 925. Remove the smarthost from your mail server's settings first,
 		or your outbound mail will stay in its queue and bounce after a few days."
@@ -118,13 +118,14 @@ confirm_smarthost_removal() {
 	case $answer in [yYsS]*) ;; *) die "Nothing was changed." ;; esac
 }
 
-# close_smarthost_port DIRECTORY: the ingress and meshd notice by themselves.
+# close_smarthost_port DIRECTORY: removes the password and the `exit` settings. No reload is needed.
 close_smarthost_port() {
 	rm -f "$1/smarthost-password"
 	[ ! -e "$1/meshd.conf" ] || write_exits "$1/meshd.conf"
 }
 
-# has_smarthost_port: succeeds if this net has any part of it. A restored backup comes without a journal.
+# has_smarthost_port: succeeds if outbound mail is at least partly configured. Checks the files themselves,
+# because a restored backup has no journal.
 has_smarthost_port() {
 	[ -n "${etc:-}" ] && { [ -e "$etc/smarthost-password" ] || [ -n "$(configured_exits)" ]; }
 }
@@ -201,7 +202,7 @@ revert_part() {
 
 # --- The VPN ---
 
-# Prints the unit of this instance's managed VPN or, without meshctl, of all of them.
+# Prints the unit for this network's managed VPN or, when run without meshctl, for every managed VPN.
 list_managed_vpns() {
 	if [ -n "${net:-}" ]; then
 		[ -z "${vpn:-}" ] || echo "$vpn_unit"

@@ -1,20 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031 # lib.sh lists the variables that meshctl sets
 #
-# The managed VPN (see cli/vpn.h). PEER is a friend's VPN address, and each HOST a name or an address at which
-# the Internet may find that friend; empty ones are ignored.
-#	vpn.sh check tinc|wireguard		fails if this machine cannot run it; changes nothing
-#	vpn.sh create tinc|wireguard yes|ask	whether missing packages may be installed
-#	vpn.sh install tinc|wireguard		installs its packages, for a restored backup
-#	vpn.sh check-peer PEER KEY		fails if add-peer would harm another link
+# The managed VPN (see cli/vpn.h). PEER is a friend's VPN address. Each HOST is a public name or address for
+# that friend; empty ones are ignored.
+#	vpn.sh check tinc|wireguard		fails if this machine cannot run the VPN; changes nothing
+#	vpn.sh create tinc|wireguard yes|ask	"yes" installs missing packages without asking
+#	vpn.sh install tinc|wireguard		installs the packages after restoring a backup
+#	vpn.sh check-peer PEER KEY		fails if add-peer would break another link
 #	vpn.sh add-peer PEER KEY HOST...
 #	vpn.sh remove-peer PEER
-#	vpn.sh follow				reads a line "PEER HOST..." for each unconnected friend
+#	vpn.sh follow				reads one "PEER HOST..." line per disconnected friend
 #
-# vpn/KIND.sh has a function for each of these, and also `destroy` and `needs_tun`. It keeps
-# one file for each peer in $peers. For each live link, it records the address from which the packets come in
-# $run/seen (store/vpn_config.h).
-# It names in $lock a path that only root can open, since whoever opens it can lock it.
+# vpn/KIND.sh implements these commands, plus `destroy` and `needs_tun`. It keeps one file per peer in $peers
+# and records each live link's source address in $run/seen (store/vpn_config.h). It must set $lock to a path
+# that only root can open, since anyone who can open it can lock it.
 set -eu
 verb=$1
 shift
@@ -29,12 +28,12 @@ case $verb in check | create | install) vpn=$1 ;; esac
 
 run=/run/meshd-vpn/$net
 
-# host_name VPN_ADDRESS: prints the name of a host and of its files. Members' names aren't unique.
+# host_name VPN_ADDRESS: prints the name used for a VPN host and its files. Member names are not unique.
 host_name() {
 	printf '%s\n' "$1" | tr : _
 }
 
-# has_peers: succeeds if the VPN has any friend.
+# has_peers: succeeds if the VPN has at least one peer.
 has_peers() {
 	peer_files=$(find "$peers" -type f ! -name "$(host_name "$vpn_address")") || exit
 	[ -n "$peer_files" ]
@@ -53,13 +52,13 @@ install_packages() {
 		case $answer in '' | [YySs]*) may_install=yes ;; esac
 	fi
 	[ "$may_install" = yes ] || die "Install these packages first: %s" "$packages"
-	# What wireguard-tools recommends is a kernel.
-	# shellcheck disable=SC2086 # one argument for each
+	# wireguard-tools recommends a kernel package.
+	# shellcheck disable=SC2086 # split into words
 	apt-get install -y --no-install-recommends $packages ||
 		die "Install these packages first: %s" "$packages"
 }
 
-# require_tun: exits unless the device for tunnels opens. Containers often lack it, or may not use it.
+# require_tun: exits unless /dev/net/tun can be opened. In containers it is often missing or forbidden.
 require_tun() {
 	! (: </dev/net/tun) 2>/dev/null || return 0
 	die "The VPN needs /dev/net/tun, which is not available.
@@ -81,7 +80,7 @@ install_all() {
 	install_programs
 }
 
-# destroy_previous_vpn: deletes the managed VPN of the other kind, which an earlier init has made.
+# destroy_previous_vpn: deletes the old managed VPN when init switches between tinc and WireGuard.
 destroy_previous_vpn() (
 	vpn=$former
 	# shellcheck source=/dev/null
@@ -93,8 +92,8 @@ destroy_previous_vpn() (
 	destroy
 )
 
-# with_lock COMMAND...: runs a command that changes the peers. `follow` can come at any time, and would else
-# mix its files with those of an operator's command, or bring back a peer that was just removed.
+# with_lock COMMAND...: serializes changes to the peers. `follow` can run at any time, and could otherwise
+# clobber another command's files or restore a peer that was just removed.
 with_lock() (
 	[ -e "$lock" ] || (umask 077 && : >>"$lock")
 	exec 9<"$lock"
@@ -141,7 +140,7 @@ remove-peer)
 follow)
 	ensure_vpn_address
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
-	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # another firewall has flushed all rules
+	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # in case the rules were flushed
 	with_lock follow
 	;;
 esac

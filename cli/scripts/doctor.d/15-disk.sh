@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# There is space for the mail queues and for meshd's state. meshd itself watches the disk of the ingress.
+# Checks free space for the mail queues and meshd's state. meshd itself monitors the ingress's disk.
 
 run_check() {
 	set -- /var/spool

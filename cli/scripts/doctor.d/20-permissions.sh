@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# Only root can change the configuration, and the secret keys are not public (SPEC 12.2).
+# Checks that only root can change the configuration and that private keys are protected (SPEC 12.2).
 
 # report DETAIL FILE COMMAND
 report() {

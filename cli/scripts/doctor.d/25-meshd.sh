@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# meshd runs, and no other program has its port or that of the ingress.
+# Checks that meshd is running and that no other program is using its port or the ingress port.
 needs=ss
 
 check_running() {
@@ -10,8 +10,8 @@ check_running() {
 	fact meshd_down reason "$line"
 }
 
-# conflicting_listener PORT PROGRAM: prints "NAME PID" of the first listener that is not PROGRAM, and that gets
-# what comes to PORT at our VPN address. A program chooses its name, so only the last PID of a line is sure.
+# conflicting_listener PORT PROGRAM: prints "NAME PID" for the first process other than PROGRAM that listens
+# on PORT at our VPN address. A process can fake a PID in its name, so only the last PID on a line is trusted.
 conflicting_listener() {
 	ss -Hlntp "sport = :$1" | grep -F -e "$vpn_address:" -e "$vpn_address]:" -e '0.0.0.0:'"$1" \
 		-e "*:$1" -e "[::]:$1" |
@@ -19,7 +19,7 @@ conflicting_listener() {
 		grep -v "^$2 " | head -n 1
 }
 
-# free_port: prints another port for the ingress.
+# free_port: prints an unused port for the ingress.
 free_port() (
 	candidate=$((ingress_port + 10))
 	while [ -n "$(listeners_on $candidate)" ]; do candidate=$((candidate + 10)); done
@@ -40,6 +40,6 @@ check_ports() {
 
 run_check() {
 	check_running
-	ss -Hlnt >/dev/null || return # or no port would seem to be in use
+	ss -Hlnt >/dev/null || return # if ss is broken, every port would look free
 	check_ports
 }

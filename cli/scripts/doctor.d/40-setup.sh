@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# What `meshctl setup` writes is in place.
+# Checks that the changes made by `meshctl setup` are still in place.
 is_slow=yes
 
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.
@@ -12,7 +12,7 @@ needed_parts() {
 }
 
 check_parts() {
-	export MESHD_IN_DOCTOR=yes # the parts leave out the tests that doctor has itself
+	export MESHD_IN_DOCTOR=yes # setup skips the tests that doctor runs separately
 	for part in $(needed_parts); do
 		output=$(LC_ALL=${MESHD_LANGUAGE:-C} meshctl --net "$net" setup "$part" --dry-run 2>&1) &&
 			continue

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# The firewall lets through the ports that this server's roles need.
+# Checks that the firewall allows the ports that this server's roles need.
 
 # shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
 
-# check_port PROTOCOL PORT [INTERFACE]: adds a port that is blocked to $ports, and its remedy to $steps.
+# check_port PROTOCOL PORT [INTERFACE]: if the port is blocked, adds it to $ports and its fix to $steps.
 check_port() {
 	is_blocked "$@" || return 0
 	ports="${ports:+$ports, }$2/$1"
@@ -35,7 +35,7 @@ check_ports() {
 }
 
 run_check() {
-	# Without these programs, nobody has made any rules.
+	# If neither program is installed, assume that there is no firewall.
 	[ "$(id -u)" = 0 ] && { command -v nft || command -v iptables-save; } >/dev/null || return 0
 	if ! read_firewall; then
 		not_run "The firewall was not checked because neither nft nor iptables could list its rules."

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# If the ingress finds that its server greets no foreign client, this works out the commands that let such
-# clients pass the firewall. Their packets come in and go out by lo.
+# If the ingress gets no greeting when it connects from an external client's address, suggests firewall rules
+# that allow such connections. Their packets use lo in both directions.
 
 # shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"

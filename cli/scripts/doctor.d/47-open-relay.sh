@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# The operator's mail server on this machine relays for no stranger, at any address. The ingress itself asks
-# only where it has met a port proxy.
+# Checks that the local mail server is not an open relay on any address. The ingress itself tests only
+# addresses where it has detected a port proxy.
 
 is_slow=yes
 
-# should_probe: fails if status is red already: for an open relay, or since no stranger gets an answer.
+# should_probe: fails if status already reports an open relay, or a server that external clients cannot use.
 should_probe() {
 	printf '%s\n' "$status" | jq -e '(.ingress.client | IN("visible", "proxied", "hidden"))
 		and (.ingress.server | IN("down", "defers") | not)

@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# tinc announces the right address, and a hand-made tinc network does not depend on a single host.
+# Checks that tinc advertises the right address, and that a manually configured tinc network does not depend
+# on a single host.
 
-# check_address ADDRESS: the address in our own host file is our public one, or at least local.
+# check_address ADDRESS: the address in our host file must be our public address or a local one.
 check_address() {
 	case $1 in
-	"$public4" | *[!0-9.]*) return 0 ;; # right; or a name or IPv6, which cannot be compared
+	"$public4" | *[!0-9.]*) return 0 ;; # correct, or a name or IPv6 address that we cannot compare
 	esac
 	[ -n "$public4" ] && [ -z "$(ip -o address show to "$1")" ] || return 0
 	fact tinc_address_stale address "$1" path "$tinc/hosts/$tinc_name" public_address "$public4"
 }
 
-# check_connect_to: a host without a public address connects to at least two others.
+# check_connect_to: a host without a public address should connect to at least two others.
 check_connect_to() {
 	connect_to=$(tinc_setting ConnectTo tinc.conf)
 	[ "$(printf '%s' "$connect_to" | grep -c .)" = 1 ] || return 0

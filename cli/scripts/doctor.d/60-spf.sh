@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# The SPF record of each own domain still holds once its MX names the relays. The mechanism "mx" (RFC 7208
-# 5.4) then matches the relays, and this server only if it is one of them, or while its old MX stays.
+# Checks that each local domain's SPF record is still correct after its MX moves to the relays. The "mx"
+# mechanism (RFC 7208 5.4) then matches this server only if it is a relay or its old MX record remains.
 is_slow=yes
 
-# look_up_spf: prints the result of the job spf-lookup for this server's addresses.
+# look_up_spf: runs the spf-lookup job for this server's addresses.
 look_up_spf() {
 	jq -n --arg domain "$domain" '{$domain, senders: [{address: ($ARGS.positional - [""])[]}]}' \
 		--args "$public4" "$public6" | meshd_job spf-lookup 2>/dev/null
@@ -39,7 +39,7 @@ check_domain() {
 
 run_check() {
 	[ "$relay" = no ] || return 0
-	[ -z "$(configured_exits)" ] || return 0 # the mail leaves from their addresses, which meshd looks for
+	[ -z "$(configured_exits)" ] || return 0 # meshd checks SPF for the exits' addresses
 	own_name="^$(printf %.16s "$key")[.]"
 	for domain in $domains; do
 		check_domain ||

@@ -1,38 +1,39 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# The MTA-STS policy (RFC 8461) and the MX records of each own domain fit its relays.
+# Checks that each local domain's MTA-STS policy (RFC 8461) and MX records match its relays.
 #
-# No CA can certify KEY16.POOL, since that name leads to many servers. So policy and MX name each relay that
-# has a certificate for its own host name. One step is printed at a time, and none costs mail: the policy
-# permits a host before the MX names it. With --mta-sts, a domain without a policy is offered one.
+# KEY16.POOL resolves to many servers, so it cannot have a CA certificate. Instead, the policy and the MX
+# records list each relay that has a certificate for its own host name. Steps are printed one at a time, in a
+# safe order: a host is added to the policy before it gets an MX record. With --mta-sts, the check also
+# proposes a policy for domains that have none.
 #
-# Without a pool, a relay's host name is one of its own, which its certificate has.
+# Without a pool, a relay's host name is taken from its certificate.
 
-# `status` has the steps too, if they are all that a member without a pool still needs for its first MX.
+# Also run as part of `status` if there is no pool and only MTA-STS prevents adding the first MX record.
 [ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \
 	>/dev/null || is_slow=yes
 
 HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # after the old MX, and before KEY16.POOL as `status` prints it
 MAX_AGE=604800                          # a week
-RELAYS_MIN=2                            # for a new policy: one relay alone could take all that mail
-NAMES_MAX=8                             # of one certificate, that are looked up
+RELAYS_MIN=2                            # for a new policy; a single relay would receive all MTA-STS mail
+NAMES_MAX=8                             # names to look up per certificate
 
-# Lists are strings with one item a line. Patterns and host names come from others; globbing is off.
+# Lists are newline-separated strings. Patterns and host names are untrusted, so globbing is off.
 
 # is_listed ITEM LIST
 is_listed() {
 	printf '%s\n' "$2" | grep -qxF -e "$1"
 }
 
-# sorted ITEM...: prints the list of the items.
+# sorted ITEM...: prints the items as a sorted list without duplicates.
 sorted() {
 	printf '%s\n' "$@" | grep . | sort -u
 }
 
 # --- Certificates ---
 
-# start_tls ADDRESS [OPTION...]: succeeds if STARTTLS does, and prints what it has seen.
+# start_tls ADDRESS [OPTION...]: attempts STARTTLS and prints the output of s_client.
 start_tls() (
 	address=$1
 	shift
@@ -41,15 +42,15 @@ start_tls() (
 		"$@" 2>/dev/null
 )
 
-# handshake ADDRESS HOST [OPTION...]: succeeds if STARTTLS does, with HOST as the server name.
+# handshake ADDRESS HOST [OPTION...]: succeeds if STARTTLS works with HOST as the SNI name.
 handshake() (
 	address=$1
 	shift
 	start_tls "$address" -servername "$@" >/dev/null
 )
 
-# certificate_state HOST [VPN_ADDRESS]: prints "valid", "invalid", or "unknown" if HOST cannot be reached.
-# The VPN serves a home whose provider blocks port 25.
+# certificate_state HOST [VPN_ADDRESS]: prints "valid", "invalid", or "unknown" if HOST is unreachable. Falls
+# back to VPN_ADDRESS in case our provider blocks outbound port 25.
 certificate_state() {
 	for address; do
 		if handshake "$address" "$1" -verify_hostname "$1" -verify_return_error; then
@@ -61,14 +62,14 @@ certificate_state() {
 	echo unknown
 }
 
-# resolves_to HOST ADDRESS: succeeds if public DNS gives HOST that IPv4 address.
+# resolves_to HOST ADDRESS: succeeds if HOST resolves to this IPv4 address in public DNS.
 resolves_to() {
 	printf '{"domains": ["%s"]}' "$1" | meshd_job host-lookup 2>/dev/null |
 		jq -e --arg address "$2" '.address4 == $address' >/dev/null
 }
 
-# test_certificate_names NAME VPN_ADDRESS PUBLIC_ADDRESS: prints "valid HOST" if the relay shows a CA's certificate
-# for a host name that leads to it. Otherwise prints "invalid NAME", or "unknown NAME" without a session.
+# test_certificate_names NAME VPN_ADDRESS PUBLIC_ADDRESS: prints "valid HOST" if the relay presents a trusted
+# certificate for a name that resolves to it. Otherwise prints "invalid NAME", or "unknown NAME" if TLS fails.
 test_certificate_names() {
 	if ! session=$(start_tls "$2" -noservername); then
 		echo "unknown $1"
@@ -84,7 +85,8 @@ test_certificate_names() {
 	echo "invalid $1"
 }
 
-# test_relay HOST VPN_ADDRESS PUBLIC_ADDRESS: prints "STATE HOST". Without a pool, HOST is only its name.
+# test_relay HOST VPN_ADDRESS PUBLIC_ADDRESS: prints "STATE HOST". Without a pool, pass the member's name as
+# HOST.
 test_relay() {
 	if [ -n "$pools" ]; then
 		echo "$(certificate_state "$1" "$2") $1"
@@ -93,8 +95,8 @@ test_relay() {
 	fi
 }
 
-# test_relays: prints "STATE HOST" for each of our relays that is not broken. An MX record for a host name
-# stays when the relay leaves KEY16.POOL, so a broken relay must not have one.
+# test_relays: prints "STATE HOST" for each of our relays, except broken ones. Those must not get their own MX
+# record, because it would remain even after they are withdrawn from KEY16.POOL.
 test_relays() {
 	printf '%s' "$status" |
 		jq -r '.relay_paths[] | select(.state != "broken")
@@ -105,14 +107,14 @@ test_relays() {
 		done
 }
 
-# relays_with STATE: prints their host names.
+# relays_with STATE: prints the host names of the relays in STATE.
 relays_with() {
 	printf '%s\n' "$relay_states" | sed -n "s/^$1 //p" | sort
 }
 
 # --- The policy and the records ---
 
-# fetch_policy: prints the domain's policy, or why it cannot be read and fails. No redirect (RFC 8461 3.3).
+# fetch_policy: prints the domain's policy, or prints an error and fails. Follows no redirects (RFC 8461 3.3).
 fetch_policy() {
 	as_meshd curl -fsS --max-time 20 --max-filesize 65536 "$policy_url" 2>&1
 }
@@ -123,8 +125,8 @@ policy_field() {
 		sed -n "s/^$1:[[:blank:]]*\([[:alnum:]*.-]*\)[[:blank:]]*$/\L\1/p"
 }
 
-# wanted_relays: prints the host names that policy and MX should have. A relay that cannot be reached now
-# stays as it is.
+# wanted_relays: prints the host names that belong in the policy and MX records. An unreachable relay is
+# neither added nor removed.
 wanted_relays() {
 	relays_with valid
 	for relay_host in $(relays_with unknown); do
@@ -132,7 +134,7 @@ wanted_relays() {
 	done
 }
 
-# member_mx_host: prints our name, as the MX of $domain has it or will have it.
+# member_mx_host: prints this member's current or future MX host name for $domain.
 member_mx_host() {
 	if [ -n "$pools" ]; then
 		member_name
@@ -167,7 +169,7 @@ print_txt_record() {
 	printf '  _mta-sts.%s. TXT "v=STSv1; id=%s"\n' "$domain" "$(date -u +%Y%m%d%H%M%S)"
 }
 
-# print_mx_records HOST...: prints all MX records that the domain should have, with these relays.
+# print_mx_records HOST...: prints the domain's complete MX record set for these relays.
 print_mx_records() {
 	if [ -z "$pools" ] && [ "$mx_points_to_us" = no ]; then
 		translate "Add these records to the DNS zone for %s:" "$domain"
@@ -196,7 +198,8 @@ report() {
 	fact mta_sts_step detail "$detail" domain "$domain" steps "$steps" "$@"
 }
 
-# report_few_certificates DETAIL [NAME VALUE]...: a relay that gave no TLS session may have a certificate.
+# report_few_certificates DETAIL [NAME VALUE]...: reports that too few relays have a certificate. If the only
+# obstacle is unreachable relays, reports an inconclusive check instead.
 report_few_certificates() {
 	untested=$(relays_with unknown | paste -sd ' ')
 	if [ -n "$untested" ] && [ -z "$(relays_with invalid)" ]; then
@@ -214,7 +217,7 @@ report_few_certificates() {
 	report "$detail" "$remedy" "$@"
 }
 
-# shellcheck disable=SC2046,SC2086 # one host a word
+# shellcheck disable=SC2046,SC2086 # split into words
 offer_policy() {
 	relays=$(relays_with valid)
 	if [ "$(echo "$relays" | grep -c .)" -lt $RELAYS_MIN ]; then
@@ -233,7 +236,7 @@ offer_policy() {
 	report offer "$remedy"
 }
 
-# shellcheck disable=SC2046,SC2086 # one host a word
+# shellcheck disable=SC2046,SC2086 # split into words
 check_policy() {
 	relays=$(sorted $(wanted_relays))
 	wanted=$(sorted $(outside_pool $patterns) $relays)
@@ -253,15 +256,15 @@ check_policy() {
 	fi
 }
 
-# check_records HOST...: reports unless the MX hosts in a pool are exactly these and our own name.
-# shellcheck disable=SC2046,SC2086 # one host a word
+# check_records HOST...: reports a fact unless the MX hosts within pools are exactly HOST... and our name.
+# shellcheck disable=SC2046,SC2086 # split into words
 check_records() {
 	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_mx_host)")" != "$hosts" ] || return 0
 	report mx "$(print_mx_records "$@" && translate "Then run:
 		  meshctl check")"
 }
 
-# shellcheck disable=SC2046 # one pattern a word
+# shellcheck disable=SC2046 # split into words
 check_domain_with_policy() {
 	if ! command -v curl >/dev/null; then
 		not_run "The MTA-STS policy for %s was not checked because curl is missing. To install it, \
@@ -283,8 +286,8 @@ check_domain_with_policy() {
 	esac
 }
 
-# may_print_records: succeeds if the MX names us, or if `meshctl status` leaves only MTA-STS in the way of
-# that. While an earlier stage is broken, the states of the relays say nothing about them.
+# may_print_records: succeeds if the MX already points to us, or if MTA-STS is the only remaining obstacle.
+# Fails while an earlier status stage is broken, because the relays' states are then meaningless.
 may_print_records() {
 	printf '%s' "$status" | jq -e --arg domain "$domain" --arg named "$mx_points_to_us" '.domains[]
 		| select(.domain == $domain)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
 #
-# An exit's resolver validates DNSSEC.
+# Checks that an exit's resolver validates DNSSEC.
 
 is_slow=yes
 

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh source-path=SCRIPTDIR disable=SC2154 # meshctl sets the variables
 #
-# meshctl relay-config: gives the relay, our own instance of Postfix, all that it needs on disk, and has it
-# reload what has changed. Does nothing before `meshctl setup relay`.
+# meshctl relay-config: writes all files needed by the relay, our private Postfix instance, and reloads it if
+# anything changed. Does nothing before `meshctl setup relay`.
 #
-# The whole configuration follows from meshd.conf and the files beside this script, so whatever was edited or
-# lost is written again. Root runs this before the relay starts, and while it runs, within a minute of a
-# change. A further file that this script depends on belongs into cli/relay_stamp.c.
+# The configuration is generated from meshd.conf and the templates in this directory, so edited or missing
+# files are restored. Runs as root before the relay starts, and within a minute of any later change. If you
+# add an input file, list it in cli/relay_stamp.c.
 set -eu
 # shellcheck source=../lib.sh
 . "$share/lib.sh"
@@ -26,19 +26,19 @@ pending_action=/run/meshd-relay-config.$net.pending # left by a run that failed
 
 # --- Directories ---
 
-# has_queue: fails if a directory is lost that holds mail, or the sockets.
+# has_queue: fails if a queue directory or the socket directory is missing.
 has_queue() {
 	for directory in active deferred hold incoming public; do
 		[ -d "$relay_queue/$directory" ] || return 1
 	done
 }
 
-# runs_without_its_queue: succeeds if the relay is active, although the file with its process id is lost.
+# runs_without_its_queue: succeeds if the relay is running but its PID file is gone.
 runs_without_its_queue() {
 	[ ! -e "$relay_queue/pid/master.pid" ] && systemctl is-active --quiet "$relay_unit" 2>/dev/null
 }
 
-# create_queue: makes the directories that Postfix's own installer makes.
+# create_queue: creates the same directories as Postfix's installer.
 create_queue() {
 	install -d -m 755 "$relay_queue" "$relay_queue/pid"
 	for directory in active bounce corrupt defer deferred flush hold incoming private saved trace; do
@@ -49,7 +49,7 @@ create_queue() {
 	install -d -o postfix -g postfix -m 700 "$relay_data"
 }
 
-# has_tables: fails if one is lost, or is empty, as a power cut leaves a file that was just restored.
+# has_tables: fails if a lookup table is missing or empty, as can happen after a power failure.
 has_tables() {
 	for table in relay_domains transport probe; do
 		[ -s "$tables/$table.lmdb" ] || return 1
@@ -64,10 +64,10 @@ change_tables() {
 		flock "$tables/writer.lock" sh -euc "$2" - "$tables"
 }
 
-# create_tables: has the driver write the lookup tables from what meshd has stored, or else from the copy of
-# its routes. Only the milter may read its own, which lists friends' recipients. Only Postfix may read the
-# others: a reader's lock keeps postmap(1) waiting. meshd owns them and could plant links there, so whatever
-# reads or writes them runs as user meshd.
+# create_tables: runs the driver to build the lookup tables from meshd's state, or else from the saved routes.
+# Only the milter may read the milter's table, which lists friends' recipients. Only Postfix may read the
+# others, because a reader's lock blocks postmap(1). meshd owns the directory and could plant symlinks in it,
+# so all access runs as the meshd user.
 # shellcheck disable=SC2016 # the inner shell expands its argument; "/." must be a directory
 create_tables() {
 	[ -d "$var" ] || install -d -o meshd -g meshd -m 711 "$var"
@@ -75,12 +75,12 @@ create_tables() {
 	[ -e "$saved_routes" ] || saved_routes=/dev/null
 	as_meshd "$share/relay/driver" write-tables "$var" "$etc" <"$saved_routes"
 	change_tables meshd-milter 'chgrp meshd-milter "$1/milter/."; chmod 2750 "$1/milter/."'
-	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."' # new files now get that group
+	change_tables meshd-milter 'chgrp -R meshd-milter "$1/milter/."' # new files inherit the group
 	change_tables postfix 'chgrp postfix "$1/." "$1"/*.lmdb; chmod 640 "$1"/*.lmdb; chmod 2755 "$1/."'
 }
 
-# copy_routes: keeps the routes with the queue, whose mail would follow the MX if they were lost (SPEC 12.1).
-# The limit keeps a hostile meshd from filling the queue's disk.
+# copy_routes: saves the routes next to the queue, since queued mail would follow the MX without them
+# (SPEC 12.1). The size limit keeps a compromised meshd from filling the disk.
 copy_routes() (
 	[ ! -e "$routes_copy" ] || ! as_meshd cmp -s - "$tables/routes" <"$routes_copy" || return 0
 	umask 077
@@ -90,21 +90,21 @@ copy_routes() (
 
 # --- The configuration ---
 
-# source_address: prints the public IPv4 address if this machine has it. Friends' SPF records name that one.
+# source_address: prints the public IPv4 address if it is static and local. Friends' SPF records list it.
 source_address() {
 	[ "$dynamic" = yes ] || ! has_address "$public4" || echo "$public4"
 }
 
-# mx_key_maps: prints the tables that give the MX key to each name in a pool, and to each whose first label is
-# our KEY16 or a friend's (SPEC 8.7). Any other label of 16 letters could be the operator's own MX host.
+# mx_key_maps: prints SNI maps that select the MX key for names in a pool, and for names that start with our
+# KEY16 or a friend's (SPEC 8.7). Matching any 16-letter label could catch the operator's own MX host.
 mx_key_maps() {
 	for pool in ${pools:-invalid}; do printf 'inline:{.%s=%s/mx.pem} ' "$pool" "$etc"; done
 	alternatives=$(printf '%s' "$labels" | tr ' ' '|')
 	printf 'regexp:{{/^(%s)[.]/ %s/mx.pem}}' "$alternatives" "$etc"
 }
 
-# unique_name: prints a name of the relay that no other mail server has. Without a pool, that is the name of
-# its address in the reverse zone.
+# unique_name: prints a host name for the relay that no other mail server uses. Without a pool, this is its
+# in-addr.arpa name.
 unique_name() {
 	if [ -n "$pools" ]; then
 		relay_host_name
@@ -113,8 +113,8 @@ unique_name() {
 	fi
 }
 
-# relay_process: prints the id of the running relay's master. Or else "self": before the relay starts, its
-# unit runs this script.
+# relay_process: prints the PID of the relay's master process. If the relay is not running yet, prints "self",
+# since this script then runs in the relay's unit.
 relay_process() {
 	read -r master_pid 2>/dev/null <"$relay_queue/pid/master.pid" &&
 		read -r program 2>/dev/null <"/proc/$master_pid/comm" && [ "$program" = master ] ||
@@ -122,7 +122,7 @@ relay_process() {
 	echo "$master_pid"
 }
 
-# main_cf: runs no command inside the here-document, where a failure would go unnoticed.
+# main_cf: prints main.cf. Run no commands inside the here-document, where failures would go unnoticed.
 main_cf() {
 	sessions=$(session_limit "$(relay_process)")
 	first_domain=${domains%% *}
@@ -132,13 +132,13 @@ main_cf() {
 	bind_address=$(source_address)
 	sni_maps=$(mx_key_maps)
 	vpn_pattern=$(echo "$friend_addresses$vpn_address" | sed 's/[.]/[.]/g; s/ /|/g')
-	checksums=$(cksum "$default_certificate" "$etc/mx.pem" "$etc/tls.pem") || [ $? = 1 ] # one is missing
+	checksums=$(cksum "$default_certificate" "$etc/mx.pem" "$etc/tls.pem") || [ $? = 1 ] # file missing
 	checksum=$(echo "$checksums" | cksum)
 	cat "$templates/main.cf" - <<END
 
 # --- From meshd.conf ---
 
-# Not \$config_directory: Postfix 3.10 can find that empty at a reload, and exit.
+# Not \$config_directory, which can be empty during a reload and make Postfix 3.10 exit.
 meta_directory = $relay_config
 queue_directory = $relay_queue
 data_directory = $relay_data
@@ -151,7 +151,7 @@ default_process_limit = $sessions
 smtpd_client_connection_count_limit = $((sessions / 2))
 proxy_interfaces = $public4
 meshd_source_address = $bind_address
-# Not 127.0.0.1, from which the service outbound would pass the mail to itself for ever.
+# Never 127.0.0.1, or mail would loop through the outbound transport.
 meshd_own_address = ${public4:-127.0.0.27}
 meshd_vpn_addresses = $vpn_pattern
 meshd_postmaster = postmaster@${first_domain:-\$myhostname}
@@ -182,19 +182,19 @@ master_cf() {
 	literal_transport
 }
 
-# put NAME TEXT: gives a file of the configuration this text.
+# write_config_file NAME TEXT: updates a relay configuration file and schedules a reload if it changed.
 write_config_file() {
 	file=$relay_config/$1
 	text="# Generated by meshctl from $etc/meshd.conf. Changes here are overwritten.$newline$2"
 	[ "$text" != "$(cat "$file" 2>/dev/null)" ] || return 0
 	rm -f "$file.new"
 	printf '%s\n' "$text" >"$file.new"
-	touch -d '-9 seconds' "$file.new" # Postfix's programs would wait until it is 2 seconds old
+	touch -d '-9 seconds' "$file.new" # Postfix won't read a file until it is 2 seconds old
 	mv "$file.new" "$file"
 	[ "$action" = restart ] || action=reload
 }
 
-# copy_tls_key: the milter's user cannot read the original.
+# copy_tls_key: makes a copy for the milter, which cannot read the original.
 copy_tls_key() {
 	copy=$relay_config/tls.pem
 	! cmp -s "$etc/tls.pem" "$copy" || [ "$(stat -c %G:%a "$copy")" != meshd-milter:640 ] || return 0
@@ -202,8 +202,8 @@ copy_tls_key() {
 	mv "$copy.new" "$copy"
 }
 
-# copy_certificate: gives the relay the operator's key and certificate, if they fit together. Otherwise the
-# last copy stays: with a bad pair, as in the middle of a renewal, Postfix would offer nobody TLS.
+# copy_certificate: copies the operator's key and certificate for the relay if they match. Otherwise, as in
+# the middle of a renewal, keeps the previous copy, because a mismatched pair would disable TLS.
 copy_certificate() (
 	[ "${certificate:-none}" != none ] || exec rm -f "$relay_certificate"
 	pair=$(certificate_pair "$certificate")
@@ -229,13 +229,13 @@ write_configuration() {
 
 # --- Behind NAT ---
 #
-# The operator's own server finds the public address behind a friend's MX, and so does an exit. Many routers
-# do not lead such a connection back inside, and the others hide who made it. So this machine does that
-# itself, whatever the server is. Without the rules that mail only waits, and they are back in 15 minutes.
+# When the local mail server or exit sends to a friend, the MX may resolve to our own public address. Many
+# routers lack hairpin NAT, and the rest hide the source address, so we redirect these connections locally. If
+# the rules are flushed, that mail is only delayed: they are restored within 15 minutes.
 
-# hairpin_rules: the first chain is for programs on this machine, and the second for its containers. Port 25
-# of the loopback address may be the operator's server. meshd's probes must see what the router does. The
-# third marks the first's connections, which our ingress presents as from the public address (SPEC 9.4).
+# hairpin_rules: "output" redirects local programs to port 27, since the mail server may own 127.0.0.1:25.
+# meshd is exempt so that its probes test the router. "prerouting" redirects containers. "postrouting" tags
+# local connections with a source address that our ingress replaces with the public one (SPEC 9.4).
 hairpin_rules() {
 	cat <<END
 table ip $HAIRPIN_TABLE
@@ -288,9 +288,9 @@ postpone_missed_retries() {
 
 OUTBOUND_LIFETIME_S=$((5 * 24 * 3600))
 
-# expire_outbound_mail: has the relay return such mail at its next attempt, once it is too old (SPEC 8.15).
-# Postfix has one lifetime for its whole queue, and only root can shorten that of a message. main.cf says how
-# the mail is marked. Most queues have none, and then are not listed.
+# expire_outbound_mail: marks old outbound mail to bounce at its next delivery attempt (SPEC 8.15). Postfix
+# has a single queue lifetime, and only root can expire a message early. See main.cf for how outbound mail is
+# tagged. The grep avoids listing a queue that contains none.
 expire_outbound_mail() {
 	grep -rqs '^reason=outbound: ' "$relay_queue/defer" || return 0
 	postqueue -c "$relay_config" -j 2>/dev/null | jq -r --argjson lifetime $OUTBOUND_LIFETIME_S '
@@ -299,9 +299,9 @@ expire_outbound_mail() {
 		| .queue_id' | postsuper -c "$relay_config" -e - >/dev/null 2>&1
 }
 
-# --- What meshd cannot see ---
+# --- Flag files, for conditions that meshd cannot check itself ---
 
-# mark NAME COMMAND...: sets a mark of store/relay_flags.h if the command succeeds, and clears it otherwise.
+# set_flag_if NAME COMMAND...: creates a flag file (store/relay_flags.h) if COMMAND succeeds, or removes it.
 set_flag_if() {
 	file=$relay_queue/$1
 	shift
@@ -316,7 +316,7 @@ postfix_would_loop() {
 	postfix_may_see_mx_loop && [ -z "$(postconf -hx best_mx_transport 2>/dev/null)" ]
 }
 
-CERTIFICATE_WARNING_DAYS=14 # our daily renewal has then been failing for almost a week
+CERTIFICATE_WARNING_DAYS=14 # by then, the daily renewal has been failing for almost a week
 
 is_renewal_overdue() {
 	[ -e "$acme_options" ] && ! has_valid_certificate "$etc/mx.pem" $CERTIFICATE_WARNING_DAYS 2>/dev/null
@@ -326,13 +326,13 @@ is_certificate_unusable() {
 	[ "${certificate:-none}" != none ] && ! is_certificate "$certificate"
 }
 
-# certificate_time -startdate|-enddate: prints that date of the operator's certificate, in seconds since 1970.
+# certificate_time -startdate|-enddate: prints that date from the operator's certificate as a Unix time.
 certificate_time() {
 	date -d "$(openssl x509 -in "$relay_certificate" -noout "$1" | cut -d = -f 2)" +%s
 }
 
-# is_certificate_expiring: succeeds if the operator's certificate should have been renewed by now. ACME
-# clients renew with a third of the lifetime left, so a short-lived certificate has until its last sixth.
+# is_certificate_expiring: succeeds if the operator's certificate is overdue for renewal. ACME clients renew
+# with a third of the lifetime left, so a short-lived certificate is overdue only in its last sixth.
 is_certificate_expiring() (
 	[ -e "$relay_certificate" ] || return 1
 	start=$(certificate_time -startdate) end=$(certificate_time -enddate)
@@ -364,34 +364,34 @@ keep_relay_log_on_disk() {
 
 has_line "$journal_dir/relay" "instance$tab$net" || exit 0
 [ -n "$host" ] || die "Cannot read %s/key." "$etc"
-# Excludes a concurrent run. Whoever can open the file can lock it, so only root may.
+# Prevent concurrent runs. The file is private to root, since anyone who can open it can lock it.
 [ -e "$lock" ] || (umask 077 && : >>"$lock")
 exec 9<"$lock"
 flock 9
 [ ! -s "$pending_action" ] || { read -r action <"$pending_action" && rm "$pending_action"; }
 trap '[ $? = 0 ] || echo $action >"$pending_action"' EXIT
 
-# By a new identity the driver sees that the queue was deleted. A copy of the queue keeps it.
+# The driver detects a deleted queue by its new identity. Copying the queue preserves the identity.
 has_queue || rm -f "$relay_queue/identity"
 
-# The running relay would keep the lost directories, and proxymap(8) remembers that a table was missing.
+# A reload is not enough: Postfix keeps deleted directories open, and proxymap(8) remembers missing tables.
 if [ ! -d "$relay_config" ] || ! has_queue || [ ! -d "$relay_data" ]; then
 	install -d -m 755 "$relay_config"
 	create_queue
 	action=restart
 fi
 [ -s "$relay_queue/identity" ] || cat /proc/sys/kernel/random/uuid >"$relay_queue/identity" || :
-create_expiry_log || : # on a full disk
+create_expiry_log || : # the disk may be full
 relay_is_running || postpone_missed_retries || :
 unusable=$(unusable_services)
 unusable=$(echo "$unusable" | xargs)
 write_configuration
-write_flag_files || : # on a full disk
+write_flag_files || : # the disk may be full
 if ! has_tables; then
 	create_tables
 	action=restart
 fi
-copy_routes || : # the old copy stays, and the relay must get its configuration even if the disk is full
+copy_routes || : # if the disk is full, keep the old copy and carry on
 update_hairpin || : # `meshctl setup relay` tests the result
 expire_outbound_mail || :
 if [ "$relay_log" = disk ]; then

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# How many SMTP sessions the relay's memory allows. Further clients wait, as at any busy Postfix.
+# Derives the relay's SMTP session limit from the available memory. Clients over the limit wait.
 
-SESSION_KIB=4096 # smtpd, cleanup and the milter's worker, with what the kernel keeps for them
+SESSION_KIB=4096 # smtpd, cleanup and a milter worker, including kernel memory
 SESSIONS_MIN=10
 SESSIONS_MAX=100 # Postfix's default
 
-# lower_to_cgroup ROOT PATH FILE: lowers $memory_kib to the limit in FILE of this cgroup and of its ancestors.
-# A container may see only the last few of them.
+# lower_to_cgroup ROOT PATH FILE: lowers $memory_kib to the smallest limit in FILE for this cgroup and its
+# ancestors. In a container, some of them may not be visible.
 lower_to_cgroup() {
 	cgroup=${2%/}/
 	while [ -n "$cgroup" ]; do
@@ -18,8 +18,8 @@ lower_to_cgroup() {
 	done
 }
 
-# session_limit PID: prints how many sessions fit into half of the memory that this process may use. The other
-# half is for the system, and for a mail server beside the relay.
+# session_limit PID: prints how many sessions fit in half of the memory available to PID. The other half is
+# left for the system and any mail server.
 session_limit() {
 	read -r _ memory_kib _ </proc/meminfo # MemTotal
 	while IFS=: read -r _ controllers path; do

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # sourced by rescue.sh, and shares its variables
 #
-# tinc for rescue.sh. A friend closes our link when the home connects. tinc would dial again, and so throw the
-# home out; its hook host-down ends us first.
+# tinc support for rescue.sh. When the home reconnects, the friend closes our link. tinc would then reconnect
+# and displace the home, so the host-down hook stops us first.
 
 require_programs() {
 	require_program tincd tinc
@@ -14,7 +14,7 @@ copy_host() {
 	cat "$tinc/hosts/$host_name" 2>>"$scratch/log" >"$directory/hosts/$host_name" && echo "$host_name"
 }
 
-# Port 0 is any free one: this machine may have a tinc of its own.
+# Port 0 picks any free port, in case this machine already runs tinc.
 write_configuration() {
 	mkdir -p "$directory/hosts"
 	cat "$tinc/rsa_key.priv" 2>>"$scratch/log" >"$directory/rsa_key.priv" || fail_to_start
@@ -33,7 +33,7 @@ write_configuration() {
 		peer=$(copy_host "$peer") || continue
 		! grep -q ^Address "$directory/hosts/$peer" || echo "ConnectTo = $peer"
 	done >>"$directory/tinc.conf"
-	# Links, since nothing in /dev/shm may be executable.
+	# Use symlinks, since /dev/shm may be mounted noexec.
 	ln -s "$share/rescue/tinc-hook" "$directory/host-up"
 	ln -s "$share/rescue/tinc-hook" "$directory/host-down"
 }

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # sourced by rescue.sh, and shares its variables
 #
-# WireGuard for rescue.sh. It reports no lost link: once the home has shaken hands with a friend, that
-# friend's packets just stop coming. After 15 s without an answer WireGuard would shake hands again, and so
-# throw the home out. So each friend is pinged, and a shorter silence is the end.
+# WireGuard support for rescue.sh. WireGuard does not report lost links: once the home completes a handshake
+# with a friend, that friend's packets just stop. After 15 s, WireGuard would start a new handshake and
+# displace the home, so we ping each friend and exit after a shorter silence.
 
 # shellcheck source=/dev/null
 . "$share/vpn/wireguard.sh"
@@ -11,7 +11,7 @@
 SILENCE_MAX_S=8
 REDIAL_S=6 # WireGuard repeats a handshake after 5 s
 
-# wg ARGUMENT...: also for the functions of vpn/wireguard.sh.
+# wg ARGUMENT...: runs wg(8) in the tunnel's namespace, including for the functions in vpn/wireguard.sh.
 wg() {
 	inside wg "$@"
 }
@@ -27,7 +27,7 @@ peer_file() {
 	printf '%s/%s\n' "$peers" "$(printf '%s' "$1" | tr : _)"
 }
 
-# The lines that wg-quick would run as commands are left out, and so is the port.
+# Copies only keys and addresses, omitting wg-quick's command hooks and the listening port.
 write_configuration() {
 	echo '[Interface]'
 	grep '^PrivateKey = ' "$vpn_directory/interface" || return
@@ -58,11 +58,11 @@ start_tunnel() {
 	mkdir "$run/silence"
 }
 
-# try_next_host NAME KEY: the endpoint in the backup may be old, and the friend may have a host name.
+# try_next_host NAME KEY: tries the friend's next known address, since the backup's endpoint may be stale.
 try_next_host() {
 	hosts=$(printf '%s' "$friends" |
 		awk -v name="$1" '{ gsub(":", "_", $1) } $1 == name { $1 = ""; print }')
-	# shellcheck disable=SC2086 # one argument for each
+	# shellcheck disable=SC2086 # split into words
 	endpoint=$(endpoints $hosts | awk -v round=$((silence / REDIAL_S - 1)) \
 		'{ list[NR] = $0 } END { if (NR > 0) print list[round % NR + 1] }')
 	[ -z "$endpoint" ] || wg set "$tunnel" peer "$2" endpoint "$endpoint"

@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Gets a CA's certificate for this relay's host name in the pool, so that friends can name the relay in an
-# MTA-STS policy. It is issued for the MX key, which DANE pins, and replaces only that key's certificate.
-# meshd-certificate@NET.timer runs this part daily. lego speaks ACME; the key is never given to it.
+# Obtains a CA certificate for this relay's host name in the pool, so that friends can list the relay in an
+# MTA-STS policy. The certificate is issued for the existing MX key, which DANE pins. lego handles ACME and
+# never sees the key. meshd-certificate@NET.timer runs this script daily.
 set -eu
 part=certificate
 state=/var/lib/meshd-acme/$net # lego's account
 
-RENEW_DAYS=20  # before it expires; Let's Encrypt's certificates will last 45 days
-GIVE_UP_DAYS=3 # some senders that check DANE refuse an expired certificate, but no self-signed one
+RENEW_DAYS=20  # days before expiry; Let's Encrypt is moving to 45-day certificates
+GIVE_UP_DAYS=3 # then self-sign: some DANE senders reject expired certificates but accept self-signed ones
 
 write_options() {
 	[ ! -e "$acme_options" ] || return 0
@@ -20,26 +20,26 @@ write_options() {
 	contact_domain=${domains%% *}
 	[ -n "$contact_domain" ] || contact_domain=$(relay_host_name)
 	cat >"$acme_options.new" <<END
-# Options of lego(1), for: meshctl setup certificate
+# lego(1) options for meshctl setup certificate
 --accept-tos --email postmaster@$contact_domain
-# lego listens at port 80. If a web server is there, add: --http.webroot /var/www/html
+# lego listens on port 80. If a web server uses that port, add: --http.webroot /var/www/html
 --http
 END
 	replace_file "$acme_options.new" "$acme_options"
 }
 
-# request_chain KEY_FILE: has lego store a new certificate for the key, with its chain, as $chain.
+# request_chain KEY_FILE: runs lego to obtain a certificate for the key, and sets $chain to its path.
 request_chain() {
 	install -d -m 700 "$state"
-	# shellcheck disable=SC2046 # one name a word
+	# shellcheck disable=SC2046 # split into words
 	names=$(printf 'DNS:%s,' $(host_names))
 	openssl req -new -key "$1" -subj "/CN=$(host_names | head -n 1)" -addext "subjectAltName=${names%,}" \
 		-out "$state/request.pem" || return 1
 	chain=$state/certificates/$(host_names | head -n 1).crt
-	# shellcheck disable=SC2046 # one option a word
+	# shellcheck disable=SC2046 # split into words
 	lego --path "$state" --csr "$state/request.pem" $(sed 's/#.*//' "$acme_options") run \
 		>"$state/log" 2>&1 || return 1
-	# A chain for another key would end TLS at port 25.
+	# A certificate for the wrong key would break TLS on port 25.
 	[ "$(openssl x509 -in "$chain" -noout -pubkey)" = "$(openssl pkey -in "$1" -pubout)" ] &&
 		has_valid_certificate "$chain" 0 2>>"$state/log"
 }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and relay.sh
 #
-# meshctl setup exit [LIMIT]: makes this server an exit, through which friends send their own mail
-# (SPEC 8.15). An exit is a relay, so this is relay.sh with one more step.
+# meshctl setup exit [LIMIT]: makes this server an exit, which sends friends' outbound mail (SPEC 8.15). Every
+# exit is a relay, so this runs relay.sh with one extra step.
 set -eu
 # shellcheck source=cli/scripts/resolver.sh
 . "$share/resolver.sh"
@@ -58,7 +58,7 @@ wait_for_outbound_port() {
 	done
 }
 
-# A guess, as in `meshctl doctor`: only a friend can test the way.
+# A heuristic, as in `meshctl doctor`: only a friend can really test the port.
 advise_firewall() {
 	vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
 	read_firewall && is_blocked tcp "$OUTBOUND_PORT" "$vpn_device" || return 0
@@ -67,7 +67,7 @@ advise_firewall() {
 	ask_to_run "$firewall_fix"
 }
 
-# set_up_exit: relay.sh calls this once the relay runs.
+# set_up_exit: called by relay.sh once the relay is running.
 set_up_exit() {
 	part='exit'
 	ensure_setting outbound_limit "$outbound_limit"

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Says to which server the ingress passes relayed mail (SPEC 9.4). Arguments become the setting `home`:
+# Shows or sets the mail server that the ingress delivers to (SPEC 9.4). Arguments become the `home` setting:
 #
 #   meshctl setup home HOST PORT [pin HEX] [proxy] [container] [hidden]
 #
-# It changes nothing in any mail server. Whether the server accepts mail and sees the original client is
-# found out by the ingress, and shown by `meshctl status`.
+# The mail server itself is not changed. The ingress checks whether it accepts mail and sees the original
+# client's address, and `meshctl status` shows the result.
 set -eu
 export LC_ALL=C
 part=home
 conf=$etc/meshd.conf
 
-# record_home WORD...: writes the setting, unless the ingress would refuse it.
+# record_home WORD...: validates and writes the `home` setting.
 record_home() {
 	new_line="home $*"
 	old_line=$(grep -m 1 '^[[:blank:]]*home[[:blank:]]' "$conf") || [ $? = 1 ]
@@ -28,11 +28,11 @@ record_home() {
 		plan_change "Set \"%s\" in %s." "$new_line" "$conf" || return 0
 		add_line "$conf" "$new_line"
 	fi
-	restart "meshd-ingress@$net" # its routing rule names the server's port
+	restart "meshd-ingress@$net" # its routing rule depends on the server's port
 }
 
-# check_setting LINE: has the ingress parse the line, in a configuration of its own. Fails silently if the
-# line is malformed, and with a message if it names the relay.
+# check_setting LINE: runs the ingress's parser on a temporary configuration that contains LINE. Fails
+# silently if LINE is malformed, or with a message if it points to the relay.
 check_setting() (
 	case $1 in *[!a-zA-Z0-9.:_\ -]*) return 1 ;; esac # a line break would add a second setting
 	prefix=$(mktemp -d)
@@ -43,7 +43,7 @@ check_setting() (
 	touch domains
 	{ grep -v '^[[:blank:]]*home[[:blank:]]' "$conf" && printf '%s\n' "$1"; } >meshd.conf
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 || return 1
-	rm -r last-valid # or the ingress would go on with that copy
+	rm -r last-valid # otherwise the ingress would fall back to this copy
 	cp "$etc/domains" .
 	meshd-ingress --net "$net" --prefix "$prefix" --server-port >/dev/null 2>&1 && return 0
 	translate "Port %s on this machine belongs to the relay. Use your mail server's port, for example:
@@ -51,7 +51,7 @@ check_setting() (
 	return 1
 )
 
-# report_local_server PORT: names the program there. A container's port may have none, only a DNAT rule.
+# report_local_server PORT: reports which program listens on PORT. A container may have only a DNAT rule.
 report_local_server() {
 	listeners=$(ss -Hlntp "sport = :$1")
 	program=$(printf '%s\n' "$listeners" | sed -n 's/.*users:(("\([^"]*\)".*/\1/p' | head -n 1)
@@ -67,7 +67,7 @@ report_local_server() {
 	fi
 }
 
-# report_recipient_list: tells an operator whose MTA can't list its recipients how to give a list.
+# report_recipient_list: explains how to provide a recipient list if we cannot get one from the mail server.
 report_recipient_list() {
 	if [ -e "$etc/recipients" ]; then
 		info "While your server is down, relays accept mail for the addresses in %s/recipients." \

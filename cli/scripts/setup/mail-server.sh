@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
 #
-# The operator's own mail server, if it is on this machine. It has to give port 25 to the relay, which then
-# stands in front of it. These functions find it, and what it has. server-move.sh says what to change in it,
-# and server-tests.sh tests the result. None of them changes it.
+# Detects the operator's mail server, if it is on this machine. That server must give up port 25 so that the
+# relay can run in front of it. server-move.sh prints the instructions and server-tests.sh tests the result.
+# None of these scripts modifies the server.
 #
-# To add a server: a pattern in server_on, a name in one of the lists, and a case in print_moves.
+# To add a server, add a pattern to server_on, a name to one of the lists below, and a case to print_moves.
 
-WAIT_TRIES=150 # of 0.2 s
+WAIT_TRIES=150 # 0.2 s apart
 BEST_MX_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
 
 # In the image, the operator chooses $chosen_server from these.
@@ -15,9 +15,10 @@ CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'
 HOST_SERVERS='Postfix Exim Stalwart mox maddy other'
 chosen_server=''
 
-# --- Finding it ---
+# --- Detection ---
 
-# has_system_postfix: succeeds if the system's Postfix is configured. One that setup has installed is not.
+# has_system_postfix: succeeds if the system's default Postfix instance is configured. If setup installed
+# Postfix, it is not.
 has_system_postfix() {
 	[ -e "$postfix_config_dir/main.cf" ] || return
 	[ "$mta" != postfix ] || return 0
@@ -25,7 +26,7 @@ has_system_postfix() {
 	! in_image && { listeners_on 25 && listeners_on 26; } | grep -q ' master$'
 }
 
-# postfix_services PORT: prints the services of that Postfix at PORT, but for those at a loopback address.
+# postfix_services PORT: prints the system Postfix's services on PORT, except loopback ones.
 postfix_services() {
 	has_system_postfix || return 0
 	postconf -M 2>/dev/null | awk -v port="$1" '
@@ -38,19 +39,19 @@ postfix_is_loopback_only() {
 		grep -Eqvx 'loopback-only|localhost|127[.][0-9.]+|\[?::1]?'
 }
 
-# postfix_may_see_mx_loop: succeeds if that Postfix can find its own address behind a friend's MX record.
+# postfix_may_see_mx_loop: succeeds if the system Postfix could resolve a friend's MX to its own address.
 postfix_may_see_mx_loop() {
 	has_system_postfix && ! postfix_is_loopback_only && [ -z "$(postconf -hx relayhost 2>/dev/null)" ] &&
 		! postconf -hx default_transport 2>/dev/null | grep -q ':.'
 }
 
-# container_on PORT: prints the image of the container that publishes PORT, and then each mapping of that
-# port as the operator has written it: [ADDRESS:]PORT:INNER_PORT.
+# container_on PORT: prints the image of the container that publishes PORT, followed by each mapping for that
+# port as [ADDRESS:]PORT:INNER_PORT.
 container_on() {
 	for engine in docker podman; do
 		containers=$(timeout 10 $engine ps -q 2>/dev/null) || continue
 		[ -n "$containers" ] || continue
-		# shellcheck disable=SC2086 # one container a word
+		# shellcheck disable=SC2086 # split into words
 		timeout 10 $engine inspect $containers 2>/dev/null || :
 	done | jq -rs --arg port "$1" '
 		def address: if . == "" then "" elif contains(":") then "[\(.)]:" else "\(.):" end;
@@ -60,7 +61,7 @@ container_on() {
 		first(.[][] | [.Config.Image, mappings] | select(length > 1))[]'
 }
 
-# server_on PORT: prints the name of the server that has PORT.
+# server_on PORT: prints the name of the server that is using PORT.
 server_on() {
 	if in_image; then
 		echo "${chosen_server:-$(translate "outside this container")}"
@@ -89,13 +90,13 @@ is_container() {
 	case " $CONTAINER_SERVERS " in *" $server "*) ;; *) return 1 ;; esac
 }
 
-# listening_addresses PORT: prints each as ADDRESS:PORT. All addresses of both families are "*".
+# listening_addresses PORT: prints each listener as ADDRESS:PORT, with "*" for a dual-stack wildcard.
 listening_addresses() {
 	listeners_on "$1" | awk -v port="$1" '{ print $1 ":" port }' | sort -u
 }
 
-# bindings_on PORT: prints how $server names what it has at PORT, one a line: a container's mappings, the
-# services of Postfix, or ADDRESS:PORT.
+# bindings_on PORT: prints $server's listeners on PORT in its own notation, one per line: container port
+# mappings, Postfix service names, or ADDRESS:PORT.
 bindings_on() (
 	if is_container; then
 		mappings=$(container_on "$1" | tail -n +2)
@@ -105,23 +106,23 @@ bindings_on() (
 	elif [ "$server" != Postfix ]; then
 		listening_addresses "$1" | grep . || echo "*:$1"
 	elif in_image; then
-		echo "$1" | sed 's/^25$/smtp/' # as distributions name it
+		echo "$1" | sed 's/^25$/smtp/' # the usual name in master.cf
 	else
 		postfix_services "$1"
 	fi
 )
 
-# port_25_is_taken: succeeds if another server has the port, or will take it at its next start.
+# port_25_is_taken: succeeds if another server is using the port or will bind it when it next starts.
 port_25_is_taken() {
 	[ -z "$(other_programs_on_port_25)" ] || return 0
-	can_bind 25 0.0.0.0 :: || return 0 # only a Postfix at 127.0.0.1 leaves the rest to the relay
+	can_bind 25 0.0.0.0 :: || return 0 # only Postfix can share the port from 127.0.0.1
 	[ -z "$(postfix_services 25)" ] || postfix_is_loopback_only || return 0
 	# A container's port may have no listener, only a NAT rule.
 	! relay_is_running && [ -n "$(ip -o address show to "$vpn_address")" ] &&
 		smtp_check "$vpn_address" 25 >/dev/null
 }
 
-# find_mail_server: sets $server_port to its port, or to nothing if there is no such server; and $server.
+# find_mail_server: sets $server and $server_port. Both are empty if there is no local mail server.
 find_mail_server() {
 	server_port='' server=''
 	if port_25_is_taken; then
@@ -135,25 +136,25 @@ find_mail_server() {
 		smtp_check "$vpn_address" "$HOME_PORT" >/dev/null; then
 		server_port=$HOME_PORT
 	elif [ -n "$domains" ]; then
-		server_port=25 # the ingress delivers there
+		server_port=25 # the ingress's default
 	fi
 	[ -z "$server_port" ] || server=$(server_on "$server_port")
 }
 
-# home_options: prints the words of the setting `home` that follow its port, each after a space.
+# home_options: prints the options after the port in the `home` setting, each preceded by a space.
 home_options() {
 	awk '$1 == "home" { for (i = 4; i <= NF && $i !~ /^#/; i++) printf " %s", $i }' "$etc/meshd.conf"
 }
 
-# is_proxy_allowed: succeeds if the operator has said that the server never sees the senders' addresses.
+# is_proxy_allowed: succeeds if the operator accepts that the server cannot see senders' addresses.
 is_proxy_allowed() {
 	home_options | grep -qw hidden
 }
 
-# --- What setup proposes ---
+# --- Suggested defaults ---
 
-# postfix_domains PARAMETER...: prints the domains in these lists of Debian's Postfix, and in those of their
-# files and tables that can be listed.
+# postfix_domains PARAMETER...: prints the domains in these parameters of the system Postfix, expanding files
+# and tables where possible.
 postfix_domains() (
 	set -f
 	[ "$server" = Postfix ] && ! in_image || exit 0
@@ -168,13 +169,13 @@ postfix_domains() (
 		grep -v '^localhost[.]' | sort -u
 )
 
-# unclaimed: prints those lines of its input that are not among $domains.
+# unclaimed: filters out the input lines that are in $domains.
 unclaimed() {
 	grep -vFx -e "$(echo "$domains" | tr ' ' '\n')" | xargs
 }
 
-# relayed_domains: prints the unclaimed domains whose backup MX or gateway Debian's Postfix is. Below
-# compatibility_level 2, relay_domains has Postfix's own names too.
+# relayed_domains: prints the unclaimed domains for which the system Postfix is a backup MX or gateway. Below
+# compatibility_level 2, relay_domains also includes mydestination.
 relayed_domains() {
 	postfix_domains relay_domains | grep -vFx -e "$(postfix_domains mydestination)" | unclaimed
 }
@@ -211,14 +212,14 @@ suggest_domains() {
 	fi
 }
 
-# likely_certificate: prints a value for the setting `certificate`, or nothing if the server does not tell,
-# or names files that are not usable.
+# likely_certificate: suggests a value for the `certificate` setting. Prints nothing if the server's files are
+# unknown or unusable.
 likely_certificate() (
 	[ "$server" = Postfix ] || exit 0
 	has_files=no
 	for parameters in smtpd_tls_chain_files 'smtpd_tls_key_file smtpd_tls_cert_file' \
 		'smtpd_tls_eckey_file smtpd_tls_eccert_file'; do
-		# shellcheck disable=SC2046,SC2086 # one name a word
+		# shellcheck disable=SC2046,SC2086 # split into words
 		set -- $(postconf -hx $parameters 2>/dev/null | tr , ' ')
 		[ "${1:-none}" != none ] || continue
 		has_files=yes

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Replaces the key that this relay shows at port 25, without a failed delivery (SPEC 8.7). It is run twice.
-# The first run creates the next key, which meshd announces. The second shows it, once all senders know it.
+# Rolls over the relay's TLS key for port 25 without breaking DANE (SPEC 8.7). The first run creates the next
+# key, which meshd publishes. The second run activates it, once DNS caches have caught up.
 set -eu
 part=mx-key
 next=$etc/mx-next.pem
 
-# The TTL is a minute, but some resolvers keep every record for longer.
+# The TTL is one minute, but some resolvers enforce a longer minimum.
 ANNOUNCE_S=3600
 
 pin_of() {

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
 #
-# Sets up outbound mail (SPEC 9.11), and changes nothing in any mail server:
+# Sets up outbound mail (SPEC 9.11) without changing the mail server:
 #
 #   meshctl setup outbound [EXIT...] [--server NAME]
 #
-# The order keeps mail from bouncing. SPF comes first, since an exit is used as soon as it is named. The lines
-# for the server come last, once an exit works. At a terminal each step waits for what it needs.
+# The order of the steps prevents bounces. SPF comes first, since an exit is used as soon as it is configured.
+# The mail server's settings are printed last, once an exit works. On a terminal, each step waits until it can
+# proceed.
 set -eu
 export LC_ALL=C
 part=smarthost
@@ -24,12 +25,12 @@ EXITS_MAX=8
 conf=$etc/meshd.conf
 password_file=$etc/smarthost-password
 
-# query_meshd COMMAND: prints its JSON. For root, meshctl would also examine the machine.
+# query_meshd COMMAND: prints the command's JSON. Runs unprivileged to skip the machine checks done for root.
 query_meshd() {
 	as_meshd meshctl --net "$net" --json "$1"
 }
 
-# retry SECONDS COMMAND...: repeats COMMAND until it succeeds. Fails after that time.
+# retry SECONDS COMMAND...: repeats COMMAND until it succeeds or SECONDS have passed.
 retry() {
 	deadline=$(($(date +%s) + $1))
 	shift
@@ -45,7 +46,7 @@ has_word() {
 
 # --- The exits ---
 
-# normalize_exit_names NAMES: prints these names in the letter case that they have in $offers.
+# normalize_exit_names NAMES: prints NAMES with the capitalization used in $offers.
 normalize_exit_names() {
 	for word in $1; do
 		has_word "$offers" "$word" && echo "$word" && continue
@@ -53,8 +54,8 @@ normalize_exit_names() {
 	done | paste -sd ' '
 }
 
-# find_offers: sets $members, and $offers to the names of the friends who offer to be exits and may carry our
-# mail. Fails if there is none, or if one of $chosen is not among them. Root does not trust meshd's names.
+# find_offers: sets $members, and sets $offers to the friends who offer an exit and may carry our mail. Fails
+# if there are none or if any of $chosen is missing. Names come from meshd, so they are validated.
 find_offers() {
 	members=$(query_meshd members) || die "meshd is not responding. To see why, run:
 		  meshctl doctor"
@@ -67,7 +68,7 @@ find_offers() {
 	[ -n "$offers" ]
 }
 
-# choose_exits: sets $exits to those that the operator has typed, or else has named before, or else to all.
+# choose_exits: sets $exits from the command line, or else from meshd.conf, or else to all offers.
 choose_exits() {
 	retry $OFFER_WAIT_S find_offers || explain_missing_offer
 	exits=$chosen
@@ -75,7 +76,7 @@ choose_exits() {
 		[ -n "$chosen" ] || ! has_word "$offers" "$exit" || exits="${exits:+$exits }$exit"
 	done
 	exits=$(echo "${exits:-$offers}" | tr ' ' '\n' | sort -u | head -n $EXITS_MAX | xargs)
-	[ -n "$exits" ] || exit 1 # a program in the pipeline has failed
+	[ -n "$exits" ] || exit 1 # a program in the pipeline failed
 	for exit in $offers; do
 		[ -n "$chosen" ] || has_word "$exits" "$exit" ||
 			announce "%s also offers an exit. You can add it with:
@@ -94,7 +95,7 @@ explain_missing_offer() {
 
 # --- SPF ---
 
-# spf_request DOMAIN: prints the request of the job spf-lookup for $exits.
+# spf_request DOMAIN: prints an spf-lookup job request for $exits.
 spf_request() {
 	printf %s "$members" | jq --arg domain "$1" --arg exits "$exits" \
 		--arg pool_record "${pools:+_spf.$(member_name)}" '{$domain, "include": $pool_record,
@@ -102,7 +103,7 @@ spf_request() {
 			| {address: .exit_addresses[], is_dynamic: .has_dynamic_address}]}'
 }
 
-# spf_changes: prints what to change in DNS. Prints nothing if each domain lists each exit.
+# spf_changes: prints the DNS changes needed, if any, for every domain to authorize every exit.
 spf_changes() {
 	for domain in $domains; do
 		if ! found=$(spf_request "$domain" | meshd_job spf-lookup 2>&1); then
@@ -172,7 +173,7 @@ ensure_exits() {
 				You can look up the address with:
 				  meshctl check" "$exit"
 	done
-	# shellcheck disable=SC2086 # one name a word
+	# shellcheck disable=SC2086 # split into words
 	write_exits "$conf" $exits
 }
 

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
 #
-# The ports at which the relay and the operator's own server talk. They are below 1024, since any local user
-# can bind a higher one while its server is down, and then gets the mail.
+# Chooses the ports between the relay and the operator's mail server. They are below 1024 because any local
+# user could bind a higher port while its server is down and intercept mail.
 
-HOME_PORTS='26 28 29 30' # the first that is free
+HOME_PORTS='26 28 29 30' # in order of preference
 
-# port_is_used PORT: succeeds if a program or a container has it, or if Debian's Postfix will take it.
+# port_is_used PORT: succeeds if a program or container uses PORT, or the system Postfix is configured to.
 port_is_used() {
 	[ -n "$(listeners_on "$1"; postfix_services "$1"; container_on "$1")" ]
 }
 
-# choose_home_port: sets $HOME_PORT. A server that has taken port 25 back returns to its own. One that has
-# still to move gets the first port that no other program has. So one that has moved is at the last port that
-# is used.
+# choose_home_port: sets $HOME_PORT. Keeps a suitable port from the `home` setting. A server that has yet to
+# move gets the first free port, so one that has already moved is assumed to be on the last port in use.
 choose_home_port() {
 	if home_is_local && ! home_is_relay && ! home_has_high_port &&
 		[ "$home_port" != "$LOOPBACK_PORT" ]; then
@@ -32,7 +31,7 @@ choose_home_port() {
 		last_used=$HOME_PORT
 	done
 	[ -z "$moving_server" ] && [ -n "$last_used" ] || return 0
-	# A relay without domains may have no mail server at all, and another service at that port.
+	# A relay without domains may have no mail server, in which case the port belongs to something else.
 	if [ -n "$domains$(postfix_services "$last_used")" ] ||
 		smtp_check "$vpn_address" "$last_used" >/dev/null; then
 		HOME_PORT=$last_used
@@ -49,7 +48,8 @@ require_free_loopback_port() {
 			Move that service to a different port, then run this command again." "$LOOPBACK_PORT"
 }
 
-# advise_low_port: exits with the change that gets rid of a high port. Such a port works, so the status is 0.
+# advise_low_port: if a port above 1023 is in use, explains how to move off it and exits. The exit status is
+# 0, since such a port still works.
 advise_low_port() {
 	[ "$server_port" != 25 ] && has_high_port || return 0
 	[ "$missing" = no ] || [ "$check" = no ] || return 0 # the plan comes first
@@ -68,7 +68,7 @@ advise_low_port() {
 	exit 0
 }
 
-# warn_of_unprivileged_ports: rootless containers often need this setting. Then no port is safe from local users.
+# warn_of_unprivileged_ports: warns if any user may bind low ports, as is common with rootless containers.
 warn_of_unprivileged_ports() {
 	first_open=$(cat /proc/sys/net/ipv4/ip_unprivileged_port_start 2>/dev/null) || return 0
 	[ "$first_open" -gt "$HOME_PORT" ] ||

@@ -2,17 +2,17 @@
 # shellcheck shell=sh source-path=SCRIPTDIR
 # shellcheck disable=SC2154 # meshctl sets the inputs that lib.sh lists
 #
-# meshctl setup publisher: makes this machine's name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
-# zone. meshd is its hidden primary, at 127.0.0.1 port 42; the name server keeps serving if meshd stops.
-# Then checks the delegation in the parent zone, and prints the records that are missing there.
+# meshctl setup publisher: makes the local name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
+# zone, so the zone is served even if meshd stops. meshd is the hidden primary, on 127.0.0.1 port 42. Then
+# checks the delegation and prints any records missing from the parent zone.
 set -eu
 # shellcheck disable=SC2034 # for journal, in lib.sh
 part=dns # the journal keeps its name from version 1.1
 
 # --- The name server's configuration ---
 
-# Prints the service name of the name server that listens on port 53, else of one that is running, else of
-# one that is installed.
+# Prints the name server's service name. Prefers one that is listening on port 53, then one that is running,
+# then one that is installed.
 find_name_server() {
 	candidates='nsd:nsd knotd:knot named:named pdns_server:pdns' # PROGRAM:SERVICE
 	listeners=$(ss -Hlunp 'sport = :53')
@@ -29,7 +29,7 @@ find_name_server() {
 	done
 }
 
-# other_listeners: prints "ADDRESS PROGRAM" for each socket at port 53 that is not the name server's.
+# other_listeners: prints "ADDRESS PROGRAM" for each socket on port 53, except the name server's.
 other_listeners() {
 	ss -Hlntup 'sport = :53' | awk '!/"(nsd|knotd|named|pdns_server)/ {
 		program = split($0, part, "\"") > 1 ? part[2] : "?"
@@ -39,7 +39,7 @@ other_listeners() {
 	}'
 }
 
-# require_port_53: exits if another program gets the queries from the Internet.
+# require_port_53: exits if another program is using port 53 on the public address.
 require_port_53() {
 	holder=$(other_listeners | awk -v outer="$(local_address_for "$public4")" -v outer6="$public6" \
 		'$1 == "*" || $1 == "0.0.0.0" || $1 == outer || $1 == outer6 { print $2; exit }')
@@ -59,7 +59,7 @@ require_port_53() {
 	esac
 }
 
-# dnsmasq_change: prints the command that makes dnsmasq leave the interface of the public address alone.
+# dnsmasq_change: prints a command that stops dnsmasq from listening on the public interface.
 dnsmasq_change() {
 	interface=$(ip -o address show to "$(local_address_for "$public4")" | awk '{ print $2; exit }')
 	printf '%s' "printf '%s\\n' bind-dynamic except-interface=$interface" \
@@ -68,18 +68,18 @@ dnsmasq_change() {
 
 shared_port_note='# Not all addresses: another program may have port 53 at some.'
 
-# choose_addresses FILE: for a name server that would bind all addresses. That fails beside a resolver such
-# as systemd-resolved, so this then sets $addresses to those that it needs. FILE is its part of ours: once
-# that names addresses it goes on doing so, also while the resolver is stopped.
+# choose_addresses FILE: sets $addresses to an explicit list if binding the wildcard address would conflict
+# with a resolver such as systemd-resolved. FILE is our configuration fragment. Once it has an explicit list,
+# it keeps one, even while the resolver is stopped.
 choose_addresses() {
-	! in_image || return 0 # debian/image/unit gives the addresses
+	! in_image || return 0 # debian/image/unit sets the addresses
 	require_port_53
 	if [ -n "$(other_listeners)" ] || has_line "$1" "$shared_port_note"; then
 		addresses=$(name_server_addresses)
 	fi
 }
 
-# ensure_config_file FILE CHECKER... <TEXT: gives FILE this text. If CHECKER then fails, restores FILE.
+# ensure_config_file FILE CHECKER... <TEXT: writes TEXT to FILE. If CHECKER fails, restores FILE and exits.
 ensure_config_file() {
 	file=$1
 	shift
@@ -120,7 +120,7 @@ nsd_has_setting() {
 	grep -qsE --exclude=meshd.conf "^[[:blank:]]*($1):" "$nsd_conf" "$nsd_conf".d/*.conf
 }
 
-# nsd_control: keeps the port for nsd-control off ::1 if the machine lacks that address. NSD would not start.
+# nsd_control: restricts the control port to 127.0.0.1 if ::1 is missing, since NSD would fail to start.
 nsd_control() {
 	! nsd_has_setting control-interface || return 0
 	[ -z "$(ip -o address show to ::1 2>/dev/null)" ] || has_line "$nsd_file" remote-control: || return 0
@@ -130,7 +130,7 @@ nsd_control() {
 configure_nsd() {
 	listen=
 	nsd_has_setting 'ip-address|interface' || choose_addresses "$nsd_file"
-	# shellcheck disable=SC2086 # one line for each. At boot, the addresses may come after NSD
+	# shellcheck disable=SC2086 # split into words. At boot, the addresses may come after NSD
 	[ -z "$addresses" ] || listen="$newline$shared_port_note
 	ip-freebind: yes$(printf '\n\tip-address: %s' $addresses)"
 	zones=$(for_each_pool "zone:
@@ -155,7 +155,7 @@ configure_knot() {
 		choose_addresses "$knot_file"
 		listen='server:
     listen: [0.0.0.0@53, "::@53"]'
-		# shellcheck disable=SC2086 # one line for each
+		# shellcheck disable=SC2086 # split into words
 		[ -z "$addresses" ] || listen="$shared_port_note
 server:$(printf '\n    listen: "%s@53"' $addresses)"
 	fi
@@ -177,7 +177,7 @@ END
 	ensure_include "$knot_conf" "include: \"$knot_file\""
 }
 
-# BIND binds each address by itself, and does without those that are taken.
+# BIND binds each address separately and skips those in use.
 configure_bind() {
 	bind_dir=${bind_config_file%/*}
 	bind_file=$bind_dir/meshd.conf
@@ -198,8 +198,7 @@ powerdns_file=$powerdns_config_dir/pdns.d/meshd.conf
 powerdns_zones=$powerdns_config_dir/meshd.zones
 powerdns_dnssec_db=$powerdns_zone_dir/meshd-dnssec.sqlite3
 
-# powerdns_setting PATTERN: prints each value that the operator's files give to the settings that match the
-# regular expression.
+# powerdns_setting PATTERN: prints the values of all matching settings in the operator's files.
 powerdns_setting() {
 	for file in "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir"/pdns.d/*.conf; do
 		[ "${file##*/}" = meshd.conf ] || sed -n "s/^$1=//p" "$file" 2>/dev/null || :
@@ -231,8 +230,8 @@ configure_powerdns_database() {
 	done
 }
 
-# powerdns_dnssec_settings: prints what PowerDNS needs to serve a zone that comes signed, unless the
-# operator's files have it. Without that it serves the keys, but no valid signatures.
+# powerdns_dnssec_settings: prints any missing settings that PowerDNS needs for a presigned zone. Without
+# them, it serves the keys but no valid signatures.
 powerdns_dnssec_settings() {
 	for backend in $(powerdns_setting 'launch+*' | tr ',:' ' -'); do
 		case $backend in
@@ -282,7 +281,7 @@ END
 
 # --- Checks ---
 
-# wait_for_zone POOL: waits until the name server answers for the zone. After its start, meshd collects
+# wait_for_zone POOL: waits until the name server serves the zone. After starting, meshd collects members'
 # cards for a minute before it publishes.
 wait_for_zone() {
 	seconds_left=80
@@ -298,8 +297,8 @@ wait_for_zone() {
 	info "%s is serving %s." "$name_server" "$1"
 }
 
-# explain_shared_parent POOL ADDRESS: covers a parent's name server that also serves the pool. It hides the
-# delegation, so meshd needs a zone transfer. It probably runs the same software as this machine.
+# explain_shared_parent POOL ADDRESS: a name server that hosts both the pool and its parent hides the
+# delegation, so meshd needs a zone transfer. The advice assumes that it runs the same software as we do.
 explain_shared_parent() {
 	case $name_server in
 	nsd) setting="provide-xfr: $public4 NOKEY" ;;
@@ -313,8 +312,8 @@ explain_shared_parent() {
 		"${1#*.}" "$setting"
 }
 
-# diagnose_ns_record POOL STATUS HOST ADDRESS DETAIL: prints the verdict on one NS record of the delegation.
-# STATUS is "server", with the DETAIL "signed" or "unsigned", or "no-answer", with a reason.
+# diagnose_ns_record POOL STATUS HOST ADDRESS DETAIL: prints a diagnosis for one NS record. If STATUS is
+# "server", DETAIL is "signed" or "unsigned". If it is "no-answer", DETAIL is the reason.
 diagnose_ns_record() {
 	parent=${1#*.} our_host=$host.$1
 	case $2:$3:$4:$5 in
@@ -339,7 +338,7 @@ diagnose_ns_record() {
 	esac
 }
 
-# print_delegation POOL: reads the pool's answer, and prints each NS record with its verdict.
+# print_delegation POOL <ANSWER: prints each NS record in the delegation job's answer, with its diagnosis.
 print_delegation() {
 	jq -r '(.shared_parent // empty | "shared-parent \(.)"), (.servers[]
 		| if .is_authoritative then
@@ -355,13 +354,13 @@ print_delegation() {
 		done
 }
 
-# may_add_ns POOL: fails while resolvers that validate would reject this name server.
+# may_add_ns POOL: fails if validating resolvers would reject this name server's answers.
 may_add_ns() {
 	meshctl --net "$net" --json dnssec |
 		jq -e --arg pool "$1" 'any(.pools[]; .pool == $pool and .may_add_own_ns)' >/dev/null
 }
 
-# check_delegation POOL: prints the delegation, and the records to add unless it names this server.
+# check_delegation POOL: prints the delegation and, if this server is not in it, the records to add.
 check_delegation() {
 	delegation=$(delegation_of "$1")
 	delegation=$(printf %s "$delegation" | jq -c '.pools[0]')
@@ -388,7 +387,7 @@ check_delegation() {
 	[ -z "$public6" ] || printf '  %s. AAAA %s\n' "$host.$1" "$public6"
 }
 
-# require_outgoing_port_25: a publisher probes the relays. Exits if it reaches none of those that are up.
+# require_outgoing_port_25: exits if no connected relay is reachable on port 25, since publishers probe them.
 require_outgoing_port_25() {
 	relays=$(meshctl --net "$net" --json members 2>/dev/null |
 		jq -r '.[] | select(.connected and .offers_relay).public4 // empty' |
@@ -413,7 +412,7 @@ require_outgoing_port_25() {
 		  meshctl config set pool mx.libre.example"
 [ "$dynamic" = no ] || die "A publisher needs a static public address for its glue record in the parent zone."
 require_public_address
-# A name without relays has the publishers' addresses, where senders must get 4xx (SPEC 10.5).
+# A name with no relays resolves to the publishers, which must answer senders with 4xx (SPEC 10.5).
 [ "$relay" = yes ] || die "A publisher must also be a relay. First run:
 	  meshctl setup relay"
 [ "$publish" = yes ] || require_outgoing_port_25
@@ -423,25 +422,25 @@ name_server=$(find_name_server)
 	Then run setup again."
 
 needs_restart=no
-addresses= # at which the name server is to listen, one a line; empty: as it is configured
+addresses= # listening addresses, one per line; empty keeps the name server's own setting
 case $name_server in
 nsd) configure_nsd ;;
 knot) configure_knot ;;
 named) configure_bind ;;
 pdns) configure_powerdns ;;
 esac
-# A name server that was set up before, and doesn't answer, has stopped or hangs.
+# If an already configured name server is not serving the zone, it has stopped or hung.
 if [ "$publish:$needs_restart" = yes:no ] && lacks_zone "${pools%% *}" &&
 	plan_change "Restart %s, which is not serving %s." "$name_server" "${pools%% *}"; then
 	needs_restart=yes
 fi
 enable_role publish "$publish"
 if [ $needs_restart = yes ]; then
-	# It may have failed to bind since its installation, so often that systemd refuses another start.
+	# Repeated bind failures since installation may have triggered systemd's start limit.
 	systemctl reset-failed "$name_server" 2>/dev/null || :
 	restart "$name_server"
 fi
-if [ "$name_server:$needs_restart" = pdns:yes ]; then # its old copy may lack the signatures
+if [ "$name_server:$needs_restart" = pdns:yes ]; then # its cached zone may lack signatures
 	for pool in $pools; do pdns_control retrieve "$pool" >/dev/null 2>&1 || :; done
 fi
 

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
 #
-# Sets up the relay (SPEC 8): an instance of Postfix that is ours alone, at port 25. instance/ has its
-# configuration. If the operator's own server has that port, the operator moves it, and the relay stands in
-# front of it.
+# Sets up the relay (SPEC 8), a private Postfix instance on port 25 that is configured from instance/. If the
+# operator's mail server is using that port, the operator moves it and the relay runs in front of it.
 set -eu
 export LC_ALL=C
 part=relay
@@ -20,7 +19,7 @@ part=relay
 # shellcheck source=cli/scripts/setup/ports.sh
 . "$share/setup/ports.sh"
 
-PORT_IS_CLOSED=3 # exit status of main: the relay runs, and mail does not arrive all the same
+PORT_IS_CLOSED=3 # exit status of main: the relay is running, but mail cannot get through
 IMAGE_MANUAL=$datadir/doc/meshd/doc/how-to/container.md
 
 # --- Programs ---
@@ -80,7 +79,8 @@ require_no_conflicting_package() {
 		To keep it, use the container image instead: see %s" "$package" "$pattern" "$IMAGE_MANUAL"
 }
 
-# install_postfix: installs what is missing. If that is Postfix itself, Debian's instance must never start.
+# install_postfix: installs missing packages. If Postfix is new, masks the default instance so it never
+# starts.
 install_postfix() {
 	if ! command -v dpkg-query >/dev/null; then
 		command -v postmap >/dev/null || die "Install these packages first: %s" "postfix postfix-lmdb"
@@ -96,27 +96,27 @@ install_postfix() {
 		echo 'postfix postfix/main_mailer_type select No configuration' | debconf-set-selections
 		for unit in postfix.service postfix@-.service; do
 			journal mask $unit
-			systemctl mask --quiet $unit 2>/dev/null # it would say that the unit does not exist
+			systemctl mask --quiet $unit 2>/dev/null # warns that the unit does not exist
 		done
 	fi
 	install_packages postfix postfix-lmdb
 }
 
-# install_nftables: behind NAT, instance/configure.sh needs it.
+# install_nftables: instance/configure.sh needs nft behind NAT.
 install_nftables() {
 	is_behind_nat && ! command -v nft >/dev/null || return 0
 	plan_change "Install the nftables package." || return 0
 	install_packages nftables
 }
 
-# --- In front of the operator's own server ---
+# --- Putting the relay in front of the mail server ---
 
-# can_ask: succeeds if the operator has just agreed to the plan, at a terminal.
+# can_ask: succeeds if this run is interactive, meaning that the operator confirmed the plan on a terminal.
 can_ask() {
 	[ -n "${MESHD_PLAN:-}" ] && (: </dev/tty) 2>/dev/null
 }
 
-# ask DEFAULT FORMAT [ARG...]: sets $answer to a line from the terminal, or to DEFAULT if that is empty.
+# ask DEFAULT FORMAT [ARG...]: prompts on the terminal and sets $answer. An empty line selects DEFAULT.
 ask() {
 	default=$1
 	shift
@@ -125,7 +125,7 @@ ask() {
 	answer=${answer:-$default}
 }
 
-# choose_server: asks which server it is, if setup cannot see that, and still has to stand in front of it.
+# choose_server: in the image, where detection is impossible, asks which mail server is being moved.
 choose_server() {
 	in_image && { [ "$server_port" = 25 ] || home_is_relay; } || return 0
 	can_ask || die "Setup needs to ask about your mail server. Run it in a terminal, without --yes:
@@ -151,14 +151,14 @@ print_relayed_domains() {
 		The relay will defer that mail unless you add those domains." "$1"
 }
 
-# ask_domains: claims those that the operator names.
+# ask_domains: asks for the mail server's domains and claims them.
 ask_domains() {
 	suggest_domains
 	while :; do
 		ask "$suggested" "Which domains does your mail server accept mail for?"
 		[ -n "$answer" ] || return 0
 		answer=$(echo "$answer" | tr , ' ')
-		# shellcheck disable=SC2086 # one domain a word
+		# shellcheck disable=SC2086 # split into words
 		if problem=$(set -f && meshctl --net "$net" domain add -- $answer 2>&1); then
 			domains=$(meshctl --net "$net" --json domain list | jq -r '.[].domain' | xargs)
 			return 0
@@ -167,9 +167,9 @@ ask_domains() {
 	done
 }
 
-# choose_domains: mail for a domain that is not claimed would be deferred until its sender gives up.
+# choose_domains: makes sure that the server's domains are claimed, since the relay defers all others.
 choose_domains() {
-	[ "$server_port" = 25 ] || [ ! -e "$baseline_file" ] || [ -z "$domains" ] || return 0 # asked before the move
+	[ "$server_port" = 25 ] || [ ! -e "$baseline_file" ] || [ -z "$domains" ] || return 0 # already asked
 	relayed=$(relayed_domains)
 	[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	if can_ask; then
@@ -196,7 +196,7 @@ certificate_problem() {
 	info "Cannot find a TLS key and matching certificate in: %s" "$1"
 }
 
-# ask_certificate DEFAULT: sets $answer to a usable value. A path is relative to the operator's directory.
+# ask_certificate DEFAULT: prompts until $answer is a usable certificate setting. Makes paths absolute.
 ask_certificate() {
 	while :; do
 		ask "$1" "Paths to your mail server's TLS key and certificate (or \"none\"):"
@@ -209,11 +209,12 @@ ask_certificate() {
 	done
 }
 
-# choose_certificate: without its key, the TLSA records and the MTA-STS policy of the old MX name would fail.
+# choose_certificate: the relay needs the server's certificate, or DANE and MTA-STS would fail for the old MX
+# name.
 choose_certificate() {
 	if [ -n "$certificate" ]; then
 		! is_usable_certificate "$certificate" || return 0
-		[ ! -e "$relay_certificate" ] || return 0 # the relay goes on with that, and `status` says so
+		[ ! -e "$relay_certificate" ] || return 0 # the relay keeps its copy, and `status` warns
 		can_ask || die "%s
 			To set the correct paths, run:
 			  meshctl config set certificate KEY_FILE CHAIN_FILE" \
@@ -240,14 +241,15 @@ print_relay_limitations() {
 	announce "AUTH and pre-greeting tests will no longer be available on port 25."
 }
 
-# require_free_port PORT: the server itself may be there already.
+# require_free_port PORT: exits if a program other than the mail server is using PORT.
 require_free_port() {
 	[ -z "$(listeners_on "$1")" ] || in_image || [ "$(server_on "$1")" = "$server" ] ||
 		die "Your mail server needs port %s, but another program is using it: %s" \
 			"$1" "$(server_on "$1")"
 }
 
-# prepare_move: tests the server at port 25, and keeps what setup needs after the move. Sets $change.
+# prepare_move: tests the server on port 25, saves the baseline and the rollback instructions, and sets
+# $change to the instructions for the move.
 prepare_move() {
 	to_port=$HOME_PORT
 	require_free_port "$to_port"
@@ -264,7 +266,7 @@ prepare_move() {
 	)
 }
 
-# wait_for_move: returns once the server has left port 25. Without a terminal, it exits instead.
+# wait_for_move: returns once the server has released port 25. Without a terminal, exits instead of waiting.
 wait_for_move() {
 	[ "$server_port" = 25 ] || return 0
 	if [ -e "$rollback_file" ] && ! port_25_is_taken; then
@@ -285,13 +287,13 @@ wait_for_move() {
 	done
 }
 
-# is_behind_relay: succeeds if the relay runs, and passes mail to the server at its present port.
+# is_behind_relay: succeeds if the relay is running and already delivers to the mail server's current port.
 is_behind_relay() {
 	[ "$server_port" = "$home_port" ] && [ "$server_port" != 25 ] && [ "$relay" = yes ] &&
 		relay_is_running
 }
 
-# plan_move: is move_server_behind_relay for --dry-run.
+# plan_move: the --dry-run counterpart of move_server_behind_relay.
 plan_move() {
 	if [ "$server_port" = 25 ]; then
 		plan_change "Put the relay in front of your mail server (%s), which must move to port %s.
@@ -306,21 +308,21 @@ plan_move() {
 	fi
 }
 
-# move_server_behind_relay: has the operator move the server, and tests it there.
+# move_server_behind_relay: guides the operator through the move, then tests the server on its new port.
 move_server_behind_relay() {
 	[ "$server_port" = 25 ] || [ -n "${MESHD_PLAN:-}" ] || port_25_is_open ||
 		info "Port 25 is closed until the relay starts."
 	choose_server
-	[ "$server_port" = 25 ] || [ -e "$rollback_file" ] || update_rollback # the operator has moved it unasked
+	[ "$server_port" = 25 ] || [ -e "$rollback_file" ] || update_rollback # moved before setup ran
 	# A relay that gets a mail server later can't add a domain while `home` still points to port 25.
 	[ -n "$domains" ] || ! relay_is_set_up || update_home_setting
 	choose_domains
 	choose_certificate
 	wait_for_move
-	[ -z "$server_port" ] || test_mail_server # the setting `home` may name a container's own address
+	[ -z "$server_port" ] || test_mail_server # empty if `home` is a container's own address
 }
 
-# update_home_setting: has the ingress deliver to the server's new port.
+# update_home_setting: points the ingress at the server's new port.
 update_home_setting() {
 	if server_has_left_high_port; then
 		home_port=$HOME_PORT
@@ -335,7 +337,7 @@ update_home_setting() {
 		;;
 	esac
 	ensure_setting home "${home_host:-localhost} $HOME_PORT$options"
-	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule names the server's port
+	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule depends on the server's port
 }
 
 # --- The instance ---
@@ -383,7 +385,8 @@ has_relay_role() {
 	[ "$(meshctl --net "$net" config get relay 2>/dev/null)" = yes ]
 }
 
-# port_25_is_open: succeeds if a server takes mail there. A relay without its role defers all.
+# port_25_is_open: succeeds if a server accepts mail on port 25. Without "relay yes", the relay defers
+# everything.
 port_25_is_open() {
 	if relay_is_running; then
 		has_relay_role
@@ -405,8 +408,8 @@ print_rollback() {
 	cat "$rollback_file"
 }
 
-# report_errors STATUS: prints the errors of main. If the operator's server has left port 25 and the relay does
-# not serve it, says that before them, and the way back after them.
+# report_errors STATUS: prints main's buffered errors. If setup stopped with port 25 closed, prints a warning
+# before them and rollback instructions after them.
 report_errors() {
 	set +e
 	trap '' INT
@@ -434,7 +437,7 @@ require_preconditions() {
 	require_free_loopback_port
 }
 
-# test_port_25: exits if the relay that has just started does not get mail, or does not pass it on.
+# test_port_25: exits if the newly started relay cannot receive or deliver mail.
 test_port_25() {
 	passed "The relay is listening on port 25."
 	[ -z "$server_port" ] || test_through_relay || exit $PORT_IS_CLOSED
@@ -483,7 +486,8 @@ main() {
 }
 
 [ "$(id -u)" = 0 ] || die "This command must be run as root."
-# In a subshell, so that its errors can wait, however it ends: by die, by a command that fails, or by Ctrl-C.
+# Run main in a subshell and buffer its errors, so that report_errors runs after any failure, including
+# Ctrl-C.
 errors=$(mktemp)
 trap 'report_errors $? >&2' EXIT
 trap 'echo; exit 1' HUP INT TERM

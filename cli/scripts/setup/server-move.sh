@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
 #
-# What the operator changes to give $server another port, and the way back.
+# Prints instructions for moving $server to another port, and for rolling back.
 #
-# A server keeps its addresses. At one that it did not have, a port proxy may bring it strangers from an
-# address that it trusts. There are two exceptions, both for containers; see safe_mapping.
+# The server keeps its listening addresses: on a new one, a port proxy could make external clients appear to
+# come from a trusted address. safe_mapping makes two exceptions for containers.
 #
-# A list of moves has a line "OLD NEW" for each binding (see bindings_on). NEW is "-" if the binding goes.
+# A list of moves has one "OLD NEW" line per binding (see bindings_on). NEW is "-" to remove the binding.
 
 # --- The moves ---
 
-# with_port BINDING PORT: prints the same binding at another port.
+# with_port BINDING PORT: prints BINDING with its port replaced.
 with_port() {
 	if is_container; then
 		echo "$1" | sed -E "s/[0-9]+(:[0-9]+)\$/$2\\1/"
@@ -20,13 +20,13 @@ with_port() {
 	fi
 }
 
-# relays_only_by_ipv6: succeeds if $report has an open relay, and no IPv4 address of it.
+# relays_only_by_ipv6: succeeds if $report shows an open relay on IPv6 addresses only.
 relays_only_by_ipv6() {
 	has_result '.open_relay.result == "failed" and all(.open_relay.addresses[]; contains(":"))'
 }
 
-# safe_mapping MAPPING: prints a container's mapping without the faults that $report shows. Docker has only
-# its port proxy for the loopback address, and for IPv6 if the container has none.
+# safe_mapping MAPPING: adjusts a container's port mapping to avoid the problems in $report. Docker uses its
+# port proxy for loopback mappings, and for IPv6 if the container has no IPv6 address.
 safe_mapping() {
 	case $1 in
 	127.*) ! has_result '.ipv4.cause == "proxy"' || is_proxy_allowed || set -- "0.0.0.0:${1#*:}" ;;
@@ -46,8 +46,8 @@ moves_between() {
 	done
 }
 
-# rollback_moves <BINDINGS: prints the moves that take these back to port 25. A container that setup has taken
-# off the loopback address returns there.
+# rollback_moves <BINDINGS: prints the moves back to port 25. Restores a container's original loopback mapping
+# if setup widened it.
 rollback_moves() {
 	loopback=$(baseline '.bindings[]' | grep -m 1 '^127[.]' || :)
 	while read -r old; do
@@ -59,7 +59,8 @@ rollback_moves() {
 
 # --- Postfix ---
 
-# print_postfix_moves MOVES: deletes a service if its successor is there already. Two would stop Postfix.
+# print_postfix_moves MOVES: prints postconf commands. If the new service already exists, deletes the old one
+# instead of renaming it, since a duplicate would stop Postfix.
 print_postfix_moves() {
 	echo "$1" | while read -r old new; do
 		if [ "${new##*:}" != smtp ] && postfix_services "${new##*:}" | grep -qFx "$new"; then
@@ -70,8 +71,8 @@ print_postfix_moves() {
 	done
 }
 
-# loopback_service MOVES: prints the service that keeps port 25 for programs on this machine, if they have
-# reached one of those that move. Postfix does not start if it cannot bind all addresses of "localhost".
+# loopback_service MOVES: prints a service name that keeps port 25 available to local programs, if they could
+# reach a service being moved. Uses "localhost" only if ::1 exists, or Postfix would fail to start.
 loopback_service() {
 	echo "$1" | grep -q '^[^:]*$' || return 0
 	if ! in_image; then
@@ -86,8 +87,8 @@ loopback_service() {
 	fi
 }
 
-# print_postfix_change MOVES: a reload would not do. Each smtpd(8) that has a client keeps the old port until
-# that client has left.
+# print_postfix_change MOVES: prints the commands for the move. A restart is required, because after a reload
+# a busy smtpd(8) keeps the old port open until its client disconnects.
 print_postfix_change() {
 	ask_to_run
 	print_postfix_moves "$1"
@@ -120,9 +121,9 @@ print_postfix_rollback() {
 
 # --- Other servers ---
 
-# print_exim_change PORT: Exim freezes a message if it finds its own address behind the best MX. With `self`
-# it connects there, to the relay. ignore_target_hosts would bounce the mail of a friend without another
-# relay.
+# print_exim_change PORT: Exim freezes a message if the best MX resolves to its own address. "self = send"
+# makes it connect anyway, which reaches the relay. ignore_target_hosts would bounce mail to a friend who has
+# no other relay.
 print_exim_change() {
 	info "Set this in Exim's main configuration section, keeping other ports such as 587:
 		%s" "  daemon_smtp_ports = $1"
@@ -133,14 +134,14 @@ print_exim_change() {
 		Then restart Exim."
 }
 
-# print_stalwart_rules FROM TO: its defaults take any port but 25 for one at which users submit mail.
+# print_stalwart_rules FROM TO: by default, Stalwart treats every port except 25 as a submission port.
 print_stalwart_rules() {
 	info "On all ports but one, Stalwart requires a login and skips SPF and DMARC checks.
 		Use %s instead of %s in every rule that tests local_port, including the defaults:
 		AUTH stage, EHLO stage, DATA stage (headers), SPF, DMARC and reverse IP." "$2" "$1"
 }
 
-# print_mapping OLD NEW: says how to change one mapping of a container.
+# print_mapping OLD NEW: explains how to change one container port mapping.
 print_mapping() {
 	case $server/$1/$2 in
 	container/*/-) info "Recreate the container without -p %s." "$1" ;;
@@ -155,7 +156,7 @@ print_mapping() {
 	esac
 }
 
-# print_listener OLD NEW: says how to change one listener of a server on this machine.
+# print_listener OLD NEW: explains how to change one listener for a server on the host.
 print_listener() {
 	case $server in
 	Stalwart)
@@ -172,7 +173,7 @@ print_listener() {
 
 # --- Any server ---
 
-# print_moves FROM TO MOVES: says how the operator makes these moves.
+# print_moves FROM TO MOVES: prints the instructions for these moves.
 print_moves() {
 	case $server/$2 in
 	Postfix/25) print_postfix_rollback "$3" ;;
@@ -200,21 +201,22 @@ print_moves() {
 	esac
 }
 
-# print_change FROM TO: says how to move $server from one port to the other.
+# print_change FROM TO: explains how to move $server from one port to the other.
 print_change() {
 	print_moves "$1" "$2" "$(moves_between "$1" "$2")"
 }
 
-# --- The way back ---
+# --- Rollback ---
 
-# describe_rollback PORT BINDINGS: says how $server gets from there back to port 25.
+# describe_rollback PORT BINDINGS: explains how to move $server from PORT back to port 25.
 describe_rollback() {
 	info "Once the relay is removed, move your mail server (%s) back to port 25." "$server"
 	print_moves "$1" 25 "$(echo "$2" | rollback_moves)"
 }
 
-# save_rollback TEXT: writes the file that undo and leave print. undo reverts the setting `home` only if
-# update_home_setting writes it, or has written it; a backup has the setting and this file, but not the journal.
+# save_rollback TEXT: writes the instructions that undo and leave print. Appends a `setup home` command if
+# undo cannot revert that setting from the journal, for example after restoring a backup, which has no
+# journal.
 save_rollback() {
 	[ -n "$1" ] || die "Cannot write %s." "$rollback_file"
 	has_line "$journal_dir/$part" "notice$tab$rollback_file" || journal notice "$rollback_file"
@@ -228,10 +230,11 @@ save_rollback() {
 	fi
 }
 
-# update_rollback: follows the server's bindings, without the faults that $report shows. The old text stays
-# if setup cannot see now which server it is.
+# update_rollback: regenerates the rollback instructions from the server's current bindings, adjusted by
+# safe_mapping. Keeps the old text if the server can no longer be identified.
 update_rollback() {
-	if [ -e "$rollback_file" ] && { [ "$server" = '?' ] || { in_image && [ -z "$chosen_server" ]; }; }; then
+	if [ -e "$rollback_file" ] &&
+		{ [ "$server" = '?' ] || { in_image && [ -z "$chosen_server" ]; }; }; then
 		save_rollback "$(cat "$rollback_file")"
 		return
 	fi

@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # sourced by relay.sh; jq has variables too
 #
-# Tests the operator's server before and after its move, and then the relay in front of it.
+# Tests the operator's mail server before and after its move, and then the relay in front of it.
 #
-# A test passes, fails or is not run, and setup says which. A failure stops setup only if the relay would
-# bounce mail or could not deliver it, or if the server is an open relay. A server that defers mail is still
-# better than a closed port.
+# Each test is reported as passed, failed or not tested. A failure stops setup only if mail would bounce or be
+# undeliverable, or if the server is an open relay. A server that defers mail is better than a closed port.
 
 report='{}'                # the latest result of test_server
-baseline_file=$etc/port-25.json   # the server as it was at port 25; setup may be typed again after the move
+baseline_file=$etc/port-25.json   # the server's behavior on port 25, saved for runs after the move
 
-# result FILTER [OPTION...]: prints what this filter of jq(1) makes of $report.
+# result FILTER [OPTION...]: applies a jq(1) filter to $report.
 result() {
 	filtered=$(printf '%s\n' "$report" | jq -r "$@") || return
 	printf '%s\n' "$filtered" | tr -d '\000-\010\013-\037\177'
@@ -20,41 +19,41 @@ has_result() {
 	[ "$(result "$1")" = true ]
 }
 
-# baseline FILTER: is result for $baseline_file. Prints nothing if there is none.
+# baseline FILTER: applies a jq(1) filter to $baseline_file, if it exists.
 baseline() {
 	[ ! -e "$baseline_file" ] || jq -r "$1" "$baseline_file"
 }
 
-# passed FORMAT [ARG...]: says that a test has passed.
+# passed FORMAT [ARG...]: reports a passed test.
 passed() {
 	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Passed: %s" "$(info "$@")"
 }
 
-# failed FORMAT [ARG...]: says that a test has failed, although setup goes on.
+# failed FORMAT [ARG...]: reports a failure that does not stop setup.
 failed() {
 	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Failed: %s" "$(info "$@")"
 }
 
-# untested FORMAT [ARG...]: says that a test was not run.
+# untested FORMAT [ARG...]: reports a test that could not run.
 untested() {
 	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Not tested: %s" "$(info "$@")"
 }
 
-# run_tests PORT: sets $report. That has no result if the tests cannot run.
+# run_tests PORT: sets $report, to an empty object if the tests cannot run.
 run_tests() {
-	# shellcheck disable=SC2086 # one domain a word
+	# shellcheck disable=SC2086 # split into words
 	report=$(test_server "$1" $domains) || report='{}'
 }
 
-# --- What holds before and after the move ---
+# --- Checks used both before and after the move ---
 
-# answers: succeeds if $report has a way to the server.
+# is_reachable: succeeds if $report shows a usable upstream address.
 is_reachable() {
 	has_result '.ipv4.result == "passed" or .ipv6.result == "passed"' ||
 		{ is_proxy_allowed && has_result '.ipv4.cause == "proxy"'; }
 }
 
-# explain_unreachable PORT: says why no stranger reaches the server there.
+# explain_unreachable PORT: explains why external clients cannot reach the server on PORT.
 explain_unreachable() {
 	case $(result .ipv4.cause) in
 	proxy)
@@ -73,7 +72,8 @@ explain_unreachable() {
 			Relayed connections arrive on the lo interface, from the sender's original address." \
 			"$1"
 		firewall_fix=$(loopback_allow_commands)
-		[ -z "$firewall_fix" ] || info "If the firewall is dropping them, add these rules to its saved \
+		[ -z "$firewall_fix" ] ||
+			info "If the firewall is dropping them, add these rules to its saved \
 			configuration and run:
 			%s" "  $firewall_fix"
 		;;
@@ -81,7 +81,8 @@ explain_unreachable() {
 	esac
 }
 
-# require_postmaster: the ingress takes no refusal as final while the server refuses postmaster.
+# require_postmaster: exits if the server rejects postmaster, since the ingress would then treat all of its
+# rejections as temporary.
 require_postmaster() {
 	refusal=$(result 'first(.domains[]?
 		| select(.postmaster.code >= 500 and .stranger.result != "passed"))
@@ -93,7 +94,7 @@ require_postmaster() {
 		  meshctl domain list" "$refusal"
 }
 
-# open_relay_problem: says where the server relays for strangers.
+# open_relay_problem: prints the addresses on which the server is an open relay.
 open_relay_problem() {
 	info "Your mail server is an open relay on port %s at: %s" "$server_port" \
 		"$(result '.open_relay.addresses | join(" ")')"
@@ -110,9 +111,9 @@ die_open_relay() {
 
 # --- Before the move ---
 
-# test_before_move: exits if the server cannot work behind the relay. Says what will be different there.
+# test_before_move: exits if the server cannot work behind the relay, and warns about what will change.
 test_before_move() {
-	(require_resolver) 2>&1 || : # only friends' routes need it, and they can come later
+	(require_resolver) 2>&1 || : # only friends' routes need DNS, and they can wait
 	run_tests 25
 	if has_result '.open_relay.result == "failed"'; then
 		if ! is_container || ! relays_only_by_ipv6; then die_open_relay; fi
@@ -136,7 +137,7 @@ test_before_move() {
 			The relay will defer their mail so that they retry over IPv4."
 }
 
-# save_baseline: writes $baseline_file. What a server was like before its first move stays there.
+# save_baseline: writes $baseline_file. Once the relay is set up, an existing baseline is kept.
 save_baseline() {
 	! relay_is_set_up || [ ! -e "$baseline_file" ] || return 0
 	transport=''
@@ -150,7 +151,7 @@ save_baseline() {
 
 # --- After the move ---
 
-# require_safe_bindings: exits if the server is an open relay, or if another mapping gives a way to it.
+# require_safe_bindings: exits if the server is an open relay or a container port mapping needs to change.
 require_safe_bindings() {
 	moves=''
 	! is_container || moves=$(moves_between "$server_port" "$server_port")
@@ -171,9 +172,9 @@ require_safe_bindings() {
 	esac
 }
 
-# worse_reply CLASS: prints the first reply of this class (4 or 5) to a stranger that is worse than the
-# recorded one. Greylisting, or a check of the stranger's name, gives the same reply before and after. A
-# demand to log in (RFC 4954 has 530, Stalwart 503) is worse than any other.
+# worse_reply CLASS: prints the first reply in CLASS (4 or 5) to an external client that is worse than the
+# baseline. Greylisting and client name checks give the same reply before and after, so they don't count.
+# "Authentication required" (530 in RFC 4954, 503 in Stalwart) ranks worst.
 worse_reply() {
 	result --argjson before "$(baseline '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
 		def rank: if IN(503, 530) then 6 else . / 100 | floor end;
@@ -183,7 +184,7 @@ worse_reply() {
 			| select((.code | rank) > ($old | rank)) | "postmaster@\($domain): \(.reason)")'
 }
 
-# compare_replies: exits if strangers' mail would bounce, and did not at port 25.
+# compare_replies: exits if the server now rejects external mail that it did not reject on port 25.
 compare_replies() {
 	refusal=$(worse_reply 5)
 	deferral=$(worse_reply 4)
@@ -209,10 +210,10 @@ compare_replies() {
 		Look for an Authentication-Results header in the next message you receive."
 }
 
-# test_mail_server: exits unless the relay can stand in front of the server at $server_port.
+# test_mail_server: exits unless the server on $server_port will work behind the relay.
 test_mail_server() {
 	run_tests "$server_port"
-	while can_ask && has_result '.ipv4.cause == "refused"' && ! is_reachable; do # it may still be starting
+	while can_ask && has_result '.ipv4.cause == "refused"' && ! is_reachable; do # may be starting
 		port_25_is_open || print_closed_port
 		explain_unreachable "$server_port"
 		ask '' "Press Enter to test again, or Ctrl-C for rollback instructions."
@@ -236,7 +237,7 @@ test_mail_server() {
 	require_postmaster
 }
 
-# retest_mail_server: for a relay that stands in front already. `meshctl status` has all other faults.
+# retest_mail_server: rechecks the bindings of a server already behind the relay. `status` covers the rest.
 retest_mail_server() {
 	[ -z "${MESHD_IN_DOCTOR:-}" ] || return 0
 	run_tests "$server_port"
@@ -244,9 +245,10 @@ retest_mail_server() {
 	require_safe_bindings
 }
 
-# --- The server's own mail for friends ---
+# --- Mail from the server to friends ---
 
-# require_best_mx_transport: Postfix calls that a loop, and bounces the message unless best_mx_transport is set.
+# require_best_mx_transport: without this setting, Postfix bounces mail as a loop when a friend's MX resolves
+# to this machine.
 require_best_mx_transport() {
 	postfix_may_see_mx_loop || return 0
 	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$BEST_MX_TRANSPORT" ] ||
@@ -254,8 +256,8 @@ require_best_mx_transport() {
 			%s" "  postconf -e 'best_mx_transport=$BEST_MX_TRANSPORT'; postfix reload"
 }
 
-# probe_domain: prints a domain that leads Postfix to the public address, if there is one. An address literal
-# does unless Postfix knows the address as its own.
+# probe_domain: prints a domain, if any, that Postfix will resolve to our public address. An address literal
+# works unless Postfix knows that the address is its own.
 probe_domain() {
 	if is_behind_nat && [ -z "$(postconf -hx proxy_interfaces 2>/dev/null)" ]; then
 		echo "[$public4]"
@@ -265,13 +267,13 @@ probe_domain() {
 	fi
 }
 
-# probes_at_relay SINCE: prints how many the relay has logged at its port for the operator's server.
+# probes_at_relay SINCE: prints how many probes the relay has logged on its loopback port.
 probes_at_relay() {
 	journalctl --namespace=meshd-relay --quiet --since "@$1" -u "$relay_unit" |
 		grep -c '/own-server/.* to=<mesh-probe@' || :
 }
 
-# probe_postfix ADDRESS: has it verify that address, which sends no mail. Fails unless it asks the relay.
+# probe_postfix ADDRESS: makes Postfix verify ADDRESS, which sends no mail. Succeeds if it contacts the relay.
 probe_postfix() {
 	since=$(date +%s)
 	before=$(probes_at_relay "$since")
@@ -283,14 +285,14 @@ probe_postfix() {
 	done
 }
 
-# test_mail_to_friends: exits if the server's mail for friends does not reach the running relay.
+# test_mail_to_friends: exits if mail from the server to friends does not reach the relay.
 test_mail_to_friends() {
 	! is_behind_nat || nft list table ip "$HAIRPIN_TABLE" >/dev/null 2>&1 ||
 		die "This machine is behind NAT, and the nftables rules that redirect your mail for friends
 			to the relay could not be loaded. To see why, run:
 			  meshctl relay-config"
 	! has_system_postfix || postfix_may_see_mx_loop || return 0
-	if ! postfix_may_see_mx_loop || ! has_systemd; then # the probe is looked for in the journal
+	if ! postfix_may_see_mx_loop || ! has_systemd; then # detecting the probe requires the journal
 		untested "Sending to your friends. Once you relay for one, send them a message."
 		return 0
 	fi
@@ -308,13 +310,13 @@ test_mail_to_friends() {
 
 # --- Port 25 ---
 
-# has_local_route: succeeds once meshd has given the relay the route for the first of $domains.
+# has_local_route: succeeds once the relay has an active route for the first of $domains.
 has_local_route() {
 	as_meshd cut -d ' ' -f 1,2 "$var/tables/routes" 2>/dev/null | grep -qFx "${domains%% *} active"
 }
 
-# test_through_relay: asks for a postmaster at port 25, as a sender does. Returns 1 if that fails although the
-# server has accepted it directly, in $report.
+# test_through_relay: tries RCPT TO postmaster on port 25. Returns 1 if that fails even though $report shows
+# that the server accepts it directly.
 test_through_relay() {
 	if ! has_result '.domains[0].stranger.result == "passed"'; then
 		untested "Delivery through the relay. Your mail server did not accept the test client,
@@ -346,12 +348,12 @@ test_through_relay() {
 	return 1
 }
 
-# firewall_blocks_port_25: succeeds if it probably does. Sets $firewall_fix and $front_end, as is_blocked does.
+# firewall_blocks_port_25: a heuristic. Sets $firewall_fix and $front_end, like is_blocked.
 firewall_blocks_port_25() {
 	read_firewall && is_blocked tcp 25
 }
 
-# print_firewall_fix: says how to open port 25.
+# print_firewall_fix: explains how to open port 25.
 print_firewall_fix() {
 	info "The firewall probably blocks port 25 for the relay."
 	! is_container || info "A container's published ports bypass the firewall, but the relay's port does \
@@ -365,7 +367,7 @@ print_firewall_fix() {
 	ask_to_run "$firewall_fix"
 }
 
-# test_firewall: returns 1 if the firewall has probably closed the port that a container had open.
+# test_firewall: returns 1 if the firewall probably blocks port 25 now that a container no longer bypasses it.
 test_firewall() {
 	if ! read_firewall; then
 		untested "The firewall, because neither nft nor iptables could list its rules."

@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # sourced by outbound.sh, and shares its variables
 #
-# Prints the lines that make the operator's mail server send through the smarthost port. They depend on what
-# its files say now, if we can read them; in the image we can't. Each line to type or to copy begins with two
-# blanks. tests/e2e/test_outbound.py applies them as they are.
+# Prints the settings that make the operator's mail server send through the smarthost port. They are adapted
+# to its current configuration, except in the image, which cannot read it. Lines to run or copy are indented
+# by two spaces, and tests/e2e/test_outbound.py applies them verbatim.
 #
-# To add a server: a name in SMARTHOST_SERVERS, a function, a case in print_smarthost_lines, and a line in
+# To add a server, add a name to SMARTHOST_SERVERS, a function, a case in print_smarthost_lines, and a line in
 # print_smarthost_removal (undo.sh).
 
 SMARTHOST_SERVERS='Postfix Exim OpenSMTPD mox docker-mailserver mailcow Mailu container other'
 UNSUPPORTED_SERVERS='Stalwart maddy'
-# Exim takes an address of an interface for its own, and freezes the mail. 127.0.0.25 is none.
+# Exim freezes mail routed to one of its own interface addresses, such as 127.0.0.1.
 HOST_ADDRESS=127.0.0.25
 CONTAINER_ADDRESS=169.254.25.25
 
-# --- Which server it is ---
+# --- Detection ---
 
 # find_sending_server: sets $server to one of SMARTHOST_SERVERS.
 find_sending_server() {
@@ -88,7 +88,7 @@ postfix_conflicts() {
 print_postfix() {
 	file=$postfix_config_dir/smarthost
 	level=$(postfix_value smtp_tls_security_level)
-	has_word 'encrypt dane' "${level:-none}" || level=may # the others want no TLS, or a CA's certificate
+	has_word 'encrypt dane' "${level:-none}" || level=may # others skip TLS or need a CA certificate
 	other_tables=$(postfix_value smtp_sasl_password_maps)
 	other_tables=$(printf '%s\n' "$other_tables" | sed "s|texthash:$file,* *||; s/'/'\\\\''/g")
 	conflicts=$(postfix_conflicts)
@@ -139,7 +139,7 @@ END
 print_exim() {
 	if [ -e "$exim_config_dir/exim4.conf" ] ||
 		{ ! in_image && [ ! -e "$exim_config_dir/update-exim4.conf.conf" ]; }; then
-		print_other $HOST_ADDRESS # it does not have Debian's configuration
+		print_other $HOST_ADDRESS # not Debian's configuration layout
 		return
 	fi
 	begin_commands
@@ -252,7 +252,8 @@ print_mailu() {
 	echo "  docker compose up -d"
 }
 
-# Forwards would bypass a sender-dependent transport of its web interface. The second table is mailcow's own.
+# A sender-dependent transport set in mailcow's web UI would miss forwarded mail. The MySQL table is mailcow's
+# default.
 print_mailcow() {
 	info "Add this to data/conf/postfix/extra.cf:"
 	cat <<END
@@ -264,7 +265,7 @@ END
 	echo "  docker compose restart postfix-mailcow"
 }
 
-# container_networks: prints those of Docker's and podman's bridges, or else Docker's usual range.
+# container_networks: prints the subnets of Docker and podman bridges, or else Docker's default range.
 container_networks() {
 	bridges='^(docker0|br-mailcow|br-[0-9a-f]{12}|(cni-)?podman[0-9]+)$'
 	ip -json -4 route |
@@ -272,7 +273,7 @@ container_networks() {
 		grep / || echo 172.16.0.0/12
 }
 
-# A container's packets meet the firewall's rules for input. Those of this machine's own programs pass lo.
+# Unlike local programs, which use lo, containers are subject to the firewall's input rules.
 print_container_firewall() {
 	read_firewall && is_blocked tcp 925 || return 0
 	info "Your firewall blocks containers from reaching port 925. On the host, run:"

@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
 #
-# Starts the status page, now and at every boot. So nobody has to know the name of its unit, which has the
-# net's in it.
+# Starts the status page and enables it at boot, so that operators don't need to know the unit's name.
 set -eu
 export LC_ALL=C
 part=web
 web_unit=meshd-web@$net
 
-# wait_for_page: the unit counts as started before it has its port.
+# wait_for_page: systemd considers the unit started before it is listening.
 wait_for_page() {
 	for _ in $(seq 50); do
 		! ss -Hlntp | grep -qF '("meshctl",' || return 0
-		! in_image || [ -z "$(ss -Hlnt 'sport = :10656')" ] || return 0 # there ss may name no program
+		! in_image || [ -z "$(ss -Hlnt 'sport = :10656')" ] || return 0 # ss may omit process names
 		sleep 0.2
 	done
 	die "The status page did not start. To see why, run:

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154 # lib.sh lists the variables that meshctl sets
 #
-# The firewall of the managed VPN, for vpn.sh and setup/vpn.sh. Friends reach only the ports of meshd and
-# of the MTA, and nothing behind this machine. It is a table of its own, so it can only narrow what the
-# operator's firewall allows.
+# The managed VPN's firewall, used by vpn.sh and setup/vpn.sh. Friends can reach only meshd and the mail
+# ports, and nothing behind this machine. As a separate table, it can only restrict what the operator's
+# firewall allows.
 
 firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 
-# firewall_rules: prints the file that `nft -f` loads. Loading it again replaces the table.
+# firewall_rules: prints the input for `nft -f`. Loading it again replaces the table. Any edit to this text,
+# even the comment, makes doctor report existing installations as out of date.
 firewall_rules() {
 	ports="25, $port, $ingress_port"
 	cat <<END
@@ -34,7 +35,7 @@ table inet $firewall_table {
 END
 }
 
-# write_firewall DIRECTORY: writes the files of a new VPN.
+# write_firewall DIRECTORY: writes the firewall files for a new VPN.
 write_firewall() {
 	firewall_rules >"$1/firewall.nft"
 	echo '# Your own rules for connections from friends, such as: tcp dport 22 accept' \
@@ -45,7 +46,7 @@ firewall_is_loaded() {
 	nft list table inet "$firewall_table" >/dev/null 2>&1
 }
 
-# firewall_is_current: succeeds if the file matches meshd.conf, and the kernel has the table.
+# firewall_is_current: succeeds if the file matches meshd.conf and the table is loaded.
 firewall_is_current() {
 	firewall_rules | cmp -s - "$vpn_directory/firewall.nft" && firewall_is_loaded
 }

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154 # sourced by vpn.sh, and shares its variables
 #
-# The addresses of the managed VPN are IPv6, which many operators switch off with the sysctl disable_ipv6.
-# It is then switched on for two interfaces only: the tunnel, and lo, through which a relay reaches its own
-# ingress. lo does not get ::1, or the operator's programs would begin to use that for "localhost".
+# The managed VPN uses IPv6 addresses, but many operators set the disable_ipv6 sysctl. In that case we enable
+# IPv6 only on the tunnel and on lo, which a relay needs to reach its own ingress. We remove ::1 from lo so
+# that other programs don't start using it for "localhost".
 
 ipv6_conf=/proc/sys/net/ipv6/conf
 
@@ -12,7 +12,7 @@ ipv6_is_off() {
 	has_line "$ipv6_conf/$1/disable_ipv6" 1
 }
 
-# require_ipv6: exits if the VPN could not get its address.
+# require_ipv6: exits if the VPN's IPv6 address could not be assigned on this machine.
 require_ipv6() {
 	[ -d $ipv6_conf ] || die "The kernel was booted without IPv6, which the VPN uses inside its tunnel.
 		In /etc/default/grub, replace ipv6.disable=1 with ipv6.disable_ipv6=1,
@@ -27,14 +27,14 @@ require_ipv6() {
 		  %s" "printf 'net.ipv6.conf.%s.disable_ipv6=0\\n' default lo >$file; sysctl -p $file"
 }
 
-# address_command INTERFACE: prints the command that gives the tunnel its address, for the VPN's own hooks.
+# address_command INTERFACE: prints the command that assigns the tunnel's address, for use in VPN hooks.
 address_command() {
 	printf '%s' "echo 0 2>/dev/null >$ipv6_conf/$1/disable_ipv6 || :; " \
 		"ip address replace $vpn_address/64 dev $1 nodad"
 }
 
-# ensure_loopback_ipv6: lets IPv6 pass lo. If the operator switches IPv6 on again, the kernel sees no change at lo,
-# so ::1 is put back here.
+# ensure_loopback_ipv6: enables IPv6 on lo. Also restores ::1 if the operator later enables IPv6 globally,
+# since the kernel then sees no change on lo and does not add it.
 ensure_loopback_ipv6() {
 	if ipv6_is_off lo; then
 		echo 0 >$ipv6_conf/lo/disable_ipv6 || return 0
@@ -46,12 +46,12 @@ ensure_loopback_ipv6() {
 	fi
 }
 
-# ensure_vpn_address: gives a running tunnel its address. `sysctl --system` takes it away each time that it
-# switches IPv6 off.
+# ensure_vpn_address: restores a running tunnel's address, which is lost whenever `sysctl --system` disables
+# IPv6.
 ensure_vpn_address() {
 	[ -n "$(ip -o link show dev "$vpn_interface" up 2>/dev/null)" ] || return 0
 	ensure_loopback_ipv6
 	[ -z "$(ip -o address show to "$vpn_address")" ] || return 0
-	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" || return # no address without it
+	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" || return # the firewall must come first
 	sh -c "$(address_command "$vpn_interface")"
 }

@@ -2,7 +2,7 @@
 # shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
 #
 # The managed VPN with tinc. TunnelServer makes tinc trust only its own host files and forward no routing
-# information. With forwarding off, no packet passes through this host. So only friends are linked.
+# information. Packet forwarding is off too, so only direct friends can reach each other.
 
 peers=$tinc/hosts
 lock=$tinc/.lock
@@ -73,7 +73,7 @@ destroy() {
 	rm -rf "$tinc" "$tinc_drop_in" "$run/seen"
 }
 
-# A host is known by its name, so one with another's key harms only itself.
+# tinc identifies hosts by name, so a host with a duplicate key cannot affect another link.
 check_peer() {
 	:
 }
@@ -83,21 +83,21 @@ reload_tinc() {
 	systemctl try-reload-or-restart "$vpn_unit" 2>/dev/null || tincd -n "$net" -kHUP 2>/dev/null || :
 }
 
-# address_lines HOST...: tinc tries them in turn, and resolves a name each time.
+# address_lines HOST...: prints Address lines. tinc tries them in order and resolves names on each attempt.
 address_lines() {
 	for host; do
 		[ -z "$host" ] || echo "Address = $host"
 	done
 }
 
-# update_connect_to NAME: lets tinc.conf name this host only if its file has an address.
+# update_connect_to NAME: keeps a ConnectTo line for this host only if its host file has an address.
 update_connect_to() {
 	sed "/^ConnectTo = $1\$/d" "$tinc/tinc.conf" >"$tinc/.new"
 	! matches ^Address "$peers/$1" || echo "ConnectTo = $1" >>"$tinc/.new"
 	replace_file "$tinc/.new" "$tinc/tinc.conf"
 }
 
-# write_host NAME TEXT: replaces a host file. tinc then drops that link, and dials if it has an address.
+# write_host NAME TEXT: replaces a host file. tinc then drops the link and reconnects if it has an address.
 write_host() {
 	printf '%s\n' "$2" >"$peers/.new"
 	replace_file "$peers/.new" "$peers/$1"
@@ -129,7 +129,7 @@ follow() {
 	while read -r peer hosts; do
 		file=$peers/$(host_name "$peer")
 		if [ ! -e "$file" ] || [ -z "$hosts" ]; then continue; fi
-		# shellcheck disable=SC2086 # one argument for each
+		# shellcheck disable=SC2086 # split into words
 		text=$(address_lines $hosts && grep -v ^Address "$file")
 		[ "$text" != "$(cat "$file")" ] || continue
 		echo "looking for $peer at $hosts"

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
 #
-# The managed VPN with WireGuard. wg-quick runs it, with the kernel's module or else with wireguard-go. Each
-# peer may use one address only, and nothing is forwarded. So only friends are linked.
+# The managed VPN with WireGuard, run by wg-quick with the kernel module or wireguard-go. Each peer is limited
+# to one address and nothing is forwarded, so only direct friends can reach each other.
 #
-# WireGuard has one endpoint for a peer, resolves no names by itself, and follows a peer that moves only if
-# that peer reaches us. So `follow` tries the hosts of a silent peer in turn.
+# WireGuard keeps one endpoint per peer, never re-resolves names, and learns a peer's new address only if the
+# peer contacts us. `follow` therefore cycles through a silent peer's known hosts.
 
-KEEPALIVE_S=15 # keeps the way through a NAT open, and shows that the link is alive
-SILENT_ROUNDS=2 # of `follow`, 10 s apart, in which a live link would have brought a keepalive
+KEEPALIVE_S=15 # keeps NAT mappings open and shows that the link is alive
+SILENT_ROUNDS=2 # `follow` runs, 10 s apart; a live link receives a keepalive in that time
 HANDSHAKE_AGE_MAX_S=180
 
 peers=$vpn_directory/peers
@@ -39,8 +39,8 @@ write_conf() (
 	replace_file "$conf.new" "$conf"
 )
 
-# Port 655 is tinc's, so that one firewall rule serves both, and the operator's own WireGuard keeps 51820.
-# The MTU is the least of IPv6, which fits into any line.
+# Use tinc's port, 655, so that one firewall rule covers both VPNs and 51820 stays free for the operator. The
+# MTU is the IPv6 minimum, to fit any uplink.
 create() (
 	umask 077
 	mkdir -p "$peers"
@@ -74,7 +74,7 @@ is_up() {
 	wg show "$vpn_interface" listen-port >/dev/null 2>&1
 }
 
-# A peer is known by its key, so a line with the key of another one would take over that link.
+# WireGuard identifies peers by key, so a key line with another peer's key would hijack that link.
 check_peer() {
 	if has_line "$etc/wireguard.pub" "$2" ||
 		matches -rFx --exclude="$(host_name "$1")" -e "PublicKey = $2" "$peers"; then
@@ -84,7 +84,7 @@ check_peer() {
 	fi
 }
 
-# endpoints HOST...: prints ADDRESS:PORT for each address of the hosts to which we have a route.
+# endpoints HOST...: resolves the hosts and prints ADDRESS:PORT for each routable address.
 endpoints() {
 	for host; do
 		[ -z "$host" ] || getent ahosts "$host" || :
@@ -97,13 +97,13 @@ endpoints() {
 	done
 }
 
-# dial KEY ENDPOINT: switching the keepalive on sends a packet at once.
+# dial KEY ENDPOINT: sets the endpoint and toggles the keepalive, which sends a packet immediately.
 dial() {
 	wg set "$vpn_interface" peer "$1" ${2:+endpoint "$2"} persistent-keepalive off
 	wg set "$vpn_interface" peer "$1" persistent-keepalive $KEEPALIVE_S
 }
 
-# The file gets no host name: wg-quick would not start while that cannot be resolved.
+# Store an address, not a host name, because wg-quick fails to start if a name does not resolve.
 add_peer() {
 	peer=$1 peer_key=$2 file=$peers/$(host_name "$1")
 	shift 2
@@ -141,14 +141,14 @@ list_links() {
 	}'
 }
 
-# record_peer_address NAME ADDRESS: writes only a change, since meshd may be reading.
+# record_peer_address NAME ADDRESS: writes the file only if it changed, since meshd may be reading it.
 record_peer_address() {
 	recorded=
 	[ ! -e "$run/seen/$1" ] || read -r recorded <"$run/seen/$1"
 	[ "$recorded" = "$2" ] || echo "$2" >"$run/seen/$1"
 }
 
-# count_silence NAME RECEIVED_BYTES: sets $silence to the number of rounds in which nothing has come.
+# count_silence NAME RECEIVED_BYTES: sets $silence to the number of consecutive rounds with no traffic.
 count_silence() {
 	last_received='' silence=0
 	[ ! -e "$run/silence/$1" ] || read -r last_received silence <"$run/silence/$1"
@@ -156,11 +156,11 @@ count_silence() {
 	echo "$2 $silence" >"$run/silence/$1"
 }
 
-# redial NAME KEY: tries the next host of this peer, if it has any in $unconnected.
+# redial NAME KEY: tries this peer's next host from $unconnected, if any.
 redial() {
 	hosts=$(printf '%s\n' "$unconnected" |
 		awk -v name="$1" '{ gsub(":", "_", $1) } $1 == name { $1 = ""; print }')
-	# shellcheck disable=SC2086 # one argument for each
+	# shellcheck disable=SC2086 # split into words
 	endpoint=$(endpoints $hosts | awk -v round=$((silence - SILENT_ROUNDS)) \
 		'{ list[NR] = $0 } END { if (NR > 0) print list[round % NR + 1] }')
 	[ -z "$endpoint" ] || dial "$2" "$endpoint"
@@ -174,7 +174,7 @@ follow() {
 		if [ "$silence" -lt $SILENT_ROUNDS ]; then
 			record_peer_address "$peer" "$seen"
 		else
-			record_peer_address "$peer" '' # the endpoint is our own guess now
+			record_peer_address "$peer" '' # the endpoint is now only a guess
 			redial "$peer" "$peer_key" </dev/null
 		fi
 	done
