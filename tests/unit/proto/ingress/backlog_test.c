@@ -9,7 +9,7 @@ static struct relay_count counts[COUNTS];
 static struct ingress_status status;
 
 /* ana brings two messages, around midnight, and rosa one. The last comes at NOW_S. */
-static void bring_three(void)
+static void record_three_messages(void)
 {
 	for (unsigned i = 0; i < COUNTS; i++)
 		counts[i] = (struct relay_count){.key = {i == ROSA ? 2 : 1}};
@@ -22,7 +22,7 @@ static void bring_three(void)
 static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
 {
 	(void)state;
-	bring_three();
+	record_three_messages();
 	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86400), 2);
 	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S), 1);
 	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86401), 0);
@@ -32,7 +32,7 @@ static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
 static void a_pause_begins_a_new_run_for_all_relays(void **state)
 {
 	(void)state;
-	bring_three();
+	record_three_messages();
 	backlog_record(&status, &counts[ROSA], NOW_S + 7201);
 	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 7201), 0);
 	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S + 7201), 1);

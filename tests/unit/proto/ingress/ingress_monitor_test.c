@@ -167,7 +167,7 @@ static void the_messages_of_a_relay_are_summed_over_the_days(void **state)
 	assert_int_equal(core_view_member(luz->core, cluster.nodes[EVA].person.key).delivered_messages, 0);
 }
 
-static bool publisher_takes_luz_for_ipv4_only(void)
+static bool publisher_sees_luz_as_ipv4_only(void)
 {
 	return core_view_member(cluster.nodes[ANA].core, luz->person.key).card->is_ipv4_only;
 }
@@ -175,13 +175,13 @@ static bool publisher_takes_luz_for_ipv4_only(void)
 static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **state)
 {
 	(void)state;
-	assert_false(publisher_takes_luz_for_ipv4_only());
+	assert_false(publisher_sees_luz_as_ipv4_only());
 	report->accepts_ipv6 = false;
 	expect("ok");
-	assert_true(publisher_takes_luz_for_ipv4_only());
+	assert_true(publisher_sees_luz_as_ipv4_only());
 	luz->ingress.has_listener = false;
 	expect("ingress_down");
-	assert_true(publisher_takes_luz_for_ipv4_only());
+	assert_true(publisher_sees_luz_as_ipv4_only());
 }
 
 static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void **state)

@@ -51,7 +51,7 @@ static int feed(struct rescue_server_session *session, int64_t now_ms, struct by
 }
 
 /* Runs a session of its own. Returns the code of the last reply. */
-static int say(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *commands)
+static int run_session(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *commands)
 {
 	struct rescue_server_session *session = rescue_server_open(&rescue_server, relay);
 	int code;
@@ -66,32 +66,32 @@ static int say(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *comman
 static void each_relay_is_invited_twice_and_then_the_home_is_away(void **state)
 {
 	(void)state;
-	assert_int_equal(say(ana, 1000, "NOOP\r\n"), 250);
-	assert_int_equal(say(ana, 25999, "NOOP\r\n"), 250);
-	assert_int_equal(say(ana, 26000, "NOOP\r\n"), 421);
-	assert_int_equal(say(ana, 90000, "NOOP\r\n"), 250);
-	assert_int_equal(say(ana, 114999, "NOOP\r\n"), 250);
-	assert_int_equal(say(ana, 115000, "NOOP\r\n"), 421);
-	assert_int_equal(say(ana, 116000, "NOOP\r\n"), 421);
-	assert_int_equal(say(rosa, 116000, "NOOP\r\n"), 250);
+	assert_int_equal(run_session(ana, 1000, "NOOP\r\n"), 250);
+	assert_int_equal(run_session(ana, 25999, "NOOP\r\n"), 250);
+	assert_int_equal(run_session(ana, 26000, "NOOP\r\n"), 421);
+	assert_int_equal(run_session(ana, 90000, "NOOP\r\n"), 250);
+	assert_int_equal(run_session(ana, 114999, "NOOP\r\n"), 250);
+	assert_int_equal(run_session(ana, 115000, "NOOP\r\n"), 421);
+	assert_int_equal(run_session(ana, 116000, "NOOP\r\n"), 421);
+	assert_int_equal(run_session(rosa, 116000, "NOOP\r\n"), 250);
 }
 
 /* SPEC 9.12 */
 static void live_mail_is_left_to_the_queue_and_no_canary_passes(void **state)
 {
 	(void)state;
-	assert_int_equal(say(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "luz")), 421);
+	assert_int_equal(run_session(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "luz")), 421);
 	assert_int_equal(
-	        say(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "mesh-canary") "DATA\r\n"), 421);
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "mesh-canary") "DATA\r\n"), 451);
-	assert_int_equal(say(ana, 0, "MAIL FROM:<>\r\nRCPT TO:<luz@other.test>\r\n"), 451);
+	        run_session(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "mesh-canary") "DATA\r\n"), 421);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "mesh-canary") "DATA\r\n"), 451);
+	assert_int_equal(run_session(ana, 0, "MAIL FROM:<>\r\nRCPT TO:<luz@other.test>\r\n"), 451);
 	assert_int_equal(copy_count, 0);
 }
 
 static void it_asks_for_queue_ids_and_announces_no_size(void **state)
 {
 	(void)state;
-	say(ana, 0, "");
+	run_session(ana, 0, "");
 	assert_non_null(strstr(last_reply, "XFORWARD ADDR HELO IDENT\r\n"));
 	assert_null(strstr(last_reply, "SIZE"));
 }
@@ -99,22 +99,23 @@ static void it_asks_for_queue_ids_and_announces_no_size(void **state)
 static void a_queue_id_counts_only_with_its_relay_client_sender_and_recipient(void **state)
 {
 	(void)state;
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz") MESSAGE), 451);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz") MESSAGE), 451);
 	assert_int_equal(copy_count, 1);
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz")), 451);
-	assert_int_equal(say(ana, 0, ENVELOPE("2", "luz")), 250);
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "pepe")), 250);
-	assert_int_equal(say(rosa, 0, ENVELOPE("1", "luz")), 250);
-	assert_int_equal(say(ana, 0, ENVELOPE("1 ADDR=203.0.113.7", "luz")), 250);
-	assert_int_equal(say(ana, 0, "XFORWARD IDENT=1\r\nMAIL FROM:<>\r\nRCPT TO:<luz@luz.test>\r\n"), 250);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz")), 451);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("2", "luz")), 250);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "pepe")), 250);
+	assert_int_equal(run_session(rosa, 0, ENVELOPE("1", "luz")), 250);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1 ADDR=203.0.113.7", "luz")), 250);
+	assert_int_equal(
+	        run_session(ana, 0, "XFORWARD IDENT=1\r\nMAIL FROM:<>\r\nRCPT TO:<luz@luz.test>\r\n"), 250);
 }
 
 static void without_an_id_a_message_is_known_by_its_content(void **state)
 {
 	(void)state;
-	say(ana, 0, ENVELOPE("[UNAVAILABLE]", "luz") MESSAGE ENVELOPE("", "luz") MESSAGE);
+	run_session(ana, 0, ENVELOPE("[UNAVAILABLE]", "luz") MESSAGE ENVELOPE("", "luz") MESSAGE);
 	assert_int_equal(copy_count, 1);
-	say(ana, 0,
+	run_session(ana, 0,
 	        ENVELOPE("[UNAVAILABLE]", "luz") "DATA\r\nSubject: y\r\n.\r\n" ENVELOPE("", "pepe") MESSAGE);
 	assert_int_equal(copy_count, 3);
 }
@@ -122,8 +123,8 @@ static void without_an_id_a_message_is_known_by_its_content(void **state)
 static void an_interrupted_message_is_asked_for_again(void **state)
 {
 	(void)state;
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz") "DATA\r\nSubject: x\r\n"), 354);
-	assert_int_equal(say(ana, 0, ENVELOPE("1", "luz")), 250);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz") "DATA\r\nSubject: x\r\n"), 354);
+	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz")), 250);
 	assert_int_equal(copy_count, 0);
 }
 

@@ -75,7 +75,7 @@ static void the_day_starts_anew_after_an_outage(void **state)
 	deferrals_fini(&deferrals);
 }
 
-static void expect_own(struct verdict verdict, enum outcome outcome, enum answer answer)
+static void expect_local_answer(struct verdict verdict, enum outcome outcome, enum answer answer)
 {
 	assert_int_equal(verdict.outcome, outcome);
 	assert_int_equal(verdict_local_answer(verdict), answer);
@@ -92,27 +92,33 @@ static struct verdict before_recipient(struct envelope envelope, const char *sen
 static void queued_loops_and_unsafe_addresses_are_quarantined(void **state)
 {
 	(void)state;
-	expect_own(verdict_before_message(&queued, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1),
+	expect_local_answer(verdict_before_message(&queued, INGRESS_MESSAGE_MAX, PASSES_BEFORE_LOOP - 1),
 	        OUTCOME_DELIVERED, ANSWER_OK);
-	expect_own(
+	expect_local_answer(
 	        verdict_before_message(&queued, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_QUARANTINED, ANSWER_OK);
-	expect_own(verdict_before_message(&queued, 0, PASSES_BEFORE_LOOP), OUTCOME_QUARANTINED, ANSWER_OK);
-	expect_own(verdict_before_recipient(&queued), OUTCOME_DELIVERED, ANSWER_OK);
-	expect_own(before_recipient(queued, "", "a%b@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
-	expect_own(before_recipient(queued, "\177", "a@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_local_answer(
+	        verdict_before_message(&queued, 0, PASSES_BEFORE_LOOP), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_local_answer(verdict_before_recipient(&queued), OUTCOME_DELIVERED, ANSWER_OK);
+	expect_local_answer(before_recipient(queued, "", "a%b@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
+	expect_local_answer(before_recipient(queued, "\177", "a@luz.test"), OUTCOME_QUARANTINED, ANSWER_OK);
 }
 
 /* SPEC 9.6 */
 static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **state)
 {
 	(void)state;
-	expect_own(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
+	expect_local_answer(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
 	        ANSWER_TOO_LARGE);
-	expect_own(verdict_before_message(&live, 0, PASSES_BEFORE_LOOP), OUTCOME_DEFERRED, ANSWER_LOOP);
-	expect_own(before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
-	expect_own(before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
-	expect_own(before_recipient(live, "", "a%b@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
-	expect_own(before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
+	expect_local_answer(
+	        verdict_before_message(&live, 0, PASSES_BEFORE_LOOP), OUTCOME_DEFERRED, ANSWER_LOOP);
+	expect_local_answer(
+	        before_recipient(live, "", "a b@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
+	expect_local_answer(
+	        before_recipient(live, "\"", "a@luz.test"), OUTCOME_DEFERRED, ANSWER_UNSUPPORTED_ADDRESS);
+	expect_local_answer(
+	        before_recipient(live, "", "a%b@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
+	expect_local_answer(
+	        before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
 }
 
 static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void **state)

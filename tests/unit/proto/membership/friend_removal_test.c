@@ -41,7 +41,7 @@ static void add_again(enum node_index node, enum node_index friend)
 	cluster_configure(node);
 }
 
-static bool is_over(enum node_index node, enum node_index other)
+static bool is_removal_complete(enum node_index node, enum node_index other)
 {
 	return core_friend_removal_is_over(cluster.nodes[node].core, key_of(other));
 }
@@ -87,8 +87,8 @@ static void assert_only_queued_mail_passes(void)
 {
 	assert_int_equal(route_at(EVA), ROUTE_EXPIRED);
 	assert_true(luz_admits(EVA));
-	assert_false(is_over(LUZ, EVA));
-	assert_false(is_over(EVA, LUZ));
+	assert_false(is_removal_complete(LUZ, EVA));
+	assert_false(is_removal_complete(EVA, LUZ));
 }
 
 static void empty_the_queue(void)
@@ -109,8 +109,8 @@ static void the_link_stays_until_the_queue_is_empty(void **state)
 	assert_only_queued_mail_passes();
 	assert_null(cluster_warning(EVA, FINDING_FORMER_FRIEND_AWAY));
 	empty_the_queue();
-	assert_true(is_over(LUZ, EVA));
-	assert_true(is_over(EVA, LUZ));
+	assert_true(is_removal_complete(LUZ, EVA));
+	assert_true(is_removal_complete(EVA, LUZ));
 	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
@@ -122,12 +122,12 @@ static void the_home_alone_ends_it(void **state)
 	assert_only_queued_mail_passes();
 	assert_non_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
 	empty_the_queue();
-	assert_true(is_over(LUZ, EVA));
+	assert_true(is_removal_complete(LUZ, EVA));
 
 	/* luz has dropped the link by now. */
 	cluster.nodes[LUZ].is_offline = true;
 	remove_friend(EVA, LUZ);
-	assert_true(is_over(EVA, LUZ));
+	assert_true(is_removal_complete(EVA, LUZ));
 	assert_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
 }
 
@@ -140,9 +140,9 @@ static void the_relay_alone_ends_it(void **state)
 	assert_non_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US));
 	assert_int_equal(cluster_view(LUZ).relay_count, 1);
 	empty_the_queue();
-	assert_true(is_over(EVA, LUZ));
+	assert_true(is_removal_complete(EVA, LUZ));
 	remove_friend(LUZ, EVA);
-	assert_true(is_over(LUZ, EVA));
+	assert_true(is_removal_complete(LUZ, EVA));
 }
 
 static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
@@ -155,15 +155,15 @@ static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
 	cluster.nodes[EVA].queued.count = 0;
 	cluster_wait(CLOSING_S);
 	assert_int_equal(route_at(EVA), ROUTE_DELETED);
-	assert_false(is_over(EVA, LUZ));
+	assert_false(is_removal_complete(EVA, LUZ));
 	cluster.nodes[LUZ].is_offline = false;
 	for (unsigned waited_s = 0; waited_s < 150 && luz_admits(EVA); waited_s++)
 		cluster_wait(1);
 	assert_false(luz_admits(EVA));
-	assert_false(is_over(EVA, LUZ)); /* she cannot know yet that her FAREWELL has arrived */
+	assert_false(is_removal_complete(EVA, LUZ)); /* she cannot know yet that her FAREWELL has arrived */
 	cluster_wait(30);
-	assert_true(is_over(EVA, LUZ));
-	assert_true(is_over(LUZ, EVA));
+	assert_true(is_removal_complete(EVA, LUZ));
+	assert_true(is_removal_complete(LUZ, EVA));
 }
 
 static void silence_is_no_farewell_but_16_days_are(void **state)
@@ -173,22 +173,22 @@ static void silence_is_no_farewell_but_16_days_are(void **state)
 	remove_friend(LUZ, EVA);
 	cluster.now.wall_ms += (INT64_C(16) * DAY_S - 300) * 1000;
 	cluster_wait(200);
-	assert_false(is_over(LUZ, EVA));
+	assert_false(is_removal_complete(LUZ, EVA));
 	cluster_wait(200);
-	assert_true(is_over(LUZ, EVA));
+	assert_true(is_removal_complete(LUZ, EVA));
 }
 
 static void one_who_has_carried_no_mail_is_gone_at_once(void **state)
 {
 	(void)state;
 	remove_friend(PAZ, ANA); /* who may have mail of paz */
-	assert_false(is_over(PAZ, ANA));
+	assert_false(is_removal_complete(PAZ, ANA));
 	cluster_add_friend(LUZ, PAZ);
 	cluster_configure(LUZ);
 	cluster_wait(5);
 	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US)); /* paz has never been her friend */
 	remove_friend(LUZ, PAZ);
-	assert_true(is_over(LUZ, PAZ));
+	assert_true(is_removal_complete(LUZ, PAZ));
 }
 
 static void a_former_friend_is_no_stranger_for_having_dialled_too_early(void **state)

@@ -17,22 +17,22 @@ enum {
 	OTHER_FRIENDS = 3, /* of ana */
 	BRANCHES = 8,
 	LEAVES = 12,
-	INVENTED_MAX = 512,
+	SYBILS_MAX = 512,
 };
 
 static struct person ana, luz, paz, rosa, teo, eva;
-static struct person *invented[INVENTED_MAX];
-static unsigned invented_count;
+static struct person *sybils[SYBILS_MAX];
+static unsigned sybil_count;
 static struct settings settings;
 static struct context ctx;
 static struct members members;
 
-static struct person *invent(struct person *friend)
+static struct person *add_sybil(struct person *friend)
 {
-	struct person *person = person_invent(invented_count);
+	struct person *person = person_invent(sybil_count);
 
-	assert_true(invented_count < INVENTED_MAX);
-	invented[invented_count++] = person;
+	assert_true(sybil_count < SYBILS_MAX);
+	sybils[sybil_count++] = person;
 	persons_befriend(friend, person);
 	return person;
 }
@@ -67,7 +67,7 @@ static int setup(void **state)
 	persons_befriend(&rosa, &teo);
 	persons_befriend(&luz, &eva);
 	for (unsigned i = 0; i < OTHER_FRIENDS; i++)
-		invent(&ana);
+		add_sybil(&ana);
 	settings = settings_of(&ana);
 	settings.publish = true;
 	node_init(&ctx, &members, &ana, &settings);
@@ -80,8 +80,8 @@ static int teardown(void **state)
 {
 	(void)state;
 	node_fini(&ctx, &members);
-	while (invented_count > 0)
-		free(invented[--invented_count]);
+	while (sybil_count > 0)
+		free(sybils[--sybil_count]);
 	return 0;
 }
 
@@ -95,29 +95,29 @@ static void announce_honest_members(void)
 /* Lets eva invent two levels of members. */
 static void announce_sybils(void)
 {
-	unsigned first = invented_count;
+	unsigned first = sybil_count;
 
 	for (unsigned i = 0; i < BRANCHES; i++) {
-		struct person *branch = invent(&eva);
+		struct person *branch = add_sybil(&eva);
 
 		for (unsigned k = 0; k < LEAVES; k++)
-			invent(branch);
+			add_sybil(branch);
 	}
 	announce(&eva);
-	for (unsigned i = first; i < invented_count; i++)
-		announce(invented[i]);
+	for (unsigned i = first; i < sybil_count; i++)
+		announce(sybils[i]);
 }
 
 /* Lets eva invent more than MEMBERS_MAX members. To save time, the graph is walked once for each branch. */
 static void fill_table(void)
 {
 	for (unsigned i = 0; i < BRANCHES; i++) {
-		struct person *branch = invent(&eva);
+		struct person *branch = add_sybil(&eva);
 
 		announce(&eva);
 		members.walk_ms = members.walk_allowed_ms = NEVER_MS;
 		for (unsigned k = 0; k < MEMBERS_MAX / BRANCHES; k++) {
-			struct person *leaf = person_invent(INVENTED_MAX + i * MEMBERS_MAX / BRANCHES + k);
+			struct person *leaf = person_invent(SYBILS_MAX + i * MEMBERS_MAX / BRANCHES + k);
 
 			persons_befriend(branch, leaf);
 			members_get_or_add(&members, leaf->key)->distance = 4;
@@ -152,14 +152,14 @@ static void a_member_that_sybils_outrank_keeps_its_name(void **state)
 {
 	enum { HOPS = 12 };
 	struct person *last = &teo;
-	unsigned first = invented_count;
+	unsigned first = sybil_count;
 
 	(void)state;
 	for (unsigned i = 0; i < HOPS; i++)
-		last = invent(last);
+		last = add_sybil(last);
 	announce_honest_members();
-	for (unsigned i = first; i < invented_count; i++)
-		announce(invented[i]);
+	for (unsigned i = first; i < sybil_count; i++)
+		announce(sybils[i]);
 	assert_true(is_member(last));
 	ctx.now.wall_ms += 3600000;
 	fill_table();
@@ -177,7 +177,7 @@ static void listed_keys_do_not_lock_out_a_newcomer(void **state)
 {
 	(void)state;
 	while (eva.friend_count < CARD_FRIENDS_MAX)
-		invent(&eva); /* they never sign a card */
+		add_sybil(&eva); /* they never sign a card */
 	announce(&eva);
 	announce_honest_members();
 	assert_true(is_member(&teo));
@@ -221,18 +221,18 @@ static void a_hostile_shortcut_starves_nobody(void **state)
 
 static void long_lists_of_friends_make_the_walks_rarer(void **state)
 {
-	unsigned first = invented_count;
+	unsigned first = sybil_count;
 
 	(void)state;
 	for (unsigned i = 0; i < 200; i++) {
-		struct person *sybil = invent(&eva);
+		struct person *sybil = add_sybil(&eva);
 
-		for (unsigned k = first; k + 1 < invented_count; k++)
-			persons_befriend(sybil, invented[k]);
+		for (unsigned k = first; k + 1 < sybil_count; k++)
+			persons_befriend(sybil, sybils[k]);
 	}
 	announce(&eva);
-	for (unsigned i = first; i < invented_count; i++)
-		announce(invented[i]);
+	for (unsigned i = first; i < sybil_count; i++)
+		announce(sybils[i]);
 	assert_int_equal(person_send_card(&paz, 1, &members, &ctx), RESULT_OK);
 	assert_false(is_member(&paz));
 	ctx.now.mono_ms += 500;

@@ -134,7 +134,7 @@ static void start_publishing(void)
 	apply_settings();
 }
 
-static void let_days_pass(int64_t days)
+static void advance_days(int64_t days)
 {
 	ctx.now.wall_ms += days * 24 * 3600 * 1000;
 	ctx.now.mono_ms = trust_graph_deadline(&members);
@@ -164,9 +164,9 @@ static void those_behind_a_blocked_friend_keep_their_names_for_14_days(void **st
 	deliver_cards(2);
 	assert_null(entry(&eva));
 
-	let_days_pass(13);
+	advance_days(13);
 	assert_true(is_in_grace_period(&paz));
-	let_days_pass(1);
+	advance_days(1);
 	assert_true(entry(&paz) == NULL && entry(&rosa) == NULL);
 }
 
@@ -176,17 +176,17 @@ static void a_new_path_ends_the_grace_period(void **state)
 	start_publishing();
 	luz.friend_count = 0;
 	person_send_card(&luz, 2, &members, &ctx);
-	let_days_pass(13);
+	advance_days(13);
 	assert_true(is_in_grace_period(&paz));
 
 	list_one_sided(&luz, &paz);
 	person_send_card(&luz, 3, &members, &ctx);
-	let_days_pass(2);
+	advance_days(2);
 	assert_true(member_is_admitted(entry(&paz)));
 
 	luz.friend_count = 0;
 	person_send_card(&luz, 4, &members, &ctx);
-	let_days_pass(13);
+	advance_days(13);
 	assert_true(is_in_grace_period(&paz));
 }
 

@@ -148,7 +148,7 @@ static const char *send_message(void)
 	return feed(text_bytes("E"));
 }
 
-static void assert_begins(const char *reply, const char *start)
+static void assert_starts_with(const char *reply, const char *start)
 {
 	assert_memory_equal(reply, start, strlen(start));
 }
@@ -253,7 +253,7 @@ static void an_aborted_message_gets_no_final_dot(void **state)
 	feed(text_bytes("Bx\r\n"));
 	feed(text_bytes("A"));
 	assert_false(home.is_linked);
-	assert_begins(feed(text_bytes("E")), "y451");
+	assert_starts_with(feed(text_bytes("E")), "y451");
 	assert_null(strstr(home.received, "\n.\r\n"));
 }
 
@@ -267,7 +267,7 @@ static void listed_recipients_are_queued_while_the_home_is_away(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof homes / sizeof *homes; i++) {
 		start(homes[i]);
-		assert_begins(rcpt("unlisted@luz.test"), "y450 4.1.1");
+		assert_starts_with(rcpt("unlisted@luz.test"), "y450 4.1.1");
 		assert_string_equal(rcpt_as("<MARTA@luz.test>", "marta@luz.test"), "c");
 		assert_string_equal(send_message(), "c");
 		assert_int_equal(home.connect_count, 1);
@@ -280,11 +280,11 @@ static void a_full_quota_stops_mail_from_being_queued(void **state)
 	(void)state;
 	start(NULL);
 	home.is_over_quota = true;
-	assert_begins(rcpt("marta@luz.test"), "y452 4.2.2");
+	assert_starts_with(rcpt("marta@luz.test"), "y452 4.2.2");
 	start(OPENING "250 Ok\n354 Go on\n421 Down\n");
 	home.is_over_quota = true;
 	rcpt("marta@luz.test");
-	assert_begins(send_message(), "y452 4.2.2");
+	assert_starts_with(send_message(), "y452 4.2.2");
 }
 
 static void a_message_is_queued_if_the_home_leaves_after_its_recipient(void **state)
@@ -302,20 +302,20 @@ static void a_home_goes_or_returns_between_two_recipients(void **state)
 	start(NULL);
 	assert_string_equal(rcpt("marta@luz.test"), "c");
 	home = (struct scripted_home){.replies = OPENING "250 Ok\n"};
-	assert_begins(rcpt("unlisted@luz.test"), "y450 4.1.1");
+	assert_starts_with(rcpt("unlisted@luz.test"), "y450 4.1.1");
 	assert_string_equal(send_message(), "c");
 	assert_int_equal(home.connect_count, 0);
 
 	start(OPENING "250 Ok\n421 Down\n");
 	assert_string_equal(rcpt("unlisted@luz.test"), "c");
-	assert_begins(rcpt("other@luz.test"), "y450 4.1.1");
+	assert_starts_with(rcpt("other@luz.test"), "y450 4.1.1");
 	assert_string_equal(rcpt("marta@luz.test"), "c");
 	assert_string_equal(send_message(), "c");
 
 	start(OPENING "250 Ok\n");
 	assert_string_equal(rcpt("unlisted@luz.test"), "c");
-	assert_begins(rcpt("marta@luz.test"), "y451");
-	assert_begins(send_message(), "y451");
+	assert_starts_with(rcpt("marta@luz.test"), "y451");
+	assert_starts_with(send_message(), "y451");
 }
 
 static void a_message_is_queued_if_the_link_is_too_slow_for_it(void **state)
@@ -348,10 +348,10 @@ static void what_the_home_would_not_take_is_not_queued(void **state)
 
 	(void)state;
 	assert_string_equal(offer(NULL, 15, plain), "c");
-	assert_begins(offer(NULL, 14, plain), "y452 4.3.4");
+	assert_starts_with(offer(NULL, 14, plain), "y452 4.3.4");
 	assert_string_equal(offer(NULL, 16, with_size), "c");
-	assert_begins(offer(NULL, 15, with_size), "y452 4.3.4");
-	assert_begins(offer(OPENING "250 Ok\n354 Go on\n421 Down\n", 14, plain), "y452 4.3.4");
+	assert_starts_with(offer(NULL, 15, with_size), "y452 4.3.4");
+	assert_starts_with(offer(OPENING "250 Ok\n354 Go on\n421 Down\n", 14, plain), "y452 4.3.4");
 	assert_string_equal(offer(OPENING "250 Ok\n354 Go on\n250 Ok\n", 1, with_size), "d");
 }
 
@@ -379,12 +379,12 @@ static void a_home_that_is_busy_or_silent_is_not_away(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof at_rcpt / sizeof *at_rcpt; i++) {
 		start(at_rcpt[i]);
-		assert_begins(rcpt("marta@luz.test"), "y451");
+		assert_starts_with(rcpt("marta@luz.test"), "y451");
 	}
 	for (size_t i = 0; i < sizeof at_end / sizeof *at_end; i++) {
 		start(at_end[i]);
 		assert_string_equal(rcpt("marta@luz.test"), "c");
-		assert_begins(send_message(), "y451");
+		assert_starts_with(send_message(), "y451");
 	}
 }
 
@@ -395,7 +395,7 @@ static void a_link_that_is_cut_in_the_message_defers_it(void **state)
 	rcpt("marta@luz.test");
 	FEED("LFrom\0 x");
 	home.send_result = LINK_CLOSED;
-	assert_begins(send_message(), "y451");
+	assert_starts_with(send_message(), "y451");
 }
 
 /* SPEC 8.9 */
@@ -404,15 +404,15 @@ static void a_home_that_is_away_takes_no_other_homes_mail_into_the_queue(void **
 	(void)state;
 	start(NULL);
 	assert_string_equal(rcpt("marta@paz.test"), "c");
-	assert_begins(rcpt("marta@luz.test"), "y452 4.5.3");
-	assert_begins(rcpt_as("<marta@luz.test(@paz.test>", "marta@luz.test"), "y451 4.1.2");
+	assert_starts_with(rcpt("marta@luz.test"), "y452 4.5.3");
+	assert_starts_with(rcpt_as("<marta@luz.test(@paz.test>", "marta@luz.test"), "y451 4.1.2");
 }
 
 static void a_deferred_recipient_holds_up_none_at_another_home(void **state)
 {
 	(void)state;
 	start(NULL);
-	assert_begins(rcpt("unlisted@paz.test"), "y450");
+	assert_starts_with(rcpt("unlisted@paz.test"), "y450");
 	home = (struct scripted_home){.replies = OPENING "250 Ok\n354 Go on\n450 Later\n"};
 	assert_string_equal(rcpt("marta@luz.test"), "c");
 	assert_string_equal(send_message(), "y450 Later");
@@ -423,11 +423,11 @@ static void an_address_that_the_ingress_cannot_parse_is_not_sent(void **state)
 {
 	(void)state;
 	start(OPENING);
-	assert_begins(rcpt_as("<\"<\"a<b\"@luz.test>", "a@luz.test"), "y451");
-	assert_begins(rcpt_as("<@a\":\"b@luz.test>", "b@luz.test"), "y451");
-	assert_begins(rcpt_as("<marta@lu\305\276.test>", "marta@luz.test"), "y451");
+	assert_starts_with(rcpt_as("<\"<\"a<b\"@luz.test>", "a@luz.test"), "y451");
+	assert_starts_with(rcpt_as("<@a\":\"b@luz.test>", "b@luz.test"), "y451");
+	assert_starts_with(rcpt_as("<marta@lu\305\276.test>", "marta@luz.test"), "y451");
 	FEED("M<@a\":\"b@out.test>");
-	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_starts_with(rcpt("marta@luz.test"), "y451");
 	assert_int_equal(home.connect_count, 0);
 }
 
@@ -460,10 +460,10 @@ static void its_mail_is_not_queued_but_that_of_a_container_is(void **state)
 {
 	(void)state;
 	start_from("10.0.0.9", NULL);
-	assert_begins(rcpt("marta@luz.test"), "y451 4.4.1");
+	assert_starts_with(rcpt("marta@luz.test"), "y451 4.4.1");
 	start_from("10.0.0.9", OPENING "250 Ok\n354 Go on\n421 Down\n");
 	rcpt("marta@luz.test");
-	assert_begins(send_message(), "y451 4.4.1");
+	assert_starts_with(send_message(), "y451 4.4.1");
 	start_from("172.17.0.2", NULL);
 	rcpt("marta@luz.test");
 	assert_string_equal(send_message(), "c");
@@ -531,7 +531,7 @@ static void no_canary_is_queued_while_the_home_is_away(void **state)
 {
 	(void)state;
 	start_as_member(NULL);
-	assert_begins(rcpt("mesh-canary+queue@luz.test"), "y451");
+	assert_starts_with(rcpt("mesh-canary+queue@luz.test"), "y451");
 }
 
 static void a_packet_has_a_bounded_length(void **state)
@@ -551,7 +551,7 @@ static void each_step_has_its_own_timeout(void **state)
 	assert_int_equal(home.timeout_ms, MILTER_COMMAND_TIMEOUT_MS);
 	feed(text_bytes("Bx"));
 	assert_int_equal(home.timeout_ms, MILTER_SEND_TIMEOUT_MS);
-	assert_begins(rcpt("late@luz.test"), "y451");
+	assert_starts_with(rcpt("late@luz.test"), "y451");
 	feed(text_bytes("E"));
 	assert_int_equal(home.timeout_ms, MILTER_VERDICT_TIMEOUT_MS);
 }
@@ -566,7 +566,7 @@ static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
 	FEED("M<>\0SIZE=1 X\0SMTPUTF8\0SIZE=123456789012345678901");
 	rcpt("marta@luz.test");
 	send_message();
-	assert_begins(home.received,
+	assert_starts_with(home.received,
 	        "EHLO ana.test\r\nXFORWARD SOURCE=LIVE PROTO=ESMTP ADDR=192.0.0.8 HELO=[UNAVAILABLE]\r\n"
 	        "MAIL FROM:<> SMTPUTF8\r\n");
 	assert_non_null(strstr(home.received, "Received: from unknown ([unknown])"));
@@ -576,17 +576,17 @@ static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
 {
 	(void)state;
 	start("220 Hello\n250 Ok\n550 No\n250 Ok\n250 Ok\n");
-	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_starts_with(rcpt("marta@luz.test"), "y451");
 	start(OPENING "250 Ok\n");
 	home.send_result = LINK_TIMEOUT;
-	assert_begins(rcpt("marta@luz.test"), "y451");
+	assert_starts_with(rcpt("marta@luz.test"), "y451");
 	start(NULL);
 	rcpt("unlisted@luz.test");
-	assert_begins(send_message(), "y451");
+	assert_starts_with(send_message(), "y451");
 }
 
 /* Postfix's restrictions have refused the recipient, with this status code. */
-static const char *refused_rcpt(const char *address, const char *status)
+static const char *rejected_rcpt(const char *address, const char *status)
 {
 	char packet[1024];
 	int length = snprintf(packet, sizeof packet,
@@ -600,14 +600,14 @@ static void a_recipient_that_postfix_refuses_is_no_part_of_the_transaction(void 
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Ok\n");
-	assert_begins(refused_rcpt("long@luz.test", "5.1.3"), "y451");
-	assert_begins(refused_rcpt("mesh-probe@pool.test", "5.1.1"), "y451");
-	assert_begins(refused_rcpt("a>b@new.test", "4.3.2"), "y451");
+	assert_starts_with(rejected_rcpt("long@luz.test", "5.1.3"), "y451");
+	assert_starts_with(rejected_rcpt("mesh-probe@pool.test", "5.1.1"), "y451");
+	assert_starts_with(rejected_rcpt("a>b@new.test", "4.3.2"), "y451");
 	assert_string_equal(home.deferred.text, "");
 	assert_int_equal(home.connect_count, 0);
 
 	assert_string_equal(rcpt("marta@luz.test"), "c");
-	assert_begins(refused_rcpt("x@New.test", "4.3.2"), "y451");
+	assert_starts_with(rejected_rcpt("x@New.test", "4.3.2"), "y451");
 	assert_string_equal(home.deferred.text, "new.test");
 	assert_string_equal(send_message(), "d");
 }

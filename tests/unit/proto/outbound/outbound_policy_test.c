@@ -15,7 +15,8 @@ static void allow_outbound(unsigned limit)
 	rig_reload();
 }
 
-static enum outbound_verdict ask(const struct person *client, const char *sender, const char *recipient)
+static enum outbound_verdict check_once(
+        const struct person *client, const char *sender, const char *recipient)
 {
 	struct outbound_request request = {
 	        client != NULL ? client->card.home.pins[0] : NULL, sender, recipient, "vps.luz.test", ""};
@@ -26,10 +27,10 @@ static enum outbound_verdict ask(const struct person *client, const char *sender
 /* Asks as the policy server does: again, if the port has to be tested first. */
 static enum outbound_verdict check_to(const struct person *client, const char *sender, const char *recipient)
 {
-	enum outbound_verdict verdict = ask(client, sender, recipient);
+	enum outbound_verdict verdict = check_once(client, sender, recipient);
 
 	rig_pass(0);
-	return verdict == OUTBOUND_TESTING ? ask(client, sender, recipient) : verdict;
+	return verdict == OUTBOUND_TESTING ? check_once(client, sender, recipient) : verdict;
 }
 
 static enum outbound_verdict check(const struct person *client, const char *sender)
@@ -197,10 +198,10 @@ static void a_probe_is_neither_counted_nor_logged(void **state)
 {
 	(void)state;
 	allow_outbound(1);
-	assert_int_equal(ask(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_OK);
-	assert_int_equal(ask(&luz, "mesh-probe@paz.test", "x@y.test"), OUTBOUND_FOREIGN_SENDER);
+	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_OK);
+	assert_int_equal(check_once(&luz, "mesh-probe@paz.test", "x@y.test"), OUTBOUND_FOREIGN_SENDER);
 	assert_int_equal(check(&luz, "mesh-probe@x@luz.test"), OUTBOUND_OK);
-	assert_int_equal(ask(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_LIMIT_REACHED);
+	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_LIMIT_REACHED);
 	rig_pass(0);
 	assert_int_equal(rig.record.events[EVENT_OUTBOUND_DEFERRED], 0);
 }
@@ -226,8 +227,8 @@ static void nothing_is_taken_while_port_25_is_blocked(void **state)
 	assert_string_equal(tested_domains(), "");
 	rig.world.exit_port = (struct exit_port_result){EXIT_PORT_BLOCKED, "far.test", {.text = "no"}};
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_PORT_BLOCKED);
-	assert_int_equal(ask(&luz, "luz@luz.test", "y@far.test"), OUTBOUND_PORT_BLOCKED);
-	assert_int_equal(ask(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_PORT_BLOCKED);
+	assert_int_equal(check_once(&luz, "luz@luz.test", "y@far.test"), OUTBOUND_PORT_BLOCKED);
+	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_PORT_BLOCKED);
 
 	rig.world.exit_port.port = EXIT_PORT_UNTESTED;
 	assert_int_equal(check_to(&luz, "luz@luz.test", "x@none.test"), OUTBOUND_PORT_BLOCKED);
@@ -236,7 +237,7 @@ static void nothing_is_taken_while_port_25_is_blocked(void **state)
 	rig.world.exit_port.port = EXIT_PORT_OPEN;
 	rig_pass(5 * MINUTE_MS);
 	assert_string_equal(tested_domains(), "far.test ");
-	assert_int_equal(ask(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_OK);
+	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_OK);
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 }
 
@@ -250,9 +251,9 @@ static void an_open_port_is_tested_again_after_a_minute(void **state)
 	rig.world.exit_port = (struct exit_port_result){.port = EXIT_PORT_OPEN, .domain = "far.test"};
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 	rig_pass(EXIT_PORT_FRESH_MS);
-	assert_int_equal(ask(&luz, "luz@luz.test", "x@new.test"), OUTBOUND_OK);
+	assert_int_equal(check_once(&luz, "luz@luz.test", "x@new.test"), OUTBOUND_OK);
 	rig_pass(1);
-	assert_int_equal(ask(&luz, "luz@luz.test", "x@new.test"), OUTBOUND_TESTING);
+	assert_int_equal(check_once(&luz, "luz@luz.test", "x@new.test"), OUTBOUND_TESTING);
 	rig_pass(0);
 	assert_string_equal(tested_domains(), "new.test far.test alert.test ");
 }

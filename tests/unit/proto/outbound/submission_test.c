@@ -8,7 +8,7 @@
 
 #include "proto/outbound/submission.h"
 
-#define RIGHT_LOGIN "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZg==" /* NUL mesh NUL 0123456789abcdef */
+#define VALID_LOGIN "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZg==" /* NUL mesh NUL 0123456789abcdef */
 
 static const struct domain_name domains[] = {{"aaa.test"}, {"luz.test"}};
 static struct settings settings;
@@ -54,7 +54,7 @@ static void start_with_tls(void)
 static void start_logged_in(void)
 {
 	start_with_tls();
-	assert_reply("AUTH PLAIN " RIGHT_LOGIN "\r\n", "235");
+	assert_reply("AUTH PLAIN " VALID_LOGIN "\r\n", "235");
 	assert_int_equal(session.attempt, LOGIN_ACCEPTED);
 }
 
@@ -80,9 +80,9 @@ static void the_login_is_offered_and_taken_only_inside_tls(void **state)
 	start();
 	assert_null(strstr(feed("EHLO a\r\n"), "AUTH"));
 	assert_non_null(strstr(session.smtp.output, "250-STARTTLS\r\n"));
-	assert_reply("AUTH PLAIN " RIGHT_LOGIN "\r\n", "451");
+	assert_reply("AUTH PLAIN " VALID_LOGIN "\r\n", "451");
 	assert_int_equal(session.attempt, LOGIN_FAILED);
-	assert_reply("STARTTLS\r\nAUTH PLAIN " RIGHT_LOGIN "\r\n", "220");
+	assert_reply("STARTTLS\r\nAUTH PLAIN " VALID_LOGIN "\r\n", "220");
 	assert_int_equal(session.attempt, LOGIN_NONE);
 	submission_tls_ready(&session);
 	assert_false(session.is_logged_in);
@@ -91,8 +91,8 @@ static void the_login_is_offered_and_taken_only_inside_tls(void **state)
 	assert_reply("STARTTLS\r\n", "451");
 	assert_reply("AUTH LOGIN\r\n", "451");
 	assert_reply("auth plain\r\n", "334");
-	assert_reply(RIGHT_LOGIN "\r\n", "235");
-	assert_reply("AUTH PLAIN " RIGHT_LOGIN "\r\n", "451");
+	assert_reply(VALID_LOGIN "\r\n", "235");
+	assert_reply("AUTH PLAIN " VALID_LOGIN "\r\n", "451");
 }
 
 static void any_other_login_is_deferred(void **state)
@@ -103,7 +103,7 @@ static void any_other_login_is_deferred(void **state)
 	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZmc=", /* there is one more */
 	        "AHJvb3QAMDEyMzQ1Njc4OWFiY2RlZg==", /* the user is root */
 	        "AG1lc2gA",
-	        RIGHT_LOGIN "!",
+	        VALID_LOGIN "!",
 	        "*",
 	};
 	char line[512];

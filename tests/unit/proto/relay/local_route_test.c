@@ -55,11 +55,11 @@ static void waits_for_dns_if_a_friend_claims_the_domain_too(void **state)
 
 static void an_mx_with_an_unknown_key_stops_no_mail(void **state)
 {
-	struct person nobody;
+	struct person unknown;
 
 	(void)state;
-	person_init(&nobody, 'n', "nobody");
-	rig_set_mx(&nobody);
+	person_init(&unknown, 'n', "nobody");
+	rig_set_mx(&unknown);
 	claim("ana.test");
 	rig_pass(HOUR_MS);
 	assert_state("ana.test", ROUTE_ACTIVE);

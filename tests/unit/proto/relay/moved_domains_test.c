@@ -10,7 +10,7 @@
 
 static const bool *const defers_from = cluster.nodes[LUZ].defers_from;
 
-static void let_mx_name(enum node_index node)
+static void point_mx_to(enum node_index node)
 {
 	cluster.world.mx[0] = cluster_mx(10, node, "");
 	cluster_run(20);
@@ -21,16 +21,16 @@ static void mail_is_deferred_while_the_mx_names_another_member(void **state)
 {
 	(void)state;
 	assert_false(defers_from[ANA]);
-	let_mx_name(PAZ);
+	point_mx_to(PAZ);
 	assert_true(defers_from[ANA] && defers_from[EVA]);
-	let_mx_name(LUZ);
+	point_mx_to(LUZ);
 	assert_false(defers_from[ANA]);
 }
 
 static void an_mx_that_names_nobody_defers_nothing(void **state)
 {
 	(void)state;
-	let_mx_name(PAZ);
+	point_mx_to(PAZ);
 	cluster.world.mx[0] = (struct mx_record){.preference = 10, .host = "mail.provider.test"};
 	cluster_run(20);
 	assert_false(defers_from[ANA]);
@@ -68,7 +68,7 @@ static void a_relay_with_a_static_route_for_that_domain_is_exempt(void **state)
 
 	(void)state;
 	memcpy(routes[1].member, cluster.nodes[LUZ].person.key, KEY_SIZE);
-	let_mx_name(PAZ);
+	point_mx_to(PAZ);
 	set_static_routes(EVA, routes, 1);
 	set_static_routes(ANA, routes, 2);
 	assert_true(!defers_from[ANA] && defers_from[EVA]);
@@ -83,7 +83,7 @@ static void a_relay_with_too_many_static_routes_to_list_is_exempt(void **state)
 	(void)state;
 	for (unsigned i = 0; i < ARRAY_COUNT(routes); i++)
 		snprintf(routes[i].domain.text, sizeof routes[i].domain.text, "d%09u.test", i);
-	let_mx_name(PAZ);
+	point_mx_to(PAZ);
 	set_static_routes(ANA, routes, ARRAY_COUNT(routes) - 1);
 	assert_true(defers_from[ANA]);
 	set_static_routes(ANA, routes, ARRAY_COUNT(routes));

@@ -65,16 +65,16 @@ static void keys_are_compared_as_bytes_and_not_as_text(void **state)
 /* SPEC 8.3 */
 static void a_mistyped_key_beside_the_right_one_does_not_take_the_domain(void **state)
 {
-	struct person nobody = luz;
+	struct person unknown = luz;
 
 	(void)state;
-	memset(nobody.key, 0, KEY_SIZE);
+	memset(unknown.key, 0, KEY_SIZE);
 	rig.world.mx_count = 0;
-	rig_add_mx_member(10, &nobody);
+	rig_add_mx_member(10, &unknown);
 	rig_add_mx_member(10, &luz);
 	assert_true(mx_names_member(look_up(), luz.key));
 	rig.world.mx[0].preference = 5; /* as after a move to a member whose card is still on its way */
-	assert_true(mx_names_member(look_up(), nobody.key));
+	assert_true(mx_names_member(look_up(), unknown.key));
 }
 
 static void lists_the_hosts_that_senders_try_before_the_member(void **state)

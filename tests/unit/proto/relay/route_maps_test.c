@@ -104,7 +104,7 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 }
 
 /* Lets the first write find `domain` in the tables, with mail queued for the address of luz. */
-static void find_route_to_luz_address(const char *domain, struct home home)
+static void import_route_to_luz_address(const char *domain, struct home home)
 {
 	rig.world.unlisted_domain = domain;
 	rig.world.unlisted_next_hop = (struct next_hop){luz.card.vpn.address, home};
@@ -119,7 +119,7 @@ static void find_route_to_luz_address(const char *domain, struct home home)
 static void an_imported_route_with_the_pins_of_its_next_hop_is_left_alone(void **state)
 {
 	(void)state;
-	find_route_to_luz_address("a.test", luz.card.home);
+	import_route_to_luz_address("a.test", luz.card.home);
 	assert_null(rig_mapped("a.test"));
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 }
@@ -130,7 +130,7 @@ static void an_imported_route_with_other_pins_is_held(void **state)
 
 	(void)state;
 	home.pins[0][0] ^= 1;
-	find_route_to_luz_address("a.test", home);
+	import_route_to_luz_address("a.test", home);
 	assert_int_equal(rig_mapped("a.test")->state, ROUTE_ON_HOLD);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 }
@@ -142,12 +142,12 @@ static void routes_to_two_ports_of_an_address_have_no_conflict(void **state)
 	(void)state;
 	home.pins[0][0] ^= 1;
 	home.port++;
-	find_route_to_luz_address("z.test", home);
+	import_route_to_luz_address("z.test", home);
 	assert_null(rig_mapped("z.test"));
 }
 
 /* Takes the friend `former` out of the settings, and gives its address to `successor`. */
-static void pass_address(const struct person *former, const struct person *successor)
+static void reassign_address(const struct person *former, const struct person *successor)
 {
 	static struct friend only;
 
@@ -167,7 +167,7 @@ static void the_friend_that_has_the_address_now_sets_its_pins(void **state)
 	rig_send_card(&paz, "paz.test\n");
 	rig_queue("luz.test", 1);
 	rig_pass(0);
-	pass_address(&luz, &paz);
+	reassign_address(&luz, &paz);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ON_HOLD);
 	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ACTIVE);
 }
@@ -178,7 +178,7 @@ static void that_friend_also_wins_if_its_route_comes_first(void **state)
 	rig_send_card(&paz, "paz.test\n");
 	rig_queue("paz.test", 1);
 	rig_pass(0);
-	pass_address(&paz, &luz);
+	reassign_address(&paz, &luz);
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ON_HOLD);
 }
@@ -186,8 +186,8 @@ static void that_friend_also_wins_if_its_route_comes_first(void **state)
 static void an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed(void **state)
 {
 	(void)state;
-	find_route_to_luz_address("a.test", luz.card.home);
-	pass_address(&paz, &paz);
+	import_route_to_luz_address("a.test", luz.card.home);
+	reassign_address(&paz, &paz);
 	assert_int_equal(rig_state("a.test"), ROUTE_EXPIRED);
 }
 
@@ -196,7 +196,7 @@ static void an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked
 	(void)state;
 	static struct blocked blocked;
 
-	find_route_to_luz_address("a.test", luz.card.home);
+	import_route_to_luz_address("a.test", luz.card.home);
 	memcpy(blocked.key, luz.key, KEY_SIZE);
 	rig.settings.blocked = &blocked;
 	rig.settings.blocked_count = 1;

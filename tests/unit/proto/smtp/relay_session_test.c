@@ -12,7 +12,7 @@ static const struct settings settings = {
 static struct relay_session session;
 
 /* Feeds `text`, gives `answer` to each request, and returns the codes of all replies. */
-static const char *talk(const char *text, enum answer answer)
+static const char *run_commands(const char *text, enum answer answer)
 {
 	static char codes[256];
 	static uint8_t data[2 * COMMAND_LINE_MAX];
@@ -36,7 +36,7 @@ static void start(const char *ehlo)
 {
 	relay_session_init(&session);
 	session.smtp.output = NULL;
-	assert_string_equal(talk(ehlo, ANSWER_OK), "250 ");
+	assert_string_equal(run_commands(ehlo, ANSWER_OK), "250 ");
 }
 
 /* SPEC 9.2 */
@@ -44,10 +44,10 @@ static void each_claimed_recipient_gets_its_own_verdict(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(
-	        talk("MAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nDATA\r\n", ANSWER_DEFERRED), "250 451 451 ");
-	assert_string_equal(talk("RCPT TO:<a@far.test>\r\nrcpt to: <a@luz.test>\r\n"
-	                         "RCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\nDATA\r\nQUIT\r\n",
+	assert_string_equal(run_commands("MAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nDATA\r\n", ANSWER_DEFERRED),
+	        "250 451 451 ");
+	assert_string_equal(run_commands("RCPT TO:<a@far.test>\r\nrcpt to: <a@luz.test>\r\n"
+	                                 "RCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\nDATA\r\nQUIT\r\n",
 	                            ANSWER_OK),
 	        "451 250 250 354 250 451 221 ");
 }
@@ -57,10 +57,10 @@ static void a_transaction_has_at_most_100_recipients(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	talk("MAIL FROM:<>\r\n", ANSWER_OK);
+	run_commands("MAIL FROM:<>\r\n", ANSWER_OK);
 	for (unsigned i = 0; i < 100; i++)
-		assert_string_equal(talk("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "250 ");
-	assert_string_equal(talk("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "452 ");
+		assert_string_equal(run_commands("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "250 ");
+	assert_string_equal(run_commands("RCPT TO:<a@luz.test>\r\n", ANSWER_OK), "452 ");
 }
 
 /* SPEC 9.3 */
@@ -71,13 +71,13 @@ static void xforward_holds_for_one_transaction(void **state)
 	(void)state;
 	start("EHLO ana.test\r\n");
 	assert_string_equal(session.smtp.envelope.relay_helo, "ana.test");
-	talk("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test SOURCE=LIVE PROTO=ESMTPS\r\nMAIL FROM:<> "
-	     "BODY=8BITMIME\r\n",
+	run_commands("XFORWARD ADDR=192.0.2.1 HELO=a+2Db.test SOURCE=LIVE PROTO=ESMTPS\r\nMAIL FROM:<> "
+	             "BODY=8BITMIME\r\n",
 	        ANSWER_OK);
 	assert_string_equal(address_text(&origin->address).text, "192.0.2.1");
 	assert_string_equal(origin->helo, "a-b.test");
 	assert_true(session.smtp.envelope.is_8bit && origin->is_live && origin->has_used_tls);
-	talk("RSET\r\n", ANSWER_OK);
+	run_commands("RSET\r\n", ANSWER_OK);
 	assert_int_equal(origin->address.length, 0);
 	assert_string_equal(origin->helo, "");
 	assert_false(origin->is_live || origin->has_used_tls);
@@ -88,12 +88,12 @@ static void noop_reports_the_servers_health(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(talk("NOOP\r\n", ANSWER_OK), "250 ");
-	assert_string_equal(talk("NOOP\r\n", ANSWER_DEFERRED), "451 ");
-	assert_string_equal(talk("NOOP\r\nNOOP\r\n", ANSWER_SERVER_DOWN), "421 ");
+	assert_string_equal(run_commands("NOOP\r\n", ANSWER_OK), "250 ");
+	assert_string_equal(run_commands("NOOP\r\n", ANSWER_DEFERRED), "451 ");
+	assert_string_equal(run_commands("NOOP\r\nNOOP\r\n", ANSWER_SERVER_DOWN), "421 ");
 }
 
-static const char *quote(const char *text)
+static const char *forward_reply(const char *text)
 {
 	struct bytes command = text_bytes("RCPT TO:<a@luz.test>\r\n");
 
@@ -110,11 +110,11 @@ static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state
 
 	(void)state;
 	start("EHLO ana.test\r\n");
-	talk("XFORWARD SOURCE=LIVE\r\nMAIL FROM:<>\r\n", ANSWER_OK);
-	assert_string_equal(quote("550 5.1.1 Who?"), "550 5.1.1 Who?\r\n");
-	assert_string_equal(quote("421 4.7.0 Too many"), "451 4.7.0 Too many\r\n");
+	run_commands("XFORWARD SOURCE=LIVE\r\nMAIL FROM:<>\r\n", ANSWER_OK);
+	assert_string_equal(forward_reply("550 5.1.1 Who?"), "550 5.1.1 Who?\r\n");
+	assert_string_equal(forward_reply("421 4.7.0 Too many"), "451 4.7.0 Too many\r\n");
 	snprintf(long_reply, sizeof long_reply, "450 %900s", "x");
-	assert_string_equal(quote(long_reply) + QUOTED_REPLY_SIZE - sizeof "\r\n", "\r\n");
+	assert_string_equal(forward_reply(long_reply) + QUOTED_REPLY_SIZE - sizeof "\r\n", "\r\n");
 	assert_int_equal(session.smtp.state, SMTP_HAS_SENDER);
 }
 
@@ -123,13 +123,14 @@ static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(talk("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@far.test>\r\n"
-	                         "RCPT TO:<mesh-canary+queue@luz.test>\r\nRCPT TO:<a@luz.test>\r\n",
+	assert_string_equal(run_commands("MAIL FROM:<>\r\nRCPT TO:<mesh-canary@far.test>\r\n"
+	                                 "RCPT TO:<mesh-canary+queue@luz.test>\r\nRCPT TO:<a@luz.test>\r\n",
 	                            ANSWER_DEFERRED),
 	        "250 451 250 452 ");
 	assert_true(session.is_canary);
 	assert_string_equal(
-	        talk("RSET\r\nMAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<mesh-canary@luz.test>\r\n",
+	        run_commands(
+	                "RSET\r\nMAIL FROM:<>\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<mesh-canary@luz.test>\r\n",
 	                ANSWER_OK),
 	        "250 250 250 452 ");
 	assert_false(session.is_canary);
@@ -143,31 +144,31 @@ static void errors_are_temporary_and_end_the_session(void **state)
 	(void)state;
 	start("EHLO ana.test\r\n");
 	snprintf(line, sizeof line, "NOOP %*s\r\n", COMMAND_LINE_MAX, "");
-	assert_string_equal(talk(line, ANSWER_OK), "451 ");
+	assert_string_equal(run_commands(line, ANSWER_OK), "451 ");
 	for (unsigned i = 2; i < SESSION_ERRORS_MAX; i++)
-		assert_string_equal(talk("NOOP\n", ANSWER_OK), "451 ");
-	assert_string_equal(talk("VRFY luz\r\nNOOP\r\n", ANSWER_OK), "421 ");
+		assert_string_equal(run_commands("NOOP\n", ANSWER_OK), "451 ");
+	assert_string_equal(run_commands("VRFY luz\r\nNOOP\r\n", ANSWER_OK), "421 ");
 }
 
 static void a_command_out_of_order_or_malformed_is_deferred(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	assert_string_equal(talk("RCPT TO:<a@luz.test>\r\nMAIL FROM:a\r\n", ANSWER_OK), "451 451 ");
+	assert_string_equal(run_commands("RCPT TO:<a@luz.test>\r\nMAIL FROM:a\r\n", ANSWER_OK), "451 451 ");
 	assert_string_equal(
-	        talk("MAIL FROM:<> SIZE=1209 SMTPUTF8\r\nMAIL FROM:<>\r\n", ANSWER_OK), "250 451 ");
+	        run_commands("MAIL FROM:<> SIZE=1209 SMTPUTF8\r\nMAIL FROM:<>\r\n", ANSWER_OK), "250 451 ");
 	assert_true(session.smtp.envelope.size == 1209 && session.smtp.envelope.is_utf8 &&
 	            !session.smtp.envelope.is_8bit);
-	assert_string_equal(talk("RCPT TO:a\r\nRCPT TO:<a>\r\n", ANSWER_OK), "451 451 ");
+	assert_string_equal(run_commands("RCPT TO:a\r\nRCPT TO:<a>\r\n", ANSWER_OK), "451 451 ");
 }
 
 static void an_unavailable_attribute_replaces_the_earlier_one(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
-	talk("XFORWARD ADDR=IPv6:2001:db8::1 HELO=a+zz+4\r\n", ANSWER_OK);
+	run_commands("XFORWARD ADDR=IPv6:2001:db8::1 HELO=a+zz+4\r\n", ANSWER_OK);
 	assert_string_equal(session.smtp.envelope.origin.helo, "a+zz+4");
-	talk("XFORWARD ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n", ANSWER_OK);
+	run_commands("XFORWARD ADDR=[UNAVAILABLE] HELO=[UNAVAILABLE]\r\n", ANSWER_OK);
 	assert_int_equal(session.smtp.envelope.origin.address.length, 0);
 	assert_string_equal(session.smtp.envelope.origin.helo, "");
 }

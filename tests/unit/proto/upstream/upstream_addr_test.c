@@ -68,7 +68,7 @@ static void search_with(enum upstream_family family, const struct exchange_resul
 }
 #define SEARCH(family, ...) search_with(family, (const struct exchange_result *[]){__VA_ARGS__, NULL})
 
-static void meet(const struct exchange_result *result)
+static void learn_from_client(const struct exchange_result *result)
 {
 	upstream_addr_learn(&upstream_addr,
 	        &(struct upstream_route){
@@ -76,7 +76,7 @@ static void meet(const struct exchange_result *result)
 	        result);
 }
 
-static void assert_own_route(bool at_loopback, bool at_target, const char *source, const char *server)
+static void assert_local_route(bool at_loopback, bool at_target, const char *source, const char *server)
 {
 	struct upstream_route route =
 	        upstream_local_route(&upstream_addr, (struct upstream_listeners){at_loopback, at_target});
@@ -97,7 +97,7 @@ static void each_address_is_tried_once_and_loopback_last(void **state)
 {
 	(void)state;
 	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), TARGET);
-	assert_own_route(false, false, "", "127.0.0.1");
+	assert_local_route(false, false, "", "127.0.0.1");
 	SEARCH(UPSTREAM_IPV4, &refused);
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 ");
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_REFUSED);
@@ -116,12 +116,12 @@ static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **sta
 	assert_false(reason_is_set(&upstream_addr.reason));
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_VISIBLE);
 	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, true), "10.0.0.5");
-	assert_own_route(true, true, "127.0.0.1", "10.0.0.5");
+	assert_local_route(true, true, "127.0.0.1", "10.0.0.5");
 	SEARCH(UPSTREAM_IPV4, &refused);
 	assert_false(upstream_addr_is_usable(&upstream_addr, true));
 	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), "10.0.0.5");
-	assert_own_route(false, false, "", "10.0.0.5");
-	assert_own_route(true, false, "", "127.0.0.1");
+	assert_local_route(false, false, "", "10.0.0.5");
+	assert_local_route(true, false, "", "127.0.0.1");
 }
 
 static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
@@ -136,17 +136,17 @@ static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, true), CLIENT_HIDDEN);
 	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, false), TARGET);
 	assert_address(upstream_addr_for_message(&upstream_addr, UPSTREAM_IPV4, true), "10.0.0.5");
-	assert_own_route(true, true, "", "10.0.0.5");
+	assert_local_route(true, true, "", "10.0.0.5");
 }
 
 static void this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_own(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &forwarded);
-	assert_own_route(true, true, "", "127.0.0.1");
-	assert_own_route(false, true, "", TARGET);
+	assert_local_route(true, true, "", "127.0.0.1");
+	assert_local_route(false, true, "", TARGET);
 	SEARCH(UPSTREAM_IPV4, &refused, &forwarded);
-	assert_own_route(true, false, "", PUBLIC);
+	assert_local_route(true, false, "", PUBLIC);
 }
 
 static void an_unanswered_search_is_not_passed(void **state)
@@ -170,22 +170,22 @@ static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &forwarded);
-	meet(&dropped);
-	meet(&no_rule);
+	learn_from_client(&dropped);
+	learn_from_client(&no_rule);
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
-	meet(&proxied);
+	learn_from_client(&proxied);
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_PROXY);
-	meet(&rewritten);
+	learn_from_client(&rewritten);
 	assert_int_equal(upstream_addr_visibility(&upstream_addr, true, false), CLIENT_REWRITTEN);
 	assert_address(upstream_addr.last_good_client, "");
-	meet(&on_host);
+	learn_from_client(&on_host);
 	assert_true(upstream_addr_is_usable(&upstream_addr, false) && !upstream_addr.is_forwarded);
 }
 
 static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
 {
 	(void)state;
-	meet(&on_host);
+	learn_from_client(&on_host);
 	SEARCH(UPSTREAM_IPV4, &dropped, &dropped, &dropped, &dropped, &on_host);
 	assert_int_equal(upstream_addr.state, UPSTREAM_ADDR_DIRECT);
 	SEARCH(UPSTREAM_IPV4, &dropped);
@@ -195,7 +195,7 @@ static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
 static void the_setting_can_name_the_only_address(void **state)
 {
 	(void)state;
-	meet(&on_host);
+	learn_from_client(&on_host);
 	settings.home_server = (struct home_server){.host = "fd00::9"};
 	SEARCH(UPSTREAM_IPV4, &on_host);
 	assert_string_equal(tried, "");
@@ -203,7 +203,7 @@ static void the_setting_can_name_the_only_address(void **state)
 	assert_address(upstream_addr.address, "");
 	settings.home_server.uses_proxy = true;
 	SEARCH(UPSTREAM_IPV4, &on_host);
-	assert_own_route(true, true, "", "fd00::9");
+	assert_local_route(true, true, "", "fd00::9");
 }
 
 static void strangers_are_in_the_ranges_for_documentation(void **state)

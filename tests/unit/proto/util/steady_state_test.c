@@ -10,12 +10,12 @@
 enum { MINUTE_S = 60, HOUR_S = 3600 };
 
 static unsigned jobs[NODES][JOBS];
-static bool has_own_mail_queued;
+static bool has_local_mail_queued;
 
 static void count_job(enum node_index node, struct job_result *result)
 {
 	jobs[node][result->type]++;
-	if (has_own_mail_queued && node == LUZ && result->type == JOB_HOME_QUEUE) {
+	if (has_local_mail_queued && node == LUZ && result->type == JOB_HOME_QUEUE) {
 		struct queue_stats *queued =
 		        array_add(&result->queue.domains, &result->queue.count, sizeof *queued);
 
@@ -35,7 +35,7 @@ static int setup(void **state)
 	cluster_setup(state);
 	cluster.tamper = count_job;
 	cluster.world.dane.status = DANE_UNSIGNED;
-	has_own_mail_queued = false;
+	has_local_mail_queued = false;
 	cluster_wait(65 * MINUTE_S); /* a new MX is watched closely for an hour */
 	return 0;
 }
@@ -107,7 +107,7 @@ static void and_for_as_long_as_the_relay_is_down(void **state)
 static void mail_in_the_queue_of_the_home_is_watched_every_minute(void **state)
 {
 	(void)state;
-	has_own_mail_queued = true;
+	has_local_mail_queued = true;
 	cluster_wait(5 * MINUTE_S);
 	count_jobs_for(10 * MINUTE_S);
 	assert_in_range(jobs[LUZ][JOB_HOME_QUEUE], 9, 10);

@@ -4,10 +4,10 @@
 #include "proto/util/reason.h"
 #include "proto/wire/schema.h"
 
-enum colour { RED = 1, GREEN, COLOURS };
+enum color { RED = 1, GREEN, COLORS };
 
 struct sample {
-	enum colour colour;
+	enum color color;
 	bool flag;
 	char name[4];
 
@@ -22,7 +22,7 @@ struct sample {
 };
 
 static const struct field fields[] = {
-        FIELD(FIELD_ENUM, struct sample, colour, COLOURS),
+        FIELD(FIELD_ENUM, struct sample, color, COLORS),
         FIELD(FIELD_FLAG, struct sample, flag, 0),
         FIELD(FIELD_STRING, struct sample, name, 0),
 };
@@ -40,7 +40,7 @@ static const struct field port_fields[] = {{.type = FIELD_UINT, .size = sizeof(u
 static const struct schema port_schema = {SCHEMA(uint16_t, port_fields), .framing = FRAMING_NONE};
 
 static const struct field next_fields[] = {
-        FIELD(FIELD_ENUM, struct sample, colour, COLOURS),
+        FIELD(FIELD_ENUM, struct sample, color, COLORS),
         FIELD(FIELD_FLAG, struct sample, flag, 0),
         FIELD(FIELD_STRING, struct sample, name, 0),
         FIELD(FIELD_UINT, struct sample, port, 99, .is_appended = true),
@@ -67,7 +67,7 @@ static enum result decode(const struct schema *schema, struct bytes input)
 
 static void writes_an_array_or_a_map(void **state)
 {
-	const struct sample luz = {.colour = GREEN, .flag = true, .name = "luz"};
+	const struct sample luz = {.color = GREEN, .flag = true, .name = "luz"};
 	struct buffer buffer = {.max = 100};
 
 	(void)state;
@@ -150,7 +150,7 @@ static void appended_fields_are_checked_and_later_ones_skipped(void **state)
 /* SPEC 13.1 */
 static void a_message_has_its_appended_fields_after_its_list(void **state)
 {
-	const struct sample luz = {.colour = GREEN, .flag = true, .name = "luz", .port = 26};
+	const struct sample luz = {.color = GREEN, .flag = true, .name = "luz", .port = 26};
 	struct buffer buffer = {.max = 100};
 	struct reader reader;
 
@@ -184,7 +184,7 @@ static void rejects_invalid_values(void **state)
 /* SPEC 13.2 */
 static void a_list_omits_entries_with_an_unknown_enum(void **state)
 {
-	const struct sample samples[] = {{.colour = COLOURS, .name = "new"}, {.colour = RED, .name = "old"}};
+	const struct sample samples[] = {{.color = COLORS, .name = "new"}, {.color = RED, .name = "old"}};
 	struct buffer buffer = {.max = 100};
 	struct reader reader;
 
