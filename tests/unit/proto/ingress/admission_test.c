@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which relays the ingress admits, and whom the home's server sees as the client.
+ * Relay admission, and the client address that the ingress presents to the mail server.
  */
 #include "tests/unit/support/unit.h"
 
@@ -34,18 +34,18 @@ static const struct admitted_relay *find(uint8_t pin, unsigned source, int64_t n
 	        relays, 3, &settings, (uint8_t[PIN_SIZE]){pin}, &friends[source].endpoint.address, now_s);
 }
 
-static void the_source_address_decides_between_equal_pins(void **state)
+static void source_address_breaks_pin_ties(void **state)
 {
 	(void)state;
 	assert_ptr_equal(find(7, 0, 0), &relays[0]);
 	assert_ptr_equal(find(7, 1, 0), &relays[1]);
 	assert_ptr_equal(find(7, 1, 101), &relays[0]);
-	assert_null(find(8, 0, 0)); /* no friend any more */
+	assert_null(find(8, 0, 0)); /* no longer a friend */
 	assert_null(find(9, 0, 0));
 }
 
 /* SPEC 7.6 */
-static void a_former_friend_brings_queued_mail_for_16_days(void **state)
+static void former_friend_may_deliver_queued_mail_for_16_days(void **state)
 {
 	const struct former_friend former = {.friend.key = {3}, .removed_s = 100};
 	const struct settings parted = {.former = &former, .former_count = 1};
@@ -78,7 +78,7 @@ static struct address_text client_for(const struct admitted_relay *relay, const 
 }
 
 /* SPEC 9.4 */
-static void a_waiting_ipv6_client_gets_no_stand_in(void **state)
+static void live_ipv6_client_gets_no_substitute_address(void **state)
 {
 	(void)state;
 	assert_int_equal(choose(relays, "2a00::1", false, true).address.length, 0);
@@ -86,7 +86,7 @@ static void a_waiting_ipv6_client_gets_no_stand_in(void **state)
 }
 
 /* SPEC 9.6 */
-static void a_stand_in_is_the_true_client_only_for_the_relays_own_network(void **state)
+static void substitute_address_is_original_only_for_relay_local_clients(void **state)
 {
 	(void)state;
 	assert_true(choose(relays, "5.5.6.1", false, true).is_original);
@@ -97,7 +97,7 @@ static void a_stand_in_is_the_true_client_only_for_the_relays_own_network(void *
 }
 
 /* SPEC 9.4 */
-static void a_friend_names_any_host_in_the_internet(void **state)
+static void friend_may_report_any_internet_client(void **state)
 {
 	static const char *const clients[] = {
 	        "5.5.6.1", "5.5.5.1", "2a00::1", "2002:808:808::1", "2001:0:808:808::1"};
@@ -113,7 +113,7 @@ static void a_friend_names_any_host_in_the_internet(void **state)
 }
 
 /* SPEC 9.4 */
-static void the_relay_stands_in_only_for_its_own_machine_and_containers(void **state)
+static void uses_relay_address_only_for_its_host_and_containers(void **state)
 {
 	static const char *const own[] = {"127.0.0.1", "::1", "172.17.0.2", "fd4d::2"};
 	static const char *const others[] = {
@@ -129,7 +129,7 @@ static void the_relay_stands_in_only_for_its_own_machine_and_containers(void **s
 }
 
 /* SPEC 9.4 */
-static void the_own_relay_names_any_client(void **state)
+static void local_relay_may_report_any_client(void **state)
 {
 	static const struct address loopback = IPV4(127, 0, 0, 1);
 	const struct admitted_relay *own = admission_find_local(relays[0].pin, relays[0].pin, &loopback);
@@ -147,7 +147,8 @@ static void the_own_relay_names_any_client(void **state)
 	assert_string_equal(client_for(own, "fe80::1", true).text, "192.0.0.8");
 }
 
-UNIT_MAIN(T(a_former_friend_brings_queued_mail_for_16_days), T(a_waiting_ipv6_client_gets_no_stand_in),
-        T(a_stand_in_is_the_true_client_only_for_the_relays_own_network), T(the_own_relay_names_any_client),
-        T(the_source_address_decides_between_equal_pins), T(a_friend_names_any_host_in_the_internet),
-        T(the_relay_stands_in_only_for_its_own_machine_and_containers))
+UNIT_MAIN(T(former_friend_may_deliver_queued_mail_for_16_days),
+        T(live_ipv6_client_gets_no_substitute_address),
+        T(substitute_address_is_original_only_for_relay_local_clients), T(local_relay_may_report_any_client),
+        T(source_address_breaks_pin_ties), T(friend_may_report_any_internet_client),
+        T(uses_relay_address_only_for_its_host_and_containers))

@@ -8,7 +8,7 @@ enum { ANA_YESTERDAY, ANA, ROSA, COUNTS, NOW_S = 1800000000 };
 static struct relay_count counts[COUNTS];
 static struct ingress_status status;
 
-/* ana brings two messages, around midnight, and rosa one. The last comes at NOW_S. */
+/* ana delivers two messages around midnight, and rosa one. The last arrives at NOW_S. */
 static void record_three_messages(void)
 {
 	for (unsigned i = 0; i < COUNTS; i++)
@@ -19,7 +19,7 @@ static void record_three_messages(void)
 	backlog_record(&status, &counts[ANA], NOW_S);
 }
 
-static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
+static void counts_backlog_per_relay_and_reports_it_for_a_day(void **state)
 {
 	(void)state;
 	record_three_messages();
@@ -29,7 +29,7 @@ static void a_run_is_counted_for_each_relay_and_shown_for_a_day(void **state)
 	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S - 86401), 0);
 }
 
-static void a_pause_begins_a_new_run_for_all_relays(void **state)
+static void long_gap_resets_all_counts(void **state)
 {
 	(void)state;
 	record_three_messages();
@@ -38,4 +38,4 @@ static void a_pause_begins_a_new_run_for_all_relays(void **state)
 	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
 }
 
-UNIT_MAIN(T(a_run_is_counted_for_each_relay_and_shown_for_a_day), T(a_pause_begins_a_new_run_for_all_relays))
+UNIT_MAIN(T(counts_backlog_per_relay_and_reports_it_for_a_day), T(long_gap_resets_all_counts))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which message leaves a full quarantine.
+ * Quarantine eviction.
  */
 #include "tests/unit/support/unit.h"
 
@@ -14,7 +14,7 @@ static const struct quarantine_limits limits = {.days = 30, .mib = 1};
 static struct quarantine_index quarantine;
 static char evicted[QUARANTINE_ID_SIZE];
 
-/* Adds a message with the id `number`, from a host that depends on it in the network 203.0.`network`.0. */
+/* Adds a message with ID `number` from a host in 203.0.`network`.0/24. */
 static void add_for(unsigned recipients, unsigned number, uint8_t network, uint64_t size)
 {
 	struct address client = {ADDRESS_V4_BYTES, {203, 0, network, (uint8_t)number}};
@@ -36,7 +36,7 @@ static void expect(int64_t now_s, enum eviction what, const char *id)
 	assert_int_equal(quarantine_index_evict(&quarantine, limits, now_s, evicted), EVICT_NOTHING);
 }
 
-static void the_largest_network_loses_its_oldest_content(void **state)
+static void evicts_oldest_content_from_largest_network(void **state)
 {
 	(void)state;
 	add(1, 1, 500 * (uint64_t)KIB);
@@ -70,5 +70,4 @@ static void envelopes_are_bounded_too(void **state)
 	quarantine_index_fini(&quarantine);
 }
 
-UNIT_MAIN(
-        T(the_largest_network_loses_its_oldest_content), T(old_messages_expire), T(envelopes_are_bounded_too))
+UNIT_MAIN(T(evicts_oldest_content_from_largest_network), T(old_messages_expire), T(envelopes_are_bounded_too))

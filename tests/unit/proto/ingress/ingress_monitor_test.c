@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What luz makes of the reports of its ingress, in a working mesh (cluster.h).
+ * How luz interprets ingress status reports, in a healthy mesh (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
@@ -11,7 +11,7 @@
 static struct node *const luz = &cluster.nodes[LUZ];
 static struct ingress_status *const report = &cluster.nodes[LUZ].ingress.report;
 
-/* Waits for the next report, checks the code of the diagnosis by its name, and returns the diagnosis. */
+/* Waits for the next report, asserts that the diagnosis is `code`, and returns it. */
 static const struct finding *expect(const char *code)
 {
 	const struct finding *diagnosis;
@@ -22,7 +22,7 @@ static const struct finding *expect(const char *code)
 	return diagnosis;
 }
 
-static void the_last_report_of_a_killed_ingress_is_not_believed(void **state)
+static void ignores_last_report_from_killed_ingress(void **state)
 {
 	(void)state;
 	luz->ingress.has_listener = false;
@@ -35,7 +35,7 @@ static void the_last_report_of_a_killed_ingress_is_not_believed(void **state)
 	expect("ingress_down");
 }
 
-static void another_program_at_the_port_is_no_ingress(void **state)
+static void does_not_mistake_other_listener_for_ingress(void **state)
 {
 	(void)state;
 	report->is_listening = false;
@@ -50,7 +50,7 @@ static void count_flushes(enum node_index node, struct job_result *result)
 	flushes += node == EVA && result->type == JOB_FLUSH;
 }
 
-/* Returns true if eva flushes her queue within that time. */
+/* Returns true if eva flushes her queue within `seconds`. */
 static bool is_flushed_within(unsigned seconds)
 {
 	flushes = 0;
@@ -60,7 +60,7 @@ static bool is_flushed_within(unsigned seconds)
 }
 
 /* SPEC 9.12 */
-static void relays_retry_when_the_ingress_is_back_from_a_rescue(void **state)
+static void relays_retry_after_rescue_ends(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].queued.count = 1;
@@ -76,7 +76,7 @@ static void relays_retry_when_the_ingress_is_back_from_a_rescue(void **state)
 }
 
 /* SPEC 9.12 */
-static void mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning(void **state)
+static void mail_deferred_by_rescue_is_flushed_without_warning(void **state)
 {
 	struct queue_stats *queued = &cluster.nodes[EVA].queued;
 
@@ -93,7 +93,7 @@ static void mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning(void 
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
-static void only_a_server_that_accepts_postmaster_is_green(void **state)
+static void server_is_healthy_only_if_it_accepts_postmaster(void **state)
 {
 	(void)state;
 	report->server = SERVER_STATE_UNKNOWN;
@@ -122,7 +122,7 @@ static void only_a_server_that_accepts_postmaster_is_green(void **state)
 	assert_string_equal(expect("mta_no_postmaster")->host, "luz.test");
 }
 
-static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state)
+static void only_relays_need_mta_on_vpn_address(void **state)
 {
 	(void)state;
 	luz->mta_is_down = true;
@@ -135,7 +135,7 @@ static void a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does(void **state
 	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_MTA_DOWN));
 }
 
-static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
+static void warns_if_server_cannot_see_client_address(void **state)
 {
 	(void)state;
 	report->visibility = CLIENT_HIDDEN;
@@ -150,7 +150,7 @@ static void a_server_that_does_not_see_the_client_is_a_warning(void **state)
 	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
 }
 
-static void the_messages_of_a_relay_are_summed_over_the_days(void **state)
+static void sums_daily_message_counts_per_relay(void **state)
 {
 	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
 	        {.day = 2, .messages = 5}}; /* the last has own_relay_key */
@@ -172,7 +172,7 @@ static bool publisher_sees_luz_as_ipv4_only(void)
 	return core_view_member(cluster.nodes[ANA].core, luz->person.key).card->is_ipv4_only;
 }
 
-static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **state)
+static void ipv4_only_card_flag_survives_outage(void **state)
 {
 	(void)state;
 	assert_false(publisher_sees_luz_as_ipv4_only());
@@ -184,7 +184,7 @@ static void the_card_says_ipv4_only_and_keeps_that_through_an_outage(void **stat
 	assert_true(publisher_sees_luz_as_ipv4_only());
 }
 
-static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void **state)
+static void report_expires_after_two_minutes_but_counters_remain(void **state)
 {
 	struct settings settings = {.domain_count = 0};
 	struct context ctx = {.now = {1, 1000000}, .key = {7}, .settings = &settings};
@@ -221,13 +221,12 @@ static void a_report_counts_within_two_minutes_and_its_numbers_outlast_it(void *
 	ingress_monitor_fini(&monitor);
 }
 
-UNIT_MAIN(CLUSTER_TEST(the_last_report_of_a_killed_ingress_is_not_believed),
-        CLUSTER_TEST(another_program_at_the_port_is_no_ingress),
-        CLUSTER_TEST(relays_retry_when_the_ingress_is_back_from_a_rescue),
-        CLUSTER_TEST(mail_that_a_rescue_has_deferred_is_asked_for_and_is_no_warning),
-        CLUSTER_TEST(only_a_server_that_accepts_postmaster_is_green),
-        CLUSTER_TEST(a_home_needs_no_mta_at_its_vpn_address_but_a_relay_does),
-        CLUSTER_TEST(a_server_that_does_not_see_the_client_is_a_warning),
-        CLUSTER_TEST(the_messages_of_a_relay_are_summed_over_the_days),
-        CLUSTER_TEST(the_card_says_ipv4_only_and_keeps_that_through_an_outage),
-        T(a_report_counts_within_two_minutes_and_its_numbers_outlast_it))
+UNIT_MAIN(CLUSTER_TEST(ignores_last_report_from_killed_ingress),
+        CLUSTER_TEST(does_not_mistake_other_listener_for_ingress),
+        CLUSTER_TEST(relays_retry_after_rescue_ends),
+        CLUSTER_TEST(mail_deferred_by_rescue_is_flushed_without_warning),
+        CLUSTER_TEST(server_is_healthy_only_if_it_accepts_postmaster),
+        CLUSTER_TEST(only_relays_need_mta_on_vpn_address),
+        CLUSTER_TEST(warns_if_server_cannot_see_client_address),
+        CLUSTER_TEST(sums_daily_message_counts_per_relay), CLUSTER_TEST(ipv4_only_card_flag_survives_outage),
+        T(report_expires_after_two_minutes_but_counters_remain))

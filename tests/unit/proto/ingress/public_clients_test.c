@@ -27,7 +27,7 @@ static void assert_entry(unsigned index, uint8_t relay_number, uint8_t client_nu
 	assert_int_equal(clients.entries[index].time_s, time_s);
 }
 
-static void only_a_waiting_client_with_a_public_ipv4_address_counts(void **state)
+static void records_only_live_public_ipv4_clients(void **state)
 {
 	(void)state;
 	clients.count = 0;
@@ -41,7 +41,7 @@ static void only_a_waiting_client_with_a_public_ipv4_address_counts(void **state
 	assert_entry(0, 1, 100, 10);
 }
 
-static void a_client_that_returns_displaces_no_other(void **state)
+static void repeat_client_evicts_nothing(void **state)
 {
 	(void)state;
 	clients.count = 0;
@@ -55,7 +55,7 @@ static void a_client_that_returns_displaces_no_other(void **state)
 	assert_entry(2, 1, 100, 13);
 }
 
-static void a_busy_relay_displaces_only_its_own_oldest(void **state)
+static void busy_relay_evicts_only_its_own_entries(void **state)
 {
 	(void)state;
 	clients.count = 0;
@@ -67,7 +67,7 @@ static void a_busy_relay_displaces_only_its_own_oldest(void **state)
 	assert_entry(1, 2, 101, 21);
 }
 
-static void a_full_list_loses_its_oldest(void **state)
+static void full_list_evicts_oldest_entry(void **state)
 {
 	(void)state;
 	clients.count = 0;
@@ -78,7 +78,7 @@ static void a_full_list_loses_its_oldest(void **state)
 	assert_entry(PUBLIC_CLIENTS_MAX - 1, PUBLIC_CLIENTS_MAX, 100, PUBLIC_CLIENTS_MAX);
 }
 
-UNIT_MAIN(cmocka_unit_test(only_a_waiting_client_with_a_public_ipv4_address_counts),
-        cmocka_unit_test(a_client_that_returns_displaces_no_other),
-        cmocka_unit_test(a_busy_relay_displaces_only_its_own_oldest),
-        cmocka_unit_test(a_full_list_loses_its_oldest))
+UNIT_MAIN(cmocka_unit_test(records_only_live_public_ipv4_clients),
+        cmocka_unit_test(repeat_client_evicts_nothing),
+        cmocka_unit_test(busy_relay_evicts_only_its_own_entries),
+        cmocka_unit_test(full_list_evicts_oldest_entry))

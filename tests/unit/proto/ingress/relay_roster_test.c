@@ -6,7 +6,7 @@
 
 #include "tests/unit/support/cluster.h"
 
-/* Returns the entry for `relay` in the file of luz, or NULL. */
+/* Returns the entry for `relay` in luz's roster file, or NULL. */
 static const struct admitted_relay *entry_of(enum node_index relay)
 {
 	const struct node *luz = &cluster.nodes[LUZ];
@@ -44,7 +44,7 @@ static void only_our_relays_are_listed(void **state)
 }
 
 /* SPEC 9.1 */
-static void a_former_relay_stays_for_the_lifetime_of_its_queue(void **state)
+static void keeps_former_relay_for_queue_lifetime(void **state)
 {
 	int64_t until_s = cluster.now.wall_ms / 1000 + ROSTER_GRACE_S;
 
@@ -57,7 +57,7 @@ static void a_former_relay_stays_for_the_lifetime_of_its_queue(void **state)
 }
 
 /* SPEC 9.1 */
-static void denying_a_former_relay_leaves_it_16_days(void **state)
+static void denied_former_relay_expires_in_16_days(void **state)
 {
 	struct node *luz = &cluster.nodes[LUZ];
 	int64_t now_s = cluster.now.wall_ms / 1000;
@@ -73,7 +73,7 @@ static void denying_a_former_relay_leaves_it_16_days(void **state)
 	assert_int_equal((until_s_of(ANA) - now_s) / 86400, 16);
 }
 
-static void an_entry_follows_the_card(void **state)
+static void entry_tracks_card_changes(void **state)
 {
 	struct settings *eva = &cluster.nodes[EVA].settings;
 	const struct admitted_relay *entry;
@@ -88,7 +88,7 @@ static void an_entry_follows_the_card(void **state)
 	            address_compare(&entry->public4, &eva->public4) == 0);
 }
 
-static void the_file_is_remembered_until_an_entry_has_expired(void **state)
+static void restored_entry_is_kept_until_it_expires(void **state)
 {
 	struct admitted_relay former = {.until_s = cluster.now.wall_ms / 1000 + 3600};
 
@@ -103,7 +103,7 @@ static void the_file_is_remembered_until_an_entry_has_expired(void **state)
 	assert_null(entry_of(PAZ));
 }
 
-static void a_failed_write_is_shown_and_retried(void **state)
+static void failed_write_is_reported_and_retried(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].roster_job_fails = true;
@@ -116,7 +116,7 @@ static void a_failed_write_is_shown_and_retried(void **state)
 }
 
 /* SPEC 9.11 */
-static void the_pins_of_the_named_exits_are_listed(void **state)
+static void lists_pins_for_configured_exits(void **state)
 {
 	struct node *luz = &cluster.nodes[LUZ], *eva = &cluster.nodes[EVA];
 
@@ -138,8 +138,8 @@ static void the_pins_of_the_named_exits_are_listed(void **state)
 }
 
 UNIT_MAIN(STOPPED_CLUSTER_TEST(only_our_relays_are_listed),
-        CLUSTER_TEST(a_former_relay_stays_for_the_lifetime_of_its_queue),
-        CLUSTER_TEST(denying_a_former_relay_leaves_it_16_days), CLUSTER_TEST(an_entry_follows_the_card),
-        CLUSTER_TEST(the_pins_of_the_named_exits_are_listed),
-        STOPPED_CLUSTER_TEST(the_file_is_remembered_until_an_entry_has_expired),
-        CLUSTER_TEST(a_failed_write_is_shown_and_retried))
+        CLUSTER_TEST(keeps_former_relay_for_queue_lifetime),
+        CLUSTER_TEST(denied_former_relay_expires_in_16_days), CLUSTER_TEST(entry_tracks_card_changes),
+        CLUSTER_TEST(lists_pins_for_configured_exits),
+        STOPPED_CLUSTER_TEST(restored_entry_is_kept_until_it_expires),
+        CLUSTER_TEST(failed_write_is_reported_and_retried))

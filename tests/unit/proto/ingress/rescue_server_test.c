@@ -50,7 +50,7 @@ static int feed(struct rescue_server_session *session, int64_t now_ms, struct by
 	return (int)strtol(last_reply, NULL, 10);
 }
 
-/* Runs a session of its own. Returns the code of the last reply. */
+/* Runs `commands` in a new session. Returns the last reply code. */
 static int run_session(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char *commands)
 {
 	struct rescue_server_session *session = rescue_server_open(&rescue_server, relay);
@@ -63,7 +63,7 @@ static int run_session(const uint8_t relay[KEY_SIZE], int64_t now_ms, const char
 }
 
 /* SPEC 9.12 */
-static void each_relay_is_invited_twice_and_then_the_home_is_away(void **state)
+static void reports_home_up_twice_per_relay_then_down(void **state)
 {
 	(void)state;
 	assert_int_equal(run_session(ana, 1000, "NOOP\r\n"), 250);
@@ -77,7 +77,7 @@ static void each_relay_is_invited_twice_and_then_the_home_is_away(void **state)
 }
 
 /* SPEC 9.12 */
-static void live_mail_is_left_to_the_queue_and_no_canary_passes(void **state)
+static void live_mail_is_queued_and_canaries_are_deferred(void **state)
 {
 	(void)state;
 	assert_int_equal(run_session(ana, 0, "XFORWARD SOURCE=LIVE\r\n" ENVELOPE("1", "luz")), 421);
@@ -88,7 +88,7 @@ static void live_mail_is_left_to_the_queue_and_no_canary_passes(void **state)
 	assert_int_equal(copy_count, 0);
 }
 
-static void it_asks_for_queue_ids_and_announces_no_size(void **state)
+static void advertises_xforward_ident_but_not_size(void **state)
 {
 	(void)state;
 	run_session(ana, 0, "");
@@ -96,7 +96,7 @@ static void it_asks_for_queue_ids_and_announces_no_size(void **state)
 	assert_null(strstr(last_reply, "SIZE"));
 }
 
-static void a_queue_id_counts_only_with_its_relay_client_sender_and_recipient(void **state)
+static void queue_id_is_scoped_to_relay_client_and_envelope(void **state)
 {
 	(void)state;
 	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz") MESSAGE), 451);
@@ -110,7 +110,7 @@ static void a_queue_id_counts_only_with_its_relay_client_sender_and_recipient(vo
 	        run_session(ana, 0, "XFORWARD IDENT=1\r\nMAIL FROM:<>\r\nRCPT TO:<luz@luz.test>\r\n"), 250);
 }
 
-static void without_an_id_a_message_is_known_by_its_content(void **state)
+static void deduplicates_by_content_without_queue_id(void **state)
 {
 	(void)state;
 	run_session(ana, 0, ENVELOPE("[UNAVAILABLE]", "luz") MESSAGE ENVELOPE("", "luz") MESSAGE);
@@ -120,7 +120,7 @@ static void without_an_id_a_message_is_known_by_its_content(void **state)
 	assert_int_equal(copy_count, 3);
 }
 
-static void an_interrupted_message_is_asked_for_again(void **state)
+static void interrupted_message_is_copied_on_retry(void **state)
 {
 	(void)state;
 	assert_int_equal(run_session(ana, 0, ENVELOPE("1", "luz") "DATA\r\nSubject: x\r\n"), 354);
@@ -128,7 +128,7 @@ static void an_interrupted_message_is_asked_for_again(void **state)
 	assert_int_equal(copy_count, 0);
 }
 
-static void a_message_above_the_limit_is_not_copied_in_part(void **state)
+static void oversized_message_is_not_partially_copied(void **state)
 {
 	enum { MIB = 1024 * 1024 };
 	struct rescue_server_session *session = rescue_server_open(&rescue_server, ana);
@@ -146,7 +146,7 @@ static void a_message_above_the_limit_is_not_copied_in_part(void **state)
 	free(text);
 }
 
-static void a_friend_is_found_by_address_unless_it_is_blocked(void **state)
+static void finds_friend_by_address_unless_blocked(void **state)
 {
 	(void)state;
 	assert_ptr_equal(rescue_server_find_friend(&settings, &friends[0].endpoint.address), &friends[0]);
@@ -154,11 +154,11 @@ static void a_friend_is_found_by_address_unless_it_is_blocked(void **state)
 	assert_null(rescue_server_find_friend(&settings, &(struct address){ADDRESS_V4_BYTES, {10, 0, 0, 3}}));
 }
 
-UNIT_MAIN(cmocka_unit_test_setup(each_relay_is_invited_twice_and_then_the_home_is_away, set_up),
-        cmocka_unit_test_setup(live_mail_is_left_to_the_queue_and_no_canary_passes, set_up),
-        cmocka_unit_test_setup(it_asks_for_queue_ids_and_announces_no_size, set_up),
-        cmocka_unit_test_setup(a_queue_id_counts_only_with_its_relay_client_sender_and_recipient, set_up),
-        cmocka_unit_test_setup(without_an_id_a_message_is_known_by_its_content, set_up),
-        cmocka_unit_test_setup(an_interrupted_message_is_asked_for_again, set_up),
-        cmocka_unit_test_setup(a_message_above_the_limit_is_not_copied_in_part, set_up),
-        cmocka_unit_test_setup(a_friend_is_found_by_address_unless_it_is_blocked, set_up))
+UNIT_MAIN(cmocka_unit_test_setup(reports_home_up_twice_per_relay_then_down, set_up),
+        cmocka_unit_test_setup(live_mail_is_queued_and_canaries_are_deferred, set_up),
+        cmocka_unit_test_setup(advertises_xforward_ident_but_not_size, set_up),
+        cmocka_unit_test_setup(queue_id_is_scoped_to_relay_client_and_envelope, set_up),
+        cmocka_unit_test_setup(deduplicates_by_content_without_queue_id, set_up),
+        cmocka_unit_test_setup(interrupted_message_is_copied_on_retry, set_up),
+        cmocka_unit_test_setup(oversized_message_is_not_partially_copied, set_up),
+        cmocka_unit_test_setup(finds_friend_by_address_unless_blocked, set_up))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What becomes of a recipient or a message, given the reply of the home's server.
+ * Mapping the mail server's replies to verdicts.
  */
 #include "tests/unit/support/unit.h"
 
@@ -34,7 +34,7 @@ static enum outcome deferred_at(int64_t hour, const struct envelope *envelope, e
 }
 
 /* SPEC 9.6 */
-static void no_queued_message_bounces(void **state)
+static void queued_mail_never_bounces(void **state)
 {
 	(void)state;
 	assert_int_equal(outcome_of(&queued, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
@@ -43,7 +43,7 @@ static void no_queued_message_bounces(void **state)
 }
 
 /* SPEC 9.6 */
-static void a_refusal_is_final_only_if_it_would_have_been_given_directly(void **state)
+static void rejection_is_final_only_if_direct_delivery_would_fail(void **state)
 {
 	(void)state;
 	assert_int_equal(outcome_of(&live, &refusal, true, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
@@ -53,7 +53,7 @@ static void a_refusal_is_final_only_if_it_would_have_been_given_directly(void **
 	assert_int_equal(outcome_of(&live, &unknown_user, true, POSTMASTER_REFUSED), OUTCOME_DEFERRED);
 }
 
-static void a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted(void **state)
+static void deferral_limit_requires_queued_mail_and_working_postmaster(void **state)
 {
 	(void)state;
 	for (int64_t hour = 1; hour <= 30; hour++) {
@@ -67,7 +67,7 @@ static void a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_a
 	deferrals_fini(&deferrals);
 }
 
-static void the_day_starts_anew_after_an_outage(void **state)
+static void deferral_timer_resets_after_outage(void **state)
 {
 	(void)state;
 	deferred_at(1, &queued, POSTMASTER_ACCEPTED);
@@ -104,7 +104,7 @@ static void queued_loops_and_unsafe_addresses_are_quarantined(void **state)
 }
 
 /* SPEC 9.6 */
-static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **state)
+static void unforwardable_live_mail_fails_in_session(void **state)
 {
 	(void)state;
 	expect_local_answer(verdict_before_message(&live, INGRESS_MESSAGE_MAX + 1, 0), OUTCOME_DEFERRED,
@@ -121,7 +121,7 @@ static void a_waiting_sender_is_told_what_the_ingress_will_not_pass_on(void **st
 	        before_recipient(live, "\177", "a@luz.test"), OUTCOME_REFUSED, ANSWER_HARMFUL_ADDRESS);
 }
 
-static void a_refusal_of_the_probes_address_says_nothing_about_postmaster(void **state)
+static void banned_probe_leaves_postmaster_unknown(void **state)
 {
 	const struct exchange_result banned = {.step = STEP_GREETING, .code = 554};
 
@@ -148,9 +148,8 @@ static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void *
 	assert_int_equal(verdict_on_postmaster(&hung_up, &no_connection), POSTMASTER_UNKNOWN);
 }
 
-UNIT_MAIN(T(no_queued_message_bounces), T(a_refusal_is_final_only_if_it_would_have_been_given_directly),
-        T(a_day_of_deferrals_counts_only_for_queued_mail_while_postmaster_is_accepted),
-        T(the_day_starts_anew_after_an_outage), T(queued_loops_and_unsafe_addresses_are_quarantined),
-        T(a_waiting_sender_is_told_what_the_ingress_will_not_pass_on),
-        T(a_refusal_of_the_probes_address_says_nothing_about_postmaster),
+UNIT_MAIN(T(queued_mail_never_bounces), T(rejection_is_final_only_if_direct_delivery_would_fail),
+        T(deferral_limit_requires_queued_mail_and_working_postmaster), T(deferral_timer_resets_after_outage),
+        T(queued_loops_and_unsafe_addresses_are_quarantined), T(unforwardable_live_mail_fails_in_session),
+        T(banned_probe_leaves_postmaster_unknown),
         T(a_server_is_down_only_if_neither_client_nor_probe_can_connect))

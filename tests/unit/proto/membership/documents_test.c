@@ -88,7 +88,7 @@ static void only_a_newer_card_replaces_the_one_held(void **state)
 }
 
 /* SPEC 7.3 */
-static void rejects_documents_of_keys_that_no_member_lists(void **state)
+static void rejects_documents_from_unlisted_keys(void **state)
 {
 	struct person *unknown = person_invent(1);
 
@@ -98,7 +98,7 @@ static void rejects_documents_of_keys_that_no_member_lists(void **state)
 	free(unknown);
 }
 
-/* The state database has no other check, and peers disconnect whoever passes on a bad signature. */
+/* This is the state DB's only integrity check, and peers disconnect anyone who forwards a bad signature. */
 static void a_damaged_card_is_neither_accepted_nor_restored(void **state)
 {
 	struct bytes card = raw_document_bytes(&entry(&luz)->card_raw);
@@ -136,7 +136,7 @@ static void a_flood_of_cards_is_deferred_and_the_newest_wins(void **state)
 	assert_int_equal(documents_deadline(&members), NEVER_MS);
 }
 
-static void a_member_whose_share_grows_is_not_held_up_by_its_earlier_cards(void **state)
+static void larger_share_rescales_rate_limit_debt(void **state)
 {
 	uint64_t seq = 2;
 
@@ -149,7 +149,7 @@ static void a_member_whose_share_grows_is_not_held_up_by_its_earlier_cards(void 
 		assert_int_equal(person_send_card(&paz, seq++, &members, &ctx), RESULT_OK);
 }
 
-/* A hostile peer has recorded the beacons of paz, and replays them to use up the rate limit. */
+/* A hostile peer replays paz's old beacons to exhaust the rate limit. */
 static void replayed_beacons_do_not_keep_out_the_current_one(void **state)
 {
 	uint64_t seq = 1;
@@ -166,7 +166,7 @@ static void replayed_beacons_do_not_keep_out_the_current_one(void **state)
 	assert_true(is_alive(&paz));
 }
 
-static void an_old_beacon_shows_nobody_alive(void **state)
+static void old_beacon_does_not_mark_author_alive(void **state)
 {
 	(void)state;
 	assert_int_equal(deliver_beacon(&paz, 1, DAY_MS), RESULT_OK);
@@ -285,11 +285,10 @@ static void a_replay_does_not_roll_back_a_blocked_members_home(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_of_keys_that_no_member_lists),
+UNIT_MAIN(CASE(only_a_newer_card_replaces_the_one_held), CASE(rejects_documents_from_unlisted_keys),
         CASE(a_damaged_card_is_neither_accepted_nor_restored),
-        CASE(a_flood_of_cards_is_deferred_and_the_newest_wins),
-        CASE(a_member_whose_share_grows_is_not_held_up_by_its_earlier_cards),
-        CASE(replayed_beacons_do_not_keep_out_the_current_one), CASE(an_old_beacon_shows_nobody_alive),
+        CASE(a_flood_of_cards_is_deferred_and_the_newest_wins), CASE(larger_share_rescales_rate_limit_debt),
+        CASE(replayed_beacons_do_not_keep_out_the_current_one), CASE(old_beacon_does_not_mark_author_alive),
         CASE(a_fresh_beacon_counts_right_after_a_boot),
         CASE(replaying_a_beacon_does_not_keep_its_author_alive),
         CASE(a_false_age_does_not_make_a_member_look_dead),

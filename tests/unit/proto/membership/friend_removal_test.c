@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The end of a friendship (SPEC 7.6): between whole cores (cluster.h), where eva is a relay of luz.
+ * Friend removal (SPEC 7.6) between full cores (cluster.h). eva relays for luz.
  */
 #include "tests/unit/support/unit.h"
 
@@ -10,7 +10,7 @@
 #include "proto/health/alerts.h"
 #include "tests/unit/support/cluster.h"
 
-enum { DAY_S = 86400, CLOSING_S = 15 * 60 }; /* until a closed route is gone, and the other side has asked */
+enum { DAY_S = 86400, CLOSING_S = 15 * 60 }; /* enough to delete a closed route and be redialed */
 
 static struct former_friend former[NODES];
 
@@ -67,7 +67,7 @@ static enum route_state route_at(enum node_index node)
 	return state;
 }
 
-/* So that no news of luz reaches eva by gossip. */
+/* Without a common friend, eva cannot learn about luz through gossip. */
 static int setup_without_common_friend(void **state)
 {
 	cluster_setup_stopped(state);
@@ -114,7 +114,7 @@ static void the_link_stays_until_the_queue_is_empty(void **state)
 	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
-static void the_home_alone_ends_it(void **state)
+static void removal_by_home_only(void **state)
 {
 	(void)state;
 	remove_friend(LUZ, EVA);
@@ -131,7 +131,7 @@ static void the_home_alone_ends_it(void **state)
 	assert_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
 }
 
-static void the_relay_alone_ends_it(void **state)
+static void removal_by_relay_only(void **state)
 {
 	(void)state;
 	remove_friend(EVA, LUZ);
@@ -145,7 +145,7 @@ static void the_relay_alone_ends_it(void **state)
 	assert_true(is_removal_complete(LUZ, EVA));
 }
 
-static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
+static void relay_keeps_link_until_farewell_arrives(void **state)
 {
 	(void)state;
 	remove_friend(LUZ, EVA);
@@ -166,7 +166,7 @@ static void the_relay_keeps_the_link_until_the_home_has_heard_it(void **state)
 	assert_true(is_removal_complete(LUZ, EVA));
 }
 
-static void silence_is_no_farewell_but_16_days_are(void **state)
+static void waits_16_days_for_silent_peer(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].is_offline = true;
@@ -178,10 +178,10 @@ static void silence_is_no_farewell_but_16_days_are(void **state)
 	assert_true(is_removal_complete(LUZ, EVA));
 }
 
-static void one_who_has_carried_no_mail_is_gone_at_once(void **state)
+static void friend_that_never_relayed_is_removed_immediately(void **state)
 {
 	(void)state;
-	remove_friend(PAZ, ANA); /* who may have mail of paz */
+	remove_friend(PAZ, ANA); /* ana may hold mail for paz */
 	assert_false(is_removal_complete(PAZ, ANA));
 	cluster_add_friend(LUZ, PAZ);
 	cluster_configure(LUZ);
@@ -191,7 +191,7 @@ static void one_who_has_carried_no_mail_is_gone_at_once(void **state)
 	assert_true(is_removal_complete(LUZ, PAZ));
 }
 
-static void a_former_friend_is_no_stranger_for_having_dialled_too_early(void **state)
+static void early_refusal_does_not_list_former_friend_as_unknown_peer(void **state)
 {
 	(void)state;
 	cluster_add_friend(PAZ, LUZ);
@@ -204,13 +204,13 @@ static void a_former_friend_is_no_stranger_for_having_dialled_too_early(void **s
 	remove_friend(ANA, PAZ);
 	cluster_wait(5);
 	remove_friend(LUZ, PAZ);
-	cluster.nodes[LUZ].settings.former_count = 0; /* no mail needs the line */
+	cluster.nodes[LUZ].settings.former_count = 0; /* the entry is no longer needed */
 	cluster_configure(LUZ);
 	cluster_wait(20);
 	assert_null(cluster_warning(LUZ, FINDING_UNKNOWN_PEER));
 }
 
-static void they_become_friends_again(void **state)
+static void removed_friend_can_be_added_again(void **state)
 {
 	(void)state;
 	remove_friend(LUZ, EVA);
@@ -231,7 +231,7 @@ static void they_become_friends_again(void **state)
 	assert_only_queued_mail_passes();
 }
 
-static void mail_that_cannot_be_delivered_follows_the_mx_only_on_request(void **state)
+static void undeliverable_mail_follows_mx_only_on_request(void **state)
 {
 	(void)state;
 	remove_friend(EVA, LUZ);
@@ -265,7 +265,7 @@ static void the_last_address_of_a_static_mx_is_marked(void **state)
 	}
 }
 
-/* luz - eva - ana, who publishes. SPEC 16.2 */
+/* The friendships are luz - eva - ana, and ana is the publisher (SPEC 16.2). */
 static void expect_lost_path(enum node_index remover, enum node_index removed)
 {
 	cluster.nodes[LUZ].settings.friend_count = cluster.nodes[ANA].settings.friend_count = 0;
@@ -287,24 +287,24 @@ static void expect_lost_path(enum node_index remover, enum node_index removed)
 	assert_null(cluster_warning(LUZ, FINDING_NO_PATH_TO_PUBLISHERS));
 }
 
-static void the_only_link_removes_the_publisher(void **state)
+static void detects_lost_path_when_sole_link_removes_publisher(void **state)
 {
 	(void)state;
 	expect_lost_path(EVA, ANA);
 }
 
-static void the_publisher_removes_the_only_link(void **state)
+static void detects_lost_path_when_publisher_removes_sole_link(void **state)
 {
 	(void)state;
 	expect_lost_path(ANA, EVA);
 }
 
-UNIT_MAIN(PAIR_TEST(a_former_friend_is_no_stranger_for_having_dialled_too_early),
+UNIT_MAIN(PAIR_TEST(early_refusal_does_not_list_former_friend_as_unknown_peer),
         CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
-        PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(the_home_alone_ends_it),
-        PAIR_TEST(the_relay_alone_ends_it), PAIR_TEST(the_relay_keeps_the_link_until_the_home_has_heard_it),
-        PAIR_TEST(silence_is_no_farewell_but_16_days_are),
-        PAIR_TEST(one_who_has_carried_no_mail_is_gone_at_once), PAIR_TEST(they_become_friends_again),
-        PAIR_TEST(mail_that_cannot_be_delivered_follows_the_mx_only_on_request),
-        STOPPED_CLUSTER_TEST(the_only_link_removes_the_publisher),
-        STOPPED_CLUSTER_TEST(the_publisher_removes_the_only_link))
+        PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(removal_by_home_only),
+        PAIR_TEST(removal_by_relay_only), PAIR_TEST(relay_keeps_link_until_farewell_arrives),
+        PAIR_TEST(waits_16_days_for_silent_peer), PAIR_TEST(friend_that_never_relayed_is_removed_immediately),
+        PAIR_TEST(removed_friend_can_be_added_again),
+        PAIR_TEST(undeliverable_mail_follows_mx_only_on_request),
+        STOPPED_CLUSTER_TEST(detects_lost_path_when_sole_link_removes_publisher),
+        STOPPED_CLUSTER_TEST(detects_lost_path_when_publisher_removes_sole_link))

@@ -27,9 +27,9 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void a_key16_finds_only_a_signed_card(void **state)
+static void key16_lookup_requires_signed_card(void **state)
 {
-	uint8_t phantom[KEY_SIZE] = {0}; /* sorts before the key of luz */
+	uint8_t phantom[KEY_SIZE] = {0}; /* sorts before luz's key */
 
 	(void)state;
 	memcpy(phantom, luz.key, KEY16_SIZE);
@@ -57,7 +57,7 @@ static void pruning_deletes_the_persisted_card(void **state)
 	effect_fini(&effect);
 }
 
-static void a_message_shows_a_member_alive_for_five_minutes(void **state)
+static void message_marks_member_alive_for_five_minutes(void **state)
 {
 	struct member *member = members_find(&members, luz.key);
 
@@ -69,5 +69,5 @@ static void a_message_shows_a_member_alive_for_five_minutes(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_key16_finds_only_a_signed_card), CASE(pruning_deletes_the_persisted_card),
-        CASE(a_message_shows_a_member_alive_for_five_minutes))
+UNIT_MAIN(CASE(key16_lookup_requires_signed_card), CASE(pruning_deletes_the_persisted_card),
+        CASE(message_marks_member_alive_for_five_minutes))

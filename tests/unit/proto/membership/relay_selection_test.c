@@ -59,7 +59,7 @@ static bool is_selected(const struct person *person)
 static void only_mutual_friends_are_selected(void **state)
 {
 	(void)state;
-	others[1].friend_count = 0; /* ana names this one, but is not named in return */
+	others[1].friend_count = 0; /* ana lists this member, but not vice versa */
 	for (unsigned i = 2; i < OTHERS; i++)
 		persons_befriend(&others[0], &others[i]);
 	start();
@@ -69,7 +69,7 @@ static void only_mutual_friends_are_selected(void **state)
 	assert_true(is_selected(&others[0]) && is_selected(&ana));
 }
 
-static void a_relay_that_was_absent_for_two_days_is_left_out(void **state)
+static void deselects_relay_after_two_days_offline(void **state)
 {
 	(void)state;
 	start();
@@ -100,5 +100,5 @@ static void another_sample_is_drawn_each_week(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(a_relay_that_was_absent_for_two_days_is_left_out),
+UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(deselects_relay_after_two_days_offline),
         CASE(another_sample_is_drawn_each_week))

@@ -14,7 +14,7 @@
 #include "tests/unit/support/fixtures.h"
 
 enum {
-	OTHER_FRIENDS = 3, /* of ana */
+	OTHER_FRIENDS = 3, /* ana's other friends */
 	BRANCHES = 8,
 	LEAVES = 12,
 	SYBILS_MAX = 512,
@@ -92,7 +92,7 @@ static void announce_honest_members(void)
 	announce(&teo);
 }
 
-/* Lets eva invent two levels of members. */
+/* eva creates two levels of fake members. */
 static void announce_sybils(void)
 {
 	unsigned first = sybil_count;
@@ -108,7 +108,7 @@ static void announce_sybils(void)
 		announce(sybils[i]);
 }
 
-/* Lets eva invent more than MEMBERS_MAX members. To save time, the graph is walked once for each branch. */
+/* eva creates more than MEMBERS_MAX fake members. To save time, the graph is walked once per branch. */
 static void fill_table(void)
 {
 	for (unsigned i = 0; i < BRANCHES; i++) {
@@ -130,7 +130,7 @@ static void fill_table(void)
 }
 
 /* SPEC 7.2 */
-static void sybils_evict_no_member(void **state)
+static void sybils_do_not_evict_members(void **state)
 {
 	(void)state;
 	announce_honest_members();
@@ -147,8 +147,8 @@ static void sybils_do_not_lock_out_a_newcomer(void **state)
 	assert_true(is_member(&teo));
 }
 
-/* SPEC 7.5. This is the limit of the defence: a share below 1 / MEMBERS_MAX. */
-static void a_member_that_sybils_outrank_keeps_its_name(void **state)
+/* SPEC 7.5. The Sybil defense does not protect shares below 1 / MEMBERS_MAX. */
+static void member_displaced_by_sybils_keeps_dns_name(void **state)
 {
 	enum { HOPS = 12 };
 	struct person *last = &teo;
@@ -165,7 +165,7 @@ static void a_member_that_sybils_outrank_keeps_its_name(void **state)
 	fill_table();
 	assert_true(members_find(&members, last->key)->in_grace_period);
 
-	/* luz drops everybody. That is more than a publisher keeps. */
+	/* luz drops everyone, which exceeds the publisher's limit on grace periods. */
 	ctx.now.wall_ms += 60000;
 	luz.friend_count = 0;
 	announce(&luz);
@@ -183,7 +183,7 @@ static void listed_keys_do_not_lock_out_a_newcomer(void **state)
 	assert_true(is_member(&teo));
 }
 
-/* Returns how many of the cards that `person` signs, one every 5 s for an hour, are accepted at once. */
+/* Sends a card every 5 s for an hour, and returns how many are accepted immediately. */
 static unsigned count_accepted_cards(struct person *person)
 {
 	static uint64_t seq = 1000000;
@@ -209,7 +209,7 @@ static void sybils_do_not_lower_the_rate_limit_of_others(void **state)
 }
 
 /* eva offers the shortest path to rosa, and fills it with invented members. */
-static void a_hostile_shortcut_starves_nobody(void **state)
+static void hostile_shortcut_does_not_starve_members(void **state)
 {
 	(void)state;
 	persons_befriend(&eva, &rosa);
@@ -219,7 +219,7 @@ static void a_hostile_shortcut_starves_nobody(void **state)
 	assert_true(is_member(&rosa) && is_member(&teo));
 }
 
-static void long_lists_of_friends_make_the_walks_rarer(void **state)
+static void long_friend_lists_throttle_graph_walks(void **state)
 {
 	unsigned first = sybil_count;
 
@@ -241,7 +241,7 @@ static void long_lists_of_friends_make_the_walks_rarer(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(long_lists_of_friends_make_the_walks_rarer), CASE(sybils_evict_no_member),
-        CASE(sybils_do_not_lock_out_a_newcomer), CASE(a_member_that_sybils_outrank_keeps_its_name),
+UNIT_MAIN(CASE(long_friend_lists_throttle_graph_walks), CASE(sybils_do_not_evict_members),
+        CASE(sybils_do_not_lock_out_a_newcomer), CASE(member_displaced_by_sybils_keeps_dns_name),
         CASE(listed_keys_do_not_lock_out_a_newcomer), CASE(sybils_do_not_lower_the_rate_limit_of_others),
-        CASE(a_hostile_shortcut_starves_nobody))
+        CASE(hostile_shortcut_does_not_starve_members))

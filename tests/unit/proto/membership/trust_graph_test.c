@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Who is a member for ana. The friendships: ana - luz - paz - rosa. sybil_test.c has the attacks.
+ * Membership as seen by ana, with friendships ana - luz - paz - rosa. See sybil_test.c for attacks.
  */
 #include "tests/unit/support/unit.h"
 
@@ -96,7 +96,7 @@ static void a_friendship_needs_both_cards(void **state)
 	assert_false(is_member(&eva));
 }
 
-static void listing_a_key_does_not_make_one_its_sponsor(void **state)
+static void one_sided_listing_does_not_change_sponsor(void **state)
 {
 	(void)state;
 	persons_befriend(&ana, &eva);
@@ -147,7 +147,7 @@ static bool is_in_grace_period(const struct person *person)
 }
 
 /* SPEC 7.1, 7.5 */
-static void those_behind_a_blocked_friend_keep_their_names_for_14_days(void **state)
+static void members_behind_blocked_friend_keep_names_for_14_days(void **state)
 {
 	struct blocked blocked = {.since_s = 0};
 
@@ -160,7 +160,7 @@ static void those_behind_a_blocked_friend_keep_their_names_for_14_days(void **st
 	assert_false(is_member(&luz));
 	assert_true(is_in_grace_period(&paz) && is_in_grace_period(&rosa));
 
-	persons_befriend(&paz, &eva); /* who cannot join this way */
+	persons_befriend(&paz, &eva); /* eva cannot join through paz */
 	deliver_cards(2);
 	assert_null(entry(&eva));
 
@@ -211,7 +211,7 @@ static void a_beacon_waits_while_its_author_is_not_admitted(void **state)
 	assert_false(documents_release(&members, &ctx, &update) || member_has_beacon(entry(&eva)));
 }
 
-static void each_friend_has_an_equal_part_of_the_domains(void **state)
+static void domain_quota_is_split_equally_among_friends(void **state)
 {
 	enum { DOMAIN_BYTES = sizeof "00000.te\n" - 1, QUOTA = DOMAINS_MAX / 3 };
 
@@ -235,7 +235,7 @@ static void the_only_friend_is_the_sole_link(void **state)
 	assert_null(sole_link_to(&eva));
 }
 
-static void a_second_friend_behind_the_first_is_no_second_link(void **state)
+static void friend_behind_sole_link_adds_no_redundancy(void **state)
 {
 	(void)state;
 	persons_befriend(&ana, &eva);
@@ -252,14 +252,14 @@ static void a_second_friend_behind_the_first_is_no_second_link(void **state)
 	assert_null(sole_link_to(&rosa));
 }
 
-static void a_member_that_names_us_requests_friendship(void **state)
+static void member_listing_us_is_a_friend_request(void **state)
 {
 	const struct member *requests[2];
 
 	(void)state;
 	list_one_sided(&rosa, &ana);
 	list_one_sided(&paz, &ana);
-	list_one_sided(&luz, &eva); /* eva is no member */
+	list_one_sided(&luz, &eva); /* eva is not a member */
 	list_one_sided(&eva, &ana);
 	start();
 	assert_int_equal(trust_graph_friend_requests(&members, requests, 1), 1);
@@ -269,8 +269,8 @@ static void a_member_that_names_us_requests_friendship(void **state)
 }
 
 /*
- * SPEC 7.2. Each friend introduces another number of members, who introduce nobody. So they are all in the
- * heap at once, and their shares do not change afterwards. Each round has other keys and another order.
+ * SPEC 7.2. Each friend introduces a different number of leaf members, so they are all in the heap together
+ * and their shares are final. Each round uses different keys and a different order.
  */
 static void members_are_admitted_by_descending_share_and_then_by_key(void **state)
 {
@@ -310,10 +310,10 @@ static void members_are_admitted_by_descending_share_and_then_by_key(void **stat
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(friends_of_friends_are_members), CASE(a_friendship_needs_both_cards),
-        CASE(listing_a_key_does_not_make_one_its_sponsor), CASE(a_disconnected_member_is_removed),
-        CASE(those_behind_a_blocked_friend_keep_their_names_for_14_days),
-        CASE(a_new_path_ends_the_grace_period), CASE(a_beacon_waits_while_its_author_is_not_admitted),
-        CASE(each_friend_has_an_equal_part_of_the_domains), CASE(the_only_friend_is_the_sole_link),
-        CASE(a_second_friend_behind_the_first_is_no_second_link),
+        CASE(one_sided_listing_does_not_change_sponsor), CASE(a_disconnected_member_is_removed),
+        CASE(members_behind_blocked_friend_keep_names_for_14_days), CASE(a_new_path_ends_the_grace_period),
+        CASE(a_beacon_waits_while_its_author_is_not_admitted),
+        CASE(domain_quota_is_split_equally_among_friends), CASE(the_only_friend_is_the_sole_link),
+        CASE(friend_behind_sole_link_adds_no_redundancy),
         CASE(members_are_admitted_by_descending_share_and_then_by_key),
-        CASE(a_member_that_names_us_requests_friendship))
+        CASE(member_listing_us_is_a_friend_request))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A relay's milter between scripted packets of Postfix and a scripted ingress.
+ * The milter session, between a scripted Postfix and a scripted ingress.
  */
 #include "tests/unit/support/unit.h"
 
@@ -8,7 +8,7 @@
 
 #include "proto/milter/session.h"
 
-#define FEED(packet) feed(bytes_of(packet, sizeof(packet))) /* with the NUL that ends its last text */
+#define FEED(packet) feed(bytes_of(packet, sizeof(packet))) /* includes the terminating NUL */
 
 #define OPENING                                                                                              \
 	"220 Hello\n250 Ok\n250 Ok\n250 Ok\n" /* the greeting, and replies to EHLO, XFORWARD and MAIL */
@@ -17,7 +17,7 @@ static struct milter_session session;
 
 static struct scripted_home {
 	bool is_away, is_own, is_over_quota, is_linked;
-	const char *replies; /* one in each line; after the last, the link closes */
+	const char *replies; /* one per line; the link closes after the last */
 	enum link_result send_result;
 	uint32_t size_limit;
 	unsigned connect_count;
@@ -98,7 +98,7 @@ static void disconnect_home(void *context)
 
 /* --- Postfix --- */
 
-/* Returns the letter of the reply, with its text; "" if there is none. */
+/* Returns the reply's command byte and text, or "" if there is no reply. */
 static const char *feed(struct bytes packet)
 {
 	static struct milter_reply reply;
@@ -109,7 +109,9 @@ static const char *feed(struct bytes packet)
 	return (const char *)reply.data + MILTER_LENGTH_SIZE;
 }
 
-/* Begins a session and a transaction. An empty line in `replies` is silence; NULL: the home is away. */
+/*
+ * Starts a session and a transaction. An empty line in `replies` is a timeout; NULL means the home is down.
+ */
 static void start(const char *replies)
 {
 	static const struct milter_io io = {NULL, find_route, report_deferred, is_local_host, connect_home,
@@ -156,7 +158,7 @@ static void assert_starts_with(const char *reply, const char *start)
 /* --- While the home is up --- */
 
 /* SPEC 8.9, 9.3 */
-static void an_accepted_message_is_discarded(void **state)
+static void discards_relay_copy_after_home_accepts(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n250 Ok\n354 Go on\n250 Queued\n");
@@ -182,7 +184,7 @@ static void an_accepted_message_is_discarded(void **state)
 }
 
 /* SPEC 8.9 */
-static void the_client_hears_each_verdict(void **state)
+static void forwards_home_replies_to_client(void **state)
 {
 	(void)state;
 	start(OPENING "550 5.1.1 Who?\n450 4.2.0 Greylisted\n250 Ok\n354 Go on\n554 5.7.1 99% spam\n");
@@ -203,7 +205,7 @@ static void sloppy_addresses_reach_the_home(void **state)
 	        "MAIL FROM:<Shop <x@out.test> >\r\nRCPT TO:<a@luz.test>\r\nRCPT TO:<b@luz.test>\r\n");
 }
 
-static void a_refused_data_command_is_the_verdict(void **state)
+static void forwards_data_rejection_to_client(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n452 4.3.1 Full\n");
@@ -212,8 +214,8 @@ static void a_refused_data_command_is_the_verdict(void **state)
 	assert_null(strstr(home.received, "Subject"));
 }
 
-/* Postfix would take these for a fault of the milter. */
-static void a_reply_gets_a_status_code_of_its_own_class(void **state)
+/* Postfix would treat these replies as a milter error. */
+static void enhanced_status_code_matches_reply_class(void **state)
 {
 	(void)state;
 	start(OPENING "550 4.2.0 No\n450\n");
@@ -222,7 +224,7 @@ static void a_reply_gets_a_status_code_of_its_own_class(void **state)
 }
 
 /* SPEC 8.12 */
-static void a_full_quota_stops_no_live_mail(void **state)
+static void full_quota_does_not_block_live_mail(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
@@ -231,7 +233,7 @@ static void a_full_quota_stops_no_live_mail(void **state)
 	assert_string_equal(send_message(), "d");
 }
 
-static void no_content_ends_the_message(void **state)
+static void content_cannot_terminate_message_early(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
@@ -257,10 +259,10 @@ static void an_aborted_message_gets_no_final_dot(void **state)
 	assert_null(strstr(home.received, "\n.\r\n"));
 }
 
-/* --- While it is away --- */
+/* --- While the home is down --- */
 
 /* SPEC 8.9 */
-static void listed_recipients_are_queued_while_the_home_is_away(void **state)
+static void queues_listed_recipients_while_home_is_down(void **state)
 {
 	static const char *const homes[] = {NULL, "421 Down\n", OPENING "421 4.4.1 Down\n"};
 
@@ -287,7 +289,7 @@ static void a_full_quota_stops_mail_from_being_queued(void **state)
 	assert_starts_with(send_message(), "y452 4.2.2");
 }
 
-static void a_message_is_queued_if_the_home_leaves_after_its_recipient(void **state)
+static void queues_message_if_home_goes_down_after_rcpt(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n421 Down\n");
@@ -296,7 +298,7 @@ static void a_message_is_queued_if_the_home_leaves_after_its_recipient(void **st
 }
 
 /* SPEC 8.9 */
-static void a_home_goes_or_returns_between_two_recipients(void **state)
+static void handles_home_state_change_between_recipients(void **state)
 {
 	(void)state;
 	start(NULL);
@@ -328,7 +330,7 @@ static void a_message_is_queued_if_the_link_is_too_slow_for_it(void **state)
 	assert_string_equal(send_message(), "c");
 }
 
-/* Returns the first reply that is not "c" to a message of 15 bytes. */
+/* Sends a 15-byte message and returns the first reply other than "c" (continue). */
 static const char *offer(const char *replies, uint32_t space, struct bytes mail)
 {
 	const char *reply;
@@ -341,7 +343,7 @@ static const char *offer(const char *replies, uint32_t space, struct bytes mail)
 }
 
 /* SPEC 8.9 */
-static void what_the_home_would_not_take_is_not_queued(void **state)
+static void does_not_queue_mail_over_home_size_limit(void **state)
 {
 	static const char declared[] = "M<>\0size=16";
 	const struct bytes plain = text_bytes("M<>"), with_size = bytes_of(declared, sizeof declared);
@@ -366,10 +368,10 @@ static void each_transaction_tries_the_home_again(void **state)
 	assert_string_equal(rcpt("marta@luz.test"), "y450 Later");
 }
 
-/* --- No way into the queue --- */
+/* --- Clients cannot force mail into the queue --- */
 
 /* SPEC 8.9 */
-static void a_home_that_is_busy_or_silent_is_not_away(void **state)
+static void busy_or_unresponsive_home_does_not_count_as_down(void **state)
 {
 	static const char *const at_rcpt[] = {"", "\n", "554 No ingress\n", "220 Hello\n250 Ok\n550 No\n",
 	        OPENING, OPENING "\n", OPENING "354 What?\n"};
@@ -388,7 +390,7 @@ static void a_home_that_is_busy_or_silent_is_not_away(void **state)
 	}
 }
 
-static void a_link_that_is_cut_in_the_message_defers_it(void **state)
+static void defers_message_if_link_drops_during_data(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n");
@@ -399,7 +401,7 @@ static void a_link_that_is_cut_in_the_message_defers_it(void **state)
 }
 
 /* SPEC 8.9 */
-static void a_home_that_is_away_takes_no_other_homes_mail_into_the_queue(void **state)
+static void down_home_does_not_queue_mail_for_other_homes(void **state)
 {
 	(void)state;
 	start(NULL);
@@ -408,7 +410,7 @@ static void a_home_that_is_away_takes_no_other_homes_mail_into_the_queue(void **
 	assert_starts_with(rcpt_as("<marta@luz.test(@paz.test>", "marta@luz.test"), "y451 4.1.2");
 }
 
-static void a_deferred_recipient_holds_up_none_at_another_home(void **state)
+static void deferred_recipient_does_not_block_other_homes(void **state)
 {
 	(void)state;
 	start(NULL);
@@ -418,7 +420,7 @@ static void a_deferred_recipient_holds_up_none_at_another_home(void **state)
 	assert_string_equal(send_message(), "y450 Later");
 }
 
-/* Twenty syntax errors would draw the ingress' 421. */
+/* Twenty syntax errors would make the ingress reply 421. */
 static void an_address_that_the_ingress_cannot_parse_is_not_sent(void **state)
 {
 	(void)state;
@@ -441,7 +443,7 @@ static void start_from(const char *client, const char *replies)
 	feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "Ca%c4..%s", '\0', client) + 1));
 }
 
-static void a_stranger_with_a_private_address_is_named_by_the_dummy_address(void **state)
+static void masks_unknown_private_client_with_dummy_address(void **state)
 {
 	static const char *const clients[][2] = {{"10.0.0.9", "ADDR=192.0.0.8 "},
 	        {"IPv6:fd00::9", "ADDR=192.0.0.8 "}, {"172.17.0.2", "ADDR=172.17.0.2 "},
@@ -456,7 +458,7 @@ static void a_stranger_with_a_private_address_is_named_by_the_dummy_address(void
 	}
 }
 
-static void its_mail_is_not_queued_but_that_of_a_container_is(void **state)
+static void queues_container_mail_but_not_masked_mail(void **state)
 {
 	(void)state;
 	start_from("10.0.0.9", NULL);
@@ -469,7 +471,7 @@ static void its_mail_is_not_queued_but_that_of_a_container_is(void **state)
 	assert_string_equal(send_message(), "c");
 }
 
-static void the_own_home_is_told_any_client(void **state)
+static void passes_private_client_address_to_local_home(void **state)
 {
 	(void)state;
 	start_from("10.0.0.9", OPENING "421 Down\n");
@@ -480,7 +482,7 @@ static void the_own_home_is_told_any_client(void **state)
 
 /* --- Packets --- */
 
-static void only_recipients_and_the_end_need_replies(void **state)
+static void negotiates_replies_only_for_rcpt_and_end_of_message(void **state)
 {
 	static const uint8_t expected[] = {0, 0, 0, 13, 'O', 0, 0, 0, 6, 0, 0, 0, 0, 0, 0x1c, 0x7b, 0x80};
 
@@ -510,7 +512,7 @@ static void a_members_canary_is_queued_on_request(void **state)
 	assert_null(strstr(home.received, "DATA"));
 }
 
-static void other_canaries_pass_live(void **state)
+static void other_canaries_are_forwarded_live(void **state)
 {
 	static const char replies[] = OPENING "250 Ok\n354 Go on\n250 Ok\n";
 
@@ -527,7 +529,7 @@ static void other_canaries_pass_live(void **state)
 	assert_string_equal(send_message(), "d");
 }
 
-static void no_canary_is_queued_while_the_home_is_away(void **state)
+static void does_not_queue_canaries_while_home_is_down(void **state)
 {
 	(void)state;
 	start_as_member(NULL);
@@ -556,7 +558,7 @@ static void each_step_has_its_own_timeout(void **state)
 	assert_int_equal(home.timeout_ms, MILTER_VERDICT_TIMEOUT_MS);
 }
 
-static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
+static void omits_unknown_or_unsafe_client_attributes(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Queued\n");
@@ -572,7 +574,7 @@ static void what_is_unknown_or_unsafe_of_a_client_is_not_passed_on(void **state)
 	assert_non_null(strstr(home.received, "Received: from unknown ([unknown])"));
 }
 
-static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
+static void defers_if_home_fails_before_rcpt(void **state)
 {
 	(void)state;
 	start("220 Hello\n250 Ok\n550 No\n250 Ok\n250 Ok\n");
@@ -585,7 +587,7 @@ static void a_home_that_fails_before_the_recipient_gets_a_retry(void **state)
 	assert_starts_with(send_message(), "y451");
 }
 
-/* Postfix's restrictions have refused the recipient, with this status code. */
+/* Simulates a recipient that Postfix's restrictions rejected with `status`. */
 static const char *rejected_rcpt(const char *address, const char *status)
 {
 	char packet[1024];
@@ -596,7 +598,7 @@ static const char *rejected_rcpt(const char *address, const char *status)
 	return feed(bytes_of(packet, (size_t)snprintf(packet, sizeof packet, "R<%s>", address) + 1));
 }
 
-static void a_recipient_that_postfix_refuses_is_no_part_of_the_transaction(void **state)
+static void recipient_rejected_by_postfix_is_not_forwarded(void **state)
 {
 	(void)state;
 	start(OPENING "250 Ok\n354 Go on\n250 Ok\n");
@@ -612,23 +614,20 @@ static void a_recipient_that_postfix_refuses_is_no_part_of_the_transaction(void 
 	assert_string_equal(send_message(), "d");
 }
 
-UNIT_MAIN(T(an_accepted_message_is_discarded),
-        T(a_recipient_that_postfix_refuses_is_no_part_of_the_transaction), T(the_client_hears_each_verdict),
-        T(sloppy_addresses_reach_the_home),
-        T(a_stranger_with_a_private_address_is_named_by_the_dummy_address),
-        T(its_mail_is_not_queued_but_that_of_a_container_is), T(the_own_home_is_told_any_client),
-        T(what_the_home_would_not_take_is_not_queued), T(a_refused_data_command_is_the_verdict),
-        T(a_reply_gets_a_status_code_of_its_own_class), T(a_full_quota_stops_no_live_mail),
-        T(no_content_ends_the_message), T(an_aborted_message_gets_no_final_dot),
-        T(listed_recipients_are_queued_while_the_home_is_away), T(a_full_quota_stops_mail_from_being_queued),
-        T(a_message_is_queued_if_the_home_leaves_after_its_recipient),
-        T(a_home_goes_or_returns_between_two_recipients),
+UNIT_MAIN(T(discards_relay_copy_after_home_accepts), T(recipient_rejected_by_postfix_is_not_forwarded),
+        T(forwards_home_replies_to_client), T(sloppy_addresses_reach_the_home),
+        T(masks_unknown_private_client_with_dummy_address), T(queues_container_mail_but_not_masked_mail),
+        T(passes_private_client_address_to_local_home), T(does_not_queue_mail_over_home_size_limit),
+        T(forwards_data_rejection_to_client), T(enhanced_status_code_matches_reply_class),
+        T(full_quota_does_not_block_live_mail), T(content_cannot_terminate_message_early),
+        T(an_aborted_message_gets_no_final_dot), T(queues_listed_recipients_while_home_is_down),
+        T(a_full_quota_stops_mail_from_being_queued), T(queues_message_if_home_goes_down_after_rcpt),
+        T(handles_home_state_change_between_recipients),
         T(a_message_is_queued_if_the_link_is_too_slow_for_it), T(each_transaction_tries_the_home_again),
-        T(a_home_that_is_busy_or_silent_is_not_away), T(a_link_that_is_cut_in_the_message_defers_it),
-        T(a_home_that_is_away_takes_no_other_homes_mail_into_the_queue),
-        T(a_deferred_recipient_holds_up_none_at_another_home),
-        T(an_address_that_the_ingress_cannot_parse_is_not_sent), T(only_recipients_and_the_end_need_replies),
-        T(a_members_canary_is_queued_on_request), T(other_canaries_pass_live),
-        T(no_canary_is_queued_while_the_home_is_away), T(a_packet_has_a_bounded_length),
-        T(each_step_has_its_own_timeout), T(what_is_unknown_or_unsafe_of_a_client_is_not_passed_on),
-        T(a_home_that_fails_before_the_recipient_gets_a_retry))
+        T(busy_or_unresponsive_home_does_not_count_as_down), T(defers_message_if_link_drops_during_data),
+        T(down_home_does_not_queue_mail_for_other_homes), T(deferred_recipient_does_not_block_other_homes),
+        T(an_address_that_the_ingress_cannot_parse_is_not_sent),
+        T(negotiates_replies_only_for_rcpt_and_end_of_message), T(a_members_canary_is_queued_on_request),
+        T(other_canaries_are_forwarded_live), T(does_not_queue_canaries_while_home_is_down),
+        T(a_packet_has_a_bounded_length), T(each_step_has_its_own_timeout),
+        T(omits_unknown_or_unsafe_client_attributes), T(defers_if_home_fails_before_rcpt))

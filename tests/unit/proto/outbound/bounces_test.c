@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reading an exit's bounces, and deciding when they are a warning.
+ * Parsing bounces from exits, and deciding when to warn.
  */
 #include "tests/unit/support/unit.h"
 
@@ -68,7 +68,7 @@ static void warns_from_the_third_bounce_for_three_days(void **state)
 	assert_false(bounces_are_repeated(&bounces, NOW_S + 3 * DAY_S + 1));
 }
 
-static void one_mistyped_address_is_never_a_warning(void **state)
+static void single_mistyped_address_never_warns(void **state)
 {
 	struct bounces bounces = after_bounces(&typo, 5);
 
@@ -114,6 +114,6 @@ static void totals_cover_seven_days(void **state)
 }
 
 UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
-        T(warns_from_the_third_bounce_for_three_days), T(one_mistyped_address_is_never_a_warning),
+        T(warns_from_the_third_bounce_for_three_days), T(single_mistyped_address_never_warns),
         T(only_a_retry_to_the_same_domain_ends_a_series),
         T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days))

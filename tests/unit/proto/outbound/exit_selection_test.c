@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The choice among a home's exits, and what becomes of their replies (SPEC 9.11).
+ * Exit selection and reply mapping (SPEC 9.11).
  */
 #include "tests/unit/support/unit.h"
 
@@ -28,7 +28,7 @@ static const struct exchange_result syntax = {.step = STEP_RCPT, .code = 501};
 static const struct exchange_result recipient = {.step = STEP_RCPT, .code = 250};
 static const struct exchange_result message = {.step = STEP_MESSAGE, .code = 250};
 
-static void an_exit_must_be_named_allowed_and_pinned(void **state)
+static void exit_must_be_configured_allowed_and_pinned(void **state)
 {
 	struct exit_list exits = exits_list(&settings, &roster);
 
@@ -39,7 +39,7 @@ static void an_exit_must_be_named_allowed_and_pinned(void **state)
 	assert_true(exits.list[1].key[0] == 3 && exits.list[1].pin[0] == 13);
 }
 
-/* Returns in how many of 100 draws ana comes first. */
+/* Returns how often ana comes first in 100 shuffles. */
 static unsigned count_ana_first(const struct smarthost_status *status, int64_t now_s)
 {
 	unsigned count = 0;
@@ -56,7 +56,7 @@ static unsigned count_ana_first(const struct smarthost_status *status, int64_t n
 	return count;
 }
 
-static void the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute(void **state)
+static void shuffle_puts_unreachable_exit_last_for_a_minute(void **state)
 {
 	struct exit_list exits = exits_list(&settings, &roster);
 	struct smarthost_status status = {.exit_count = 0};
@@ -73,7 +73,7 @@ static void the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute(
 	assert_in_range(count_ana_first(&status, NOW_S - 1), 30, 70); /* the clock was set back */
 }
 
-static void only_a_bad_address_or_message_is_final(void **state)
+static void only_address_and_message_rejections_are_final(void **state)
 {
 	static const unsigned cases[][3] = {
 	        {STEP_RCPT, 251, 250},
@@ -100,7 +100,7 @@ static void only_a_bad_address_or_message_is_final(void **state)
 	}
 }
 
-static void a_refusal_stands_only_if_all_exits_agree(void **state)
+static void rejection_stands_only_if_all_exits_agree(void **state)
 {
 	(void)state;
 	assert_true(exit_reply_takes_precedence(&silent, &syntax));
@@ -110,7 +110,7 @@ static void a_refusal_stands_only_if_all_exits_agree(void **state)
 	assert_false(exit_reply_takes_precedence(&silent, &limit));
 }
 
-static void the_status_keeps_what_it_knows_of_each_exit(void **state)
+static void status_sync_preserves_exit_history(void **state)
 {
 	struct exit_list exits = exits_list(&settings, &roster);
 	struct smarthost_status status = {.exit_count = 0};
@@ -136,7 +136,7 @@ static void the_status_keeps_what_it_knows_of_each_exit(void **state)
 	assert_true(status.exits[0].key[0] == 9 && status.exits[0].sent_s == 0);
 }
 
-static void deferrals_are_counted_until_a_message_leaves(void **state)
+static void sent_message_resets_deferral_count(void **state)
 {
 	struct smarthost_status status = {.exit_count = 0};
 
@@ -151,7 +151,6 @@ static void deferrals_are_counted_until_a_message_leaves(void **state)
 	assert_true(status.deferrals == 0 && status.sent_s == NOW_S + 4);
 }
 
-UNIT_MAIN(T(an_exit_must_be_named_allowed_and_pinned),
-        T(the_order_is_random_but_an_unreachable_exit_comes_last_for_a_minute),
-        T(only_a_bad_address_or_message_is_final), T(a_refusal_stands_only_if_all_exits_agree),
-        T(the_status_keeps_what_it_knows_of_each_exit), T(deferrals_are_counted_until_a_message_leaves))
+UNIT_MAIN(T(exit_must_be_configured_allowed_and_pinned), T(shuffle_puts_unreachable_exit_last_for_a_minute),
+        T(only_address_and_message_rejections_are_final), T(rejection_stands_only_if_all_exits_agree),
+        T(status_sync_preserves_exit_history), T(sent_message_resets_deferral_count))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * An exit in a community: its warnings, and what its friends see of it.
- * outbound_policy_test.c has its verdicts.
+ * An exit's warnings and its reports to friends. See outbound_policy_test.c for its verdicts.
  */
 #include "tests/unit/support/unit.h"
 
@@ -33,7 +32,7 @@ static const struct exit_report *report_at(enum node_index node)
 }
 
 /* SPEC 6.2 */
-static void only_the_members_that_select_an_exit_have_its_report(void **state)
+static void exit_reports_only_to_members_that_select_it(void **state)
 {
 	(void)state;
 	port.port = EXIT_PORT_OPEN;
@@ -49,7 +48,7 @@ static void only_the_members_that_select_an_exit_have_its_report(void **state)
 	assert_null(report_at(LUZ));
 }
 
-static void a_report_ends_when_it_is_not_repeated(void **state)
+static void report_expires_unless_refreshed(void **state)
 {
 	(void)state;
 	set_limit(5);
@@ -82,6 +81,6 @@ static void an_exit_warns_of_a_blocked_port_and_of_a_wrong_name(void **state)
 	assert_null(cluster_warning(EVA, FINDING_EXIT_NAME_WRONG));
 }
 
-UNIT_MAIN(CLUSTER_TEST(only_the_members_that_select_an_exit_have_its_report),
-        CLUSTER_TEST(a_report_ends_when_it_is_not_repeated),
+UNIT_MAIN(CLUSTER_TEST(exit_reports_only_to_members_that_select_it),
+        CLUSTER_TEST(report_expires_unless_refreshed),
         CLUSTER_TEST(an_exit_warns_of_a_blocked_port_and_of_a_wrong_name))

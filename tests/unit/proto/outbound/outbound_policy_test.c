@@ -24,7 +24,7 @@ static enum outbound_verdict check_once(
 	return core_outbound_check(rig.core, rig.now, &request);
 }
 
-/* Asks as the policy server does: again, if the port has to be tested first. */
+/* Queries like the policy server, retrying if the port must be tested first. */
 static enum outbound_verdict check_to(const struct person *client, const char *sender, const char *recipient)
 {
 	enum outbound_verdict verdict = check_once(client, sender, recipient);
@@ -38,7 +38,7 @@ static enum outbound_verdict check(const struct person *client, const char *send
 	return check_to(client, sender, "x@far.test");
 }
 
-/* Returns the domains of the latest test of the port, each followed by a blank. Static storage. */
+/* Returns the domains in the latest port test, each followed by a space. Static storage. */
 static const char *tested_domains(void)
 {
 	const struct domain_list *domains = &rig.record.latest[JOB_EXIT_PORT].exit_port.domains;
@@ -52,7 +52,7 @@ static const char *tested_domains(void)
 }
 
 /* SPEC 8.15 */
-static void a_friend_sends_as_its_own_domains_only(void **state)
+static void friend_may_only_send_from_its_domains(void **state)
 {
 	static const char *const foreign[] = {"ana@ana.test", "paz@paz.test", "luz.test", "luz@sub.luz.test",
 	        "\"luz@luz.test\"@ana.test", "luz@"};
@@ -68,7 +68,7 @@ static void a_friend_sends_as_its_own_domains_only(void **state)
 }
 
 /* SPEC 8.15 */
-static void the_null_sender_needs_the_operators_agreement(void **state)
+static void null_sender_requires_opt_in(void **state)
 {
 	(void)state;
 	allow_outbound(10);
@@ -98,7 +98,7 @@ static void a_copied_pin_does_not_lock_out_its_holder(void **state)
 	assert_int_equal(check(&paz, "paz@paz.test"), OUTBOUND_OK);
 }
 
-static void a_route_on_hold_gives_no_right_to_send(void **state)
+static void held_route_does_not_authorize_sending(void **state)
 {
 	(void)state;
 	rig.settings.outbound_bounces = true;
@@ -183,7 +183,7 @@ static void deferred_outbound_mail_counts_against_the_quota(void **state)
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 }
 
-static void nobody_sends_without_a_limit_or_while_we_drain(void **state)
+static void outbound_is_disabled_with_zero_limit_or_drain(void **state)
 {
 	(void)state;
 	allow_outbound(0);
@@ -206,7 +206,7 @@ static void a_probe_is_neither_counted_nor_logged(void **state)
 	assert_int_equal(rig.record.events[EVENT_OUTBOUND_DEFERRED], 0);
 }
 
-static void a_static_route_takes_the_place_of_the_mx(void **state)
+static void static_route_overrides_mx(void **state)
 {
 	struct static_route route = {.domain = {"paz.test"}};
 
@@ -220,7 +220,7 @@ static void a_static_route_takes_the_place_of_the_mx(void **state)
 }
 
 /* SPEC 8.15 */
-static void nothing_is_taken_while_port_25_is_blocked(void **state)
+static void defers_all_mail_while_port_25_is_blocked(void **state)
 {
 	(void)state;
 	allow_outbound(1);
@@ -281,7 +281,7 @@ static void only_an_exit_tests_itself(void **state)
 }
 
 /* SPEC 6.2 */
-static void each_friend_is_told_of_its_own_mail_only(void **state)
+static void report_covers_only_that_friends_mail(void **state)
 {
 	struct exit_report report;
 
@@ -316,11 +316,11 @@ static void each_friend_is_told_of_its_own_mail_only(void **state)
 UNIT_MAIN(RIG_TEST(the_daily_count_survives_a_restart), RIG_TEST(bounces_leave_half_the_limit_for_other_mail),
         RIG_TEST(only_the_owner_of_the_helo_name_sends_bounces_under_it),
         RIG_TEST(deferred_outbound_mail_counts_against_the_quota),
-        RIG_TEST(a_probe_is_neither_counted_nor_logged), RIG_TEST(a_static_route_takes_the_place_of_the_mx),
-        RIG_TEST(nothing_is_taken_while_port_25_is_blocked),
+        RIG_TEST(a_probe_is_neither_counted_nor_logged), RIG_TEST(static_route_overrides_mx),
+        RIG_TEST(defers_all_mail_while_port_25_is_blocked),
         RIG_TEST(an_open_port_is_tested_again_after_a_minute),
         RIG_TEST(a_slow_test_does_not_hold_a_recipient_for_long), RIG_TEST(only_an_exit_tests_itself),
-        RIG_TEST(each_friend_is_told_of_its_own_mail_only), RIG_TEST(a_friend_sends_as_its_own_domains_only),
-        RIG_TEST(the_null_sender_needs_the_operators_agreement), RIG_TEST(only_a_friends_key_is_accepted),
-        RIG_TEST(a_copied_pin_does_not_lock_out_its_holder), RIG_TEST(a_route_on_hold_gives_no_right_to_send),
-        RIG_TEST(each_friend_has_a_daily_limit), RIG_TEST(nobody_sends_without_a_limit_or_while_we_drain))
+        RIG_TEST(report_covers_only_that_friends_mail), RIG_TEST(friend_may_only_send_from_its_domains),
+        RIG_TEST(null_sender_requires_opt_in), RIG_TEST(only_a_friends_key_is_accepted),
+        RIG_TEST(a_copied_pin_does_not_lock_out_its_holder), RIG_TEST(held_route_does_not_authorize_sending),
+        RIG_TEST(each_friend_has_a_daily_limit), RIG_TEST(outbound_is_disabled_with_zero_limit_or_drain))

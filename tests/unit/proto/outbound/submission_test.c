@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The session of the smarthost port (SPEC 9.11).
+ * SMTP sessions on the smarthost port (SPEC 9.11).
  */
 #include "tests/unit/support/unit.h"
 
@@ -74,7 +74,7 @@ static void a_password_is_one_long_printable_word(void **state)
 	assert_false(smarthost_password_parse(longest, &password));
 }
 
-static void the_login_is_offered_and_taken_only_inside_tls(void **state)
+static void auth_requires_tls(void **state)
 {
 	(void)state;
 	start();
@@ -95,12 +95,12 @@ static void the_login_is_offered_and_taken_only_inside_tls(void **state)
 	assert_reply("AUTH PLAIN " VALID_LOGIN "\r\n", "451");
 }
 
-static void any_other_login_is_deferred(void **state)
+static void invalid_login_gets_temporary_failure(void **state)
 {
 	static const char *const responses[] = {
-	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZw==", /* another last character */
-	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2Rl",     /* it is missing */
-	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZmc=", /* there is one more */
+	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZw==", /* wrong last character */
+	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2Rl",     /* last character missing */
+	        "AG1lc2gAMDEyMzQ1Njc4OWFiY2RlZmc=", /* one extra character */
 	        "AHJvb3QAMDEyMzQ1Njc4OWFiY2RlZg==", /* the user is root */
 	        "AG1lc2gA",
 	        VALID_LOGIN "!",
@@ -123,7 +123,7 @@ static void any_other_login_is_deferred(void **state)
 	assert_reply("AUTH PLAIN AG1lc2gA\r\n", "454");
 }
 
-static void a_stranger_has_few_lines_and_the_server_few_errors(void **state)
+static void limits_lines_before_login_and_errors_after(void **state)
 {
 	(void)state;
 	start();
@@ -141,7 +141,7 @@ static void a_stranger_has_few_lines_and_the_server_few_errors(void **state)
 	assert_reply("NOOP\r\n", "421");
 }
 
-static void only_own_senders_and_the_null_sender_stay(void **state)
+static void rewrites_all_but_local_and_null_senders(void **state)
 {
 	static const char *const senders[][2] = {
 	        {"a@AAA.test", "a@AAA.test"},
@@ -166,7 +166,7 @@ static void only_own_senders_and_the_null_sender_stay(void **state)
 	assert_reply("MAIL FROM:<a@else.test>\r\n", "451");
 }
 
-static void a_transaction_follows_the_exits_answers(void **state)
+static void transaction_follows_exit_replies(void **state)
 {
 	(void)state;
 	start_logged_in();
@@ -197,6 +197,6 @@ static void a_transaction_follows_the_exits_answers(void **state)
 	assert_int_equal(session.smtp.state, SMTP_CLOSED);
 }
 
-UNIT_MAIN(T(a_password_is_one_long_printable_word), T(the_login_is_offered_and_taken_only_inside_tls),
-        T(any_other_login_is_deferred), T(a_stranger_has_few_lines_and_the_server_few_errors),
-        T(only_own_senders_and_the_null_sender_stay), T(a_transaction_follows_the_exits_answers))
+UNIT_MAIN(T(a_password_is_one_long_printable_word), T(auth_requires_tls),
+        T(invalid_login_gets_temporary_failure), T(limits_lines_before_login_and_errors_after),
+        T(rewrites_all_but_local_and_null_senders), T(transaction_follows_exit_replies))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * ana dials luz, whose card has another address and port than ana's `friends` file.
+ * ana dials luz, whose card lists a different address and port than ana's `friends` file.
  */
 #include "tests/unit/support/unit.h"
 
@@ -65,7 +65,7 @@ static void backs_off_from_half_a_second_to_30_seconds(void **state)
 }
 
 /* SPEC 5.1 */
-static void takes_only_the_port_from_the_card_and_only_every_other_time(void **state)
+static void alternates_ports_but_never_uses_card_address(void **state)
 {
 	(void)state;
 	assert_true(dials_port_of(&luz.card.vpn));
@@ -75,7 +75,7 @@ static void takes_only_the_port_from_the_card_and_only_every_other_time(void **s
 	assert_true(dials_port_of(&luz.card.vpn));
 }
 
-static void a_new_route_makes_only_its_target_due(void **state)
+static void new_vpn_route_expedites_only_matching_target(void **state)
 {
 	(void)state;
 	dialer_on_failure(target, &ctx, DISCONNECT_NO_ROUTE);
@@ -94,5 +94,5 @@ static void every_cause_has_a_name(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(backs_off_from_half_a_second_to_30_seconds),
-        CASE(takes_only_the_port_from_the_card_and_only_every_other_time),
-        CASE(a_new_route_makes_only_its_target_due), T(every_cause_has_a_name))
+        CASE(alternates_ports_but_never_uses_card_address),
+        CASE(new_vpn_route_expedites_only_matching_target), T(every_cause_has_a_name))

@@ -12,7 +12,7 @@
 static struct host *const first = &hosts[0];
 static struct host *const second = &hosts[1];
 
-/* Starts `count` hosts, each a friend of the next, and lets a second pass. */
+/* Starts a chain of `count` friends and runs it for a second. */
 static void start_line(unsigned count)
 {
 	for (unsigned i = 1; i < count; i++)
@@ -37,7 +37,7 @@ static void assert_all_are_alive_for_all(void)
 	}
 }
 
-static void a_line_of_twelve_converges_in_a_second(void **state)
+static void chain_of_twelve_converges_in_a_second(void **state)
 {
 	(void)state;
 	start_line(HOSTS_MAX);
@@ -60,7 +60,7 @@ static void every_beacon_reaches_every_leaf_of_a_star(void **state)
 }
 
 /* SPEC 6.3 */
-static void a_small_card_is_pushed_at_once_and_a_large_one_fetched(void **state)
+static void small_cards_are_pushed_and_large_cards_fetched(void **state)
 {
 	static struct domain_name domains[400];
 	const struct member *author;
@@ -95,7 +95,7 @@ static void the_last_of_a_burst_of_cards_arrives(void **state)
 	assert_string_equal(host_entry(&hosts[3], first)->card.name, "name99");
 }
 
-/* If HAVE were believed, a peer could push our seq to its maximum, and nobody would take our next card. */
+/* If we trusted HAVE, a peer could push our seq to the maximum and get our next card rejected everywhere. */
 static void only_our_own_signature_raises_our_seq(void **state)
 {
 	const struct have_entry entry = {.key = first->person.key, .version.seq = INT64_MAX - 1};
@@ -110,7 +110,7 @@ static void only_our_own_signature_raises_our_seq(void **state)
 }
 
 /* SPEC 6.3 */
-static void a_peer_that_wants_too_much_at_once_is_disconnected(void **state)
+static void disconnects_peer_that_exceeds_want_limit(void **state)
 {
 	struct have_entry entries[WANT_ENTRIES_MAX + 1];
 	struct message want = {.type = MESSAGE_WANT, .entries = entries, .count = WANT_ENTRIES_MAX};
@@ -147,7 +147,7 @@ static void a_peer_that_forwards_a_bad_signature_is_disconnected(void **state)
 }
 
 /* SPEC 5.8 */
-static void a_malformed_card_is_logged_and_ends_no_session(void **state)
+static void malformed_card_is_logged_without_disconnecting(void **state)
 {
 	struct card card = second->person.card;
 	struct message message = {.type = MESSAGE_CARD, .key = card.key};
@@ -166,7 +166,7 @@ static void a_malformed_card_is_logged_and_ends_no_session(void **state)
 	assert_int_equal(second->events[EVENT_ERROR_REPORTED], 1);
 }
 
-/* Has `from` push a card that is signed by `author`. */
+/* Pushes a card signed by `author` from one host to another. */
 static void push_card(struct host *from, struct host *to, const struct host *author, const struct card *card)
 {
 	struct message message = {.type = MESSAGE_CARD, .key = card->key};
@@ -202,7 +202,7 @@ static void two_cards_with_the_same_seq_converge(void **state)
 }
 
 /* SPEC 4.3 */
-static void no_seq_freezes_a_card(void **state)
+static void huge_seq_cannot_freeze_card(void **state)
 {
 	const uint64_t seqs[] = {INT64_MAX, (UINT64_C(1) << 62) + (uint64_t)network_now.wall_ms};
 	struct card stolen = first->person.card;
@@ -220,7 +220,7 @@ static void no_seq_freezes_a_card(void **state)
 }
 
 /* SPEC 4.4 */
-static void a_card_of_another_community_is_rejected(void **state)
+static void rejects_card_from_other_community(void **state)
 {
 	struct card card = first->person.card;
 
@@ -236,7 +236,7 @@ static void a_card_of_another_community_is_rejected(void **state)
 }
 
 /* SPEC 13.1 */
-static void a_card_of_a_later_version_is_forwarded_unchanged(void **state)
+static void forwards_newer_card_format_unchanged(void **state)
 {
 	static const char context[] = "correomesh card";
 	const uint8_t later_pair[] = {(uint8_t)card_schema.count, 0xc0}; /* the next key, and nil */
@@ -264,11 +264,10 @@ static void a_card_of_a_later_version_is_forwarded_unchanged(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, network_setup, network_teardown)
-UNIT_MAIN(CASE(a_card_of_a_later_version_is_forwarded_unchanged), CASE(two_cards_with_the_same_seq_converge),
-        CASE(no_seq_freezes_a_card), CASE(a_card_of_another_community_is_rejected),
-        CASE(a_line_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
-        CASE(a_small_card_is_pushed_at_once_and_a_large_one_fetched),
-        CASE(the_last_of_a_burst_of_cards_arrives), CASE(only_our_own_signature_raises_our_seq),
-        CASE(a_peer_that_wants_too_much_at_once_is_disconnected),
+UNIT_MAIN(CASE(forwards_newer_card_format_unchanged), CASE(two_cards_with_the_same_seq_converge),
+        CASE(huge_seq_cannot_freeze_card), CASE(rejects_card_from_other_community),
+        CASE(chain_of_twelve_converges_in_a_second), CASE(every_beacon_reaches_every_leaf_of_a_star),
+        CASE(small_cards_are_pushed_and_large_cards_fetched), CASE(the_last_of_a_burst_of_cards_arrives),
+        CASE(only_our_own_signature_raises_our_seq), CASE(disconnects_peer_that_exceeds_want_limit),
         CASE(a_peer_that_forwards_a_bad_signature_is_disconnected),
-        CASE(a_malformed_card_is_logged_and_ends_no_session))
+        CASE(malformed_card_is_logged_without_disconnecting))

@@ -40,7 +40,7 @@ static void friends_that_dial_each_other_keep_one_session(void **state)
 	assert_int_equal(target(ana, bea)->error, DISCONNECT_NONE);
 }
 
-static void a_member_that_is_no_friend_is_not_dialled(void **state)
+static void does_not_dial_non_friends(void **state)
 {
 	(void)state;
 	network_run(60000);
@@ -50,7 +50,7 @@ static void a_member_that_is_no_friend_is_not_dialled(void **state)
 }
 
 /* SPEC 5.5, 5.6 */
-static void a_member_that_is_no_friend_is_refused_and_logged_once(void **state)
+static void non_friend_is_refused_and_logged_once(void **state)
 {
 	(void)state;
 	host_stop(cas);
@@ -130,7 +130,7 @@ static void a_restarted_peer_replaces_its_dead_session(void **state)
 }
 
 /* SPEC 5.2 */
-static void another_key_at_the_friends_address_gets_no_session(void **state)
+static void wrong_key_at_friend_address_gets_no_session(void **state)
 {
 	(void)state;
 	host_stop(bea);
@@ -138,7 +138,7 @@ static void another_key_at_the_friends_address_gets_no_session(void **state)
 	network_run(5000);
 	assert_int_equal(target(ana, bea)->error, DISCONNECT_WRONG_KEY);
 	assert_memory_equal(target(ana, bea)->other_key, cas->person.key, KEY_SIZE);
-	assert_int_equal(cas->core->peers.unknown_peer_count, 0); /* it has not learned who dialled */
+	assert_int_equal(cas->core->peers.unknown_peer_count, 0); /* cas never learned who dialed */
 }
 
 static void send_raw(struct host *from, const struct host *to, struct bytes bytes)
@@ -159,7 +159,7 @@ static void an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session(v
 }
 
 /* SPEC 5.8 */
-static void a_frame_that_does_not_decrypt_is_told_to_its_sender(void **state)
+static void reports_decryption_failure_to_sender(void **state)
 {
 	(void)state;
 	host_session(bea, ana)->session.send.nonce++;
@@ -190,7 +190,7 @@ static void a_bad_proof_is_logged_and_a_port_scan_is_not(void **state)
 }
 
 /* SPEC 5.6 */
-static void a_peer_without_a_common_version_is_told_so(void **state)
+static void reports_version_mismatch_to_peer(void **state)
 {
 	struct hello *hello = &host_session(ana, bea)->session.hello;
 
@@ -202,7 +202,7 @@ static void a_peer_without_a_common_version_is_told_so(void **state)
 }
 
 /* SPEC 5.7 */
-static void of_two_crossing_dials_that_of_the_lower_key_stays(void **state)
+static void lower_key_wins_simultaneous_dial(void **state)
 {
 	static const struct address any_address;
 	bool is_ana_lower = memcmp(ana->person.key, bea->person.key, KEY_SIZE) < 0;
@@ -218,7 +218,7 @@ static void of_two_crossing_dials_that_of_the_lower_key_stays(void **state)
 	assert_int_equal(host_session(bea, ana)->is_outgoing, !is_ana_lower);
 }
 
-static void a_flood_of_handshakes_evicts_no_session(void **state)
+static void handshake_flood_does_not_evict_sessions(void **state)
 {
 	(void)state;
 	for (uint32_t i = 0; i < 4 * HANDSHAKES_MAX; i++)
@@ -229,7 +229,7 @@ static void a_flood_of_handshakes_evicts_no_session(void **state)
 	assert_non_null(host_session(ana, bea));
 }
 
-/* Ends the pending MX lookup of ana, lets bea send REFRESH, and returns the id of that lookup. */
+/* Completes ana's pending MX lookup, sends REFRESH from bea, and returns the lookup's ID. */
 static uint64_t finish_lookup_and_request_refresh(void)
 {
 	struct mx_answer answer = {.domain = "bea.test"};
@@ -241,7 +241,7 @@ static uint64_t finish_lookup_and_request_refresh(void)
 	return id;
 }
 
-static void a_refresh_that_comes_too_early_is_delayed_and_not_lost(void **state)
+static void early_refresh_is_delayed_not_dropped(void **state)
 {
 	static const struct domain_name domain = {"bea.test"};
 	static const struct mta_probe_result mta = {.is_up = true};
@@ -277,7 +277,7 @@ static void set_pool(struct host *host, const char *pool)
 }
 
 /* SPEC 5.6 */
-static void friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended(void **state)
+static void reports_pool_mismatch_and_reconnects_once_fixed(void **state)
 {
 	(void)state;
 	set_pool(bea, "typo.test");
@@ -291,7 +291,7 @@ static void friends_with_different_pools_learn_that_and_reconnect_once_it_is_men
 }
 
 /* SPEC 5.1 */
-static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void **state)
+static void backs_off_from_peer_that_accepts_then_refuses(void **state)
 {
 	const struct message refusal = {.type = MESSAGE_REFUSE, .refusal = REFUSAL_PROTOCOL_ERROR};
 	unsigned dials_before = ana->dials;
@@ -308,16 +308,12 @@ static void a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often(void
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
 UNIT_MAIN(CASE(a_bad_proof_is_logged_and_a_port_scan_is_not),
-        CASE(friends_with_different_pools_learn_that_and_reconnect_once_it_is_mended),
-        CASE(a_peer_that_accepts_and_then_refuses_is_dialled_ever_less_often),
-        CASE(a_refresh_that_comes_too_early_is_delayed_and_not_lost),
-        CASE(friends_that_dial_each_other_keep_one_session), CASE(a_member_that_is_no_friend_is_not_dialled),
-        CASE(a_member_that_is_no_friend_is_refused_and_logged_once), CASE(blocking_a_friend_ends_its_session),
+        CASE(reports_pool_mismatch_and_reconnects_once_fixed),
+        CASE(backs_off_from_peer_that_accepts_then_refuses), CASE(early_refresh_is_delayed_not_dropped),
+        CASE(friends_that_dial_each_other_keep_one_session), CASE(does_not_dial_non_friends),
+        CASE(non_friend_is_refused_and_logged_once), CASE(blocking_a_friend_ends_its_session),
         CASE(a_keepalive_follows_20_seconds_of_idleness), CASE(a_session_ends_after_40_seconds_of_silence),
-        CASE(a_restarted_peer_replaces_its_dead_session),
-        CASE(another_key_at_the_friends_address_gets_no_session),
+        CASE(a_restarted_peer_replaces_its_dead_session), CASE(wrong_key_at_friend_address_gets_no_session),
         CASE(an_unknown_message_is_ignored_and_a_malformed_one_ends_the_session),
-        CASE(a_frame_that_does_not_decrypt_is_told_to_its_sender),
-        CASE(a_peer_without_a_common_version_is_told_so),
-        CASE(of_two_crossing_dials_that_of_the_lower_key_stays),
-        CASE(a_flood_of_handshakes_evicts_no_session))
+        CASE(reports_decryption_failure_to_sender), CASE(reports_version_mismatch_to_peer),
+        CASE(lower_key_wins_simultaneous_dial), CASE(handshake_flood_does_not_evict_sessions))

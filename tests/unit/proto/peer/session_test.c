@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The two ends of a session, and faults in the bytes between them.
+ * Both ends of a session, including tampering with the bytes in transit.
  */
 #include "proto/peer/session.h"
 #include "tests/unit/support/fixtures.h"
@@ -113,7 +113,7 @@ static void rejects_a_proof_for_another_key(void **state)
 	char text[16];
 
 	(void)state;
-	responder.identity.proof[0] ^= 1; /* somebody else's key over the same signature */
+	responder.identity.proof[0] ^= 1; /* same signature, different key */
 	assert_int_equal(transfer(&initiator, &responder, 1000, text), RESULT_OK);
 	assert_int_equal(transfer(&responder, &initiator, 1000, text), RESULT_BAD_SIGNATURE);
 	assert_int_equal(initiator.session.state, SESSION_DEAD);

@@ -10,7 +10,7 @@
 
 static struct claims claims;
 
-/* Returns domain and claimant of each claim, with "?" if it is pending. Then none is pending. */
+/* Returns each claim's domain and claimant, with "?" if it is pending, and clears the pending flags. */
 static const char *check_all(void)
 {
 	static char text[128];

@@ -29,7 +29,7 @@ static void a_home_is_down_after_15_seconds(void **state)
 	assert_int_equal(rig.record.events[EVENT_HOME_UP], 1);
 }
 
-static void a_server_with_another_key_is_failing_but_not_verified(void **state)
+static void wrong_tls_key_is_failing_and_unverified(void **state)
 {
 	(void)state;
 	rig.world.home_status = HOME_WRONG_KEY;
@@ -47,7 +47,7 @@ static void a_probe_that_cannot_run_changes_nothing(void **state)
 	assert_int_equal(home_of_luz()->status, HOME_GOOD);
 }
 
-static void a_hint_probes_only_the_home_at_that_address(void **state)
+static void path_change_probes_only_affected_home(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
@@ -57,7 +57,7 @@ static void a_hint_probes_only_the_home_at_that_address(void **state)
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 3);
 }
 
-static void a_home_that_never_answers_holds_two_probes(void **state)
+static void unresponsive_home_ties_up_at_most_two_probes(void **state)
 {
 	(void)state;
 	rig.world.hangs[JOB_HOME_PROBE] = true;
@@ -88,7 +88,7 @@ static void a_recheck_during_a_probe_causes_another(void **state)
 	assert_int_equal(rig.record.jobs[JOB_HOME_PROBE], 2);
 }
 
-static void a_hint_overtakes_one_stuck_probe(void **state)
+static void path_change_bypasses_one_stuck_probe(void **state)
 {
 	struct job_result late = {.type = JOB_HOME_PROBE, .home_probe.status = HOME_UNREACHABLE};
 
@@ -123,10 +123,8 @@ static void a_probe_in_flight_is_not_credited_to_a_new_next_hop(void **state)
 	assert_int_equal(rig.record.latest[JOB_HOME_PROBE].home_probe.next_hop.home.port, 2525);
 }
 
-UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds),
-        RIG_TEST(a_server_with_another_key_is_failing_but_not_verified),
-        RIG_TEST(a_probe_that_cannot_run_changes_nothing),
-        RIG_TEST(a_hint_probes_only_the_home_at_that_address),
-        RIG_TEST(a_home_that_never_answers_holds_two_probes),
-        RIG_TEST(a_recheck_during_a_probe_causes_another), RIG_TEST(a_hint_overtakes_one_stuck_probe),
+UNIT_MAIN(RIG_TEST(a_home_is_down_after_15_seconds), RIG_TEST(wrong_tls_key_is_failing_and_unverified),
+        RIG_TEST(a_probe_that_cannot_run_changes_nothing), RIG_TEST(path_change_probes_only_affected_home),
+        RIG_TEST(unresponsive_home_ties_up_at_most_two_probes),
+        RIG_TEST(a_recheck_during_a_probe_causes_another), RIG_TEST(path_change_bypasses_one_stuck_probe),
         RIG_TEST(a_probe_in_flight_is_not_credited_to_a_new_next_hop))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The own route: how ana's relay carries the mail of the domains that she claims herself.
+ * Local routes: how ana's relay handles mail for her local domains.
  */
 #include "tests/unit/support/unit.h"
 
@@ -19,7 +19,7 @@ static void claim(const char *domain)
 }
 
 /* SPEC 8.2 */
-static void needs_no_mx_and_leads_to_the_own_ingress(void **state)
+static void points_to_local_ingress_without_mx(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -34,7 +34,7 @@ static void needs_no_mx_and_leads_to_the_own_ingress(void **state)
 	assert_state("ana.test", ROUTE_ACTIVE);
 }
 
-static void needs_no_answer_from_dns(void **state)
+static void works_without_dns(void **state)
 {
 	(void)state;
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
@@ -53,7 +53,7 @@ static void waits_for_dns_if_a_friend_claims_the_domain_too(void **state)
 	assert_true(rig_is_routed_to("luz.test", &ana));
 }
 
-static void an_mx_with_an_unknown_key_stops_no_mail(void **state)
+static void mx_with_unknown_key_does_not_stop_mail(void **state)
 {
 	struct person unknown;
 
@@ -66,7 +66,7 @@ static void an_mx_with_an_unknown_key_stops_no_mail(void **state)
 }
 
 /* SPEC 8.2 */
-static void a_claim_takes_neither_a_friends_domain_nor_her_queued_mail(void **state)
+static void local_claim_cannot_take_friends_domain_or_queued_mail(void **state)
 {
 	(void)state;
 	rig_queue("luz.test", 1);
@@ -89,7 +89,7 @@ static void a_claim_takes_neither_a_friends_domain_nor_her_queued_mail(void **st
 	assert_true(rig_is_routed_to("luz.test", &ana));
 }
 
-static void a_claim_takes_no_route_that_only_the_tables_have(void **state)
+static void local_claim_cannot_take_imported_route(void **state)
 {
 	(void)state;
 	rig.world.mx_status = MX_LOOKUP_NO_ANSWER;
@@ -101,7 +101,7 @@ static void a_claim_takes_no_route_that_only_the_tables_have(void **state)
 	assert_null(rig_mapped("luz.test"));
 }
 
-static void is_recognised_in_the_tables_after_the_loss_of_the_state(void **state)
+static void is_recovered_from_mta_tables_after_state_loss(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -127,7 +127,7 @@ static void a_friends_queued_mail_is_held_when_the_mx_moves_here(void **state)
 }
 
 /* SPEC 8.6 */
-static void own_queued_mail_is_held_when_the_mx_moves_away(void **state)
+static void local_queued_mail_is_held_when_mx_moves_away(void **state)
 {
 	(void)state;
 	rig_set_mx(&ana);
@@ -161,7 +161,7 @@ static void stays_active_while_the_home_is_down_and_is_flushed_after(void **stat
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
 }
 
-static void has_the_own_recipient_list(void **state)
+static void uses_local_recipient_list(void **state)
 {
 	const struct recipient_lists *written = &rig.record.latest[JOB_RECIPIENT_MAPS].recipients;
 
@@ -177,7 +177,7 @@ static void has_the_own_recipient_list(void **state)
 	assert_int_equal(written->count, 0);
 }
 
-static void closes_with_the_claim_and_goes_when_nothing_is_queued(void **state)
+static void closes_when_unclaimed_and_is_deleted_once_queue_empties(void **state)
 {
 	(void)state;
 	rig_set_mx(&ana);
@@ -193,7 +193,7 @@ static void closes_with_the_claim_and_goes_when_nothing_is_queued(void **state)
 	assert_state("ana.test", ROUTE_DELETED);
 }
 
-static void lasts_as_long_as_the_mta_and_no_job_runs_after(void **state)
+static void removing_mta_deletes_route_and_stops_jobs(void **state)
 {
 	static const enum job jobs[] = {
 	        JOB_MTA_PROBE, JOB_QUEUE, JOB_ROUTE_MAPS, JOB_RECIPIENT_MAPS, JOB_HOME_PROBE};
@@ -220,14 +220,15 @@ static void lasts_as_long_as_the_mta_and_no_job_runs_after(void **state)
 	assert_int_equal(rig.core->routes.count + rig.core->routes.owner_count, 0);
 }
 
-UNIT_MAIN(RIG_TEST(needs_no_mx_and_leads_to_the_own_ingress), RIG_TEST(needs_no_answer_from_dns),
+UNIT_MAIN(RIG_TEST(points_to_local_ingress_without_mx), RIG_TEST(works_without_dns),
         RIG_TEST(waits_for_dns_if_a_friend_claims_the_domain_too),
-        RIG_TEST(an_mx_with_an_unknown_key_stops_no_mail),
-        RIG_TEST(a_claim_takes_neither_a_friends_domain_nor_her_queued_mail),
-        RIG_TEST(a_claim_takes_no_route_that_only_the_tables_have),
-        RIG_TEST(is_recognised_in_the_tables_after_the_loss_of_the_state),
+        RIG_TEST(mx_with_unknown_key_does_not_stop_mail),
+        RIG_TEST(local_claim_cannot_take_friends_domain_or_queued_mail),
+        RIG_TEST(local_claim_cannot_take_imported_route),
+        RIG_TEST(is_recovered_from_mta_tables_after_state_loss),
         RIG_TEST(a_friends_queued_mail_is_held_when_the_mx_moves_here),
-        RIG_TEST(own_queued_mail_is_held_when_the_mx_moves_away),
+        RIG_TEST(local_queued_mail_is_held_when_mx_moves_away),
         RIG_TEST(stays_active_while_the_home_is_down_and_is_flushed_after),
-        RIG_TEST(has_the_own_recipient_list), RIG_TEST(closes_with_the_claim_and_goes_when_nothing_is_queued),
-        RIG_TEST(lasts_as_long_as_the_mta_and_no_job_runs_after))
+        RIG_TEST(uses_local_recipient_list),
+        RIG_TEST(closes_when_unclaimed_and_is_deleted_once_queue_empties),
+        RIG_TEST(removing_mta_deletes_route_and_stops_jobs))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * When luz's ingress defers luz.test, since the domain has moved, in a working mesh (cluster.h).
+ * luz's ingress defers mail for luz.test after the domain moves. Runs in a healthy mesh (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
@@ -17,7 +17,7 @@ static void point_mx_to(enum node_index node)
 }
 
 /* SPEC 9.2 */
-static void mail_is_deferred_while_the_mx_names_another_member(void **state)
+static void defers_mail_while_mx_points_to_another_member(void **state)
 {
 	(void)state;
 	assert_false(defers_from[ANA]);
@@ -27,7 +27,7 @@ static void mail_is_deferred_while_the_mx_names_another_member(void **state)
 	assert_false(defers_from[ANA]);
 }
 
-static void an_mx_that_names_nobody_defers_nothing(void **state)
+static void non_member_mx_does_not_defer_mail(void **state)
 {
 	(void)state;
 	point_mx_to(PAZ);
@@ -36,7 +36,7 @@ static void an_mx_that_names_nobody_defers_nothing(void **state)
 	assert_false(defers_from[ANA]);
 }
 
-static void a_failed_lookup_changes_nothing_also_after_a_restart(void **state)
+static void failed_lookup_changes_nothing_even_after_restart(void **state)
 {
 	(void)state;
 	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
@@ -90,8 +90,8 @@ static void a_relay_with_too_many_static_routes_to_list_is_exempt(void **state)
 	assert_false(defers_from[ANA]);
 }
 
-UNIT_MAIN(CLUSTER_TEST(mail_is_deferred_while_the_mx_names_another_member),
-        CLUSTER_TEST(an_mx_that_names_nobody_defers_nothing),
-        STOPPED_CLUSTER_TEST(a_failed_lookup_changes_nothing_also_after_a_restart),
+UNIT_MAIN(CLUSTER_TEST(defers_mail_while_mx_points_to_another_member),
+        CLUSTER_TEST(non_member_mx_does_not_defer_mail),
+        STOPPED_CLUSTER_TEST(failed_lookup_changes_nothing_even_after_restart),
         CLUSTER_TEST(a_relay_with_a_static_route_for_that_domain_is_exempt),
         CLUSTER_TEST(a_relay_with_too_many_static_routes_to_list_is_exempt))

@@ -25,7 +25,7 @@ static unsigned lookups_within(int64_t ms)
 	return rig.record.jobs[JOB_MX_LOOKUP] - before;
 }
 
-/* Lets luz claim many domains that sort before paz.test, and `last` behind them. */
+/* Makes luz claim many domains that sort before paz.test, followed by `last`. */
 static void flood_with_domains(const char *last)
 {
 	size_t length = 0;
@@ -73,7 +73,7 @@ static void a_mistyped_key_beside_the_right_one_does_not_take_the_domain(void **
 	rig_add_mx_member(10, &unknown);
 	rig_add_mx_member(10, &luz);
 	assert_true(mx_names_member(look_up(), luz.key));
-	rig.world.mx[0].preference = 5; /* as after a move to a member whose card is still on its way */
+	rig.world.mx[0].preference = 5; /* like a move to a member whose card has not arrived yet */
 	assert_true(mx_names_member(look_up(), unknown.key));
 }
 
@@ -97,7 +97,7 @@ static void lists_the_hosts_that_senders_try_before_the_member(void **state)
 	assert_int_equal(look_up()->preferred_count, 0);
 }
 
-static void tells_a_foreign_mx_from_none(void **state)
+static void distinguishes_external_mx_from_missing_mx(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -154,7 +154,7 @@ static void a_refresh_during_a_lookup_causes_another(void **state)
 	assert_int_equal(lookups_within(0), 1);
 }
 
-static void an_mx_that_changed_without_a_session_is_seen_with_the_next_one(void **state)
+static void reconnect_detects_mx_change(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -165,7 +165,7 @@ static void an_mx_that_changed_without_a_session_is_seen_with_the_next_one(void 
 	assert_true(rig_is_routed_to("luz.test", &luz));
 }
 
-static void a_friends_silent_domains_do_not_starve_another_friend(void **state)
+static void unresponsive_domains_do_not_starve_other_friends(void **state)
 {
 	(void)state;
 	flood_with_domains("");
@@ -176,7 +176,7 @@ static void a_friends_silent_domains_do_not_starve_another_friend(void **state)
 	assert_int_equal(rig.record.jobs[JOB_MX_LOOKUP], 2 * job_types[JOB_MX_LOOKUP].task.jobs_max + 1);
 }
 
-static void a_friend_cannot_bury_a_domain_by_claiming_it_too(void **state)
+static void duplicate_claim_cannot_delay_lookup(void **state)
 {
 	(void)state;
 	flood_with_domains("paz.test\n");
@@ -188,10 +188,10 @@ static void a_friend_cannot_bury_a_domain_by_claiming_it_too(void **state)
 UNIT_MAIN(RIG_TEST(the_lowest_preference_and_then_the_lowest_key_owns_a_domain),
         RIG_TEST(keys_are_compared_as_bytes_and_not_as_text),
         RIG_TEST(a_mistyped_key_beside_the_right_one_does_not_take_the_domain),
-        RIG_TEST(lists_the_hosts_that_senders_try_before_the_member), RIG_TEST(tells_a_foreign_mx_from_none),
+        RIG_TEST(lists_the_hosts_that_senders_try_before_the_member),
+        RIG_TEST(distinguishes_external_mx_from_missing_mx),
         RIG_TEST(a_failed_lookup_keeps_the_verdict_and_is_logged_once),
         RIG_TEST(polls_every_two_minutes_for_an_hour_and_then_hourly),
         RIG_TEST(a_forged_answer_lasts_two_minutes), RIG_TEST(a_refresh_during_a_lookup_causes_another),
-        RIG_TEST(an_mx_that_changed_without_a_session_is_seen_with_the_next_one),
-        RIG_TEST(a_friends_silent_domains_do_not_starve_another_friend),
-        RIG_TEST(a_friend_cannot_bury_a_domain_by_claiming_it_too))
+        RIG_TEST(reconnect_detects_mx_change), RIG_TEST(unresponsive_domains_do_not_starve_other_friends),
+        RIG_TEST(duplicate_claim_cannot_delay_lookup))

@@ -53,7 +53,7 @@ static void an_attacker_who_keeps_reconnecting_cannot_get_others_evicted(void **
 	assert_evicted(sessions, "......");
 }
 
-static void evicts_nobody_while_sessions_end_fast_enough(void **state)
+static void no_eviction_while_sessions_turn_over(void **state)
 {
 	struct client_session sessions[] = {session("192.0.2.1", 0), session("192.0.2.1", 0)};
 
@@ -80,5 +80,5 @@ static void frees_only_the_missing_space_and_lets_one_large_message_finish(void 
 
 UNIT_MAIN(T(takes_at_most_half_of_the_largest_network_and_spares_small_ones),
         T(an_attacker_who_keeps_reconnecting_cannot_get_others_evicted),
-        T(evicts_nobody_while_sessions_end_fast_enough),
+        T(no_eviction_while_sessions_turn_over),
         T(frees_only_the_missing_space_and_lets_one_large_message_finish))

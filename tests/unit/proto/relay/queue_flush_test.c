@@ -6,7 +6,7 @@
 
 #include "tests/unit/support/relay_rig.h"
 
-/* Starts with mail queued for luz, and with the flush that follows each start behind us. */
+/* Starts with mail queued for luz and the startup flush already done. */
 static struct queue_stats *start_with_queued_mail(void)
 {
 	struct queue_stats *queued = rig_queue("luz.test", 1);
@@ -44,13 +44,14 @@ static void endless_refresh_requests_cause_few_flushes(void **state)
 	assert_in_range(rig.record.jobs[JOB_FLUSH], 3, 4);
 }
 
-static void flushes_mail_that_met_an_outage_between_two_probes(void **state)
+static void flushes_after_outage_missed_by_probes(void **state)
 {
 	struct queue_stats *queued = start_with_queued_mail();
 
 	(void)state;
 	queued->deferral = DEFERRAL_REPLY;
-	strcpy(queued->reason.text, "connect to 10.66.0.12: Connection timed out"); /* the home's own words */
+	/* text supplied by the home */
+	strcpy(queued->reason.text, "connect to 10.66.0.12: Connection timed out");
 	rig_pass(5 * MINUTE_MS);
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
 	queued->deferral = DEFERRAL_CONNECTION;
@@ -105,8 +106,7 @@ static void does_not_wait_for_another_friends_changes(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
-        RIG_TEST(endless_refresh_requests_cause_few_flushes),
-        RIG_TEST(flushes_mail_that_met_an_outage_between_two_probes),
+        RIG_TEST(endless_refresh_requests_cause_few_flushes), RIG_TEST(flushes_after_outage_missed_by_probes),
         RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
         RIG_TEST(waits_until_the_maps_have_the_new_next_hop),
         RIG_TEST(does_not_wait_for_another_friends_changes))

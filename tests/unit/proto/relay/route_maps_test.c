@@ -55,7 +55,7 @@ static void a_failed_write_is_retried_with_back_off_and_logged_once(void **state
 	assert_int_equal(rig.core->route_maps.written_generation, rig.core->routes.generation);
 }
 
-/* That write still has the route. Were it forgotten, no later write would take it out of the tables. */
+/* The write in flight still contains the route. If we forgot it now, no later write would remove it. */
 static void a_route_that_is_deleted_during_a_write_is_in_the_next_write(void **state)
 {
 	(void)state;
@@ -75,7 +75,7 @@ static void a_route_that_is_deleted_during_a_write_is_in_the_next_write(void **s
 	assert_null(routes_find(&rig.core->routes, "luz.test"));
 }
 
-static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **state)
+static void imported_route_is_unchanged_until_lease_expires(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -90,7 +90,7 @@ static void an_imported_route_stays_as_it_is_until_its_lease_is_over(void **stat
 }
 
 /* Otherwise its queued mail would wait for a TLS key that the home may no longer have. */
-static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
+static void imported_route_is_assigned_to_mx_owner(void **state)
 {
 	(void)state;
 	luz.selected_count = 0;
@@ -103,7 +103,7 @@ static void an_imported_route_goes_to_the_friend_that_its_mx_names(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 }
 
-/* Lets the first write find `domain` in the tables, with mail queued for the address of luz. */
+/* Makes the first write find `domain` in the tables, with mail queued for luz's address. */
 static void import_route_to_luz_address(const char *domain, struct home home)
 {
 	rig.world.unlisted_domain = domain;
@@ -116,7 +116,7 @@ static void import_route_to_luz_address(const char *domain, struct home home)
 	rig_finish_job(JOB_ROUTE_MAPS);
 }
 
-static void an_imported_route_with_the_pins_of_its_next_hop_is_left_alone(void **state)
+static void imported_route_with_matching_pins_is_unchanged(void **state)
 {
 	(void)state;
 	import_route_to_luz_address("a.test", luz.card.home);
@@ -124,7 +124,7 @@ static void an_imported_route_with_the_pins_of_its_next_hop_is_left_alone(void *
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 }
 
-static void an_imported_route_with_other_pins_is_held(void **state)
+static void imported_route_with_conflicting_pins_is_held(void **state)
 {
 	struct home home = luz.card.home;
 
@@ -135,7 +135,7 @@ static void an_imported_route_with_other_pins_is_held(void **state)
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 }
 
-static void routes_to_two_ports_of_an_address_have_no_conflict(void **state)
+static void different_ports_do_not_conflict(void **state)
 {
 	struct home home = luz.card.home;
 
@@ -159,8 +159,8 @@ static void reassign_address(const struct person *former, const struct person *s
 	rig_pass(MINUTE_MS);
 }
 
-/* SPEC 8.8. paz lists the pin of luz beside its own, to get her mail. */
-static void the_friend_that_has_the_address_now_sets_its_pins(void **state)
+/* SPEC 8.8. paz adds luz's pin to its card in order to steal her mail. */
+static void current_address_holder_sets_pins(void **state)
 {
 	(void)state;
 	memcpy(paz.card.home.pins[paz.card.home.pin_count++], luz.card.home.pins[0], PIN_SIZE);
@@ -172,7 +172,7 @@ static void the_friend_that_has_the_address_now_sets_its_pins(void **state)
 	assert_int_equal(rig_mapped("paz.test")->state, ROUTE_ACTIVE);
 }
 
-static void that_friend_also_wins_if_its_route_comes_first(void **state)
+static void current_address_holder_wins_regardless_of_route_order(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
@@ -221,13 +221,12 @@ static void routes_close_as_soon_as_the_operator_stops_relaying(void **state)
 UNIT_MAIN(RIG_TEST(routes_close_as_soon_as_the_operator_stops_relaying),
         RIG_TEST(an_imported_route_is_held_when_the_friend_at_its_next_hop_is_blocked),
         RIG_TEST(an_imported_route_closes_when_the_friend_at_its_next_hop_is_removed),
-        RIG_TEST(an_imported_route_with_the_pins_of_its_next_hop_is_left_alone),
-        RIG_TEST(an_imported_route_with_other_pins_is_held),
-        RIG_TEST(routes_to_two_ports_of_an_address_have_no_conflict),
-        RIG_TEST(the_friend_that_has_the_address_now_sets_its_pins),
-        RIG_TEST(that_friend_also_wins_if_its_route_comes_first), RIG_TEST(writes_only_after_a_change),
+        RIG_TEST(imported_route_with_matching_pins_is_unchanged),
+        RIG_TEST(imported_route_with_conflicting_pins_is_held), RIG_TEST(different_ports_do_not_conflict),
+        RIG_TEST(current_address_holder_sets_pins),
+        RIG_TEST(current_address_holder_wins_regardless_of_route_order), RIG_TEST(writes_only_after_a_change),
         RIG_TEST(a_member_that_does_not_relay_writes_nothing), RIG_TEST(the_probe_host_follows_the_settings),
         RIG_TEST(a_failed_write_is_retried_with_back_off_and_logged_once),
         RIG_TEST(a_route_that_is_deleted_during_a_write_is_in_the_next_write),
-        RIG_TEST(an_imported_route_stays_as_it_is_until_its_lease_is_over),
-        RIG_TEST(an_imported_route_goes_to_the_friend_that_its_mx_names))
+        RIG_TEST(imported_route_is_unchanged_until_lease_expires),
+        RIG_TEST(imported_route_is_assigned_to_mx_owner))

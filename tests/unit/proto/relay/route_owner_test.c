@@ -38,7 +38,7 @@ static void a_used_up_quota_defers_only_that_friends_mail(void **state)
 	assert_int_equal(rig.record.events[EVENT_QUOTA_OK], 1);
 }
 
-/* eva is no friend of ana's, and mail that is queued for eva must not count against luz. */
+/* eva is not ana's friend, and mail queued for eva must not count against luz. */
 static void a_friends_friend_cannot_use_up_the_quota(void **state)
 {
 	(void)state;
@@ -52,7 +52,7 @@ static void a_friends_friend_cannot_use_up_the_quota(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_ACTIVE);
 }
 
-static void a_new_quota_applies_at_once(void **state)
+static void new_quota_applies_immediately(void **state)
 {
 	(void)state;
 	rig_queue("luz.test", 1)->kib = 5 * UINT64_C(1024);
@@ -78,7 +78,7 @@ static void the_size_limit_outlasts_an_outage_and_a_restart(void **state)
 	assert_int_equal(rig_mapped("luz.test")->size_limit, 2);
 }
 
-static void all_domains_of_a_member_have_one_next_hop(void **state)
+static void member_domains_share_one_next_hop(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -105,7 +105,7 @@ static void a_new_port_is_used_once_it_has_answered(void **state)
 	assert_int_equal(rig.record.events[EVENT_NEXT_HOP_CHANGED], 1);
 }
 
-static void a_former_friend_keeps_its_address_and_is_followed_to_a_new_port(void **state)
+static void former_friend_keeps_address_but_can_change_port(void **state)
 {
 	struct address listed = luz.card.vpn.address;
 
@@ -143,10 +143,9 @@ static void a_port_that_keeps_changing_is_rate_limited(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(a_used_up_quota_defers_only_that_friends_mail),
-        RIG_TEST(a_friends_friend_cannot_use_up_the_quota), RIG_TEST(a_new_quota_applies_at_once),
+        RIG_TEST(a_friends_friend_cannot_use_up_the_quota), RIG_TEST(new_quota_applies_immediately),
         RIG_TEST(the_size_limit_outlasts_an_outage_and_a_restart),
-        RIG_TEST(all_domains_of_a_member_have_one_next_hop),
-        RIG_TEST(a_new_port_is_used_once_it_has_answered),
-        RIG_TEST(a_former_friend_keeps_its_address_and_is_followed_to_a_new_port),
+        RIG_TEST(member_domains_share_one_next_hop), RIG_TEST(a_new_port_is_used_once_it_has_answered),
+        RIG_TEST(former_friend_keeps_address_but_can_change_port),
         RIG_TEST(a_card_without_a_home_leaves_the_next_hop_alone),
         RIG_TEST(a_port_that_keeps_changing_is_rate_limited))

@@ -16,7 +16,7 @@ static enum accept_status check_luz(void)
 }
 
 /* SPEC 8.8 */
-static void the_next_hop_has_the_address_from_the_friends_file(void **state)
+static void next_hop_address_comes_from_friends_file(void **state)
 {
 	struct address listed = luz.card.vpn.address;
 	struct next_hop next_hop;
@@ -33,7 +33,7 @@ static void the_next_hop_has_the_address_from_the_friends_file(void **state)
 	        0);
 }
 
-static void our_own_address_is_no_next_hop(void **state)
+static void rejects_local_address_as_next_hop(void **state)
 {
 	(void)state;
 	rig.settings.vpn.address = luz.card.vpn.address;
@@ -52,7 +52,7 @@ static void a_home_without_a_pin_is_not_served(void **state)
 }
 
 /* SPEC 8.1 */
-static void a_friend_whose_card_does_not_name_us_is_not_served(void **state)
+static void does_not_serve_one_sided_friend(void **state)
 {
 	(void)state;
 	luz.friend_count = 0;
@@ -67,7 +67,7 @@ static void nobody_is_served_in_observe_mode(void **state)
 	assert_int_equal(check_luz(), ACCEPT_MX_ELSEWHERE);
 }
 
-static void either_bound_uses_up_a_quota(void **state)
+static void message_or_size_limit_exhausts_quota(void **state)
 {
 	const struct queue_quota quota = {.messages = 10, .mib = 2};
 
@@ -88,7 +88,7 @@ static void a_lease_is_extended_twice_a_day(void **state)
 	assert_int_equal(lease.expires_s, NOW_S + 61 * HOUR_S);
 }
 
-static void a_clock_that_was_ahead_makes_no_endless_lease(void **state)
+static void lease_is_capped_after_clock_goes_back(void **state)
 {
 	struct lease lease = {0};
 
@@ -99,8 +99,7 @@ static void a_clock_that_was_ahead_makes_no_endless_lease(void **state)
 	assert_int_equal(lease.confirmed_s, NOW_S);
 }
 
-UNIT_MAIN(RIG_TEST(the_next_hop_has_the_address_from_the_friends_file),
-        RIG_TEST(our_own_address_is_no_next_hop), RIG_TEST(a_home_without_a_pin_is_not_served),
-        RIG_TEST(a_friend_whose_card_does_not_name_us_is_not_served),
-        RIG_TEST(nobody_is_served_in_observe_mode), RIG_TEST(either_bound_uses_up_a_quota),
-        RIG_TEST(a_lease_is_extended_twice_a_day), RIG_TEST(a_clock_that_was_ahead_makes_no_endless_lease))
+UNIT_MAIN(RIG_TEST(next_hop_address_comes_from_friends_file), RIG_TEST(rejects_local_address_as_next_hop),
+        RIG_TEST(a_home_without_a_pin_is_not_served), RIG_TEST(does_not_serve_one_sided_friend),
+        RIG_TEST(nobody_is_served_in_observe_mode), RIG_TEST(message_or_size_limit_exhausts_quota),
+        RIG_TEST(a_lease_is_extended_twice_a_day), RIG_TEST(lease_is_capped_after_clock_goes_back))

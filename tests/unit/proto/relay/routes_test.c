@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Routes: when a domain gets one, and how it runs out, is held, or changes its owner.
+ * Route creation, expiry, holds and changes of owner.
  */
 #include "tests/unit/support/unit.h"
 
@@ -34,7 +34,7 @@ static void accept_luz_test_from(const struct person *person)
 	rig_reload();
 }
 
-/* Queues mail for luz.test, and then lets its MX name `successor`. */
+/* Queues mail for luz.test, then points its MX to `successor`. */
 static void move_with_queued_mail(const struct person *successor)
 {
 	rig_queue("luz.test", 3);
@@ -43,7 +43,7 @@ static void move_with_queued_mail(const struct person *successor)
 	rig_pass(LOOKUP_MS);
 }
 
-static void adds_a_route_once_the_mx_names_the_claimant(void **state)
+static void adds_route_once_mx_points_to_claimant(void **state)
 {
 	(void)state;
 	rig_set_mx(NULL);
@@ -56,7 +56,7 @@ static void adds_a_route_once_the_mx_names_the_claimant(void **state)
 }
 
 /* SPEC 8.2 */
-static void a_claim_alone_takes_no_domain(void **state)
+static void claim_without_mx_gets_no_route(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "luz.test\n");
@@ -69,7 +69,7 @@ static void adds_no_route_for_a_friends_friend(void **state)
 {
 	(void)state;
 	person_select(&eva, &ana);
-	persons_befriend(&eva, &ana); /* eva's card names ana, but ana's `friends` file lacks eva */
+	persons_befriend(&eva, &ana); /* eva's card lists ana, but eva is not in ana's `friends` file */
 	rig_send_card(&eva, "eva.test\n");
 	rig_set_mx(&eva);
 	rig_pass(MINUTE_MS);
@@ -78,7 +78,7 @@ static void adds_no_route_for_a_friends_friend(void **state)
 	assert_int_equal(rig.core->routes.serves_count, 2);
 }
 
-static void a_route_outlives_silent_dns(void **state)
+static void route_survives_dns_outage(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -92,7 +92,7 @@ static void a_route_outlives_silent_dns(void **state)
 }
 
 /* SPEC 8.5 */
-static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(void **state)
+static void route_expires_within_two_days_and_is_deleted_once_queue_empties(void **state)
 {
 	(void)state;
 	rig_queue("luz.test", 1);
@@ -113,7 +113,7 @@ static void a_route_expires_within_two_days_and_goes_when_its_queue_is_empty(voi
 }
 
 /* SPEC 8.5 */
-static void an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here(void **state)
+static void unclaimed_domain_stays_30_days_while_mx_points_here(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -135,7 +135,7 @@ static void a_closed_route_stays_for_ten_minutes(void **state)
 	assert_state("luz.test", ROUTE_DELETED);
 }
 
-static void at_a_publisher_it_stays_while_a_process_may_remember_it(void **state)
+static void publisher_keeps_closed_route_until_mta_caches_expire(void **state)
 {
 	(void)state;
 	rig.settings.publish = true;
@@ -160,7 +160,7 @@ static void a_route_stays_while_the_queue_cannot_be_listed(void **state)
 	assert_state("luz.test", ROUTE_DELETED);
 }
 
-static void a_domain_without_queued_mail_moves_at_once(void **state)
+static void domain_without_queued_mail_moves_immediately(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -174,7 +174,7 @@ static void a_domain_without_queued_mail_moves_at_once(void **state)
 	assert_int_equal(rig.record.events[EVENT_ROUTE_MOVED], 1);
 }
 
-static void a_domain_is_held_if_the_last_listing_was_not_understood(void **state)
+static void holds_domain_if_queue_listing_was_unparsable(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -212,7 +212,7 @@ static void held_mail_goes_to_a_friend_that_has_other_relays(void **state)
 	assert_state("luz.test", ROUTE_EXPIRED);
 }
 
-static void held_mail_goes_by_the_mx_to_a_member_that_is_no_friend(void **state)
+static void held_mail_for_non_friend_is_delivered_by_mx(void **state)
 {
 	(void)state;
 	person_select(&eva, &luz);
@@ -226,8 +226,10 @@ static void held_mail_goes_by_the_mx_to_a_member_that_is_no_friend(void **state)
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_DELETED);
 }
 
-/* Its name has the publishers' addresses, which may be ours. The MTA would bounce the mail as a loop. */
-static void held_mail_stays_if_that_member_has_no_relay(void **state)
+/*
+ * The successor's name resolves to the publishers, possibly us, so the MTA would bounce the mail as a loop.
+ */
+static void held_mail_stays_if_successor_has_no_relay(void **state)
 {
 	(void)state;
 	person_select(&eva, &ana);
@@ -249,7 +251,7 @@ static void a_late_claim_does_not_start_another_hold(void **state)
 	assert_state("luz.test", ROUTE_ACTIVE);
 }
 
-static void each_successor_gets_a_hold_of_its_own(void **state)
+static void hold_restarts_for_each_successor(void **state)
 {
 	(void)state;
 	move_with_queued_mail(&eva);
@@ -287,7 +289,7 @@ static void restart_late_in_a_hold(int64_t step_ms)
 }
 
 /* SPEC 8.6 */
-static void a_restart_does_not_begin_the_hold_anew(void **state)
+static void restart_does_not_reset_hold(void **state)
 {
 	(void)state;
 	restart_late_in_a_hold(0);
@@ -297,7 +299,7 @@ static void a_restart_does_not_begin_the_hold_anew(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-static void a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most(void **state)
+static void clock_set_back_across_restart_adds_at_most_one_hold(void **state)
 {
 	(void)state;
 	restart_late_in_a_hold(-100 * HOUR_MS);
@@ -307,7 +309,7 @@ static void a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most(void *
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-/* paz has a route already, so her home does not recover then. */
+/* paz already has a route, so the flush is not caused by her home recovering. */
 static void mail_is_flushed_once_when_its_hold_ends(void **state)
 {
 	unsigned flushes;
@@ -322,7 +324,7 @@ static void mail_is_flushed_once_when_its_hold_ends(void **state)
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], flushes + 1);
 }
 
-static void setting_the_clock_ends_no_hold(void **state)
+static void clock_change_does_not_end_hold(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "luz.test\n");
@@ -386,13 +388,13 @@ static void a_static_route_ends_the_hold(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
-static void accept_overrides_the_mx(void **state)
+static void static_route_overrides_mx(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "luz.test\n");
 	accept_luz_test_from(&paz);
 	assert_true(rig_is_routed_to("luz.test", &paz));
-	/* Also while its member doesn't select us. */
+	/* It applies even while the member doesn't select us. */
 	paz.selected_count = 0;
 	rig_send_card(&paz, NULL);
 	rig_pass_hours(6);
@@ -411,7 +413,7 @@ static void reports_under_a_domain_that_the_card_still_claims(void **state)
 }
 
 /* Routes outlive claims, so a friend that keeps claiming other domains would fill the table. */
-static void one_friends_routes_leave_space_for_the_others(void **state)
+static void limits_routes_per_friend(void **state)
 {
 	static struct friend friends[CARD_FRIENDS_MAX];
 	enum { CLAIMS = 200, LIMIT = DOMAINS_MAX / (CARD_FRIENDS_MAX + 1) };
@@ -461,7 +463,7 @@ static void ignores_damaged_records(void **state)
 }
 
 /* SPEC 7.6 */
-static void a_refusal_ends_the_lease_until_the_next_session(void **state)
+static void refused_session_expires_route_until_reconnect(void **state)
 {
 	(void)state;
 	rig_queue("luz.test", 1);
@@ -471,7 +473,7 @@ static void a_refusal_ends_the_lease_until_the_next_session(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 	rig_restart();
 	rig_pass(MINUTE_MS);
-	rig_connect(&luz); /* which she may still refuse */
+	rig_connect(&luz); /* luz may still refuse this session */
 	rig_pass(SECOND_MS);
 	assert_int_equal(rig_state("luz.test"), ROUTE_EXPIRED);
 	assert_int_equal(rig.record.sent[MESSAGE_FAREWELL], 0);
@@ -480,7 +482,7 @@ static void a_refusal_ends_the_lease_until_the_next_session(void **state)
 	assert_int_equal(rig_state("luz.test"), ROUTE_ACTIVE);
 }
 
-static void a_route_in_the_tables_is_known_as_a_former_friends(void **state)
+static void attributes_imported_route_to_former_friend(void **state)
 {
 	struct former_friend former = {.friend.endpoint = eva.card.vpn, .removed_s = rig.now.wall_ms / 1000};
 
@@ -503,28 +505,27 @@ static void a_route_in_the_tables_is_known_as_a_former_friends(void **state)
 	assert_false(friend_removals_is_complete(&rig.core->peers.friend_removals, &rig.core->ctx, eva.key));
 }
 
-UNIT_MAIN(RIG_TEST(a_route_in_the_tables_is_known_as_a_former_friends),
-        RIG_TEST(a_refusal_ends_the_lease_until_the_next_session),
-        RIG_TEST(adds_a_route_once_the_mx_names_the_claimant), RIG_TEST(a_claim_alone_takes_no_domain),
-        RIG_TEST(adds_no_route_for_a_friends_friend), RIG_TEST(a_route_outlives_silent_dns),
-        RIG_TEST(a_route_expires_within_two_days_and_goes_when_its_queue_is_empty),
-        RIG_TEST(an_unclaimed_domain_stays_for_30_days_while_its_mx_leads_here),
+UNIT_MAIN(RIG_TEST(attributes_imported_route_to_former_friend),
+        RIG_TEST(refused_session_expires_route_until_reconnect),
+        RIG_TEST(adds_route_once_mx_points_to_claimant), RIG_TEST(claim_without_mx_gets_no_route),
+        RIG_TEST(adds_no_route_for_a_friends_friend), RIG_TEST(route_survives_dns_outage),
+        RIG_TEST(route_expires_within_two_days_and_is_deleted_once_queue_empties),
+        RIG_TEST(unclaimed_domain_stays_30_days_while_mx_points_here),
         RIG_TEST(a_closed_route_stays_for_ten_minutes),
-        RIG_TEST(at_a_publisher_it_stays_while_a_process_may_remember_it),
+        RIG_TEST(publisher_keeps_closed_route_until_mta_caches_expire),
         RIG_TEST(a_route_stays_while_the_queue_cannot_be_listed),
-        RIG_TEST(a_domain_without_queued_mail_moves_at_once),
-        RIG_TEST(a_domain_is_held_if_the_last_listing_was_not_understood),
+        RIG_TEST(domain_without_queued_mail_moves_immediately),
+        RIG_TEST(holds_domain_if_queue_listing_was_unparsable),
         RIG_TEST(queued_mail_is_held_for_four_hours_before_it_moves),
         RIG_TEST(held_mail_goes_to_a_friend_that_has_other_relays),
-        RIG_TEST(held_mail_goes_by_the_mx_to_a_member_that_is_no_friend),
-        RIG_TEST(held_mail_stays_if_that_member_has_no_relay),
-        RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(each_successor_gets_a_hold_of_its_own),
-        RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
-        RIG_TEST(a_restart_does_not_begin_the_hold_anew),
-        RIG_TEST(a_clock_that_is_behind_after_a_restart_costs_one_hold_at_most),
-        RIG_TEST(setting_the_clock_ends_no_hold), RIG_TEST(mail_is_flushed_once_when_its_hold_ends),
+        RIG_TEST(held_mail_for_non_friend_is_delivered_by_mx),
+        RIG_TEST(held_mail_stays_if_successor_has_no_relay),
+        RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(hold_restarts_for_each_successor),
+        RIG_TEST(a_hold_survives_a_restart_until_dns_answers), RIG_TEST(restart_does_not_reset_hold),
+        RIG_TEST(clock_set_back_across_restart_adds_at_most_one_hold),
+        RIG_TEST(clock_change_does_not_end_hold), RIG_TEST(mail_is_flushed_once_when_its_hold_ends),
         RIG_TEST(a_hold_that_has_ended_is_not_restored),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
         RIG_TEST(released_mail_follows_the_mx_without_a_hold), RIG_TEST(a_static_route_ends_the_hold),
-        RIG_TEST(accept_overrides_the_mx), RIG_TEST(reports_under_a_domain_that_the_card_still_claims),
-        RIG_TEST(one_friends_routes_leave_space_for_the_others), RIG_TEST(ignores_damaged_records))
+        RIG_TEST(static_route_overrides_mx), RIG_TEST(reports_under_a_domain_that_the_card_still_claims),
+        RIG_TEST(limits_routes_per_friend), RIG_TEST(ignores_damaged_records))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The DATA stream in both directions, and the count of a header line.
+ * DATA encoding and decoding, and header counting.
  */
 #include "tests/unit/support/unit.h"
 
@@ -22,14 +22,14 @@ static const char *decode(const char *stream)
 	return out;
 }
 
-static void a_dot_between_two_crlf_ends_the_message(void **state)
+static void crlf_dot_crlf_ends_message(void **state)
 {
 	(void)state;
 	assert_string_equal(decode(".\r\nQUIT"), "|QUIT");
 	assert_string_equal(decode("a\r\n..b\r\n..\r\n.\r\nQUIT"), "a\n.b\n.\n|QUIT");
 }
 
-static void no_other_line_end_does(void **state)
+static void other_line_endings_do_not_end_message(void **state)
 {
 	(void)state;
 	assert_string_equal(decode("a\n.\r\nb"), "a\n.\nb");
@@ -38,7 +38,7 @@ static void no_other_line_end_does(void **state)
 	assert_null(strpbrk(decode("a\r\n.\rb\r\n.\r\r\n"), "|\r"));
 }
 
-static void the_encoder_stuffs_dots_across_pieces(void **state)
+static void dot_stuffing_spans_chunks(void **state)
 {
 	uint8_t out[32];
 	bool is_line_start = true;
@@ -60,5 +60,5 @@ static void only_whole_lines_of_the_header_are_counted(void **state)
 	assert_int_equal(counter.count, 2);
 }
 
-UNIT_MAIN(T(a_dot_between_two_crlf_ends_the_message), T(no_other_line_end_does),
-        T(the_encoder_stuffs_dots_across_pieces), T(only_whole_lines_of_the_header_are_counted))
+UNIT_MAIN(T(crlf_dot_crlf_ends_message), T(other_line_endings_do_not_end_message),
+        T(dot_stuffing_spans_chunks), T(only_whole_lines_of_the_header_are_counted))

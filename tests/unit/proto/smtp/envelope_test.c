@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which addresses the ingress passes on.
+ * Envelope address validation.
  */
 #include "tests/unit/support/unit.h"
 
@@ -40,7 +40,7 @@ static const char *long_path(size_t length)
 	return path;
 }
 
-static void a_recipient_loses_its_source_route(void **state)
+static void strips_source_route_from_recipient(void **state)
 {
 	(void)state;
 	assert_true(passes_as_recipient("<@a.test,@b.test:O'Neil+x=y@LUZ.test>"));
@@ -49,7 +49,7 @@ static void a_recipient_loses_its_source_route(void **state)
 }
 
 /* SPEC 9.5 */
-static void a_recipient_has_no_routing_characters(void **state)
+static void routing_characters_in_recipient_are_harmful(void **state)
 {
 	static const char *const paths[] = {"<a%b.test@luz.test>", "<b.test!a@luz.test>",
 	        "<\"a@b.test\"@luz.test>", "<a(b)@luz.test>", "<-a@luz.test>", "<\"|a\"@luz.test>",
@@ -73,7 +73,7 @@ static void a_recipient_needs_a_domain(void **state)
 }
 
 /* SPEC 9.5 */
-static void a_recipient_loses_what_servers_ignore(void **state)
+static void trims_recipient_like_mail_servers_do(void **state)
 {
 	static const char *const paths[] = {"<a@luz.test >", "<  a@luz.test>", "<a@luz.test.>",
 	        "<a@luz.test\t>", "<Ana <a@luz.test>>", "<< a@luz.test. > > NOTIFY=<>"};
@@ -85,7 +85,7 @@ static void a_recipient_loses_what_servers_ignore(void **state)
 	}
 }
 
-static void an_address_that_is_only_odd_is_not_harmful(void **state)
+static void unsupported_address_is_not_harmful(void **state)
 {
 	(void)state;
 	assert_int_equal(risk_of_recipient("<a b@luz.test>"), ADDRESS_UNSUPPORTED);
@@ -95,11 +95,11 @@ static void an_address_that_is_only_odd_is_not_harmful(void **state)
 	assert_int_equal(risk_of_recipient(long_path(MAILBOX_SIZE)), ADDRESS_UNSUPPORTED);
 	assert_int_equal(risk_of_sender(long_path(MAILBOX_SIZE - 1)), ADDRESS_SAFE);
 	assert_int_equal(risk_of_sender(long_path(MAILBOX_SIZE)), ADDRESS_UNSUPPORTED);
-	/* Without its route, this one would end early. */
+	/* With its source route stripped, this path would end early. */
 	assert_int_equal(risk_of_sender("<@a\":b> RET=FULL \"@c>"), ADDRESS_UNSUPPORTED);
 }
 
-static void a_recipient_that_routes_nowhere_passes(void **state)
+static void plain_recipient_is_safe(void **state)
 {
 	(void)state;
 	assert_true(passes_as_recipient("<SRS0=a/b+=XY=out.test=x@luz.test>"));
@@ -108,7 +108,7 @@ static void a_recipient_that_routes_nowhere_passes(void **state)
 }
 
 /* SPEC 9.5 */
-static void a_sender_passes_as_it_was_written(void **state)
+static void sender_is_passed_unchanged(void **state)
 {
 	static const char *const senders[] = {"", "SRS0=a/b=x%y!z@a.test", "\"Ana Paz\"@[192.0.2.1]",
 	        "MAILER-DAEMON", "\"a@b\"@a.test", "\"a\\\">\"@a.test", "a@a.test ", "Shop <a@a.test>",
@@ -140,8 +140,7 @@ static void utf8_is_left_to_the_server(void **state)
 	assert_true(passes_as_recipient("<\"pe\303\261a\"@luz.test>"));
 }
 
-UNIT_MAIN(T(a_recipient_loses_its_source_route), T(a_recipient_has_no_routing_characters),
-        T(a_recipient_needs_a_domain), T(a_recipient_loses_what_servers_ignore),
-        T(an_address_that_is_only_odd_is_not_harmful), T(a_recipient_that_routes_nowhere_passes),
-        T(a_sender_passes_as_it_was_written), T(a_sender_with_a_control_character_is_harmful),
-        T(utf8_is_left_to_the_server))
+UNIT_MAIN(T(strips_source_route_from_recipient), T(routing_characters_in_recipient_are_harmful),
+        T(a_recipient_needs_a_domain), T(trims_recipient_like_mail_servers_do),
+        T(unsupported_address_is_not_harmful), T(plain_recipient_is_safe), T(sender_is_passed_unchanged),
+        T(a_sender_with_a_control_character_is_harmful), T(utf8_is_left_to_the_server))

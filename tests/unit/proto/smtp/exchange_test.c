@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP dialogue between the ingress and the home's server.
+ * The SMTP dialog between the ingress and the mail server.
  */
 #include "tests/unit/support/unit.h"
 
@@ -26,7 +26,7 @@ static void expect_command(const char *text, const char *command)
 	assert_string_equal(exchange.line, command);
 }
 
-/* Returns the plan that asks about `recipient`, or sends the message if that is NULL. */
+/* Returns a plan that sends RCPT for `recipient`, or the message if `recipient` is NULL. */
 static struct exchange_plan plan_after(unsigned accepted_count, const char *recipient)
 {
 	struct exchange_plan plan = first_recipient;
@@ -83,7 +83,7 @@ static void one_connection_serves_all_recipients_and_the_message(void **state)
 	assert_false(exchange_can_continue(&exchange));
 }
 
-static void a_message_follows_only_a_354(void **state)
+static void sends_message_only_after_354(void **state)
 {
 	(void)state;
 	connect_with(plan_after(1, NULL));
@@ -91,7 +91,7 @@ static void a_message_follows_only_a_354(void **state)
 	expect_result("250 Ok\r\n", 0);
 }
 
-static void a_new_connection_repeats_the_accepted_recipients(void **state)
+static void new_connection_replays_accepted_recipients(void **state)
 {
 	(void)state;
 	connect_with(plan_after(2, "eva@luz.test"));
@@ -101,8 +101,8 @@ static void a_new_connection_repeats_the_accepted_recipients(void **state)
 	continue_with(plan_after(2, NULL), "DATA\r\n");
 }
 
-/* It would be taken for the verdict on another recipient, or on all of them. */
-static void a_changed_answer_is_no_result(void **state)
+/* The reply would be mistaken for the verdict on another recipient, or on the whole message. */
+static void rejection_during_replay_yields_no_result(void **state)
 {
 	(void)state;
 	connect_with(plan_after(2, NULL));
@@ -119,7 +119,7 @@ static void a_421_ends_the_connection(void **state)
 	assert_false(exchange_can_continue(&exchange));
 }
 
-static void the_text_begins_with_the_code_that_counts(void **state)
+static void result_text_starts_with_final_code(void **state)
 {
 	(void)state;
 	connect_with(first_recipient);
@@ -127,7 +127,7 @@ static void the_text_begins_with_the_code_that_counts(void **state)
 	assert_string_equal(exchange.result.text, "450 No or later");
 }
 
-static void helo_follows_a_refused_ehlo(void **state)
+static void falls_back_to_helo_if_ehlo_is_rejected(void **state)
 {
 	(void)state;
 	exchange_init(&exchange, &first_recipient);
@@ -136,7 +136,7 @@ static void helo_follows_a_refused_ehlo(void **state)
 	expect_command("250 home.test\r\n", "MAIL FROM:<x@out.test>\r\n");
 }
 
-static void wanted_tls_is_used_if_it_is_offered(void **state)
+static void uses_opportunistic_tls_if_offered(void **state)
 {
 	struct exchange greeted;
 
@@ -151,7 +151,7 @@ static void wanted_tls_is_used_if_it_is_offered(void **state)
 	expect_command("454 Not now\r\n", "MAIL FROM:<x@out.test>\r\n");
 }
 
-static void no_reply_counts_before_required_tls(void **state)
+static void ignores_replies_before_required_tls(void **state)
 {
 	struct exchange before_tls;
 
@@ -168,7 +168,7 @@ static void no_reply_counts_before_required_tls(void **state)
 	expect_result("554 No\r\n", 554);
 }
 
-static void a_server_without_smtputf8_judges_such_an_address_itself(void **state)
+static void sends_utf8_address_even_without_smtputf8(void **state)
 {
 	(void)state;
 	exchange_init(&exchange, &first_recipient);
@@ -198,7 +198,7 @@ static void a_parameter_is_sent_only_if_it_is_needed_and_offered(void **state)
 	}
 }
 
-static void a_refusal_is_classified_by_its_code_or_by_known_words(void **state)
+static void classifies_rejections_by_code_or_known_text(void **state)
 {
 	static const struct {
 		const char *reply;
@@ -227,10 +227,10 @@ static void a_refusal_is_classified_by_its_code_or_by_known_words(void **state)
 	}
 }
 
-UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(a_message_follows_only_a_354),
-        T(a_new_connection_repeats_the_accepted_recipients), T(a_changed_answer_is_no_result),
-        T(a_421_ends_the_connection), T(the_text_begins_with_the_code_that_counts),
-        T(helo_follows_a_refused_ehlo), T(wanted_tls_is_used_if_it_is_offered),
-        T(no_reply_counts_before_required_tls), T(a_server_without_smtputf8_judges_such_an_address_itself),
+UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(sends_message_only_after_354),
+        T(new_connection_replays_accepted_recipients), T(rejection_during_replay_yields_no_result),
+        T(a_421_ends_the_connection), T(result_text_starts_with_final_code),
+        T(falls_back_to_helo_if_ehlo_is_rejected), T(uses_opportunistic_tls_if_offered),
+        T(ignores_replies_before_required_tls), T(sends_utf8_address_even_without_smtputf8),
         T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
-        T(a_refusal_is_classified_by_its_code_or_by_known_words))
+        T(classifies_rejections_by_code_or_known_text))

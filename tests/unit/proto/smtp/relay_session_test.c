@@ -40,7 +40,7 @@ static void start(const char *ehlo)
 }
 
 /* SPEC 9.2 */
-static void each_claimed_recipient_gets_its_own_verdict(void **state)
+static void each_local_recipient_gets_its_own_verdict(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
@@ -64,7 +64,7 @@ static void a_transaction_has_at_most_100_recipients(void **state)
 }
 
 /* SPEC 9.3 */
-static void xforward_holds_for_one_transaction(void **state)
+static void xforward_applies_to_one_transaction(void **state)
 {
 	const struct origin *origin = &session.smtp.envelope.origin;
 
@@ -104,7 +104,7 @@ static const char *forward_reply(const char *text)
 }
 
 /* SPEC 9.6 */
-static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state)
+static void forwards_server_reply_but_maps_421_to_451(void **state)
 {
 	char long_reply[1000];
 
@@ -119,7 +119,7 @@ static void the_servers_reply_is_quoted_but_its_421_ends_no_session(void **state
 }
 
 /* SPEC 11.4 */
-static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
+static void canary_needs_no_mailbox_and_must_be_sole_recipient(void **state)
 {
 	(void)state;
 	start("EHLO ana.test\r\n");
@@ -137,7 +137,7 @@ static void a_canary_needs_no_mailbox_and_stays_alone(void **state)
 }
 
 /* SPEC 9.2 */
-static void errors_are_temporary_and_end_the_session(void **state)
+static void bad_commands_get_4xx_then_disconnect(void **state)
 {
 	char line[COMMAND_LINE_MAX + 8];
 
@@ -173,9 +173,8 @@ static void an_unavailable_attribute_replaces_the_earlier_one(void **state)
 	assert_string_equal(session.smtp.envelope.origin.helo, "");
 }
 
-UNIT_MAIN(T(each_claimed_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
-        T(xforward_holds_for_one_transaction), T(noop_reports_the_servers_health),
-        T(the_servers_reply_is_quoted_but_its_421_ends_no_session),
-        T(a_canary_needs_no_mailbox_and_stays_alone), T(errors_are_temporary_and_end_the_session),
-        T(a_command_out_of_order_or_malformed_is_deferred),
+UNIT_MAIN(T(each_local_recipient_gets_its_own_verdict), T(a_transaction_has_at_most_100_recipients),
+        T(xforward_applies_to_one_transaction), T(noop_reports_the_servers_health),
+        T(forwards_server_reply_but_maps_421_to_451), T(canary_needs_no_mailbox_and_must_be_sole_recipient),
+        T(bad_commands_get_4xx_then_disconnect), T(a_command_out_of_order_or_malformed_is_deferred),
         T(an_unavailable_attribute_replaces_the_earlier_one))

@@ -9,7 +9,7 @@
 #define WITH_LENGTH(text) text, sizeof(text) - 1
 
 /* SPEC 3.1 */
-static void each_rule_for_domains_has_its_code(void **state)
+static void each_domain_rule_has_an_error_code(void **state)
 {
 	static const struct {
 		const char *name;
@@ -52,7 +52,7 @@ static void each_rule_for_domains_has_its_code(void **state)
 	assert_int_equal(domain_diagnose(WITH_LENGTH("a.b\0c")), DOMAIN_CONTROL_CHARACTER);
 }
 
-static void member_names_are_those_of_tinc(void **state)
+static void member_names_follow_tinc_rules(void **state)
 {
 	(void)state;
 	assert_int_equal(member_name_diagnose(WITH_LENGTH("Luz_2")), MEMBER_NAME_VALID);
@@ -74,7 +74,7 @@ static void a_local_part_cannot_break_a_lookup_table(void **state)
 		assert_int_equal(local_part_check(invalid[i], strlen(invalid[i])), RESULT_BAD_NAME);
 }
 
-static void a_mail_address_needs_no_quoting(void **state)
+static void rejects_mail_addresses_that_need_quoting(void **state)
 {
 	static const char *const invalid[] = {"luz", "@a.example", "luz@", "a%b@a.example", "a>b@a.example",
 	        "a@b@a.example", X63 "xx@a.example"};
@@ -101,6 +101,6 @@ static void every_member_name_gives_a_valid_host_label(void **state)
 	assert_int_equal(host_label(WITH_LENGTH("a.b"), key, label), RESULT_BAD_NAME);
 }
 
-UNIT_MAIN(T(each_rule_for_domains_has_its_code), T(member_names_are_those_of_tinc),
-        T(a_local_part_cannot_break_a_lookup_table), T(a_mail_address_needs_no_quoting),
+UNIT_MAIN(T(each_domain_rule_has_an_error_code), T(member_names_follow_tinc_rules),
+        T(a_local_part_cannot_break_a_lookup_table), T(rejects_mail_addresses_that_need_quoting),
         T(every_member_name_gives_a_valid_host_label))

@@ -46,7 +46,7 @@ static void any_one_wrong_character_is_detected(void **state)
 	}
 }
 
-static void length_and_alphabet_have_their_codes(void **state)
+static void diagnoses_bad_length_and_characters(void **state)
 {
 	(void)state;
 	assert_int_equal(key_diagnose(TEXT, KEY_TEXT_LENGTH - 1), KEY_TRUNCATED);
@@ -68,4 +68,4 @@ static void a_key16_is_the_first_ten_bytes(void **state)
 }
 
 UNIT_MAIN(T(the_three_forms_match_an_independent_encoding), T(any_one_wrong_character_is_detected),
-        T(length_and_alphabet_have_their_codes), T(a_key16_is_the_first_ten_bytes))
+        T(diagnoses_bad_length_and_characters), T(a_key16_is_the_first_ten_bytes))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Which transactions give up their connection to the home's server, and which relay is said to occupy it.
+ * The limit on idle connections to the mail server, and reporting the relay that uses the most.
  */
 #include "tests/unit/support/unit.h"
 
@@ -17,7 +17,7 @@ static void add(unsigned number, const uint8_t *relay, int64_t paused_ms)
 }
 
 /* SPEC 9.4 */
-static void eight_idle_transactions_keep_their_connection_and_the_longest_idle_go(void **state)
+static void releases_longest_idle_connections_beyond_eight(void **state)
 {
 	(void)state;
 	count = 0;
@@ -33,7 +33,7 @@ static void eight_idle_transactions_keep_their_connection_and_the_longest_idle_g
 	assert_int_equal(connection_usage_find_excess_idle(NULL, 0), 0);
 }
 
-static void the_relay_with_most_connections_is_named_for_a_while(void **state)
+static void reports_top_relay_until_linger_expires(void **state)
 {
 	struct occupant occupant = {.connections = 0};
 	int64_t seen_ms = 0;
@@ -57,5 +57,4 @@ static void the_relay_with_most_connections_is_named_for_a_while(void **state)
 	assert_int_equal(occupant.connections, 0);
 }
 
-UNIT_MAIN(T(eight_idle_transactions_keep_their_connection_and_the_longest_idle_go),
-        T(the_relay_with_most_connections_is_named_for_a_while))
+UNIT_MAIN(T(releases_longest_idle_connections_beyond_eight), T(reports_top_relay_until_linger_expires))

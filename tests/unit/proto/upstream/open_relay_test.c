@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The test for an open relay: where it asks, what a reply proves, and its memory of refusals.
+ * The open relay test: target addresses, reply classification and rejection history.
  */
 #include "tests/unit/support/unit.h"
 
@@ -41,7 +41,7 @@ static void loopback_and_our_targets_are_not_exposed(void **state)
 	assert_false(open_relay_is_exposed(&upstream_targets[UPSTREAM_IPV6]));
 }
 
-static void the_refusals_of_a_proxy_are_counted_for_a_week(void **state)
+static void counts_proxy_rejections_for_a_week(void **state)
 {
 	const struct proxy_refusal proxy = {7, true, 100};
 	struct proxy_refusals refusals = {{proxy, {7, false, 100}, {8, true, 100}, {7, true, 101}}, 4};
@@ -71,4 +71,4 @@ static void a_full_table_makes_room_for_the_next_test(void **state)
 }
 
 UNIT_MAIN(T(only_250_proves_an_open_relay), T(loopback_and_our_targets_are_not_exposed),
-        T(the_refusals_of_a_proxy_are_counted_for_a_week), T(a_full_table_makes_room_for_the_next_test))
+        T(counts_proxy_rejections_for_a_week), T(a_full_table_makes_room_for_the_next_test))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * With which identities this machine's probe is tried.
+ * The order in which probe identities are tried.
  */
 #include "tests/unit/support/unit.h"
 
@@ -11,7 +11,7 @@ static const struct exchange_result no_ptr = {.step = STEP_RCPT, .code = 450, .t
 static const struct identity_options all = {true, true};
 static struct identity_history identities;
 
-/* Returns the initials of the identities that a probe has. Only `passing` is accepted. */
+/* Returns the initials of the identities that a probe tries. Only `passing` is accepted. */
 static const char *probe(struct identity_options options, const struct exchange_result *refusal, char passing)
 {
 	static char initials[IDENTITIES + 2];
@@ -27,7 +27,7 @@ static const char *probe(struct identity_options options, const struct exchange_
 	return initials;
 }
 
-static void the_identity_that_passes_is_kept(void **state)
+static void remembers_successful_identity(void **state)
 {
 	(void)state;
 	identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
@@ -37,7 +37,7 @@ static void the_identity_that_passes_is_kept(void **state)
 	assert_string_equal(probe(all, &no_ptr, 'P'), "NLP");
 }
 
-static void the_public_address_is_refused_only_once(void **state)
+static void does_not_retry_rejected_public_address(void **state)
 {
 	(void)state;
 	identities = (struct identity_history){.last_good = IDENTITY_LITERAL};
@@ -47,7 +47,7 @@ static void the_public_address_is_refused_only_once(void **state)
 	assert_string_equal(probe(all, &no_ptr, 0), "LN");
 }
 
-static void a_reply_about_something_else_is_final(void **state)
+static void does_not_retry_unrelated_failures(void **state)
 {
 	static const struct exchange_result results[] = {
 	        {.step = STEP_RCPT},
@@ -64,5 +64,5 @@ static void a_reply_about_something_else_is_final(void **state)
 		assert_string_equal(probe(all, &results[i], 'N'), "L");
 }
 
-UNIT_MAIN(T(the_identity_that_passes_is_kept), T(the_public_address_is_refused_only_once),
-        T(a_reply_about_something_else_is_final))
+UNIT_MAIN(T(remembers_successful_identity), T(does_not_retry_rejected_public_address),
+        T(does_not_retry_unrelated_failures))

@@ -8,7 +8,7 @@ enum { MINUTE_S = 60, SOCKET = 7 };
 static struct probe_schedule schedule;
 static int64_t now_ms;
 
-/* Lets `seconds` pass. Returns the number of rounds. */
+/* Advances the clock by `seconds`. Returns the number of probe rounds. */
 static unsigned rounds_in(int seconds, uint32_t socket, bool is_failing)
 {
 	unsigned rounds = 0;
@@ -23,7 +23,7 @@ static unsigned rounds_in(int seconds, uint32_t socket, bool is_failing)
 	return rounds;
 }
 
-/* Leaves a calm schedule, two minutes after a round. */
+/* Leaves the schedule in steady state, two minutes after a round. */
 static int setup(void **state)
 {
 	(void)state;
@@ -35,21 +35,21 @@ static int setup(void **state)
 	return 0;
 }
 
-static void a_restart_of_the_server_ends_the_calm(void **state)
+static void server_restart_ends_steady_state(void **state)
 {
 	(void)state;
 	assert_int_equal(rounds_in(1, SOCKET + 1, false), 1);
 	assert_int_equal(rounds_in(10 * MINUTE_S, SOCKET + 1, false), 10);
 }
 
-static void a_server_whose_socket_is_not_seen_is_probed_every_minute(void **state)
+static void probes_every_minute_if_socket_is_not_visible(void **state)
 {
 	(void)state;
 	assert_int_equal(rounds_in(1, 0, false), 1);
 	assert_int_equal(rounds_in(60 * MINUTE_S, 0, false), 60);
 }
 
-static void a_fault_is_retried_soon_and_watched_afterwards(void **state)
+static void failure_is_retried_quickly_and_ends_steady_state(void **state)
 {
 	(void)state;
 	assert_int_equal(rounds_in(MINUTE_S, SOCKET, true), 12);
@@ -58,6 +58,5 @@ static void a_fault_is_retried_soon_and_watched_afterwards(void **state)
 
 #define TEST(test) cmocka_unit_test_setup(test, setup)
 
-UNIT_MAIN(TEST(a_restart_of_the_server_ends_the_calm),
-        TEST(a_server_whose_socket_is_not_seen_is_probed_every_minute),
-        TEST(a_fault_is_retried_soon_and_watched_afterwards))
+UNIT_MAIN(TEST(server_restart_ends_steady_state), TEST(probes_every_minute_if_socket_is_not_visible),
+        TEST(failure_is_retried_quickly_and_ends_steady_state))

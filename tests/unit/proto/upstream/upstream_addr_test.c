@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The way to a server on this machine: how it is found, and who takes it (SPEC 9.4).
+ * Finding and using the upstream address of a mail server on this machine (SPEC 9.4).
  */
 #include "tests/unit/support/unit.h"
 
@@ -25,7 +25,7 @@ static const struct exchange_result proxied = {.code = 220, .local_path = LOCAL_
 
 static struct settings settings;
 static struct upstream_addr upstream_addr;
-static char tried[512]; /* the addresses of the last search; "+" marks a try from the witness */
+static char tried[512]; /* addresses tried by the last search; "+" marks the use of last_good_client */
 
 static struct address address_of(const char *text)
 {
@@ -40,7 +40,7 @@ static void assert_address(struct address address, const char *expected)
 	assert_string_equal(address.length > 0 ? address_text(&address).text : "", expected);
 }
 
-/* Runs a search whose tries have these results. The last one holds for all further tries. */
+/* Runs a search whose attempts return `results`. The last result repeats. */
 static void search_with(enum upstream_family family, const struct exchange_result *const *results)
 {
 	static const char *const own[] = {"127.0.0.1", "::1", "10.0.0.5", "fe80::1", "fd00::5", PUBLIC,
@@ -107,7 +107,7 @@ static void each_address_is_tried_once_and_loopback_last(void **state)
 	assert_string_equal(tried, "fd42:6d65:7368:ffff::25 2001:db8::5 fd00::5 ::1 ");
 }
 
-static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **state)
+static void keeps_first_working_address_through_outage(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &dropped, &proxied, &on_host);
@@ -124,7 +124,7 @@ static void the_first_greeting_ends_the_search_and_outlasts_an_outage(void **sta
 	assert_local_route(true, false, "", "127.0.0.1");
 }
 
-static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
+static void port_proxy_is_unusable_unless_allowed(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &proxied);
@@ -139,7 +139,7 @@ static void a_port_proxy_is_no_way_unless_it_is_allowed(void **state)
 	assert_local_route(true, true, "", "10.0.0.5");
 }
 
-static void this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_own(void **state)
+static void local_route_uses_proxy_only_if_it_reaches_same_container(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &forwarded);
@@ -149,7 +149,7 @@ static void this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_ow
 	assert_local_route(true, false, "", PUBLIC);
 }
 
-static void an_unanswered_search_is_not_passed(void **state)
+static void search_without_greeting_fails(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &refused, &dropped, &refused);
@@ -166,7 +166,7 @@ static void an_unanswered_search_is_not_passed(void **state)
 	assert_false(upstream_addr_is_unreachable(&upstream_addr));
 }
 
-static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
+static void learns_from_real_clients_but_ignores_bans(void **state)
 {
 	(void)state;
 	SEARCH(UPSTREAM_IPV4, &forwarded);
@@ -182,7 +182,7 @@ static void a_real_client_corrects_the_way_but_its_ban_does_not(void **state)
 	assert_true(upstream_addr_is_usable(&upstream_addr, false) && !upstream_addr.is_forwarded);
 }
 
-static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
+static void falls_back_to_real_client_if_probe_sources_are_dropped(void **state)
 {
 	(void)state;
 	learn_from_client(&on_host);
@@ -192,7 +192,7 @@ static void a_real_client_stands_in_if_the_strangers_are_dropped(void **state)
 	assert_string_equal(tried, TARGET " " PUBLIC " 10.0.0.5 127.0.0.1 +" TARGET " ");
 }
 
-static void the_setting_can_name_the_only_address(void **state)
+static void configured_address_is_the_only_candidate(void **state)
 {
 	(void)state;
 	learn_from_client(&on_host);
@@ -206,7 +206,7 @@ static void the_setting_can_name_the_only_address(void **state)
 	assert_local_route(true, true, "", "fd00::9");
 }
 
-static void strangers_are_in_the_ranges_for_documentation(void **state)
+static void probe_sources_are_in_documentation_ranges(void **state)
 {
 	(void)state;
 	assert_address(upstream_probe_source(UPSTREAM_IPV4, 253), "192.0.2.254");
@@ -216,9 +216,8 @@ static void strangers_are_in_the_ranges_for_documentation(void **state)
 
 #define CASE(test) cmocka_unit_test_setup(test, setup)
 UNIT_MAIN(CASE(each_address_is_tried_once_and_loopback_last),
-        CASE(the_first_greeting_ends_the_search_and_outlasts_an_outage),
-        CASE(a_port_proxy_is_no_way_unless_it_is_allowed),
-        CASE(this_machine_reaches_a_container_by_the_proxy_only_if_that_is_its_own),
-        CASE(an_unanswered_search_is_not_passed), CASE(a_real_client_corrects_the_way_but_its_ban_does_not),
-        CASE(a_real_client_stands_in_if_the_strangers_are_dropped),
-        CASE(the_setting_can_name_the_only_address), CASE(strangers_are_in_the_ranges_for_documentation))
+        CASE(keeps_first_working_address_through_outage), CASE(port_proxy_is_unusable_unless_allowed),
+        CASE(local_route_uses_proxy_only_if_it_reaches_same_container), CASE(search_without_greeting_fails),
+        CASE(learns_from_real_clients_but_ignores_bans),
+        CASE(falls_back_to_real_client_if_probe_sources_are_dropped),
+        CASE(configured_address_is_the_only_candidate), CASE(probe_sources_are_in_documentation_ranges))

@@ -16,7 +16,7 @@ static void allocates_zeroes_even_for_no_elements(void **state)
 	free(three);
 }
 
-static void a_copy_of_characters_is_a_string(void **state)
+static void array_copy_terminates_strings(void **state)
 {
 	char *text = array_copy("abcdef", 3, 1);
 
@@ -58,5 +58,5 @@ static void reserving_never_shrinks(void **state)
 	free(bytes);
 }
 
-UNIT_MAIN(T(allocates_zeroes_even_for_no_elements), T(a_copy_of_characters_is_a_string),
+UNIT_MAIN(T(allocates_zeroes_even_for_no_elements), T(array_copy_terminates_strings),
         T(an_array_keeps_its_elements_while_it_grows), T(reserving_never_shrinks))

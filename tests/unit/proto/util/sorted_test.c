@@ -71,7 +71,7 @@ static int by_first_letter(const void *a, const void *b)
 	return *(const char *)a - *(const char *)b;
 }
 
-static void a_series_of_searches_goes_on_where_the_last_one_ended(void **state)
+static void find_next_resumes_from_last_position(void **state)
 {
 	static const char letters[] = "bdf";
 	unsigned position = 0;
@@ -97,7 +97,6 @@ static void merging_puts_new_elements_after_equal_ones(void **state)
 	free(pairs);
 }
 
-UNIT_MAIN(T(a_series_of_searches_goes_on_where_the_last_one_ended),
-        T(merging_puts_new_elements_after_equal_ones), T(keys_are_ordered_like_memcmp),
-        T(dedupe_sorts_and_leaves_one_of_each), T(a_search_finds_the_first_of_equal_elements),
-        T(get_or_insert_adds_each_key_once_and_in_order))
+UNIT_MAIN(T(find_next_resumes_from_last_position), T(merging_puts_new_elements_after_equal_ones),
+        T(keys_are_ordered_like_memcmp), T(dedupe_sorts_and_leaves_one_of_each),
+        T(a_search_finds_the_first_of_equal_elements), T(get_or_insert_adds_each_key_once_and_in_order))

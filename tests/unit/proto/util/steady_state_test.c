@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How often whole cores check, while nothing changes and after something has.
+ * Check intervals of full cores, in steady state and after a change.
  */
 #include "tests/unit/support/unit.h"
 
@@ -40,7 +40,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void checks_are_rare_while_nothing_changes(void **state)
+static void checks_slow_down_in_steady_state(void **state)
 {
 	(void)state;
 	count_jobs_for(HOUR_S);
@@ -53,7 +53,7 @@ static void checks_are_rare_while_nothing_changes(void **state)
 	assert_in_range(jobs[LUZ][JOB_DANE_LOOKUP], 1, 2);
 }
 
-static void most_canaries_are_live_but_one_in_half_an_hour_is_queued(void **state)
+static void queues_one_canary_every_half_hour(void **state)
 {
 	unsigned queued = 0, seen = cluster.canary_count;
 
@@ -66,7 +66,7 @@ static void most_canaries_are_live_but_one_in_half_an_hour_is_queued(void **stat
 	assert_in_range(queued, 2 * 4, 2 * 5); /* luz has two relays */
 }
 
-static void what_failover_and_flush_need_stays_frequent(void **state)
+static void failover_and_flush_checks_stay_frequent(void **state)
 {
 	(void)state;
 	count_jobs_for(10 * MINUTE_S);
@@ -76,7 +76,7 @@ static void what_failover_and_flush_need_stays_frequent(void **state)
 	assert_in_range(jobs[ANA][JOB_POOL_DNSSEC], 9, 10);
 }
 
-static void a_check_makes_them_frequent_for_a_while(void **state)
+static void manual_check_suspends_steady_state(void **state)
 {
 	(void)state;
 	cluster_run(20);
@@ -84,7 +84,7 @@ static void a_check_makes_them_frequent_for_a_while(void **state)
 	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 9, 10);
 }
 
-static void they_stay_frequent_for_as_long_as_a_domain_is_not_proven(void **state)
+static void checks_stay_frequent_while_domain_is_unverified(void **state)
 {
 	(void)state;
 	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {198, 51, 100, 99}};
@@ -95,7 +95,7 @@ static void they_stay_frequent_for_as_long_as_a_domain_is_not_proven(void **stat
 	assert_in_range(jobs[LUZ][JOB_RECIPIENTS], 9, 10);
 }
 
-static void and_for_as_long_as_the_relay_is_down(void **state)
+static void checks_stay_frequent_while_relay_is_down(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].mta_is_down = true;
@@ -104,7 +104,7 @@ static void and_for_as_long_as_the_relay_is_down(void **state)
 	assert_in_range(jobs[EVA][JOB_DELEGATION], 9, 10);
 }
 
-static void mail_in_the_queue_of_the_home_is_watched_every_minute(void **state)
+static void polls_nonempty_home_queue_every_minute(void **state)
 {
 	(void)state;
 	has_local_mail_queued = true;
@@ -116,9 +116,7 @@ static void mail_in_the_queue_of_the_home_is_watched_every_minute(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
-UNIT_MAIN(TEST(checks_are_rare_while_nothing_changes),
-        TEST(most_canaries_are_live_but_one_in_half_an_hour_is_queued),
-        TEST(what_failover_and_flush_need_stays_frequent), TEST(a_check_makes_them_frequent_for_a_while),
-        TEST(they_stay_frequent_for_as_long_as_a_domain_is_not_proven),
-        TEST(and_for_as_long_as_the_relay_is_down),
-        TEST(mail_in_the_queue_of_the_home_is_watched_every_minute))
+UNIT_MAIN(TEST(checks_slow_down_in_steady_state), TEST(queues_one_canary_every_half_hour),
+        TEST(failover_and_flush_checks_stay_frequent), TEST(manual_check_suspends_steady_state),
+        TEST(checks_stay_frequent_while_domain_is_unverified), TEST(checks_stay_frequent_while_relay_is_down),
+        TEST(polls_nonempty_home_queue_every_minute))

@@ -19,7 +19,7 @@ static void admits_a_burst_and_then_a_rate(void **state)
 	assert_false(token_bucket_admit(&bucket, 5100, 100, 300));
 }
 
-static void a_long_rest_saves_up_no_more_than_the_burst(void **state)
+static void idle_credit_is_capped_at_burst(void **state)
 {
 	struct token_bucket bucket = {0};
 
@@ -29,7 +29,7 @@ static void a_long_rest_saves_up_no_more_than_the_burst(void **state)
 	assert_false(token_bucket_admit(&bucket, 900000, 301, 300));
 }
 
-static void a_charge_beyond_the_burst_is_waited_off(void **state)
+static void debt_beyond_burst_delays_next_use(void **state)
 {
 	struct token_bucket bucket = {0};
 
@@ -39,5 +39,5 @@ static void a_charge_beyond_the_burst_is_waited_off(void **state)
 	assert_int_equal(token_bucket_ready_ms(&bucket, 300), 5700);
 }
 
-UNIT_MAIN(T(admits_a_burst_and_then_a_rate), T(a_long_rest_saves_up_no_more_than_the_burst),
-        T(a_charge_beyond_the_burst_is_waited_off))
+UNIT_MAIN(T(admits_a_burst_and_then_a_rate), T(idle_credit_is_capped_at_burst),
+        T(debt_beyond_burst_delays_next_use))

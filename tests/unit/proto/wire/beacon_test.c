@@ -6,7 +6,7 @@
 #include "proto/wire/beacon.h"
 #include "tests/unit/support/vectors.h"
 
-/* The beacon of ana, from SPEC 14. It has reached luz at 203.0.113.21. */
+/* ana's beacon from SPEC 14. It reports reaching luz at 203.0.113.21. */
 static struct vector vector;
 static uint8_t key[KEY_SIZE], secret[SECRET_KEY_SIZE];
 static struct beacon ana;
@@ -23,7 +23,7 @@ static int load_vector(void **state)
 	return beacon_decode(vector_bytes(&vector), false, &ana) != RESULT_OK;
 }
 
-static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
+static void vector_round_trips(void **state)
 {
 	const struct address address = {ADDRESS_V4_BYTES, {203, 0, 113, 21}};
 	uint8_t entry[REACHED_ENTRY_SIZE], *document;
@@ -52,7 +52,7 @@ static void a_partial_entry_in_a_set_is_rejected(void **state)
 	free(document);
 }
 
-static void every_field_but_seq_makes_a_difference(void **state)
+static void comparison_ignores_only_seq(void **state)
 {
 	struct beacon previous[] = {ana, ana, ana, ana, ana};
 
@@ -67,6 +67,5 @@ static void every_field_but_seq_makes_a_difference(void **state)
 }
 
 #define WITH_VECTOR(test) cmocka_unit_test_setup(test, load_vector)
-UNIT_MAIN(WITH_VECTOR(the_vector_decodes_and_is_signed_to_the_same_bytes),
-        WITH_VECTOR(a_partial_entry_in_a_set_is_rejected),
-        WITH_VECTOR(every_field_but_seq_makes_a_difference))
+UNIT_MAIN(WITH_VECTOR(vector_round_trips), WITH_VECTOR(a_partial_entry_in_a_set_is_rejected),
+        WITH_VECTOR(comparison_ignores_only_seq))

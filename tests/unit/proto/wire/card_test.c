@@ -6,7 +6,7 @@
 #include "proto/wire/card.h"
 #include "tests/unit/support/vectors.h"
 
-/* The card of luz, from SPEC 14. */
+/* luz's card from SPEC 14. */
 static struct vector vector;
 static uint8_t key[KEY_SIZE], secret[SECRET_KEY_SIZE];
 static struct card luz;
@@ -36,7 +36,7 @@ static enum result round_trip(struct card card)
 	return result;
 }
 
-static void the_vector_decodes_and_is_signed_to_the_same_bytes(void **state)
+static void vector_round_trips(void **state)
 {
 	uint8_t *document;
 	size_t length;
@@ -112,7 +112,6 @@ static void next_hops_are_compared_by_address_port_and_used_pins(void **state)
 }
 
 #define WITH_VECTOR(test) cmocka_unit_test_setup(test, load_vector)
-UNIT_MAIN(WITH_VECTOR(the_vector_decodes_and_is_signed_to_the_same_bytes),
-        WITH_VECTOR(the_parser_survives_truncation_and_bit_flips),
+UNIT_MAIN(WITH_VECTOR(vector_round_trips), WITH_VECTOR(the_parser_survives_truncation_and_bit_flips),
         WITH_VECTOR(a_signed_card_with_one_invalid_field_is_rejected),
         WITH_VECTOR(next_hops_are_compared_by_address_port_and_used_pins))

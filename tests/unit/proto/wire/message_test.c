@@ -68,7 +68,7 @@ static void each_type_is_written_as_its_vector(void **state)
 	}
 }
 
-static void each_vector_is_read_but_no_part_of_it(void **state)
+static void reads_each_vector_and_rejects_truncations(void **state)
 {
 	struct message message;
 
@@ -136,5 +136,5 @@ static void rejects_missing_fields_and_invalid_entries(void **state)
 	assert_int_equal(READ("\x92\x01\xdc\x02\x01", &message), RESULT_TOO_LARGE);
 }
 
-UNIT_MAIN(T(each_type_is_written_as_its_vector), T(each_vector_is_read_but_no_part_of_it),
+UNIT_MAIN(T(each_type_is_written_as_its_vector), T(reads_each_vector_and_rejects_truncations),
         T(lists_are_iterated), T(tolerates_later_versions), T(rejects_missing_fields_and_invalid_entries))

@@ -24,7 +24,7 @@ static enum result skip_one(struct bytes input)
 	return reader_end(&reader);
 }
 
-/* msgpack-c packs, so this compares the reader with another implementation. */
+/* The input is packed by msgpack-c, so this checks the reader against an independent implementation. */
 static void reads_back_each_type_at_the_edges_of_its_formats(void **state)
 {
 	static const unsigned edges[] = {0, 15, 16, 31, 32, 127, 128, 255, 256, 65535, 65536};
@@ -111,7 +111,7 @@ static void the_first_error_sticks(void **state)
 	assert_int_equal(reader_end(&reader), RESULT_NONCANONICAL);
 }
 
-static void input_must_be_neither_short_nor_long(void **state)
+static void rejects_truncated_and_trailing_input(void **state)
 {
 	static const struct bytes value = BYTES("\x82\x00\xa2xy\xcd\x01\x00\x92\xc2\xc4\x01z\x00");
 
@@ -150,5 +150,5 @@ static void validates_domains_and_addresses(void **state)
 UNIT_MAIN(T(reads_back_each_type_at_the_edges_of_its_formats),
         T(rejects_the_largest_value_that_has_a_shorter_form),
         T(skips_a_value_of_each_type_that_it_cannot_read), T(checks_type_and_bounds),
-        T(the_first_error_sticks), T(input_must_be_neither_short_nor_long),
+        T(the_first_error_sticks), T(rejects_truncated_and_trailing_input),
         T(an_extension_cannot_exhaust_stack_or_time), T(validates_domains_and_addresses))

@@ -98,7 +98,7 @@ static void skips_what_a_later_version_has_added(void **state)
 	assert_int_equal(DECODE(as_array, "\xdc\x00\x14"), RESULT_TRUNCATED);
 }
 
-/* Reads `input` over the values of an earlier record, and expects the same bytes from writing it. */
+/* Decodes `input` into a dirty record and checks that it encodes to the same bytes. */
 static void expect_round_trip(const struct schema *schema, struct bytes input)
 {
 	struct buffer buffer = {.max = 100};
@@ -113,7 +113,7 @@ static void expect_round_trip(const struct schema *schema, struct bytes input)
 #define ROUND_TRIP(schema, literal) expect_round_trip(&(schema), bytes_of(literal, sizeof(literal) - 1))
 
 /* SPEC 13.1 */
-static void the_next_version_reads_and_writes_the_records_of_this_one(void **state)
+static void newer_schema_round_trips_older_records(void **state)
 {
 	(void)state;
 	ROUND_TRIP(next_array, "\x93\x02\x01\xa3luz");
@@ -125,7 +125,7 @@ static void the_next_version_reads_and_writes_the_records_of_this_one(void **sta
 	assert_int_equal(DECODE(next_map, "\x82\x00\x02\x01\x01"), RESULT_MALFORMED);
 }
 
-static void appended_fields_are_written_up_to_the_last_that_is_set(void **state)
+static void omits_trailing_zero_appended_fields(void **state)
 {
 	(void)state;
 	ROUND_TRIP(next_map, "\x84\x00\x02\x01\x01\x02\xa3luz\x03\x1a");
@@ -205,8 +205,7 @@ static void a_list_omits_entries_with_an_unknown_enum(void **state)
 }
 
 UNIT_MAIN(T(writes_an_array_or_a_map), T(map_keys_are_complete_and_in_order),
-        T(skips_what_a_later_version_has_added), T(the_next_version_reads_and_writes_the_records_of_this_one),
-        T(appended_fields_are_written_up_to_the_last_that_is_set),
-        T(appended_fields_are_checked_and_later_ones_skipped),
+        T(skips_what_a_later_version_has_added), T(newer_schema_round_trips_older_records),
+        T(omits_trailing_zero_appended_fields), T(appended_fields_are_checked_and_later_ones_skipped),
         T(a_message_has_its_appended_fields_after_its_list), T(rejects_invalid_values),
         T(a_list_omits_entries_with_an_unknown_enum))

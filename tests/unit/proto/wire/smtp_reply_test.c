@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The parser of SMTP replies.
+ * SMTP reply parsing.
  */
 #include "tests/unit/support/unit.h"
 
@@ -9,7 +9,7 @@
 
 static struct smtp_reply reply;
 
-/* Parses a new reply from lines separated by "|". Returns what the last line was. */
+/* Parses a new reply from lines separated by "|". Returns the kind of the last line. */
 static enum smtp_line parse(const char *lines)
 {
 	reply = (struct smtp_reply){.code = 0};
@@ -24,7 +24,7 @@ static enum smtp_line parse(const char *lines)
 	}
 }
 
-static void lines_are_joined_with_the_codes_once(void **state)
+static void joins_lines_without_repeating_codes(void **state)
 {
 	(void)state;
 	assert_int_equal(parse("550-5.1.10 no such|550 5.1.10 user\x1b"), SMTP_LINE_LAST);
@@ -32,7 +32,7 @@ static void lines_are_joined_with_the_codes_once(void **state)
 	assert_string_equal(reply.text, "550 5.1.10 no such user?");
 }
 
-static void an_enhanced_code_counts_only_in_its_place(void **state)
+static void ignores_misplaced_enhanced_codes(void **state)
 {
 	static const char *const lines[] = {
 	        "250", "550 No: 5.1.1", "450 5.1.1 No", "550 5.1.1.1", "550 5.1 No"};
@@ -54,7 +54,7 @@ static void other_protocols_are_malformed(void **state)
 		assert_int_equal(parse(lines[i]), SMTP_LINE_MALFORMED);
 }
 
-static void an_extension_is_a_keyword_after_the_first_line(void **state)
+static void parses_ehlo_keywords_after_first_line(void **state)
 {
 	(void)state;
 	parse("250-STARTTLS|250-XSTARTTLS|250 HELP STARTTLS");
@@ -63,7 +63,7 @@ static void an_extension_is_a_keyword_after_the_first_line(void **state)
 	assert_true(reply.offers_starttls && reply.offers_8bitmime);
 }
 
-static void a_size_limit_is_a_number_of_32_bits(void **state)
+static void size_limit_must_be_32_bit_number(void **state)
 {
 	static const char *const without[] = {"250-a|250 SIZE", "250-a|250 SIZE 0", "250-a|250 SIZE 10M",
 	        "250-a|250 SIZE 1/", "250-a|250 SIZE 4294967297"};
@@ -77,6 +77,6 @@ static void a_size_limit_is_a_number_of_32_bits(void **state)
 	}
 }
 
-UNIT_MAIN(T(a_size_limit_is_a_number_of_32_bits), T(lines_are_joined_with_the_codes_once),
-        T(an_enhanced_code_counts_only_in_its_place), T(other_protocols_are_malformed),
-        T(an_extension_is_a_keyword_after_the_first_line))
+UNIT_MAIN(T(size_limit_must_be_32_bit_number), T(joins_lines_without_repeating_codes),
+        T(ignores_misplaced_enhanced_codes), T(other_protocols_are_malformed),
+        T(parses_ehlo_keywords_after_first_line))
