@@ -25,7 +25,7 @@
 	/* Gossip: the cards that the sender holds, and a request for newer versions of some. */             \
 	X(HAVE, 1, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
 	X(WANT, 2, gossip_on_message, &core->gossip, NO_FIELDS, LIST_OF_VERSIONS)                            \
-	/* One reply per WANT entry. The document is empty if the sender has no newer card. */          \
+	/* One reply per WANT entry. The document is empty if the sender has no newer card. */               \
 	X(CARD, 3, gossip_on_message, &core->gossip,                                                         \
 	  FIELDS(VALUE(FIXED, key, KEY_SIZE), VALUE(BIN, document, CARD_SIZE_MAX)), NO_LIST)                 \
 	X(BEACON, 4, gossip_on_message, &core->gossip,                                                       \
@@ -59,7 +59,7 @@
 	X(RECIPIENTS, 10, on_recipients, core,                                                               \
 	  FIELDS(VALUE(DOMAIN, domain, 0), VALUE(STR, text, RECIPIENTS_BYTES_MAX)), NO_LIST)                 \
 	                                                                                                     \
-	/* The source address seen on the receiver's VPN packets (SPEC 4.6). */                            \
+	/* The source address seen on the receiver's VPN packets (SPEC 4.6). */                              \
 	X(SEEN_AT, 13, peers_on_message, &core->peers,                                                       \
 	  FIELDS(VALUE(OPTIONAL_ADDRESS, address, 0)), NO_LIST)                                              \
 	                                                                                                     \
@@ -67,7 +67,7 @@
 	X(ALERT_ADDRESS, 17, outage_notices_on_message, &core->outages,                                    \
 	  FIELDS(VALUE(STR, text, MAIL_ADDRESS_MAX)), NO_LIST)                                               \
 	                                                                                                     \
-	/* Request and reply: list a relay's queued messages for an address (SPEC 8.13). */       \
+	/* Request and reply: list a relay's queued messages for an address (SPEC 8.13). */                  \
 	X(LIST_QUEUE, 18, queue_listings_on_message, &core->listings,                                        \
 	  FIELDS(VALUE(UINT, query_id, UINT32_MAX), VALUE(STR, text, QUEUED_ADDRESS_SIZE - 1)), NO_LIST)     \
 	X(QUEUE_LIST, 19, queue_queries_on_message, &core->queries,                                          \
@@ -75,7 +75,7 @@
 	         VALUE(UINT, total, UINT32_MAX)),                                                            \
 	  &queued_message_schema)                                                                            \
 	                                                                                                     \
-	/* The receiver has sent something invalid (SPEC 5.8). */                                           \
+	/* The receiver has sent something invalid (SPEC 5.8). */                                            \
 	X(ERROR, 20, peers_on_message, &core->peers, FIELDS(VALUE(STR, text, REASON_SIZE)), NO_LIST)         \
 	                                                                                                     \
 	/* From a relay: its queue was deleted (SPEC 6.2). */                                                \
@@ -85,7 +85,7 @@
 	/* After friend removal: the sender holds no more mail for the receiver (SPEC 7.6). */               \
 	X(FAREWELL, 22, peers_on_message, &core->peers, NO_FIELDS, NO_LIST)                                  \
 	                                                                                                     \
-	/* From an exit: its health and the state of the member's outbound mail (SPEC 6.2). */                    \
+	/* From an exit: its health and the member's outbound mail (SPEC 6.2). */                            \
 	X(EXIT_STATUS, 23, relay_status_on_message, &core->relay_status,                                     \
 	  FIELDS(VALUE(UINT, exit.port, UINT8_MAX), VALUE(UINT, exit.names, UINT8_MAX),                      \
 	         VALUE(OPTIONAL_ADDRESS, exit.source, 0), VALUE(STRING, exit.helo.text, 0),                  \
