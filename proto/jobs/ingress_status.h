@@ -94,7 +94,7 @@ struct message_times {
 	unsigned count;
 };
 
-/* The server's failures since it last accepted a message (proto/ingress/streaks.h). */
+/* The server's failures since it last accepted a message (proto/ingress/failure_streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
 	struct message_times accepted;
@@ -121,7 +121,7 @@ struct public_clients {
 	unsigned count;
 };
 
-/* The relay holding the most connections while the server is busy (proto/upstream/occupancy.h). */
+/* The relay holding the most connections to a busy server (proto/upstream/connection_usage.h). */
 struct occupant {
 	uint8_t relay[KEY_SIZE]; /* own_relay_key for the local relay */
 	unsigned connections;    /* open or pending; 0 if there is no such relay */
