@@ -93,12 +93,12 @@ static void a_job_is_repeated_an_interval_after_its_end(void **state)
 
 static void in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend(void **state)
 {
-	const uint8_t stranger[KEY_SIZE] = {9};
+	const uint8_t unknown_peer[KEY_SIZE] = {9};
 
 	(void)state;
 	assert_int_equal(starts_after(STEADY_AFTER_MS, JOB_RECIPIENTS), 1);
 	end_job(JOB_RECIPIENTS, started[0], JOB_OK);
-	context_event(&ctx, &(struct event){.code = EVENT_MEMBER_ADDED, .member = stranger});
+	context_event(&ctx, &(struct event){.code = EVENT_MEMBER_ADDED, .member = unknown_peer});
 	assert_int_equal(starts_after(15 * MINUTE_MS - 1, JOB_RECIPIENTS), 0);
 	assert_int_equal(starts_after(1, JOB_RECIPIENTS), 1);
 	end_job(JOB_RECIPIENTS, started[0], JOB_ERROR_FAILED);

@@ -23,7 +23,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void sees_eva_at(enum node_index witness, struct address address)
+static void report_eva_address(enum node_index witness, struct address address)
 {
 	struct network_view view = {.sightings[0].address = address};
 
@@ -45,16 +45,16 @@ static bool card_has(struct address address)
 static void takes_two_friends(void **state)
 {
 	(void)state;
-	sees_eva_at(LUZ, first);
+	report_eva_address(LUZ, first);
 	assert_false(card_has(first));
-	sees_eva_at(PAZ, first);
+	report_eva_address(PAZ, first);
 	assert_true(card_has(first));
 }
 
 static void takes_a_publisher_alone(void **state)
 {
 	(void)state;
-	sees_eva_at(ANA, first);
+	report_eva_address(ANA, first);
 	assert_true(card_has(first));
 }
 
@@ -62,11 +62,11 @@ static void takes_a_publisher_alone(void **state)
 static void changes_nothing_on_a_tie(void **state)
 {
 	(void)state;
-	sees_eva_at(LUZ, first);
-	sees_eva_at(PAZ, first);
-	sees_eva_at(ANA, second);
+	report_eva_address(LUZ, first);
+	report_eva_address(PAZ, first);
+	report_eva_address(ANA, second);
 	assert_true(card_has(first));
-	sees_eva_at(PAZ, second);
+	report_eva_address(PAZ, second);
 	assert_true(card_has(second));
 }
 
@@ -75,16 +75,16 @@ static void ignores_a_private_address(void **state)
 	const struct address private = {ADDRESS_V4_BYTES, {192, 168, 1, 2}};
 
 	(void)state;
-	sees_eva_at(ANA, private);
+	report_eva_address(ANA, private);
 	assert_false(card_has(private));
 }
 
 static void keeps_the_last_address_and_warns_while_none_is_known(void **state)
 {
 	(void)state;
-	sees_eva_at(ANA, first);
+	report_eva_address(ANA, first);
 	assert_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
-	sees_eva_at(ANA, none);
+	report_eva_address(ANA, none);
 	cluster_wait(60);
 	assert_true(card_has(first));
 	assert_non_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
@@ -94,7 +94,7 @@ static void believes_its_own_interface_over_any_friend(void **state)
 {
 	(void)state;
 	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
-	sees_eva_at(ANA, second);
+	report_eva_address(ANA, second);
 	assert_true(card_has(first));
 }
 

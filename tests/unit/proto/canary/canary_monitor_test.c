@@ -186,7 +186,7 @@ static void before_the_mx_is_set_all_relays_are_listed_untested(void **state)
 }
 
 /* Lets `seconds` pass, and fails if the publisher ever has a card that lists the relay. */
-static void assert_stays_out(const struct node *relay, unsigned seconds)
+static void assert_stays_withdrawn(const struct node *relay, unsigned seconds)
 {
 	for (unsigned i = 0; i < seconds; i++) {
 		cluster_wait(1);
@@ -204,9 +204,9 @@ static void a_new_relay_is_listed_only_after_a_canary(void **state)
 	eva->canary_fault = CANARY_REFUSED;
 	eva->settings.relay = true;
 	cluster_configure(EVA);
-	assert_stays_out(eva, 20);
+	assert_stays_withdrawn(eva, 20);
 	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_UNTESTED);
-	assert_stays_out(eva, 60);
+	assert_stays_withdrawn(eva, 60);
 	assert_int_equal(diagnosis(), FINDING_NONE);
 	eva->canary_fault = CANARY_NONE;
 	cluster_run(10);
@@ -239,7 +239,7 @@ static void after_a_start_only_the_relays_of_the_last_card_need_no_first_canary(
 	cluster_wait(10);
 	eva->settings.relay = true;
 	cluster_configure(EVA);
-	assert_stays_out(eva, 20);
+	assert_stays_withdrawn(eva, 20);
 }
 
 /* SPEC 11.3 */

@@ -253,14 +253,14 @@ static void a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minu
 
 static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 {
-	const struct address foreign = {ADDRESS_V4_BYTES, {203, 0, 113, 66}};
+	const struct address bogus = {ADDRESS_V4_BYTES, {203, 0, 113, 66}};
 	const struct finding *diagnosis;
 
 	(void)state;
-	cluster.world.luz_address = foreign;
+	cluster.world.luz_address = bogus;
 	diagnosis = expect_after(180, "ns_misleads");
 	assert_string_equal(diagnosis->host, "ns1.libre.test");
-	assert_int_equal(address_compare(&diagnosis->address, &foreign), 0);
+	assert_int_equal(address_compare(&diagnosis->address, &bogus), 0);
 
 	/* paz is a member, but no relay of luz. */
 	cluster.world.luz_address = cluster.nodes[PAZ].settings.public4;
@@ -426,7 +426,7 @@ static void a_wrong_answer_counts_after_90_seconds_each_time(void **state)
 	}
 }
 
-static void find_wrong_hosts(enum node_index node, struct job_result *result)
+static void inject_wrong_hosts(enum node_index node, struct job_result *result)
 {
 	(void)node;
 	if (result->type == JOB_RELAY_PROBE)
@@ -438,7 +438,7 @@ static void no_mx_is_offered_while_strangers_answer_for_all_relays(void **state)
 {
 	(void)state;
 	cluster.world.mx[0] = no_record;
-	cluster.tamper = find_wrong_hosts;
+	cluster.tamper = inject_wrong_hosts;
 	assert_diagnosis("relay_wrong_host eva luz.test 550 Who?");
 }
 

@@ -216,7 +216,7 @@ static void a_stranger_stays_red_when_the_other_relay_says_that_it_drains(void *
 	expect("relay_wrong_host");
 }
 
-static void answer_ipv6_as_a_stranger(enum node_index node, struct job_result *result)
+static void answer_ipv6_as_wrong_host(enum node_index node, struct job_result *result)
 {
 	(void)node;
 	if (result->type == JOB_RELAY_PROBE && result->relay_probe.status == RELAY_PROBE_UNREACHABLE)
@@ -233,7 +233,7 @@ static void a_stranger_at_an_ipv6_address_of_the_mx_is_red(void **state)
 	cluster_configure(EVA);
 	host->addresses[host->address_count++] = ipv6;
 	expect("ok");
-	cluster.tamper = answer_ipv6_as_a_stranger;
+	cluster.tamper = answer_ipv6_as_wrong_host;
 	assert_int_equal(address_compare(&expect("mx_addresses_wrong/wrong_host")->address, &ipv6), 0);
 	host->address_count--;
 	expect("ok");
@@ -265,7 +265,7 @@ static void a_denied_friends_beacon_proves_no_relay(void **state)
 
 /* --- One relay --- */
 
-static const struct address stranger = {ADDRESS_V4_BYTES, {9, 9, 9, 9}};
+static const struct address external_client = {ADDRESS_V4_BYTES, {9, 9, 9, 9}};
 
 /* Has luz's ingress report a message from `client` through `relay`, after those that it has reported. */
 static struct public_client *report_mail(enum node_index relay, struct address client, int64_t age_s)
@@ -297,14 +297,14 @@ static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **
 	cluster_run(120);
 	cluster_restart(LUZ);
 	cluster_run(60);
-	report_mail(ANA, stranger, OUTSIDE_MAIL_VALID_S + 1);
-	report_mail(ANA, stranger, -3600);
+	report_mail(ANA, external_client, OUTSIDE_MAIL_VALID_S + 1);
+	report_mail(ANA, external_client, -3600);
 	report_mail(ANA, cluster.nodes[EVA].settings.public4, 0);
-	report_mail(EVA, stranger, 0)->relay_address = cluster.nodes[ANA].settings.public4;
-	report_mail(ANA, stranger, 0)->relay_address = stranger;
+	report_mail(EVA, external_client, 0)->relay_address = cluster.nodes[ANA].settings.public4;
+	report_mail(ANA, external_client, 0)->relay_address = external_client;
 	expect("relay_unreached");
 
-	report_mail(ANA, stranger, OUTSIDE_MAIL_VALID_S - 60);
+	report_mail(ANA, external_client, OUTSIDE_MAIL_VALID_S - 60);
 	report_mail(ANA, cluster.nodes[ANA].settings.public4, 0);
 	expect("ok");
 	assert_int_equal(cluster_view(LUZ).warning_count, 0);
@@ -323,18 +323,18 @@ static void mail_from_before_our_probes_began_to_fail_shows_nothing(void **state
 {
 	(void)state;
 	leave_only_ana();
-	report_mail(ANA, stranger, 0);
+	report_mail(ANA, external_client, 0);
 	expect("ok");
 	assert_int_equal(
 	        cluster_view(LUZ).relays[0].outside_mail_s, 0); /* the probe is the better evidence */
 	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
 	cluster_run(120);
 	expect("relay_unreached");
-	report_mail(ANA, stranger, 0);
+	report_mail(ANA, external_client, 0);
 	expect("ok");
 }
 
-static void find_strangers(enum node_index node, struct job_result *result)
+static void inject_wrong_hosts(enum node_index node, struct job_result *result)
 {
 	(void)node;
 	if (result->type == JOB_RELAY_PROBE)
@@ -346,9 +346,9 @@ static void mail_does_not_outweigh_another_server_that_we_find_there(void **stat
 {
 	(void)state;
 	leave_only_ana();
-	cluster.tamper = find_strangers;
+	cluster.tamper = inject_wrong_hosts;
 	cluster_run(60);
-	report_mail(ANA, stranger, 0);
+	report_mail(ANA, external_client, 0);
 	expect("relay_wrong_host");
 	assert_int_equal(cluster_view(LUZ).relays[0].outside_mail_s, 0);
 }
@@ -368,7 +368,7 @@ static void our_own_relay_will_do_while_no_friend_relays(void **state)
 	set_addresses(1 << LUZ);
 	cluster_run(60);
 	expect("relay_unreached");
-	report_mail(LUZ, stranger, 0);
+	report_mail(LUZ, external_client, 0);
 	expect("ok");
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
 	cluster_run(300);

@@ -404,7 +404,7 @@ static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
 	assert_warnings(LUZ, "public_host_unresolved dyn.test why");
 }
 
-static void find_faults(enum node_index node, struct job_result *result)
+static void inject_faults(enum node_index node, struct job_result *result)
 {
 	static const struct queue_stats stuck = {.domain = "luz.test", .count = 3, .reason.text = "451 No"};
 	static const struct mx_record record = {10, "mail.new.test"};
@@ -425,7 +425,7 @@ static void find_faults(enum node_index node, struct job_result *result)
 static void what_jobs_find_about_a_domain_names_it(void **state)
 {
 	(void)state;
-	cluster.tamper = find_faults;
+	cluster.tamper = inject_faults;
 	/* Deferred outbound mail is not a warning, because luz uses no exit. */
 	assert_warnings(LUZ, "dns_self_hosted_only luz.test");
 	core_report_deferred(cluster.nodes[EVA].core, cluster.now, "new.test");
@@ -514,7 +514,7 @@ static void a_relays_report_is_passed_on_with_all_its_details(void **state)
 	assert_diagnosis("home_unreachable/replied eva luz.test 451 No");
 }
 
-static bool is_parted_from_ana(void)
+static bool nat_blocks_ana(void)
 {
 	cluster_configure(PAZ);
 	cluster_run(20);
@@ -531,19 +531,19 @@ static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void
 	ana->public4 = paz->public4 = none;
 	paz->vpn_key.length = 32;
 	cluster_configure(ANA);
-	assert_false(is_parted_from_ana());
+	assert_false(nat_blocks_ana());
 	cluster.nodes[ANA].is_offline = true;
 	cluster_run(200);
-	assert_true(is_parted_from_ana());
+	assert_true(nat_blocks_ana());
 	paz->public4 = public;
-	assert_false(is_parted_from_ana());
+	assert_false(nat_blocks_ana());
 	paz->public4 = none;
 	cluster_restart(PAZ); /* now only the key line tells */
-	assert_false(is_parted_from_ana());
+	assert_false(nat_blocks_ana());
 	cluster.nodes[PAZ].friends[0].vpn_hosts.has_none = true;
-	assert_true(is_parted_from_ana());
+	assert_true(nat_blocks_ana());
 	paz->vpn_key.length = 0;
-	assert_false(is_parted_from_ana());
+	assert_false(nat_blocks_ana());
 }
 
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),

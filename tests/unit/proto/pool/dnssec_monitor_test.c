@@ -18,14 +18,14 @@ static struct delegation delegation;
 static struct dnssec_monitor monitor;
 static struct job_result result;
 static struct zone_copy copy;
-static struct job_request asked;
+static struct job_request last_request;
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
 {
 	bool has_work = dnssec_monitor_prepare(&monitor, &ctx, &delegation, subject_text(subject), request);
 
 	(void)core;
-	asked = *request;
+	last_request = *request;
 	return has_work;
 }
 
@@ -110,8 +110,8 @@ static void each_working_server_of_the_pool_is_asked_once_and_a_new_one_at_once(
 	servers[3].is_authoritative = false;
 	servers[4].pool[0]++;
 	assert_int_equal(look_up(), 0);
-	assert_string_equal(asked.zone, POOL);
-	assert_int_equal(asked.pool_dnssec.count, 1);
+	assert_string_equal(last_request.zone, POOL);
+	assert_int_equal(last_request.pool_dnssec.count, 1);
 	assert_false(pool_is_delegated_to(monitor.pools, &delegation, &servers[4].address));
 	assert_true(look_up() > 60);
 	servers[1].address.bytes[0] = 8;
@@ -120,7 +120,7 @@ static void each_working_server_of_the_pool_is_asked_once_and_a_new_one_at_once(
 	assert_int_equal(look_up(), 0);
 	ctx.settings->publish = true;
 	assert_int_equal(look_up(), 0);
-	assert_int_equal(asked.pool_dnssec.count, 3);
+	assert_int_equal(last_request.pool_dnssec.count, 3);
 	assert_int_equal(look_up(), 60);
 }
 
@@ -179,7 +179,7 @@ static void a_key_is_taken_from_a_card_that_comes_after_its_ds(void **state)
 }
 
 /* Takes what our clock showed when the parent answered, five seconds ago. */
-static bool is_contradicted(int64_t wall_s)
+static bool is_clock_suspect(int64_t wall_s)
 {
 	return pool_clock_is_suspect(monitor.pools,
 	        (struct timestamp){.mono_ms = ctx.now.mono_ms + 5000, .wall_ms = (wall_s + 5) * 1000});
@@ -192,15 +192,15 @@ static void the_clock_may_be_a_week_outside_the_parents_signature(void **state)
 	(void)state;
 	result.pool_dnssec.ds_count = 1;
 	look_up();
-	assert_false(is_contradicted(FROM_S));
+	assert_false(is_clock_suspect(FROM_S));
 	result.pool_dnssec.inception_s = FROM_S;
 	result.pool_dnssec.expiration_s = UNTIL_S;
 	look_up();
-	assert_false(is_contradicted(FROM_S - WEEK_S) || is_contradicted(UNTIL_S + WEEK_S));
-	assert_true(is_contradicted(FROM_S - WEEK_S - 1) && is_contradicted(UNTIL_S + WEEK_S + 1));
+	assert_false(is_clock_suspect(FROM_S - WEEK_S) || is_clock_suspect(UNTIL_S + WEEK_S));
+	assert_true(is_clock_suspect(FROM_S - WEEK_S - 1) && is_clock_suspect(UNTIL_S + WEEK_S + 1));
 	result.pool_dnssec.ds_count = 0;
 	look_up();
-	assert_false(is_contradicted(0));
+	assert_false(is_clock_suspect(0));
 }
 
 /* SPEC 10.8 */
@@ -208,16 +208,16 @@ static void a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_
 {
 	(void)state;
 	dnssec_monitor_run(&monitor, &ctx, &members, &delegation);
-	assert_false(is_contradicted(5000));
+	assert_false(is_clock_suspect(5000));
 	monitor.pools[0].key_count = 1;
-	assert_true(is_contradicted(5000));
+	assert_true(is_clock_suspect(5000));
 	result.pool_dnssec = (struct pool_dnssec_result){.status = DS_UNKNOWN};
 	look_up();
-	assert_true(is_contradicted(5000));
+	assert_true(is_clock_suspect(5000));
 	result.pool_dnssec = (struct pool_dnssec_result){
 	        .status = DS_NOT_VALIDATED, .ds_count = 1, .inception_s = 4000, .expiration_s = 6000};
 	look_up();
-	assert_false(is_contradicted(5000));
+	assert_false(is_clock_suspect(5000));
 }
 
 static void a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clears_nothing(void **state)
@@ -228,11 +228,11 @@ static void a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clear
 	result.pool_dnssec = (struct pool_dnssec_result){
 	        .status = DS_NOT_VALIDATED, .ds_count = 1, .inception_s = 4000, .expiration_s = 6000};
 	look_up();
-	assert_true(is_contradicted(YEAR_S));
+	assert_true(is_clock_suspect(YEAR_S));
 	result.pool_dnssec = (struct pool_dnssec_result){.status = DS_VALIDATED, .ds_count = 1};
 	look_up();
-	assert_true(is_contradicted(YEAR_S));
-	assert_false(is_contradicted(5000));
+	assert_true(is_clock_suspect(YEAR_S));
+	assert_false(is_clock_suspect(5000));
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -142,7 +142,7 @@ static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
 	look_up(0, DS_NOT_VALIDATED, "ac");
 	look_up(0, DS_UNKNOWN, "");
 	assert_string_equal(keys_in_zone(), "ab");
-	assert_true(monitor.pools[0].asked.had_ds);
+	assert_true(monitor.pools[0].last_request.had_ds);
 	look_up(0, DS_VALIDATED, "a");
 	assert_string_equal(keys_in_zone(), "a");
 }

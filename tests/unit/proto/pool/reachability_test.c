@@ -27,8 +27,8 @@ static struct probe {
 } probes[PROBES_MAX];
 static unsigned changes_logged;
 static unsigned mta_probes;
-static unsigned invented_probes; /* how many probes of invented relays have started */
-static struct effect tenure;     /* the latest that was persisted for paz */
+static unsigned fake_probes; /* how many probes of invented relays have started */
+static struct effect tenure; /* the latest that was persisted for paz */
 
 static bool prepare_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -66,7 +66,7 @@ static int setup(void **state)
 	settings.domain_count = 1;
 	node_hooks[JOB_RELAY_PROBE] = (struct task_hooks){prepare_probe, finish_probe};
 	memset(probes, 0, sizeof probes);
-	changes_logged = invented_probes = 0;
+	changes_logged = fake_probes = 0;
 	node_init(&ctx, &members, &ana, &settings);
 	person_send_card(&ana, 1, &members, &ctx);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
@@ -109,7 +109,7 @@ static struct probe *find_probe(uint64_t id)
 	return &probes[slot];
 }
 
-static bool is_invented(const uint8_t key[KEY_SIZE])
+static bool is_fake(const uint8_t key[KEY_SIZE])
 {
 	const struct person *const real[] = {&luz, &paz, &rosa, &eva};
 
@@ -141,7 +141,7 @@ static void run(void)
 		if (effect_is_job(&effect, JOB_RELAY_PROBE)) {
 			*find_probe(0) =
 			        (struct probe){effect.id, effect.request->relay_probe, ctx.now.mono_ms};
-			invented_probes += is_invented(effect.request->relay_probe.key);
+			fake_probes += is_fake(effect.request->relay_probe.key);
 		}
 		if (effect_is_job(&effect, JOB_MTA_PROBE)) {
 			mta_probes++;
@@ -189,7 +189,7 @@ static void wait_ms(int64_t duration_ms)
 
 /* Has `inventor` introduce `count` relays. They all have the address `target`; if it is NULL, each its own.
  */
-static void invent_relays(struct person *inventor, unsigned count, const struct address *target)
+static void add_fake_relays(struct person *attacker, unsigned count, const struct address *target)
 {
 	struct person *sybils[SYBILS];
 
@@ -197,9 +197,9 @@ static void invent_relays(struct person *inventor, unsigned count, const struct 
 		sybils[i] = person_invent(i);
 		if (target != NULL)
 			sybils[i]->card.public4 = *target;
-		persons_befriend(inventor, sybils[i]);
+		persons_befriend(attacker, sybils[i]);
 	}
-	person_send_card(inventor, 2, &members, &ctx);
+	person_send_card(attacker, 2, &members, &ctx);
 	for (unsigned i = 0; i < count; i++) {
 		assert_int_equal(person_send_card(sybils[i], 1, &members, &ctx), RESULT_OK);
 		free(sybils[i]);
@@ -212,7 +212,7 @@ static void answer_sybils(enum relay_probe_status status, int64_t age_ms)
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
 		const struct probe *probe = &probes[i];
 
-		if (probe->id != 0 && is_invented(probe->request.key) &&
+		if (probe->id != 0 && is_fake(probe->request.key) &&
 		        probe->started_ms + age_ms <= ctx.now.mono_ms)
 			finish(probe->id, (struct relay_probe_result){.status = status});
 	}
@@ -336,7 +336,7 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_int_equal(reachability.reached_count, 0);
 }
 
-static void say_reached(const struct person *publisher, const struct person *relay)
+static void report_reachable(const struct person *publisher, const struct person *relay)
 {
 	struct beacon beacon = {
 	        .reached = bytes_of(entry(relay)->reached_entries[FAMILY_IPV4], REACHED_ENTRY_SIZE)};
@@ -350,8 +350,8 @@ static void another_publishers_word_is_shown_for_five_minutes_and_is_no_probe(vo
 	(void)state;
 	run();
 	answer(&paz, RELAY_PROBE_UNREACHABLE);
-	say_reached(&paz, &paz);
-	say_reached(&rosa, &paz);
+	report_reachable(&paz, &paz);
+	report_reachable(&rosa, &paz);
 	delegation = (struct delegation){.publishers = &paz.key, .publisher_count = 1};
 	assert_false(relay_is_reported_reachable(&ctx, &members, &delegation, entry(&paz)));
 	delegation.publishers = &rosa.key;
@@ -373,7 +373,7 @@ static void a_refresh_during_a_probe_starts_another(void **state)
 static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
 {
 	(void)state;
-	invent_relays(&eva, SYBILS, NULL);
+	add_fake_relays(&eva, SYBILS, NULL);
 	for (unsigned step = 0; step < 360; step++) {
 		wait_ms(10000);
 		if (probe_of(&paz) != 0)
@@ -388,7 +388,7 @@ static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 	(void)state;
 	run();
 	answer(&rosa, RELAY_PROBE_CONFIRMED);
-	invent_relays(&eva, SYBILS, NULL);
+	add_fake_relays(&eva, SYBILS, NULL);
 	for (unsigned second = 0; second < 10; second++)
 		wait_ms(1000);
 	assert_in_range(find_probe(0) - probes, 30, 40);
@@ -423,7 +423,7 @@ static void assert_new_relay_is_probed(unsigned count, enum relay_probe_status s
 {
 	paz.card.relays = false;
 	person_send_card(&paz, 2, &members, &ctx);
-	invent_relays(&luz, count, NULL);
+	add_fake_relays(&luz, count, NULL);
 	pass_seconds(400, status, delay_ms);
 	paz.card.relays = true;
 	person_send_card(&paz, 3, &members, &ctx);
@@ -453,32 +453,32 @@ static void a_new_relay_is_probed_before_invented_ones_that_succeed_slowly(void 
 static void invented_relays_cause_four_probes_a_minute_at_one_address(void **state)
 {
 	(void)state;
-	invent_relays(&eva, 100, &victim);
+	add_fake_relays(&eva, 100, &victim);
 	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
-	assert_int_equal(invented_probes, 4 + 3);
+	assert_int_equal(fake_probes, 4 + 3);
 	pass_seconds(120, RELAY_PROBE_WRONG_HOST, 0);
-	assert_int_equal(invented_probes, 4 + 3 + 8);
+	assert_int_equal(fake_probes, 4 + 3 + 8);
 }
 
 static void a_sponsors_invented_relays_cause_30_failures_a_minute(void **state)
 {
 	(void)state;
-	invent_relays(&eva, 100, NULL);
+	add_fake_relays(&eva, 100, NULL);
 	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
-	assert_in_range(invented_probes, 32 + 28, 32 + 30);
-	invented_probes = 0;
+	assert_in_range(fake_probes, 32 + 28, 32 + 30);
+	fake_probes = 0;
 	pass_seconds(60, RELAY_PROBE_WRONG_HOST, 0);
-	assert_int_equal(invented_probes, 30);
+	assert_int_equal(fake_probes, 30);
 }
 
 static void relays_that_answer_are_not_limited(void **state)
 {
 	(void)state;
-	invent_relays(&eva, SYBILS, NULL);
+	add_fake_relays(&eva, SYBILS, NULL);
 	pass_seconds(30, RELAY_PROBE_CONFIRMED, 0);
-	assert_int_equal(invented_probes, SYBILS);
+	assert_int_equal(fake_probes, SYBILS);
 	pass_seconds(100, RELAY_PROBE_WRONG_HOST, 5000); /* and each is asked once more without waiting */
-	assert_true(invented_probes > SYBILS + 100);
+	assert_true(fake_probes > SYBILS + 100);
 }
 
 static void each_sponsor_and_each_family_has_its_own_budget(void **state)
@@ -515,12 +515,12 @@ static void block(const struct person *person)
 static void a_block_ends_the_probes_of_addresses_that_were_never_reached(void **state)
 {
 	(void)state;
-	invent_relays(&eva, 100, &victim);
+	add_fake_relays(&eva, 100, &victim);
 	pass_seconds(20, RELAY_PROBE_WRONG_HOST, 0);
 	block(&luz);
-	invented_probes = 0;
+	fake_probes = 0;
 	pass_seconds(300, RELAY_PROBE_WRONG_HOST, 0);
-	assert_int_equal(invented_probes, 0);
+	assert_int_equal(fake_probes, 0);
 	assert_true(entry(&paz)->in_grace_period && is_reachable(&paz));
 	assert_true(result_of(&paz)->probed_ms >= ctx.now.mono_ms - 101000);
 

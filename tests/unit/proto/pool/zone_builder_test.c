@@ -50,8 +50,8 @@ static bool finish_probe(struct core *core, const struct observation *seen, cons
 	return true;
 }
 
-/* Probes all relays. That of `odd_one` ends with `status`; all others succeed. */
-static void probe_all(const struct person *odd_one, enum relay_probe_status status)
+/* Probes all relays. That of `failing_relay` ends with `status`; all others succeed. */
+static void probe_all(const struct person *failing_relay, enum relay_probe_status status)
 {
 	struct effect effect;
 
@@ -61,8 +61,8 @@ static void probe_all(const struct person *odd_one, enum relay_probe_status stat
 	tasks_run(&ctx);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect_is_job(&effect, JOB_RELAY_PROBE)) {
-			bool is_odd = odd_one != NULL &&
-			              memcmp(effect.request->relay_probe.key, odd_one->key, KEY_SIZE) == 0;
+			bool is_odd = failing_relay != NULL && memcmp(effect.request->relay_probe.key,
+			                                               failing_relay->key, KEY_SIZE) == 0;
 
 			tasks_on_result(
 			        &ctx, &(struct job_result){.type = JOB_RELAY_PROBE,
@@ -312,7 +312,7 @@ static void spf_names_only_the_members_own_exits(void **state)
 }
 
 /* Lets cas invent relays that select themselves, offer outbound relaying, and are up. */
-static void invent_relays(unsigned count)
+static void add_fake_relays(unsigned count)
 {
 	struct person *sybils[SYBILS];
 
@@ -335,7 +335,7 @@ static void invent_relays(unsigned count)
 static void invented_relays_overfill_no_rrset_and_displace_nobody(void **state)
 {
 	(void)state;
-	invent_relays(SYBILS);
+	add_fake_relays(SYBILS);
 	assert_int_equal(
 	        count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS + 1); /* only those reached, and we */
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
@@ -361,7 +361,7 @@ static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
 	struct person *sybil = person_invent(0);
 
 	(void)state;
-	invent_relays(1);
+	add_fake_relays(1);
 	memcpy(blocked.key, cas.key, KEY_SIZE);
 	settings.blocked = &blocked;
 	settings.blocked_count = 1;

@@ -7,7 +7,7 @@
 #include "tests/unit/support/cluster.h"
 #include "tests/unit/support/relay_rig.h"
 
-static void give_address(const char *address)
+static void set_alert_address(const char *address)
 {
 	snprintf(cluster.nodes[LUZ].settings.alert_to, MAIL_ADDRESS_MAX + 1, "%s", address);
 	cluster_configure(LUZ);
@@ -36,7 +36,7 @@ static void expect(enum notice_kind kind, unsigned from_ana, unsigned from_eva)
 static void one_relay_writes_after_an_hour_and_the_next_a_day_later(void **state)
 {
 	(void)state;
-	give_address("luz@other.test");
+	set_alert_address("luz@other.test");
 	set_home(HOME_UNREACHABLE);
 	skip_s(OUTAGE_DELAY_S - 200);
 	expect(NOTICE_HOME_DOWN, 0, 0);
@@ -51,7 +51,7 @@ static void one_relay_writes_after_an_hour_and_the_next_a_day_later(void **state
 static void a_dead_relay_is_not_waited_for(void **state)
 {
 	(void)state;
-	give_address("luz@other.test");
+	set_alert_address("luz@other.test");
 	set_home(HOME_UNREACHABLE);
 	cluster.nodes[LUZ].is_offline = cluster.nodes[ANA].is_offline = true;
 	cluster_wait(400);
@@ -67,7 +67,7 @@ static void new_addresses_and_outages_do_not_buy_more_notices(void **state)
 	(void)state;
 	for (unsigned i = 0; i < ARRAY_COUNT(addresses); i++) {
 		set_home(HOME_GOOD);
-		give_address(addresses[i]);
+		set_alert_address(addresses[i]);
 		set_home(HOME_UNREACHABLE);
 		skip_s(OUTAGE_DELAY_S);
 	}
@@ -77,8 +77,8 @@ static void new_addresses_and_outages_do_not_buy_more_notices(void **state)
 static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
 {
 	(void)state;
-	give_address("luz@other.test");
-	give_address("a@b.test>\r\nRCPT TO:<c@d.test");
+	set_alert_address("luz@other.test");
+	set_alert_address("a@b.test>\r\nRCPT TO:<c@d.test");
 	set_home(HOME_UNREACHABLE);
 	skip_s(2 * OUTAGE_DAY_S);
 	expect(NOTICE_HOME_DOWN, 0, 0);
@@ -88,7 +88,7 @@ static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
 static void mail_that_nears_its_end_is_announced_once(void **state)
 {
 	(void)state;
-	give_address("luz@other.test");
+	set_alert_address("luz@other.test");
 	cluster.nodes[ANA].queued = (struct queue_stats){
 	        .domain = "luz.test", .count = 1, .oldest_s = cluster.now.wall_ms / 1000};
 	skip_s(26 * OUTAGE_DAY_S);
