@@ -35,7 +35,7 @@ static struct key_text handle_of(enum node_index node)
 	return core_view_member_handle(cluster.nodes[LUZ].core, key_of(node));
 }
 
-static void a_member_who_is_no_friend_is_shown_with_its_sponsor(void **state)
+static void shows_sponsor_of_non_friend(void **state)
 {
 	struct member_view ana = core_view_member(cluster.nodes[LUZ].core, key_of(ANA));
 	struct member_view paz = core_view_member(cluster.nodes[LUZ].core, key_of(PAZ));
@@ -47,7 +47,7 @@ static void a_member_who_is_no_friend_is_shown_with_its_sponsor(void **state)
 	assert_string_equal(paz.sponsor, "ana");
 }
 
-static void members_are_found_by_name_and_by_a_prefix_of_the_key(void **state)
+static void finds_members_by_name_or_key_prefix(void **state)
 {
 	(void)state;
 	assert_int_equal(count_matches(NULL), NODES);
@@ -58,7 +58,7 @@ static void members_are_found_by_name_and_by_a_prefix_of_the_key(void **state)
 	assert_int_equal(count_matches("eva"), 2);
 }
 
-static void a_name_that_imitates_another_is_never_put_into_a_command(void **state)
+static void never_uses_lookalike_name_as_handle(void **state)
 {
 	static const char *const imitations[] = {"eva", "Eva", "1uz"};
 
@@ -71,7 +71,7 @@ static void a_name_that_imitates_another_is_never_put_into_a_command(void **stat
 	}
 }
 
-static void a_name_that_imitates_a_key_makes_the_whole_key_necessary(void **state)
+static void uses_full_key_when_name_imitates_key_prefix(void **state)
 {
 	(void)state;
 	rename_node(PAZ, "ana");
@@ -79,7 +79,7 @@ static void a_name_that_imitates_a_key_makes_the_whole_key_necessary(void **stat
 	assert_string_equal(handle_of(PAZ).text, key_text(key_of(PAZ)).text);
 }
 
-static void a_relay_shows_the_route_and_the_claim(void **state)
+static void relay_shows_route_and_claim(void **state)
 {
 	const struct core *core = cluster.nodes[EVA].core;
 	struct route_view *routes;
@@ -97,7 +97,7 @@ static void a_relay_shows_the_route_and_the_claim(void **state)
 	free(claims);
 }
 
-static void queued_mail_is_shown_at_the_relay_and_at_the_home(void **state)
+static void shows_queued_mail_at_relay_and_home(void **state)
 {
 	struct queue_view *here, *there;
 
@@ -121,7 +121,7 @@ static void count_job(enum node_index node, struct job_result *result)
 	jobs[node][result->type]++;
 }
 
-static void only_a_server_that_has_begun_makes_the_relays_probe_it(void **state)
+static void only_server_start_hint_triggers_relay_probes(void **state)
 {
 	(void)state;
 	cluster_run(20);
@@ -150,7 +150,7 @@ static void the_relays_retry_once_the_server_accepts_postmaster_again(void **sta
 	faults[1].server = SERVER_STATE_NO_POSTMASTER;
 	faults[2].domains = &(struct checked_domain){{"luz.test"}, .is_rejected = true};
 	faults[2].domain_count = 1;
-	cluster_wait(120); /* the flushes of the start are over */
+	cluster_wait(120); /* let the startup flushes finish */
 	cluster.nodes[EVA].queued.count = 3;
 	cluster.tamper = count_job;
 	for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
@@ -203,7 +203,7 @@ static struct member_view eva_at_luz(void)
 	return core_view_member(cluster.nodes[LUZ].core, cluster.nodes[EVA].person.key);
 }
 
-static void a_silent_members_beacon_is_no_longer_shown(void **state)
+static void hides_beacon_of_silent_member(void **state)
 {
 	struct member_view self = core_view_member(cluster.nodes[LUZ].core, cluster.nodes[LUZ].person.key);
 
@@ -216,12 +216,10 @@ static void a_silent_members_beacon_is_no_longer_shown(void **state)
 	assert_false(eva_at_luz().is_connected || eva_at_luz().is_served);
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_member_who_is_no_friend_is_shown_with_its_sponsor),
-        CLUSTER_TEST(members_are_found_by_name_and_by_a_prefix_of_the_key),
-        CLUSTER_TEST(a_name_that_imitates_another_is_never_put_into_a_command),
-        CLUSTER_TEST(a_name_that_imitates_a_key_makes_the_whole_key_necessary),
-        CLUSTER_TEST(a_relay_shows_the_route_and_the_claim),
-        CLUSTER_TEST(queued_mail_is_shown_at_the_relay_and_at_the_home),
-        CLUSTER_TEST(only_a_server_that_has_begun_makes_the_relays_probe_it),
+UNIT_MAIN(CLUSTER_TEST(shows_sponsor_of_non_friend), CLUSTER_TEST(finds_members_by_name_or_key_prefix),
+        CLUSTER_TEST(never_uses_lookalike_name_as_handle),
+        CLUSTER_TEST(uses_full_key_when_name_imitates_key_prefix), CLUSTER_TEST(relay_shows_route_and_claim),
+        CLUSTER_TEST(shows_queued_mail_at_relay_and_home),
+        CLUSTER_TEST(only_server_start_hint_triggers_relay_probes),
         CLUSTER_TEST(the_relays_retry_once_the_server_accepts_postmaster_again),
-        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(a_silent_members_beacon_is_no_longer_shown))
+        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(hides_beacon_of_silent_member))

@@ -6,7 +6,7 @@
 
 static const uint8_t ana[KEY_SIZE] = {1}, teo[KEY_SIZE] = {2};
 
-/* Offers `count` events at one time, and returns how many pass. */
+/* Submits `count` simultaneous events and returns how many are admitted. */
 static unsigned flood(struct event_limit *limit, int64_t now_ms, enum event_code code,
         enum event_source source, const uint8_t *key, unsigned count)
 {
@@ -17,7 +17,7 @@ static unsigned flood(struct event_limit *limit, int64_t now_ms, enum event_code
 	return passed;
 }
 
-static void a_flood_passes_as_one_burst_and_then_once_a_minute(void **state)
+static void admits_one_burst_then_one_event_per_minute(void **state)
 {
 	struct event_limit limit = {.count = 0};
 
@@ -28,7 +28,7 @@ static void a_flood_passes_as_one_burst_and_then_once_a_minute(void **state)
 	event_limit_fini(&limit);
 }
 
-static void a_flood_hides_no_event_of_another_friend_or_code(void **state)
+static void flood_does_not_affect_other_friends_or_codes(void **state)
 {
 	struct event_limit limit = {.count = 0};
 
@@ -41,7 +41,7 @@ static void a_flood_hides_no_event_of_another_friend_or_code(void **state)
 	event_limit_fini(&limit);
 }
 
-static void invented_keys_share_one_bucket(void **state)
+static void unknown_keys_share_one_bucket(void **state)
 {
 	struct event_limit limit = {.count = 0};
 	uint8_t key[KEY_SIZE] = {0};
@@ -55,7 +55,7 @@ static void invented_keys_share_one_bucket(void **state)
 	event_limit_fini(&limit);
 }
 
-static void dropped_events_are_counted_once_after_five_minutes(void **state)
+static void summarizes_dropped_events_after_five_minutes(void **state)
 {
 	struct event_limit limit = {.count = 0};
 	struct event_bucket summary;
@@ -74,6 +74,5 @@ static void dropped_events_are_counted_once_after_five_minutes(void **state)
 	event_limit_fini(&limit);
 }
 
-UNIT_MAIN(T(a_flood_passes_as_one_burst_and_then_once_a_minute),
-        T(a_flood_hides_no_event_of_another_friend_or_code), T(invented_keys_share_one_bucket),
-        T(dropped_events_are_counted_once_after_five_minutes))
+UNIT_MAIN(T(admits_one_burst_then_one_event_per_minute), T(flood_does_not_affect_other_friends_or_codes),
+        T(unknown_keys_share_one_bucket), T(summarizes_dropped_events_after_five_minutes))

@@ -64,7 +64,7 @@ static void a_grace_period_outlasts_a_restart(void **state)
 }
 
 /* SPEC 7.4 */
-static void an_old_beacon_shows_nobody_alive(void **state)
+static void old_beacon_does_not_mark_member_alive(void **state)
 {
 	(void)state;
 	host_stop(cas);
@@ -74,7 +74,7 @@ static void an_old_beacon_shows_nobody_alive(void **state)
 	assert_false(member_is_alive(host_entry(ana, cas), network_now.mono_ms));
 }
 
-static void a_recent_beacon_counts_at_once(void **state)
+static void recent_beacon_marks_member_alive_immediately(void **state)
 {
 	(void)state;
 	restart(ana);
@@ -110,7 +110,7 @@ static void friends_keep_the_home_of_a_server_that_is_being_rebuilt(void **state
 }
 
 /* SPEC 4.3 */
-static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **state)
+static void supersedes_old_card_after_losing_state_and_clock(void **state)
 {
 	(void)state;
 	host_lose_disk(ana);
@@ -123,7 +123,7 @@ static void without_state_and_clock_the_card_is_signed_above_the_old_one(void **
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, network_teardown)
 UNIT_MAIN(CASE(a_grace_period_outlasts_a_restart), CASE(members_are_known_before_any_session_is_up),
-        CASE(an_old_beacon_shows_nobody_alive), CASE(a_recent_beacon_counts_at_once),
+        CASE(old_beacon_does_not_mark_member_alive), CASE(recent_beacon_marks_member_alive_immediately),
         CASE(the_card_keeps_its_pins_while_they_cannot_be_read),
         CASE(friends_keep_the_home_of_a_server_that_is_being_rebuilt),
-        CASE(without_state_and_clock_the_card_is_signed_above_the_old_one))
+        CASE(supersedes_old_card_after_losing_state_and_clock))

@@ -3,7 +3,7 @@
 
 #include "proto/settings.h"
 
-static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **state)
+static void copy_sorts_lists_for_lookup(void **state)
 {
 	const struct friend friends[] = {{.key = {3}, .name = "eva"}, {.key = {1}, .name = "ana"}};
 	const struct blocked blocked[] = {{.key = {9}}, {.key = {7}}};
@@ -31,7 +31,7 @@ static void a_copy_can_be_searched_whatever_the_order_of_the_original(void **sta
 	settings_destroy(NULL);
 }
 
-static void a_friends_quota_overrides_the_general_one_and_that_the_default(void **state)
+static void quota_precedence_is_friend_then_global_then_default(void **state)
 {
 	const struct friend friends[] = {{.key = {1}, .queue_quota = {7, 8}}, {.key = {2}}};
 	struct settings settings = {.friends = friends, .friend_count = 2};
@@ -71,6 +71,5 @@ static void a_members_name_is_a_key16_directly_below_a_pool(void **state)
 	assert_false(settings_member_name(&settings, "mx.a.example", key16));
 }
 
-UNIT_MAIN(T(a_copy_can_be_searched_whatever_the_order_of_the_original),
-        T(a_friends_quota_overrides_the_general_one_and_that_the_default), T(test_networks_count_as_public),
-        T(a_members_name_is_a_key16_directly_below_a_pool))
+UNIT_MAIN(T(copy_sorts_lists_for_lookup), T(quota_precedence_is_friend_then_global_then_default),
+        T(test_networks_count_as_public), T(a_members_name_is_a_key16_directly_below_a_pool))

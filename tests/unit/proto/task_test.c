@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The scheduler alone, with the rows of the real table. A subject is a number, and so is its owner.
+ * Tests for the scheduler in isolation, using the real job table. Subjects and owners are numbers.
  */
 #include "tests/unit/support/unit.h"
 
@@ -13,7 +13,7 @@ enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, STARTED_MAX = 256 };
 static struct person luz;
 static struct members members;
 static struct context ctx;
-static uint64_t started[STARTED_MAX]; /* ids of the jobs that the latest starts_after() has found */
+static uint64_t started[STARTED_MAX]; /* ids of the jobs from the last starts_after() */
 static bool has_work;
 static char order[STARTED_MAX]; /* the first letter of the subject of each JOB_RELAY_PROBE */
 
@@ -46,7 +46,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* Lets `ms` pass. Returns how many jobs of `type` start then. */
+/* Advances `ms` and returns the number of jobs of `type` that start. */
 static unsigned starts_after(int64_t ms, enum job type)
 {
 	struct effect effect;
@@ -81,7 +81,7 @@ static void add_subjects(enum job type, uint8_t owner_number, unsigned count)
 	}
 }
 
-static void a_job_is_repeated_an_interval_after_its_end(void **state)
+static void interval_starts_when_job_finishes(void **state)
 {
 	(void)state;
 	assert_int_equal(starts_after(0, JOB_QUEUE), 1);
@@ -91,7 +91,7 @@ static void a_job_is_repeated_an_interval_after_its_end(void **state)
 	assert_int_equal(starts_after(1, JOB_QUEUE), 1);
 }
 
-static void in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend(void **state)
+static void steady_interval_applies_until_local_or_friend_event(void **state)
 {
 	const uint8_t unknown_peer[KEY_SIZE] = {9};
 
@@ -113,7 +113,7 @@ static void in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend(v
 	assert_int_equal(starts_after(MINUTE_MS, JOB_RECIPIENTS), 1);
 }
 
-static void failures_back_off_and_are_observed(void **state)
+static void records_failures_and_backs_off(void **state)
 {
 	static const int64_t waits_ms[] = {2000, 4000, 8000, 15000, 15000};
 	const struct observation *seen = task_get(&ctx, JOB_QUEUE, NO_SUBJECT);
@@ -133,7 +133,7 @@ static void failures_back_off_and_are_observed(void **state)
 	assert_string_equal(seen->reason->text, "");
 }
 
-static void no_task_loses_a_recheck_during_its_job(void **state)
+static void refresh_during_job_is_never_lost(void **state)
 {
 	(void)state;
 	for (enum job type = 0; type < JOBS; type++) {
@@ -174,7 +174,7 @@ static void the_result_of_a_restarted_job_is_dropped(void **state)
 	assert_int_equal(starts_after(0, JOB_MTA_PROBE), 1);
 }
 
-static void a_subject_without_work_rests_until_it_is_wanted(void **state)
+static void subject_without_work_stays_idle_until_wanted(void **state)
 {
 	(void)state;
 	has_work = false;
@@ -188,7 +188,7 @@ static void a_subject_without_work_rests_until_it_is_wanted(void **state)
 	assert_int_equal(starts_after(0, JOB_QUEUE), 0);
 }
 
-static void a_pause_outlasts_a_refresh(void **state)
+static void refresh_does_not_override_pause(void **state)
 {
 	(void)state;
 	task_pause(&ctx, JOB_QUEUE, NO_SUBJECT, ctx.now.mono_ms + SECOND_MS);
@@ -207,7 +207,7 @@ static void an_owner_with_silent_servers_delays_only_itself(void **state)
 	assert_int_equal(starts_after(0, JOB_MX_LOOKUP), 1);
 }
 
-static void a_full_lane_delays_no_other_and_its_own_by_a_second(void **state)
+static void full_lane_delays_only_its_own_jobs_by_one_second(void **state)
 {
 	(void)state;
 	starts_after(0, JOB_FLUSH);
@@ -220,7 +220,7 @@ static void a_full_lane_delays_no_other_and_its_own_by_a_second(void **state)
 	assert_int_equal(starts_after(1, JOB_HOME_PROBE), 4);
 }
 
-static void a_value_outlasts_a_failure(void **state)
+static void keeps_last_value_after_failure(void **state)
 {
 	struct job_result result = {.type = JOB_HOST_LOOKUP, .host_lookup.address4 = luz.card.public4};
 	const struct observation *seen = task_get(&ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
@@ -253,7 +253,7 @@ static void assert_order(const char *expected)
 	assert_string_equal(order, expected);
 }
 
-/* Ends the three probes, the first after `first_ms` and the others at once. */
+/* Ends the three probes, the first after `first_ms` and the others immediately. */
 static void end_probes(int64_t first_ms)
 {
 	end_job(JOB_RELAY_PROBE, started[1], JOB_OK);
@@ -271,13 +271,13 @@ static void a_large_share_goes_first_unless_its_recent_jobs_were_slow(void **sta
 	assert_order("bca");
 	end_probes(4 * SECOND_MS);
 	assert_order("cab");
-	end_probes(0); /* now b counts with 3 s, and then with 2.25 s */
+	end_probes(0); /* b's duration decays to 3 s, then 2.25 s */
 	assert_order("cba");
 	end_probes(0);
 	assert_order("bca");
 }
 
-static void of_equal_shares_the_one_that_has_waited_longest_goes_first(void **state)
+static void equal_shares_run_longest_waiting_first(void **state)
 {
 	(void)state;
 	add_relay("a", 3, 0);
@@ -293,7 +293,7 @@ static void of_equal_shares_the_one_that_has_waited_longest_goes_first(void **st
 	assert_order("cab");
 }
 
-static void a_stuck_job_is_overtaken_but_not_without_end(void **state)
+static void restarts_stalled_job_up_to_job_limit(void **state)
 {
 	const struct bytes home = text_bytes("1-0");
 
@@ -331,14 +331,12 @@ static void a_success_and_a_refresh_each_reset_the_back_off(void **state)
 	}
 }
 
-UNIT_MAIN(TEST(a_value_outlasts_a_failure), TEST(a_job_is_repeated_an_interval_after_its_end),
-        TEST(in_the_calm_a_job_waits_longer_until_an_event_about_us_or_a_friend),
-        TEST(failures_back_off_and_are_observed), TEST(no_task_loses_a_recheck_during_its_job),
-        TEST(a_check_waits_for_a_job_that_began_after_it), TEST(the_result_of_a_restarted_job_is_dropped),
-        TEST(a_subject_without_work_rests_until_it_is_wanted), TEST(a_pause_outlasts_a_refresh),
-        TEST(an_owner_with_silent_servers_delays_only_itself),
-        TEST(a_full_lane_delays_no_other_and_its_own_by_a_second),
+UNIT_MAIN(TEST(keeps_last_value_after_failure), TEST(interval_starts_when_job_finishes),
+        TEST(steady_interval_applies_until_local_or_friend_event), TEST(records_failures_and_backs_off),
+        TEST(refresh_during_job_is_never_lost), TEST(a_check_waits_for_a_job_that_began_after_it),
+        TEST(the_result_of_a_restarted_job_is_dropped), TEST(subject_without_work_stays_idle_until_wanted),
+        TEST(refresh_does_not_override_pause), TEST(an_owner_with_silent_servers_delays_only_itself),
+        TEST(full_lane_delays_only_its_own_jobs_by_one_second),
         TEST(a_large_share_goes_first_unless_its_recent_jobs_were_slow),
-        TEST(of_equal_shares_the_one_that_has_waited_longest_goes_first),
-        TEST(a_stuck_job_is_overtaken_but_not_without_end),
+        TEST(equal_shares_run_longest_waiting_first), TEST(restarts_stalled_job_up_to_job_limit),
         TEST(a_success_and_a_refresh_each_reset_the_back_off))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The card and the beacon that ana signs.
+ * Tests for signing our card and beacon.
  */
 #include "tests/unit/support/unit.h"
 
@@ -70,7 +70,7 @@ static bool signs_beacon_after(int64_t delay_ms)
 	return members.self->beacon.seq != seq;
 }
 
-static void the_card_is_signed_only_when_it_changes(void **state)
+static void signs_card_only_when_it_changes(void **state)
 {
 	uint64_t seq = members.self->card.seq;
 
@@ -83,7 +83,7 @@ static void the_card_is_signed_only_when_it_changes(void **state)
 	assert_int_equal(members.self->card.seq, seq + 1);
 }
 
-static void a_beacon_is_signed_every_two_minutes_and_soon_after_a_change(void **state)
+static void signs_beacon_every_two_minutes_and_after_change(void **state)
 {
 	(void)state;
 	assert_false(signs_beacon_after(119999));
@@ -94,8 +94,8 @@ static void a_beacon_is_signed_every_two_minutes_and_soon_after_a_change(void **
 	assert_false(members.self->beacon.mail_up);
 }
 
-/* Else invented members could make every relay look dead to the publishers. */
-static void a_large_community_slows_no_relays_beacon(void **state)
+/* Otherwise fake members could make every relay look dead to the publishers. */
+static void large_community_does_not_slow_relay_beacons(void **state)
 {
 	enum { FRIENDS = 100 };
 	static struct friend friends[FRIENDS];
@@ -114,7 +114,7 @@ static void a_large_community_slows_no_relays_beacon(void **state)
 }
 
 /* SPEC 9.8 */
-static void we_select_ourselves_while_we_relay(void **state)
+static void relay_selects_itself(void **state)
 {
 	(void)state;
 	settings.relay = true;
@@ -145,7 +145,7 @@ static void domains_that_do_not_fit_are_logged(void **state)
 }
 
 /* SPEC 4.3 */
-static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
+static void detects_clone_after_second_conflicting_beacon(void **state)
 {
 	(void)state;
 	for (unsigned i = 0; i < 3; i++) {
@@ -160,7 +160,7 @@ static void the_second_foreign_beacon_with_our_key_shows_a_clone(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-static void an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin(void **state)
+static void observer_offers_nothing_and_pin_survives_lost_tls_key(void **state)
 {
 	const struct card *card = &members.self->card;
 	int64_t since_ms = ctx.now.mono_ms;
@@ -179,7 +179,7 @@ static void an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin(void **s
 	        announce.relaying_since_ms == 0 && card->home.pin_count == 1 && card->software[0] != '\0');
 }
 
-static void each_input_reaches_the_card_at_once(void **state)
+static void updates_card_immediately_for_each_input(void **state)
 {
 	static const uint8_t served[KEY16_SIZE] = {1};
 	const struct card *card = &members.self->card;
@@ -198,7 +198,7 @@ static void each_input_reaches_the_card_at_once(void **state)
 	assert_int_equal(card->seq, inputs.peer_card_seq + 1);
 }
 
-static void a_known_relay_awaits_its_first_probe_for_five_seconds(void **state)
+static void first_beacon_waits_five_seconds_for_mta_probe(void **state)
 {
 	(void)state;
 	announce = (struct announce){.beacon_seq = 0};
@@ -210,10 +210,8 @@ static void a_known_relay_awaits_its_first_probe_for_five_seconds(void **state)
 	assert_int_not_equal(announce.beacon_seq, 0);
 }
 
-UNIT_MAIN(CASE(the_card_is_signed_only_when_it_changes),
-        CASE(a_beacon_is_signed_every_two_minutes_and_soon_after_a_change),
-        CASE(a_large_community_slows_no_relays_beacon), CASE(we_select_ourselves_while_we_relay),
-        CASE(domains_that_do_not_fit_are_logged), CASE(the_second_foreign_beacon_with_our_key_shows_a_clone),
-        CASE(an_observer_offers_nothing_and_a_lost_tls_key_keeps_its_pin),
-        CASE(each_input_reaches_the_card_at_once),
-        CASE(a_known_relay_awaits_its_first_probe_for_five_seconds))
+UNIT_MAIN(CASE(signs_card_only_when_it_changes), CASE(signs_beacon_every_two_minutes_and_after_change),
+        CASE(large_community_does_not_slow_relay_beacons), CASE(relay_selects_itself),
+        CASE(domains_that_do_not_fit_are_logged), CASE(detects_clone_after_second_conflicting_beacon),
+        CASE(observer_offers_nothing_and_pin_survives_lost_tls_key),
+        CASE(updates_card_immediately_for_each_input), CASE(first_beacon_waits_five_seconds_for_mta_probe))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A dynamic public address (SPEC 4.6), as eva finds it. Her friends are luz, paz, and the publisher ana.
+ * Tests for dynamic address discovery at eva (SPEC 4.6). Her friends are luz, paz and the publisher ana.
  */
 #include "proto/network_view.h"
 #include "tests/unit/support/cluster.h"
@@ -42,7 +42,7 @@ static bool card_has(struct address address)
 }
 
 /* SPEC 4.6 */
-static void takes_two_friends(void **state)
+static void requires_reports_from_two_friends(void **state)
 {
 	(void)state;
 	report_eva_address(LUZ, first);
@@ -51,7 +51,7 @@ static void takes_two_friends(void **state)
 	assert_true(card_has(first));
 }
 
-static void takes_a_publisher_alone(void **state)
+static void accepts_report_from_one_publisher(void **state)
 {
 	(void)state;
 	report_eva_address(ANA, first);
@@ -59,7 +59,7 @@ static void takes_a_publisher_alone(void **state)
 }
 
 /* SPEC 4.6 */
-static void changes_nothing_on_a_tie(void **state)
+static void keeps_address_on_tie(void **state)
 {
 	(void)state;
 	report_eva_address(LUZ, first);
@@ -79,7 +79,7 @@ static void ignores_a_private_address(void **state)
 	assert_false(card_has(private));
 }
 
-static void keeps_the_last_address_and_warns_while_none_is_known(void **state)
+static void keeps_last_address_and_warns_when_discovery_fails(void **state)
 {
 	(void)state;
 	report_eva_address(ANA, first);
@@ -90,7 +90,7 @@ static void keeps_the_last_address_and_warns_while_none_is_known(void **state)
 	assert_non_null(cluster_warning(EVA, FINDING_PUBLIC_ADDRESS_UNKNOWN));
 }
 
-static void believes_its_own_interface_over_any_friend(void **state)
+static void prefers_local_interface_to_friend_reports(void **state)
 {
 	(void)state;
 	core_set_network(cluster.nodes[EVA].core, cluster.now, &(struct network_view){.local4 = first});
@@ -119,7 +119,7 @@ static void assert_follows_name(unsigned logged)
 	assert_int_equal(node->events[EVENT_PUBLIC_ADDRESS_FOUND], logged);
 }
 
-static void follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address(void **state)
+static void tracks_host_name_in_both_families_and_keeps_last_ipv4(void **state)
 {
 	const struct address address4 = {ADDRESS_V4_BYTES, {9}}, address6 = {ADDRESS_V6_BYTES, {0x26}};
 
@@ -143,7 +143,7 @@ static void count_helo_lookups(enum node_index node, struct job_result *result)
 	helo_lookups += node == EVA && result->type == JOB_HELO_LOOKUP;
 }
 
-static void looks_for_a_helo_name_at_a_new_address_unless_one_is_set(void **state)
+static void new_address_triggers_helo_lookup_unless_configured(void **state)
 {
 	(void)state;
 	cluster.tamper = count_helo_lookups;
@@ -158,8 +158,9 @@ static void looks_for_a_helo_name_at_a_new_address_unless_one_is_set(void **stat
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
-UNIT_MAIN(TEST(takes_two_friends), TEST(takes_a_publisher_alone), TEST(changes_nothing_on_a_tie),
-        TEST(ignores_a_private_address), TEST(keeps_the_last_address_and_warns_while_none_is_known),
-        TEST(looks_for_a_helo_name_at_a_new_address_unless_one_is_set),
-        TEST(believes_its_own_interface_over_any_friend),
-        TEST(follows_a_host_name_in_both_families_and_keeps_its_last_ipv4_address))
+UNIT_MAIN(TEST(requires_reports_from_two_friends), TEST(accepts_report_from_one_publisher),
+        TEST(keeps_address_on_tie), TEST(ignores_a_private_address),
+        TEST(keeps_last_address_and_warns_when_discovery_fails),
+        TEST(new_address_triggers_helo_lookup_unless_configured),
+        TEST(prefers_local_interface_to_friend_reports),
+        TEST(tracks_host_name_in_both_families_and_keeps_last_ipv4))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canaries, and the member's decision, between real cores (SPEC 11.4 to 11.6): luz's relays are ana and eva.
+ * Tests for canaries and relay decisions with real cores (SPEC 11.4 to 11.6). luz's relays are ana and eva.
  */
 #include "proto/core_state.h"
 #include "tests/unit/support/cluster.h"
@@ -24,7 +24,7 @@ static struct relay_health health_of(const struct node *relay)
 	return view.relays[0];
 }
 
-/* Reads luz's card as the publisher has it. */
+/* Checks the publisher's copy of luz's card. */
 static bool is_published(const struct node *relay)
 {
 	const struct card *card = core_view_member(ana->core, luz->person.key).card;
@@ -38,7 +38,7 @@ static enum finding_code diagnosis(void)
 	return cluster_view(LUZ).domains[0].diagnosis.code;
 }
 
-static void each_relay_is_proven_by_a_canary_to_the_domain(void **state)
+static void verifies_each_relay_with_canary(void **state)
 {
 	(void)state;
 	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);
@@ -49,7 +49,7 @@ static void each_relay_is_proven_by_a_canary_to_the_domain(void **state)
 	assert_int_equal(diagnosis(), FINDING_NONE);
 }
 
-static void a_relay_that_refuses_is_withdrawn_and_returns(void **state)
+static void withdraws_rejecting_relay_until_it_recovers(void **state)
 {
 	(void)state;
 	eva->canary_fault = CANARY_REFUSED;
@@ -64,7 +64,7 @@ static void a_relay_that_refuses_is_withdrawn_and_returns(void **state)
 	assert_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
 }
 
-static void a_canary_counts_only_under_its_relays_certificate(void **state)
+static void ignores_canary_with_wrong_relay_certificate(void **state)
 {
 	(void)state;
 	eva->delivers_as = ana;
@@ -73,7 +73,7 @@ static void a_canary_counts_only_under_its_relays_certificate(void **state)
 	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "accepted");
 }
 
-static void a_flood_of_made_up_and_old_tokens_withdraws_no_relay(void **state)
+static void forged_and_replayed_tokens_do_not_withdraw_relay(void **state)
 {
 	(void)state;
 	for (unsigned i = 0; i < CANARY_ARRIVALS_PER_RELAY; i++)
@@ -86,7 +86,7 @@ static void a_flood_of_made_up_and_old_tokens_withdraws_no_relay(void **state)
 	assert_int_equal(cluster.arrived.canary_count, 2 * CANARY_ARRIVALS_PER_RELAY);
 }
 
-static void a_withdrawn_relay_is_red_while_a_name_server_still_has_it(void **state)
+static void withdrawn_relay_is_failure_while_still_in_dns(void **state)
 {
 	(void)state;
 	cluster.world.luz_address = eva->settings.public4;
@@ -96,7 +96,7 @@ static void a_withdrawn_relay_is_red_while_a_name_server_still_has_it(void **sta
 	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
 }
 
-static void if_all_relays_fail_all_stay_and_the_status_is_red(void **state)
+static void keeps_all_relays_and_reports_failure_when_all_fail(void **state)
 {
 	(void)state;
 	ana->canary_fault = eva->canary_fault = CANARY_REFUSED;
@@ -105,7 +105,7 @@ static void if_all_relays_fail_all_stay_and_the_status_is_red(void **state)
 	assert_int_equal(diagnosis(), FINDING_RELAY_FAILS);
 }
 
-static void nothing_is_withdrawn_while_our_own_server_is_down(void **state)
+static void keeps_relays_while_mail_server_is_down(void **state)
 {
 	unsigned sent;
 
@@ -119,18 +119,18 @@ static void nothing_is_withdrawn_while_our_own_server_is_down(void **state)
 	assert_int_equal(cluster.canary_count, sent);
 }
 
-static void without_a_store_the_list_of_the_last_card_is_adopted(void **state)
+static void adopts_relays_from_last_card_after_state_loss(void **state)
 {
 	(void)state;
 	eva->canary_fault = CANARY_REFUSED;
 	cluster_wait(DETECTION_S);
-	luz->ingress.report.server = SERVER_STATE_DOWN; /* so that no new canary tells */
+	luz->ingress.report.server = SERVER_STATE_DOWN; /* prevents new canaries */
 	cluster_restart(LUZ);
 	cluster_wait(60);
 	assert_true(is_published(ana) && !is_published(eva));
 }
 
-static void a_relay_that_brings_only_canaries_is_named(void **state)
+static void flags_relay_that_delivers_only_canaries(void **state)
 {
 	struct relay_count count = {.messages = 29};
 
@@ -147,7 +147,7 @@ static void a_relay_that_brings_only_canaries_is_named(void **state)
 }
 
 /* SPEC 11.5 */
-static void a_relay_whose_queue_is_stuck_stays_out(void **state)
+static void relay_with_stuck_queue_stays_withdrawn(void **state)
 {
 	(void)state;
 	eva->queue_is_stuck = true;
@@ -158,7 +158,7 @@ static void a_relay_whose_queue_is_stuck_stays_out(void **state)
 	}
 }
 
-static void our_own_relay_is_tested_too(void **state)
+static void sends_canaries_through_local_relay(void **state)
 {
 	(void)state;
 	luz->settings.relay = true;
@@ -171,7 +171,7 @@ static void our_own_relay_is_tested_too(void **state)
 	assert_false(is_published(luz));
 }
 
-static void before_the_mx_is_set_all_relays_are_listed_untested(void **state)
+static void lists_all_relays_untested_before_mx_is_set(void **state)
 {
 	(void)state;
 	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
@@ -185,7 +185,7 @@ static void before_the_mx_is_set_all_relays_are_listed_untested(void **state)
 	assert_int_equal(diagnosis(), FINDING_NONE);
 }
 
-/* Lets `seconds` pass, and fails if the publisher ever has a card that lists the relay. */
+/* Advances `seconds` and fails if the publisher ever sees a card that lists the relay. */
 static void assert_stays_withdrawn(const struct node *relay, unsigned seconds)
 {
 	for (unsigned i = 0; i < seconds; i++) {
@@ -195,7 +195,7 @@ static void assert_stays_withdrawn(const struct node *relay, unsigned seconds)
 }
 
 /* SPEC 11.6 */
-static void a_new_relay_is_listed_only_after_a_canary(void **state)
+static void lists_new_relay_only_after_canary(void **state)
 {
 	(void)state;
 	eva->settings.relay = false;
@@ -213,7 +213,7 @@ static void a_new_relay_is_listed_only_after_a_canary(void **state)
 	assert_true(is_published(eva));
 }
 
-static void when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once(void **state)
+static void withdraws_unverified_relay_once_mx_is_set(void **state)
 {
 	(void)state;
 	cluster.world.mx[0] = (struct mx_record){10, "mail.luz.test"};
@@ -225,7 +225,7 @@ static void when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once(void **st
 	assert_true(is_published(ana) && !is_published(eva));
 }
 
-static void after_a_start_only_the_relays_of_the_last_card_need_no_first_canary(void **state)
+static void only_previously_listed_relays_skip_first_canary(void **state)
 {
 	(void)state;
 	eva->canary_fault = CANARY_ACCEPTED; /* its canaries are slow */
@@ -243,7 +243,7 @@ static void after_a_start_only_the_relays_of_the_last_card_need_no_first_canary(
 }
 
 /* SPEC 11.3 */
-static void a_publishers_beacon_does_not_hide_a_stranger_that_we_find(void **state)
+static void publisher_beacon_does_not_mask_wrong_host(void **state)
 {
 	(void)state;
 	eva->stranger_seen_by = 1 << LUZ;
@@ -253,7 +253,7 @@ static void a_publishers_beacon_does_not_hide_a_stranger_that_we_find(void **sta
 }
 
 /* SPEC 11.6 */
-static void a_dead_relay_is_left_out_within_50_seconds(void **state)
+static void withdraws_dead_relay_within_50_seconds(void **state)
 {
 	(void)state;
 	eva->is_offline = true;
@@ -264,7 +264,7 @@ static void a_dead_relay_is_left_out_within_50_seconds(void **state)
 	assert_int_equal(health_of(eva).decision.condition, RELAY_CONDITION_NO_SESSION);
 }
 
-static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **state)
+static void draining_relay_is_withdrawn_but_keeps_serving(void **state)
 {
 	(void)state;
 	eva->settings.drain = true;
@@ -276,7 +276,7 @@ static void a_draining_relay_is_left_out_at_once_and_goes_on_serving(void **stat
 	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 }
 
-static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
+static void withdraws_relay_that_reports_mta_down(void **state)
 {
 	(void)state;
 	eva->mta_is_down = true;
@@ -286,7 +286,7 @@ static void a_relay_that_says_that_its_mta_is_down_is_left_out(void **state)
 }
 
 /* SPEC 11.5 */
-static void a_relay_that_shares_its_port_is_broken_although_canaries_arrive(void **state)
+static void port_conflict_breaks_relay_despite_canaries(void **state)
 {
 	(void)state;
 	eva->is_port_shared = true;
@@ -307,7 +307,7 @@ static void a_relay_that_shares_its_port_is_broken_although_canaries_arrive(void
 	assert_int_equal(health_of(eva).evidence.state, EVIDENCE_VERIFIED);
 }
 
-static void a_relay_has_time_to_say_that_it_is_back(void **state)
+static void allows_time_for_relay_to_report_recovery(void **state)
 {
 	(void)state;
 	eva->is_port_shared = true;
@@ -320,10 +320,10 @@ static void a_relay_has_time_to_say_that_it_is_back(void **state)
 }
 
 /*
- * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Waits for one, Not serving.
- * "-": it is left out. SPEC 11.6
+ * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Waiting for a canary, Not
+ * serving. "-" means withdrawn. SPEC 11.6
  */
-static void failing_relays_are_left_out_only_if_half_remain(void **state)
+static void withdraws_failing_relays_only_if_half_remain(void **state)
 {
 	static const char *const cases[][2] = {{"G", "G"}, {"C", "C"}, {"GC", "G-"}, {"DU", "DU"},
 	        {"GGM", "GG-"}, {"GUC", "GUC"}, {"GDGW", "G-G-"}, {"N", "-"}, {"GNNC", "G---"}, {"NC", "-C"},
@@ -352,7 +352,7 @@ static void failing_relays_are_left_out_only_if_half_remain(void **state)
 	}
 }
 
-static void the_token_is_found_at_the_start_of_any_line(void **state)
+static void finds_token_at_start_of_any_line(void **state)
 {
 	uint8_t token[CANARY_TOKEN_SIZE];
 
@@ -394,7 +394,7 @@ static void retries_back_off_and_only_changes_are_logged(void **state)
 	assert_int_equal(luz->events[EVENT_CANARIES_ARRIVE], 3);
 }
 
-static void checks_get_one_canary_in_two_seconds_and_an_observer_none(void **state)
+static void rate_limits_retests_and_sends_none_in_observe_mode(void **state)
 {
 	(void)state;
 	cluster_run(10);
@@ -416,7 +416,7 @@ static void time_out(enum node_index node, struct job_result *result)
 		job_result_fail(result, JOB_ERROR_TIMEOUT, NO_REASON);
 }
 
-static void a_job_that_fails_here_blames_no_relay(void **state)
+static void local_job_failure_does_not_count_against_relay(void **state)
 {
 	(void)state;
 	cluster.tamper = time_out;
@@ -426,7 +426,7 @@ static void a_job_that_fails_here_blames_no_relay(void **state)
 	assert_false(canary_monitor_is_busy(&luz->core->canaries));
 }
 
-static void a_dead_relay_stays_a_warning_beside_our_own_until_it_returns(void **state)
+static void dead_relay_stays_warning_while_local_relay_works(void **state)
 {
 	(void)state;
 	luz->settings.relay = true;
@@ -445,28 +445,29 @@ static void a_dead_relay_stays_a_warning_beside_our_own_until_it_returns(void **
 	assert_true(is_published(eva));
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_dead_relay_stays_a_warning_beside_our_own_until_it_returns),
-        CLUSTER_TEST(each_relay_is_proven_by_a_canary_to_the_domain),
-        CLUSTER_TEST(a_relay_that_refuses_is_withdrawn_and_returns),
-        CLUSTER_TEST(a_canary_counts_only_under_its_relays_certificate),
-        CLUSTER_TEST(a_flood_of_made_up_and_old_tokens_withdraws_no_relay),
-        CLUSTER_TEST(a_withdrawn_relay_is_red_while_a_name_server_still_has_it),
-        CLUSTER_TEST(if_all_relays_fail_all_stay_and_the_status_is_red),
-        CLUSTER_TEST(nothing_is_withdrawn_while_our_own_server_is_down),
-        CLUSTER_TEST(without_a_store_the_list_of_the_last_card_is_adopted),
-        CLUSTER_TEST(a_relay_that_brings_only_canaries_is_named),
-        CLUSTER_TEST(a_relay_whose_queue_is_stuck_stays_out), CLUSTER_TEST(our_own_relay_is_tested_too),
-        STOPPED_CLUSTER_TEST(before_the_mx_is_set_all_relays_are_listed_untested),
-        CLUSTER_TEST(a_new_relay_is_listed_only_after_a_canary),
-        STOPPED_CLUSTER_TEST(when_the_mx_is_set_a_relay_without_a_canary_leaves_at_once),
-        CLUSTER_TEST(after_a_start_only_the_relays_of_the_last_card_need_no_first_canary),
-        CLUSTER_TEST(a_publishers_beacon_does_not_hide_a_stranger_that_we_find),
-        CLUSTER_TEST(a_dead_relay_is_left_out_within_50_seconds),
-        CLUSTER_TEST(a_draining_relay_is_left_out_at_once_and_goes_on_serving),
-        CLUSTER_TEST(a_relay_that_says_that_its_mta_is_down_is_left_out),
-        CLUSTER_TEST(a_relay_that_shares_its_port_is_broken_although_canaries_arrive),
-        CLUSTER_TEST(a_relay_has_time_to_say_that_it_is_back),
-        T(failing_relays_are_left_out_only_if_half_remain), T(the_token_is_found_at_the_start_of_any_line),
+UNIT_MAIN(CLUSTER_TEST(dead_relay_stays_warning_while_local_relay_works),
+        CLUSTER_TEST(verifies_each_relay_with_canary),
+        CLUSTER_TEST(withdraws_rejecting_relay_until_it_recovers),
+        CLUSTER_TEST(ignores_canary_with_wrong_relay_certificate),
+        CLUSTER_TEST(forged_and_replayed_tokens_do_not_withdraw_relay),
+        CLUSTER_TEST(withdrawn_relay_is_failure_while_still_in_dns),
+        CLUSTER_TEST(keeps_all_relays_and_reports_failure_when_all_fail),
+        CLUSTER_TEST(keeps_relays_while_mail_server_is_down),
+        CLUSTER_TEST(adopts_relays_from_last_card_after_state_loss),
+        CLUSTER_TEST(flags_relay_that_delivers_only_canaries),
+        CLUSTER_TEST(relay_with_stuck_queue_stays_withdrawn),
+        CLUSTER_TEST(sends_canaries_through_local_relay),
+        STOPPED_CLUSTER_TEST(lists_all_relays_untested_before_mx_is_set),
+        CLUSTER_TEST(lists_new_relay_only_after_canary),
+        STOPPED_CLUSTER_TEST(withdraws_unverified_relay_once_mx_is_set),
+        CLUSTER_TEST(only_previously_listed_relays_skip_first_canary),
+        CLUSTER_TEST(publisher_beacon_does_not_mask_wrong_host),
+        CLUSTER_TEST(withdraws_dead_relay_within_50_seconds),
+        CLUSTER_TEST(draining_relay_is_withdrawn_but_keeps_serving),
+        CLUSTER_TEST(withdraws_relay_that_reports_mta_down),
+        CLUSTER_TEST(port_conflict_breaks_relay_despite_canaries),
+        CLUSTER_TEST(allows_time_for_relay_to_report_recovery),
+        T(withdraws_failing_relays_only_if_half_remain), T(finds_token_at_start_of_any_line),
         CLUSTER_TEST(retries_back_off_and_only_changes_are_logged),
-        CLUSTER_TEST(checks_get_one_canary_in_two_seconds_and_an_observer_none),
-        CLUSTER_TEST(a_job_that_fails_here_blames_no_relay))
+        CLUSTER_TEST(rate_limits_retests_and_sends_none_in_observe_mode),
+        CLUSTER_TEST(local_job_failure_does_not_count_against_relay))

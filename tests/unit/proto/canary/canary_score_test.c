@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * When canaries prove a relay, and when they show it broken.
+ * Tests for marking a relay as verified or broken.
  */
 #include "tests/unit/support/unit.h"
 
@@ -20,7 +20,7 @@ static void fail_at(struct canary_score *score, int64_t at_ms)
 	canary_score_fail(score, &(struct canary_failure){.outcome = CANARY_DEFERRED, .at_ms = at_ms}, at_ms);
 }
 
-static void a_proof_lasts_15_minutes(void **state)
+static void verification_lasts_15_minutes(void **state)
 {
 	struct canary_score score = passed_at(1000);
 
@@ -30,7 +30,7 @@ static void a_proof_lasts_15_minutes(void **state)
 	assert_false(canary_score_is_verified(&(struct canary_score){.arrived_ms = 0}, 1));
 }
 
-static void failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30(void **state)
+static void failing_relay_is_unverified_after_10s_and_broken_after_30s(void **state)
 {
 	struct canary_score score = passed_at(1);
 
@@ -48,7 +48,7 @@ static void failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30
 	assert_true(score.is_broken);
 }
 
-static void a_suspension_forgets_failures_that_have_decided_nothing(void **state)
+static void suspend_discards_inconclusive_failures(void **state)
 {
 	struct canary_score score = passed_at(1);
 
@@ -59,6 +59,5 @@ static void a_suspension_forgets_failures_that_have_decided_nothing(void **state
 	assert_true(canary_score_is_verified(&score, 31000));
 }
 
-UNIT_MAIN(T(a_proof_lasts_15_minutes),
-        T(failures_end_the_proof_after_10_seconds_and_break_the_relay_after_30),
-        T(a_suspension_forgets_failures_that_have_decided_nothing))
+UNIT_MAIN(T(verification_lasts_15_minutes), T(failing_relay_is_unverified_after_10s_and_broken_after_30s),
+        T(suspend_discards_inconclusive_failures))

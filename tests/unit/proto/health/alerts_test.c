@@ -16,8 +16,8 @@ static struct path_checks checks;
 static struct finding warning;
 static struct warnings warnings;
 static struct effect stored;   /* the latest EFFECT_PERSIST */
-static unsigned subject_count; /* of the latest job */
-static unsigned local_copies;  /* that the postmaster got */
+static unsigned subject_count; /* subjects in the latest job */
+static unsigned local_copies;  /* copies sent to the postmaster */
 static bool has_postmaster;
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
@@ -65,7 +65,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* Keeps the latest record, and answers a job with `error`. Returns what that job was. */
+/* Saves the latest persisted record and completes any job with `error`. Returns the kind of alert. */
 static enum sent take_effects(enum job_error error)
 {
 	enum sent sent = NOTHING;
@@ -115,7 +115,7 @@ static void warn(enum finding_code code)
 	assert_int_equal(run_after(0, JOB_OK), NOTHING);
 }
 
-/* Nothing is known at first. */
+/* Simulates a restart, after which the checks have no results yet. */
 static void restart(void)
 {
 	alerts_fini(&alerts);
@@ -127,7 +127,7 @@ static void restart(void)
 	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
 }
 
-static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
+static void sends_startup_failure_and_recovery_once_each(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -141,7 +141,7 @@ static void a_fault_from_the_start_and_its_end_are_sent_once_each(void **state)
 	assert_int_equal(stored.length, 0);
 }
 
-static void a_short_fault_is_not_sent_nor_is_an_untested_domain(void **state)
+static void ignores_brief_failure_and_untested_domain(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -150,7 +150,7 @@ static void a_short_fault_is_not_sent_nor_is_an_untested_domain(void **state)
 	break_domain(0);
 }
 
-static void a_warning_is_sent_if_it_needs_action(void **state)
+static void alerts_on_warning_that_needs_action(void **state)
 {
 	(void)state;
 	warn(FINDING_FRIEND_REQUEST);
@@ -170,11 +170,11 @@ static void subjects_that_fail_together_share_one_alert(void **state)
 	warn(FINDING_RELAY_MTA_DOWN);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	assert_int_equal(subject_count, 3);
-	warnings.count = 0; /* hidden by a diagnosis, not over */
+	warnings.count = 0; /* hidden by a diagnosis, not resolved */
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }
 
-static void an_alert_that_could_not_be_sent_is_retried_with_back_off(void **state)
+static void retries_failed_alert_with_backoff(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -184,7 +184,7 @@ static void an_alert_that_could_not_be_sent_is_retried_with_back_off(void **stat
 	assert_int_equal(run_after(job_types[JOB_ALERT].task.retry_ms, JOB_OK), ALERT);
 }
 
-static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
+static void restart_does_not_delay_or_repeat_alert(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -200,7 +200,7 @@ static void restarts_neither_postpone_an_alert_nor_repeat_it(void **state)
 	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 }
 
-static void a_restart_is_no_recovery(void **state)
+static void restart_does_not_resolve_alert(void **state)
 {
 	(void)state;
 	warn(FINDING_RELAY_MTA_DOWN);
@@ -210,7 +210,7 @@ static void a_restart_is_no_recovery(void **state)
 	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), RECOVERY);
 }
 
-static void a_new_destination_is_tested_once_whatever_restarts(void **state)
+static void verifies_new_destination_once_across_restarts(void **state)
 {
 	(void)state;
 	strcpy(alerts.verified.command, "/bin/former");
@@ -221,7 +221,7 @@ static void a_new_destination_is_tested_once_whatever_restarts(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }
 
-static void tests_follow_a_failed_alert_until_one_is_sent(void **state)
+static void sends_test_alerts_after_failure_until_one_succeeds(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -290,7 +290,7 @@ static void a_second_dead_relay_gets_its_own_alert(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
-static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence(void **state)
+static void unreached_relay_alerts_once_and_needs_evidence_to_resolve(void **state)
 {
 	(void)state;
 	checks.count = 1;
@@ -307,7 +307,7 @@ static void an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
-static void lost_mail_is_alerted_and_never_called_resolved(void **state)
+static void lost_mail_alerts_without_recovery_notice(void **state)
 {
 	(void)state;
 	warn(FINDING_QUEUED_MAIL_LOST);
@@ -317,7 +317,7 @@ static void lost_mail_is_alerted_and_never_called_resolved(void **state)
 	assert_int_equal(alerts.count, 0);
 }
 
-static void an_outage_ends_even_if_dns_can_never_be_tested(void **state)
+static void resolves_outage_even_if_dns_is_untestable(void **state)
 {
 	(void)state;
 	break_domain(0);
@@ -339,7 +339,7 @@ static void a_domain_that_stays_broken_does_not_silence_later_failures(void **st
 	}
 }
 
-static void an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member(void **state)
+static void upgrade_keeps_alert_stored_without_member(void **state)
 {
 	struct finding dead = finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL);
 
@@ -353,17 +353,14 @@ static void an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_mem
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(an_outage_ends_even_if_dns_can_never_be_tested),
+UNIT_MAIN(TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
-        TEST(an_upgrade_does_not_resolve_an_alert_that_was_stored_without_its_member),
-        TEST(lost_mail_is_alerted_and_never_called_resolved),
-        TEST(an_unreached_relay_is_alerted_once_and_resolved_only_by_new_evidence),
+        TEST(upgrade_keeps_alert_stored_without_member), TEST(lost_mail_alerts_without_recovery_notice),
+        TEST(unreached_relay_alerts_once_and_needs_evidence_to_resolve),
         TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
         TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),
-        TEST(a_fault_from_the_start_and_its_end_are_sent_once_each),
-        TEST(a_short_fault_is_not_sent_nor_is_an_untested_domain), TEST(a_warning_is_sent_if_it_needs_action),
-        TEST(subjects_that_fail_together_share_one_alert),
-        TEST(an_alert_that_could_not_be_sent_is_retried_with_back_off),
-        TEST(restarts_neither_postpone_an_alert_nor_repeat_it), TEST(a_restart_is_no_recovery),
-        TEST(a_new_destination_is_tested_once_whatever_restarts),
-        TEST(tests_follow_a_failed_alert_until_one_is_sent))
+        TEST(sends_startup_failure_and_recovery_once_each), TEST(ignores_brief_failure_and_untested_domain),
+        TEST(alerts_on_warning_that_needs_action), TEST(subjects_that_fail_together_share_one_alert),
+        TEST(retries_failed_alert_with_backoff), TEST(restart_does_not_delay_or_repeat_alert),
+        TEST(restart_does_not_resolve_alert), TEST(verifies_new_destination_once_across_restarts),
+        TEST(sends_test_alerts_after_failure_until_one_succeeds))

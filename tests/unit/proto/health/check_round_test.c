@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * For how long `meshctl check` waits (cluster.h).
+ * Tests for how long `meshctl check` waits (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
 #include "tests/unit/support/cluster.h"
 
-/* Starts a check, and returns after how many seconds luz has finished `test`. */
+/* Starts a check and returns the seconds that luz takes to finish `test`. */
 static unsigned seconds_for(enum check_test test)
 {
 	unsigned seconds = 0;
@@ -16,7 +16,7 @@ static unsigned seconds_for(enum check_test test)
 	return seconds;
 }
 
-static void it_waits_for_the_verdict_of_the_canaries(void **state)
+static void waits_for_canary_results(void **state)
 {
 	(void)state;
 	assert_in_range(seconds_for(TEST_RELAYS), 1, 3);
@@ -32,7 +32,7 @@ static void relays_get_12_seconds_to_withdraw_a_bad_report(void **state)
 	assert_int_equal(seconds_for(TEST_RELAYS), 12);
 }
 
-static void no_canary_is_awaited_while_our_own_server_fails(void **state)
+static void skips_canaries_while_mail_server_is_failing(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_DEFERS;
@@ -51,7 +51,7 @@ static void the_ingress_gets_100_seconds_for_a_new_probe(void **state)
 	assert_in_range(seconds_for(TEST_SERVER), 100, 102);
 }
 
-UNIT_MAIN(CLUSTER_TEST(it_waits_for_the_verdict_of_the_canaries),
+UNIT_MAIN(CLUSTER_TEST(waits_for_canary_results),
         CLUSTER_TEST(relays_get_12_seconds_to_withdraw_a_bad_report),
-        CLUSTER_TEST(no_canary_is_awaited_while_our_own_server_fails),
+        CLUSTER_TEST(skips_canaries_while_mail_server_is_failing),
         CLUSTER_TEST(the_ingress_gets_100_seconds_for_a_new_probe))

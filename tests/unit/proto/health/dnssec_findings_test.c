@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The findings about a signed pool (cluster.h). ana runs its first name server, and no member the second.
+ * Tests for findings about a signed pool (cluster.h). ana runs the first name server and a non-member the
+ * second.
  */
 #include "tests/unit/support/unit.h"
 
@@ -57,7 +58,7 @@ static int64_t days_left(void)
 	return ds_guard_days_left(&view);
 }
 
-static void one_bogus_server_is_a_warning_and_all_are_an_outage(void **state)
+static void warns_on_one_bogus_server_and_fails_on_all(void **state)
 {
 	(void)state;
 	assert_warnings(LUZ, "");
@@ -86,7 +87,7 @@ static void no_server_is_blamed_while_the_ds_set_does_not_validate(void **state)
 	assert_warnings(ANA, "ds_not_validated mx.libre.test bogus");
 }
 
-static void a_publisher_that_cannot_check_its_clock_is_told(void **state)
+static void warns_publisher_that_cannot_check_its_clock(void **state)
 {
 	struct pool_dnssec *pool = &cluster.nodes[ANA].core->dnssec.pools[0];
 
@@ -94,11 +95,11 @@ static void a_publisher_that_cannot_check_its_clock_is_told(void **state)
 	found = (struct pool_dnssec_result){.status = DS_UNKNOWN, .reason = text_reason("timeout")};
 	cluster_run(60);
 	assert_warnings(ANA, "");
-	pool->is_confirmed = false; /* as after a start */
+	pool->is_confirmed = false; /* as after startup */
 	assert_warnings(ANA, "ds_not_validated mx.libre.test timeout");
 }
 
-static void a_copy_is_old_with_less_than_21_days_left(void **state)
+static void zone_copy_is_stale_with_under_21_days_left(void **state)
 {
 	(void)state;
 	assert_int_equal(days_left(), 29);
@@ -125,7 +126,7 @@ static void publishers_get_three_minutes_to_exchange_keys(void **state)
 	assert_warnings(LUZ, "ns_faulty/lacks-key ana mx.libre.test ns1.libre.test");
 }
 
-static void a_ds_that_is_missing_unknown_or_unused_is_named(void **state)
+static void reports_missing_unknown_or_unused_ds(void **state)
 {
 	(void)state;
 	found.ds_count = 1;
@@ -140,7 +141,7 @@ static void a_ds_that_is_missing_unknown_or_unused_is_named(void **state)
 	assert_warnings(LUZ, "single_name_server eva mx.libre.test; ds_wrong/unused mx.libre.test");
 }
 
-static void a_friend_whose_address_changes_is_not_asked_to_publish(void **state)
+static void does_not_suggest_publisher_with_dynamic_address(void **state)
 {
 	(void)state;
 	cluster.world.has_one_name_server = true;
@@ -151,7 +152,7 @@ static void a_friend_whose_address_changes_is_not_asked_to_publish(void **state)
 	assert_warnings(LUZ, "no_second_publisher mx.libre.test");
 }
 
-static void a_host_without_tlsa_is_named_once_dane_can_be_expected(void **state)
+static void reports_host_without_tlsa_when_dane_is_expected(void **state)
 {
 	(void)state;
 	cluster.world.dane = (struct dane_answer){
@@ -166,10 +167,9 @@ static void a_host_without_tlsa_is_named_once_dane_can_be_expected(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(one_bogus_server_is_a_warning_and_all_are_an_outage),
+UNIT_MAIN(CASE(warns_on_one_bogus_server_and_fails_on_all),
         CASE(no_server_is_blamed_while_the_ds_set_does_not_validate),
-        CASE(a_publisher_that_cannot_check_its_clock_is_told),
-        CASE(a_copy_is_old_with_less_than_21_days_left), CASE(publishers_get_three_minutes_to_exchange_keys),
-        CASE(a_ds_that_is_missing_unknown_or_unused_is_named),
-        CASE(a_friend_whose_address_changes_is_not_asked_to_publish),
-        CASE(a_host_without_tlsa_is_named_once_dane_can_be_expected))
+        CASE(warns_publisher_that_cannot_check_its_clock), CASE(zone_copy_is_stale_with_under_21_days_left),
+        CASE(publishers_get_three_minutes_to_exchange_keys), CASE(reports_missing_unknown_or_unused_ds),
+        CASE(does_not_suggest_publisher_with_dynamic_address),
+        CASE(reports_host_without_tlsa_when_dane_is_expected))

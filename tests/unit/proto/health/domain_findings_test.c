@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What luz concludes from the audit of her domain's name servers and MX hosts (cluster.h).
+ * Tests for findings from the audit of luz's name servers and MX hosts (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
@@ -42,7 +42,7 @@ static int teardown(void **state)
 	return cluster_teardown(state);
 }
 
-static void the_server_that_lacks_our_name_is_the_one_that_disagrees(void **state)
+static void blames_disagreement_on_server_without_our_mx(void **state)
 {
 	(void)state;
 	records[0][0] = (struct mx_record){10, "old.test"};
@@ -58,7 +58,7 @@ static void the_server_that_lacks_our_name_is_the_one_that_disagrees(void **stat
 	assert_string_equal(cluster_view(LUZ).domains[0].diagnosis.host, "b");
 }
 
-static void signatures_count_only_under_a_ds_and_at_servers_that_answer(void **state)
+static void checks_signatures_only_with_ds_and_responding_server(void **state)
 {
 	(void)state;
 	servers[0].signature = SIGNATURE_VALID;
@@ -77,7 +77,7 @@ static void signatures_count_only_under_a_ds_and_at_servers_that_answer(void **s
 	assert_diagnosis("pending/dns luz.test SERVFAIL");
 }
 
-static void silence_is_a_fault_unless_the_resolver_gets_an_answer(void **state)
+static void no_response_is_failure_unless_resolver_answers(void **state)
 {
 	(void)state;
 	servers[0] = servers[1] = (struct audited_server){.name = "a", .reason.text = "REFUSED"};
@@ -89,7 +89,7 @@ static void silence_is_a_fault_unless_the_resolver_gets_an_answer(void **state)
 	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_MX].state, EVIDENCE_UNTESTED);
 }
 
-static void another_mx_host_matters_if_it_fails_or_takes_our_mail(void **state)
+static void reports_other_mx_that_fails_or_receives_our_mail(void **state)
 {
 	(void)state;
 	host = (struct audited_host){.name = "old.test", .preference = 11, .reason.text = "reply"};
@@ -105,7 +105,7 @@ static void another_mx_host_matters_if_it_fails_or_takes_our_mail(void **state)
 	assert_diagnosis("ok luz.test");
 }
 
-/* Gives the domain this one MX, at the name servers and in the audit; with "", none. */
+/* Sets the domain's only MX record in both DNS and the audit. "" removes it. */
 static void set_mx(const char *name, enum mx_host_status status)
 {
 	cluster.world.mx[0] = (struct mx_record){.preference = name[0] != '\0' ? 10 : 0};
@@ -115,7 +115,7 @@ static void set_mx(const char *name, enum mx_host_status status)
 	audit.host_count = name[0] != '\0';
 }
 
-static void the_domains_own_address_stays_an_mx_only_if_it_is_ours(void **state)
+static void keeps_implicit_mx_only_if_it_is_our_server(void **state)
 {
 	(void)state;
 	set_mx("", MX_HOST_OURS);
@@ -126,7 +126,7 @@ static void the_domains_own_address_stays_an_mx_only_if_it_is_ours(void **state)
 	assert_diagnosis("mx_absent luz.test alias");
 }
 
-static void an_old_mx_is_to_stay_unless_it_refuses_the_domain(void **state)
+static void keeps_old_mx_unless_it_rejects_domain(void **state)
 {
 	(void)state;
 	set_mx("old.test", MX_HOST_UNREACHABLE);
@@ -138,7 +138,7 @@ static void an_old_mx_is_to_stay_unless_it_refuses_the_domain(void **state)
 	assert_diagnosis("mx_elsewhere luz.test old.test 10");
 }
 
-static void a_proxied_mx_host_is_named_if_it_may_be_our_name(void **state)
+static void reports_proxied_mx_that_may_be_ours(void **state)
 {
 	(void)state;
 	host = (struct audited_host){.name = "_dc-mx.1.test", .preference = 5};
@@ -155,10 +155,9 @@ static void a_proxied_mx_host_is_named_if_it_may_be_our_name(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(the_server_that_lacks_our_name_is_the_one_that_disagrees),
-        CASE(signatures_count_only_under_a_ds_and_at_servers_that_answer),
-        CASE(silence_is_a_fault_unless_the_resolver_gets_an_answer),
-        CASE(another_mx_host_matters_if_it_fails_or_takes_our_mail),
-        CASE(the_domains_own_address_stays_an_mx_only_if_it_is_ours),
-        CASE(an_old_mx_is_to_stay_unless_it_refuses_the_domain),
-        CASE(a_proxied_mx_host_is_named_if_it_may_be_our_name))
+UNIT_MAIN(CASE(blames_disagreement_on_server_without_our_mx),
+        CASE(checks_signatures_only_with_ds_and_responding_server),
+        CASE(no_response_is_failure_unless_resolver_answers),
+        CASE(reports_other_mx_that_fails_or_receives_our_mail),
+        CASE(keeps_implicit_mx_only_if_it_is_our_server), CASE(keeps_old_mx_unless_it_rejects_domain),
+        CASE(reports_proxied_mx_that_may_be_ours))

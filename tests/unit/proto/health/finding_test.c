@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How findings are compared, and what of them is logged.
+ * Tests for comparing and logging findings.
  */
 #include "tests/unit/support/unit.h"
 
@@ -13,7 +13,7 @@ static const struct finding whole = {.code = FINDING_NS_FAULTY,
         .host = "host",
         .detail = "down"};
 
-static void each_subject_makes_another_condition(void **state)
+static void findings_with_different_subjects_differ(void **state)
 {
 	struct finding other = whole;
 	char *const subjects[] = {(char *)other.member, other.domain, other.pool, other.host};
@@ -54,7 +54,7 @@ static void only_a_broken_stage_counts_as_a_broken_domain(void **state)
 	assert_int_equal(finding_worse(whole, held).code, whole.code);
 }
 
-static void the_log_names_the_domain_or_else_the_host_or_the_pool(void **state)
+static void logs_domain_with_fallback_to_host_or_pool(void **state)
 {
 	struct finding finding = whole;
 
@@ -66,7 +66,6 @@ static void the_log_names_the_domain_or_else_the_host_or_the_pool(void **state)
 	assert_string_equal(finding_event(&finding, EVENT_WARNING_RAISED).domain, "pool");
 }
 
-UNIT_MAIN(T(each_subject_makes_another_condition),
+UNIT_MAIN(T(findings_with_different_subjects_differ),
         T(a_diagnosis_explains_a_warning_only_with_the_same_detail),
-        T(only_a_broken_stage_counts_as_a_broken_domain),
-        T(the_log_names_the_domain_or_else_the_host_or_the_pool))
+        T(only_a_broken_stage_counts_as_a_broken_domain), T(logs_domain_with_fallback_to_host_or_pool))

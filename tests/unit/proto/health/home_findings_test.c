@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What luz concludes from her server's replies to real messages, and from its queue (cluster.h).
+ * Tests for findings from the replies and queue of luz's mail server (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
@@ -35,7 +35,7 @@ static void set_queue(enum deferral deferral, const char *reason)
 	luz->queued.reason = text_reason(reason);
 }
 
-static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **state)
+static void reports_repeated_deferrals_until_message_is_accepted(void **state)
 {
 	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
 
@@ -54,7 +54,7 @@ static void repeated_deferrals_are_not_green_until_a_message_is_accepted(void **
 	expect("ok", EVIDENCE_VERIFIED);
 }
 
-static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void **state)
+static void overloaded_server_is_not_reported_as_down(void **state)
 {
 	struct ingress_status *report = &luz->ingress.report;
 	struct finding diagnosis;
@@ -74,14 +74,14 @@ static void a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down(void
 	expect("mta_down", EVIDENCE_BROKEN);
 }
 
-static void one_deferred_spam_changes_nothing(void **state)
+static void ignores_single_deferred_spam(void **state)
 {
 	(void)state;
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 451});
 	expect("ok", EVIDENCE_VERIFIED);
 }
 
-static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
+static void spam_streak_is_never_an_outage_and_expires(void **state)
 {
 	(void)state;
 	for (unsigned i = 0; i < REJECTION_WARNING_THRESHOLD; i++)
@@ -98,7 +98,7 @@ static void no_amount_of_junk_is_an_outage_and_it_is_forgotten(void **state)
 	expect("ok", EVIDENCE_VERIFIED);
 }
 
-static void unknown_users_prove_nothing(void **state)
+static void ignores_unknown_user_rejections(void **state)
 {
 	(void)state;
 	for (unsigned i = 0; i < STREAK_UNTESTED_THRESHOLD; i++)
@@ -128,7 +128,7 @@ static void queue_message(void)
 	luz->stuck.times_s[luz->stuck.count++] = cluster.now.wall_ms / 1000;
 }
 
-static void stuck_mail_is_red_only_while_nothing_gets_through(void **state)
+static void stuck_mail_is_failure_only_if_nothing_is_delivered(void **state)
 {
 	(void)state;
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Internal error");
@@ -172,7 +172,7 @@ static void one_message_reveals_a_dead_filter(void **state)
 	expect("ok", EVIDENCE_VERIFIED);
 }
 
-static void holding_all_direct_mail_is_not_green(void **state)
+static void reports_server_that_holds_all_direct_mail(void **state)
 {
 	int64_t now_s = cluster.now.wall_ms / 1000;
 
@@ -185,7 +185,7 @@ static void holding_all_direct_mail_is_not_green(void **state)
 	expect("ok", EVIDENCE_VERIFIED);
 }
 
-static void a_streak_outlasts_the_retry_interval_of_postfix(void **state)
+static void streak_outlasts_postfix_retry_interval(void **state)
 {
 	struct streak streak = {.count = 6, .last_s = 1};
 
@@ -205,7 +205,7 @@ static void a_full_mailbox_is_only_a_warning(void **state)
 	expect("mta_queue_stuck", EVIDENCE_BROKEN);
 }
 
-static void an_untested_part_is_not_green_and_hides_no_broken_one(void **state)
+static void untested_check_is_reported_but_does_not_mask_failure(void **state)
 {
 	(void)state;
 	luz->queue_job_fails = true;
@@ -215,7 +215,7 @@ static void an_untested_part_is_not_green_and_hides_no_broken_one(void **state)
 	expect("mx_wrong_name/other_member", EVIDENCE_BROKEN);
 }
 
-static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
+static void reports_mail_stuck_at_local_relay(void **state)
 {
 	(void)state;
 	luz->settings.has_relay_queue = true;
@@ -233,7 +233,7 @@ static void mail_that_the_own_relay_does_not_deliver_is_not_green(void **state)
 	set_queue(DEFERRAL_CONNECTION, "Connection refused");
 	luz->queued.oldest_s -= QUEUE_STALLED_S;
 	expect("own_relay_stuck", EVIDENCE_BROKEN);
-	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* for friends */
+	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* counts only friends' mail */
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
 	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
@@ -249,16 +249,14 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 }
 
-UNIT_MAIN(CLUSTER_TEST(repeated_deferrals_are_not_green_until_a_message_is_accepted),
-        CLUSTER_TEST(a_server_that_fails_while_it_is_occupied_is_not_said_to_be_down),
-        CLUSTER_TEST(one_deferred_spam_changes_nothing),
-        CLUSTER_TEST(no_amount_of_junk_is_an_outage_and_it_is_forgotten),
-        CLUSTER_TEST(unknown_users_prove_nothing), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
-        CLUSTER_TEST(stuck_mail_is_red_only_while_nothing_gets_through),
+UNIT_MAIN(CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
+        CLUSTER_TEST(overloaded_server_is_not_reported_as_down), CLUSTER_TEST(ignores_single_deferred_spam),
+        CLUSTER_TEST(spam_streak_is_never_an_outage_and_expires),
+        CLUSTER_TEST(ignores_unknown_user_rejections), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
+        CLUSTER_TEST(stuck_mail_is_failure_only_if_nothing_is_delivered),
         CLUSTER_TEST(queued_mail_for_root_is_not_a_delivery), CLUSTER_TEST(one_message_reveals_a_dead_filter),
-        CLUSTER_TEST(holding_all_direct_mail_is_not_green),
-        CLUSTER_TEST(a_streak_outlasts_the_retry_interval_of_postfix),
-        CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
-        CLUSTER_TEST(an_untested_part_is_not_green_and_hides_no_broken_one),
-        CLUSTER_TEST(mail_that_the_own_relay_does_not_deliver_is_not_green),
+        CLUSTER_TEST(reports_server_that_holds_all_direct_mail),
+        CLUSTER_TEST(streak_outlasts_postfix_retry_interval), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
+        CLUSTER_TEST(untested_check_is_reported_but_does_not_mask_failure),
+        CLUSTER_TEST(reports_mail_stuck_at_local_relay),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server))

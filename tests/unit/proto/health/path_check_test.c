@@ -11,7 +11,7 @@
 static const struct mx_record no_record;
 static const struct mx_record old_mx = {10, "mail.luz.test"};
 
-/* Lets `seconds` pass, checks the code of the diagnosis by its name, and returns the diagnosis. */
+/* Advances `seconds`, asserts that the diagnosis has the named code, and returns it. */
 static const struct finding *expect_after(int64_t seconds, const char *code)
 {
 	const struct finding *diagnosis;
@@ -40,7 +40,7 @@ static void a_working_path_is_logged_once(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_OK], logged);
 }
 
-static void each_mistake_in_the_mx_has_its_own_text(void **state)
+static void distinguishes_each_mx_mistake(void **state)
 {
 	const struct finding *diagnosis;
 
@@ -61,7 +61,7 @@ static void each_mistake_in_the_mx_has_its_own_text(void **state)
 	expect_for_mx(cluster_mx(10, LUZ, ""), cluster_mx(50, ANA, ""), "ok");
 }
 
-static void no_mx_is_offered_while_it_would_end_dane_or_break_a_policy(void **state)
+static void does_not_suggest_mx_that_breaks_dane_or_mta_sts(void **state)
 {
 	(void)state;
 	cluster.world.sts = STS_RECORD_PRESENT;
@@ -79,7 +79,7 @@ static void no_mx_is_offered_while_it_would_end_dane_or_break_a_policy(void **st
 	expect_for_mx(old_mx, no_record, "mx_elsewhere");
 }
 
-static void the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up(void **state)
+static void adds_caveat_to_mx_advice_if_dane_is_unknown(void **state)
 {
 	(void)state;
 	assert_null(expect_for_mx(old_mx, no_record, "mx_elsewhere")->detail);
@@ -89,11 +89,11 @@ static void the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up(void **sta
 	assert_null(expect_after(20, "mx_elsewhere")->detail);
 }
 
-static void a_failed_dane_lookup_is_repeated_soon(void **state)
+static void retries_failed_dane_lookup_quickly(void **state)
 {
 	(void)state;
 	expect_for_mx(old_mx, no_record, "mx_elsewhere");
-	expect_after(120, "mx_elsewhere"); /* the round that follows a change of the MX is over */
+	expect_after(120, "mx_elsewhere"); /* let the lookups after the MX change finish */
 	core_check(cluster.nodes[LUZ].core, cluster.now);
 	expect_after(1, "mx_elsewhere");
 	cluster.world.dane = (struct dane_answer){
@@ -114,7 +114,7 @@ static void a_second_pool_helps_only_if_the_mx_names_it(void **state)
 	finding_set_name(lapsed.host, name_in_pool(settings, cluster.nodes[LUZ].person.key).text);
 	expect_for_mx(lapsed, cluster_mx(10, LUZ, ""), "ok");
 	assert_string_equal(expect_for_mx(lapsed, no_record, "pool_not_delegated")->pool, "mx.lapsed.test");
-	expect_for_mx(old_mx, no_record, "pool_not_delegated"); /* the MX that would be offered is in it */
+	expect_for_mx(old_mx, no_record, "pool_not_delegated"); /* the suggested MX is in that pool */
 }
 
 static void an_mx_for_mta_sts_must_name_a_friend(void **state)
@@ -134,7 +134,7 @@ static void an_mx_for_mta_sts_must_name_a_friend(void **state)
 	        host.host);
 }
 
-static void a_member_with_our_name_is_taken_for_our_old_server(void **state)
+static void treats_member_with_our_name_as_old_server(void **state)
 {
 	(void)state;
 	memcpy(cluster.nodes[PAZ].settings.name, "luz", sizeof "luz");
@@ -153,7 +153,7 @@ static void a_silent_name_server_is_an_outage_only_until_the_mx_is_known(void **
 	expect_after(20, "domain_ns_faulty/one_down");
 }
 
-static void our_own_name_server_with_an_inside_view_is_no_outage(void **state)
+static void split_horizon_dns_is_not_an_outage(void **state)
 {
 	(void)state;
 	cluster.world.inside_mx = old_mx;
@@ -178,14 +178,14 @@ static void a_missing_vpn_address_explains_a_silent_mta(void **state)
 	expect_after(1, "vpn_down");
 }
 
-static void without_any_session_the_cause_is_named(void **state)
+static void reports_why_no_friend_is_connected(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
 	assert_string_equal(expect_after(120, "relay_not_connected")->detail, "no-route");
 }
 
-static void one_relay_that_is_reachable_is_enough(void **state)
+static void one_reachable_relay_is_enough(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].mta_is_down = true;
@@ -195,7 +195,7 @@ static void one_relay_that_is_reachable_is_enough(void **state)
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_FAILING);
 }
 
-static void one_relay_cannot_make_the_path_fail_by_its_word(void **state)
+static void single_relay_report_cannot_fail_path(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
@@ -205,7 +205,7 @@ static void one_relay_cannot_make_the_path_fail_by_its_word(void **state)
 	expect_after(400, "home_unreachable");
 }
 
-static void the_word_of_a_relay_that_has_gone_silent_expires(void **state)
+static void report_from_silent_relay_expires(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
@@ -215,7 +215,7 @@ static void the_word_of_a_relay_that_has_gone_silent_expires(void **state)
 	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
 }
 
-static void a_relay_whose_mta_is_down_says_nothing_about_our_home(void **state)
+static void ignores_home_report_from_relay_with_mta_down(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 
@@ -231,14 +231,14 @@ static void a_relay_whose_mta_is_down_says_nothing_about_our_home(void **state)
 	expect_after(120, "home_unreachable");
 }
 
-static void a_quota_that_is_used_up_at_all_relays_stops_mail(void **state)
+static void fails_when_over_quota_at_all_relays(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].queued.count = cluster.nodes[EVA].queued.count = QUOTA_DEFAULT_MESSAGES;
 	assert_int_equal(expect_after(120, "quota_used_up")->count, QUOTA_DEFAULT_MESSAGES);
 }
 
-static void a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes(void **state)
+static void reports_name_server_with_stale_relay_address(void **state)
 {
 	struct address *eva_address = &cluster.nodes[EVA].settings.public4;
 
@@ -251,7 +251,7 @@ static void a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minu
 	expect_after(150, "ns_misleads");
 }
 
-static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
+static void reports_name_server_with_bogus_address(void **state)
 {
 	const struct address bogus = {ADDRESS_V4_BYTES, {203, 0, 113, 66}};
 	const struct finding *diagnosis;
@@ -262,14 +262,14 @@ static void a_name_server_that_gives_a_foreign_address_is_named(void **state)
 	assert_string_equal(diagnosis->host, "ns1.libre.test");
 	assert_int_equal(address_compare(&diagnosis->address, &bogus), 0);
 
-	/* paz is a member, but no relay of luz. */
+	/* paz is a member, but not one of luz's relays. */
 	cluster.world.luz_address = cluster.nodes[PAZ].settings.public4;
 	expect_after(180, "ns_misleads");
 	cluster.world.luz_address = cluster.nodes[ANA].settings.public4;
 	expect_after(20, "ok");
 }
 
-/* SPEC 10.7. Its card could name any address; and if it is honest, it defers our mail. */
+/* SPEC 10.7. A publisher's card could claim any address, and even an honest one would defer our mail. */
 static void a_publishers_address_is_wrong_while_we_have_relays(void **state)
 {
 	(void)state;
@@ -287,7 +287,7 @@ static void a_publishers_address_is_wrong_while_we_have_relays(void **state)
 }
 
 /* SPEC 9.8 */
-static void no_friend_is_a_relay_without_consent(void **state)
+static void friend_needs_consent_to_be_relay(void **state)
 {
 	struct node *luz = &cluster.nodes[LUZ];
 
@@ -298,7 +298,7 @@ static void no_friend_is_a_relay_without_consent(void **state)
 	expect_after(20, "relay_not_allowed");
 }
 
-static void an_ns_record_is_removable_only_while_another_server_answers_right(void **state)
+static void ns_is_removable_only_if_another_server_is_correct(void **state)
 {
 	(void)state;
 	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
@@ -315,7 +315,7 @@ static void an_mx_that_is_a_cname_of_a_member_is_wrong(void **state)
 	assert_int_equal(expect_for_mx(old_mx, no_record, "mx_wrong_name/alias")->preference, 10);
 }
 
-static void a_server_cannot_hide_by_changing_the_foreign_address(void **state)
+static void detects_server_that_rotates_bogus_addresses(void **state)
 {
 	(void)state;
 	cluster.world.luz_address = (struct address){ADDRESS_V4_BYTES, {203, 0, 113, 66}};
@@ -333,7 +333,7 @@ static void add_luz_as_a_relay(void)
 }
 
 /* SPEC 10.7 */
-static void an_answer_with_one_relay_of_three_is_an_alarm(void **state)
+static void fails_when_answer_has_one_of_three_relays(void **state)
 {
 	struct node_view view;
 
@@ -351,7 +351,7 @@ static void an_answer_with_one_relay_of_three_is_an_alarm(void **state)
 }
 
 /* The publisher is down, so its name servers keep the address. */
-static void our_own_lost_address_is_foreign(void **state)
+static void treats_our_former_address_as_bogus(void **state)
 {
 	const struct host_status moved = {.new_public_address = {ADDRESS_V4_BYTES, {203, 0, 113, 66}}};
 	struct node *luz = &cluster.nodes[LUZ];
@@ -364,8 +364,8 @@ static void our_own_lost_address_is_foreign(void **state)
 	        address_compare(&expect_after(500, "ns_misleads")->address, &luz->settings.public4), 0);
 }
 
-/* Canaries pass through ana, but only she herself says that she can be reached. */
-static void a_relay_that_nobody_has_reached_is_untested(void **state)
+/* Canaries pass through ana, but no other member reports her as reachable. */
+static void unreached_relay_is_untested(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].is_port25_shut = true;
@@ -373,14 +373,14 @@ static void a_relay_that_nobody_has_reached_is_untested(void **state)
 	        expect_after(120, "relay_unreached")->member, cluster.nodes[ANA].person.key, KEY_SIZE);
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
 
-	/* Nor is it red if ana is the only relay. */
+	/* Still not a failure if ana is the only relay. */
 	cluster.nodes[EVA].settings.relay = false;
 	cluster_configure(EVA);
 	expect_after(120, "relay_unreached");
 }
 
 /* SPEC 10.3 */
-static void a_publisher_that_reaches_nobody_is_red(void **state)
+static void publisher_fails_if_no_relay_is_reachable(void **state)
 {
 	struct listing_view *listings;
 
@@ -396,14 +396,14 @@ static void a_publisher_that_reaches_nobody_is_red(void **state)
 	}
 	free(listings);
 
-	/* A relay that is off shows nothing about the publisher. */
+	/* An offline relay does not count against the publisher. */
 	cluster.nodes[EVA].is_offline = true;
 	cluster_wait(60);
 	assert_null(cluster_warning(ANA, FINDING_PUBLISHER_REACHES_NOBODY));
 }
 
 /* SPEC 10.6 */
-static void a_former_publisher_is_told_of_its_name_server(void **state)
+static void warns_former_publisher_about_its_name_server(void **state)
 {
 	(void)state;
 	assert_null(cluster_warning(ANA, FINDING_OWN_NS_FROZEN));
@@ -413,7 +413,7 @@ static void a_former_publisher_is_told_of_its_name_server(void **state)
 	assert_string_equal(cluster_warning(ANA, FINDING_OWN_NS_FROZEN)->pool, "mx.libre.test");
 }
 
-static void a_wrong_answer_counts_after_90_seconds_each_time(void **state)
+static void confirms_each_wrong_answer_after_90_seconds(void **state)
 {
 	(void)state;
 	for (unsigned round = 0; round < 2; round++) {
@@ -434,7 +434,7 @@ static void inject_wrong_hosts(enum node_index node, struct job_result *result)
 		        (struct relay_probe_result){RELAY_PROBE_WRONG_HOST, {.text = "550 Who?"}};
 }
 
-static void no_mx_is_offered_while_strangers_answer_for_all_relays(void **state)
+static void does_not_suggest_mx_if_all_relays_are_wrong_hosts(void **state)
 {
 	(void)state;
 	cluster.world.mx[0] = no_record;
@@ -456,7 +456,7 @@ static void a_diagnosis_is_logged_once_and_keeps_its_age(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_HEALTH_FAILED], logged + 1);
 }
 
-static void a_new_home_is_not_green_while_its_relay_holds_earlier_mail(void **state)
+static void new_home_is_unverified_while_relay_holds_earlier_mail(void **state)
 {
 	struct settings *former_home = &cluster.nodes[PAZ].settings;
 
@@ -476,36 +476,33 @@ static void a_new_home_is_not_green_while_its_relay_holds_earlier_mail(void **st
 	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_VERIFIED);
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_new_home_is_not_green_while_its_relay_holds_earlier_mail),
-        CLUSTER_TEST(no_friend_is_a_relay_without_consent),
-        CLUSTER_TEST(an_ns_record_is_removable_only_while_another_server_answers_right),
+UNIT_MAIN(CLUSTER_TEST(new_home_is_unverified_while_relay_holds_earlier_mail),
+        CLUSTER_TEST(friend_needs_consent_to_be_relay),
+        CLUSTER_TEST(ns_is_removable_only_if_another_server_is_correct),
         CLUSTER_TEST(an_mx_that_is_a_cname_of_a_member_is_wrong),
-        CLUSTER_TEST(a_server_cannot_hide_by_changing_the_foreign_address),
-        CLUSTER_TEST(an_answer_with_one_relay_of_three_is_an_alarm),
-        CLUSTER_TEST(our_own_lost_address_is_foreign),
-        CLUSTER_TEST(a_relay_that_nobody_has_reached_is_untested),
-        CLUSTER_TEST(a_publisher_that_reaches_nobody_is_red),
-        CLUSTER_TEST(a_former_publisher_is_told_of_its_name_server),
+        CLUSTER_TEST(detects_server_that_rotates_bogus_addresses),
+        CLUSTER_TEST(fails_when_answer_has_one_of_three_relays),
+        CLUSTER_TEST(treats_our_former_address_as_bogus), CLUSTER_TEST(unreached_relay_is_untested),
+        CLUSTER_TEST(publisher_fails_if_no_relay_is_reachable),
+        CLUSTER_TEST(warns_former_publisher_about_its_name_server),
         STOPPED_CLUSTER_TEST(a_publishers_address_is_wrong_while_we_have_relays),
-        CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(each_mistake_in_the_mx_has_its_own_text),
-        CLUSTER_TEST(no_mx_is_offered_while_it_would_end_dane_or_break_a_policy),
-        CLUSTER_TEST(the_mx_comes_with_a_caveat_if_dane_could_not_be_looked_up),
-        CLUSTER_TEST(a_failed_dane_lookup_is_repeated_soon),
+        CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(distinguishes_each_mx_mistake),
+        CLUSTER_TEST(does_not_suggest_mx_that_breaks_dane_or_mta_sts),
+        CLUSTER_TEST(adds_caveat_to_mx_advice_if_dane_is_unknown),
+        CLUSTER_TEST(retries_failed_dane_lookup_quickly),
         CLUSTER_TEST(a_second_pool_helps_only_if_the_mx_names_it),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
-        CLUSTER_TEST(a_member_with_our_name_is_taken_for_our_old_server),
+        CLUSTER_TEST(treats_member_with_our_name_as_old_server),
         CLUSTER_TEST(a_silent_name_server_is_an_outage_only_until_the_mx_is_known),
-        CLUSTER_TEST(our_own_name_server_with_an_inside_view_is_no_outage),
+        CLUSTER_TEST(split_horizon_dns_is_not_an_outage),
         CLUSTER_TEST(name_servers_that_stop_answering_are_diagnosed),
         CLUSTER_TEST(a_missing_vpn_address_explains_a_silent_mta),
-        CLUSTER_TEST(without_any_session_the_cause_is_named),
-        CLUSTER_TEST(one_relay_that_is_reachable_is_enough),
-        CLUSTER_TEST(one_relay_cannot_make_the_path_fail_by_its_word),
-        CLUSTER_TEST(the_word_of_a_relay_that_has_gone_silent_expires),
-        CLUSTER_TEST(a_relay_whose_mta_is_down_says_nothing_about_our_home),
-        CLUSTER_TEST(a_quota_that_is_used_up_at_all_relays_stops_mail),
-        CLUSTER_TEST(a_name_server_that_keeps_the_old_address_of_a_relay_is_named_in_minutes),
-        CLUSTER_TEST(a_name_server_that_gives_a_foreign_address_is_named),
-        CLUSTER_TEST(a_wrong_answer_counts_after_90_seconds_each_time),
-        CLUSTER_TEST(no_mx_is_offered_while_strangers_answer_for_all_relays),
+        CLUSTER_TEST(reports_why_no_friend_is_connected), CLUSTER_TEST(one_reachable_relay_is_enough),
+        CLUSTER_TEST(single_relay_report_cannot_fail_path), CLUSTER_TEST(report_from_silent_relay_expires),
+        CLUSTER_TEST(ignores_home_report_from_relay_with_mta_down),
+        CLUSTER_TEST(fails_when_over_quota_at_all_relays),
+        CLUSTER_TEST(reports_name_server_with_stale_relay_address),
+        CLUSTER_TEST(reports_name_server_with_bogus_address),
+        CLUSTER_TEST(confirms_each_wrong_answer_after_90_seconds),
+        CLUSTER_TEST(does_not_suggest_mx_if_all_relays_are_wrong_hosts),
         CLUSTER_TEST(a_diagnosis_is_logged_once_and_keeps_its_age))

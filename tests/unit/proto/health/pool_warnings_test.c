@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The findings about the pool's name servers (cluster.h). ana runs the first, and no member the second.
+ * Tests for findings about pool name servers (cluster.h). ana runs the first and a non-member the second.
  */
 #include "tests/unit/support/unit.h"
 
@@ -36,7 +36,7 @@ static int teardown(void **state)
 	return cluster_teardown(state);
 }
 
-static void one_server_that_is_down_is_a_warning_and_all_are_an_outage(void **state)
+static void warns_on_one_server_down_and_fails_on_all(void **state)
 {
 	(void)state;
 	faults[0] = IS_DOWN;
@@ -66,7 +66,7 @@ static void a_publisher_needs_its_ns_record(void **state)
 	assert_warnings(ANA, "own_ns_not_set_up/no_transfer b.test");
 }
 
-static void a_former_publishers_record_may_go_only_while_another_server_works(void **state)
+static void former_publisher_ns_is_removable_only_if_another_works(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].settings.publish = false;
@@ -78,6 +78,6 @@ static void a_former_publishers_record_may_go_only_while_another_server_works(vo
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(one_server_that_is_down_is_a_warning_and_all_are_an_outage),
+UNIT_MAIN(CASE(warns_on_one_server_down_and_fails_on_all),
         CASE(a_server_that_denies_our_name_breaks_the_domain), CASE(a_publisher_needs_its_ns_record),
-        CASE(a_former_publishers_record_may_go_only_while_another_server_works))
+        CASE(former_publisher_ns_is_removable_only_if_another_works))

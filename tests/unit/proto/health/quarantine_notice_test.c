@@ -53,7 +53,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* Lets `ms` pass, runs the module, and answers its job with `error`. Returns true if there was one. */
+/* Advances `ms`, runs the module and completes its job with `error`. Returns true if a job started. */
 static bool mails_after(int64_t ms, enum job_error error)
 {
 	bool has_mailed = false;
@@ -113,7 +113,7 @@ static void only_new_messages_cause_a_notice(void **state)
 	assert_false(mails_after(0, JOB_OK));
 }
 
-static void the_second_notice_waits_for_a_day_also_across_a_restart(void **state)
+static void second_notice_waits_a_day_across_restart(void **state)
 {
 	(void)state;
 	notify_and_quarantine_again();
@@ -124,7 +124,7 @@ static void the_second_notice_waits_for_a_day_also_across_a_restart(void **state
 	assert_true(mails_after(1, JOB_OK));
 }
 
-static void a_clock_that_was_a_year_fast_delays_a_notice_by_a_day_at_most(void **state)
+static void fast_clock_delays_notice_by_at_most_a_day(void **state)
 {
 	(void)state;
 	notify_and_quarantine_again();
@@ -136,7 +136,7 @@ static void a_clock_that_was_a_year_fast_delays_a_notice_by_a_day_at_most(void *
 	assert_true(mails_after(NOTICE_INTERVAL_MS - HOUR_MS, JOB_OK));
 }
 
-static void a_notice_that_could_not_be_sent_is_retried(void **state)
+static void retries_failed_notice(void **state)
 {
 	(void)state;
 	quarantine_a_message();
@@ -146,7 +146,5 @@ static void a_notice_that_could_not_be_sent_is_retried(void **state)
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(only_new_messages_cause_a_notice),
-        TEST(the_second_notice_waits_for_a_day_also_across_a_restart),
-        TEST(a_clock_that_was_a_year_fast_delays_a_notice_by_a_day_at_most),
-        TEST(a_notice_that_could_not_be_sent_is_retried))
+UNIT_MAIN(TEST(only_new_messages_cause_a_notice), TEST(second_notice_waits_a_day_across_restart),
+        TEST(fast_clock_delays_notice_by_at_most_a_day), TEST(retries_failed_notice))

@@ -89,7 +89,7 @@ static void mail_arrives_without_a_pool(void **state)
 	free(routes);
 }
 
-static void the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut(void **state)
+static void suggests_mx_addresses_even_if_port_25_is_blocked(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
@@ -100,7 +100,7 @@ static void the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut(voi
 	expect("mx_elsewhere");
 }
 
-static void our_new_relay_is_offered_at_once_unless_it_is_down(void **state)
+static void suggests_new_local_relay_immediately_unless_down(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
@@ -114,14 +114,14 @@ static void our_new_relay_is_offered_at_once_unless_it_is_down(void **state)
 	assert_int_equal(cluster_view(LUZ).mx_address_count, 2);
 }
 
-static void an_ordinary_label_of_16_letters_names_nobody(void **state)
+static void ordinary_16_letter_label_is_not_a_member(void **state)
 {
 	(void)state;
 	cluster.world.mx[0] = (struct mx_record){10, "mailserverhosted.luz.test"};
 	expect("ok");
 }
 
-static void an_address_that_is_no_relays_is_red(void **state)
+static void fails_on_non_relay_address(void **state)
 {
 	(void)state;
 	set_addresses(1 << ANA | 1 << EVA | 1 << PAZ);
@@ -134,7 +134,7 @@ static void an_address_that_is_no_relays_is_red(void **state)
 	expect("pending/mx");
 }
 
-static void a_name_without_its_final_dot_is_diagnosed_as_such(void **state)
+static void diagnoses_missing_final_dot(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = static_mx("luz.test.luz.test");
@@ -142,7 +142,7 @@ static void a_name_without_its_final_dot_is_diagnosed_as_such(void **state)
 	expect("mx_wrong_name/backup_missing_dot");
 }
 
-static void a_relay_whose_canaries_wait_behind_other_mail_is_not_removable(void **state)
+static void relay_with_backlog_is_not_removable(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].canary_fault = CANARY_ACCEPTED;
@@ -154,7 +154,7 @@ static void a_relay_whose_canaries_wait_behind_other_mail_is_not_removable(void 
 	assert_true(expect("relay_fails/accepted")->is_removable);
 }
 
-static void a_relay_that_bounces_is_red_while_the_mx_has_its_address(void **state)
+static void fails_while_mx_lists_bouncing_relay(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].canary_fault = CANARY_UNREACHABLE;
@@ -168,7 +168,7 @@ static void a_relay_that_bounces_is_red_while_the_mx_has_its_address(void **stat
 	assert_null(cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG));
 }
 
-static void a_relay_that_is_missing_or_drains_is_a_warning(void **state)
+static void warns_about_missing_or_draining_relay(void **state)
 {
 	(void)state;
 	set_addresses(1 << ANA);
@@ -183,7 +183,7 @@ static void a_relay_that_is_missing_or_drains_is_a_warning(void **state)
 	expect("no_relay_offered/none_fixed");
 }
 
-static void our_own_relay_is_proven_by_a_friends_probe(void **state)
+static void friend_probe_verifies_local_relay(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].settings.relay = true;
@@ -197,17 +197,17 @@ static void our_own_relay_is_proven_by_a_friends_probe(void **state)
 }
 
 /* SPEC 11.3 */
-static void no_beacon_hides_a_stranger_at_a_relays_address(void **state)
+static void beacon_does_not_mask_wrong_host(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ; /* ana goes on saying that she reaches eva */
+	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ; /* ana still reports eva as reachable */
 	expect("mx_addresses_wrong/wrong_host");
 	assert_int_equal(cluster_view(LUZ).mx_address_count, 1);
 	cluster.nodes[EVA].stranger_seen_by = 0;
 	expect("ok");
 }
 
-static void a_stranger_stays_red_when_the_other_relay_says_that_it_drains(void **state)
+static void wrong_host_still_fails_when_other_relay_drains(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ;
@@ -223,7 +223,7 @@ static void answer_ipv6_as_wrong_host(enum node_index node, struct job_result *r
 		result->relay_probe.status = RELAY_PROBE_WRONG_HOST;
 }
 
-static void a_stranger_at_an_ipv6_address_of_the_mx_is_red(void **state)
+static void fails_on_wrong_host_at_ipv6_address(void **state)
 {
 	const struct address ipv6 = {ADDRESS_V6_BYTES, {0x26, 0x20, [15] = 1}};
 	struct audited_host *host = &cluster.world.static_host;
@@ -239,7 +239,7 @@ static void a_stranger_at_an_ipv6_address_of_the_mx_is_red(void **state)
 	expect("ok");
 }
 
-static void a_beacon_counts_only_where_our_own_probes_show_nothing(void **state)
+static void uses_beacon_only_if_our_probes_are_inconclusive(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].blocklisted = &cluster.nodes[LUZ];
@@ -250,13 +250,13 @@ static void a_beacon_counts_only_where_our_own_probes_show_nothing(void **state)
 	expect("ok");
 }
 
-static void a_denied_friends_beacon_proves_no_relay(void **state)
+static void ignores_beacon_from_denied_friend(void **state)
 {
 	struct node *luz = &cluster.nodes[LUZ];
 
 	(void)state;
 	luz->is_port25_shut = true;
-	luz->friends[1].is_allowed = false; /* eva, who alone could say that ana is reached */
+	luz->friends[1].is_allowed = false; /* eva, the only other member that probes ana */
 	cluster_configure(LUZ);
 	set_addresses(1 << ANA);
 	cluster_run(60);
@@ -267,7 +267,7 @@ static void a_denied_friends_beacon_proves_no_relay(void **state)
 
 static const struct address external_client = {ADDRESS_V4_BYTES, {9, 9, 9, 9}};
 
-/* Has luz's ingress report a message from `client` through `relay`, after those that it has reported. */
+/* Appends a message from `client` through `relay` to luz's ingress status. */
 static struct public_client *report_mail(enum node_index relay, struct address client, int64_t age_s)
 {
 	struct public_clients *clients = &cluster.nodes[LUZ].ingress.report.public_clients;
@@ -289,7 +289,7 @@ static void leave_only_ana(void)
 }
 
 /* SPEC 11.3 */
-static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **state)
+static void recent_external_mail_verifies_sole_relay(void **state)
 {
 	(void)state;
 	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
@@ -319,7 +319,7 @@ static void a_strangers_recent_mail_shows_that_the_only_relay_is_reached(void **
 	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_UNREACHED));
 }
 
-static void mail_from_before_our_probes_began_to_fail_shows_nothing(void **state)
+static void ignores_mail_that_predates_probe_failures(void **state)
 {
 	(void)state;
 	leave_only_ana();
@@ -342,7 +342,7 @@ static void inject_wrong_hosts(enum node_index node, struct job_result *result)
 }
 
 /* SPEC 11.3 */
-static void mail_does_not_outweigh_another_server_that_we_find_there(void **state)
+static void external_mail_does_not_override_wrong_host(void **state)
 {
 	(void)state;
 	leave_only_ana();
@@ -353,7 +353,7 @@ static void mail_does_not_outweigh_another_server_that_we_find_there(void **stat
 	assert_int_equal(cluster_view(LUZ).relays[0].outside_mail_s, 0);
 }
 
-static void our_own_relay_will_do_while_no_friend_relays(void **state)
+static void local_relay_suffices_when_no_friend_relays(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
@@ -376,7 +376,7 @@ static void our_own_relay_will_do_while_no_friend_relays(void **state)
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
 }
 
-static void a_relay_without_a_domain_is_in_order_before_its_first_route(void **state)
+static void relay_without_domains_is_healthy_before_first_route(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
@@ -387,7 +387,7 @@ static void a_relay_without_a_domain_is_in_order_before_its_first_route(void **s
 	assert_int_equal(cluster_view(ANA).health.state, HEALTH_RELAYING);
 }
 
-static void an_mx_host_that_has_only_addresses_of_our_relays_is_not_foreign(void **state)
+static void accepts_mx_host_that_resolves_only_to_our_relays(void **state)
 {
 	struct audited_host *host = &cluster.world.mx_host;
 
@@ -420,10 +420,10 @@ static void dane_needs_a_pool_and_mta_sts_does_not(void **state)
 	assert_null(expect("pool_not_configured")->detail);
 }
 
-static void the_move_to_a_pool_is_green_at_each_step(void **state)
+static void migration_to_pool_stays_healthy(void **state)
 {
 	(void)state;
-	for (enum node_index i = LUZ; i < EVA; i++) { /* eva has not heard of the pool */
+	for (enum node_index i = LUZ; i < EVA; i++) { /* eva has no pool configured */
 		cluster.nodes[i].settings.pool_count = 1;
 		cluster_configure(i);
 		cluster_run(100);
@@ -441,7 +441,7 @@ static void the_move_to_a_pool_is_green_at_each_step(void **state)
 	assert_false(cluster_view(LUZ).domains[0].is_static);
 }
 
-static void a_pool_that_is_unset_is_forgotten(void **state)
+static void forgets_removed_pool(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].settings.publish = true;
@@ -459,28 +459,22 @@ static void a_pool_that_is_unset_is_forgotten(void **state)
 
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
-UNIT_MAIN(STATIC_TEST(an_mx_host_that_has_only_addresses_of_our_relays_is_not_foreign),
-        STATIC_TEST(a_strangers_recent_mail_shows_that_the_only_relay_is_reached),
-        STATIC_TEST(mail_from_before_our_probes_began_to_fail_shows_nothing),
-        STATIC_TEST(mail_does_not_outweigh_another_server_that_we_find_there),
-        STATIC_TEST(our_own_relay_will_do_while_no_friend_relays),
-        STATIC_TEST(a_relay_without_a_domain_is_in_order_before_its_first_route),
+UNIT_MAIN(STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
+        STATIC_TEST(recent_external_mail_verifies_sole_relay),
+        STATIC_TEST(ignores_mail_that_predates_probe_failures),
+        STATIC_TEST(external_mail_does_not_override_wrong_host),
+        STATIC_TEST(local_relay_suffices_when_no_friend_relays),
+        STATIC_TEST(relay_without_domains_is_healthy_before_first_route),
         STATIC_TEST(mail_arrives_without_a_pool),
         STATIC_TEST(does_not_recommend_the_old_address_of_a_disconnected_relay),
-        STATIC_TEST(a_pool_that_is_unset_is_forgotten),
-        STATIC_TEST(the_mx_is_offered_with_the_addresses_even_if_our_port_25_is_shut),
-        STATIC_TEST(our_new_relay_is_offered_at_once_unless_it_is_down),
-        STATIC_TEST(an_ordinary_label_of_16_letters_names_nobody),
-        STATIC_TEST(an_address_that_is_no_relays_is_red),
-        STATIC_TEST(a_name_without_its_final_dot_is_diagnosed_as_such),
-        STATIC_TEST(a_relay_whose_canaries_wait_behind_other_mail_is_not_removable),
-        STATIC_TEST(a_relay_that_bounces_is_red_while_the_mx_has_its_address),
-        STATIC_TEST(a_relay_that_is_missing_or_drains_is_a_warning),
-        STATIC_TEST(our_own_relay_is_proven_by_a_friends_probe),
-        STATIC_TEST(dane_needs_a_pool_and_mta_sts_does_not),
-        STATIC_TEST(no_beacon_hides_a_stranger_at_a_relays_address),
-        STATIC_TEST(a_stranger_stays_red_when_the_other_relay_says_that_it_drains),
-        STATIC_TEST(a_stranger_at_an_ipv6_address_of_the_mx_is_red),
-        STATIC_TEST(a_beacon_counts_only_where_our_own_probes_show_nothing),
-        STATIC_TEST(a_denied_friends_beacon_proves_no_relay),
-        STATIC_TEST(the_move_to_a_pool_is_green_at_each_step))
+        STATIC_TEST(forgets_removed_pool), STATIC_TEST(suggests_mx_addresses_even_if_port_25_is_blocked),
+        STATIC_TEST(suggests_new_local_relay_immediately_unless_down),
+        STATIC_TEST(ordinary_16_letter_label_is_not_a_member), STATIC_TEST(fails_on_non_relay_address),
+        STATIC_TEST(diagnoses_missing_final_dot), STATIC_TEST(relay_with_backlog_is_not_removable),
+        STATIC_TEST(fails_while_mx_lists_bouncing_relay), STATIC_TEST(warns_about_missing_or_draining_relay),
+        STATIC_TEST(friend_probe_verifies_local_relay), STATIC_TEST(dane_needs_a_pool_and_mta_sts_does_not),
+        STATIC_TEST(beacon_does_not_mask_wrong_host),
+        STATIC_TEST(wrong_host_still_fails_when_other_relay_drains),
+        STATIC_TEST(fails_on_wrong_host_at_ipv6_address),
+        STATIC_TEST(uses_beacon_only_if_our_probes_are_inconclusive),
+        STATIC_TEST(ignores_beacon_from_denied_friend), STATIC_TEST(migration_to_pool_stays_healthy))

@@ -10,7 +10,7 @@
 #include "proto/util/alloc.h"
 #include "tests/unit/support/cluster.h"
 
-/* Checks that `node` has a warning with this code about `member`, and returns it. */
+/* Checks that `node` has a warning with this code about `member` and returns it. */
 static const struct finding *expect_warning(
         enum node_index node, enum finding_code code, enum node_index member)
 {
@@ -21,7 +21,7 @@ static const struct finding *expect_warning(
 	return warning;
 }
 
-static void expiries_at_eight_relays_are_all_listed(void **state)
+static void lists_expired_mail_at_all_eight_relays(void **state)
 {
 	struct warning_scan scan = {.count = 0};
 
@@ -45,7 +45,7 @@ static void a_working_mesh_has_no_warning(void **state)
 	assert_non_null(cluster_warning(PAZ, FINDING_NO_ROLE));
 }
 
-static void a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared(void **state)
+static void logs_warning_when_raised_and_cleared(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 
@@ -61,7 +61,7 @@ static void a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared(void **
 	assert_int_equal(eva->events[EVENT_WARNING_CLEARED], 1);
 }
 
-static void facts_of_the_host_become_warnings(void **state)
+static void reports_host_status_as_warnings(void **state)
 {
 	const struct host_status host = {
 	        .listen_error = {.text = "address already in use"},
@@ -120,8 +120,8 @@ static void a_cause_explains_only_its_own_subject(void **state)
 	assert_false(finding_explains(&cause, false, &warning));
 }
 
-/* In a cycle, each finding would drop the next, and none would be shown. */
-static void no_finding_explains_its_own_cause(void **state)
+/* In a cycle, each finding would suppress the next and none would be shown. */
+static void finding_causes_have_no_cycle(void **state)
 {
 	static bool leads_to[FINDING_CODES][FINDING_CODES];
 
@@ -149,7 +149,7 @@ static void a_relay_whose_mta_is_down_is_failing(void **state)
 	assert_int_equal(cluster_view(EVA).health.cause->code, FINDING_RELAY_MTA_DOWN);
 }
 
-static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
+static void warns_relay_and_home_about_exceeded_quota(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].queued.count = QUOTA_DEFAULT_MESSAGES;
@@ -161,7 +161,7 @@ static void relay_and_home_both_read_that_the_quota_is_used_up(void **state)
 }
 
 /* SPEC 12.2 */
-static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **state)
+static void relay_text_is_attributed_and_removed_with_relay(void **state)
 {
 	struct queue_stats *queued = &cluster.nodes[EVA].queued;
 
@@ -177,7 +177,7 @@ static void the_text_of_a_relay_is_attributed_and_goes_with_the_relay(void **sta
 	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
-static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
+static void failed_listing_is_not_treated_as_empty_queue(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].queue_job_fails = true;
@@ -186,7 +186,7 @@ static void a_queue_that_cannot_be_listed_is_not_taken_for_empty(void **state)
 }
 
 /* SPEC 6.2 */
-static void a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days(void **state)
+static void reports_deleted_queue_at_relay_and_home_for_30_days(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 	const struct finding *at_home;
@@ -207,7 +207,7 @@ static void a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days(void 
 	assert_null(cluster_warning(LUZ, FINDING_QUEUED_MAIL_LOST));
 }
 
-static void a_deleted_queue_that_seemed_empty_is_shown_for_a_day(void **state)
+static void reports_deleted_empty_queue_for_one_day(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].lost_s = cluster.now.wall_ms / 1000 - (86400 - 200);
@@ -218,7 +218,7 @@ static void a_deleted_queue_that_seemed_empty_is_shown_for_a_day(void **state)
 	assert_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
 }
 
-static void a_home_that_is_down_is_named_at_its_relay(void **state)
+static void relay_reports_home_down(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
@@ -245,7 +245,7 @@ static void mail_for_a_blocked_member_is_reported_as_held(void **state)
 	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
-static void a_friend_who_has_left_is_named(void **state)
+static void reports_friend_that_left(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 
@@ -259,7 +259,7 @@ static void a_friend_who_has_left_is_named(void **state)
 	expect_warning(LUZ, FINDING_FRIEND_LEFT, EVA);
 }
 
-static void a_friend_request_changes_no_headline_and_goes_with_its_sender(void **state)
+static void friend_request_keeps_headline_and_clears_with_sender(void **state)
 {
 	(void)state;
 	cluster_add_friend(PAZ, EVA);
@@ -280,7 +280,7 @@ static void remove_last_friend(enum node_index node)
 	cluster_wait(60);
 }
 
-static void a_removed_friend_is_no_request_until_it_asks_anew(void **state)
+static void ignores_removed_friend_until_new_request(void **state)
 {
 	(void)state;
 	remove_last_friend(LUZ); /* eva */
@@ -302,7 +302,7 @@ static void a_removed_friend_is_no_request_until_it_asks_anew(void **state)
 	assert_null(cluster_warning(ANA, FINDING_UNKNOWN_PEER));
 }
 
-static void a_card_with_another_vpn_address_than_the_friends_file_is_shown(void **state)
+static void reports_vpn_address_mismatch_with_friends_file(void **state)
 {
 	struct address *address = &cluster.nodes[EVA].settings.vpn.address;
 
@@ -315,7 +315,7 @@ static void a_card_with_another_vpn_address_than_the_friends_file_is_shown(void 
 	        0);
 }
 
-static void a_single_path_to_the_publishers_is_named(void **state)
+static void reports_single_path_to_publishers(void **state)
 {
 	struct node *luz = &cluster.nodes[LUZ];
 
@@ -327,7 +327,7 @@ static void a_single_path_to_the_publishers_is_named(void **state)
 	expect_warning(LUZ, FINDING_SINGLE_PATH_TO_PUBLISHERS, EVA);
 }
 
-static void a_publisher_that_is_silent_is_named(void **state)
+static void reports_silent_publisher(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].is_offline = true;
@@ -353,7 +353,7 @@ static void fail_resolver(enum node_index node, struct job_result *result)
 		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(resolver_failure));
 }
 
-static void a_dead_resolver_is_a_warning_also_without_a_pool(void **state)
+static void warns_about_dead_resolver_even_without_pool(void **state)
 {
 	(void)state;
 	cluster.tamper = fail_resolver;
@@ -368,7 +368,7 @@ static void a_dead_resolver_is_a_warning_also_without_a_pool(void **state)
 	assert_warnings(EVA, "");
 }
 
-static void an_offline_home_reports_only_that(void **state)
+static void offline_diagnosis_suppresses_warnings(void **state)
 {
 	(void)state;
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
@@ -379,7 +379,7 @@ static void an_offline_home_reports_only_that(void **state)
 	assert_warnings(LUZ, "");
 }
 
-static void a_job_that_fails_is_a_warning_with_its_reason(void **state)
+static void reports_failed_job_with_reason(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
 
@@ -422,7 +422,7 @@ static void inject_faults(enum node_index node, struct job_result *result)
 	}
 }
 
-static void what_jobs_find_about_a_domain_names_it(void **state)
+static void domain_warnings_include_domain_name(void **state)
 {
 	(void)state;
 	cluster.tamper = inject_faults;
@@ -432,7 +432,7 @@ static void what_jobs_find_about_a_domain_names_it(void **state)
 	assert_warnings(EVA, "domain_unclaimed new.test");
 }
 
-static void settings_that_stop_a_relays_work_are_warnings(void **state)
+static void warns_about_settings_that_disable_relaying(void **state)
 {
 	struct settings *paz = &cluster.nodes[PAZ].settings;
 
@@ -454,7 +454,7 @@ static void settings_that_stop_a_relays_work_are_warnings(void **state)
 	assert_int_equal(cluster_view(PAZ).health.cause->code, FINDING_LEAVING);
 }
 
-static void held_mail_is_not_resolved_by_the_relays_silence(void **state)
+static void silent_relay_does_not_resolve_held_mail_alert(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 
@@ -468,7 +468,7 @@ static void held_mail_is_not_resolved_by_the_relays_silence(void **state)
 	assert_true(cluster_resolves(LUZ, FINDING_MESSAGES_ON_HOLD));
 }
 
-static void a_closed_port_is_not_resolved_by_the_publishers_silence(void **state)
+static void silent_publisher_does_not_resolve_closed_port_alert(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].stranger_seen_by = 1U << ANA;
@@ -480,7 +480,7 @@ static void a_closed_port_is_not_resolved_by_the_publishers_silence(void **state
 	assert_true(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
 }
 
-static void mail_for_a_domain_that_an_old_backup_lacks_is_alerted(void **state)
+static void alerts_on_mail_for_domain_missing_from_backup(void **state)
 {
 	static struct domain_name older = {"older.test"};
 
@@ -492,7 +492,7 @@ static void mail_for_a_domain_that_an_old_backup_lacks_is_alerted(void **state)
 	assert_string_equal(expect_warning(LUZ, FINDING_DOMAIN_UNCLAIMED, EVA)->domain, "luz.test");
 }
 
-static void a_relays_report_is_passed_on_with_all_its_details(void **state)
+static void warning_includes_all_relay_report_details(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
 
@@ -521,7 +521,7 @@ static bool nat_blocks_ana(void)
 	return cluster_warning(PAZ, FINDING_FRIEND_BEHIND_NAT) != NULL;
 }
 
-static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void **state)
+static void blames_nat_only_on_managed_vpn_without_public_addresses(void **state)
 {
 	struct settings *paz = &cluster.nodes[PAZ].settings, *ana = &cluster.nodes[ANA].settings;
 	const struct address public = paz->public4, none = {.length = 0};
@@ -538,7 +538,7 @@ static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void
 	paz->public4 = public;
 	assert_false(nat_blocks_ana());
 	paz->public4 = none;
-	cluster_restart(PAZ); /* now only the key line tells */
+	cluster_restart(PAZ); /* only the key line is known now */
 	assert_false(nat_blocks_ana());
 	cluster.nodes[PAZ].friends[0].vpn_hosts.has_none = true;
 	assert_true(nat_blocks_ana());
@@ -546,34 +546,29 @@ static void nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address(void
 	assert_false(nat_blocks_ana());
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
-        CLUSTER_TEST(a_warning_is_logged_when_it_is_raised_and_when_it_is_cleared),
-        CLUSTER_TEST(facts_of_the_host_become_warnings),
+UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
+        CLUSTER_TEST(reports_host_status_as_warnings),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
         CLUSTER_TEST(an_unsafe_server_behind_the_relay_needs_action),
-        CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(no_finding_explains_its_own_cause),
+        CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(finding_causes_have_no_cycle),
         CLUSTER_TEST(a_relay_whose_mta_is_down_is_failing),
-        CLUSTER_TEST(relay_and_home_both_read_that_the_quota_is_used_up),
-        CLUSTER_TEST(the_text_of_a_relay_is_attributed_and_goes_with_the_relay),
-        CLUSTER_TEST(a_queue_that_cannot_be_listed_is_not_taken_for_empty),
-        CLUSTER_TEST(a_deleted_queue_is_shown_at_the_relay_and_the_home_for_30_days),
-        CLUSTER_TEST(a_deleted_queue_that_seemed_empty_is_shown_for_a_day),
-        CLUSTER_TEST(a_home_that_is_down_is_named_at_its_relay),
-        CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held),
-        CLUSTER_TEST(a_friend_who_has_left_is_named),
-        CLUSTER_TEST(a_removed_friend_is_no_request_until_it_asks_anew),
-        CLUSTER_TEST(a_friend_request_changes_no_headline_and_goes_with_its_sender),
-        CLUSTER_TEST(a_card_with_another_vpn_address_than_the_friends_file_is_shown),
-        CLUSTER_TEST(a_single_path_to_the_publishers_is_named),
-        CLUSTER_TEST(a_publisher_that_is_silent_is_named),
-        CLUSTER_TEST(a_job_that_fails_is_a_warning_with_its_reason),
-        CLUSTER_TEST(an_offline_home_reports_only_that),
-        CLUSTER_TEST(a_dead_resolver_is_a_warning_also_without_a_pool),
-        CLUSTER_TEST(what_jobs_find_about_a_domain_names_it),
-        CLUSTER_TEST(settings_that_stop_a_relays_work_are_warnings),
-        CLUSTER_TEST(expiries_at_eight_relays_are_all_listed),
-        CLUSTER_TEST(held_mail_is_not_resolved_by_the_relays_silence),
-        CLUSTER_TEST(a_closed_port_is_not_resolved_by_the_publishers_silence),
-        CLUSTER_TEST(mail_for_a_domain_that_an_old_backup_lacks_is_alerted),
-        CLUSTER_TEST(a_relays_report_is_passed_on_with_all_its_details),
-        CLUSTER_TEST(nat_is_blamed_only_in_the_managed_vpn_if_neither_has_an_address))
+        CLUSTER_TEST(warns_relay_and_home_about_exceeded_quota),
+        CLUSTER_TEST(relay_text_is_attributed_and_removed_with_relay),
+        CLUSTER_TEST(failed_listing_is_not_treated_as_empty_queue),
+        CLUSTER_TEST(reports_deleted_queue_at_relay_and_home_for_30_days),
+        CLUSTER_TEST(reports_deleted_empty_queue_for_one_day), CLUSTER_TEST(relay_reports_home_down),
+        CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held), CLUSTER_TEST(reports_friend_that_left),
+        CLUSTER_TEST(ignores_removed_friend_until_new_request),
+        CLUSTER_TEST(friend_request_keeps_headline_and_clears_with_sender),
+        CLUSTER_TEST(reports_vpn_address_mismatch_with_friends_file),
+        CLUSTER_TEST(reports_single_path_to_publishers), CLUSTER_TEST(reports_silent_publisher),
+        CLUSTER_TEST(reports_failed_job_with_reason), CLUSTER_TEST(offline_diagnosis_suppresses_warnings),
+        CLUSTER_TEST(warns_about_dead_resolver_even_without_pool),
+        CLUSTER_TEST(domain_warnings_include_domain_name),
+        CLUSTER_TEST(warns_about_settings_that_disable_relaying),
+        CLUSTER_TEST(lists_expired_mail_at_all_eight_relays),
+        CLUSTER_TEST(silent_relay_does_not_resolve_held_mail_alert),
+        CLUSTER_TEST(silent_publisher_does_not_resolve_closed_port_alert),
+        CLUSTER_TEST(alerts_on_mail_for_domain_missing_from_backup),
+        CLUSTER_TEST(warning_includes_all_relay_report_details),
+        CLUSTER_TEST(blames_nat_only_on_managed_vpn_without_public_addresses))

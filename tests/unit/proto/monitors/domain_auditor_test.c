@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * When an own domain is audited again.
+ * Tests for scheduling domain audits.
  */
 #include "tests/unit/support/unit.h"
 
@@ -46,7 +46,7 @@ static bool is_audited_after(struct mx_status *mx)
 	return result.id != 0;
 }
 
-static void each_change_of_a_known_mx_brings_an_audit(void **state)
+static void mx_change_triggers_audit(void **state)
 {
 	char domain[] = "luz.test", host[] = "a.test";
 	struct mx_status mx = {.domain = domain, .host = host};
@@ -66,7 +66,7 @@ static void each_change_of_a_known_mx_brings_an_audit(void **state)
 	assert_false(is_audited_after(&mx));
 }
 
-static void an_audit_is_retried_until_all_have_answered(void **state)
+static void retries_audit_until_complete(void **state)
 {
 	struct audited_server server = {.has_answered = true};
 	struct audited_host host = {.status = MX_HOST_ACCEPTS};
@@ -88,4 +88,4 @@ static void an_audit_is_retried_until_all_have_answered(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(each_change_of_a_known_mx_brings_an_audit), CASE(an_audit_is_retried_until_all_have_answered))
+UNIT_MAIN(CASE(mx_change_triggers_audit), CASE(retries_audit_until_complete))

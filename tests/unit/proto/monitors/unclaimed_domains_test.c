@@ -62,7 +62,7 @@ static void add_record(struct mx_answer *answer, const char *host)
 	snprintf(record->host, sizeof record->host, "%s", host);
 }
 
-/* The words in a domain's name say what its MX has: a host at our address, luz's name, or ana's. */
+/* Keywords in the domain name select its MX records: a host at our address, luz's name, or ana's. */
 static void answer_lookup(const struct effect *effect)
 {
 	struct job_result result = {.type = JOB_MX_HERE, .id = effect->id};
@@ -106,7 +106,7 @@ static bool is_found(const char *domain)
 	return false;
 }
 
-static void finds_only_domains_that_lead_here_and_are_nobody_elses(void **state)
+static void reports_only_unowned_domains_that_point_here(void **state)
 {
 	static const char *const domains[] = {
 	        "here.test", "luz.test", "far.test", "ana-here.test", "here.pool.test"};
@@ -142,7 +142,7 @@ static void forgets_a_domain_that_is_claimed_or_gets_no_more_mail(void **state)
 	assert_int_equal(unclaimed_domains_deadline(&unclaimed), NEVER_MS);
 }
 
-/* The real domain always comes after the sample is full, and the junk leads here too. */
+/* The real domain is always reported after the sample is full, and the junk domains point here too. */
 static void a_flood_causes_few_lookups_and_only_delays_a_real_domain(void **state)
 {
 	unsigned rounds = 0;
@@ -163,6 +163,6 @@ static void a_flood_causes_few_lookups_and_only_delays_a_real_domain(void **stat
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
-UNIT_MAIN(TEST(finds_only_domains_that_lead_here_and_are_nobody_elses),
+UNIT_MAIN(TEST(reports_only_unowned_domains_that_point_here),
         TEST(forgets_a_domain_that_is_claimed_or_gets_no_more_mail),
         TEST(a_flood_causes_few_lookups_and_only_delays_a_real_domain))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * MTA monitor: what outlasts a failed probe.
+ * Tests for the state that the MTA monitor keeps across failed probes.
  */
 #include "tests/unit/support/unit.h"
 
@@ -19,7 +19,7 @@ static void the_default_key_stays_while_the_mta_is_down(void **state)
 	assert_int_equal(rig.record.events[EVENT_MTA_DOWN], 1);
 }
 
-static void the_last_card_holds_until_the_first_probe(void **state)
+static void uses_key_from_last_card_until_first_probe(void **state)
 {
 	(void)state;
 	ana.card.mx_pins = (struct mx_pins){{{7}}, 1};
@@ -46,7 +46,7 @@ static void announces_the_mx_keys_and_then_the_default_key(void **state)
 		assert_int_equal(pins.pins[i][0], i + 1);
 }
 
-static void only_a_change_is_news_and_only_a_running_mta_is_left_alone(void **state)
+static void reports_only_changes_and_retries_while_mta_is_down(void **state)
 {
 	struct job_result result = {.mta_probe = {.is_up = true, .default_key = {{{7}}, 1}}};
 	struct mta_monitor mta = {.is_known = false};
@@ -69,5 +69,5 @@ static void only_a_change_is_news_and_only_a_running_mta_is_left_alone(void **st
 
 UNIT_MAIN(T(announces_the_mx_keys_and_then_the_default_key),
         RIG_TEST(the_default_key_stays_while_the_mta_is_down),
-        RIG_TEST(the_last_card_holds_until_the_first_probe),
-        RIG_TEST(only_a_change_is_news_and_only_a_running_mta_is_left_alone))
+        RIG_TEST(uses_key_from_last_card_until_first_probe),
+        RIG_TEST(reports_only_changes_and_retries_while_mta_is_down))

@@ -30,7 +30,7 @@ static void keeps_only_the_domains_that_it_asked_for(void **state)
 	assert_int_equal(queue_monitor_get(&rig.core->queue, "luz.test")->count, 2);
 }
 
-static void a_failed_listing_keeps_the_counts_and_proves_no_queue_empty(void **state)
+static void failed_listing_keeps_counts_and_assumes_mail_is_queued(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
@@ -68,7 +68,7 @@ static void nothing_is_queued_until_the_queue_can_be_listed_again(void **state)
 	assert_int_equal(rig_mapped("luz.test")->state, ROUTE_ACTIVE);
 }
 
-static void one_bad_entry_does_not_stop_the_counting_of_the_others(void **state)
+static void counts_remaining_entries_after_bad_one(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -89,7 +89,6 @@ static void a_listing_goes_stale_after_ten_minutes(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(lists_nothing_without_routes), RIG_TEST(keeps_only_the_domains_that_it_asked_for),
-        RIG_TEST(a_failed_listing_keeps_the_counts_and_proves_no_queue_empty),
+        RIG_TEST(failed_listing_keeps_counts_and_assumes_mail_is_queued),
         RIG_TEST(nothing_is_queued_until_the_queue_can_be_listed_again),
-        RIG_TEST(one_bad_entry_does_not_stop_the_counting_of_the_others),
-        RIG_TEST(a_listing_goes_stale_after_ten_minutes))
+        RIG_TEST(counts_remaining_entries_after_bad_one), RIG_TEST(a_listing_goes_stale_after_ten_minutes))

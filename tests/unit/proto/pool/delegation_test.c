@@ -81,7 +81,7 @@ static void add_server(
 		server->key_tag = (uint16_t)publisher->card.name[0];
 }
 
-/* Waits for the next lookup, and ends it. Returns the time until the one after it, in ms. */
+/* Waits for the next lookup and completes it. Returns the delay until the following one, in ms. */
 static int64_t lookup(enum job_error error)
 {
 	struct job_result result = {.error = error, .delegation = {pools, error == JOB_OK ? 2 : 0}};
@@ -116,7 +116,7 @@ static void a_failed_lookup_changes_nothing(void **state)
 	            task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms == 0);
 }
 
-static void without_a_pool_the_job_goes_on_to_test_the_resolver(void **state)
+static void checks_resolver_even_without_pool(void **state)
 {
 	struct settings settings = settings_of(&ana);
 
@@ -130,7 +130,7 @@ static void without_a_pool_the_job_goes_on_to_test_the_resolver(void **state)
 }
 
 /* SPEC 10.1 */
-static void the_parents_address_and_name_identify_a_publisher(void **state)
+static void identifies_publisher_by_delegated_address_and_name(void **state)
 {
 	(void)state;
 	add_server(pool_a, 1, NULL, 0);
@@ -169,7 +169,7 @@ static void a_secondary_is_stale_from_when_it_first_lagged(void **state)
 	assert_int_equal(delegation.list[1].stale_ms, 0);
 }
 
-static void one_server_of_two_pools_has_one_address(void **state)
+static void counts_server_shared_by_two_pools_once(void **state)
 {
 	(void)state;
 	add_server(pool_a, 1, &ana, 5);
@@ -182,6 +182,6 @@ static void one_server_of_two_pools_has_one_address(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(without_a_pool_the_job_goes_on_to_test_the_resolver),
-        CASE(the_parents_address_and_name_identify_a_publisher),
-        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(one_server_of_two_pools_has_one_address))
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(checks_resolver_even_without_pool),
+        CASE(identifies_publisher_by_delegated_address_and_name),
+        CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(counts_server_shared_by_two_pools_once))

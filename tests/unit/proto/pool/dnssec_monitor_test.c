@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the DNSSEC monitor asks, how often, and what it logs and stores. ds_guard_test.c has its use.
+ * Tests for the DNSSEC monitor's queries, timing, logging and persistence. See also ds_guard_test.c.
  */
 #include "tests/unit/support/unit.h"
 
@@ -68,7 +68,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* Waits for the next lookup, and answers it with `result`. Returns the seconds until then. */
+/* Waits for the next lookup and answers it with `result`. Returns the seconds until then. */
 static unsigned look_up(void)
 {
 	unsigned seconds = 0;
@@ -98,7 +98,7 @@ static void assert_effects(const char *expected)
 	assert_string_equal(actual, expected);
 }
 
-static void each_working_server_of_the_pool_is_asked_once_and_a_new_one_at_once(void **state)
+static void queries_each_working_server_once_and_new_ones_immediately(void **state)
 {
 	(void)state;
 	delegation.seen_ms = 0;
@@ -132,7 +132,7 @@ static void assert_unsettled(void)
 	assert_int_equal(look_up(), 60);
 }
 
-static void each_new_fault_is_watched_closely_for_two_minutes(void **state)
+static void polls_quickly_for_two_minutes_after_failure(void **state)
 {
 	(void)state;
 	result.pool_dnssec.ds_count = 1;
@@ -147,7 +147,7 @@ static void each_new_fault_is_watched_closely_for_two_minutes(void **state)
 	}
 }
 
-static void each_change_of_the_keys_is_logged_and_stored_once(void **state)
+static void logs_and_persists_each_key_change_once(void **state)
 {
 	(void)state;
 	result.pool_dnssec.ds_count = 1;
@@ -165,7 +165,7 @@ static void each_change_of_the_keys_is_logged_and_stored_once(void **state)
 	assert_int_equal(dnssec_monitor_get(&monitor, POOL)->checked_ms, 0);
 }
 
-static void a_key_is_taken_from_a_card_that_comes_after_its_ds(void **state)
+static void learns_key_from_card_that_arrives_after_ds(void **state)
 {
 	(void)state;
 	result.pool_dnssec.ds_count = 1;
@@ -178,14 +178,14 @@ static void a_key_is_taken_from_a_card_that_comes_after_its_ds(void **state)
 	assert_effects("kS");
 }
 
-/* Takes what our clock showed when the parent answered, five seconds ago. */
+/* `wall_s` is our clock's reading when the parent zone answered, five seconds ago. */
 static bool is_clock_suspect(int64_t wall_s)
 {
 	return pool_clock_is_suspect(monitor.pools,
 	        (struct timestamp){.mono_ms = ctx.now.mono_ms + 5000, .wall_ms = (wall_s + 5) * 1000});
 }
 
-static void the_clock_may_be_a_week_outside_the_parents_signature(void **state)
+static void tolerates_clock_one_week_outside_parent_signature(void **state)
 {
 	enum { WEEK_S = 7 * 86400, FROM_S = 10 * WEEK_S, UNTIL_S = 12 * WEEK_S };
 
@@ -204,7 +204,7 @@ static void the_clock_may_be_a_week_outside_the_parents_signature(void **state)
 }
 
 /* SPEC 10.8 */
-static void a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_its_dates(void **state)
+static void restored_ds_makes_clock_suspect_until_parent_answers(void **state)
 {
 	(void)state;
 	dnssec_monitor_run(&monitor, &ctx, &members, &delegation);
@@ -220,7 +220,7 @@ static void a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_
 	assert_false(is_clock_suspect(5000));
 }
 
-static void a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clears_nothing(void **state)
+static void clock_check_uses_unvalidated_ds_and_ignores_undated_answer(void **state)
 {
 	enum { YEAR_S = 365 * 86400 };
 
@@ -236,10 +236,9 @@ static void a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clear
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(each_working_server_of_the_pool_is_asked_once_and_a_new_one_at_once),
-        CASE(each_new_fault_is_watched_closely_for_two_minutes),
-        CASE(each_change_of_the_keys_is_logged_and_stored_once),
-        CASE(a_key_is_taken_from_a_card_that_comes_after_its_ds),
-        CASE(a_remembered_ds_casts_doubt_on_the_clock_until_the_parent_has_shown_its_dates),
-        CASE(a_ds_that_does_not_validate_counts_and_an_answer_without_dates_clears_nothing),
-        CASE(the_clock_may_be_a_week_outside_the_parents_signature))
+UNIT_MAIN(CASE(queries_each_working_server_once_and_new_ones_immediately),
+        CASE(polls_quickly_for_two_minutes_after_failure), CASE(logs_and_persists_each_key_change_once),
+        CASE(learns_key_from_card_that_arrives_after_ds),
+        CASE(restored_ds_makes_clock_suspect_until_parent_answers),
+        CASE(clock_check_uses_unvalidated_ds_and_ignores_undated_answer),
+        CASE(tolerates_clock_one_week_outside_parent_signature))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The DNSSEC monitor and the guard together, at ana. She and bea publish; cas is to become a publisher.
+ * Tests for the DNSSEC monitor and DS guard at ana. ana and bea are publishers, and cas is joining.
  */
 #include "tests/unit/support/unit.h"
 
@@ -23,7 +23,7 @@ static struct dnssec_monitor monitor;
 static struct zone_copy copies[PEOPLE];
 static const char *pool;
 
-/* In the arguments below, a string of initials stands for those people. */
+/* The helpers below identify members by their initials. */
 static unsigned index_of(char initial)
 {
 	return (unsigned)(initial - 'a');
@@ -42,7 +42,7 @@ static void delegate_to(const char *initials)
 	}
 }
 
-/* Has every name server serve these keys. */
+/* Makes every name server serve these keys. */
 static void serve_keys(const char *initials)
 {
 	for (unsigned i = 0; i < PEOPLE; i++) {
@@ -72,7 +72,7 @@ static void look_up(int64_t delay_s, enum ds_status status, const char *initials
 	dnssec_monitor_on_result(&monitor, &ctx, &members, &delegation, pool, &result);
 }
 
-/* Returns the people whose keys belong into the DNSKEY set. */
+/* Returns the initials of the members whose keys belong in the DNSKEY set. */
 static const char *keys_in_zone(void)
 {
 	static char initials[PEOPLE + 1];
@@ -131,7 +131,7 @@ static int teardown(void **state)
 }
 
 /* SPEC 10.8 */
-static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
+static void only_validated_ds_adds_or_removes_key(void **state)
 {
 	(void)state;
 	serve_keys("abc");
@@ -147,7 +147,7 @@ static void only_a_validated_ds_lets_a_key_in_or_takes_it_out(void **state)
 	assert_string_equal(keys_in_zone(), "a");
 }
 
-/* Starts the monitor anew from the last record that it has stored. */
+/* Restarts the monitor from its last persisted record. */
 static void restart(void)
 {
 	struct effect effect, last = {.type = EFFECT_PERSIST};
@@ -173,8 +173,8 @@ static void the_keys_are_remembered_across_a_restart(void **state)
 	assert_string_equal(keys_in_zone(), "ab");
 }
 
-/* bea has been a publisher, and cas has never been one. Both are running. */
-static void a_removed_publisher_is_told_from_a_joining_one_after_a_restart(void **state)
+/* bea used to be a publisher and cas never was. Both are running. */
+static void distinguishes_removed_from_joining_publisher_after_restart(void **state)
 {
 	struct guard_view view = {&ctx, &members, &delegation, &monitor.pools[0]};
 
@@ -275,9 +275,8 @@ static void an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_dow
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(only_a_validated_ds_lets_a_key_in_or_takes_it_out),
-        CASE(the_keys_are_remembered_across_a_restart),
-        CASE(a_removed_publisher_is_told_from_a_joining_one_after_a_restart),
+UNIT_MAIN(CASE(only_validated_ds_adds_or_removes_key), CASE(the_keys_are_remembered_across_a_restart),
+        CASE(distinguishes_removed_from_joining_publisher_after_restart),
         CASE(only_our_own_ds_is_ever_offered), CASE(no_ds_is_advised_unless_every_copy_is_good),
         CASE(a_new_ns_waits_for_the_other_servers_and_for_cached_ds_sets),
         CASE(an_old_ds_waits_for_cached_ns_sets_and_stays_while_its_server_is_down))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * ana publishes, and probes. The friendships: ana - luz - paz, ana - rosa, and luz - eva, who is hostile.
+ * Tests for probes by the publisher ana. Friendships: ana - luz - paz, ana - rosa, and luz - eva (hostile).
  */
 #include "tests/unit/support/unit.h"
 
@@ -27,8 +27,8 @@ static struct probe {
 } probes[PROBES_MAX];
 static unsigned changes_logged;
 static unsigned mta_probes;
-static unsigned fake_probes; /* how many probes of invented relays have started */
-static struct effect tenure; /* the latest that was persisted for paz */
+static unsigned fake_probes; /* probes started for fake relays */
+static struct effect tenure; /* the latest record persisted for paz */
 
 static bool prepare_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -187,8 +187,7 @@ static void wait_ms(int64_t duration_ms)
 	run();
 }
 
-/* Has `inventor` introduce `count` relays. They all have the address `target`; if it is NULL, each its own.
- */
+/* Makes `attacker` introduce `count` fake relays, all at `target`, or at distinct addresses if it is NULL. */
 static void add_fake_relays(struct person *attacker, unsigned count, const struct address *target)
 {
 	struct person *sybils[SYBILS];
@@ -206,7 +205,7 @@ static void add_fake_relays(struct person *attacker, unsigned count, const struc
 	}
 }
 
-/* Ends the probes of invented relays that were started at least `age_ms` ago. */
+/* Completes the probes of fake relays that started at least `age_ms` ago. */
 static void answer_sybils(enum relay_probe_status status, int64_t age_ms)
 {
 	for (unsigned i = 0; i < PROBES_MAX; i++) {
@@ -242,7 +241,7 @@ static void a_relay_is_silent_after_30_seconds_of_failures(void **state)
 	assert_int_equal(reachability.reached_count, 0);
 }
 
-static void a_success_begins_the_30_seconds_anew(void **state)
+static void success_resets_failure_timer(void **state)
 {
 	(void)state;
 	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
@@ -262,7 +261,7 @@ static void a_dynamic_address_is_silent_after_one_failure(void **state)
 	assert_int_equal(result_of(&paz)->reach, REACH_SILENT);
 }
 
-static void a_wrong_host_counts_at_once_and_until_a_success(void **state)
+static void wrong_host_applies_immediately_until_next_success(void **state)
 {
 	(void)state;
 	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
@@ -274,7 +273,7 @@ static void a_wrong_host_counts_at_once_and_until_a_success(void **state)
 	assert_true(is_reachable(&paz));
 }
 
-static void reaching_nobody_takes_a_failure_and_no_success(void **state)
+static void all_failed_requires_a_failure_and_no_success(void **state)
 {
 	(void)state;
 	run();
@@ -327,7 +326,7 @@ static void other_members_probe_only_their_own_relays(void **state)
 	answer(&luz, RELAY_PROBE_CONFIRMED);
 	assert_true(reachability.has_probed_all);
 	assert_false(task_is_busy(&ctx, JOB_RELAY_PROBE));
-	assert_int_equal(reachability.reached_count, 1); /* luz has no pool, and so no publisher's word */
+	assert_int_equal(reachability.reached_count, 1); /* luz has no pool, so no publisher probes her */
 
 	luz.card.pools = text_bytes("mx.libre.test\n");
 	person_send_card(&luz, 2, &members, &ctx);
@@ -345,7 +344,7 @@ static void report_reachable(const struct person *publisher, const struct person
 }
 
 /* SPEC 11.3 */
-static void another_publishers_word_is_shown_for_five_minutes_and_is_no_probe(void **state)
+static void publisher_report_lasts_five_minutes_and_is_not_a_probe(void **state)
 {
 	(void)state;
 	run();
@@ -370,7 +369,7 @@ static void a_refresh_during_a_probe_starts_another(void **state)
 	assert_int_not_equal(probe_of(&luz), 0);
 }
 
-static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
+static void fake_tarpits_do_not_starve_real_relays(void **state)
 {
 	(void)state;
 	add_fake_relays(&eva, SYBILS, NULL);
@@ -383,7 +382,7 @@ static void invented_tarpits_keep_no_relay_from_being_probed(void **state)
 	}
 }
 
-static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
+static void slow_fake_relays_do_not_delay_other_jobs(void **state)
 {
 	(void)state;
 	run();
@@ -403,7 +402,7 @@ static void slow_invented_relays_delay_no_other_job_of_a_publisher(void **state)
 
 static const struct address victim = {ADDRESS_V4_BYTES, {198, 51, 100, 250}};
 
-/* Lets `seconds` pass. Real relays answer at once, invented ones with `status` after `delay_ms`. */
+/* Advances `seconds`. Real relays answer immediately, and fake ones with `status` after `delay_ms`. */
 static void pass_seconds(unsigned seconds, enum relay_probe_status status, int64_t delay_ms)
 {
 	const struct person *const real[] = {&luz, &paz, &rosa, &eva};
@@ -418,7 +417,7 @@ static void pass_seconds(unsigned seconds, enum relay_probe_status status, int64
 	}
 }
 
-/* luz herself invents relays, so that they have the same share as paz. Later paz begins to relay. */
+/* luz introduces the fake relays, so they have the same share as paz, who starts relaying later. */
 static void assert_new_relay_is_probed(unsigned count, enum relay_probe_status status, int64_t delay_ms)
 {
 	paz.card.relays = false;
@@ -431,26 +430,26 @@ static void assert_new_relay_is_probed(unsigned count, enum relay_probe_status s
 	assert_true(is_reachable(&paz));
 }
 
-static void a_new_relay_is_probed_before_slow_invented_ones(void **state)
+static void probes_new_relay_before_slow_fakes(void **state)
 {
 	(void)state;
 	assert_new_relay_is_probed(70, RELAY_PROBE_INCONCLUSIVE, 29000);
 }
 
-static void a_new_relay_is_probed_before_invented_ones_that_fail_at_once(void **state)
+static void probes_new_relay_before_fast_failing_fakes(void **state)
 {
 	(void)state;
 	assert_new_relay_is_probed(100, RELAY_PROBE_WRONG_HOST, 0);
 }
 
-static void a_new_relay_is_probed_before_invented_ones_that_succeed_slowly(void **state)
+static void probes_new_relay_before_slow_succeeding_fakes(void **state)
 {
 	(void)state;
 	assert_new_relay_is_probed(SYBILS, RELAY_PROBE_CONFIRMED, 29000);
 }
 
 /* SPEC 11.3 */
-static void invented_relays_cause_four_probes_a_minute_at_one_address(void **state)
+static void limits_fakes_to_four_probes_per_minute_per_address(void **state)
 {
 	(void)state;
 	add_fake_relays(&eva, 100, &victim);
@@ -460,7 +459,7 @@ static void invented_relays_cause_four_probes_a_minute_at_one_address(void **sta
 	assert_int_equal(fake_probes, 4 + 3 + 8);
 }
 
-static void a_sponsors_invented_relays_cause_30_failures_a_minute(void **state)
+static void limits_sponsor_to_30_failed_probes_per_minute(void **state)
 {
 	(void)state;
 	add_fake_relays(&eva, 100, NULL);
@@ -477,7 +476,7 @@ static void relays_that_answer_are_not_limited(void **state)
 	add_fake_relays(&eva, SYBILS, NULL);
 	pass_seconds(30, RELAY_PROBE_CONFIRMED, 0);
 	assert_int_equal(fake_probes, SYBILS);
-	pass_seconds(100, RELAY_PROBE_WRONG_HOST, 5000); /* and each is asked once more without waiting */
+	pass_seconds(100, RELAY_PROBE_WRONG_HOST, 5000); /* each gets one more probe outside the budget */
 	assert_true(fake_probes > SYBILS + 100);
 }
 
@@ -494,7 +493,7 @@ static void each_sponsor_and_each_family_has_its_own_budget(void **state)
 	assert_true(probe_budget_ready_ms(&budget, luz.key, &ipv6) <= 1000);
 	assert_true(probe_budget_ready_ms(&budget, rosa.key, &victim) <= 1000);
 	probe_budget_charge(&budget, rosa.key, &victim, 1000000);
-	assert_int_equal(budget.count, 2); /* luz's are paid off */
+	assert_int_equal(budget.count, 2); /* luz's accounts are paid off */
 	probe_budget_fini(&budget);
 }
 
@@ -512,7 +511,7 @@ static void block(const struct person *person)
 	trust_graph_run(&members, &ctx);
 }
 
-static void a_block_ends_the_probes_of_addresses_that_were_never_reached(void **state)
+static void blocking_stops_probes_of_unreached_addresses(void **state)
 {
 	(void)state;
 	add_fake_relays(&eva, 100, &victim);
@@ -530,7 +529,7 @@ static void a_block_ends_the_probes_of_addresses_that_were_never_reached(void **
 	assert_int_equal(probe_of(&paz), 0);
 }
 
-static void where_a_relay_was_reached_is_known_after_a_restart(void **state)
+static void reached_address_survives_restart(void **state)
 {
 	struct member *member = members_find(&members, paz.key);
 
@@ -543,7 +542,7 @@ static void where_a_relay_was_reached_is_known_after_a_restart(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-/* Ends the probe of luz, and returns the seconds until the next begins. */
+/* Ends the probe of luz and returns the seconds until the next begins. */
 static unsigned pause_after(enum job_error error, enum relay_probe_status status)
 {
 	struct job_result result = {
@@ -559,7 +558,7 @@ static unsigned pause_after(enum job_error error, enum relay_probe_status status
 	return seconds;
 }
 
-static void failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more_often(void **state)
+static void backs_off_on_failure_and_probes_dynamic_address_more_often(void **state)
 {
 	uint64_t generation;
 
@@ -581,22 +580,19 @@ static void failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more
 	assert_false(reachability.has_probed_all);
 }
 
-UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures), CASE(a_success_begins_the_30_seconds_anew),
-        CASE(a_new_relay_is_probed_before_slow_invented_ones),
-        CASE(a_new_relay_is_probed_before_invented_ones_that_fail_at_once),
-        CASE(a_new_relay_is_probed_before_invented_ones_that_succeed_slowly),
-        CASE(invented_relays_cause_four_probes_a_minute_at_one_address),
-        CASE(a_sponsors_invented_relays_cause_30_failures_a_minute), CASE(relays_that_answer_are_not_limited),
+UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures), CASE(success_resets_failure_timer),
+        CASE(probes_new_relay_before_slow_fakes), CASE(probes_new_relay_before_fast_failing_fakes),
+        CASE(probes_new_relay_before_slow_succeeding_fakes),
+        CASE(limits_fakes_to_four_probes_per_minute_per_address),
+        CASE(limits_sponsor_to_30_failed_probes_per_minute), CASE(relays_that_answer_are_not_limited),
         CASE(each_sponsor_and_each_family_has_its_own_budget),
-        CASE(a_block_ends_the_probes_of_addresses_that_were_never_reached),
-        CASE(where_a_relay_was_reached_is_known_after_a_restart),
+        CASE(blocking_stops_probes_of_unreached_addresses), CASE(reached_address_survives_restart),
         CASE(a_dynamic_address_is_silent_after_one_failure),
-        CASE(a_wrong_host_counts_at_once_and_until_a_success),
-        CASE(reaching_nobody_takes_a_failure_and_no_success), CASE(only_a_change_of_status_is_logged),
+        CASE(wrong_host_applies_immediately_until_next_success),
+        CASE(all_failed_requires_a_failure_and_no_success), CASE(only_a_change_of_status_is_logged),
         CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
         CASE(other_members_probe_only_their_own_relays),
-        CASE(another_publishers_word_is_shown_for_five_minutes_and_is_no_probe),
-        CASE(a_refresh_during_a_probe_starts_another),
-        CASE(slow_invented_relays_delay_no_other_job_of_a_publisher),
-        CASE(invented_tarpits_keep_no_relay_from_being_probed),
-        CASE(failures_are_retried_ever_later_and_a_dynamic_address_is_probed_more_often))
+        CASE(publisher_report_lasts_five_minutes_and_is_not_a_probe),
+        CASE(a_refresh_during_a_probe_starts_another), CASE(slow_fake_relays_do_not_delay_other_jobs),
+        CASE(fake_tarpits_do_not_starve_real_relays),
+        CASE(backs_off_on_failure_and_probes_dynamic_address_more_often))

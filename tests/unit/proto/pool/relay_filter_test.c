@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A publisher's decision. Each relay is one character: r reached, s silent, u unprobed, w wrong host, and
- * d silent at a dynamic address. Upper case: the member's card leaves it out.
+ * Tests for the publisher's relay filter. Each character is a relay: r reached, s silent, u unprobed, w wrong
+ * host, d silent at a dynamic address. Uppercase means that the member's card excludes it.
  */
 #include "tests/unit/support/unit.h"
 
@@ -47,7 +47,7 @@ static void expect(const char *text, const char *listings)
 }
 
 /* SPEC 10.4 */
-static void silent_relays_are_left_out_if_half_remain(void **state)
+static void withdraws_silent_relays_if_half_remain(void **state)
 {
 	(void)state;
 	expect("rs", "reached silent");
@@ -58,7 +58,7 @@ static void silent_relays_are_left_out_if_half_remain(void **state)
 }
 
 /* SPEC 10.4 */
-static void relays_that_the_card_leaves_out_are_the_last_resort(void **state)
+static void lists_excluded_relays_only_as_last_resort(void **state)
 {
 	(void)state;
 	expect("rsR", "reached silent left_out");
@@ -78,10 +78,10 @@ static void an_address_where_mail_might_bounce_is_never_listed(void **state)
 }
 
 /*
- * Tries all cases with five relays. A wrong host and an unprobed or dynamic address must go in any case.
- * SPEC 10.4
+ * Tries every combination of five relays. Wrong hosts and unprobed or silent dynamic addresses are always
+ * withdrawn. SPEC 10.4
  */
-static void no_silence_leaves_fewer_than_half_of_the_wanted_relays(void **state)
+static void fail_open_keeps_half_of_wanted_relays(void **state)
 {
 	enum { RELAYS = 5 };
 	static const char kinds[] = "rsRS";
@@ -104,7 +104,5 @@ static void no_silence_leaves_fewer_than_half_of_the_wanted_relays(void **state)
 	}
 }
 
-UNIT_MAIN(T(silent_relays_are_left_out_if_half_remain),
-        T(relays_that_the_card_leaves_out_are_the_last_resort),
-        T(an_address_where_mail_might_bounce_is_never_listed),
-        T(no_silence_leaves_fewer_than_half_of_the_wanted_relays))
+UNIT_MAIN(T(withdraws_silent_relays_if_half_remain), T(lists_excluded_relays_only_as_last_resort),
+        T(an_address_where_mail_might_bounce_is_never_listed), T(fail_open_keeps_half_of_wanted_relays))

@@ -50,7 +50,7 @@ static bool finish_probe(struct core *core, const struct observation *seen, cons
 	return true;
 }
 
-/* Probes all relays. That of `failing_relay` ends with `status`; all others succeed. */
+/* Probes all relays. The probe of `failing_relay` returns `status`, and the rest succeed. */
 static void probe_all(const struct person *failing_relay, enum relay_probe_status status)
 {
 	struct effect effect;
@@ -127,7 +127,7 @@ static void build_pool(const char *pool)
 	records = zone_build(&ctx, &view, pool, &record_count);
 }
 
-/* Builds the zone, and returns the data of the RRset, with a blank before each address or name. */
+/* Builds the zone and returns the data of the RRset, with a blank before each address or name. */
 static const char *lookup(const char *owner, enum zone_type type)
 {
 	static char text[8192];
@@ -188,10 +188,10 @@ static unsigned count_entries(const char *rrset)
 #define DIA " 198.51.100.4"
 
 /*
- * dia is the only link to the others, and has frozen their beacons when they said "down".
+ * dia is the only link to the others, and stopped forwarding their beacons when they reported "down".
  * SPEC 10.4
  */
-static void no_beacon_and_no_lack_of_one_takes_a_relay_out(void **state)
+static void beacons_never_withdraw_relay(void **state)
 {
 	(void)state;
 	send_beacon(&bea, &(struct beacon){.mail_up = false});
@@ -203,7 +203,7 @@ static void no_beacon_and_no_lack_of_one_takes_a_relay_out(void **state)
 }
 
 /* SPEC 10.4 */
-static void a_silent_relay_leaves_the_members_name_and_keeps_its_own(void **state)
+static void silent_relay_is_withdrawn_but_keeps_host_name(void **state)
 {
 	(void)state;
 	probe_all(&cas, RELAY_PROBE_UNREACHABLE);
@@ -215,7 +215,7 @@ static void a_silent_relay_leaves_the_members_name_and_keeps_its_own(void **stat
 }
 
 /* SPEC 10.3 */
-static void a_relays_word_about_whom_it_serves_is_not_asked(void **state)
+static void ignores_serves_list_in_relay_card(void **state)
 {
 	(void)state;
 	cas.serves_count = 0;
@@ -223,11 +223,8 @@ static void a_relays_word_about_whom_it_serves_is_not_asked(void **state)
 	assert_string_equal(addresses_of(&luz), BEA CAS DIA);
 }
 
-/*
- * cas lists as friends keys that begin like those of the other relays, and sort before them.
- * SPEC 10.3
- */
-static void keys_without_a_card_shadow_no_relay(void **state)
+/* cas lists fake friends whose keys share a prefix with the other relays and sort before them. SPEC 10.3 */
+static void key_without_card_cannot_shadow_relay(void **state)
 {
 	static struct person phantom;
 
@@ -241,7 +238,7 @@ static void keys_without_a_card_shadow_no_relay(void **state)
 }
 
 /* SPEC 10.5 */
-static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
+static void removes_wrong_host_everywhere_without_emptying_names(void **state)
 {
 	(void)state;
 	delegation = (struct delegation){.publishers = &bea.key, .publisher_count = 1};
@@ -255,7 +252,7 @@ static void a_wrong_host_leaves_all_names_and_no_name_is_empty(void **state)
 }
 
 /* SPEC 10.3 */
-static void a_new_address_is_in_no_record_until_it_is_probed(void **state)
+static void omits_new_address_until_probed(void **state)
 {
 	(void)state;
 	delegation = (struct delegation){.publishers = &cas.key, .publisher_count = 1};
@@ -268,7 +265,7 @@ static void a_new_address_is_in_no_record_until_it_is_probed(void **state)
 	assert_string_equal(addresses_of(&luz), BEA " 198.51.100.200" DIA);
 }
 
-static void two_relays_at_one_address_make_one_record(void **state)
+static void deduplicates_relays_with_same_address(void **state)
 {
 	(void)state;
 	dia.card.public4 = bea.card.public4;
@@ -311,7 +308,7 @@ static void spf_names_only_the_members_own_exits(void **state)
 	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
 }
 
-/* Lets cas invent relays that select themselves, offer outbound relaying, and are up. */
+/* Makes cas introduce fake relays that select themselves, offer outbound relaying and are up. */
 static void add_fake_relays(unsigned count)
 {
 	struct person *sybils[SYBILS];
@@ -332,12 +329,13 @@ static void add_fake_relays(unsigned count)
 	}
 }
 
-static void invented_relays_overfill_no_rrset_and_displace_nobody(void **state)
+static void fake_relays_cannot_overflow_rrsets_or_displace_real_ones(void **state)
 {
 	(void)state;
 	add_fake_relays(SYBILS);
 	assert_int_equal(
-	        count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS + 1); /* only those reached, and we */
+	        /* the reached relays and ourselves */
+	        count_entries(lookup(SRV_NAME, ZONE_SRV)), RELAYS + 1);
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), ZONE_SRV_MAX);
 	assert_non_null(strstr(lookup(SRV_NAME, ZONE_SRV), host_of(&dia)));
@@ -355,7 +353,7 @@ static bool zone_has_address(const struct address *address)
 	return false;
 }
 
-static void the_invented_relay_of_a_blocked_member_leaves_at_once(void **state)
+static void blocking_member_removes_its_fake_relay_immediately(void **state)
 {
 	struct blocked blocked = {.since_s = ctx.now.wall_ms / 1000};
 	struct person *sybil = person_invent(0);
@@ -404,7 +402,7 @@ static void a_member_in_its_grace_period_keeps_its_relays(void **state)
 	assert_string_equal(lookup(host_of(&paz), ZONE_ADDRESS), "");
 }
 
-/* The table is edited by hand: a key with a given KEY8 takes a day to make. */
+/* Edits the table directly, because generating a key with a given KEY8 would take a day. */
 static void a_forged_host_name_gets_no_address(void **state)
 {
 	struct member *forger = members_find(&members, cas.key);
@@ -418,7 +416,7 @@ static void a_forged_host_name_gets_no_address(void **state)
 }
 
 /* SPEC 10.2 */
-static void name_servers_are_as_in_the_parent_zone(void **state)
+static void name_servers_match_parent_zone(void **state)
 {
 	static struct name_server servers[2 * ZONE_NS_MAX];
 
@@ -440,7 +438,7 @@ static void name_servers_are_as_in_the_parent_zone(void **state)
 	assert_string_equal(lookup(host_of(&bea), ZONE_ADDRESS), " 192.0.2.1 192.0.2.2 2001:db8::1");
 }
 
-static void a_name_that_is_too_long_is_left_out_alone(void **state)
+static void omits_only_the_overlong_name(void **state)
 {
 	char pool[DOMAIN_LENGTH_MAX - 25] = "";
 	unsigned before;
@@ -462,7 +460,7 @@ static void give_pin(struct person *person)
 	send_card(person);
 }
 
-/* Builds the zone, and returns the first byte of each pin or DNSKEY of the RRset. */
+/* Builds the zone and returns the first byte of each pin or DNSKEY of the RRset. */
 static const char *initials(const char *owner, enum zone_type type)
 {
 	static char text[32];
@@ -478,7 +476,7 @@ static const char *initials(const char *owner, enum zone_type type)
 }
 
 /* SPEC 10.5 */
-static void a_name_has_the_keys_of_all_its_relays_and_of_the_publisher(void **state)
+static void tlsa_covers_all_relays_and_publisher(void **state)
 {
 	(void)state;
 	give_pin(&ana);
@@ -494,7 +492,7 @@ static void a_name_has_the_keys_of_all_its_relays_and_of_the_publisher(void **st
 }
 
 /* SPEC 10.5 */
-static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
+static void forged_publisher_cannot_add_key_to_zone(void **state)
 {
 	(void)state;
 	give_pin(&ana);
@@ -509,17 +507,14 @@ static void a_forged_publisher_gets_no_key_into_the_zone(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_name_has_the_keys_of_all_its_relays_and_of_the_publisher),
-        CASE(a_forged_publisher_gets_no_key_into_the_zone),
-        CASE(no_beacon_and_no_lack_of_one_takes_a_relay_out),
-        CASE(a_silent_relay_leaves_the_members_name_and_keeps_its_own),
-        CASE(a_relays_word_about_whom_it_serves_is_not_asked), CASE(keys_without_a_card_shadow_no_relay),
-        CASE(a_wrong_host_leaves_all_names_and_no_name_is_empty),
-        CASE(a_new_address_is_in_no_record_until_it_is_probed),
-        CASE(two_relays_at_one_address_make_one_record),
+UNIT_MAIN(CASE(tlsa_covers_all_relays_and_publisher), CASE(forged_publisher_cannot_add_key_to_zone),
+        CASE(beacons_never_withdraw_relay), CASE(silent_relay_is_withdrawn_but_keeps_host_name),
+        CASE(ignores_serves_list_in_relay_card), CASE(key_without_card_cannot_shadow_relay),
+        CASE(removes_wrong_host_everywhere_without_emptying_names), CASE(omits_new_address_until_probed),
+        CASE(deduplicates_relays_with_same_address),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_names_only_the_members_own_exits),
-        CASE(invented_relays_overfill_no_rrset_and_displace_nobody),
-        CASE(the_invented_relay_of_a_blocked_member_leaves_at_once),
+        CASE(fake_relays_cannot_overflow_rrsets_or_displace_real_ones),
+        CASE(blocking_member_removes_its_fake_relay_immediately),
         CASE(a_member_in_its_grace_period_keeps_its_relays), CASE(a_forged_host_name_gets_no_address),
-        CASE(name_servers_are_as_in_the_parent_zone), CASE(a_name_that_is_too_long_is_left_out_alone))
+        CASE(name_servers_match_parent_zone), CASE(omits_only_the_overlong_name))

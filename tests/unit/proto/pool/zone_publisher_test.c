@@ -15,7 +15,7 @@ static struct reachability reachability;
 static struct dnssec_monitor dnssec;
 static struct zone_publisher publisher;
 
-/* What the latest run has emitted. */
+/* Output of the latest run. */
 static uint64_t zone_id;
 static struct event_record last_event;
 
@@ -82,7 +82,7 @@ static void publish_first_zone(void)
 	assert_true(run_after(0));
 }
 
-static void waits_a_minute_at_most_to_hear_others(void **state)
+static void warm_up_lasts_at_most_one_minute(void **state)
 {
 	(void)state;
 	person_send_card(&luz, 1, &members, &ctx);
@@ -124,7 +124,7 @@ static void a_change_of_relays_is_published_within_a_second_and_logged(void **st
 	person_send_card(&luz, 2, &members, &ctx);
 	assert_false(run_after(100));
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 900);
-	run_after(900); /* the records stay: without relays, the name has our address too */
+	run_after(900); /* no record changes: our address is also the fallback */
 	assert_int_equal(last_event.code, EVENT_RELAY_WITHDRAWN);
 	assert_string_equal(last_event.cause, "not-selected");
 }
@@ -139,7 +139,7 @@ static void any_other_change_waits_ten_seconds(void **state)
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 9900);
 }
 
-static void a_refused_zone_is_sent_again_and_logged_once(void **state)
+static void resends_rejected_zone_and_logs_once(void **state)
 {
 	(void)state;
 	publish_first_zone();
@@ -179,7 +179,7 @@ static void let_parent_sign(void)
 }
 
 /* SPEC 10.8 */
-static void a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds(void **state)
+static void withholds_zone_with_ds_while_clock_is_suspect(void **state)
 {
 	const int64_t day_ms = ZONE_DAY_S * 1000;
 
@@ -193,7 +193,7 @@ static void a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds(void
 	assert_true(run_after(50000));
 }
 
-static void after_a_start_without_a_network_a_zone_with_a_ds_waits_for_the_parent(void **state)
+static void zone_with_ds_waits_for_parent_after_offline_start(void **state)
 {
 	(void)state;
 	dnssec.pools[0].key_count = 1; /* from the state DB */
@@ -221,10 +221,10 @@ static void neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone(void **s
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(an_unchanged_zone_is_signed_again_daily_and_after_a_clock_jump),
-        CASE(a_clock_that_the_parent_contradicts_holds_back_a_zone_with_a_ds),
-        CASE(after_a_start_without_a_network_a_zone_with_a_ds_waits_for_the_parent),
+        CASE(withholds_zone_with_ds_while_clock_is_suspect),
+        CASE(zone_with_ds_waits_for_parent_after_offline_start),
         CASE(neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone),
-        CASE(waits_a_minute_at_most_to_hear_others),
+        CASE(warm_up_lasts_at_most_one_minute),
         CASE(publishes_no_empty_zone_while_another_name_server_answers), CASE(an_observer_publishes_nothing),
         CASE(a_change_of_relays_is_published_within_a_second_and_logged),
-        CASE(any_other_change_waits_ten_seconds), CASE(a_refused_zone_is_sent_again_and_logged_once))
+        CASE(any_other_change_waits_ten_seconds), CASE(resends_rejected_zone_and_logs_once))

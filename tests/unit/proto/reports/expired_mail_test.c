@@ -9,7 +9,7 @@
 
 enum { HOUR_S = 3600, DAY_S = 24 * HOUR_S };
 
-/* What eva's relay lists. */
+/* The queue listing at eva's relay. */
 static struct expiry_counter counter;
 static unsigned lifetime_days;
 
@@ -73,7 +73,7 @@ static void held_mail_does_not_hide_the_expiry_of_later_mail(void **state)
 }
 
 /* SPEC 6.2 */
-static void both_sides_show_an_expiry_and_no_deleted_queue(void **state)
+static void both_sides_report_expiry_rather_than_deleted_queue(void **state)
 {
 	(void)state;
 	counter.count = 7;
@@ -149,5 +149,6 @@ static void a_deleted_queue_is_reported_for_the_whole_lifetime(void **state)
 UNIT_MAIN(EXPIRY_TEST(a_deleted_queue_is_reported_for_the_whole_lifetime),
         EXPIRY_TEST(warns_three_days_ahead_until_the_lifetime_is_raised),
         EXPIRY_TEST(held_mail_does_not_hide_the_expiry_of_later_mail),
-        EXPIRY_TEST(both_sides_show_an_expiry_and_no_deleted_queue), EXPIRY_TEST(a_former_relay_reports_too),
+        EXPIRY_TEST(both_sides_report_expiry_rather_than_deleted_queue),
+        EXPIRY_TEST(a_former_relay_reports_too),
         EXPIRY_TEST(the_week_of_warnings_starts_when_the_home_returns), EXPIRY_TEST(the_owner_gets_one_alert))

@@ -6,7 +6,7 @@
 
 #include "tests/unit/support/relay_rig.h"
 
-/* Lets ana claim ana.test and select luz, and connects her to luz and paz. */
+/* Makes ana claim ana.test and select luz, and connects her to luz and paz. */
 static void become_a_home(void)
 {
 	static const struct domain_name own = {"ana.test"};
@@ -36,7 +36,7 @@ static void sends_to_selected_relays_at_each_change_and_every_ten_minutes(void *
 }
 
 /* SPEC 8.10 */
-static void repeats_when_a_relay_begins_to_accept_the_domain(void **state)
+static void resends_when_relay_starts_accepting_domain(void **state)
 {
 	const struct accept_entry refusal = {text_bytes("ana.test"), ACCEPT_MX_ELSEWHERE};
 
@@ -71,5 +71,5 @@ static void sends_nothing_to_a_relay_that_has_gone(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(sends_to_selected_relays_at_each_change_and_every_ten_minutes),
-        RIG_TEST(repeats_when_a_relay_begins_to_accept_the_domain),
+        RIG_TEST(resends_when_relay_starts_accepting_domain),
         RIG_TEST(stops_repeating_when_the_listing_fails), RIG_TEST(sends_nothing_to_a_relay_that_has_gone))

@@ -20,7 +20,7 @@ static void set_home(enum home_status status)
 	cluster_run(60);
 }
 
-/* Sets the wall clock forward, and gives the relays time to look at it. */
+/* Advances the wall clock and gives the relays time to react. */
 static void skip_s(int64_t seconds)
 {
 	cluster.now.wall_ms += seconds * 1000;
@@ -33,7 +33,7 @@ static void expect(enum notice_kind kind, unsigned from_ana, unsigned from_eva)
 	assert_int_equal(cluster.nodes[EVA].notices[kind], from_eva);
 }
 
-static void one_relay_writes_after_an_hour_and_the_next_a_day_later(void **state)
+static void first_relay_notifies_after_an_hour_and_next_a_day_later(void **state)
 {
 	(void)state;
 	set_alert_address("luz@other.test");
@@ -48,7 +48,7 @@ static void one_relay_writes_after_an_hour_and_the_next_a_day_later(void **state
 	expect(NOTICE_HOME_DOWN, 1, 1);
 }
 
-static void a_dead_relay_is_not_waited_for(void **state)
+static void does_not_wait_for_dead_relay(void **state)
 {
 	(void)state;
 	set_alert_address("luz@other.test");
@@ -60,7 +60,7 @@ static void a_dead_relay_is_not_waited_for(void **state)
 }
 
 /* SPEC 8.14 */
-static void new_addresses_and_outages_do_not_buy_more_notices(void **state)
+static void new_address_or_outage_does_not_reset_limits(void **state)
 {
 	static const char *const addresses[] = {"a@victim.test", "", "b@victim.test", "c@victim.test"};
 
@@ -85,7 +85,7 @@ static void nothing_goes_to_a_withdrawn_or_malformed_address(void **state)
 }
 
 /* SPEC 8.14 */
-static void mail_that_nears_its_end_is_announced_once(void **state)
+static void notifies_once_about_expiring_mail(void **state)
 {
 	(void)state;
 	set_alert_address("luz@other.test");
@@ -131,7 +131,7 @@ static void a_restart_neither_delays_nor_repeats_a_notice(void **state)
 	assert_int_equal(rig.record.jobs[JOB_OUTAGE_NOTICE], 1);
 }
 
-static void short_outages_do_not_add_up_and_a_failed_notice_is_repeated(void **state)
+static void ignores_short_outages_and_retries_failed_notice(void **state)
 {
 	(void)state;
 	receive_address();
@@ -146,7 +146,7 @@ static void short_outages_do_not_add_up_and_a_failed_notice_is_repeated(void **s
 	assert_int_equal(rig.record.events[EVENT_OUTAGE_NOTICE], 0);
 }
 
-static void a_removed_friend_is_remembered_and_its_address_is_not(void **state)
+static void remembers_removed_friend_but_drops_its_address(void **state)
 {
 	unsigned count = rig.settings.friend_count;
 
@@ -163,11 +163,10 @@ static void a_removed_friend_is_remembered_and_its_address_is_not(void **state)
 	assert_int_equal(rig.core->outages.count, 0);
 }
 
-UNIT_MAIN(CLUSTER_TEST(one_relay_writes_after_an_hour_and_the_next_a_day_later),
-        CLUSTER_TEST(a_dead_relay_is_not_waited_for),
-        CLUSTER_TEST(new_addresses_and_outages_do_not_buy_more_notices),
+UNIT_MAIN(CLUSTER_TEST(first_relay_notifies_after_an_hour_and_next_a_day_later),
+        CLUSTER_TEST(does_not_wait_for_dead_relay), CLUSTER_TEST(new_address_or_outage_does_not_reset_limits),
         CLUSTER_TEST(nothing_goes_to_a_withdrawn_or_malformed_address),
-        CLUSTER_TEST(mail_that_nears_its_end_is_announced_once),
+        CLUSTER_TEST(notifies_once_about_expiring_mail),
         RIG_TEST(a_restart_neither_delays_nor_repeats_a_notice),
-        RIG_TEST(short_outages_do_not_add_up_and_a_failed_notice_is_repeated),
-        RIG_TEST(a_removed_friend_is_remembered_and_its_address_is_not))
+        RIG_TEST(ignores_short_outages_and_retries_failed_notice),
+        RIG_TEST(remembers_removed_friend_but_drops_its_address))

@@ -35,7 +35,7 @@ static const struct queue_answer *answer_of(enum node_index node, uint32_t id, e
 }
 
 /* SPEC 8.13 */
-static void a_member_learns_only_of_its_own_domains(void **state)
+static void member_sees_only_its_own_domains(void **state)
 {
 	uint32_t id = ask(LUZ);
 	const struct queue_answer *answer;
@@ -50,7 +50,7 @@ static void a_member_learns_only_of_its_own_domains(void **state)
 	assert_int_equal(answer_of(LUZ, id, EVA)->state, ANSWER_LISTED);
 }
 
-static void the_operator_of_a_relay_sees_all(void **state)
+static void relay_operator_sees_all_messages(void **state)
 {
 	uint32_t id = ask(ANA);
 
@@ -78,7 +78,7 @@ static void outbound_mail_is_listed_for_its_sender(void **state)
 	assert_string_equal(listing->list[0].id, "B");
 }
 
-static void a_flood_of_requests_costs_few_listings_and_the_last_is_answered(void **state)
+static void coalesces_request_flood_and_answers_latest(void **state)
 {
 	uint32_t first = ask(LUZ), last = 0;
 
@@ -94,7 +94,7 @@ static void a_flood_of_requests_costs_few_listings_and_the_last_is_answered(void
 	assert_null(core_view_queue_query(cluster.nodes[LUZ].core, first));
 }
 
-static void a_relay_that_is_away_is_named(void **state)
+static void reports_offline_relay(void **state)
 {
 	(void)state;
 	cluster.nodes[EVA].is_offline = true;
@@ -102,7 +102,7 @@ static void a_relay_that_is_away_is_named(void **state)
 	assert_int_equal(answer_of(LUZ, ask(LUZ), EVA)->state, ANSWER_NOT_CONNECTED);
 }
 
-static void an_address_cannot_add_a_line_to_the_request(void **state)
+static void rejects_newline_in_address(void **state)
 {
 	(void)state;
 	assert_false(listing_address_is_valid(text_bytes("a@luz.test\nother.test")));
@@ -110,7 +110,7 @@ static void an_address_cannot_add_a_line_to_the_request(void **state)
 	assert_true(listing_address_is_valid(text_bytes("@luz.test")));
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_member_learns_only_of_its_own_domains),
-        CLUSTER_TEST(the_operator_of_a_relay_sees_all), CLUSTER_TEST(outbound_mail_is_listed_for_its_sender),
-        CLUSTER_TEST(a_flood_of_requests_costs_few_listings_and_the_last_is_answered),
-        CLUSTER_TEST(a_relay_that_is_away_is_named), T(an_address_cannot_add_a_line_to_the_request))
+UNIT_MAIN(CLUSTER_TEST(member_sees_only_its_own_domains), CLUSTER_TEST(relay_operator_sees_all_messages),
+        CLUSTER_TEST(outbound_mail_is_listed_for_its_sender),
+        CLUSTER_TEST(coalesces_request_flood_and_answers_latest), CLUSTER_TEST(reports_offline_relay),
+        T(rejects_newline_in_address))

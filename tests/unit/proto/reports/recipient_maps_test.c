@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Recipient maps: whose lists reach the MTA, how large they may be, and when they end.
+ * Tests for the ownership, size limits and expiry of recipient lists.
  */
 #include "tests/unit/support/unit.h"
 
@@ -18,7 +18,7 @@ static void send_list(const struct person *person, const char *domain, const cha
 	rig_pass(5 * SECOND_MS);
 }
 
-/* Returns a list of `count` times the same short local part, in static storage. */
+/* Returns `count` copies of a short local part, in static storage. */
 static const char *long_list(size_t count)
 {
 	static char text[RECIPIENTS_BYTES_MAX + 1];
@@ -28,7 +28,7 @@ static const char *long_list(size_t count)
 	return text;
 }
 
-static void writes_the_list_of_the_routes_owner_only(void **state)
+static void accepts_list_only_from_route_owner(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -40,7 +40,7 @@ static void writes_the_list_of_the_routes_owner_only(void **state)
 	assert_string_equal(written->lists[0].local_parts, "*\nluz\n");
 }
 
-static void an_invalid_entry_is_left_out_of_its_list(void **state)
+static void skips_invalid_entry(void **state)
 {
 	(void)state;
 	rig_send_card(&paz, "paz.test\n");
@@ -53,8 +53,8 @@ static void an_invalid_entry_is_left_out_of_its_list(void **state)
 	assert_string_equal(written->lists[1].local_parts, "paz\n");
 }
 
-/* 80 KB in a message are 440 KB in the tables, where each entry has the domain. */
-static void a_friends_lists_are_bounded_by_their_size_in_the_tables(void **state)
+/* An 80 KB message becomes 440 KB in the tables, where each entry repeats the domain. */
+static void limits_table_size_per_friend(void **state)
 {
 	(void)state;
 	rig_send_card(&luz, "aaa.test\nbbb.test\nccc.test\n");
@@ -70,7 +70,7 @@ static void a_friends_lists_are_bounded_by_their_size_in_the_tables(void **state
 	assert_int_equal(strlen(written->lists[0].local_parts), 80002);
 }
 
-static void a_list_ends_if_its_connected_owner_does_not_repeat_it(void **state)
+static void list_expires_unless_connected_owner_resends_it(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -85,7 +85,7 @@ static void a_list_ends_if_its_connected_owner_does_not_repeat_it(void **state)
 	assert_int_equal(written->count, 0);
 }
 
-static void a_domain_that_moves_leaves_its_list_behind(void **state)
+static void drops_list_when_domain_changes_owner(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -98,7 +98,7 @@ static void a_domain_that_moves_leaves_its_list_behind(void **state)
 	assert_int_equal(rig.core->recipient_maps.count, 0);
 }
 
-static void lists_survive_a_restart_and_are_written_until_it_works(void **state)
+static void lists_survive_restart_and_failed_writes_are_retried(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -113,7 +113,7 @@ static void lists_survive_a_restart_and_are_written_until_it_works(void **state)
 	assert_string_equal(written->lists[0].local_parts, "luz\npepe\n");
 }
 
-static void a_list_that_grows_too_large_goes_and_a_changed_one_is_stored(void **state)
+static void drops_oversized_list_and_persists_changed_one(void **state)
 {
 	(void)state;
 	rig_send_card(&luz, "a-domain-with-a-very-long-name.test\nb.test\n");
@@ -131,10 +131,8 @@ static void a_list_that_grows_too_large_goes_and_a_changed_one_is_stored(void **
 	}
 }
 
-UNIT_MAIN(RIG_TEST(writes_the_list_of_the_routes_owner_only),
-        RIG_TEST(an_invalid_entry_is_left_out_of_its_list),
-        RIG_TEST(a_friends_lists_are_bounded_by_their_size_in_the_tables),
-        RIG_TEST(a_list_ends_if_its_connected_owner_does_not_repeat_it),
-        RIG_TEST(a_domain_that_moves_leaves_its_list_behind),
-        RIG_TEST(lists_survive_a_restart_and_are_written_until_it_works),
-        RIG_TEST(a_list_that_grows_too_large_goes_and_a_changed_one_is_stored))
+UNIT_MAIN(RIG_TEST(accepts_list_only_from_route_owner), RIG_TEST(skips_invalid_entry),
+        RIG_TEST(limits_table_size_per_friend), RIG_TEST(list_expires_unless_connected_owner_resends_it),
+        RIG_TEST(drops_list_when_domain_changes_owner),
+        RIG_TEST(lists_survive_restart_and_failed_writes_are_retried),
+        RIG_TEST(drops_oversized_list_and_persists_changed_one))

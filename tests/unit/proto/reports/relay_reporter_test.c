@@ -68,7 +68,7 @@ static void reports_a_refused_probe_before_any_mail_is_queued(void **state)
 	assert_true(bytes_equal(reported_queue(&luz).reason, text_bytes("not now")));
 }
 
-static void reports_no_empty_queue_while_the_listing_fails(void **state)
+static void does_not_report_empty_queue_while_listing_fails(void **state)
 {
 	(void)state;
 	rig_pass(0);
@@ -92,7 +92,7 @@ static void repeats_every_ten_minutes_and_in_a_new_session(void **state)
 	assert_int_equal(rig.record.sent[MESSAGE_ACCEPT_STATUS], 4);
 }
 
-static void reports_nothing_to_a_member_that_is_no_friend(void **state)
+static void sends_no_reports_to_non_friend(void **state)
 {
 	(void)state;
 	person_select(&eva, &ana);
@@ -104,6 +104,5 @@ static void reports_nothing_to_a_member_that_is_no_friend(void **state)
 
 UNIT_MAIN(RIG_TEST(reports_a_used_up_quota_to_that_friend_only), RIG_TEST(reports_a_hold_to_the_new_owner),
         RIG_TEST(reports_a_refused_probe_before_any_mail_is_queued),
-        RIG_TEST(reports_no_empty_queue_while_the_listing_fails),
-        RIG_TEST(repeats_every_ten_minutes_and_in_a_new_session),
-        RIG_TEST(reports_nothing_to_a_member_that_is_no_friend))
+        RIG_TEST(does_not_report_empty_queue_while_listing_fails),
+        RIG_TEST(repeats_every_ten_minutes_and_in_a_new_session), RIG_TEST(sends_no_reports_to_non_friend))

@@ -22,7 +22,7 @@ static void report_status_and_queue(const struct person *person)
 	                        .type = MESSAGE_QUEUE, .quota_messages = 7, .entries = &queued, .count = 1});
 }
 
-/* Lets ana claim ana.test, and select luz as her relay. */
+/* Makes ana claim ana.test and select luz as her relay. */
 static void become_a_home(void)
 {
 	static const struct domain_name own = {"ana.test"};
@@ -78,7 +78,7 @@ static void a_report_expires_unless_it_is_repeated(void **state)
 	assert_null(relay_status_get(&rig.core->relay_status, luz.key));
 }
 
-static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
+static void drops_report_from_deselected_relay(void **state)
 {
 	(void)state;
 	become_a_home();
@@ -91,5 +91,4 @@ static void a_report_goes_when_its_relay_is_no_longer_selected(void **state)
 
 UNIT_MAIN(RIG_TEST(stores_a_relays_report_as_typed_and_sanitized_values),
         RIG_TEST(rejects_the_report_of_a_friend_that_is_not_our_relay),
-        RIG_TEST(a_report_expires_unless_it_is_repeated),
-        RIG_TEST(a_report_goes_when_its_relay_is_no_longer_selected))
+        RIG_TEST(a_report_expires_unless_it_is_repeated), RIG_TEST(drops_report_from_deselected_relay))
