@@ -65,14 +65,14 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 
 /*
  * Reports that our MTA or our ingress has started (`is_listening`) or stopped listening. Both are then probed
- * early. After a start, our relays are also asked to retry the mail that they have queued for us.
+ * early. After startup, our relays are also asked to retry the mail that they have queued for us.
  */
 void core_server_hint(struct core *core, struct timestamp now, bool is_listening);
 
 /* Notifies peers that this node is stopping (SPEC 5.6). Carry out the effects, then destroy the core. */
 void core_stop(struct core *core, struct timestamp now);
 
-/* Starts all lookups and probes now, and sends REFRESH to all peers. check_round.h tracks their progress. */
+/* Starts all lookups and probes now and sends REFRESH to all peers. check_round.h tracks their progress. */
 void core_check(struct core *core, struct timestamp now);
 
 /*
@@ -97,8 +97,8 @@ void core_set_network(struct core *core, struct timestamp now, const struct netw
 void core_log(struct core *core, struct timestamp now, const struct event *event);
 
 /*
- * Decides whether a friend may send to one more recipient through this relay, and counts the recipient (SPEC
- * 8.15).
+ * Decides whether a friend may send to one more recipient through this relay and counts the recipient
+ * (SPEC 8.15).
  */
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request);

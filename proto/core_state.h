@@ -65,7 +65,7 @@ struct core {
 	struct canary_monitor canaries;           /* test messages through our relays */
 	struct relay_list relay_list;             /* which relays we want in DNS */
 	struct zone_publisher zone;               /* the pool zone for our name server, if we publish */
-	struct path_checks path_checks;           /* diagnoses of our own domains */
+	struct path_checks path_checks;           /* diagnoses of local domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
 	struct warnings warnings;                 /* all other problems */
 	struct alerts alerts;                     /* alerts sent to the operator */

@@ -22,7 +22,7 @@ struct node_view {
 	const struct settings *settings;
 	struct timestamp now; /* the time of the core's last input */
 	struct health_summary health;
-	const struct path_check *domains; /* own domains, sorted */
+	const struct path_check *domains; /* local domains, sorted */
 	unsigned domain_count;
 	const struct finding *warnings;
 	unsigned warning_count;

@@ -34,7 +34,7 @@ struct event_bucket {
 	int64_t summary_ms; /* monotonic time at which `dropped` is due to be logged */
 };
 
-/* All zeroes is a limit that has seen no event. */
+/* Zero-initialize before use. */
 struct event_limit {
 	struct event_bucket *buckets;
 	unsigned count;

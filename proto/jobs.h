@@ -41,11 +41,11 @@
 	X(RELAY_PROBE, relay_probe)                                                                          \
 	/* `canary`: send a canary to a relay, over the VPN (SPEC 11.5) */                                   \
 	X(CANARY, canary)                                                                                    \
-	/* `home_probe`: check the mail server behind a next hop (SPEC 9.2) */                                      \
+	/* `home_probe`: check the mail server behind a next hop (SPEC 9.2) */                               \
 	X(HOME_PROBE, home_probe)                                                                            \
 	/* `exit_probe`: begin a transaction at one of our exits (SPEC 8.15) */                              \
 	X(EXIT_PROBE, exit_probe)                                                                            \
-	/* `spf`: does an own domain's SPF record list our exits? */                                         \
+	/* `spf`: does a local domain's SPF record list our exits? */                                        \
 	X(SPF_LOOKUP, spf_lookup)                                                                            \
 	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
 	X(MTA_PROBE, mta_probe)                                                                              \
@@ -55,7 +55,7 @@
 	X(EXIT_NAMES, exit_names)                                                                            \
 	/* `domains` -> `queue`: mail that is queued for them at the relay */                                \
 	DRIVER(QUEUE)                                                                                        \
-	/* `domains` -> `queue`: likewise for the local mail server's queue */                           \
+	/* `domains` -> `queue`: likewise for the local mail server's queue */                               \
 	DRIVER(HOME_QUEUE)                                                                                   \
 	/* `domains` -> nothing: retry their queued mail now */                                              \
 	DRIVER(FLUSH)                                                                                        \
@@ -75,13 +75,13 @@
 	X(INGRESS_STATUS, ingress_status)                                                                    \
 	/* `domains` -> nothing: mail the first domain's postmaster */                                       \
 	X(QUARANTINE_NOTICE, quarantine_notice)                                                              \
-	/* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.8) */                  \
+	/* `zone`, `pool_dnssec`: its DS set, and how its copies are signed (SPEC 10.8) */                   \
 	X(POOL_DNSSEC, pool_dnssec)                                                                          \
 	/* `domains` -> `dane`: which of their MX hosts have TLSA records */                                 \
 	X(DANE_LOOKUP, dane_lookup)                                                                          \
-	/* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.6) */                            \
+	/* one of `domains` -> `host_lookup`: its public addresses (SPEC 4.6) */                             \
 	X(HOST_LOOKUP, host_lookup)                                                                          \
-	/* `domains` -> `mx`: only records that point to a member or this machine */                        \
+	/* `domains` -> `mx`: only records that point to a member or this machine */                         \
 	X(MX_HERE, mx_here)                                                                                  \
 	/* `zone`, `unsigned_zone` -> `signed_zone`. Started by the agent, not the core */                   \
 	X(SIGN_ZONE, sign_zone)                                                                              \
@@ -89,8 +89,8 @@
 	X(SOA_SERIAL, soa_serial)                                                                            \
 	/* `alert` -> nothing: tell the operator */                                                          \
 	X(ALERT, alert)                                                                                      \
-	/* `outage` -> nothing: notify a friend whose home is down (SPEC 8.14) */                             \
-	X(OUTAGE_NOTICE, outage_notice)                                                                    \
+	/* `outage` -> nothing: notify a friend whose home is down (SPEC 8.14) */                            \
+	X(OUTAGE_NOTICE, outage_notice)                                                                      \
 	/* `zone`, `own_label` -> `domain_audit`: test its name servers and MX hosts */                      \
 	X(DOMAIN_AUDIT, domain_audit)                                                                        \
 	/* `own_key` -> nothing: find and store the HELO name (SPEC 8.16). Fails if there is none */         \
@@ -122,7 +122,7 @@ enum mx_lookup_status {
 	MX_LOOKUP_MALFORMED, /* the answer is too large, or not understood */
 };
 
-/* Whether a domain announces an MTA-STS policy (RFC 8461 3.1). It is looked up only for our own domains. */
+/* Whether a domain announces an MTA-STS policy (RFC 8461 3.1). It is looked up only for local domains. */
 enum sts_record { STS_RECORD_ABSENT, STS_RECORD_PRESENT, STS_RECORD_UNKNOWN };
 
 struct mx_answer {
@@ -416,7 +416,7 @@ struct outage_notice_request {
 
 /* --- any job --- */
 
-/* Initialise with {.type = ...}; JOB_LIST names the fields that each type uses. */
+/* Initialize with {.type = ...}; JOB_LIST names the fields that each type uses. */
 struct job_request {
 	enum job type;
 	struct domain_list domains;
@@ -440,7 +440,7 @@ struct job_request {
 	uint8_t own_key[KEY_SIZE];
 };
 
-/* Initialise with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */
+/* Initialize with {.type = ..., .id = ...}. After an error all fields below `rejected` are empty. */
 struct job_result {
 	enum job type;
 	uint64_t id; /* id of the EFFECT_JOB */
@@ -508,7 +508,7 @@ bool job_result_equal(const struct job_result *a, const struct job_result *b);
 void job_request_fini(struct job_request *request);
 void job_result_fini(struct job_result *result);
 
-/* Empties `result`, and marks it as failed. */
+/* Empties `result` and marks it as failed. */
 void job_result_fail(struct job_result *result, enum job_error error, struct reason reason);
 
 /* Appends a list with copies of `domain` and `local_parts`. */

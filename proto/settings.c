@@ -7,7 +7,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-/* Returns a sorted copy of a list without its duplicates, and updates *count. */
+/* Returns a sorted copy of a list without its duplicates and updates *count. */
 static void *copy_sorted(const void *list, unsigned *count, size_t size, order_fn order)
 {
 	void *copy = array_copy(list, *count, size);

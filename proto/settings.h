@@ -250,7 +250,7 @@ struct pools_text {
 /* Returns the pools in ascending order, each followed by a line feed. */
 struct pools_text settings_pools_text(const struct settings *settings);
 
-/* Returns true, and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
+/* Returns true and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);
 
 /* Returns the friend with this KEY16, or NULL. */
@@ -259,7 +259,7 @@ const struct friend *settings_friend16(const struct settings *settings, const ui
 /* Returns true if `host` is one label below one of our pools, and not KEY16.POOL: a single server's name. */
 bool settings_is_pool_host(const struct settings *settings, const char *host);
 
-/* Tests whether alert_to or alert_command is set. */
+/* Returns true if alert_to or alert_command is set. */
 static inline bool settings_want_alerts(const struct settings *settings)
 {
 	return settings->alert_to[0] != '\0' || settings->alert_command[0] != '\0';

@@ -91,7 +91,7 @@ void tasks_run(struct context *ctx);
 /* Returns the monotonic time (ms) at which tasks_run() next has work, or NEVER_MS. */
 int64_t tasks_deadline(const struct context *ctx);
 
-/* Records the end of a job, and schedules the next. `result` is borrowed. An unknown id is ignored. */
+/* Records the end of a job and schedules the next. `result` is borrowed. An unknown id is ignored. */
 void tasks_on_result(struct context *ctx, const struct job_result *result);
 
 /*
@@ -133,10 +133,10 @@ void task_schedule(const struct context *ctx, enum job type, struct bytes subjec
 void task_poll(
         const struct context *ctx, enum job type, struct bytes subject, int64_t wait_ms, int64_t steady_ms);
 
-/* Makes the subject due now, and resets its back-off. */
+/* Makes the subject due now, and resets its backoff. */
 void task_refresh(const struct context *ctx, enum job type, struct bytes subject);
 
-/* Works like task_refresh(), but the result of a job in flight is dropped: its request is out of date. */
+/* Like task_refresh(), but the result of a job in flight is dropped: its request is out of date. */
 void task_restart(const struct context *ctx, enum job type, struct bytes subject);
 
 /*

@@ -155,8 +155,8 @@ static void draft_fini(struct draft *draft)
 }
 
 /*
- * Tests whether `card` equals our installed card, ignoring the seq. Ed25519 signatures are deterministic, so
- * it signs `card` and compares the bytes.
+ * Returns true if `card` equals our installed card, ignoring the seq. Ed25519 signatures are deterministic,
+ * so it signs `card` and compares the bytes.
  */
 static bool equals_installed_card(const struct context *ctx, const struct member *self, struct card card)
 {

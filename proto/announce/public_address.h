@@ -26,7 +26,7 @@
 struct public_address {
 	struct network_view network;
 	struct address current4, current6; /* addresses in use; length 0 if none */
-	bool has_started;                  /* `current4` and `current6` were initialised from our last card */
+	bool has_started;                  /* `current4` and `current6` were initialized from our last card */
 	int64_t unknown_ms;                /* when address discovery started failing; 0 if it works */
 };
 

@@ -17,14 +17,14 @@ struct listed_relay {
 	struct relay_decision decision;
 };
 
-/* All zeroes is an empty list. */
+/* Zero-initialize before use. */
 struct relay_list {
 	struct listed_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
 	unsigned count;
 	uint8_t wanted[CARD_SELECTED_MAX][KEY16_SIZE]; /* relays that we want in DNS, sorted */
 	unsigned wanted_count;
 	uint64_t generation; /* incremented when a decision changes */
-	int64_t decided_ms;  /* monotonic: the latest relay_list_run() */
+	int64_t decided_ms;  /* the latest relay_list_run() (monotonic) */
 };
 
 /* Returns the decision for a relay. An unselected relay is reported as not serving us. */

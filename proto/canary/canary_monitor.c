@@ -224,7 +224,7 @@ static void report_change(struct canary_monitor *monitor, struct context *ctx,
 	                           .reason = relay->score.failure.reply});
 }
 
-/* Closes the attempt, and schedules the next canary for `next_ms`. */
+/* Closes the attempt and schedules the next canary for `next_ms`. */
 static void end_attempt(struct tested_relay *relay, const struct context *ctx, int64_t next_ms)
 {
 	relay->attempt = (struct canary_attempt){.is_open = false};

@@ -58,7 +58,7 @@ struct tested_relay {
 	int64_t queued_ms; /* when a queued canary last arrived */
 };
 
-/* All zeroes is a monitor without relays. */
+/* Zero-initialize before use. */
 struct canary_monitor {
 	struct tested_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
 	unsigned count;

@@ -175,7 +175,7 @@ static void note_finding(struct alerts *alerts, struct context *ctx, const struc
 	note_failing(alerts, ctx, finding->has_member ? subject : name);
 }
 
-/* Tests whether the domain is waiting for a test result. With split-horizon DNS, none will ever come. */
+/* Returns true if the domain is waiting for a test result. With split-horizon DNS, none will ever come. */
 static bool is_pending(const struct path_check *check)
 {
 	const struct finding *diagnosis = &check->diagnosis;
@@ -185,7 +185,7 @@ static bool is_pending(const struct path_check *check)
 	return diagnosis->code != FINDING_NONE && finding_type(diagnosis->code)->severity == SEVERITY_INFO;
 }
 
-/* Tests whether the domain's relays have been reached from the Internet since `alert` began. */
+/* Returns true if the domain's relays have been reached from the Internet since `alert` began. */
 static bool is_reached_since(
         const struct path_check *check, const struct context *ctx, const struct alert *alert)
 {
@@ -195,7 +195,7 @@ static bool is_reached_since(
 	return evidence.state == EVIDENCE_VERIFIED && tested_s >= (int64_t)alert->since_s;
 }
 
-/* Tests whether `alert` is about one of our relays that is no longer sending reports. */
+/* Returns true if `alert` is about one of our relays that is no longer sending reports. */
 static bool is_relay_silent(
         const struct alert *alert, const struct context *ctx, const struct health_inputs *inputs)
 {
@@ -209,7 +209,7 @@ static bool is_relay_silent(
 	return false;
 }
 
-/* Tests whether the source of a warning has gone silent, so that the warning's absence proves nothing. */
+/* Returns true if the source of a warning has gone silent, so that the warning's absence proves nothing. */
 static bool lacks_evidence(
         const struct alert *alert, const struct context *ctx, const struct health_inputs *inputs)
 {
@@ -223,7 +223,7 @@ static bool lacks_evidence(
 	return outbound_lacks_evidence(ctx, inputs, code);
 }
 
-/* Tests whether the problem may still exist, and is just untested or hidden by another finding. */
+/* Returns true if the problem may still exist, and is just untested or hidden by another finding. */
 static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
         const struct path_checks *checks, const struct warnings *warnings)
 {
@@ -275,7 +275,7 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 	}
 }
 
-/* Tests whether the fault behind `alert` has ended. */
+/* Returns true if the fault behind `alert` has ended. */
 static bool is_over(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	const struct path_check *check = path_checks_get(checks, alert->subject);
@@ -293,7 +293,7 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 
 /* --- Sending alerts --- */
 
-/* Tests whether the same finding is still present for another member, and so is not resolved. */
+/* Returns true if the same finding is still present for another member, and so is not resolved. */
 static bool affects_other_member(const struct alerts *alerts, const struct alert *alert)
 {
 	struct domain_name name = name_of(alert);
@@ -309,7 +309,7 @@ static bool affects_other_member(const struct alerts *alerts, const struct alert
 	return false;
 }
 
-/* Tests whether the warning can end without a fix, for example because the mail expires. */
+/* Returns true if the warning can end without a fix, for example because the mail expires. */
 static bool can_end_unfixed(const struct alert *alert)
 {
 	enum finding_code code = finding_code_named(name_of(alert).text);

@@ -30,8 +30,8 @@
 
 enum {
 	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
-	ALERT_START_MS = 60 * 1000,     /* after a start, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000,  /* after a start, the slowest warnings reappear within this time */
+	ALERT_START_MS = 60 * 1000,     /* after startup, other services may still be coming up */
+	ALERT_RELEARN_MS = 600 * 1000,  /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that reappears after this long counts as new */
 };
@@ -45,7 +45,7 @@ struct alert {
 	/* Not persisted */
 	bool is_failing;    /* the subject was failing in the latest alerts_run() */
 	bool is_hidden;     /* not seen failing, but no evidence of recovery either */
-	int64_t failing_ms; /* monotonic: when it last failed; 0: not since meshd started */
+	int64_t failing_ms; /* when it last failed (monotonic); 0: not since meshd started */
 	bool is_in_request; /* the pending job covers it */
 };
 
@@ -55,7 +55,7 @@ struct alert_destination {
 	char command[ALERT_COMMAND_SIZE];
 };
 
-/* All zeroes is a valid state without alerts. */
+/* Zero-initialize before use. */
 struct alerts {
 	struct alert *list; /* sorted by subject */
 	unsigned count;
@@ -64,13 +64,13 @@ struct alerts {
 	enum alert_kind kind_in_request;     /* kind of the pending job; not persisted */
 };
 
-/* Frees the memory that `alerts` owns. */
+/* Frees the contents of `alerts`. */
 void alerts_fini(struct alerts *alerts);
 
-/* Restores a record of kind PERSIST_ALERT. Ignores one that it does not understand. */
+/* Restores a record of kind PERSIST_ALERT. Ignores invalid records. */
 void alerts_restore(struct alerts *alerts, struct bytes value);
 
-/* Works like alerts_restore(), for PERSIST_ALERT_DESTINATION. */
+/* Like alerts_restore(), for PERSIST_ALERT_DESTINATION. */
 void alerts_restore_destination(struct alerts *alerts, struct bytes value);
 
 /* Updates the failing subjects and schedules an alert if one is due. Call after each warnings_run(). */

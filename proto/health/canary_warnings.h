@@ -7,5 +7,5 @@
 
 #include "proto/health/scan.h"
 
-/* Adds the warnings to `survey`. */
+/* Adds the warnings to `scan`. */
 void canary_warnings_add(struct warning_scan *scan);

@@ -23,7 +23,7 @@ static bool server_is_pending(const struct progress *progress)
 	return ingress_monitor_awaits_probe(progress->inputs->ingress);
 }
 
-/* Tests whether a domain has a diagnosis that a relay's next report or delivery attempt could clear. */
+/* Returns true if a domain has a diagnosis that a relay's next report or delivery attempt could clear. */
 static bool depends_on_a_report(const struct path_checks *checks)
 {
 	for (unsigned i = 0; i < checks->count; i++) {
@@ -38,7 +38,7 @@ static bool depends_on_a_report(const struct path_checks *checks)
 }
 
 /*
- * Tests whether probes are running while one of our own relays still lacks a result. Other relays are
+ * Returns true if probes are running while one of the local relays still lacks a result. Other relays are
  * ignored: a publisher of a large community is always probing some relay.
  */
 static bool is_probing_our_relay(const struct context *ctx, const struct health_inputs *inputs)
@@ -54,7 +54,7 @@ static bool is_probing_our_relay(const struct context *ctx, const struct health_
 }
 
 /*
- * Tests whether to wait for canaries. If relays are known to be unable to deliver to us, we do not wait: a
+ * Returns true if to wait for canaries. If relays are known to be unable to deliver to us, we do not wait: a
  * canary would take a minute only to confirm that.
  */
 static bool awaits_canaries(const struct progress *progress)

@@ -25,7 +25,7 @@ static bool is_validated_with_ds(const struct pool_dnssec *pool)
 
 /* --- The diagnosis --- */
 
-/* Tests whether some name server of the pool answers, and all that answer fail DNSSEC validation. */
+/* Returns true if some name server of the pool answers, and all that answer fail DNSSEC validation. */
 static bool is_bogus_everywhere(const struct guard_view *view)
 {
 	bool is_any_bogus = false;
@@ -158,7 +158,7 @@ static void check_pool(struct warning_scan *scan, const struct guard_view *view)
 	check_ds_set(scan, view);
 }
 
-/* --- Warnings about own domains --- */
+/* --- Warnings about local domains --- */
 
 /* Returns true if a pool has had a DS long enough for caches to expire and the DANE monitor to poll again. */
 static bool has_settled_ds(const struct context *ctx, const struct health_inputs *inputs)
@@ -177,7 +177,7 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
 }
 
 /*
- * Warns if an MX host of an own domain lacks TLSA records, but only if the operator can expect DANE: another
+ * Warns if an MX host of a local domain lacks TLSA records, but only if the operator can expect DANE: another
  * MX host has TLSA records, or the pool is signed.
  */
 static void check_domain(struct warning_scan *scan, const struct context *ctx,

@@ -25,5 +25,5 @@ struct finding dnssec_diagnose(const struct context *ctx, const struct health_in
 
 struct warning_scan;
 
-/* Adds the warnings to `survey`. */
+/* Adds the warnings to `scan`. */
 void dnssec_warnings_add(struct warning_scan *scan);

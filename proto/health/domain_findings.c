@@ -178,7 +178,7 @@ static struct finding disagreement_of(const struct audited_server *server)
 
 /*
  * Reports the first name server whose MX records differ from a reference server's. The reference is a server
- * whose MX names us, or else the first that answered.
+ * whose MX points to us, or else the first that answered.
  */
 static struct finding diagnose_agreement(const struct context *ctx, const struct domain_audit *audit)
 {

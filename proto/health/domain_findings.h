@@ -54,5 +54,5 @@ struct finding domain_adjust_mx_advice(
 /* Returns true if MX host `name` is not this server and resolves only to our relays. */
 bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);
 
-/* Tests whether the latest audit of `domain` got no answer from its name servers or from our resolver. */
+/* Returns true if the latest audit of `domain` got no answer from its name servers or from our resolver. */
 bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain);

@@ -6,5 +6,5 @@
 
 #include "proto/health/scan.h"
 
-/* Adds the warnings to `survey`. */
+/* Adds the warnings to `scan`. */
 void exit_warnings_add(struct warning_scan *scan);

@@ -69,7 +69,7 @@ bool finding_code_explains(enum finding_code cause, enum finding_code effect)
 	return has_cause(effect, cause);
 }
 
-/* Tests whether both names are set, and differ. */
+/* Returns true if both names are set, and differ. */
 static bool are_different(const char *a, const char *b)
 {
 	return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;

@@ -25,7 +25,7 @@ enum stage {
 	STAGE_MTA,          /* the ingress is running and the mail server accepts the domain */
 	STAGE_RELAYS,       /* a friend relays for us, or we are our own sole relay */
 	STAGE_DNS,          /* the name servers of the domain and of the pool answer correctly */
-	STAGE_MX,           /* the domain's MX names us */
+	STAGE_MX,           /* the domain's MX points to us */
 	STAGE_REACHABILITY, /* mail gets through every relay that is in DNS */
 	STAGE_HOME,         /* the relays reach the ingress */
 	STAGE_NONE,         /* for warnings, which belong to no stage */
@@ -62,7 +62,7 @@ struct finding_type {
 struct finding {
 	enum finding_code code;
 	enum stage found_in; /* the stage that produced this diagnosis */
-	int64_t since_ms;    /* monotonic: when the condition began, or was first seen */
+	int64_t since_ms;    /* when the condition began, or was first seen (monotonic) */
 	bool has_member;
 	uint8_t member[KEY_SIZE];           /* the member concerned, and the source of a remote `reason` */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* a mail domain */
@@ -92,7 +92,7 @@ enum evidence_state finding_state(enum finding_code code);
 /* Returns the stage to which a finding belongs, or STAGE_NONE. */
 enum stage finding_stage(const struct finding *finding);
 
-/* Tests whether findings.def lists `cause` among the causes of `effect`. */
+/* Returns true if findings.def lists `cause` among the causes of `effect`. */
 bool finding_code_explains(enum finding_code cause, enum finding_code effect);
 
 /*
@@ -120,7 +120,9 @@ struct finding finding_worse(struct finding first, struct finding second);
 /* Copies `name` into the field `domain`, `pool` or `host` of a finding. */
 void finding_set_name(char field[DOMAIN_LENGTH_MAX + 1], const char *name);
 
-/* Tests whether two findings are the same condition. Details that vary (reason, count, times) are ignored. */
+/*
+ * Returns true if two findings are the same condition. Details that vary (reason, count, times) are ignored.
+ */
 bool finding_is_same(const struct finding *a, const struct finding *b);
 
 /* Returns a log event with `code` that describes `finding`. The event borrows from the finding. */

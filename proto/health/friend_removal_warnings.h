@@ -7,5 +7,5 @@
 
 #include "proto/health/scan.h"
 
-/* Adds these warnings to `survey`. */
+/* Adds these warnings to `scan`. */
 void friend_removal_warnings_add(struct warning_scan *scan);

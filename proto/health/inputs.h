@@ -78,16 +78,16 @@ struct health_inputs {
 unsigned health_selected_relays(
         const struct health_inputs *inputs, const struct member *relays[CARD_SELECTED_MAX]);
 
-/* Tests whether a selected `relay` is this server or announces that it serves us. */
+/* Returns true if a selected `relay` is this server or announces that it serves us. */
 bool health_is_served_by(const struct health_inputs *inputs, const struct member *relay);
 
-/* Tests whether this server relays for a friend, who may have no route here yet. */
+/* Returns true if this server relays for a friend, who may have no route here yet. */
 bool health_serves_a_friend(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Returns the number of established sessions. */
 unsigned health_connected_count(const struct health_inputs *inputs);
 
-/* Tests whether our last attempt to reach this friend got no answer at all, not even a refusal. */
+/* Returns true if our last attempt to reach this friend got no answer at all, not even a refusal. */
 bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t friend[KEY_SIZE]);
 
 /* Returns true if we have a session with `member` or received its beacon recently. */
@@ -105,7 +105,7 @@ bool health_has_online_publisher(const struct context *ctx, const struct health_
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);
 
-/* Tests whether `address` is one of the member's public addresses. */
+/* Returns true if `address` is one of the member's public addresses. */
 bool health_has_address(const struct member *member, const struct address *address);
 
 /*
@@ -161,9 +161,9 @@ bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *
 /* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
 struct mx_record health_mx_record(const struct mx_status *status);
 
-/* The schedule of one health check. With all zeroes, the check is due at once. */
+/* The schedule of one health check. With all zeroes, the check is due immediately. */
 struct health_timer {
-	int64_t deadline_ms; /* monotonic: the latest time for the next check */
+	int64_t deadline_ms; /* the latest time for the next check (monotonic) */
 	uint64_t generation; /* input generation at the last check */
 };
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Tests whether every MX host has TLSA records. If one has none, there is no protection to lose. */
+/* Returns true if every MX host has TLSA records. If one has none, there is no protection to lose. */
 static bool has_dane(const struct dane_answer *answer)
 {
 	return dane_find_host(answer, true) != NULL && dane_find_host(answer, false) == NULL;
@@ -49,8 +49,8 @@ static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
 }
 
 /*
- * Tests whether `host` is our relay host name or a friend's. It reads only the settings, so it also works
- * right after a start, before any card is known.
+ * Returns true if `host` is our relay host name or a friend's. It reads only the settings, so it also works
+ * right after startup, before any card is known.
  */
 static bool is_trusted_host(const struct context *ctx, const char *host)
 {
@@ -66,7 +66,7 @@ static bool is_trusted_host(const struct context *ctx, const char *host)
 }
 
 /*
- * Tests whether `host` is a relay that we withdrew because it bounces or loses mail. A relay that is only
+ * Returns true if `host` is a relay that we withdrew because it bounces or loses mail. A relay that is only
  * down does no harm: senders try the next MX.
  */
 static bool is_harmful_host(const char *host, const struct relay_health *relays, unsigned count)

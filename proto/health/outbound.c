@@ -45,7 +45,7 @@ static bool reports_wrong_names(const struct exit_report *report)
 	return report->names != EXIT_NAMES_UNTESTED && report->names != EXIT_NAMES_OK;
 }
 
-/* Tests whether mail that the exit accepts may not get any further. `report` may be NULL. */
+/* Returns true if mail that the exit accepts may not get any further. `report` may be NULL. */
 static bool is_doubtful(const struct exit_report *report)
 {
 	return report != NULL &&

@@ -311,7 +311,9 @@ static struct finding classify_mx_owner(const struct path *path)
 	return finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, owner->key, NULL), "other_member");
 }
 
-/* Tests whether a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so. */
+/*
+ * Returns true if a diagnosis tells the operator to add our name to the MX, or lets `meshctl doctor` do so.
+ */
 static bool advises_adding_mx(enum finding_code code)
 {
 	return code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_STS_POLICY;
@@ -334,7 +336,7 @@ static struct finding advise_adding_mx(const struct path *path, struct finding a
 	return finding;
 }
 
-/* Checks the records of an MX that names us. */
+/* Checks the records of an MX that points to us. */
 static struct finding diagnose_own_mx(const struct path *path)
 {
 	const struct health_inputs *inputs = path->inputs;
@@ -380,7 +382,7 @@ static struct finding diagnose_home(const struct path *path)
 	struct finding diagnosis = finding_pending("relays", NULL); /* if no relay is online */
 
 	if (is_own_sole_relay(path))
-		return plain_finding(FINDING_NONE); /* STAGE_MTA covers our own relay */
+		return plain_finding(FINDING_NONE); /* STAGE_MTA covers the local relay */
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
 		struct reason reason;
@@ -618,7 +620,7 @@ static bool takes_precedence(const struct finding *later, const struct finding *
 	               later->code == FINDING_MX_ADDRESSES_WRONG);
 }
 
-/* Sets `stages`, and returns the diagnosis of the domain. */
+/* Sets `stages` and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
 	struct finding broken = plain_finding(FINDING_NONE), untested = plain_finding(FINDING_NONE);

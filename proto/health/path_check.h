@@ -20,15 +20,15 @@ struct path_check {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum evidence_state state;
 	struct evidence stages[STAGES];
-	struct finding diagnosis; /* FINDING_NONE if all stages are proven */
-	int64_t changed_ms;       /* monotonic: when `state` last changed; 0: never ran */
+	struct finding diagnosis; /* FINDING_NONE if all stages are verified */
+	int64_t changed_ms;       /* when `state` last changed (monotonic); 0: never ran */
 	struct mx_record mx;      /* last value seen, for change detection */
 	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
 	bool is_static;           /* `mx` is a static MX (static_mx.h) */
 	bool is_pool_ready;       /* our name in the first pool can now replace the static MX */
 };
 
-/* All zeroes is a valid state without domains. */
+/* Zero-initialize before use. */
 struct path_checks {
 	struct path_check *list; /* sorted by domain */
 	unsigned count;
@@ -38,10 +38,10 @@ struct path_checks {
 	struct health_timer timer;
 };
 
-/* Frees the memory that `checks` owns. */
+/* Frees the contents of `checks`. */
 void path_checks_fini(struct path_checks *checks);
 
-/* Returns the check of an own domain, or NULL. The pointer is valid until the next path_checks_run(). */
+/* Returns the check of a local domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);
 
 /* Evaluates all domains if the timer is due (health_timer_is_due()). */

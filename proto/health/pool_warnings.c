@@ -11,7 +11,7 @@ static bool is_run_by(const struct name_server *server, const uint8_t key[KEY_SI
 	return memcmp(server->key, key, KEY_SIZE) == 0;
 }
 
-/* Tests whether we run `server`. Its key is unknown until it has answered, so also compares the address. */
+/* Returns true if we run `server`. Its key is unknown until it has answered, so also compares the address. */
 static bool is_own_name_server(const struct warning_scan *scan, const struct name_server *server)
 {
 	const struct address *own = &scan->settings->public4;
@@ -20,7 +20,7 @@ static bool is_own_name_server(const struct warning_scan *scan, const struct nam
 	       (scan->settings->publish && own->length > 0 && address_compare(&server->address, own) == 0);
 }
 
-/* Tests whether the pool of `server` has another name server that answers. */
+/* Returns true if the pool of `server` has another name server that answers. */
 static bool has_other_working_server(const struct delegation *delegation, const struct name_server *server)
 {
 	for (unsigned i = 0; i < delegation->count; i++) {
@@ -52,7 +52,7 @@ static void check_own_name_server(struct warning_scan *scan)
 	}
 }
 
-/* Warns of a name server that still serves our last zone, after `publish no`. */
+/* Warns about a name server that still serves our last zone, after `publish no`. */
 static void check_former_name_server(struct warning_scan *scan)
 {
 	const struct delegation *delegation = scan->inputs->delegation;
@@ -144,7 +144,7 @@ static bool is_silent(const struct warning_scan *scan, const struct member *memb
 	       health_connected_count(inputs) > 0;
 }
 
-/* Warns of a name server that is down or stale, or whose publisher is silent. */
+/* Warns about a name server that is down or stale, or whose publisher is silent. */
 static void check_name_server(struct warning_scan *scan, const struct name_server *server)
 {
 	const struct member *publisher = members_find(scan->inputs->members, server->key);

@@ -7,5 +7,5 @@
 
 #include "proto/health/scan.h"
 
-/* Adds the warnings to `survey`; none if this server neither publishes the pool nor depends on it. */
+/* Adds the warnings to `scan`; none if this server neither publishes the pool nor depends on it. */
 void pool_warnings_add(struct warning_scan *scan);

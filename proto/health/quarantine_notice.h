@@ -18,14 +18,14 @@
 /* All zeroes: no notice was ever sent. */
 struct quarantine_notice {
 	struct notice_record {
-		uint64_t sent_s;   /* since 1970: when the last notice was sent; 0: never */
-		uint64_t newest_s; /* since 1970: the newest message that it covered */
+		uint64_t sent_s;   /* when the last notice was sent (Unix time); 0: never */
+		uint64_t newest_s; /* the newest message that it covered (Unix time) */
 	} last;
 	bool is_restored;      /* `last` was just restored; the daily limit is not applied yet */
-	uint64_t job_newest_s; /* since 1970: the newest message that the notice in flight covers */
+	uint64_t job_newest_s; /* the newest message that the notice in flight covers (Unix time) */
 };
 
-/* Restores what was persisted. Ignores a value that it does not understand. */
+/* Restores what was persisted. Ignores invalid records. */
 void quarantine_notice_restore(struct quarantine_notice *notice, struct bytes value);
 
 /* Schedules a notice if the quarantine has a new message. */

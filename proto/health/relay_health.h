@@ -23,7 +23,7 @@ struct relay_health {
 	int64_t outside_mail_s;               /* outside_mail_time_s(), or 0 if `is_reached` */
 	bool has_recent_outside_mail;         /* that mail is recent enough to substitute for a probe */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
-	bool is_untestable;                   /* no MX names us, so no canary can pass */
+	bool is_untestable;                   /* no MX points to us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is unverified; NULL if verified or untested */
 	uint64_t messages;                    /* real messages delivered in the last RELAY_COUNT_DAYS */
 	bool has_backlog;                     /* it reports queued mail for us */

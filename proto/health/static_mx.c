@@ -41,7 +41,7 @@ bool static_mx_awaits_probe(
 	return false;
 }
 
-/* Tests whether there are addresses to print. Without any, a remedy would leave the name empty. */
+/* Returns true if there are addresses to print. Without any, a remedy would leave the name empty. */
 static bool can_print_addresses(const struct comparison *comparison)
 {
 	bool wants_any = false;
@@ -107,7 +107,7 @@ static bool lacks_final_dot(const struct settings *settings, const char *host, c
 	return has_origin_appended(host, domain, domain);
 }
 
-/* Tests whether `host` is more likely a mistyped KEY16.POOL than a static MX. */
+/* Returns true if `host` is more likely a mistyped KEY16.POOL than a static MX. */
 static bool is_mistyped(const struct settings *settings, const struct audited_host *host)
 {
 	return settings->pool_count > 0 && host->address_count == 0 &&

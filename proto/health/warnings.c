@@ -203,7 +203,7 @@ static void check_public_address(struct warning_scan *scan)
 	}
 }
 
-/* --- The DNS of own domains --- */
+/* --- The DNS of local domains --- */
 
 static void check_domain_dns(struct warning_scan *scan)
 {
@@ -223,7 +223,7 @@ static void check_domain_dns(struct warning_scan *scan)
 /* --- Friends --- */
 
 /*
- * Tests whether a friend may be dialing an address that this VPS no longer has. The managed VPN recovers by
+ * Returns true if a friend may be dialing an address that this VPS no longer has. The managed VPN recovers by
  * itself only if we can dial that friend.
  */
 static bool may_have_old_address(const struct warning_scan *scan, const struct friend *friend)
@@ -290,7 +290,7 @@ static struct finding *add_deferral(
 	        finding_with_detail(finding_make(FINDING_MTA_DEFERS, relay, &stats->reason), "reported"));
 }
 
-/* Warns of the first domain whose messages wait at our own relay, because our server defers them. */
+/* Warns about the first domain whose messages wait at the local relay, because our server defers them. */
 static void check_own_relay_queue(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -306,7 +306,7 @@ static void check_own_relay_queue(struct warning_scan *scan)
 	}
 }
 
-/* Warns of the first domain whose messages our MTA defers, or that `relay` holds. */
+/* Warns about the first domain whose messages our MTA defers, or that `relay` holds. */
 static void check_reported_queue(struct warning_scan *scan, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(scan->inputs, relay);
@@ -452,7 +452,7 @@ static void check_blocked_mail(struct warning_scan *scan)
 /* --- Requests from other members --- */
 
 /*
- * Warns of friend requests, in order of the requester's share of trust (trust_graph.h). Fake members have
+ * Warns about friend requests, in order of the requester's share of trust (trust_graph.h). Fake members have
  * small shares, so they cannot crowd out an honest request.
  */
 static void check_friend_requests(struct warning_scan *scan)
@@ -537,7 +537,7 @@ static void drop_explained(struct warning_scan *scan)
 	scan->count = count;
 }
 
-/* Replaces the warnings with the list of `survey`, taking ownership of it, and logs the differences. */
+/* Replaces the warnings with the list of `scan`, taking ownership of it, and logs the differences. */
 static void replace(struct warnings *warnings, struct context *ctx, struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {

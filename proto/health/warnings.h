@@ -15,7 +15,7 @@
 #include "proto/health/path_check.h"
 #include "proto/health/scan.h"
 
-/* All zeroes is a valid state without warnings. */
+/* Zero-initialize before use. */
 struct warnings {
 	struct finding *list; /* those about this server first */
 	unsigned count;
@@ -23,12 +23,12 @@ struct warnings {
 };
 
 enum health_state {
-	HEALTH_UNCONFIGURED,    /* no own domain, no route, not a publisher */
+	HEALTH_UNCONFIGURED,    /* no local domain, no route, not a publisher */
 	HEALTH_PUBLISHING,      /* only a publisher */
-	HEALTH_RELAYING,        /* a relay without own domains */
+	HEALTH_RELAYING,        /* a relay without local domains */
 	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
-	HEALTH_MAIL_ARRIVES,    /* each own domain has passed all stages of its path check */
-	HEALTH_UNTESTED,        /* no own domain is broken, but at least one is untested; see `cause` */
+	HEALTH_MAIL_ARRIVES,    /* each local domain has passed all stages of its path check */
+	HEALTH_UNTESTED,        /* no local domain is broken, but at least one is untested; see `cause` */
 	HEALTH_FAILING,         /* see `cause` */
 	HEALTH_STATES
 };
@@ -39,7 +39,7 @@ struct health_summary {
 	const struct finding *cause;
 };
 
-/* Frees the memory that `warnings` owns. */
+/* Frees the contents of `warnings`. */
 void warnings_fini(struct warnings *warnings);
 
 /* Evaluates all warnings if the timer is due (health_timer_is_due()). Call path_checks_run() first. */

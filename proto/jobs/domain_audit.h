@@ -63,7 +63,7 @@ static inline bool audited_host_is_static(const struct audited_host *host)
 	return host->status == MX_HOST_STATIC || host->status == MX_HOST_STATIC_UNRESOLVED;
 }
 
-/* Tests whether `address` is among the host's `addresses`. */
+/* Returns true if `address` is among the host's `addresses`. */
 bool audited_host_has(const struct audited_host *host, const struct address *address);
 
 /* Whether validating resolvers expect signatures from the domain's zone. */

@@ -35,7 +35,7 @@ enum server_state {
 	SERVER_STATES
 };
 
-/* Whether the home's server sees the original client's address. */
+/* Whether the mail server sees the original client's address. */
 enum client_visibility {
 	CLIENT_VISIBLE,
 	CLIENT_NO_RULE,   /* the routing rule or a capability is missing: relays get 421 */
@@ -84,13 +84,13 @@ struct canary_arrival {
 /* Consecutive deferrals or rejections of real messages by the mail server. */
 struct streak {
 	uint64_t count;       /* if 0, the other fields are meaningless */
-	int64_t last_s;       /* since 1970 */
+	int64_t last_s;       /* Unix time */
 	struct reason reason; /* the last reply */
 };
 
 /* The times of the latest messages, oldest first. */
 struct message_times {
-	int64_t times_s[MESSAGE_TIMES_MAX]; /* since 1970 */
+	int64_t times_s[MESSAGE_TIMES_MAX]; /* Unix time */
 	unsigned count;
 };
 
@@ -105,7 +105,7 @@ struct proxy_refusals {
 	struct proxy_refusal {
 		uint32_t listener; /* the id of the proxy's listening socket; a new container has a new one */
 		bool is_ipv6;
-		int64_t time_s;        /* since 1970 */
+		int64_t time_s;        /* Unix time */
 	} entries[PROXY_REFUSALS_MAX]; /* oldest first */
 	unsigned count;
 };
@@ -128,7 +128,7 @@ struct occupant {
 };
 
 struct ingress_status {
-	int64_t time_s; /* since 1970: when it was written */
+	int64_t time_s; /* when it was written (Unix time) */
 	bool is_listening;
 	struct reason listen_reason; /* why the ingress is not listening */
 	enum server_state server;
@@ -143,8 +143,8 @@ struct ingress_status {
 	uint32_t size_limit; /* SIZE last advertised by the server, in bytes; 0 if none */
 	bool accepts_ipv6;   /* the server can see an IPv6 client */
 	uint64_t quarantine_count, quarantine_bytes;
-	int64_t quarantine_newest_s; /* since 1970; 0: it is empty */
-	int64_t kept_last_s;         /* since 1970: when a message last came from a queue; 0: never */
+	int64_t quarantine_newest_s; /* Unix time; 0: it is empty */
+	int64_t kept_last_s;         /* when a message last came from a queue (Unix time); 0: never */
 	struct relay_count *counts;  /* covers the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
 	struct canary_arrival *canaries; /* recent arrivals, unordered; grown by array_add() */

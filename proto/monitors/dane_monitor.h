@@ -12,14 +12,14 @@
 
 #include "proto/relay/mx_monitor.h"
 
-/* All zeroes is a monitor without results. */
+/* Zero-initialize before use. */
 struct dane_monitor {
 	struct dane_answer *list; /* sorted by domain; DANE_UNKNOWN only while no lookup has succeeded */
 	unsigned count;
 	uint64_t mx_generation; /* the MX monitor's change counter, as last seen */
 };
 
-/* Frees the memory that `monitor` owns. */
+/* Frees the contents of `monitor`. */
 void dane_monitor_fini(struct dane_monitor *monitor);
 
 /* Reacts to changes in the settings and in `mx_monitor`. */

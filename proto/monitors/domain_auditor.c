@@ -62,7 +62,7 @@ static void apply_settings(struct domain_auditor *auditor, const struct context 
 	*auditor = (struct domain_auditor){list, settings->domain_count, ctx->settings_generation};
 }
 
-/* Makes the audit due at once if the MX monitor's result for the domain has changed. */
+/* Makes the audit due immediately if the MX monitor's result for the domain has changed. */
 static void refresh_on_mx_change(
         struct audited_domain *entry, const struct context *ctx, const struct mx_status *mx)
 {

@@ -30,7 +30,7 @@ struct audited_domain {
 	struct mx_summary mx; /* as of the latest domain_auditor_run() */
 };
 
-/* All zeroes is an auditor without domains. */
+/* Zero-initialize before use. */
 struct domain_auditor {
 	struct audited_domain *list; /* sorted by domain */
 	unsigned count;
@@ -40,7 +40,7 @@ struct domain_auditor {
 /* Frees all results. */
 void domain_auditor_fini(struct domain_auditor *auditor);
 
-/* Returns the entry of an own domain, or NULL. The pointer is valid until the next non-const call. */
+/* Returns the entry of a local domain, or NULL. The pointer is valid until the next non-const call. */
 const struct audited_domain *domain_auditor_get(const struct domain_auditor *auditor, const char *domain);
 
 /* Returns true if a static MX for `domain` (for any local domain, if NULL) resolves to `address`. */

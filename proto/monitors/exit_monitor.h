@@ -56,14 +56,14 @@ void exit_monitor_run(
 /* Returns the exit with this key, or NULL. */
 const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE]);
 
-/* Tests whether one of the used addresses no longer belongs to an exit. */
+/* Returns true if one of the used addresses no longer belongs to an exit. */
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
 
 /* Returns what the last SPF lookup for `domain` found for `address`, or NULL if it has no answer. */
 const struct spf_sender *exit_monitor_spf_sender(
         const struct context *ctx, const char *domain, const struct address *address);
 
-/* Fill in the requests; see struct task_hooks. */
+/* Builds the requests; see struct task_hooks. */
 bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct context *ctx,
         const uint8_t key[KEY_SIZE], struct job_request *request);
 bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct context *ctx,

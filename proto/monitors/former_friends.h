@@ -14,7 +14,7 @@
 
 #define PERSIST_FORMER_FRIEND "former-friend "
 
-/* All zeroes is an empty list. */
+/* Zero-initialize before use. */
 struct former_friends {
 	uint8_t (*keys)[KEY_SIZE]; /* sorted */
 	unsigned count;
@@ -24,7 +24,7 @@ struct former_friends {
 /* Frees the list. */
 void former_friends_fini(struct former_friends *former);
 
-/* Restores a record of kind PERSIST_FORMER_FRIEND. Ignores one that it does not understand. */
+/* Restores a record of kind PERSIST_FORMER_FRIEND. Ignores invalid records. */
 void former_friends_restore(struct former_friends *former, struct bytes value);
 
 /*

@@ -21,7 +21,7 @@ enum {
 	UNCLAIMED_MEMORY_MS = 6 * 3600 * 1000, /* longer than senders wait between retries */
 };
 
-/* All zeroes is an empty list. */
+/* Zero-initialize before use. */
 struct unclaimed_domains {
 	struct domain_name sample[UNCLAIMED_SAMPLE_MAX]; /* for the next lookup */
 	unsigned sample_count;
@@ -29,7 +29,7 @@ struct unclaimed_domains {
 
 	struct unclaimed_domain {
 		struct domain_name name;
-		int64_t deferred_ms; /* monotonic: its latest report */
+		int64_t deferred_ms; /* its latest report (monotonic) */
 	} found[UNCLAIMED_FOUND_MAX];
 	unsigned found_count;
 };
@@ -37,7 +37,7 @@ struct unclaimed_domains {
 /* Records that the relay deferred a recipient in `domain`, which must pass domain_check(). */
 void unclaimed_domains_report(struct unclaimed_domains *unclaimed, struct context *ctx, const char *domain);
 
-/* Drops domains that are now claimed or no longer get mail, and schedules a lookup of the sample. */
+/* Drops domains that are now claimed or no longer get mail and schedules a lookup of the sample. */
 void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *ctx);
 
 /* Returns the monotonic time (ms) at which unclaimed_domains_run() next has work, or NEVER_MS. */

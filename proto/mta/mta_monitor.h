@@ -15,12 +15,12 @@
 
 #include "proto/membership/members.h"
 
-/* All zeroes is a monitor without results. */
+/* Zero-initialize before use. */
 struct mta_monitor {
-	bool is_known;        /* a probe has run since the start */
+	bool is_known;        /* a probe has run since startup */
 	bool is_up;           /* the MTA accepts a transaction; false until `is_known` */
 	bool is_deferring;    /* down, replying 4xx because of a local problem such as a full disk */
-	int64_t since_ms;     /* monotonic: when `is_up` last changed */
+	int64_t since_ms;     /* when `is_up` last changed (monotonic) */
 	struct reason reason; /* why it is down or not known; else "" */
 
 	bool has_high_port, has_mail_loop; /* as in struct mta_probe_result */

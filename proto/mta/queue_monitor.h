@@ -62,6 +62,6 @@ bool queue_monitor_may_have_mail(
 /* Builds the listing request. Returns false if no domains are monitored. */
 bool queue_monitor_prepare(const struct queue_monitor *queue, struct job_request *request);
 
-/* Stores the result of a listing. Returns false if it has failed altogether. */
+/* Stores the result of a listing. Returns false if it failed altogether. */
 bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, const struct observation *seen,
         const struct job_result *result);

@@ -34,7 +34,7 @@ struct name_server {
 	struct address address6; /* its IPv6 address, for the glue in the zone; length 0: none */
 };
 
-/* All zeroes is the initial state. All times are monotonic. */
+/* Zero-initialize before use. All times are monotonic. */
 struct delegation {
 	uint64_t card_seq;    /* seq of our latest card, or 0 */
 	int64_t card_ms;      /* when that card was issued */
@@ -48,7 +48,7 @@ struct delegation {
 	uint64_t members_generation; /* member generation that `publishers` was built from, or 0 */
 };
 
-/* Frees the memory that `delegation` owns. */
+/* Frees the contents of `delegation`. */
 void delegation_fini(struct delegation *delegation);
 
 /*

@@ -423,7 +423,7 @@ static void refresh_on_ns_change(
 		task_refresh(ctx, JOB_POOL_DNSSEC, text_bytes(pool->pool));
 }
 
-/* Frees the slots of pools that are no longer configured, and gives each configured one a slot. */
+/* Frees the slots of pools that are no longer configured and gives each configured one a slot. */
 static void apply_settings(struct dnssec_monitor *monitor, struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;

@@ -58,17 +58,17 @@ struct pool_dnssec {
 	struct pool_dnssec_request last_request;
 };
 
-/* All zeroes is the initial state. */
+/* Zero-initialize before use. */
 struct dnssec_monitor {
 	struct pool_dnssec pools[POOLS_MAX];
 	unsigned settings_generation; /* settings that `pools` was last updated from */
 	uint64_t members_generation;  /* member generation last searched for keys */
 };
 
-/* Frees the memory that `monitor` owns. */
+/* Frees the contents of `monitor`. */
 void dnssec_monitor_fini(struct dnssec_monitor *monitor);
 
-/* Restores what was persisted under PERSIST_POOL_KEYS. Ignores a value that it does not understand. */
+/* Restores what was persisted under PERSIST_POOL_KEYS. Ignores invalid records. */
 void dnssec_monitor_restore(struct dnssec_monitor *monitor, struct bytes value);
 
 /* Reacts to changed settings and name servers, and searches new cards for keys. */
@@ -96,7 +96,7 @@ static inline bool pool_has_ds(const struct pool_dnssec *pool)
 /*
  * Returns true if resolvers might reject what we sign now (SPEC 10.8): the pool has a DS, validated or not,
  * and our wall clock is more than a week outside the validity period of the parent's signature on it, or we
- * have not seen that signature since the start.
+ * have not seen that signature since startup.
  */
 bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now);
 

@@ -25,7 +25,7 @@ struct probe_budget {
 	unsigned count;
 };
 
-/* Frees the memory that `budget` owns. */
+/* Frees the contents of `budget`. */
 void probe_budget_fini(struct probe_budget *budget);
 
 /* Returns the time from which `address` may be probed for `sponsor`. It may be in the past. */

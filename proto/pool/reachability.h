@@ -61,10 +61,10 @@ struct reachability {
 	bool has_probed_all; /* no target is waiting for its first result */
 };
 
-/* Frees the memory that `reachability` owns. */
+/* Frees the contents of `reachability`. */
 void reachability_fini(struct reachability *reachability);
 
-/* Updates the targets from the member table, and updates `reached`. */
+/* Updates the targets from the member table and updates `reached`. */
 void reachability_run(struct reachability *reachability, struct context *ctx, const struct members *members);
 
 /*

@@ -15,7 +15,7 @@
  *                                      could be replayed to turn DANE off for a member
  *
  * Every RRset has a bound (zone_record.h). What lies under a member's name depends only on that member, its
- * relays and its exits. A record whose name would be too long is left out.
+ * relays and its exits. A record whose name would be too long is omitted.
  *
  * No state, no I/O. Aborts when out of memory.
  */

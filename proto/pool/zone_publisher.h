@@ -35,14 +35,14 @@ struct zone_publisher {
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
 	bool is_ready;                  /* warm-up is complete (SPEC 10.6) */
-	int64_t built_ms;               /* monotonic: the latest build; 0: none */
+	int64_t built_ms;               /* the latest build (monotonic); 0: none */
 	uint64_t relays_digest;         /* zone_relays_digest() at that build */
 	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
-	int64_t next_ms;                /* monotonic: when zone_publisher_run() next has work */
+	int64_t next_ms;                /* when zone_publisher_run() next has work (monotonic) */
 	struct reason reason;           /* why the agent rejected the latest zone, or empty */
 };
 
-/* Frees the memory that `publisher` owns. */
+/* Frees the contents of `publisher`. */
 void zone_publisher_fini(struct zone_publisher *publisher);
 
 /* Builds the zones if we publish and it is time. Call it after every input that may change them. */

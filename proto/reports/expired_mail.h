@@ -36,10 +36,10 @@ struct expired_mail {
 	struct feeds feeds;
 };
 
-/* Frees the memory that `expired` owns. */
+/* Frees the contents of `expired`. */
 void expired_mail_fini(struct expired_mail *expired);
 
-/* Restores a record of kind PERSIST_EXPIRY. A damaged one is ignored. */
+/* Restores a record of kind PERSIST_EXPIRY. Ignores invalid records. */
 void expired_mail_restore(struct expired_mail *expired, struct bytes value);
 
 /* Records the expiry counters from a listing of the local relay's queue. */
@@ -52,6 +52,6 @@ bool expired_mail_on_message(struct expired_mail *expired, const struct received
 /* Returns the monotonic time (ms) at which expired_mail_run() next has work, or NEVER_MS. */
 int64_t expired_mail_deadline(const struct expired_mail *expired);
 
-/* Sends the reports that are due, and ends the warnings that have been shown for long enough. */
+/* Sends the reports that are due and ends the warnings that have been shown for long enough. */
 void expired_mail_run(struct expired_mail *expired, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes);

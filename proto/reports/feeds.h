@@ -28,13 +28,13 @@ struct feed {
 	uint8_t digests[FEED_CHANNELS][HASH_SIZE]; /* see feed_send_if_changed() */
 };
 
-/* All zeroes is an empty set. */
+/* Zero-initialize before use. */
 struct feeds {
 	struct feed *list; /* sorted by member */
 	unsigned count;
 	uint64_t inputs_generation; /* session and member generation at the last pass */
 	uint64_t version;           /* source version at the last pass */
-	int64_t next_ms;            /* monotonic: when the first feed is due */
+	int64_t next_ms;            /* when the first feed is due (monotonic) */
 };
 
 /* Defines a feed's content and subscribers. */

@@ -16,7 +16,7 @@
 #include "proto/reports/relay_status.h"
 #include "proto/task.h"
 
-/* All zeroes is the initial state. */
+/* Zero-initialize before use. */
 struct local_recipients {
 	struct recipient_lists lists; /* from the latest listing; empty if that failed */
 	uint64_t generation;          /* changes with `lists` */

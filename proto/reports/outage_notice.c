@@ -105,7 +105,7 @@ static unsigned our_rank(
 	return rank;
 }
 
-/* Sets or clears `down_since_s` from the state of the friend's home, and persists a change. */
+/* Sets or clears `down_since_s` from the state of the friend's home and persists a change. */
 static void update_down_since(struct outage *outage, struct context *ctx, const struct home_state *home)
 {
 	uint64_t since_s = outage->down_since_s;
@@ -151,7 +151,7 @@ static bool is_expiry_notice_due(const struct outage *outage, uint64_t now_s, un
 	return left_s <= lead_s && now_s >= outage->sent_s[NOTICE_EXPIRING] + EXPIRY_INTERVAL_S;
 }
 
-/* Returns true if a notice is due, and sets its kind and its duration. */
+/* Returns true if a notice is due and sets its kind and its duration. */
 static bool find_due_notice(const struct context *ctx, const struct outage *outage,
         const struct routes *routes, const struct route_inputs *inputs, struct outage_notice_request *notice)
 {

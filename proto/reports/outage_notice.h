@@ -43,7 +43,7 @@ struct outage {
 	bool is_due;               /* a notice has yet to be sent; not persisted */
 };
 
-/* All zeroes is a valid state without friends. */
+/* Zero-initialize before use. */
 struct outage_notices {
 	struct outage *list; /* sorted by member */
 	unsigned count;
@@ -52,10 +52,10 @@ struct outage_notices {
 	struct feeds feeds; /* sends our own alert address to our relays */
 };
 
-/* Frees the memory that `notices` owns. */
+/* Frees the contents of `notices`. */
 void outage_notices_fini(struct outage_notices *notices);
 
-/* Restores a record of kind PERSIST_OUTAGE. A damaged one is ignored. */
+/* Restores a record of kind PERSIST_OUTAGE. Ignores invalid records. */
 void outage_notices_restore(struct outage_notices *notices, struct bytes value);
 
 /* Stores the address in an ALERT_ADDRESS message, if this server is a relay and the sender its friend. */

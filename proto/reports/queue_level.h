@@ -13,7 +13,7 @@ struct queue_level {
 	bool is_full; /* the disk is nearly full, or a friend's quota is used up */
 };
 
-/* Returns the level of the latest queue listing, without the mail for our own domains. */
+/* Returns the level of the latest queue listing, without the mail for local domains. */
 struct queue_level queue_level_of(
         const struct context *ctx, const struct queue_monitor *queue, const struct routes *routes);
 

@@ -29,7 +29,7 @@ struct listing_request {
 	uint32_t running_id; /* id of the request being answered */
 };
 
-/* All zeroes is a valid state without requests. */
+/* Zero-initialize before use. */
 struct queue_listings {
 	struct listing_request *list; /* sorted by member */
 	unsigned count;
@@ -42,7 +42,7 @@ struct queue_listings {
 bool listing_prepare(
         const struct routes *routes, const uint8_t *member, const char *address, struct job_request *request);
 
-/* Frees the memory that `listings` owns. */
+/* Frees the contents of `listings`. */
 void queue_listings_fini(struct queue_listings *listings);
 
 /* Stores a LIST_QUEUE message, if its sender is a friend and the address is valid. */

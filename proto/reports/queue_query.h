@@ -37,7 +37,7 @@ struct queue_query {
 	unsigned count;
 };
 
-/* All zeroes is a valid state without queries. */
+/* Zero-initialize before use. */
 struct queue_queries {
 	struct queue_query slots[QUEUE_QUERIES_MAX]; /* indexed by id % QUEUE_QUERIES_MAX */
 	uint32_t last_id;
@@ -50,7 +50,7 @@ struct query_inputs {
 	const struct relay_roster *roster; /* our relays, and former ones that may still have our mail */
 };
 
-/* Frees the memory that `queries` owns. */
+/* Frees the contents of `queries`. */
 void queue_queries_fini(struct queue_queries *queries);
 
 /*

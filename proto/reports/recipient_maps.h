@@ -44,7 +44,7 @@ struct recipient_maps {
 /* Frees all lists. */
 void recipient_maps_fini(struct recipient_maps *maps);
 
-/* Restores a record of kind PERSIST_RECIPIENTS. A damaged one is ignored. */
+/* Restores a record of kind PERSIST_RECIPIENTS. Ignores invalid records. */
 void recipient_maps_restore(struct recipient_maps *maps, struct bytes value);
 
 /* Stores the list in a RECIPIENTS message, if `sender` owns the domain and the list is valid and fits. */
@@ -54,7 +54,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 /* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
 int64_t recipient_maps_deadline(const struct recipient_maps *maps);
 
-/* Drops lists that expired or lost their route, and schedules a write if anything changed. */
+/* Drops lists that expired or lost their route and schedules a write if anything changed. */
 void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const struct peers *peers,
         const struct members *members, const struct routes *routes, const struct local_recipients *own);
 

@@ -39,7 +39,7 @@ struct relay_report {
 	uint32_t lost_messages; /* our messages in its last listing before that */
 	int64_t loss_expires_ms;
 
-	struct exit_report exit; /* sanitised; read it with relay_status_exit() */
+	struct exit_report exit; /* sanitized; read it with relay_status_exit() */
 	int64_t exit_expires_ms;
 };
 
