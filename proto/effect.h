@@ -26,7 +26,7 @@ struct effect {
 	struct endpoint endpoint;
 	char name[DOMAIN_LENGTH_MAX + 1];
 	uint8_t *data; /* owned by the effect; followed by a NUL */
-	size_t length; /* of `data` in bytes, without that NUL */
+	size_t length; /* bytes in `data`, excluding the NUL */
 };
 
 /* Frees what the effect owns. */

@@ -63,7 +63,7 @@ bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct add
 const struct spf_sender *exit_monitor_spf_sender(
         const struct context *ctx, const char *domain, const struct address *address);
 
-/* Builds the requests; see struct task_hooks. */
+/* Build the requests; see struct task_hooks. */
 bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct context *ctx,
         const uint8_t key[KEY_SIZE], struct job_request *request);
 bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct context *ctx,
