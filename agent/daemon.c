@@ -139,8 +139,8 @@ static bool load_secret(const struct paths *paths, uint8_t secret[IDENTITY_SECRE
 	enum result result = identity_load(paths, public_key, secret);
 
 	if (result != RESULT_OK)
-		fprintf(stderr, "%s/key can't be read: %s. Type as root: meshctl init\n", paths->etc,
-		        result == RESULT_IO ? strerror(errno) : "it is not a key");
+		fprintf(stderr, "cannot read %s/key: %s. Run as root: meshctl init\n", paths->etc,
+		        result == RESULT_IO ? strerror(errno) : "invalid key");
 	return result == RESULT_OK;
 }
 
@@ -149,7 +149,7 @@ static bool derive_dnskey(const uint8_t secret[IDENTITY_SECRET_SIZE], struct age
 	bool is_derived = zone_signer_public_key(secret, agent->dnskey);
 
 	if (!is_derived)
-		fprintf(stderr, "cannot derive the DNSSEC key: OpenSSL offers no ECDSA with P-256\n");
+		fprintf(stderr, "cannot derive the DNSSEC key: OpenSSL does not support ECDSA P-256\n");
 	return is_derived;
 }
 

@@ -24,15 +24,15 @@ static const struct {
         [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer refused"},
         [EVENT_DIAL_FAILED] = {LOG_NOTICE, "dial failed"},
         [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message rejected"},
-        [EVENT_ERROR_REPORTED] = {LOG_WARNING, "peer has rejected our input"},
+        [EVENT_ERROR_REPORTED] = {LOG_WARNING, "peer rejected our input"},
 
         [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
         [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
         [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document deferred"},
         [EVENT_PUBLIC_ADDRESS_FOUND] = {LOG_NOTICE, "new public address"},
-        [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server signs with our key"},
+        [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server is using our key"},
         [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document rejected"},
-        [EVENT_CARD_TRUNCATED] = {LOG_ERR, "own card has no space for all domains"},
+        [EVENT_CARD_TRUNCATED] = {LOG_ERR, "too many domains to announce"},
 
         [EVENT_ROUTE_ADDED] = {LOG_NOTICE, "route added"},
         [EVENT_ROUTE_HELD] = {LOG_WARNING, "route held"},
@@ -43,7 +43,7 @@ static const struct {
         [EVENT_ROUTE_MOVED] = {LOG_NOTICE, "route moved"},
         [EVENT_ROUTE_RESUMED] = {LOG_NOTICE, "route resumed"},
         [EVENT_NEXT_HOP_CHANGED] = {LOG_NOTICE, "next hop changed"},
-        [EVENT_QUOTA_EXCEEDED] = {LOG_WARNING, "queue quota used up"},
+        [EVENT_QUOTA_EXCEEDED] = {LOG_WARNING, "queue quota exceeded"},
         [EVENT_QUOTA_OK] = {LOG_NOTICE, "queue below quota"},
         [EVENT_HOME_UP] = {LOG_NOTICE, "home up"},
         [EVENT_HOME_DOWN] = {LOG_WARNING, "home down"},
@@ -54,22 +54,22 @@ static const struct {
 
         [EVENT_MTA_UP] = {LOG_INFO, "mta up"},
         [EVENT_MTA_DOWN] = {LOG_ERR, "mta down"},
-        [EVENT_QUEUE_LISTING_FAILED] = {LOG_ERR, "queue not listed"},
-        [EVENT_QUEUE_LISTING_OK] = {LOG_NOTICE, "queue listed again"},
+        [EVENT_QUEUE_LISTING_FAILED] = {LOG_ERR, "cannot list queue"},
+        [EVENT_QUEUE_LISTING_OK] = {LOG_NOTICE, "queue listing recovered"},
 
         [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay published"},
         [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
-        [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "canaries arrive through relay"},
-        [EVENT_CANARIES_FAIL] = {LOG_WARNING, "canaries fail at relay"},
-        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay listed for DNS in our card"},
-        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay left out of DNS by our card"},
+        [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "relay test passed"},
+        [EVENT_CANARIES_FAIL] = {LOG_WARNING, "relay test failed"},
+        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay selected for DNS"},
+        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay excluded from DNS"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
         [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay probe changed"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
-        [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record left out of the zone"},
+        [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "zone record skipped"},
         [EVENT_DS_ADDED] = {LOG_NOTICE, "DS record found"},
-        [EVENT_DS_REMOVED] = {LOG_NOTICE, "DS record gone"},
-        [EVENT_DNSKEY_ADDED] = {LOG_NOTICE, "key of DS record found"},
+        [EVENT_DS_REMOVED] = {LOG_NOTICE, "DS record removed"},
+        [EVENT_DNSKEY_ADDED] = {LOG_NOTICE, "DNSKEY found for DS record"},
 
         [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
         [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},
@@ -79,7 +79,7 @@ static const struct {
         [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
         [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not sent"},
         [EVENT_ALERT_ADDRESS_CHANGED] = {LOG_INFO, "alert address changed"},
-        [EVENT_OUTAGE_NOTICE] = {LOG_NOTICE, "absence notice mailed"},
+        [EVENT_OUTAGE_NOTICE] = {LOG_NOTICE, "outage notice mailed"},
         [EVENT_QUARANTINE_NOTICE] = {LOG_INFO, "quarantine notice mailed"},
 
         [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening for relays"},
@@ -100,16 +100,38 @@ static const struct {
         [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration reloaded"},
         [EVENT_CONFIG_ERROR] = {LOG_ERR, "configuration rejected"},
         [EVENT_VPN_ADDRESS_LOST] = {LOG_WARNING, "VPN address missing"},
-        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "VPN address back"},
+        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "VPN address restored"},
         [EVENT_LISTEN_FAILED] = {LOG_ERR, "cannot listen for sessions"},
         [EVENT_PUBLIC_ADDRESS_CHANGED] = {LOG_WARNING, "public address differs from meshd.conf"},
         [EVENT_STATE_DB_DAMAGED] = {LOG_WARNING, "state DB damaged"},
         [EVENT_STATE_DB_FAILED] = {LOG_ERR, "state DB not written"},
-        [EVENT_STATE_DB_RECOVERED] = {LOG_NOTICE, "state DB written again"},
+        [EVENT_STATE_DB_RECOVERED] = {LOG_NOTICE, "state DB recovered"},
         [EVENT_JOB_FAILED] = {LOG_WARNING, "job failed"},
         [EVENT_JOB_TIMED_OUT] = {LOG_WARNING, "job timed out"},
-        [EVENT_JOB_MALFORMED] = {LOG_ERR, "job output not understood"},
-        [EVENT_JOB_RECOVERED] = {LOG_NOTICE, "job works again"},
+        [EVENT_JOB_MALFORMED] = {LOG_ERR, "job output malformed"},
+        [EVENT_JOB_RECOVERED] = {LOG_NOTICE, "job recovered"},
+};
+
+/* JSON names are stored in events.log and matched by meshctl. To reword an event, keep its name here. */
+static const char *const json_names[EVENT_CODES] = {
+        [EVENT_ERROR_REPORTED] = "peer_has_rejected_our_input",
+        [EVENT_CLONE_DETECTED] = "another_server_signs_with_our_key",
+        [EVENT_CARD_TRUNCATED] = "own_card_has_no_space_for_all_domains",
+        [EVENT_QUOTA_EXCEEDED] = "queue_quota_used_up",
+        [EVENT_QUEUE_LISTING_FAILED] = "queue_not_listed",
+        [EVENT_QUEUE_LISTING_OK] = "queue_listed_again",
+        [EVENT_CANARIES_ARRIVE] = "canaries_arrive_through_relay",
+        [EVENT_CANARIES_FAIL] = "canaries_fail_at_relay",
+        [EVENT_RELAY_LISTED] = "relay_listed_for_dns_in_our_card",
+        [EVENT_RELAY_UNLISTED] = "relay_left_out_of_dns_by_our_card",
+        [EVENT_RECORD_SKIPPED] = "record_left_out_of_the_zone",
+        [EVENT_DS_REMOVED] = "ds_record_gone",
+        [EVENT_DNSKEY_ADDED] = "key_of_ds_record_found",
+        [EVENT_OUTAGE_NOTICE] = "absence_notice_mailed",
+        [EVENT_VPN_ADDRESS_BACK] = "vpn_address_back",
+        [EVENT_STATE_DB_RECOVERED] = "state_db_written_again",
+        [EVENT_JOB_MALFORMED] = "job_output_not_understood",
+        [EVENT_JOB_RECOVERED] = "job_works_again",
 };
 
 static void print_field(FILE *out, const char *name, const char *value)
@@ -195,13 +217,14 @@ void log_event(const struct event *event)
 
 struct event_name log_event_name(enum event_code code)
 {
+	const char *text = json_names[code] != NULL ? json_names[code] : events[code].text;
 	struct event_name name = {""};
 	size_t used = 0;
 
-	for (const char *at = events[code].text; *at != '\0' && used + 1 < sizeof name.text; at++) {
+	for (const char *at = text; *at != '\0' && used + 1 < sizeof name.text; at++) {
 		if (isalnum((unsigned char)*at))
 			name.text[used++] = (char)tolower((unsigned char)*at);
-		else if (*at == ' ')
+		else if (*at == ' ' || *at == '_')
 			name.text[used++] = '_';
 	}
 	return name;

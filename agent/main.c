@@ -26,8 +26,7 @@ static const struct option options[] = {
 
 static int usage(FILE *out, int status)
 {
-	fputs("usage: meshd --net NET\nRuns the agent of that net. Everything else is done by meshctl.\n",
-	        out);
+	fputs("usage: meshd --net NET\nRuns the agent for network NET. Use meshctl to manage it.\n", out);
 	return status;
 }
 
@@ -67,7 +66,7 @@ int main(int argc, char **argv)
 	if (net == NULL || optind != argc || !net_name_is_valid(net))
 		return usage(stderr, EXIT_MISCONFIGURED);
 	if (sodium_init() < 0) {
-		fputs("cannot initialise libsodium\n", stderr);
+		fputs("cannot initialize libsodium\n", stderr);
 		return EXIT_FAILURE;
 	}
 	signal(SIGPIPE, SIG_IGN); /* a peer that closes its connection must not kill us */

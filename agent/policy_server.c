@@ -33,17 +33,17 @@ static const struct outcome {
         {"permit_literal", "meshd_literal_by_mx", true},
         {"permit_static_literal", "meshd_literal_by_route", true},
         {"testing", "DEFER this server is testing its outgoing port 25", false},
-        {"disabled", "DEFER this server relays no outgoing mail", false},
+        {"disabled", "DEFER this server does not relay outbound mail", false},
         {"unknown_key", "DEFER no friend has this TLS key", false},
-        {"null_sender", "DEFER this server's operator has not agreed to carry bounces", false},
-        {"foreign_sender", "DEFER the MX of the sender's domain doesn't name this friend", false},
-        {"limit_reached", "DEFER this friend's daily limit of recipients is reached", false},
+        {"null_sender", "DEFER this server's operator has not agreed to relay bounces", false},
+        {"foreign_sender", "DEFER the sender domain's MX does not point to this friend", false},
+        {"limit_reached", "DEFER this friend has reached the daily recipient limit", false},
         {"bounce_limit", "DEFER bounces and auto-replies stop at half of this friend's daily limit", false},
         {"over_quota", "DEFER too much of this friend's outbound mail is queued here", false},
-        {"other_path", "452 4.5.3 this recipient needs a transaction of its own", false},
+        {"other_path", "452 4.5.3 this recipient needs a separate transaction", false},
         {"port_blocked", "DEFER this server's outgoing port 25 is blocked", false},
 };
-static const struct outcome no_answer = {"", "DEFER meshd does not answer", false};
+static const struct outcome no_answer = {"", "DEFER meshd is not responding", false};
 
 static void take_attribute(const char *line, const char *prefix, char value[VALUE_SIZE])
 {

@@ -92,7 +92,7 @@ static void finish(struct process *process)
 	struct process_result *result = &process->result;
 
 	if (!read_output(process->files[STDOUT_FILENO], result) && result->outcome == PROCESS_EXITED)
-		describe(process, PROCESS_FAILED, "its output is too large");
+		describe(process, PROCESS_FAILED, "output too large");
 	if (result->outcome == PROCESS_EXITED && result->exit_status != 0 &&
 	        !quote_first_line(process->files[STDERR_FILENO], result) &&
 	        !quote_first_line(process->files[STDOUT_FILENO], result))

@@ -243,7 +243,7 @@ struct control *control_create(uv_loop_t *loop, const char *path, struct agent *
 	if (status == 0)
 		return control;
 	/* libuv reports a missing directory as UV_EACCES too. */
-	*error = status == UV_EACCES ? "there is no such directory, or it is not writable. Start meshd with: "
+	*error = status == UV_EACCES ? "the directory is missing or not writable. Start meshd with: "
 	                               "systemctl start meshd@NET"
 	                             : uv_strerror(status);
 	control_destroy(control);

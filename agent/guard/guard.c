@@ -128,11 +128,11 @@ static void steer(struct guard *guard, const int sockets[FAMILIES])
 		report(guard, "cannot load the filter for port 25", strerror(errno));
 	} else if (!steering_works(&guard->steering)) {
 		steering_close(&guard->steering);
-		report(guard, "filter for port 25 removed", "it has failed its test");
+		report(guard, "filter for port 25 removed", "self-test failed");
 	} else if (sockets[FAMILY_IPV4] < 0) {
 		report(guard, "port 25 closed", "waiting for the relay to start");
 	} else {
-		report(guard, "filter for port 25 loaded", "another program listens there");
+		report(guard, "filter for port 25 loaded", "another program is listening on the port");
 	}
 }
 
@@ -161,7 +161,7 @@ static void update_filter(struct guard *guard, long master)
 	} else if (is_loaded) {
 		steering_close(&guard->steering);
 		report(guard, "filter for port 25 removed",
-		        master != 0 ? "the port is not shared any more" : "the relay has stopped");
+		        master != 0 ? "the port is no longer shared" : "the relay has stopped");
 	}
 
 	/* Our copies would keep the port open after the relay has stopped. */

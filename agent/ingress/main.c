@@ -404,7 +404,7 @@ static int usage(FILE *out)
 {
 	fputs("usage: meshd-ingress --net NET [--server-port | --release ID]\n"
 	      "       meshd-ingress --net NET [--helo NAME] --test-server PORT [DOMAIN...]\n"
-	      "Receives the mail that relays bring, and passes it to this home's mail server.\n",
+	      "Receives mail from relays and forwards it to your mail server.\n",
 	        out);
 	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;
 }
@@ -486,7 +486,7 @@ int main(int argc, char **argv)
 	if (test_port != NULL)
 		return test_server(&service.ingress, test_port, argv + optind, (unsigned)(argc - optind));
 	if (!load_tls_key(&service.ingress)) {
-		fprintf(stderr, "meshd-ingress: %s/tls.pem cannot be read\n", service.ingress.paths.etc);
+		fprintf(stderr, "meshd-ingress: cannot read %s/tls.pem\n", service.ingress.paths.etc);
 		return EXIT_FAILURE;
 	}
 	if (release_id != NULL)

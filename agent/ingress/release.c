@@ -52,7 +52,7 @@ static void write_cover_note(FILE *out, const char *id, const struct envelope *e
 	      "Content-Type: multipart/mixed; boundary=\"=_released\"\n"
 	      "\n--=_released\n"
 	      "Content-Type: text/plain\n"
-	      "\nThe mail server refused the attached message. Your postmaster has released it.\n"
+	      "\nThe mail server rejected the attached message. Your postmaster has released it.\n"
 	      "\n--=_released\n"
 	      "Content-Type: application/octet-stream\n"
 	      "Content-Disposition: attachment; filename=message.eml\n"
@@ -164,9 +164,9 @@ static bool release_to(struct ingress *ingress, const struct message_record *rec
 	int fd;
 
 	if (!restore_envelope(ingress->settings, record, &envelope))
-		return fail("its recipient is not a plain address in a claimed domain");
+		return fail("the recipient is not a plain address in one of your domains");
 	if (record->size > INGRESS_MESSAGE_MAX)
-		return fail("only its beginning was kept");
+		return fail("the message was too large and is truncated");
 	fd = quarantine_open_message(&ingress->paths, record->id);
 	message = fd >= 0 ? fdopen(fd, "r") : NULL;
 	if (message == NULL)

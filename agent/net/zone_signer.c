@@ -143,7 +143,7 @@ const char *zone_sign(const uint8_t secret[IDENTITY_SECRET_SIZE], const char *zo
 	if (!zone_rr_list_decode(records, list))
 		error = "malformed records";
 	else if ((soa = create_soa(zone, out->serial, list)) == NULL)
-		error = "the name of the pool is too long";
+		error = "the pool name is too long";
 	size_t soa_index = ldns_rr_list_rr_count(list);
 
 	if (error == NULL) {

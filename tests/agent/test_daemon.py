@@ -54,14 +54,14 @@ def test_the_start_is_logged(meshd):
 def test_the_vpn_address_is_logged_when_it_is_missing_and_when_it_is_back(meshd):
     wait_for_log(f"warning: VPN address missing address={VPN_ADDRESS}")
     sandbox.add_addresses(VPN_ADDRESS)
-    wait_for_log(f"notice: VPN address back address={VPN_ADDRESS}")
+    wait_for_log(f"notice: VPN address restored address={VPN_ADDRESS}")
     assert f"{VPN_ADDRESS}:10655" in sandbox.run("ss", "-lnt").stdout
 
 
 def test_a_state_db_that_cannot_be_written_is_logged_once(meshd):
     wait_for_log("error: state DB not written")
     os.makedirs(VAR)
-    wait_for_log("notice: state DB written again")
+    wait_for_log("notice: state DB recovered")
     assert sandbox.read(LOG).count("state DB not written") == 1
 
 

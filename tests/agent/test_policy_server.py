@@ -62,7 +62,12 @@ def test_passes_on_the_last_permitted_recipient_of_the_transaction(ask, meshd):
 
 @pytest.mark.parametrize(
     "verdict, words",
-    [("disabled", "no outgoing"), ("limit_reached", "daily limit"), ("OK", "not answer"), (1, "not answer")],
+    [
+        ("disabled", "not relay outbound"),
+        ("limit_reached", "daily recipient limit"),
+        ("OK", "not responding"),
+        (1, "not responding"),
+    ],
 )
 def test_any_other_verdict_defers(ask, meshd, verdict, words):
     meshd.answer({"verdict": verdict})
@@ -71,4 +76,4 @@ def test_any_other_verdict_defers(ask, meshd, verdict, words):
 
 
 def test_without_meshd_outbound_mail_is_deferred(ask):
-    assert ask("outbound", "sender=a@luz.test") == ["DEFER meshd does not answer"]
+    assert ask("outbound", "sender=a@luz.test") == ["DEFER meshd is not responding"]

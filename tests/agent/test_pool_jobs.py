@@ -113,7 +113,7 @@ def test_a_new_serial_is_the_clock_or_above_ours_and_the_secondarys(net, job):
             "sign-zone", zone=POOL, unsigned_zone={"serial": serial, "expires_s": 0, "records": records}
         )
 
-    assert sign(1) == "the key file cannot be read\n"
+    assert sign(1) == "cannot read the key file\n"
     sandbox.write(f"{ETC}/key", "01" * 32 + "\n")
     began_s = int(time.time())
     assert began_s <= sign(1)["serial"] <= time.time()

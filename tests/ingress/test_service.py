@@ -136,7 +136,8 @@ def test_a_new_tls_key_is_shown_at_once_and_a_damaged_one_never(home):
     first = shown()
     (rig.ETC / "tls.pem").write_text("damaged")
     assert shown() == first
-    assert "tls.pem cannot be read" in sandbox.run(home.program, "--net", "test", check=False).stdout
+    output = sandbox.run(home.program, "--net", "test", check=False).stdout
+    assert "cannot read " in output and "/tls.pem" in output
     home.own = rig.Certificate("luz", rig.ETC / "tls.pem")
     assert shown() != first
 

@@ -26,7 +26,7 @@ def checked_message:
 		and (.recipients | type) == "array"
 		and all(.recipients[]; type == "object" and (.address | type) == "string")
 	then .
-	else error("unknown format of a queue entry")
+	else error("unknown queue entry format")
 	end;
 
 # Postfix looks domains up with Unicode case folding, so these characters match ASCII in relay_domains.

@@ -18,7 +18,7 @@ read_queue() {
 	jq -nrc -f "$common_dir/postfix-queue.jq" --slurpfile request <(echo "$request") \
 		--arg output "$1" --arg local_names "${2-}" --rawfile routes "${routes_file:-/dev/null}" \
 		<<<"$listing" ||
-		fail "cannot read the Postfix queue: the output of postqueue -j is not understood"
+		fail "cannot read the Postfix queue: unexpected output from postqueue -j"
 }
 
 # list_queue [LOCAL_NAMES [OUTBOUND]]: answers list-queue or list-home-queue. OUTBOUND is a JSON array.
@@ -30,7 +30,7 @@ list_queue() {
 	values=$(postconf -hx maximal_queue_lifetime queue_directory 2>/dev/null) ||
 		fail "cannot read main.cf"
 	lifetime=${values%%$'\n'*} directory=${values#*$'\n'}
-	[[ $lifetime =~ ^([0-9]+)([smhdw]?)$ ]] || fail "maximal_queue_lifetime is not understood: $lifetime"
+	[[ $lifetime =~ ^([0-9]+)([smhdw]?)$ ]] || fail "cannot parse maximal_queue_lifetime: $lifetime"
 	lifetime_s=$((10#${BASH_REMATCH[1]} * unit_s[${BASH_REMATCH[2]:-d}]))
 	blocks=$(stat -f -c '%a %S' "$directory")
 	printf '{"domains": %s, "outbound": %s, "lifetime_s": %d, "has_free_kib": true, "free_kib": %d}\n' \

@@ -47,7 +47,7 @@ function is_pin_list(text,    pins, count, i) {
 }
 
 function reject() {
-	printf "skipped a route that is not understood (%s, line %d)\n", input, FNR >"/dev/stderr"
+	printf "skipped a malformed route (%s, line %d)\n", input, FNR >"/dev/stderr"
 }
 
 # Sets a domain's state and what follows it on the stored line.

@@ -73,7 +73,7 @@ function explanation(status) {
 		return "The message is in a mail loop."
 	if (status == "5.6.0")
 		return "The message has a line that is too long."
-	return "The recipient's mail server refused the message, or could not be reached in time."
+	return "The recipient's mail server rejected the message or could not be reached in time."
 }
 
 # Remembers the domain of an expired recipient, unless the message was a canary.

@@ -25,7 +25,7 @@ static uint32_t next_serial(const struct worker *worker, const struct job_reques
 void job_sign_zone(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	uint8_t *secret = sodium_malloc(IDENTITY_SECRET_SIZE);
-	const char *error = "the key file cannot be read";
+	const char *error = "cannot read the key file";
 	uint8_t public_key[KEY_SIZE];
 
 	MEMORY(secret != NULL);

@@ -358,7 +358,7 @@ static char *get_alert_text(const struct paths *paths, const struct alert_reques
 
 	for (unsigned i = 0; i < alert->subjects.count && SUBJECTS_START + i < MESHCTL_ARGUMENTS_MAX; i++)
 		arguments[SUBJECTS_START + i] = alert->subjects.names[i];
-	return get_text(paths, arguments, "Type: meshctl status\n");
+	return get_text(paths, arguments, "For details, run:\n  meshctl status\n");
 }
 
 void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
@@ -402,7 +402,7 @@ void job_outage_notice(
 	text = get_text(worker->paths,
 	        (const char *[]){
 	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
-	        "A relay cannot deliver to your mail server\n\nType there: meshctl status\n");
+	        "A relay cannot deliver to your mail server\n\nOn that server, run:\n  meshctl status\n");
 	compose(&delivery, worker, notice->address, text);
 	/* A local MTA would accept the notice even if port 25 is blocked, and nobody would be warned. */
 	delivery.skips_local_mta = true;
@@ -421,7 +421,7 @@ void job_quarantine_notice(
 		return;
 	snprintf(to, sizeof to, "postmaster@%s", request->domains.names[0]);
 	text = get_text(worker->paths, (const char *[]){"quarantine-notice", NULL},
-	        "Messages are in quarantine\n\nTo see them, type as root: meshctl quarantine list\n");
+	        "Messages are in quarantine\n\nTo list them, run as root:\n  meshctl quarantine list\n");
 	compose(&delivery, worker, to, text);
 	if (worker->config->settings.home_server.host[0] == '\0' ||
 	        !deliver_to_home_server(&delivery, worker->config))

@@ -34,9 +34,8 @@ char *canary_message_format(const struct canary_request *canary, time_t date)
 	buffer_append_texts(&w, "Auto-Submitted: auto-generated\r\n");
 	buffer_append_texts(&w, "MIME-Version: 1.0\r\n");
 	buffer_append_texts(&w, "Content-Type: text/plain; charset=us-ascii\r\n\r\n");
-	buffer_append_texts(
-	        &w, "This message tests whether a relay passes mail on. It reaches no mailbox.\r\n");
-	buffer_append_texts(&w, "The manual page meshd-ingress(8) explains it.\r\n\r\n");
+	buffer_append_texts(&w, "This message tests a relay. It is not delivered to any mailbox.\r\n");
+	buffer_append_texts(&w, "See meshd-ingress(8) for details.\r\n\r\n");
 	buffer_append_texts(&w, canary_line_of(canary->token).text, "\r\n");
 	return (char *)buffer_take_text(&w, &length);
 }

@@ -111,7 +111,7 @@ static void the_socket_is_for_one_daemon_and_its_group(void **state)
 	assert_null(control_create(&loop, address.sun_path, &agent, &error));
 	assert_string_equal(error, "another meshd is running");
 	assert_null(control_create(&loop, path_join(agent.paths.run, "none/socket").text, &agent, &error));
-	assert_non_null(strstr(error, "no such directory"));
+	assert_non_null(strstr(error, "directory is missing"));
 }
 
 static void a_user_with_many_clients_evicts_only_its_own(void **state)
