@@ -46,9 +46,7 @@ static bool read_pin(struct agent *agent, const char *name, uint8_t pin[PIN_SIZE
 	return false;
 }
 
-/*
- * Reads the pins (public key hashes) of our TLS keys: that of the ingress, and the current and next MX key.
- */
+/* Reads the pins (public key hashes) of the ingress TLS key and the current and next MX keys. */
 static void read_pins(struct agent *agent, struct settings *settings)
 {
 	uint8_t pin[PIN_SIZE];
@@ -60,7 +58,7 @@ static void read_pins(struct agent *agent, struct settings *settings)
 		mx_pins_add(&settings->mx_pins, pin);
 }
 
-/* Takes `config`, adds what follows from the other files on this machine, and puts it into force. */
+/* Takes ownership of `config`, adds the settings derived from other local files and applies it. */
 static void apply_config(struct agent *agent, struct config *config)
 {
 	struct settings *settings = &agent->config.settings;
@@ -96,7 +94,7 @@ bool agent_reload(struct agent *agent)
 	has_changed |= agent->config_error.code != last_error;
 	agent->config_stamp = stamp;
 	agent->unreadable_key_file = NULL;
-	/* What is in force is never older than the copy, and is newer if the disk was full. */
+	/* Use the saved copy only at startup: it may be out of date if the disk was full. */
 	if (is_valid || (is_first && source == CONFIG_FROM_COPY))
 		apply_config(agent, &config);
 	else

@@ -25,9 +25,9 @@ struct agent {
 	struct core *core;
 	struct event_history history;
 
-	struct config config;             /* in force: the last one that was valid */
-	bool has_config;                  /* false only during the start */
-	struct config_error config_error; /* found when the files were last read; CONFIG_OK: none */
+	struct config config;             /* the last valid configuration */
+	bool has_config;                  /* false only during startup */
+	struct config_error config_error; /* from the last reload; CONFIG_OK: none */
 	uint64_t config_stamp;            /* config_stamp() when the files were last read */
 	const char
 	        *unreadable_key_file; /* the name of a TLS key file that exists but failed to load, or NULL */
@@ -46,15 +46,17 @@ struct timestamp agent_now(void);
 /* Logs an event, which is borrowed, through the core's rate limit. */
 void agent_log(struct agent *agent, const struct event *event);
 
-/* Like agent_log(), but at once and without a rate limit. Not for what can repeat, or a peer can cause. */
+/*
+ * Like agent_log(), but immediate and not rate-limited. Do not use it for events that can repeat or that a
+ * peer can trigger.
+ */
 void agent_log_now(struct agent *agent, const struct event *event);
 
 /* Writes an event, such as the data of an EFFECT_LOG, to the log and the history. */
 void agent_write_log(struct agent *agent, const struct event_record *record);
 
 /*
- * Reads the configuration files, and passes them to the core. Returns false if they have an error, which is
- * then in `config_error`. The previous configuration then stays in force; at startup, the saved copy of the
- * last valid one is used.
+ * Reads the configuration files and passes the settings to the core. On error, sets `config_error`, returns
+ * false and keeps the previous configuration (at startup, the saved copy of the last valid one).
  */
 bool agent_reload(struct agent *agent);

@@ -112,7 +112,7 @@ static int serve(struct daemon *daemon)
 	const struct path socket_path = path_join(agent->paths.run, "control.sock");
 	const char *error = "";
 
-	mkdir(agent->paths.run, 0755); /* normally systemd creates it; a failure shows in control_create() */
+	mkdir(agent->paths.run, 0755); /* normally created by systemd; control_create() reports failure */
 	daemon->control = control_create(&agent->loop, socket_path.text, agent, &error);
 	if (daemon->control == NULL) {
 		fprintf(stderr, "%s: %s\n", socket_path.text, error);

@@ -7,7 +7,7 @@
 
 #include "store/paths.h"
 
-/* Exit status for wrong usage or an invalid configuration. systemd does not restart meshd after it. */
+/* Exit status for a usage or configuration error. Tells systemd not to restart meshd. */
 enum { EXIT_MISCONFIGURED = 2 };
 
 /* Runs the daemon of this instance until it is stopped. Returns the exit status. */

@@ -8,11 +8,11 @@
 
 #include "proto/util/assert.h"
 
-/* Reads one datagram in each turn of the loop, so that a flood holds up nothing else. */
+/* Reads one datagram per loop iteration so that a flood cannot starve other work. */
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
 	struct deferred_socket *deferred = poll->data;
-	char domain[DOMAIN_LENGTH_MAX + 2] = ""; /* a longer name is cut, and is still too long */
+	char domain[DOMAIN_LENGTH_MAX + 2] = ""; /* one extra byte keeps truncated names invalid */
 	ssize_t length = recv(deferred->fd, domain, sizeof domain - 1, 0);
 
 	(void)status;
@@ -31,7 +31,7 @@ static void try_to_open(struct deferred_socket *deferred, struct agent *agent, c
 	memcpy(address.sun_path, path, strnlen(path, sizeof address.sun_path - 1));
 	unlink(path);
 	if (bind(fd, (struct sockaddr *)&address, sizeof address) != 0 || chmod(path, 0660) != 0) {
-		close(fd); /* a member that does not relay has no such directory */
+		close(fd); /* the directory exists only on relays */
 		return;
 	}
 	*deferred = (struct deferred_socket){.agent = agent, .fd = fd};

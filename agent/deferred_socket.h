@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The socket at which the relay's milter names each domain that Postfix has deferred for lack of a route
- * (proto/monitors/unclaimed_domains.h). A datagram is one domain, and gets no answer.
+ * Socket on which the relay's milter reports domains that Postfix deferred for lack of a route
+ * (proto/monitors/unclaimed_domains.h). Each datagram holds one domain; there are no replies.
  *
- * It lies beside the milter's table, whose directory gives it the milter's group. No other user may write to
- * it: a datagram can carry a lingering TCP socket, and the reader then waits until that is closed.
+ * The socket is next to the milter's table and inherits the milter's group from that directory. Other users
+ * must not have write access: by passing a TCP socket with SO_LINGER set, they could block the reader.
  */
 #pragma once
 
 #include "agent/agent.h"
 
-/* All zeroes is closed. */
+/* A zeroed struct is closed. */
 struct deferred_socket {
-	struct agent *agent; /* NULL: it is closed */
+	struct agent *agent; /* NULL while closed */
 	uv_poll_t poll;
 	int fd;
 };
 
 /*
- * Opens the socket once its directory exists, and closes it if that was deleted. Call it regularly, at most
- * once in a turn of the loop. It takes over the socket's name, so the caller must have the control socket.
+ * Opens the socket once its directory exists and closes it if its path is deleted. Call periodically, at most
+ * once per loop iteration. Replaces any existing socket, so the caller must already own the control socket to
+ * rule out a second meshd.
  */
 void deferred_socket_update(struct deferred_socket *deferred, struct agent *agent);
 
-/* Closes it, if it is open. `deferred` must live until the loop has run once more. */
+/* Closes the socket if open. `deferred` must stay valid for one more loop iteration. */
 void deferred_socket_close(struct deferred_socket *deferred);

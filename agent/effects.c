@@ -13,13 +13,13 @@
 #include "store/state_db.h"
 
 enum {
-	SEND_QUEUE_BYTES = 64 * 1024 * 1024, /* of all sessions together */
+	SEND_QUEUE_BYTES = 64 * 1024 * 1024, /* total across all sessions */
 	JOINED_SEND_BYTES_MAX = 16 * 1024,
 };
 
 /* --- Jobs --- */
 
-/* Logs when the jobs of a type begin to fail and when they work again, not each repetition. */
+/* Logs only when a job type starts failing or recovers. */
 static void log_job_result(struct effects *effects, const struct job_result *result)
 {
 	bool is_failing = result->error != JOB_OK || result->rejected > 0;
@@ -152,7 +152,7 @@ static void execute_queued_effects(struct effects *effects)
 		effect_fini(&effect);
 		if (has_next)
 			effect = next;
-		/* Carrying out an effect can queue another. */
+		/* Executing an effect can queue another. */
 		has_effect = has_next || core_effect_next(core, &effect);
 	}
 }
@@ -195,8 +195,10 @@ static void on_received(void *context, uint32_t session, struct bytes data)
 	struct effects *effects = context;
 
 	core_recv(effects->agent->core, agent_now(), session, data);
-	/* Send the replies before reading more. Then they pile up in the transport's send queue, which is
-	 * bounded, and not in the core's effect queue. */
+	/*
+	 * Send replies before reading more, so that they accumulate in the transport's bounded send queue
+	 * instead of the core's unbounded effect queue.
+	 */
 	execute_queued_effects(effects);
 }
 

@@ -46,9 +46,7 @@ static void poll_vpn_address(struct agent *agent)
 		transport_drop_all(agent->transport);
 }
 
-/*
- * Listens for sessions at the VPN address, if this machine has that address. Logs when that begins to fail.
- */
+/* Listens for peers on the VPN address if it is assigned. Logs only the first of repeated failures. */
 static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 {
 	static const struct address any_address;
@@ -62,7 +60,7 @@ static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 		        &(struct event){
 		                .code = EVENT_LISTEN_FAILED, .address = &vpn->address, .reason = reason});
 	agent->host.listen_error = reason;
-	/* When the VPN is back, all peers and homes are tried at once. */
+	/* When the VPN comes back, retry all peers and homes immediately. */
 	if (is_listening != monitor->is_listening)
 		core_route_hint(agent->core, agent_now(), &any_address);
 	monitor->is_listening = is_listening;
@@ -88,8 +86,8 @@ static void poll_public_address(struct agent *agent)
 }
 
 /*
- * Tells the core when the relay, the ingress or the home's server starts or stops listening, which its probes
- * would find only within a minute. Makes no connection, so it leaves no line in the MTA's log.
+ * Notifies the core when the relay, ingress or mail server starts or stops listening; probes could take a
+ * minute to notice. Does not connect, so nothing appears in the MTA's log.
  */
 static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 {
@@ -112,7 +110,7 @@ static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 		core_server_hint(agent->core, agent_now(), has_started);
 }
 
-/* Passes our public addresses, and those at which the managed VPN sees friends, to the core. */
+/* Passes our public addresses, and friends' addresses as seen by the managed VPN, to the core. */
 static void poll_network(struct network_view *last, struct agent *agent)
 {
 	const struct settings *settings = &agent->config.settings;
@@ -139,7 +137,7 @@ static void poll_network(struct network_view *last, struct agent *agent)
 	core_set_network(agent->core, agent_now(), &view);
 }
 
-/* Notes in the host status the zone, if any, whose current version the name server has failed to load. */
+/* Records which zone, if any, the name server has failed to update. */
 static void poll_name_server(struct agent *agent)
 {
 	const char *zone = xfr_server_pending_zone(agent->xfr_server);

@@ -21,7 +21,7 @@ struct call {
 	struct timestamp now;
 };
 
-/* Returns a response that takes the reference to `result`. */
+/* Builds a success response, stealing the reference to `result`. */
 static json_t *success(json_t *result)
 {
 	return json_pack("{s:o}", "result", result);
@@ -204,7 +204,7 @@ static const struct command {
         {"policy", 1, 5, run_policy},
 };
 
-/* Fills `call` from a request. Returns NULL, or the code of the error. */
+/* Fills `call` from a request. Returns NULL on success, or an error code. */
 static const char *parse_request(const json_t *request, struct call *call)
 {
 	const char *name = json_string_value(json_object_get(request, "command"));

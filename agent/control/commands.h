@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The commands of the control socket, as a table. doc/dev/control-protocol.md describes each.
+ * Control socket commands, documented in doc/dev/control-protocol.md.
  */
 #pragma once
 

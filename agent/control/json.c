@@ -261,7 +261,7 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 	return object;
 }
 
-/* Adds the setting `home`, as far as a remedy has to repeat it. */
+/* Adds the parts of the `home` setting that meshctl needs to print a suggested fix. */
 static void add_home(json_t *object, const struct home_server *home)
 {
 	unsigned port = home->port != 0 ? home->port : SMTP_PORT;
@@ -332,7 +332,7 @@ static void add_ingress(json_t *object, const struct node_view *node)
 	set_integer(object, "quarantine_days", node->settings->quarantine_days);
 }
 
-/* Lists the counts of messages and canaries from `relay`, for each day of the past week that has any. */
+/* Lists daily message and canary counts for `relay` over the past week, omitting empty days. */
 static json_t *relay_days(const struct node_view *node, const uint8_t relay[KEY_SIZE])
 {
 	enum { DAY_S = 86400, WEEK_DAYS = 7 };
@@ -404,8 +404,8 @@ static json_t *relay_path_object(
 }
 
 /*
- * Adds "relays": our relays that are published in DNS; "relay_paths": test results for all our relays; and
- * "mx_addresses": those that a static MX should have.
+ * Adds "relays" (our relays published in DNS), "relay_paths" (test results for all our relays) and
+ * "mx_addresses" (the addresses a static MX host should resolve to).
  */
 static void add_relays(json_t *object, const struct core *core, const struct node_view *node)
 {
@@ -437,7 +437,10 @@ static void add_trusted_members(json_t *object, const struct core *core, const s
 		set(object, "only_link", key_reference(core, node->only_link));
 }
 
-/* Adds "listings": our decisions as a publisher for `domain`; with NULL, all but those on reached relays. */
+/*
+ * Adds "listings": this publisher's decision on each relay for `domain`. If `domain` is NULL, covers all
+ * members but omits reachable relays.
+ */
 static void add_listings(json_t *object, const struct core *core, const char *domain)
 {
 	enum { LISTINGS_SHOWN_MAX = 64 };
@@ -527,7 +530,7 @@ static const char *route_state_of(const struct core *core, const char *domain)
 	return state;
 }
 
-/* Describes another member's domain. Returns false if nobody claims it and it has no route. */
+/* Describes another member's domain. Returns false if it is neither claimed nor routed. */
 static bool add_relayed_domain(json_t *object, const struct core *core, const char *domain)
 {
 	json_t *claims = claims_of(core, domain);

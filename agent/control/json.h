@@ -39,7 +39,7 @@ json_t *json_routes(const struct core *core);
 /* Lists the mail that is queued at relays. */
 json_t *json_queue(const struct core *core);
 
-/* Describes the answers so far to a query of the queues. Returns NULL if there is no such query. */
+/* Describes the responses received so far to a queue query. Returns NULL if `id` is unknown. */
 json_t *json_queue_query(const struct core *core, uint32_t id);
 
 /* Describes an error in the configuration files. */
@@ -47,5 +47,5 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 
 struct log_entry;
 
-/* Describes one log event, for the command `log`. `time_s` is since 1970. */
+/* Describes one event for the `log` command. `time_s` is Unix time. */
 json_t *json_log_entry(const struct event_record *record, int64_t time_s);

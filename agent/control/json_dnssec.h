@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The state of the pools' DNSSEC as JSON. See json.h for the rules.
+ * DNSSEC state of the pools as JSON. Follows the conventions in json.h.
  */
 #pragma once
 
@@ -12,7 +12,7 @@
 json_t *json_dnssec(const struct core *core);
 
 /*
- * Lists the pools that have a DS record and are served correctly signed by a delegated name server. Each
- * comes with the days until the signatures at the first of these servers expire.
+ * Lists the pools that have a DS record and are served with valid signatures by a delegated name server. Each
+ * entry includes the days left until the earliest signature expires.
  */
 json_t *json_signed_pools(const struct core *core);

@@ -8,5 +8,5 @@
 
 #include "proto/core.h"
 
-/* Adds "exit" to `status`, if this server is one. */
+/* Adds "exit" to `status` if this server is an exit. */
 void json_add_exit(json_t *status, const struct core *core);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The answer to `parting` (doc/dev/control-protocol.md).
+ * Response to the `parting` command, used when removing a friend (doc/dev/control-protocol.md).
  */
 #pragma once
 
@@ -8,5 +8,5 @@
 
 #include "proto/core.h"
 
-/* Says what depends on the friend or former friend with this key. Returns a new reference. */
+/* Describes what still depends on this friend or former friend. Returns a new reference. */
 json_t *json_friend_removal(const struct core *core, const uint8_t key[KEY_SIZE]);

@@ -6,9 +6,9 @@
 #include "agent/control/json_fields.h"
 #include "proto/ingress/backlog.h"
 
-enum { IN_TRANSIT_S = 150 }; /* a delivery, and then the wait for the next listing and its report */
+enum { IN_TRANSIT_S = 150 }; /* allows for delivery plus the next queue listing and report */
 
-/* Messages, and the relays that have them. */
+/* A message count and the relays that contribute to it. */
 struct tally {
 	uint64_t messages;
 	json_t *relays; /* references, sorted by name */
@@ -43,7 +43,7 @@ static void tally_add(
 	MEMORY(json_array_insert_new(tally->relays, index, member_reference(&member)) == 0);
 }
 
-/* Takes the tally's reference to its relays. */
+/* Steals the reference to `tally->relays`. */
 static json_t *tally_object(const struct tally *tally)
 {
 	json_t *object = json_object();
@@ -53,7 +53,7 @@ static json_t *tally_object(const struct tally *tally)
 	return object;
 }
 
-/* Returns true for new mail that was never deferred, such as a canary that a listing has caught. */
+/* Returns true for recent mail that was never deferred, such as a canary passing through the queue. */
 static bool is_in_transit(const struct queue_stats *stats, int64_t now_s)
 {
 	return stats->deferral == DEFERRAL_NONE && stats->oldest_s > now_s - IN_TRANSIT_S;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The parts of `status` that say what the relays do for us in an outage (doc/dev/control-protocol.md). Each
+ * The `status` fields on mail that relays queue for us during an outage (doc/dev/control-protocol.md). Each
  * function returns a new reference.
  */
 #pragma once
@@ -9,8 +9,8 @@
 
 #include "proto/core.h"
 
-/* Sums up our mail in the relays' queues, except what is in transit. Friends' figures are their reports. */
+/* Totals our queued mail as reported by the relays, excluding messages that are merely in transit. */
 json_t *json_queued_mail(const struct core *core);
 
-/* Sums up the mail that our ingress has lately got from their queues (proto/ingress/backlog.h). */
+/* Totals the mail that the ingress recently received from the relays' queues. */
 json_t *json_delivered_backlog(const struct core *core);

@@ -4,14 +4,14 @@
 #include "agent/control/json_fields.h"
 #include "proto/outbound/bounces.h"
 
-/* Sets the age of `time_s`, which is on a wall clock. Sets nothing if that is 0. */
+/* Sets a field to the age of the Unix time `time_s`, unless `time_s` is 0. */
 static void set_age(json_t *object, const char *name, const struct node_view *node, int64_t time_s)
 {
 	if (time_s != 0)
 		set_integer(object, name, max_ms(node->now.wall_ms / 1000 - time_s, 0));
 }
 
-/* Returns a new object for `count` events, of which the last was at `time_s`. */
+/* Returns a new object with an event count and the age of `time_s`. */
 static json_t *events_object(const struct node_view *node, uint64_t count, int64_t time_s)
 {
 	json_t *object = json_object();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The field "outbound" of the answer to `status`. doc/meshctl.schema.json describes it.
+ * The "outbound" field of the `status` response, described in doc/meshctl.schema.json.
  */
 #pragma once
 
@@ -11,5 +11,5 @@
 /* Adds the field to `status`, if outbound mail is set up. */
 void json_add_outbound(json_t *status, const struct core *core);
 
-/* Returns a new array of the addresses from which a friend with a card sends as an exit. */
+/* Returns a new array of the addresses that an exit sends from. `member` must have a card. */
 json_t *json_exit_addresses(const struct member_view *member);

@@ -175,8 +175,8 @@ static void accept_client(uv_timer_t *timer)
 }
 
 /*
- * Defers uv_accept() to the next turn of the loop. If it were called here, libuv before 1.45 would keep
- * accepting for as long as connections arrive, and a flood would stall meshd.
+ * Defers uv_accept() to the next loop iteration. Otherwise libuv before 1.45 keeps accepting for as long as
+ * connections arrive, and a flood would stall meshd.
  */
 static void on_connection(uv_stream_t *listener, int status)
 {

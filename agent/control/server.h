@@ -13,8 +13,8 @@ struct agent; /* only passed on to commands.h */
 struct control;
 
 /*
- * Listens at `path`, replacing a socket that a dead meshd has left. Returns NULL on failure, with an
- * English message in `*error` (static storage).
+ * Listens on `path`, replacing any stale socket. On failure, returns NULL and points `*error` to a static
+ * English message.
  */
 struct control *control_create(uv_loop_t *loop, const char *path, struct agent *agent, const char **error);
 

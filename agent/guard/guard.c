@@ -21,8 +21,8 @@
 enum { PROC_PATH_SIZE = sizeof "/proc/-9223372036854775808/cwd", LOG_LINE_SIZE = 200 };
 
 /*
- * The filter stays this long after it was last needed, which covers a restart of either server. A relay that
- * cannot start therefore does not keep the port closed for good.
+ * How long the filter stays loaded after it was last needed. Long enough to cover a restart of either server,
+ * but limited so that a relay that fails to start cannot block the port forever.
  */
 enum { GRACE_S = 60 };
 
@@ -31,12 +31,12 @@ struct guard {
 	struct steering steering;
 	unsigned grace_left_s;
 	bool has_seen_relay;
-	char last_line[LOG_LINE_SIZE]; /* of the log */
+	char last_line[LOG_LINE_SIZE]; /* last line logged */
 };
 
 /* --- The relay's sockets --- */
 
-/* Returns true if the process is the relay's master, which works in the queue's directory. */
+/* Returns true if the process is the relay's master(8), identified by its working directory. */
 static bool is_master(const struct paths *paths, long pid)
 {
 	char path[PROC_PATH_SIZE];
@@ -47,7 +47,7 @@ static bool is_master(const struct paths *paths, long pid)
 	       directory.st_dev == queue.st_dev && directory.st_ino == queue.st_ino;
 }
 
-/* Returns the process id of the relay's master, or 0 if it does not run. Its file outlives it. */
+/* Returns the PID of the relay's master(8), or 0 if it is not running. The PID file may be stale. */
 static long find_master(const struct paths *paths)
 {
 	char *text = file_read(path_join(paths->relay_queue, "pid/master.pid").text);
@@ -58,8 +58,8 @@ static long find_master(const struct paths *paths)
 }
 
 /*
- * Puts `fd` into `sockets`, or closes it. The sockets at port 25 are wanted. A relay that could not bind that
- * port still has the one for the operator's server, which treats each client in the same way.
+ * Stores `fd` in `sockets` or closes it. Prefers the port 25 sockets. If the relay could not bind port 25,
+ * falls back to its loopback socket, which applies the same rules to clients.
  */
 static void keep_if_wanted(int fd, int sockets[FAMILIES])
 {
@@ -82,7 +82,7 @@ static void keep_if_wanted(int fd, int sockets[FAMILIES])
 	*place = fd;
 }
 
-/* Fills `sockets` with copies of the master's. Returns false, and sets errno, if it gets none for IPv4. */
+/* Duplicates the master's sockets into `sockets`. Returns false and sets errno if none is IPv4. */
 static bool borrow_sockets(long pid, int sockets[FAMILIES])
 {
 	char path[PROC_PATH_SIZE];

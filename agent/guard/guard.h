@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshd --guard-port`: keeps port 25 with the relay while another server listens there too (SPEC 8.7). That
- * server would refuse friends' mail. The guard also sheds load when the relay is overloaded (shedding.h).
+ * `meshd --guard-port`: directs port 25 connections to the relay while another server, which would reject
+ * friends' mail, also listens on that port (SPEC 8.7). It also sheds load when the relay is overloaded
+ * (shedding.h).
  *
- * It runs as root, with CAP_SYS_PTRACE to borrow the relay's sockets, and what steering.h needs. It reads
- * nothing from the network, and no file that meshd can write.
+ * Runs as root with CAP_SYS_PTRACE, to duplicate the relay's sockets, plus the capabilities in steering.h. It
+ * never reads from the network or from files that meshd can write.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
 /* One of the relay's ports. Each has its own pool of smtpd processes. */
 struct session_pool {
 	uint16_t port;
-	unsigned waited_s;               /* how long clients have been waiting without a break */
+	unsigned waited_s;               /* how long the accept queue has been nonempty */
 	struct client_session *previous; /* owned: the sessions when that wait began */
 	unsigned previous_count;
 };

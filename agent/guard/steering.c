@@ -13,7 +13,7 @@
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 
-/* Two sockets that share a port each get a lookup by chance. So a wrong test passes once in 65,536 times. */
+/* Without steering, each lookup picks one of two sockets at random: a 1 in 65,536 chance of a false pass. */
 enum { TEST_LOOKUPS = 16 };
 
 /* --- The program --- */
@@ -28,14 +28,14 @@ enum { TEST_LOOKUPS = 16 };
 #define RETURN(verdict) SET(BPF_REG_0, verdict), INSTRUCTION(BPF_JMP | BPF_EXIT, 0, 0, 0, 0)
 /* Sets `target` to the map; BPF_IMM is 0. */
 #define SET_MAP(target, fd) INSTRUCTION(BPF_LD | BPF_DW, target, BPF_PSEUDO_MAP_FD, 0, fd), {0}
-/* Reads the first bytes of a field of the lookup into register 0. */
+/* Loads the first bytes of a struct bpf_sk_lookup field into register 0. */
 #define READ(size, field)                                                                                    \
 	INSTRUCTION(BPF_LDX | BPF_MEM | (size), BPF_REG_0, LOOKUP, offsetof(struct bpf_sk_lookup, field), 0)
-/* Compares register 0. Each skips the two instructions of RETURN. */
+/* Conditional returns on register 0. RETURN is two instructions long. */
 #define RETURN_IF(value, verdict) SKIP_IF(BPF_JNE, value, 2), RETURN(verdict)
 #define RETURN_UNLESS(value, verdict) SKIP_IF(BPF_JEQ, value, 2), RETURN(verdict)
 
-/* The registers that survive a call. */
+/* Callee-saved registers. */
 enum { LOOKUP = BPF_REG_6, FAMILY = BPF_REG_7, SOCKET = BPF_REG_8 };
 
 static int bpf(enum bpf_cmd command, union bpf_attr *attributes)
@@ -43,7 +43,7 @@ static int bpf(enum bpf_cmd command, union bpf_attr *attributes)
 	return (int)syscall(SYS_bpf, command, attributes, sizeof *attributes);
 }
 
-/* Returns a descriptor of the program, or -1. SK_PASS without a chosen socket means the usual lookup. */
+/* Returns the program's descriptor, or -1. SK_PASS with no socket assigned falls back to normal lookup. */
 static int load_program(int map_fd)
 {
 	/* clang-format off */
@@ -54,7 +54,7 @@ static int load_program(int map_fd)
 
 		/* The address of the other family reads as zeroes. ::1 begins with zeroes too. */
 		SET(FAMILY, FAMILY_IPV6),
-		READ(BPF_W, local_ip6), SKIP_IF(BPF_JNE, 0, 8), /* to the next paragraph */
+		READ(BPF_W, local_ip6), SKIP_IF(BPF_JNE, 0, 8), /* skip the IPv4 checks */
 		SET(FAMILY, FAMILY_IPV4),
 		READ(BPF_B, local_ip4), RETURN_IF(0, SK_PASS), RETURN_IF(IN_LOOPBACKNET, SK_PASS),
 
@@ -65,7 +65,7 @@ static int load_program(int map_fd)
 		RETURN_IF(0, SK_DROP),
 		COPY(SOCKET, BPF_REG_0),
 
-		/* Without the flag, the kernel would again draw one of those that share the socket's port. */
+		/* The flag stops the kernel from picking another socket in the SO_REUSEPORT group. */
 		COPY(BPF_REG_1, LOOKUP), COPY(BPF_REG_2, SOCKET),
 		SET(BPF_REG_3, BPF_SK_LOOKUP_F_NO_REUSEPORT),
 		CALL(BPF_FUNC_sk_assign),
@@ -86,7 +86,7 @@ static int load_program(int map_fd)
 	return bpf(BPF_PROG_LOAD, &attributes);
 }
 
-/* --- Its map and its link --- */
+/* --- Map and link --- */
 
 /* Closes `fd` unless it is -1. Keeps errno. */
 static void release(int fd)
@@ -162,14 +162,14 @@ bool steering_set(struct steering *steering, const int sockets[FAMILIES])
 		int program_fd = load_program(steering->map_fd);
 
 		steering->link_fd = program_fd >= 0 ? attach(program_fd) : -1;
-		release(program_fd); /* the link keeps the program */
+		release(program_fd); /* the link holds a reference */
 	}
 	return steering->link_fd >= 0;
 }
 
 bool steering_works(const struct steering *steering)
 {
-	/* RFC 5737 and RFC 3849. The lookup does not ask whether an address is this machine's. */
+	/* Documentation addresses (RFC 5737, RFC 3849). The lookup works for nonlocal addresses too. */
 	static const struct address examples[FAMILIES] = {
 	        [FAMILY_IPV4] = {ADDRESS_V4_BYTES, {192, 0, 2, 1}},
 	        [FAMILY_IPV6] = {ADDRESS_V6_BYTES, {0x20, 0x01, 0x0d, 0xb8, [15] = 1}},

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Steering: has the kernel give each new connection to port 25 to one of two chosen sockets, whoever else
- * listens there. Connections to a loopback address are left alone.
+ * Steering: makes the kernel deliver every new port 25 connection to a chosen socket (one per address
+ * family), regardless of other listeners. Connections to loopback addresses are not affected.
  *
- * It is a BPF program at the hook sk_lookup (Linux 5.9). The program lives as long as a descriptor of this
- * process, so neither SIGKILL nor a saved firewall can leave it behind. The chosen sockets still close with
- * their owner. The hook comes after the firewall and after NAT, and changes neither.
+ * This uses a BPF sk_lookup program (Linux 5.9). The program is tied to a descriptor in this process, so it
+ * cannot be left behind by SIGKILL or in a saved firewall ruleset. The chosen sockets still close when their
+ * owner exits. The hook runs after the firewall and NAT and affects neither.
  *
- * An nftables rule with `socket cgroupv2` was rejected. It resets the connections that it cannot steer. And
- * once it is saved with the operator's ruleset, it names a cgroup that is missing at the next boot, so that
- * the whole ruleset fails to load.
+ * An nftables `socket cgroupv2` rule would not work: it resets connections that it cannot steer, and if the
+ * operator saves the ruleset, the missing cgroup makes the whole ruleset fail to load at the next boot.
  *
  * Needs CAP_BPF and CAP_NET_ADMIN. Nothing here blocks.
  */
@@ -29,14 +28,14 @@ struct steering {
 #define NO_STEERING ((struct steering){.link_fd = -1, .map_fd = -1})
 
 /*
- * Starts steering, or changes its targets without a gap. `sockets` has a borrowed listening socket for each
- * family, at any address and port; or -1, which refuses that family's connections, as does a socket that
- * closes later. Returns false, and sets errno, if the filter cannot be loaded.
+ * Starts steering or switches targets without interruption. `sockets` holds one borrowed listening socket per
+ * family, bound to any address and port. Connections are refused if the family's entry is -1 or its socket
+ * later closes. Returns false and sets errno if the filter cannot be loaded.
  */
 bool steering_set(struct steering *steering, const int sockets[FAMILIES]);
 
-/* Returns true if the kernel's own lookup leads strangers to the chosen sockets, and these are still open. */
+/* Self-test: returns true if the kernel's socket lookup maps external clients to the chosen sockets. */
 bool steering_works(const struct steering *steering);
 
-/* Ends the steering, if there is any. */
+/* Stops steering, if active. */
 void steering_close(struct steering *steering);

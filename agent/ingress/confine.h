@@ -7,5 +7,5 @@
 
 #include <stdbool.h>
 
-/* Forbids raw and packet sockets for good, by seccomp. Returns false, with errno, if the kernel refuses. */
+/* Permanently forbids raw and packet sockets. Returns false and sets errno on failure. */
 bool confine_forbid_raw_sockets(void);

@@ -16,23 +16,22 @@
 
 enum {
 	/*
-	 * More than a relay can open: one for each of its 200 smtpd processes, and some for its queue. So a
-	 * slow client holds only its own connection.
+	 * More than a relay can open (one for each of its 200 smtpd processes, plus a few for its queue), so
+	 * slow clients cannot block others.
 	 */
 	CONNECTIONS_PER_RELAY_MAX = 256,
-	CONNECTIONS_IF_DENIED_MAX = 8, /* a relay empties its queue over seven, and probes over one */
+	CONNECTIONS_IF_DENIED_MAX = 8, /* seven to drain the relay's queue, plus one for probes */
 	HANDSHAKES_PER_SOURCE_MAX = CONNECTIONS_PER_RELAY_MAX,
 	HANDSHAKES_MAX = 1024, /* beyond that the oldest one is dropped */
 	HANDSHAKE_TIMEOUT_MS = 20000,
 	COMMAND_TIMEOUT_MS = 120000,
-	TRANSACTION_TIMEOUT_MS =
-	        3600000, /* for a command or the message, while the relay's client sends it */
-	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* bytes on disk at once; further messages are deferred */
-	/* Not at once, so that a client that has been idle can still send its recipients in one run. */
+	TRANSACTION_TIMEOUT_MS = 3600000, /* within a transaction, where the relay waits for its client */
+	SPOOL_PER_RELAY_MAX = 256 * 1024 * 1024, /* total bytes spooled; further messages are deferred */
+	/* Delay before releasing idle upstream connections, so that a burst of RCPTs can share one. */
 	IDLE_CHECK_MS = 200,
 	INPUT_SIZE = 4096,
 	REPLY_MAX = QUOTED_REPLY_SIZE,
-	STEPS_PER_TURN = 64, /* before other connections get their turn */
+	STEPS_PER_TURN = 64, /* before yielding to other connections */
 };
 
 struct connection {
@@ -41,14 +40,14 @@ struct connection {
 	struct stream *stream;
 	struct address source;
 	bool is_admitted;
-	uint8_t pin[PIN_SIZE];       /* of its certificate */
-	struct admitted_relay relay; /* if it is admitted */
+	uint8_t pin[PIN_SIZE];       /* of the client certificate */
+	struct admitted_relay relay; /* valid if is_admitted */
 
 	struct relay_session session;
-	struct transaction *transaction; /* from the first recipient on; else NULL */
-	int64_t paused_ms; /* for how long the transaction has waited for the relay, until its last request */
-	int64_t answered_ms;        /* monotonic: when that was answered */
-	struct bytes input, output; /* input not yet consumed; output not yet sent */
+	struct transaction *transaction; /* NULL before the first recipient */
+	int64_t paused_ms;               /* total time spent waiting for the relay, up to its last request */
+	int64_t answered_ms;             /* monotonic time of our last reply */
+	struct bytes input, output;      /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
 	uint8_t replies[2 * REPLY_MAX]; /* collected, and then sent as `output` */
 	size_t replies_length;
@@ -63,7 +62,7 @@ static int64_t paused_ms_of(const struct connection *connection)
 	return connection->paused_ms + ingress_now_ms(connection->ingress) - connection->answered_ms;
 }
 
-/* Returns who has a connection to the server, or waits for one. The caller frees the list. */
+/* Lists the connections that hold or await a mail server connection. The caller frees the list. */
 static struct upstream_usage *list_server_uses(struct ingress *ingress, unsigned *count)
 {
 	struct upstream_usage *uses = NULL;
@@ -102,7 +101,7 @@ void connections_update_occupant(struct ingress *ingress)
 	free(uses);
 }
 
-/* --- Requests of the session --- */
+/* --- Session requests --- */
 
 static void restart_timeout(struct connection *connection)
 {
@@ -110,7 +109,7 @@ static void restart_timeout(struct connection *connection)
 	        connection->session.smtp.state > SMTP_READY ? TRANSACTION_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
 }
 
-/* Has the event loop resume the session, whose request has been answered. */
+/* Schedules the session to resume now that its request has been answered. */
 static void on_answered(void *context)
 {
 	struct connection *connection = context;
@@ -148,8 +147,8 @@ static void on_health_probe(void *context, const struct exchange_result *result)
 }
 
 /*
- * Tells a relay how the home's server is, so that it knows when to flush its queue. A server that had a fault
- * is probed first.
+ * Reports the mail server's health so that the relay knows when to flush its queue. If the server was
+ * failing, probes it again first.
  */
 static void report_health(struct connection *connection)
 {
@@ -208,7 +207,7 @@ static bool admit(struct connection *connection)
 	return relay != NULL;
 }
 
-/* Returns true if the relay's other connections leave no place for this one. */
+/* Returns true if this connection would exceed the per-relay limit. */
 static bool is_over_connection_limit(const struct connection *connection)
 {
 	const struct ingress *ingress = connection->ingress;
@@ -222,8 +221,8 @@ static bool is_over_connection_limit(const struct connection *connection)
 }
 
 /*
- * Turns away the request of a relay that has been blocked or denied, perhaps since it has connected. Returns
- * true if it has answered.
+ * Fails the request if the relay is blocked or denied, which may have changed since it connected. Returns
+ * true if the request was answered.
  */
 static bool reject_if_blocked(struct connection *connection)
 {
@@ -231,7 +230,7 @@ static bool reject_if_blocked(struct connection *connection)
 	bool is_denied = admission_is_denied(connection->ingress->settings, &connection->relay);
 
 	if (is_admitted && is_denied && connection->session.smtp.envelope.origin.is_live)
-		answer(connection, ANSWER_DENIED); /* after 421 the relay would queue the message */
+		answer(connection, ANSWER_DENIED); /* 421 would make the relay queue the message */
 	else if (!is_admitted || (is_denied && is_over_connection_limit(connection)))
 		answer(connection, ANSWER_SERVER_DOWN);
 	return connection->session.request == REQUEST_NONE;
@@ -248,8 +247,8 @@ static void add_recipient(struct connection *connection)
 }
 
 /*
- * Starts work on the session's pending request. Until on_answered() no timeout runs and nothing is read, so
- * the connection cannot be freed while an exchange with the home's server still points to it.
+ * Starts the session's pending request. Timeouts and reads are suspended until on_answered(), so the
+ * connection cannot be freed while an upstream exchange still references it.
  */
 static void handle_request(struct connection *connection)
 {
@@ -443,7 +442,7 @@ void connection_accept(struct ingress *ingress, int fd, const struct address *so
 	relay_session_init(&connection->session);
 	connection->session.size_limit = ingress->status.size_limit;
 	connection->stream = stream_open(&ingress->loop, fd, on_stream, connection);
-	/* A relay may wait long for its client, but one that has vanished keeps no slot and no spool. */
+	/* Relays may be idle for a long time, but a dead one must not hold its slot and spool file. */
 	stream_set_peer_timeout(connection->stream, COMMAND_TIMEOUT_MS);
 	stream_start_tls(connection->stream, SSL_new(ingress->relay_tls));
 	SSL_set_accept_state(stream_tls(connection->stream));

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A relay's connection to the ingress: TLS with a client certificate, then SMTP.
+ * A connection from a relay: TLS with a client certificate, then SMTP.
  *
- * A message is spooled to a file, passed to the home's server, and only then answered. If the ingress dies at
- * any moment before that, the relay still has the message.
+ * The ingress spools each message and forwards it to the mail server before replying, so a crash at any point
+ * leaves the relay with its copy.
  */
 #pragma once
 
 #include "agent/ingress/ingress.h"
 
 /*
- * Takes the accepted, non-blocking socket `fd`. Closes it at once if `source` has too many handshakes under
- * way.
+ * Takes ownership of the accepted, non-blocking socket `fd`. If too many handshakes are in progress, drops
+ * the oldest.
  */
 void connection_accept(struct ingress *ingress, int fd, const struct address *source);
 
-/* Notes in the status which relay occupies the server. Call it every second. */
+/* Records in the status which relay, if any, is tying up the mail server. Call once a second. */
 void connections_update_occupant(struct ingress *ingress);

@@ -1,25 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd-ingress: the SMTP proxy through which a home receives the mail that its relays bring (SPEC 9).
- * This is the state that its parts share.
+ * Shared state of meshd-ingress, the SMTP proxy between the relays and the mail server (SPEC 9).
  *
- *   main.c            configuration, the listeners, timers and signals
- *   connection.c      one relay's connection: TLS, admission, and the bytes of the session
- *   transaction.c     one transaction of that session: the spool file, and the way to each verdict
- *   upstream.c        one connection to the home's server
- *   server_monitor.c  probes that server, for the relays and for `meshctl status`
- *   address_finder.c      finds the address at which that server sees the original client
- *   open_relay_check.c      asks that server whether it relays for strangers
- *   server_test.c     runs those tests once, for `meshctl setup` and `meshctl doctor`
- *   domain_scan.c   asks that server whether it has each claimed domain
- *   nat_check.c       notices a firewall that rewrites the client's address
- *   proxy_check.c     notices a container's port proxy, which hides the client from that server
- *   release.c         submits a quarantined message, for `meshctl quarantine release`
- *   records.c         the quarantine, messages.log and the counts for each relay
- *   smarthost.c       outbound mail: the port through which the home's server sends
+ *   main.c                 configuration, listeners, timers and signals
+ *   connection.c           one relay connection: TLS, admission and session I/O
+ *   transaction.c          one mail transaction: spooling, forwarding and verdicts
+ *   records.c              the quarantine, messages.log and per-relay counters
+ *   release.c              resubmits a message for `meshctl quarantine release`
+ *   rescue.c               the rescue server for `meshctl rescue`
+ *   listen.c, stream.c     sockets and TLS
+ *   confine.c              seccomp filter
+ *   outbound/              the smarthost port for outbound mail
+ *   upstream/              the mail server side:
+ *     upstream.c           one connection to the mail server
+ *     transparent.c        connects from the original client's address
+ *     server_monitor.c     periodic probes, for the relays and `meshctl status`
+ *     server_check.c       one-time probes, for `meshctl setup` and `meshctl doctor`
+ *     address_finder.c     finds a server address that preserves the client's address
+ *     domain_scan.c        checks that the server accepts each local domain
+ *     open_relay_check.c   checks that the server is not an open relay
+ *     nat_check.c          detects source NAT
+ *     proxy_check.c        detects container port proxies
  *
- * Below these are listen.c and stream.c (sockets and TLS), transparent.c (connections from the client's
- * address) and confine.c (seccomp). All decisions are made in proto/ingress.
+ * All policy is in proto/.
  */
 #pragma once
 
@@ -43,8 +46,8 @@ enum { SMARTHOST_ADDRESSES = 3 };
 /* See smarthost.h. */
 struct smarthost {
 	struct smarthost_password password;
-	SSL_CTX *tls;       /* has tls.pem, for both clients and exits; NULL until the port first opens */
-	uint64_t tls_stamp; /* of that file, when it was read */
+	SSL_CTX *tls;       /* for both clients and exits; NULL until the port first opens */
+	uint64_t tls_stamp; /* file_stamp() of tls.pem when loaded */
 	struct smarthost_listener *listeners[SMARTHOST_ADDRESSES]; /* NULL: not listening */
 	struct smarthost_client *clients;                          /* linked, newest first */
 };
@@ -53,41 +56,42 @@ struct ingress {
 	uv_loop_t loop;
 	struct paths paths;
 	struct settings *settings;
-	uint16_t port;                /* the setting ingress_port */
+	uint16_t port;                /* the ingress_port setting */
 	struct roster_request roster; /* from meshd */
 
 	SSL_CTX *relay_tls, *server_tls;
-	uint8_t own_pin[PIN_SIZE];                 /* of tls.pem */
-	char loop_header[64];                      /* the line that is added to each message, with its LF */
+	uint8_t own_pin[PIN_SIZE]; /* of tls.pem */
+	char loop_header[64];      /* loop detection header added to each message, including LF */
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
 	struct connection *connections;            /* linked, newest first */
-	uv_timer_t idle_timer;                     /* for connection.c, while many of them use the server */
+	uv_timer_t idle_timer;                     /* releases excess idle upstream connections */
 	int64_t occupied_ms;                       /* monotonic: when `status.occupant` was last seen */
 
-	struct upstream_addr upstream_addrs[UPSTREAM_FAMILIES]; /* to a server on this machine */
-	uint32_t direct_listeners[UPSTREAM_FAMILIES]; /* the last that were no proxy (proxy_check.h) */
-	struct domain_name helo_name;                 /* of this machine; a literal or "" if it has none */
-	struct identity_history identities;           /* of this machine's probes */
+	struct upstream_addr upstream_addrs[UPSTREAM_FAMILIES]; /* used only for a local mail server */
+	/* Inodes of listening sockets known not to be port proxies (proxy_check.h). */
+	uint32_t direct_listeners[UPSTREAM_FAMILIES];
+	struct domain_name helo_name;       /* falls back to an address literal or "" */
+	struct identity_history identities; /* how our probes identify themselves */
 
 	struct smarthost smarthost;
 
 	struct deferrals deferrals;
 	struct quarantine_index quarantine;
 	uint64_t quarantine_stamp; /* quarantine_stamp() when the index was last up to date */
-	bool is_index_stale;       /* listing the quarantine failed, so it is repeated */
-	uint64_t summary_stamp;    /* likewise, when the summary was last written */
+	bool is_index_stale;       /* listing the quarantine failed; retry */
+	uint64_t summary_stamp;    /* quarantine_stamp() when the summary was last written */
 	struct ingress_status status;
 	bool is_status_dirty;
-	int64_t disk_test_ms; /* monotonic: from then on a canary is spooled to the disk (transaction.c) */
+	int64_t disk_test_ms; /* monotonic: when to test the disk again by spooling a canary */
 	bool is_monitor_busy;
-	bool is_quick_round; /* all is calm, so this round only asks for postmaster */
+	bool is_quick_round; /* steady state: this round only probes postmaster */
 	struct probe_schedule schedule;
 	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
-	bool is_block_suspected;  /* at the last probe the server has greeted us, but no foreign client */
-	bool is_blocked;          /* and a second search has confirmed it */
-	bool wants_domain_scan;   /* the next round of probes is to include domain_scan.c */
-	int64_t scanned_ms;       /* monotonic: when the round of the last survey began */
-	int64_t scan_backoff_ms;  /* until the next one, while a domain is lacking; else 0 */
+	bool is_block_suspected;  /* the server greeted a local client, but not an external one */
+	bool is_blocked;          /* a second address search confirmed the suspicion */
+	bool wants_domain_scan;   /* include a domain scan in the next probe round */
+	int64_t scanned_ms;       /* monotonic: start of the last round with a domain scan */
+	int64_t scan_backoff_ms;  /* delay between scans while a domain is rejected; else 0 */
 
 	struct event_limit event_limit;
 };
@@ -98,7 +102,7 @@ static inline int64_t ingress_now_ms(const struct ingress *ingress)
 	return (int64_t)uv_now(&ingress->loop);
 }
 
-/* Logs an event, unless too many with its code have just been logged. */
+/* Logs an event, rate-limited per event code. */
 static inline void ingress_log(struct ingress *ingress, const struct event *event)
 {
 	if (event_limit_admit(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Starts meshd-ingress, and keeps its configuration, its listeners and its status file up to date.
+ * meshd-ingress startup and main loop: keeps the configuration, listeners and status file up to date.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -37,7 +37,7 @@
 enum {
 	EXIT_USAGE = 2,
 	TICK_MS = 1000,
-	SAVE_INTERVAL_MS = 15 * 60000, /* a power cut loses the counts of so much time */
+	SAVE_INTERVAL_MS = 15 * 60000, /* a power failure loses at most this much counter history */
 	ACCEPTS_PER_TURN = 16,
 	LOOP_TAG_BYTES = 8, /* bytes of our TLS key's pin in the X-Mesh-Ingress header, which detects loops */
 };
@@ -55,13 +55,13 @@ struct service {
 	uv_timer_t tick;
 	uv_signal_t terminate, interrupt;
 	uint64_t config_stamp;            /* config_stamp() at the last attempt to load the configuration */
-	bool is_config_unreadable;        /* that attempt hit an I/O error, so it is repeated */
-	uint64_t relays_stamp, tls_stamp; /* of these files when they were last loaded successfully */
+	bool is_config_unreadable;        /* the last load hit an I/O error; retry */
+	uint64_t relays_stamp, tls_stamp; /* file stamps at the last successful load */
 	bool had_rule;                    /* the routing rule was in place at the last tick */
 	int exit_status;
 	int64_t save_ms; /* monotonic: when the status is next saved to the disk */
 
-	struct listener vpn_listener, loopback_listener; /* at the VPN address, and at 127.0.0.1 */
+	struct listener vpn_listener, loopback_listener;
 };
 
 /* --- Configuration --- */
@@ -115,7 +115,7 @@ static void load_relays(struct service *service)
 	server_monitor_refresh(ingress);
 }
 
-/* Reads tls.pem. If it returns false, the last good key stays. Open sessions keep their own context. */
+/* Loads tls.pem. On failure, keeps the previous key and returns false. Open sessions are not affected. */
 static bool load_tls_key(struct ingress *ingress)
 {
 	uint8_t pin[PIN_SIZE];
@@ -216,7 +216,7 @@ static void close_listener(struct listener *listener)
 	listener->poll = NULL;
 }
 
-/* Has `listener` listen at `address` and the configured port. Returns false, with errno, if it cannot. */
+/* Binds `listener` to `address` and the configured port. Returns false and sets errno on failure. */
 static bool update_listener(struct service *service, struct listener *listener, const struct address *address)
 {
 	struct ingress *ingress = &service->ingress;
@@ -238,8 +238,8 @@ static bool update_listener(struct service *service, struct listener *listener, 
 }
 
 /*
- * Listens at the VPN address, and at loopback while this net has a relay or its queue. Another net on this
- * machine may have the same port, but only one of them can relay.
+ * Listens on the VPN address, and also on loopback if this network has a local relay or relay queue. Other
+ * networks on this machine may use the same port, but only one can have a relay.
  */
 static void update_listeners(struct service *service)
 {
@@ -257,7 +257,7 @@ static void update_listeners(struct service *service)
 	set_listen_status(ingress, address, text_reason(failure));
 }
 
-/* Leaves the port to `meshctl rescue` (store/rescue.h). */
+/* Releases the port for `meshctl rescue` (store/rescue.h). */
 static void yield_listeners(struct service *service)
 {
 	struct ingress *ingress = &service->ingress;
@@ -299,9 +299,8 @@ static void log_suppressed_events(struct ingress *ingress)
 }
 
 /*
- * Exits, if run by systemd, when the routing rule for transparent connections (transparent.h) has gone, or
- * another has been put ahead of it. Only root can add the rule, and systemd has that done before it restarts
- * us.
+ * Under systemd, exits if the routing rule for transparent connections (transparent.h) was removed or
+ * shadowed. Only root can add the rule, which ExecStartPre does on restart.
  */
 static void restart_if_rule_is_lost(struct service *service)
 {
@@ -330,7 +329,7 @@ static void on_tick(uv_timer_t *timer)
 	smarthost_update(ingress);
 	restart_if_rule_is_lost(service);
 	if (server_monitor_tick(ingress)) {
-#ifdef __GLIBC__ /* it would keep for good what a burst of connections has needed; musl gives that back */
+#ifdef __GLIBC__ /* unlike musl, glibc retains the memory freed after a burst */
 		malloc_trim(0);
 #endif
 	}
@@ -433,7 +432,8 @@ int main(int argc, char **argv)
 	        {"release", required_argument, NULL, 'r'},     /* for meshctl */
 	        {"rescue", required_argument, NULL, 'c'},      /* for meshctl */
 	        {"test-server", required_argument, NULL, 't'}, /* for lib.sh */
-	        {"helo", required_argument, NULL, 'e'}, /* with that, since root reads no file of meshd */
+	        /* for --test-server: root must not read meshd's files */
+	        {"helo", required_argument, NULL, 'e'},
 	        {"version", no_argument, NULL, 'v'},
 	        {"help", no_argument, NULL, 'h'},
 	        {NULL, 0, NULL, 0},

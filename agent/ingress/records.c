@@ -17,7 +17,7 @@
 enum {
 	HOUR_S = 3600,
 	DAY_S = 86400,
-	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* about 100,000 lines; then it becomes messages.log.1 */
+	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* rotate after about 100,000 lines */
 };
 
 static void index_message(void *context, struct quarantine_envelope envelope, bool has_content)
@@ -120,7 +120,7 @@ bool records_quarantine(
 	return true;
 }
 
-/* Returns the count of `relay` for the day of `time_s`; a new one if there is none. */
+/* Finds or creates the counter for `relay` on the day of `time_s`. */
 static struct relay_count *get_count(
         struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t time_s)
 {
@@ -195,7 +195,7 @@ void records_canary(struct ingress *ingress, struct message_record *record, cons
 	ingress->is_status_dirty = true;
 	count = get_count(status, relay, record->time_s);
 	if ((count->canary_hours & hour) != 0)
-		return; /* one line an hour for each relay spares the disk */
+		return; /* log once per relay per hour to limit disk writes */
 	count->canary_hours |= hour;
 	snprintf(record->outcome, sizeof record->outcome, "canary");
 	free(append_record(&ingress->paths, record));

@@ -35,7 +35,7 @@ static bool restore_envelope(
 
 /* --- The attachment --- */
 
-/* Writes all that precedes the attachment. It repeats nothing of the message that a filter could refuse. */
+/* Writes everything before the attachment. Quotes nothing from the original that might trigger a filter. */
 static void write_cover_note(FILE *out, const char *id, const struct envelope *envelope)
 {
 	time_t now = time(NULL);
@@ -60,7 +60,7 @@ static void write_cover_note(FILE *out, const char *id, const struct envelope *e
 	        out);
 }
 
-/* Returns a temporary file with a new message, to which `message` is attached; or NULL with errno. */
+/* Returns a temporary file holding a new message with `message` attached, or NULL with errno set. */
 static FILE *wrap(const struct paths *paths, FILE *message, const char *id, const struct envelope *envelope)
 {
 	char spool_id[QUARANTINE_ID_SIZE], line[BASE64_LINE_SIZE];
@@ -120,14 +120,14 @@ static struct exchange_result submit(struct ingress *ingress, const struct envel
 	return result;
 }
 
-/* Returns true if the server has turned the message away, and might take it in another form. */
+/* Returns true if the server did not accept the message but might accept it in another form. */
 static bool should_retry_differently(const struct exchange_result *result)
 {
 	return result->code >= 400 && result->step >= STEP_MAIL &&
 	       !(result->step == STEP_RCPT && result->is_unknown_user);
 }
 
-/* Submits `message` from postmaster, and if need be from the null sender. */
+/* Submits `message` as postmaster, falling back to the null sender. */
 static struct exchange_result submit_with_sender_fallback(
         struct ingress *ingress, struct envelope envelope, FILE *message)
 {
@@ -190,7 +190,7 @@ bool release_message(struct ingress *ingress, const char *id)
 	if (upstream_is_local(ingress->settings))
 		address_finder_run(ingress, UPSTREAM_IPV4);
 
-	/* The envelope keeps those who have not got the message. */
+	/* Keep only the failed recipients in the envelope. */
 	count = envelope.count;
 	envelope.count = 0;
 	for (unsigned i = 0; i < count; i++) {

@@ -24,14 +24,14 @@
 
 enum {
 	MESHCTL = STDIN_FILENO,
-	GRACE_S = 10,     /* after its minutes, for meshctl to end it */
-	BIND_TRIES = 100, /* the ingress looks at the lock once a second */
+	GRACE_S = 10,     /* extra time for meshctl to stop us first */
+	BIND_TRIES = 100, /* the ingress polls the lock once a second */
 	BIND_PAUSE_US = 100 * 1000,
-	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay empties its queue over seven; live ones end at RCPT */
+	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay drains its queue over seven; live sessions end at RCPT */
 	HANDSHAKES_MAX = 256,
 	IDLE_TIMEOUT_MS = 120 * 1000,
 	INPUT_SIZE = 16 * 1024, /* a TLS record */
-	STEPS_PER_TURN = 64,    /* before other connections get their turn */
+	STEPS_PER_TURN = 64,    /* before yielding to other connections */
 };
 
 struct rescue {
@@ -40,12 +40,12 @@ struct rescue {
 	bool is_at_home;
 	SSL_CTX *tls;
 	uint8_t own_pin[PIN_SIZE];
-	struct roster_request roster; /* only at the home */
+	struct roster_request roster; /* loaded only if is_at_home */
 	struct rescue_server rescue_server;
 	struct link *links;
 };
 
-/* One connection of a relay. */
+/* A connection from a relay. */
 struct link {
 	struct link *next;
 	struct rescue *rescue;
@@ -58,7 +58,7 @@ struct link {
 	uint8_t buffer[INPUT_SIZE];
 };
 
-/* Tells meshctl, and ends if that has gone. */
+/* Sends a report to meshctl. Exits if meshctl is gone. */
 static void report(const struct rescue_report *report)
 {
 	if (!rescue_send_report(MESHCTL, report))
@@ -73,7 +73,7 @@ static int give_up(enum rescue_report_kind kind)
 
 /* --- A connection --- */
 
-/* Returns the key of the relay that has shown `pin`, or NULL if it is not admitted. */
+/* Returns the member key of the relay that presented `pin`, or NULL if it is not admitted. */
 static const uint8_t *admit(const struct link *link, const uint8_t pin[PIN_SIZE])
 {
 	const struct rescue *rescue = link->rescue;
@@ -100,7 +100,7 @@ static bool has_room_for(const struct rescue *rescue, const struct address *sour
 	return count < CONNECTIONS_PER_SOURCE_MAX;
 }
 
-/* Like each step, returns 0 after progress, or STREAM_AGAIN or STREAM_FAILED. */
+/* Like all step functions, returns 0 on progress, STREAM_AGAIN or STREAM_FAILED. */
 static int step_handshake(struct link *link)
 {
 	int result = stream_handshake(link->stream);
@@ -118,7 +118,7 @@ static int step_handshake(struct link *link)
 	return 0;
 }
 
-/* A relay that does not know our key hangs up without a word. */
+/* Called on the first data received, since a relay that rejects our key just disconnects. */
 static void report_connected(struct link *link)
 {
 	struct rescue_report heard = {.kind = RESCUE_CONNECTED};
@@ -151,8 +151,8 @@ static int step_read(struct link *link)
 }
 
 /*
- * Sends the reply before it hands a copy over, which may block. A relay that has sent all of a message waits
- * for ten minutes, if the home returns before the reply has left.
+ * Sends the reply before passing the copy to meshctl, which may block. If the home came back before the reply
+ * was sent, the relay would wait ten minutes for it.
  */
 static int step_session(struct link *link)
 {
@@ -258,9 +258,9 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 		close(fd);
 }
 
-/* --- The start --- */
+/* --- Startup --- */
 
-/* Returns false, with errno, if the port stays taken. */
+/* Retries while the port is in use. Returns false and sets errno on failure. */
 static bool listen_for_relays(struct rescue *rescue, uv_poll_t *poll, const struct endpoint *endpoint)
 {
 	int fd = listen_at(endpoint);
@@ -289,7 +289,7 @@ static bool open_listeners(struct rescue *rescue, uint16_t port)
 	               rescue, &rescue->loopback_listener, &(struct endpoint){loopback_address, port});
 }
 
-/* Loads the settings and the TLS key. Returns the ingress' port, or 0 if it cannot. */
+/* Loads the settings and TLS key. Returns the ingress port, or 0 on failure. */
 static uint16_t load(struct rescue *rescue, const struct paths *paths)
 {
 	struct config config;
@@ -307,7 +307,7 @@ static uint16_t load(struct rescue *rescue, const struct paths *paths)
 	return port;
 }
 
-/* Returns the user to become. An installation from the sources may lack that of the ingress. */
+/* Returns the unprivileged user to run as. Source installs may not have a meshd-ingress user. */
 static const struct passwd *find_user(void)
 {
 	const struct passwd *user = getpwnam("meshd-ingress");
@@ -324,7 +324,7 @@ static bool drop_privileges(uid_t user, gid_t group)
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && chdir("/") == 0;
 }
 
-/* meshctl sends nothing after the marks, so it has closed the socket. */
+/* meshctl sends nothing after startup, so a readable socket means EOF. */
 static void on_meshctl(uv_poll_t *poll, int status, int events)
 {
 	(void)status;
@@ -335,7 +335,7 @@ static void on_meshctl(uv_poll_t *poll, int status, int events)
 static int serve(struct rescue *rescue)
 {
 	INVARIANT(uv_poll_init(&rescue->loop, &rescue->meshctl, MESHCTL) == 0);
-	/* libuv has made the socket non-blocking. But if the disk is slow, the relays are to wait. */
+	/* Undo libuv's O_NONBLOCK, so that a slow disk applies backpressure to the relays. */
 	fcntl(MESHCTL, F_SETFL, fcntl(MESHCTL, F_GETFL) & ~O_NONBLOCK);
 	uv_poll_start(&rescue->meshctl, UV_READABLE, on_meshctl);
 	report(&(struct rescue_report){.kind = RESCUE_LISTENING});

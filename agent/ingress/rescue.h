@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshd-ingress --rescue`: the sockets and TLS of the stand-in (proto/ingress/rescue_server.h). meshctl
- * starts it, with a socket as standard input (store/rescue.h). It has no connection to a mail server, no
- * quarantine and no file of its own.
+ * `meshd-ingress --rescue`: sockets and TLS for the rescue server (proto/ingress/rescue_server.h). meshctl
+ * starts it with a socket as standard input (store/rescue.h). It does not connect to a mail server or store
+ * any mail itself.
  */
 #pragma once
 
 #include "store/paths.h"
 
 /*
- * Runs the stand-in until meshctl closes the socket, or for a little more than `minutes`, in case meshctl
- * hangs. Started as root, it reads the key, binds, and then becomes the ingress' user.
+ * Runs the rescue server until meshctl closes the socket or, if meshctl hangs, until shortly after `minutes`.
+ * When started as root, it drops to the ingress user after reading the key and binding the port.
  *
- * `place` is "home", where it admits whom the ingress admits; or "backup", if `paths` is an unpacked backup.
- * `recipient` is the only one whose mail is copied, or "". Returns the exit status.
+ * `place` is "home" to admit the same relays as the ingress, or "backup" if `paths` is an unpacked backup. If
+ * `recipient` is not "", only that recipient's mail is copied. Returns the exit status.
  */
 int rescue_main(const struct paths *paths, const char *place, const char *minutes, const char *recipient);

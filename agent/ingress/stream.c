@@ -12,7 +12,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-enum { KEEPALIVE_S = 15 }; /* of silence before the first keepalive probe, and between two */
+enum { KEEPALIVE_S = 15 }; /* idle time before the first keepalive probe, and between probes */
 
 struct stream {
 	uv_poll_t poll;
@@ -22,7 +22,7 @@ struct stream {
 	int polled_events; /* the events for which `poll` is started; 0: it is stopped */
 	bool is_waiting;   /* an operation has asked to wait since the last callback */
 	SSL *tls;
-	unsigned tls_reads; /* in this turn of the loop; see tls_attach() */
+	unsigned tls_reads; /* in this loop iteration; see tls_attach() */
 	stream_fn *callback;
 	void *owner;
 };
@@ -104,8 +104,8 @@ void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms)
 }
 
 /*
- * Before it waits for input, it has the kernel acknowledge what has come. Otherwise a peer with Nagle's
- * algorithm holds its next reply back for the 40 ms of a delayed ACK, as Postfix does after its TLS ticket.
+ * Sets TCP_QUICKACK before waiting for input. Otherwise a peer using Nagle's algorithm stalls for the 40 ms
+ * delayed ACK, as Postfix does after sending its TLS ticket.
  */
 static int wait_for(struct stream *stream, int events)
 {
@@ -148,7 +148,7 @@ SSL *stream_tls(const struct stream *stream)
 	return stream->tls;
 }
 
-/* Returns the result of an OpenSSL call if it is positive, and else STREAM_AGAIN or STREAM_FAILED. */
+/* Passes a positive OpenSSL result through; maps others to STREAM_AGAIN or STREAM_FAILED. */
 static int tls_result(struct stream *stream, int result)
 {
 	int error = result > 0 ? SSL_ERROR_NONE : SSL_get_error(stream->tls, result);
@@ -161,7 +161,7 @@ static int tls_result(struct stream *stream, int result)
 	return result > 0 ? result : STREAM_FAILED;
 }
 
-/* Returns the result of recv() or send() if it is positive, and else STREAM_AGAIN or STREAM_FAILED. */
+/* Passes a positive recv() or send() result through; maps others to STREAM_AGAIN or STREAM_FAILED. */
 static int socket_result(struct stream *stream, ssize_t result, int events)
 {
 	if (result < 0 && (errno == EAGAIN || errno == EINTR))

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A non-blocking TCP socket with optional TLS and one deadline, on libuv's poll handle.
+ * A non-blocking TCP socket with optional TLS and a single deadline, built on uv_poll_t.
  *
- * An operation either makes progress or returns STREAM_AGAIN. In that case the owner's callback runs when it
- * is worth trying again. So the owner reads only as fast as it can write, and nothing piles up in memory.
+ * An operation either makes progress or returns STREAM_AGAIN, in which case the callback runs when it can be
+ * retried. The owner thus reads only as fast as it can write, and buffering stays bounded.
  */
 #pragma once
 
@@ -14,7 +14,7 @@
 
 #include "proto/util/bytes.h"
 
-enum { STREAM_AGAIN = -1, STREAM_FAILED = -2 }; /* STREAM_FAILED includes the end of the input */
+enum { STREAM_AGAIN = -1, STREAM_FAILED = -2 }; /* EOF counts as STREAM_FAILED */
 
 struct stream;
 
@@ -24,25 +24,25 @@ typedef void stream_fn(void *owner, bool has_timed_out);
 /* Returns a new stream that owns `fd`, which must be non-blocking. */
 struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *owner);
 
-/* Closes the socket at once. The callback doesn't run again. NULL is allowed. */
+/* Closes the socket immediately, with no further callbacks. NULL is allowed. */
 void stream_close(struct stream *stream);
 
 /* Sets the deadline to `timeout_ms` from now. 0 clears it. */
 void stream_set_timeout(struct stream *stream, uint64_t timeout_ms);
 
 /*
- * Makes the stream fail once the peer's machine has acknowledged nothing for `timeout_ms`, neither data nor a
- * keepalive probe (TCP_USER_TIMEOUT in tcp(7)). A peer that is only silent keeps it open.
+ * Fails the stream if data or keepalive probes go unacknowledged for `timeout_ms` (TCP_USER_TIMEOUT in
+ * tcp(7)). An idle but reachable peer does not time out.
  */
 void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms);
 
-/* Runs the callback when the socket is writable: after a connect, or to let other streams have their turn. */
+/* Runs the callback when the socket is writable. Used to await a connect or to yield to other streams. */
 void stream_wait_writable(struct stream *stream);
 
 /* While it is corked, only full segments are sent (TCP_CORK in tcp(7)). Uncorking sends the rest. */
 void stream_set_cork(struct stream *stream, bool is_corked);
 
-/* Returns the errno of a finished connect; 0: it is established. */
+/* Returns the errno of a completed connect, or 0 on success. */
 int stream_connect_error(const struct stream *stream);
 
 /*

@@ -22,11 +22,11 @@
 enum { DISK_TEST_INTERVAL_MS = 10 * 60000 };
 
 struct spool {
-	int fd; /* -1: there is none */
+	int fd; /* -1: not open */
 	char id[QUARANTINE_ID_SIZE];
-	bool is_in_memory; /* it is a canary's, and has no name */
+	bool is_in_memory; /* a memfd, used for canaries */
 	bool has_failed;
-	uint64_t size, written; /* bytes of the message, and of the file */
+	uint64_t size, written; /* message size and bytes actually spooled */
 	struct header_counter loop_counter;
 };
 
@@ -40,12 +40,11 @@ struct transaction {
 	struct client client;
 	struct upstream *upstream;
 	struct exchange_result result;   /* of the last exchange */
-	struct domain_name known_domain; /* where the server has accepted postmaster in this transaction */
-	struct mailbox *accepted;        /* by the server */
+	struct domain_name known_domain; /* last domain whose postmaster the server accepted */
+	struct mailbox *accepted;        /* recipients accepted by the server */
 	unsigned accepted_count;
-	struct quarantine_envelope
-	        to_quarantine; /* the recipients for whom the message goes into the quarantine */
-	unsigned stored_count; /* recipients whose copy is delivered or quarantined */
+	struct quarantine_envelope to_quarantine; /* recipients whose copy will be quarantined */
+	unsigned stored_count;                    /* recipients whose copy is delivered or quarantined */
 	struct spool spool;
 };
 
@@ -57,7 +56,7 @@ static void answer(struct transaction *transaction, enum answer answer)
 
 /* --- Records --- */
 
-/* Returns the record of a verdict about one recipient. `reply` is the server's, or "". */
+/* Builds the log record for one recipient. `reply` is the server's reply, or "". */
 static struct message_record make_record(const struct transaction *transaction, const char *recipient,
         struct verdict verdict, const char *reply)
 {
@@ -67,7 +66,7 @@ static struct message_record make_record(const struct transaction *transaction, 
 	        .time_s = time(NULL), .client = transaction->client.address, .size = transaction->spool.size};
 
 	quarantine_new_id(record.time_s, record.id);
-	/* The own relay has the member's name, and no key. */
+	/* The local relay is logged under our own name, without a key. */
 	memcpy(record.relay, friend != NULL ? friend->name : settings->name, sizeof record.relay);
 	if (friend != NULL)
 		memcpy(record.relay_key, key_text(friend->key).text, sizeof record.relay_key);
@@ -86,7 +85,7 @@ static void log_record(
 	transaction->stored_count += outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED;
 }
 
-/* Logs a verdict about one recipient, or notes that the message has to be quarantined for it. */
+/* Logs the verdict for one recipient, or adds the recipient to `to_quarantine`. */
 static void record_verdict(
         struct transaction *transaction, const char *recipient, struct verdict verdict, const char *reply)
 {
@@ -99,7 +98,7 @@ static void record_verdict(
 		log_record(transaction, &record, verdict.outcome);
 }
 
-/* Stores the message once, for all withheld recipients. Returns false if that has failed. */
+/* Stores one copy of the message for all quarantined recipients. Returns false on failure. */
 static bool commit_quarantine(struct transaction *transaction)
 {
 	const struct spool *spool = &transaction->spool;
@@ -129,7 +128,7 @@ static void log_bounce(const struct transaction *transaction, const struct dsn_f
 	records_log(transaction->ingress, &record);
 }
 
-/* Counts and logs the failures in an exit's notification. */
+/* Counts and logs the failed recipients in a bounce from an exit. */
 static void record_bounce(const struct transaction *transaction)
 {
 	uint8_t *start = allocate(DSN_SCANNED_MAX, 1);
@@ -152,7 +151,7 @@ static bool has_message(const struct transaction *transaction)
 	return transaction->session->request == REQUEST_DELIVERY;
 }
 
-/* Records a verdict about the pending recipient, or about the message. */
+/* Records the verdict for the pending recipient or for the whole message. */
 static void apply_verdict(struct transaction *transaction, struct verdict verdict, const char *reply)
 {
 	const char *recipient = transaction->session->smtp.envelope.recipient;
@@ -169,7 +168,7 @@ static void apply_verdict(struct transaction *transaction, struct verdict verdic
 	}
 }
 
-/* Answers 250; to a message only once all that is withheld is on disk. */
+/* Replies 250. At end of data, first commits any quarantined copy to disk. */
 static void accept_request(struct transaction *transaction)
 {
 	struct ingress *ingress = transaction->ingress;
@@ -190,7 +189,7 @@ static void accept_request(struct transaction *transaction)
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 
-/* Carries out a verdict for which the server was not asked. */
+/* Applies a verdict reached without consulting the mail server. */
 static void decide_locally(struct transaction *transaction, struct verdict verdict)
 {
 	apply_verdict(transaction, verdict, "");
@@ -200,7 +199,7 @@ static void decide_locally(struct transaction *transaction, struct verdict verdi
 		answer(transaction, verdict_local_answer(verdict));
 }
 
-/* Decides about the recipient or the message whose reply is in `transaction->result`. */
+/* Determines and applies the verdict for the reply in `transaction->result`. */
 static void decide(struct transaction *transaction, enum postmaster postmaster)
 {
 	struct ingress *ingress = transaction->ingress;
@@ -216,7 +215,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	};
 	struct verdict verdict = verdict_after_reply(&ingress->deferrals, ingress_now_ms(ingress), &facts);
 
-	/* server_monitor.c reports an outage, and notices its end. */
+	/* Outages are tracked by server_monitor.c instead. */
 	if (postmaster != POSTMASTER_UNREACHABLE && (has_message(transaction) || result->code / 100 != 2)) {
 		failure_streaks_record(&ingress->status.streaks, result, time(NULL));
 		ingress->is_status_dirty = true;
@@ -233,7 +232,10 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	}
 }
 
-/* Returns the domain that the server was asked about. After DATA, the envelope may name another. */
+/*
+ * Returns the domain that the server's reply applies to. After DATA, uses the first accepted recipient, since
+ * the envelope's last recipient may have been rejected.
+ */
 static struct domain_name recipient_domain(const struct transaction *transaction)
 {
 	return mail_address_domain(has_message(transaction) ? transaction->accepted[0].text
@@ -252,7 +254,7 @@ static void on_postmaster_result(void *context, const struct exchange_result *pr
 	enum postmaster postmaster = verdict_on_postmaster(&transaction->result, probe);
 	struct domain_name domain = recipient_domain(transaction);
 
-	/* One domain decides the server's state. domain_scan.c reports on the others. */
+	/* Only the probe domain determines the server's state; domain_scan.c covers the others. */
 	if (probe->step < STEP_RCPT || is_probe_domain(ingress, domain.text))
 		server_monitor_record(ingress, probe);
 	if (postmaster == POSTMASTER_ACCEPTED)
@@ -267,7 +269,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct domain_name domain = recipient_domain(transaction);
 	bool is_domain_rejected =
 	        result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
-	/* A busy server can seem blocked. If it has taken the connection, the home is not away. */
+	/* A busy server can look blocked. If it accepted the connection, do not report the home as down. */
 	bool is_unanswered = result->code == 0 && !result->timed_out;
 
 	transaction->result = *result;
@@ -284,7 +286,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		server_monitor_probe(ingress, domain.text, on_postmaster_result, transaction);
 }
 
-/* Asks the server about the pending recipient, or sends it the message. */
+/* Sends the pending recipient or the message to the mail server. */
 static void forward_to_server(struct transaction *transaction)
 {
 	const struct envelope *envelope = &transaction->session->smtp.envelope;
@@ -294,14 +296,14 @@ static void forward_to_server(struct transaction *transaction)
 	                .accepted = transaction->accepted,
 	                .accepted_count = transaction->accepted_count,
 	                .has_message = has_message(transaction),
-	                /* A relay's queue does not remember it, and most clients use TLS. */
+	                /* Queued mail does not record TLS use, so assume it. */
 	                .wants_tls = envelope->origin.has_used_tls || !envelope->origin.is_live},
 	        .fallback = client->fallback,
 	        .message_fd = transaction->spool.fd,
 	};
 
 	memcpy(request.plan.helo, client->helo, sizeof client->helo);
-	/* For a client on this machine we connect as this machine, by any of its addresses. */
+	/* For a loopback client, connect from any local address. */
 	if (!address_is_loopback(&client->address))
 		request.client = client->address;
 	upstream_send(transaction->upstream, &request, on_result, transaction);
@@ -318,7 +320,7 @@ void transaction_add_recipient(struct transaction *transaction)
 	} else if (verdict.outcome != OUTCOME_DELIVERED) {
 		decide_locally(transaction, verdict);
 	} else if (last.code != 0 && last.step < STEP_RCPT) {
-		on_result(transaction, &last); /* the server has turned the client or the sender away */
+		on_result(transaction, &last); /* the server already rejected the client or sender */
 	} else {
 		forward_to_server(transaction);
 	}
@@ -333,7 +335,7 @@ static void record_spool_failure(struct transaction *transaction)
 	        &(struct event){.code = EVENT_SPOOL_FAILED, .reason = text_reason(strerror(errno))});
 }
 
-/* Appends `data` to the spool file. Of an oversized message only the start is kept, for the quarantine. */
+/* Appends `data` to the spool file. Oversized messages are truncated; the start is kept for quarantine. */
 static void append(struct transaction *transaction, struct bytes data)
 {
 	struct spool *spool = &transaction->spool;
@@ -352,8 +354,8 @@ static void append(struct transaction *transaction, struct bytes data)
 }
 
 /*
- * Opens the spool file. A canary is spooled like real mail, so that a broken disk fails the test too. But
- * each file costs the disk a write, so after one canary has passed there, the next ones stay in memory.
+ * Opens the spool file. Canaries are spooled like real mail so that they detect disk failures. To limit
+ * writes, they stay in memory for DISK_TEST_INTERVAL_MS after a successful test.
  */
 void transaction_open_spool(struct transaction *transaction)
 {
@@ -388,8 +390,8 @@ uint64_t transaction_spooled_bytes(const struct transaction *transaction)
 }
 
 /*
- * Renames the relay's Received header, which is the first. A filter that counts the hops, or looks their
- * addresses up, then gives the message the score that it would have got directly.
+ * Renames the relay's Received header (always the first), so that spam filters that count hops or look up
+ * their addresses score the message as if it had been delivered directly.
  */
 static void rename_received_header(struct transaction *transaction)
 {
@@ -437,7 +439,7 @@ void transaction_deliver(struct transaction *transaction)
 		forward_to_server(transaction);
 }
 
-/* --- Beginning and end --- */
+/* --- Lifecycle --- */
 
 bool transaction_holds_server(const struct transaction *transaction)
 {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# What the drivers share. doc/dev/new-mail-server.md specifies the verbs and their JSON.
+# Functions shared by all drivers. doc/dev/new-mail-server.md specifies the verbs and their JSON.
 #
 #	driver VERB VAR_DIR ETC_DIR <request >result
 set -euf -o pipefail
@@ -14,7 +14,7 @@ driver_dir=${0%/*}
 [[ $driver_dir == /* ]] || driver_dir=$PWD/$driver_dir
 readonly driver_dir common_dir=$driver_dir/../common
 
-# fail MESSAGE: ends the driver with status 1. meshctl status shows the message.
+# fail MESSAGE: exits with status 1. The message appears in meshctl status.
 fail() {
 	echo "$*" >&2
 	exit 1
@@ -28,12 +28,12 @@ read_request() {
 	read -rN $((1 << 30)) request || : # fails at end of file
 }
 
-# read_domains: copies the domains on standard input, sorted. Drops lines that are unsafe in a command.
+# read_domains: sorts the domains on standard input, dropping any that are unsafe on a command line.
 read_domains() {
 	sed -n '/^[a-z0-9_][a-z0-9_.-]*$/p' | sort -u
 }
 
-# requested_domains: is read_domains for the domains of the request on standard input.
+# requested_domains: like read_domains, but reads a JSON request.
 requested_domains() {
 	jq -r '.domains[]' | read_domains
 }
@@ -43,14 +43,15 @@ has_smarthost_port() {
 	[ -e "$etc/smarthost-password" ]
 }
 
-# list_empty_queue: answers list-home-queue for a server whose queue meshd cannot see.
+# list_empty_queue: implements list-home-queue for a server whose queue meshd cannot read.
 list_empty_queue() {
 	read_request
 	echo '{"domains": []}'
 }
 
-# list_recipients: answers the verb. The operator's file comes first. The driver's list_server_recipients
-# reads the domains that the file does not name, one a line, and prints what parse-recipients.awk reads.
+# list_recipients: implements list-recipients. The operator's `recipients` file takes precedence. Other
+# domains go, one per line, to the driver's list_server_recipients, which prints input for
+# parse-recipients.awk.
 list_recipients() {
 	local domains given=''
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Validates recipient lists, and prints them as the relay stores them. Input and output have the same format:
-# "@DOMAIN", then one local part per line, where "*" stands for all. The lists come from friends, so a line
-# that could be misread in a lookup table is dropped; so is the list of a domain that is not valid.
+# Validates recipient lists and prints them in the relay's storage format. Input and output both consist of
+# "@DOMAIN" followed by one local part per line, with "*" as a catch-all. The lists are untrusted, so invalid
+# domains and lines that could be misread in a lookup table are dropped.
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253

@@ -1,21 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Reads the output of `postqueue -j` (postqueue(1), "JSON object format").
+# Parses the output of `postqueue -j` (postqueue(1), "JSON object format").
 #
 #	jq -nrc -f postfix-queue.jq --slurpfile request FILE --arg output OUTPUT
 #		[--arg local_names LINES] [--rawfile routes ROUTES]
 #
-# FILE has the driver's request. Mail for the domains in local_names counts for the first of its domains.
-# "stats" prints the array `domains` of list-queue, "ids" the queue IDs of their messages, and "messages" the
-# result of list-messages. "outbound" is like "stats", for deferred mail from the domains to others.
-# "deferred-ids" has only the IDs in the deferred queue, and "held-ages" each held message's age in seconds.
-# "home" prints the members `domains`, `stuck` and `others` of list-home-queue.
-# "home-outbound" includes mail from any sender, and counts all of it for the first domain.
-# ROUTES is the relay's file of that name. With it, "messages" also has the outbound mail of the domains.
+# FILE contains the driver's request. Mail for local_names is counted under the first requested domain. ROUTES
+# is the relay's `routes` file. OUTPUT selects what to print for the requested domains:
 #
-# Members may come in any order and unknown ones are ignored. If a member that is
-# needed is missing or has another type, jq fails: a listing that is not understood must not look like an
-# empty queue.
+#   stats          the `domains` array of list-queue
+#   outbound       like stats, but for deferred mail sent from these domains
+#   home           the `domains`, `stuck` and `others` fields of list-home-queue
+#   home-outbound  like outbound, but for any sender, counted under the first domain
+#   messages       the result of list-messages; includes outbound mail if ROUTES is given
+#   ids            queue IDs
+#   deferred-ids   queue IDs in the deferred queue only
+#   held-ages      the age of each held message, in seconds
+#
+# Unknown fields are ignored. A missing or mistyped required field is an error, because an unparsable listing
+# must not be mistaken for an empty queue.
 
 def checked_message:
 	if type == "object"
@@ -41,11 +44,11 @@ def fold_to_ascii:
 def domain_of:
 	split("@") | (last // "") | rtrimstr(".") | fold_to_ascii | ascii_downcase;
 
-# Tests whether an exit has deferred this recipient on its way out; the relay's main.cf makes the mark.
+# Tests whether this is a deferred outbound recipient. The relay's main.cf adds the prefix.
 def is_marked_outbound:
 	.delay_reason // "" | startswith("outbound: ");
 
-# Tests whether delivery to a mailbox or an LMTP socket on this machine has deferred this recipient.
+# Tests whether the recipient was deferred by local mailbox or LMTP delivery.
 def is_deferred_locally:
 	.delay_reason // "" | test("^maildir delivery failed|^(host|connect to) [^ ]*\\[private/");
 
@@ -53,8 +56,8 @@ def is_deferred_locally:
 def clean_reason:
 	ltrimstr("outbound: ") | ltrimstr("delivery temporarily suspended: ") | gsub("[[:cntrl:]]"; " ");
 
-# Turns a delay reason into its cause and text. Only Postfix's own words at the start decide, never a
-# server's.
+# Splits a delay reason into cause and text. Classifies only by Postfix's prefix, never by the remote server's
+# wording.
 def deferral:
 	clean_reason
 	| (capture("^host [^ ]+ said: (?<reply>[45][0-9][0-9].*) \\(in reply to [^()]*\\)$")
@@ -64,16 +67,16 @@ def deferral:
 	else {deferral: "connection", reason: .}
 	end;
 
-# The listing gives only the size of a message's content. The next two functions add the most that the rest of
-# its queue file and its defer log can take. An SMTP command has up to 2048 bytes (line_length_limit).
+# The listing reports only the content size. The next two functions add the worst-case overhead of the queue
+# file and defer log. An SMTP command can be up to 2048 bytes (line_length_limit).
 #
-# Per message: the sender, the HELO name twice, other attributes, and a partly used block in each file.
+# Per message: the sender, the HELO name twice, other attributes and a partly used block in each file.
 def message_bytes:
 	.message_size + (.sender // "" | utf8bytelength) + 2 * 2048 + 1024 + 2 * 4096;
 
-# Per recipient, each of the two files has the address as the client wrote it, which comments can make as long
-# as a command. They have the plain address five times, and the log has the reason three times. A recipient
-# that has been delivered is not listed, although it stays in the queue file.
+# Per recipient: the original address in both files (comments can pad it to a full command line), the plain
+# address five times and the reason three times. Delivered recipients stay in the queue file but are not
+# listed.
 def recipient_bytes:
 	2 * 2048 + 5 * (.address | utf8bytelength) + 3 * (.delay_reason // "" | utf8bytelength) + 256;
 
@@ -86,15 +89,16 @@ def recipient_bytes:
 | ($routed | map({key: ., value: true}) | from_entries) as $is_routed
 | all($routed[]; $is_wanted[.]) as $wants_all
 
-# Returns the wanted domain for which a recipient counts, or nothing.
+# Returns the requested domain under which a recipient is counted, if any.
 | def counted_domain:
 	select(is_marked_outbound | not)
 	| .address
 	| domain_of
 	| if $is_wanted[.] then . elif IN($local_names[]) then $first_domain else empty end;
 
-# Returns the wanted domain of a message's sender if this recipient is elsewhere and deferred, or nothing.
-# Postfix forgets the reason while it tries again. At an exit, the null sender counts as NULL_SENDER_DOMAIN.
+# For a deferred external recipient, returns the sender's domain if it was requested. Old messages in the
+# active queue count as deferred, because Postfix clears the reason during a retry. On an exit, the null
+# sender maps to NULL_SENDER_DOMAIN.
 def sending_domain($message):
 	select(.delay_reason != null
 		or ($message.queue_name == "active" and now - $message.arrival_time > 60))
@@ -127,7 +131,7 @@ def entries:
 		is_held: ($message.queue_name == "hold")
 	};
 
-# Each recipient counts as a message: the home gets one for each.
+# Each recipient counts as one message, because the home receives a separate copy for each.
 def domain_stats:
 	{
 		domain: .[0].domain,
@@ -141,7 +145,7 @@ def domain_stats:
 	end
 	| if .deferral == "reply" then .reply_code = (.reason[:3] | tonumber) else . end;
 
-# Makes an address one word of at most 255 characters, and keeps its domain.
+# Sanitizes an address to one word of at most 255 characters, truncating on the left to keep the domain.
 def as_field:
 	gsub("[^!-~]"; "?") | .[-255:];
 
@@ -155,12 +159,13 @@ def is_listed_address:
 	end
 	| . == $listed_address;
 
-# Tests whether a recipient is outbound. Before the first deferral that shows only if it has no route.
+# Tests whether a recipient is outbound. Before its first deferral, the only sign is that the sender's domain
+# has a route and the recipient's does not.
 def is_outbound($message):
 	is_marked_outbound
 	or ($is_routed[$message.sender // "" | domain_of] and ($is_routed[.address | domain_of] | not));
 
-# A bounce on its way out has no domain. It is listed only for a request that has all.
+# An outbound bounce has no sender domain, so it is listed only if all routed domains were requested.
 def is_wanted_sender:
 	if . == "MAILER-DAEMON" then $wants_all else $is_wanted[domain_of] end;
 
@@ -188,7 +193,7 @@ def is_stuck:
 	(.queue_name == "hold" or any(.recipients[]; .delay_reason) or now - .arrival_time > 60)
 	and any(.recipients[] | select(.address | test("^root@"; "i") | not); counted_domain);
 
-# At a home the newest failure gives the cause, so that old spam on hold doesn't hide a dead filter.
+# On a home, report the most recent failure so that old held spam cannot mask a broken content filter.
 def home_stats:
 	map(select(.is_held or .reason or .is_stalled)) as $failed
 	| ([($failed | max_by(.arrival_time)) // .[0]] | domain_stats)

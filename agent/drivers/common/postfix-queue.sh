@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash disable=SC2154 # lib.sh comes first
 #
-# Reads the queue of a Postfix: the relay's instance if MAIL_CONFIG names it, or else the operator's own.
-# postqueue needs the group postdrop for that, or root.
+# Reads a Postfix queue: the relay's if MAIL_CONFIG is set, otherwise the operator's. postqueue requires root
+# or the postdrop group.
 
 # read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input. The relay's
 # driver sets $routes_file.
@@ -12,7 +12,7 @@ read_queue() {
 	read_request
 	listing=$(postqueue -j) || fail "cannot read the Postfix queue: postqueue -j failed"
 	if [[ ($1 == stats || $1 == *outbound) && -z $listing ]]; then
-		echo '[]' # jq takes longer to start than all the rest
+		echo '[]' # skip jq, whose startup dominates the run time
 		return
 	fi
 	jq -nrc -f "$common_dir/postfix-queue.jq" --slurpfile request <(echo "$request") \

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Reads the entries of Postfix's recipient tables, and prints the local parts that they give one domain;
-# "*" for a catch-all.
+# Reads Postfix recipient table entries and prints the local parts for one domain, or "*" for a catch-all.
 #
 #	awk -v domain=DOMAIN -v has_bare_users=0|1
 #
-# has_bare_users: keys without a domain count too, as they do for the domains of mydestination.
+# has_bare_users: also include keys without a domain, as Postfix does for mydestination.
 
 {
 	key = tolower($1)

@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Merges a set-routes request into the stored routes, and prints the new stored routes.
+# Merges a set-routes request into the stored routes and prints the result.
 #
 #	awk -v unlisted=FILE input=stored ROUTES input=request REQUEST
 #
-# The driver has turned the request into lines like the stored ones, which may also have the state "deleted",
-# or "-" for the pins. A stored line is one of these:
+# Stored lines take one of these forms. Request lines may also use the state "deleted", or "-" for the pins.
 #	DOMAIN active|over-quota|expired ADDRESS PORT PIN[,PIN...] [SIZE_LIMIT]
 #	DOMAIN on-hold
 #	HOST probe KEY
 #
-# This is the only place where routes are validated. A line that is not understood is reported on standard
-# error and skipped; the other lines take effect. Stored routes that the request does not name are kept. They
-# are listed in FILE, each as a line of JSON, and so are those that the request has named without pins.
+# This is the only place where routes are validated. Malformed lines are reported on standard error and
+# skipped. Stored routes that the request omits, or lists without pins, are kept and written to FILE as one
+# JSON object per line.
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253
@@ -35,7 +34,7 @@ function is_port(text) {
 }
 
 function is_pin_list(text,    pins, count, i) {
-	if (text in is_valid_pin_list) # thousands of routes share a few
+	if (text in is_valid_pin_list) # cached: thousands of routes share a few pin lists
 		return 1
 	count = split(text, pins, ",")
 	for (i = 1; i <= count; i++) {
@@ -95,7 +94,7 @@ NF < 5 || NF > 6 || $6 !~ /^[0-9]*$/ || $2 !~ /^(active|over-quota|expired)$/ {
 	next
 }
 
-# No pins: the route keeps its next hop. One that has none stays as it is.
+# Without pins, update only the state, and only if the route already has a next hop.
 $5 == "-" {
 	if (has_next_hop($1))
 		state[$1] = $2

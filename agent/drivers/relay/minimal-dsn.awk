@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Replaces a delivery status notification (RFC 3464) by one that carries nothing of the original message, and
-# submits that. The relay's Postfix pipes into it every notification that it generates.
+# Bounce filter: rewrites a delivery status notification (RFC 3464) without any of the original message and
+# submits the result. The relay's Postfix pipes every notification it generates through this script.
 #
 #	awk -v sendmail=PROGRAM | -v submit=COMMAND [-v expiry_log=FILE] -f minimal-dsn.awk <notification
 #
-# The sender of relayed mail may be forged, so a bounce must be useless for spam. Postfix's own settings fall
-# short: it always returns the headers. So the notification is written anew. Of what the sender chose, only
-# the failed addresses remain, in restricted form. Notices of success or delay are dropped. The exit status is
-# EX_TEMPFAIL if the input is not understood or the submission fails; the notification then stays queued.
+# The sender of relayed mail may be forged, so bounces must be useless to spammers. Postfix always returns the
+# original headers, hence the rewrite. The only sender-controlled data left is the sanitized list of failed
+# addresses. Success and delay notices are dropped. If parsing or submission fails, the script exits with
+# EX_TEMPFAIL and the notification stays queued.
 #
-# The one exception is a bounce of a friend's outbound mail (SPEC 8.15), which is submitted in full: its
-# sender is authenticated, and needs the reason. Such mail is told by its first line. That is always the
-# relay's own Received header, and only the port for friends writes it as "Received: by friend".
+# Bounces of a friend's outbound mail (SPEC 8.15) are submitted in full, because the sender is authenticated
+# and needs the reason. They are recognized by the original's first line, which is always the relay's own
+# Received header: only the outbound port writes "Received: by friend".
 #
-# Each expired recipient of inbound mail adds a line "TIME DOMAIN" to expiry_log (SPEC 8.11). Queue listings
-# could not tell an expiry from a delivery, and would miss whatever happens while meshd is down.
+# Each expired inbound recipient adds a "TIME DOMAIN" line to expiry_log (SPEC 8.11). Queue listings cannot
+# distinguish expiry from delivery and would miss anything that expires while meshd is down.
 
 BEGIN {
 	if (submit == "")
@@ -23,7 +23,7 @@ BEGIN {
 	EX_TEMPFAIL = 75
 	RECIPIENTS_MAX = 10
 	LOCAL_PART_LENGTH_MAX = 64
-	BOUNDARY = "=_delivery-status" # no line that is copied can look like it
+	BOUNDARY = "=_delivery-status" # cannot collide with any copied line
 	STATUS = "^[45][.][0-9][0-9]?[0-9]?[.][0-9][0-9]?[0-9]?$"
 	FIRST_LINE_OF_FRIEND = "^Received: by friend with "
 	NO_SENDER = "unsent@relay.invalid" # 2bounce_notice_recipient in main.cf
@@ -51,7 +51,7 @@ function is_plain_address(text) {
 	return text ~ /^[^@]+@[^@]+$/ && text !~ /[][\001-\040"(),:;<>\\%!]/
 }
 
-# Returns the address without its extension. A local part that could hold a sentence is left out.
+# Strips the address extension and replaces any local part that could carry spam text.
 function restricted_address(address,    local_part, domain) {
 	local_part = domain = address
 	sub(/@[^@]*$/, "", local_part)
@@ -97,7 +97,8 @@ function log_expiries(    append, now, i) {
 
 # Ends one group of per-recipient fields.
 function end_recipient() {
-	if (action == "failed" && status ~ /^4/) # only expiry makes a temporary error final
+	# a failure with a 4.x.x status means that the message expired
+	if (action == "failed" && status ~ /^4/)
 		note_expiry(recipient)
 	if (action == "failed" && count < RECIPIENTS_MAX) {
 		failed_address[++count] = restricted_address(recipient)
@@ -159,7 +160,7 @@ function send_bounce() {
 	return close(submit) == 0
 }
 
-# The notification is kept up to the first line of the original message, which decides.
+# Input is buffered up to the first line of the original message, which determines whether to copy it.
 section == "copy" {
 	emit($0)
 	next

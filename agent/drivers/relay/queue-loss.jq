@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Reads the results of list-queue from before and after the queue's identity has changed, as an array. Prints
-# the fields lost_s and lost of that verb, or nothing if all the mail is still there.
+# Reads an array of two list-queue results, from before and after the queue's identity changed. Prints the
+# lost_s and lost fields, or nothing if no mail is missing.
 #
-# A domain whose oldest message is still queued has lost at least the difference; any other has lost all.
+# If a domain's oldest message is still queued, the loss is at least the drop in its count. Otherwise all its
+# mail counts as lost.
 
 . as [$before, $after]
 | [

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns the stored files into the sources of Postfix's lookup tables and the milter's table: one file each, in
-# the current directory. The driver describes them.
+# Generates the source files for Postfix's lookup tables and the milter's table in the current directory. See
+# the driver for a description of each.
 #
 #	awk input=recipients RECIPIENT_LISTS input=pins ROUTES input=routes ROUTES
 
@@ -36,8 +36,8 @@ input == "recipients" {
 	next_hop = "[" $3 "]:" $4
 }
 
-# Postfix has one TLS policy per next hop, and meshd chooses its pins. A route that meshd has not seen yet can
-# have others. Then no mail goes to that next hop, until meshd's next request.
+# Postfix has one TLS policy per next hop. A stored route that meshd has not seen yet may have conflicting
+# pins, in which case mail to that next hop is deferred until meshd's next request.
 input == "pins" {
 	if (next_hop in pins_of && pins_of[next_hop] != $5 "")
 		has_conflict[next_hop]

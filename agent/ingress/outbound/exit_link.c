@@ -14,21 +14,21 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* Each is below what the server grants us (RFC 5321 4.5.3.2), so that it hears why we defer. */
+/* Shorter than the mail server's timeouts (RFC 5321 4.5.3.2), so that it receives our deferral reason. */
 enum {
-	STEP_TIMEOUT_MS = 5000,       /* for each step up to MAIL, while another exit is left to try */
-	LONG_STEP_TIMEOUT_MS = 15000, /* at the last exit; and for RCPT, at which an exit may test its port */
-	TRANSFER_TIMEOUT_MS = 100000, /* once an exit has the transaction: for a reply, or for a write */
+	STEP_TIMEOUT_MS = 5000,        /* for each step up to MAIL, while another exit is left to try */
+	LONG_STEP_TIMEOUT_MS = 15000,  /* for the last exit, and for RCPT, where an exit may test port 25 */
+	TRANSFER_TIMEOUT_MS = 100000,  /* per reply or write, once an exit has accepted a recipient */
 	FINAL_DOT_TIMEOUT_MS = 240000, /* giving up here may cause a duplicate */
-	READS_PER_TURN = 16,           /* before other connections get their turn */
+	READS_PER_TURN = 16,           /* before yielding to other connections */
 };
 
 enum phase {
-	PHASE_IDLE, /* the owner is to call next */
+	PHASE_IDLE, /* waiting for the next request or write */
 	PHASE_CONNECTING,
 	PHASE_HANDSHAKE,
 	PHASE_DIALOGUE,
-	PHASE_WRITING, /* a piece of the message */
+	PHASE_WRITING, /* sending message data */
 };
 
 struct exit_link {
@@ -39,11 +39,11 @@ struct exit_link {
 	enum submission_request request;
 	struct exchange_plan plan;
 
-	struct exit_list exits; /* in the order in which they are tried for this recipient */
+	struct exit_list exits; /* in the order to try for this recipient */
 	unsigned tried;
-	struct exit_answer answer; /* the one that prevails so far */
-	bool has_exit;             /* the last that was tried has accepted a recipient */
-	bool is_lost;              /* `answer` stands for the rest of the transaction */
+	struct exit_answer answer; /* best answer so far */
+	bool has_exit;             /* the current exit has accepted a recipient */
+	bool is_lost;              /* no usable exit: fail the rest of the transaction with `answer` */
 
 	struct stream *stream;
 	enum phase phase;
@@ -57,7 +57,7 @@ static void on_stream(void *owner, bool has_timed_out);
 
 /* --- Results --- */
 
-/* Closes the connection. Says QUIT if the exit waits for a command, but does not wait for the reply. */
+/* Closes the connection, sending QUIT first if the exit expects a command. Does not wait for the reply. */
 static void disconnect(struct exit_link *link)
 {
 	struct bytes quit = text_bytes("QUIT\r\n");
@@ -82,8 +82,7 @@ static const struct exit *current_exit(const struct exit_link *link)
 	return &link->exits.list[link->tried - 1];
 }
 
-/* Takes the result of the exchange as the current exit's answer. Closes a connection that is of no more use.
- */
+/* Records the exchange result as the current exit's answer. Disconnects unless the session can continue. */
 static void record_result(struct exit_link *link)
 {
 	const struct exchange_result *result = &link->exchange.result;
@@ -124,7 +123,7 @@ static void restart_timeout(struct exit_link *link)
 	stream_set_timeout(link->stream, timeout_ms);
 }
 
-/* Starts to connect to the next exit. Returns false if that fails at once. */
+/* Starts connecting to the next exit. Returns false on immediate failure. */
 static bool connect_next(struct exit_link *link)
 {
 	const struct address *own = &link->ingress->settings->vpn.address;
@@ -145,14 +144,14 @@ static bool connect_next(struct exit_link *link)
 	return true;
 }
 
-/* Goes on after a result: tries the next exit, or reports the answer. */
+/* Tries the next exit if needed; otherwise reports the answer. */
 static void proceed(struct exit_link *link)
 {
 	while (!link->has_exit && link->tried < link->exits.count) {
 		if (connect_next(link))
 			return;
 	}
-	/* If no exit answers, the server need not wait for each further recipient as long. */
+	/* If no exit replied, fail later recipients immediately instead of timing out again. */
 	link->is_lost |= link->answer.result.code == 0;
 	report(link, &link->answer);
 }
@@ -172,7 +171,7 @@ static void try_exits(struct exit_link *link)
 	proceed(link);
 }
 
-/* --- The dialogue. Each step returns true if another can follow at once --- */
+/* --- SMTP dialog. Each step returns true if the next can run immediately --- */
 
 static bool fail(struct exit_link *link, struct reason reason)
 {
@@ -238,7 +237,7 @@ static bool step_handshake(struct exit_link *link)
 	return perform_action(link, exchange_tls_ready(&link->exchange));
 }
 
-/* Writes what is pending, and then reads the reply, unless that was a piece of the message. */
+/* Writes pending output, then reads the reply if the output was a command. */
 static bool step_transfer(struct exit_link *link)
 {
 	int result = stream_write(link->stream, &link->pending);
@@ -281,14 +280,14 @@ static void on_stream(void *owner, bool has_timed_out)
 	stream_wait_writable(link->stream);
 }
 
-/* --- The owner's calls --- */
+/* --- Public interface --- */
 
 static void on_start(uv_timer_t *timer)
 {
 	struct exit_link *link = timer->data;
 
 	if (link->is_lost) {
-		link->answer.result.code = 0; /* a refusal was about another recipient */
+		link->answer.result.code = 0; /* do not reuse another recipient's rejection */
 		report(link, &link->answer);
 		return;
 	}
@@ -297,7 +296,7 @@ static void on_start(uv_timer_t *timer)
 		return;
 	}
 	if (link->request == SUBMIT_END) {
-		link->pending = text_bytes(".\r\n"); /* a decoded message ends with a line */
+		link->pending = text_bytes(".\r\n"); /* decoded data always ends with a newline */
 		link->phase = PHASE_DIALOGUE;
 		restart_timeout(link);
 	} else {

@@ -1,43 +1,42 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Passes one transaction of the home's server to an exit, while the server waits
- * (proto/outbound/exit_selection.h).
+ * Proxies one outbound transaction from the mail server to an exit (proto/outbound/exit_selection.h).
  *
- * The exits are tried in turn until one accepts a recipient; that one gets the rest. The message streams
- * through, and is never stored. If the connection is lost, the rest of the transaction is deferred.
+ * Exits are tried in turn, and the first to accept a recipient gets the rest of the transaction. The message
+ * is streamed, never stored. If the connection is lost, the remaining commands are deferred.
  */
 #pragma once
 
 #include "agent/ingress/ingress.h"
 #include "proto/outbound/exit_selection.h"
 
-enum { EXIT_CHUNK_MAX = 4096 }; /* bytes of a message that are written at a time */
+enum { EXIT_CHUNK_MAX = 4096 }; /* maximum message bytes per write */
 
 struct exit_link;
 
 struct exit_answer {
-	struct exit exit;              /* that gave it, or failed to; zeroed if there is no exit */
-	struct exchange_result result; /* a 354 to DATA has the code 250 */
+	struct exit exit;              /* the exit that replied or failed; zeroed if there are no exits */
+	struct exchange_result result; /* a 354 reply to DATA is reported as 250 */
 };
 
 /*
- * Called from the loop, and never from within a call of the owner: with the answer to exit_link_request(),
- * borrowed; or with NULL when exit_link_write() has finished. It must not call the link.
+ * Called with the borrowed answer to exit_link_request(), or with NULL when exit_link_write() completes.
+ * Always runs from the event loop, never synchronously. Must not call any exit_link_*() function.
  */
 typedef void exit_link_fn(void *context, const struct exit_answer *answer);
 
-/* Returns a new link, which has no connection yet. */
+/* Returns a new, unconnected link. */
 struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback, void *context);
 
-/* Passes on SUBMIT_RECIPIENT, SUBMIT_DATA or SUBMIT_END. The previous call must have finished. */
+/* Forwards SUBMIT_RECIPIENT, SUBMIT_DATA or SUBMIT_END. The previous operation must have completed. */
 void exit_link_request(
         struct exit_link *link, enum submission_request request, const struct envelope *envelope);
 
 /*
- * Passes on a decoded piece of the message, of up to EXIT_CHUNK_MAX bytes. Returns true if that has finished,
- * and otherwise calls back. A failure shows only in the answer to SUBMIT_END.
+ * Forwards up to EXIT_CHUNK_MAX bytes of decoded message data. Returns true if the write completed; otherwise
+ * the callback runs later. Errors are reported only in the answer to SUBMIT_END.
  */
 bool exit_link_write(struct exit_link *link, struct bytes chunk);
 
-/* Frees the link, at any time. The exit drops a message that has not ended. NULL is allowed. */
+/* Frees the link in any state. The exit discards an incomplete message. NULL is allowed. */
 void exit_link_close(struct exit_link *link);

@@ -16,9 +16,9 @@
 #include "store/file.h"
 
 /*
- * Each address takes 500 connections a second; others wait in the kernel's queue. So a flood cannot push a
- * client out (smarthost_client.h) before it has had time to log in, and its TLS handshakes leave the loop
- * time for incoming mail.
+ * Each listener accepts 500 connections per second; the rest wait in the listen backlog. This keeps a flood
+ * from evicting clients before they can log in (smarthost_client.h) and from starving inbound mail with TLS
+ * handshakes.
  */
 enum {
 	ACCEPT_COST_MS = 2,
@@ -70,7 +70,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 		if (fd < 0 && errno == EAGAIN)
 			return;
 		if (fd < 0)
-			break; /* such as for lack of descriptors */
+			break; /* for example, out of descriptors */
 		INVARIANT(sockaddr_address(&peer, &source, &port) == RESULT_OK);
 		smarthost_client_accept(ingress, fd, &source);
 	}
@@ -78,7 +78,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 	uv_timer_start(&listener->pause, on_pause_ended, ACCEPT_BURST_MS, 0);
 }
 
-/* Returns NULL, with errno, if it cannot listen. */
+/* Returns NULL and sets errno on failure. */
 static struct smarthost_listener *open_listener(struct ingress *ingress, const struct address *address)
 {
 	int fd = listen_at(&(struct endpoint){*address, SMARTHOST_PORT});
@@ -86,7 +86,7 @@ static struct smarthost_listener *open_listener(struct ingress *ingress, const s
 
 	if (fd < 0)
 		return NULL;
-	listen(fd, SOMAXCONN); /* a longer queue, since we pause */
+	listen(fd, SOMAXCONN); /* larger backlog, since accepts are throttled */
 	listener = allocate(1, sizeof *listener);
 	*listener = (struct smarthost_listener){.ingress = ingress, .fd = fd};
 	INVARIANT(uv_poll_init_socket(&ingress->loop, &listener->poll, fd) == 0);
@@ -115,7 +115,7 @@ static void close_listener(struct smarthost_listener *listener)
 	close(listener->fd);
 }
 
-/* Opens the listeners that are missing, or closes all. Returns why one could not be opened. */
+/* Opens any missing listeners, or closes all of them. Returns the reason if one fails to open. */
 static struct reason update_listeners(struct ingress *ingress, bool is_open)
 {
 	struct reason failure = NO_REASON;
@@ -141,7 +141,7 @@ static struct reason update_listeners(struct ingress *ingress, bool is_open)
 
 /* --- The secrets --- */
 
-/* Reads the password. Returns why the file is of no use; no reason if it is missing. */
+/* Reads the password. Returns the reason if the file is unusable; a missing file is not an error. */
 static struct reason read_password(const struct paths *paths, struct smarthost_password *password)
 {
 	struct path path = path_join(paths->etc, SMARTHOST_PASSWORD_FILE);
@@ -156,7 +156,7 @@ static struct reason read_password(const struct paths *paths, struct smarthost_p
 	return is_valid ? NO_REASON : reason_about(path.text, text_reason("malformed"));
 }
 
-/* Reads tls.pem if it has changed. After an error the last good key stays. Returns false if there is none. */
+/* Reloads tls.pem if it changed, keeping the previous key on error. Returns false if no key is loaded. */
 static bool update_tls(struct ingress *ingress)
 {
 	struct smarthost *smarthost = &ingress->smarthost;
@@ -170,7 +170,7 @@ static bool update_tls(struct ingress *ingress)
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* strangers would fill it */
+	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* any client could fill it */
 	if (!tls_use_own_certificate(context, &ingress->paths)) {
 		SSL_CTX_free(context);
 		return smarthost->tls != NULL;

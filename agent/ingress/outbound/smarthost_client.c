@@ -13,14 +13,14 @@
 #include "store/message_log.h"
 
 enum {
-	/* Clients that have not logged in. At the pace of smarthost.c each stays for a third of a second. */
+	/* At the accept rate in smarthost.c, this gives each client a third of a second to log in. */
 	UNAUTHENTICATED_PER_SOURCE_MAX = 256,
 	UNAUTHENTICATED_MAX = 512,
 	LOGGED_IN_MAX = 128,         /* Postfix opens 20 connections to a smarthost */
-	LOGIN_TIMEOUT_MS = 20000,    /* from the connect, whatever the client sends */
+	LOGIN_TIMEOUT_MS = 20000,    /* from connect; not extended by activity */
 	COMMAND_TIMEOUT_MS = 300000, /* RFC 5321 4.5.3.2.7 */
 	INPUT_SIZE = EXIT_CHUNK_MAX - 1,
-	STEPS_PER_TURN = 16, /* before other connections get their turn */
+	STEPS_PER_TURN = 16, /* before yielding to other connections */
 };
 
 struct smarthost_client {
@@ -32,9 +32,9 @@ struct smarthost_client {
 	struct bytes input, output; /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
 
-	/* The transaction, from its first recipient on. */
+	/* Transaction state, valid after the first recipient. */
 	struct exit_link *link;
-	bool awaits_link; /* nothing is read, and no timeout runs, until the link calls back */
+	bool awaits_link; /* reads and timeouts are suspended until the link calls back */
 	char id[QUARANTINE_ID_SIZE];
 	struct mailbox *accepted; /* grown by array_add() */
 	unsigned accepted_count;
@@ -64,7 +64,7 @@ static void log_recipient(
 	records_log(client->ingress, &record);
 }
 
-/* Logs each recipient whose fate `answer` decides, or remembers one that was accepted. */
+/* Logs the recipients for which `answer` is final, or remembers a newly accepted recipient. */
 static void record_answer(struct smarthost_client *client, const struct exit_answer *answer)
 {
 	const struct submission *session = &client->session;
@@ -87,7 +87,7 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 	client->ingress->is_status_dirty = true;
 }
 
-/* Has the event loop resume the session. */
+/* Handles the exit's answer and schedules the session to resume. */
 static void on_link(void *context, const struct exit_answer *answer)
 {
 	struct smarthost_client *client = context;
@@ -249,7 +249,7 @@ static void on_stream(void *owner, bool has_timed_out)
 		stream_wait_writable(client->stream);
 }
 
-/* Closes the oldest client that has not logged in, if `source` has too many of them, or all together have. */
+/* Drops the oldest unauthenticated client if the per-source or total limit is reached. */
 static void make_room(struct ingress *ingress, const struct address *source)
 {
 	struct smarthost_client *oldest = NULL, *oldest_of_source = NULL;

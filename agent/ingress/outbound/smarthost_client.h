@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A client's connection to the smarthost port (proto/outbound/submission.h), and the lines that its mail
- * leaves in messages.log.
+ * Client connections to the smarthost port (proto/outbound/submission.h) and their messages.log entries.
  *
- * Anybody nearby can connect, also from the server's own address. So no address is ever banned, and a new
- * client is never turned away: if too many have not logged in, the oldest of them makes room.
+ * An attacker on this machine or its network may share the mail server's address, so we never ban addresses
+ * or refuse new clients. If too many clients are unauthenticated, the oldest is dropped.
  */
 #pragma once
 
 #include "agent/ingress/ingress.h"
 
-/* Takes the accepted, non-blocking socket `fd`. */
+/* Takes ownership of the accepted, non-blocking socket `fd`. */
 void smarthost_client_accept(struct ingress *ingress, int fd, const struct address *source);
 
-/* Closes all connections, since the password has changed. The server keeps what no exit has confirmed. */
+/* Closes all connections after a password change. Unacknowledged mail stays in the mail server's queue. */
 void smarthost_clients_close_all(struct ingress *ingress);

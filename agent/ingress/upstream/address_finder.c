@@ -13,9 +13,9 @@ struct address_finder {
 	struct ingress *ingress;
 	enum upstream_family family;
 	address_finder_done_fn *done;
-	struct home_server server; /* the setting when the search began */
+	struct home_server server; /* the `home` setting when the search began */
 	struct upstream_addr_search search;
-	struct upstream_route route; /* being tried */
+	struct upstream_route route; /* current candidate */
 };
 
 static void on_result(void *context, const struct exchange_result *result);
@@ -32,7 +32,7 @@ static void try_next(struct address_finder *finder)
 		        .client = finder->route.source,
 		        .server = finder->route.server};
 
-		/* A greeting can take many seconds. Until the first result, this is the best guess. */
+		/* The greeting can take many seconds, so use this candidate until a result is in. */
 		if (upstream_addr->state == UPSTREAM_ADDR_UNTESTED)
 			upstream_addr->address = request.server;
 		upstream_start(ingress, &request, on_result, finder);

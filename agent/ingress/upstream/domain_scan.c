@@ -11,12 +11,12 @@
 struct domain_scan {
 	struct ingress *ingress;
 	domain_scan_done_fn *done;
-	struct upstream *upstream;      /* one connection for each client */
-	struct address client;          /* first the foreign one; then length 0, for this machine */
-	struct domain_name probed;      /* already accepted from this machine; "": none */
+	struct upstream *upstream;      /* one connection per client address */
+	struct address client;          /* external on the first pass; length 0 (local) on the second */
+	struct domain_name probed;      /* domain that already passed a local probe, or "" */
 	struct checked_domain *domains; /* a copy, since the settings may be reloaded */
 	unsigned count;
-	unsigned index; /* of the domain that is being asked for */
+	unsigned index; /* current entry in `domains` */
 };
 
 const char *domain_scan_probe_domain(const struct ingress *ingress)
@@ -83,7 +83,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	if (entry->is_rejected)
 		entry->reason = exchange_reason(result);
 	if (result->code == 0 || result->step != STEP_RCPT)
-		scan->index = scan->count; /* this client gets no answers */
+		scan->index = scan->count; /* no RCPT reply: end this pass */
 	probe_next(scan);
 }
 

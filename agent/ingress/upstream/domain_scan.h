@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks the home's server for postmaster at each claimed domain, to find those that it rejects.
+ * Probes postmaster at each local domain to find the domains that the mail server rejects.
  *
- * Postfix and Exim accept any domain from this machine, so we also ask as a foreign client. A server may
- * greylist or refuse that client for many reasons. So only a reply about the recipient counts.
+ * Postfix and Exim accept any domain from localhost, so we also probe from an external address. The server
+ * may greylist or reject that client for unrelated reasons, so only recipient errors count.
  */
 #pragma once
 
@@ -12,13 +12,13 @@
 typedef void domain_scan_done_fn(struct ingress *ingress);
 
 /*
- * Returns the domain whose postmaster stands for the whole server: the first that passed the latest survey,
- * or else the first. A domain must be claimed.
+ * Returns the domain to use for server health probes: the first that passed the last scan, otherwise the
+ * first configured. Requires at least one local domain.
  */
 const char *domain_scan_probe_domain(const struct ingress *ingress);
 
 /*
- * Sets `ingress->status.domains`, and then calls `done`, from the loop. A domain must be claimed, and the
- * server must just have been probed.
+ * Updates `ingress->status.domains`, then calls `done` from the event loop. Requires at least one local
+ * domain and a fresh server probe.
  */
 void domain_scan_start(struct ingress *ingress, domain_scan_done_fn *done);

@@ -17,7 +17,7 @@ static bool rewrites_datagram(const struct address *client)
 	socklen_t target_length = sizeof target, source_length = sizeof source;
 	struct endpoint seen;
 	char byte = 0;
-	/* Loopback delivers within the call that sends. */
+	/* Loopback delivery is synchronous. */
 	bool has_arrived = sender >= 0 && receiver >= 0 &&
 	                   getsockname(receiver, (struct sockaddr *)&target, &target_length) == 0 &&
 	                   sendto(sender, &byte, 1, 0, (struct sockaddr *)&target, target_length) == 1 &&

@@ -22,10 +22,10 @@ struct open_relay_check {
 	struct local_networks networks;
 	unsigned next;               /* index in `networks` */
 	unsigned first_new_refusal;  /* index in `plan.refusals` */
-	struct address address;      /* being asked */
-	struct proxy_refusal proxy;  /* what listens there */
-	uint32_t hung_listener;      /* it has accepted and then kept silent, so it is not asked again */
-	bool is_without_dns;         /* the second recipient is being asked for */
+	struct address address;      /* address being probed */
+	struct proxy_refusal proxy;  /* identifies the listener on `address` */
+	uint32_t hung_listener;      /* inode of a listener that timed out; skipped from then on */
+	bool is_without_dns;         /* retrying with OPEN_RELAY_RECIPIENT_WITHOUT_DNS */
 	enum open_relay_result best; /* the answer that `result.reason` quotes */
 	struct open_relay_check_result result;
 };
@@ -46,7 +46,7 @@ static void probe_address(struct open_relay_check *test, bool is_without_dns)
 	upstream_start(test->ingress, &request, on_result, test);
 }
 
-/* Returns true if the proxy at the current address has refused in this test, or often enough before. */
+/* Returns true if the current proxy already denied relaying in this run, or often enough in earlier runs. */
 static bool has_refused(const struct open_relay_check *test)
 {
 	return proxy_refusals_count(test->plan.refusals, test->first_new_refusal, &test->proxy) > 0 ||

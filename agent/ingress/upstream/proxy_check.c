@@ -8,7 +8,7 @@
 
 #include "agent/net/socket_table.h"
 
-/* Returns true if `path`, a /proc/PID/comm, is that of the port proxy of podman or Docker, run by `user`. */
+/* Returns true if `path` (/proc/PID/comm) belongs to a podman or Docker port proxy run by `user`. */
 static bool is_rootless_proxy(const char *path, uid_t user)
 {
 	char name[32] = "";

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Finds out who has accepted a connection to this machine: the server, a container behind DNAT, or a port
+ * Determines what accepted a local connection: the mail server itself, a container behind DNAT, or a port
  * proxy, which hides the client's address.
  *
- * docker-proxy takes the connections that no DNAT rule matches: those to loopback, all of IPv6 by default,
- * and IPv4 too after the firewall was flushed. Like socat or a plain HAProxy, it has then a second connection
- * that has received just the greeting that we have. The proxy of a rootless container has that connection in
- * another network namespace, so it is known by its name.
+ * docker-proxy handles connections that match no DNAT rule: loopback, all IPv6 by default, and IPv4 after a
+ * firewall flush. Like socat or plain HAProxy, it can be detected by its backend connection, which has
+ * received exactly as many greeting bytes as ours. A rootless container's proxy keeps that connection in
+ * another network namespace, so it is detected by process name.
  */
 #pragma once
 
 #include "proto/smtp/exchange.h"
 
 struct proxy_check {
-	struct endpoint client, server; /* the ends of our socket, which has sent nothing yet */
-	uint64_t greeting_bytes;        /* all that it has received */
-	bool is_container; /* the server is known to be in one, so whatever accepts on the host is a proxy */
+	struct endpoint client, server; /* endpoints of our socket, which has sent nothing yet */
+	uint64_t greeting_bytes;        /* bytes received so far */
+	bool is_container;              /* the server is in a container, so any host listener is a proxy */
 };
 
 /*
- * Returns the passage of a connection whose greeting has just arrived; never LOCAL_PATH_NONE. To look for a
- * proxy means to read all sockets and processes. That is left out if `direct_listener` has accepted: the id
- * of a listening socket (socket_table.h) that is known to be none, or 0.
+ * Classifies a connection just after its greeting arrives; never returns LOCAL_PATH_NONE. Detecting a proxy
+ * requires scanning all sockets and processes. The scan is skipped if the listener is `direct_listener`, the
+ * inode of a socket known not to be a proxy (0: none).
  */
 enum local_path proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener);

@@ -11,7 +11,7 @@
 #include "agent/ingress/upstream/upstream.h"
 #include "store/json_file.h"
 
-/* Root's own memory of the proxies that have refused: one refusal for setup, and one for doctor. */
+/* Root's record of proxies that denied relaying. Allows two probes: one for setup and one for doctor. */
 #define REFUSALS_FILE "meshd-proxy-refusals.json"
 enum { REFUSALS_MAX = 2 };
 
@@ -31,7 +31,7 @@ static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_family 
 	address_finder_run(ingress, family);
 	address =
 	        upstream_addr->state == UPSTREAM_ADDR_PROXY ? &upstream_addr->proxy : &upstream_addr->address;
-	/* The rule for IPv6 cannot be added where that is switched off. */
+	/* The IPv6 routing rule cannot be added if IPv6 is disabled. */
 	has_run = upstream_addr->state != UPSTREAM_ADDR_UNTESTED &&
 	          !(family == UPSTREAM_IPV6 && upstream_addr->state == UPSTREAM_ADDR_NO_RULE);
 	return json_pack("{s:s, s:s, s:s, s:s}", "result",
@@ -76,7 +76,7 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 {
 	struct relaying *relaying = context;
 	bool is_open = result->relaying_count > 0;
-	/* A server that listens only at loopback has passed. */
+	/* A server that listens only on loopback passes. */
 	bool has_run = is_open || (result->unanswered_count == 0 &&
 	                                  (result->refused_count > 0 || relaying->is_server_up));
 	json_t *addresses = json_array();
@@ -111,7 +111,7 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 
 	if (upstream_port(settings) != port || !upstream_is_local(settings)) {
 		settings->home_server = (struct home_server){.port = port};
-		settings->relay = false; /* the caller knows who has port 25 now */
+		settings->relay = false; /* trust the caller that this port is not the relay's */
 	}
 	json_object_set_new(report, "ipv4", test_upstream_addr(ingress, UPSTREAM_IPV4));
 	json_object_set_new(report, "ipv6", test_upstream_addr(ingress, UPSTREAM_IPV6));

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshd-ingress --test-server`: tests a server on this machine as the running ingress would, for
- * `meshctl setup` and `meshctl doctor`. test_server in cli/scripts/lib.sh describes the JSON that it prints.
+ * `meshd-ingress --test-server`: runs the daemon's checks once against a local mail server, for `meshctl
+ * setup` and `meshctl doctor`. See test_server in cli/scripts/lib.sh for the JSON output.
  */
 #pragma once
 
 #include "agent/ingress/ingress.h"
 
 /*
- * Tests the server at `port`, with postmaster at each of `domains`, and prints the results. Changes the
- * setting `home` in `ingress` unless it names that port of this machine. Runs the loop. Returns false if
- * nothing could be printed.
+ * Tests the server on `port`, probing postmaster at each of `domains`, and prints the results. Overrides the
+ * `home` setting in `ingress` if it points elsewhere. Runs the event loop. Returns false on an output error.
  */
 bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domains, unsigned domain_count);

@@ -13,7 +13,7 @@
 #include "store/helo_name.h"
 #include "store/ingress_status.h"
 
-/* A survey may leave a refusal in the server's log, so it is rare. After a fault it is repeated sooner. */
+/* Scans can leave rejections in the server's log, so they are infrequent except after a failure. */
 enum { SCAN_RETRY_MS = 5000, SCAN_INTERVAL_MS = 10 * 60000 };
 
 static enum server_state state_of(const struct exchange_result *result)
@@ -88,7 +88,7 @@ void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_
 	upstream_start(ingress, &request, done, context);
 }
 
-/* --- A round: the way by IPv4, postmaster, the way by IPv6, the open relay, and the domains --- */
+/* --- Probe round: IPv4 address, postmaster, IPv6 address, open relay check, domain scan --- */
 
 static void finish_round(struct ingress *ingress)
 {
@@ -112,7 +112,7 @@ static void on_scan_done(struct ingress *ingress)
 	        is_domain_rejected ? backoff_next(ingress->scan_backoff_ms, SCAN_RETRY_MS, SCAN_INTERVAL_MS)
 	                           : 0;
 	ingress->scanned_ms = ingress->schedule.probed_ms;
-	/* The survey may have found a domain that works, in place of the one that was probed. */
+	/* The scan may have found a working domain to probe instead. */
 	if (ingress->status.server == SERVER_STATE_NO_POSTMASTER && ingress->settings->domain_count > 0)
 		server_monitor_probe(ingress, domain_scan_probe_domain(ingress), on_reprobe, ingress);
 	else
@@ -152,7 +152,7 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 	scan_if_due(ingress);
 }
 
-/* Only a port proxy is tested for an open relay, so that other servers have no refusals in their logs. */
+/* Runs the open relay check only behind a port proxy, to keep rejections out of other servers' logs. */
 static void on_ipv6_search_done(struct ingress *ingress)
 {
 	struct open_relay_check_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};
@@ -226,9 +226,9 @@ static void start_round(struct ingress *ingress)
 		probe_postmaster(ingress);
 }
 
-/* --- When a round is due --- */
+/* --- Scheduling --- */
 
-/* Returns the id of the server's listening socket; 0 if this machine shows none. */
+/* Returns the inode of the server's listening socket, or 0 if none is visible on this machine. */
 static uint32_t server_socket(const struct ingress *ingress)
 {
 	const struct endpoint server = {

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Probes the home's server, and records the results in `ingress->status`: is it up, does it accept
- * postmaster at each domain, can it see the original client, also by IPv6, and does a port proxy make it an
- * open relay. No result keeps a message from being tried.
+ * Probes the mail server and records in `ingress->status` whether it is up, accepts postmaster at each
+ * domain, sees original client addresses (IPv4 and IPv6), and is an open relay because of a port proxy.
+ * Delivery is always attempted, whatever the results.
  */
 #pragma once
 
 #include "agent/ingress/upstream/upstream.h"
 
-/* Call it every second. Returns true if a round of probes was due; it starts if a domain is claimed. */
+/* Call once a second. Returns true if a probe round was due. Rounds are skipped without a local domain. */
 bool server_monitor_tick(struct ingress *ingress);
 
-/* Makes a round due that asks for each domain, and has the next ones come at the short interval. */
+/* Schedules a probe round with a domain scan and switches to the short probe interval. */
 void server_monitor_refresh(struct ingress *ingress);
 
-/* Probes postmaster at `domain` from this machine's own address. `done` is called as by upstream_start(). */
+/* Probes postmaster at `domain` from a local address. See upstream_start() for `done`. */
 void server_monitor_probe(struct ingress *ingress, const char *domain, upstream_done_fn *done, void *context);
 
 /* Records the result of a probe for postmaster, whether a relay or the ingress started it. */
 void server_monitor_record(struct ingress *ingress, const struct exchange_result *result);
 
 /*
- * Checks whether the server can see original client addresses, and records the result. Returns false if no
- * message can be passed on; see visibility_stops_mail().
+ * Checks and records whether the server can see original client addresses. Returns false if mail cannot be
+ * forwarded; see visibility_stops_mail().
  */
 bool server_monitor_check_transparency(struct ingress *ingress);

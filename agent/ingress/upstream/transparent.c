@@ -35,8 +35,8 @@ static void add_attribute(struct route_message *message, unsigned short type, co
 }
 
 /*
- * Returns true if the kernel would deliver the server's replies to `client` on this machine. Asks it
- * (rtnetlink(7)) for the route of a packet from `server_port` to one of our source ports at `client`.
+ * Returns true if the server's replies to `client` would be delivered locally. Queries rtnetlink(7) for the
+ * route from `server_port` to one of our source ports on `client`.
  */
 static bool replies_stay_local(const struct address *client, uint16_t server_port)
 {
@@ -102,7 +102,7 @@ bool transparent_is_ready(const struct address *client, uint16_t server_port)
 	return replies_stay_local(client, server_port);
 }
 
-/* Starts to connect `fd`, which may be -1. Returns it, or closes it and returns -1 with errno. */
+/* Starts connecting `fd`, which may be -1. Returns `fd`, or closes it and returns -1 with errno set. */
 static int start_connect(int fd, const struct address *server, uint16_t port)
 {
 	struct sockaddr_storage target;

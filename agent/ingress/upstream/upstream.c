@@ -21,26 +21,25 @@
 enum {
 	ADDRESSES_MAX = 8,
 	CONNECT_TIMEOUT_MS = 10000,
-	TEST_CONNECT_TIMEOUT_MS = 2000, /* within this machine, for one of many addresses: two SYN */
-	/* For a whole exchange. proto/milter/session.h adds them up; some servers delay a refusal by 25 s. */
+	TEST_CONNECT_TIMEOUT_MS = 2000, /* per local candidate address; allows two SYNs */
+	/* Per exchange; proto/milter/session.h depends on the sum. Some servers delay rejections by 25 s. */
 	RECIPIENT_TIMEOUT_MS = 50000,
 	MESSAGE_TIMEOUT_MS = 300000,
-	HOLD_TIMEOUT_MS =
-	        90000, /* between exchanges; a server would log a longer silence against the client */
+	HOLD_TIMEOUT_MS = 90000, /* idle limit; quit before the server logs a timeout against the client */
 	/* Time for the server to close first; otherwise TIME_WAIT would tie up our few source ports. */
 	QUIT_TIMEOUT_MS = 2000,
 	CHUNK_SIZE = 4096,         /* message bytes read at a time; encoding may double them */
-	STEPS_PER_TURN = 64,       /* before other connections get their turn */
+	STEPS_PER_TURN = 64,       /* before yielding to other connections */
 	PROXY_SOURCE_PORT = 25025, /* the original port isn't known */
 };
 
 enum phase {
-	PHASE_CONNECTING, /* also while there is no connection */
+	PHASE_CONNECTING, /* or not connected */
 	PHASE_DIALOGUE,
 	PHASE_HANDSHAKE,
 	PHASE_MESSAGE,
 	PHASE_DOT,
-	PHASE_HELD, /* the connection waits for the next exchange */
+	PHASE_HELD, /* idle between exchanges */
 	PHASE_QUITTING,
 };
 
@@ -49,27 +48,27 @@ enum progress { PROGRESS_MADE, PROGRESS_BLOCKED, PROGRESS_ENDED };
 
 struct upstream {
 	struct ingress *ingress;
-	upstream_done_fn *done; /* NULL once it was called */
+	upstream_done_fn *done; /* NULL after being called */
 	void *context;
-	bool is_closed; /* by its owner: it is freed when the connection has ended */
+	bool is_closed; /* upstream_close() was called; free on disconnect */
 	struct upstream_request request;
 	struct home_server server; /* a copy: the settings may be reloaded */
 	bool is_local;
-	struct address client, fallback; /* those of `request`, until the fallback is taken */
+	struct address client, fallback; /* copied from `request`; `client` may switch to the fallback */
 
 	uv_timer_t start_timer;
 	uv_getaddrinfo_t lookup;
-	struct address addresses[ADDRESSES_MAX]; /* of the server; only a host name has several */
+	struct address addresses[ADDRESSES_MAX]; /* more than one only for a host name */
 	unsigned address_count, tried;
-	struct address source; /* to bind, unless we connect from `client`; length 0: any */
+	struct address source; /* bind address for non-transparent connections; length 0: any */
 
-	enum probe_identity identity; /* of a probe */
+	enum probe_identity identity; /* probes only */
 	unsigned tried_identities;
-	struct exchange_result first_result; /* of that probe; code 0: none yet */
+	struct exchange_result first_result; /* result for the first identity tried; code 0: none yet */
 
 	struct stream *stream;
-	int fd;                  /* of `stream` */
-	struct proxy_check ends; /* of `stream` */
+	int fd;                  /* owned by `stream` */
+	struct proxy_check ends; /* socket endpoints */
 	enum phase phase;
 	struct exchange exchange;
 	off_t message_offset;
@@ -141,8 +140,8 @@ static void disconnect(struct upstream *upstream)
 }
 
 /*
- * Ends the connection, and frees `upstream` if its owner has closed it. If no result was reported yet,
- * reports one with `reason`.
+ * Disconnects and reports `reason` if a result is still pending. Frees `upstream` if upstream_close() was
+ * called.
  */
 static enum progress end(struct upstream *upstream, struct reason reason)
 {
@@ -175,9 +174,9 @@ static void start_exchange_timeout(struct upstream *upstream)
 	        upstream->request.plan.has_message ? MESSAGE_TIMEOUT_MS : RECIPIENT_TIMEOUT_MS);
 }
 
-/* --- Checking the way --- */
+/* --- Upstream address checks --- */
 
-/* Tells the way what a real client has met, unless the setting `home` has changed meanwhile. */
+/* Updates the upstream address state from a real client's result, unless the `home` setting has changed. */
 static void update_upstream_addr(struct upstream *upstream)
 {
 	struct ingress *ingress = upstream->ingress;
@@ -189,8 +188,9 @@ static void update_upstream_addr(struct upstream *upstream)
 }
 
 /*
- * Finds out who has passed the greeting on, before we send anything. `is_open`: the greeting was positive, so
- * a proxy still has its own connection. Returns false if this one is of no use.
+ * Checks whether the greeting came through a proxy, before we send anything. `is_open` means that the
+ * greeting was positive, so any proxy's backend connection is still visible. Returns false if the connection
+ * must not be used.
  */
 static bool check_passage(struct upstream *upstream, bool is_open)
 {
@@ -225,7 +225,7 @@ static enum progress abandon_proxied(struct upstream *upstream)
 	return PROGRESS_BLOCKED;
 }
 
-/* --- Who a probe says it is --- */
+/* --- Probe identity --- */
 
 static bool has_helo_name(const struct ingress *ingress)
 {
@@ -246,8 +246,8 @@ static void choose_helo(struct upstream *upstream)
 }
 
 /*
- * Returns true if this machine's probe is to be repeated with another identity. If all fail, the result is
- * the first refusal.
+ * Selects the next identity and returns true if a local probe should be retried. If all identities fail,
+ * restores the first rejection as the result.
  */
 static bool try_next_identity(struct upstream *upstream)
 {
@@ -272,7 +272,7 @@ static bool try_next_identity(struct upstream *upstream)
 	return false;
 }
 
-/* --- The dialogue --- */
+/* --- SMTP dialog --- */
 
 static void start_tls(struct upstream *upstream)
 {
@@ -345,7 +345,7 @@ static enum progress step_handshake(struct upstream *upstream)
 	if (result == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
 	if (result == STREAM_FAILED && !upstream->request.plan.needs_tls) {
-		upstream->request.plan.wants_tls = false; /* as a sender would */
+		upstream->request.plan.wants_tls = false; /* fall back to plaintext like other MTAs */
 		reconnect(upstream);
 		return PROGRESS_ENDED;
 	}
@@ -410,7 +410,7 @@ static enum progress step(struct upstream *upstream)
 	if (result == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
 	if (result == STREAM_FAILED) {
-		/* A server that refuses in the middle of the message may have said why before it closed. */
+		/* A server that rejects mid-message may have sent a reply before closing. */
 		upstream->pending.length = 0;
 		upstream->phase = upstream->phase == PHASE_QUITTING ? PHASE_QUITTING : PHASE_DIALOGUE;
 	}
@@ -425,7 +425,7 @@ static enum progress step(struct upstream *upstream)
 
 /* --- Connecting --- */
 
-/* Writes the header of the PROXY protocol, version 1. Both addresses must be of one family. */
+/* Builds a PROXY protocol v1 header, which requires both addresses to be in the same family. */
 static struct bytes proxy_header(struct upstream *upstream)
 {
 	const struct address *server = &upstream->ends.server.address;
@@ -443,8 +443,7 @@ static struct bytes proxy_header(struct upstream *upstream)
 
 static void on_stream(void *owner, bool has_timed_out);
 
-/* Returns the next address of the server, or NULL. After the last one, starts again with the fallback client.
- */
+/* Returns the next server address, or NULL. After the last, starts over with the fallback client. */
 static const struct address *next_address(struct upstream *upstream)
 {
 	if (upstream->tried == upstream->address_count && upstream->fallback.length > 0) {
@@ -457,8 +456,8 @@ static const struct address *next_address(struct upstream *upstream)
 }
 
 /*
- * The configuration cannot tell where a host name leads. The relay would pass each recipient back to us, even
- * a probe's, until all its processes are taken.
+ * Detects a `home` host name that resolves to our own relay, which the configuration parser cannot check. The
+ * relay would loop every recipient back to us, even for probes, until it ran out of processes.
  */
 static bool is_own_relay(const struct upstream *upstream, const struct address *server)
 {
@@ -505,8 +504,8 @@ static void connect_next(struct upstream *upstream, int error)
 }
 
 /*
- * Gives up a connection whose source the firewall has rewritten, before anything is sent: the server may
- * trust the new address. A rule for one network, such as a LAN, leaves the fallback client usable.
+ * Abandons a source-NATed connection before sending anything, because the server may trust the rewritten
+ * address. Tries the fallback client, since the NAT rule may cover only one network, such as a LAN.
  */
 static void abandon_rewritten(struct upstream *upstream)
 {
@@ -534,7 +533,7 @@ static bool read_endpoints(struct upstream *upstream)
 	       sockaddr_address(&peer, &ends->server.address, &ends->server.port) == RESULT_OK;
 }
 
-/* Returns false if the connection is of no use; then the next address is being tried, if there is one. */
+/* Returns false if the connection is unusable, after moving on to the next address, if any. */
 static bool finish_connect(struct upstream *upstream, bool has_timed_out)
 {
 	int error = has_timed_out ? ETIMEDOUT : stream_connect_error(upstream->stream);
@@ -590,7 +589,7 @@ static void add_address(struct upstream *upstream, const struct address *address
 		upstream->addresses[upstream->address_count++] = *address;
 }
 
-/* Chooses the one address of a server on this machine. `named` is that of the setting `home`, or empty. */
+/* Chooses the route to a local server. `named` is the address in the `home` setting, or empty. */
 static struct upstream_route choose_route(const struct upstream *upstream, const struct address *named)
 {
 	const struct home_server *server = &upstream->server;
@@ -665,14 +664,14 @@ static void reconnect(struct upstream *upstream)
 
 /* --- Exchanges --- */
 
-/* Returns true if there is a held connection, and the server has neither closed it nor spoken out of turn. */
+/* Returns true if a held connection is still open and has no unsolicited input. */
 static bool can_reuse_connection(struct upstream *upstream)
 {
 	return upstream->phase == PHASE_HELD &&
 	       stream_read(upstream->stream, upstream->buffer, sizeof upstream->buffer) == STREAM_AGAIN;
 }
 
-/* Does what the owner has asked for last. It runs from the loop, so that `done` may ask for anything. */
+/* Performs the pending send or close. Deferred to the event loop so that `done` can safely call either. */
 static void on_start(uv_timer_t *timer)
 {
 	struct upstream *upstream = timer->data;
@@ -710,7 +709,7 @@ void upstream_send(struct upstream *upstream, const struct upstream_request *req
 {
 	INVARIANT(upstream->done == NULL && !upstream->is_closed);
 	if (upstream->phase != PHASE_HELD)
-		disconnect(upstream); /* the end of a QUIT must not pass for the result */
+		disconnect(upstream); /* do not mistake a pending QUIT for the new result */
 	upstream->done = done;
 	upstream->context = context;
 	upstream->request = *request;
