@@ -140,7 +140,7 @@ static void print_field(FILE *out, const char *name, const char *value)
 		fprintf(out, " %s=%s", name, value);
 }
 
-/* Prints another party's text in quotes, escaped so that it cannot imitate a field. */
+/* Prints untrusted text, quoted and escaped so that it cannot spoof a field. */
 static void print_quoted_field(FILE *out, const char *name, const char *value)
 {
 	if (value[0] == '\0')

@@ -20,7 +20,7 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE]);
 void log_write(const struct event_record *record);
 void log_event(const struct event *event);
 
-/* The name of an event in JSON: its text in lower case, with "_" between the words, as in "route_added". */
+/* An event's JSON name. Defaults to its text in snake case, such as "route_added". */
 struct event_name {
 	char text[64];
 };

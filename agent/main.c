@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd(8): parses the options, and runs the daemon, one job, a policy server, or the guard of port 25.
+ * meshd(8): parses options and runs the daemon, a job, the policy server or the port 25 guard.
  */
 #include <getopt.h>
 #include <signal.h>

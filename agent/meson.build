@@ -1,6 +1,6 @@
 # meshd: one event loop around the core. Work that may block runs as a job, in a child process.
 ldns = dependency('ldns')
-# Its pkg-config file on Debian asks for headers of libraries that only static linking needs.
+# Avoid pkg-config: Debian's file requires development packages that only static linking needs.
 unbound = meson.get_compiler('c').find_library('unbound', has_headers: 'unbound.h')
 openssl = [dependency('libssl'), dependency('libcrypto')]
 
@@ -82,7 +82,7 @@ agent_lib = static_library('agent',
 meshd = executable('meshd', 'main.c', include_directories: root_inc, link_with: agent_lib,
   dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
-# The ingress: a process of its own, without meshd's key or state.
+# The ingress is a separate process with no access to meshd's key or state.
 ingress_lib = static_library('ingress',
   'ingress/confine.c',
   'ingress/connection.c',
@@ -108,8 +108,8 @@ ingress_lib = static_library('ingress',
 meshd_ingress = executable('meshd-ingress', 'ingress/main.c', link_with: [ingress_lib, agent_lib],
   dependencies: agent_deps, install: true, install_dir: get_option('sbindir'))
 
-# The relay has a process of it for each session, so it links no more than it needs. Lazy binding would save
-# registers, which may hold mail, on a stack that a worker has just wiped.
+# The relay runs one milter process per session, so link only what it needs. Use -z now, because lazy binding
+# would spill registers that may hold mail onto a freshly wiped stack.
 meshd_milter = executable('meshd-milter', 'milter/home_link.c', 'milter/launch.c', 'milter/main.c',
   'milter/serve.c', 'milter/tls_client.c',
   c_args: '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),

@@ -14,16 +14,16 @@ enum {
 	VALUE_SIZE = 4096, /* twice Postfix's line_length_limit */
 	OUTBOUND_TIMEOUT_S = 60,
 	TESTING_POLL_MS = 100,
-	TESTING_POLLS_MAX = 50, /* a little longer than a recipient waits for one test (exit_port.h) */
+	TESTING_POLLS_MAX = 50, /* slightly longer than the wait for a port 25 test (exit_port.h) */
 };
 
-/* The attributes that we use. One that is missing or too long is empty. */
+/* The policy attributes we use. Missing or oversized values are empty. */
 struct request {
 	char fingerprint[VALUE_SIZE], sender[VALUE_SIZE], recipient[VALUE_SIZE], helo_name[VALUE_SIZE];
 	char instance[VALUE_SIZE]; /* the same for all recipients of a transaction */
 };
 
-/* What Postfix does after each verdict of meshd. main.cf defines the first four. */
+/* Maps meshd's verdicts to Postfix actions. The first four are defined in main.cf. */
 static const struct outcome {
 	const char *verdict, *action;
 	bool is_permitted;
@@ -80,7 +80,7 @@ static void answer(const char *action)
 	fflush(stdout);
 }
 
-/* Puts `text` into lower case, and deletes each `separator`. */
+/* Lowercases `text` and removes every `separator`. */
 static void normalize(char *text, char separator)
 {
 	char *out = text;
@@ -111,7 +111,7 @@ static const struct outcome *query_meshd(
 	return outcome;
 }
 
-/* `permitted` is the last request that was permitted, and is updated. */
+/* `permitted` tracks the most recently permitted request. */
 static void serve_outbound(const struct paths *paths, struct request *request, struct request *permitted)
 {
 	const struct outcome *outcome;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshd --policy outbound`: the relay's policy server (Postfix's SMTPD_POLICY_README), which spawn(8) runs
- * as user meshd. It is asked about each recipient of mail that a friend sends out through this relay, and
- * passes that to the control socket of the running daemon. The daemon decides, from the client's TLS key and
- * the sender (SPEC 8.15). Anything but its permission defers.
+ * `meshd --policy outbound`: the relay's Postfix policy server (SMTPD_POLICY_README), run by spawn(8) as user
+ * meshd. It forwards each recipient of a friend's outbound mail to the daemon's control socket. The daemon
+ * decides based on the client's TLS key and the sender (SPEC 8.15). Anything but an explicit permit defers
+ * the recipient.
  */
 #pragma once
 
 #include "store/paths.h"
 
-/* Answers the requests on standard input until it ends. Returns the exit status. */
+/* Serves requests from standard input until EOF. Returns the exit status. */
 int policy_server_main(const struct paths *paths, const char *name);

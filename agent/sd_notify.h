@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The protocol of sd_notify(3), without libsystemd: datagrams to the socket that
- * NOTIFY_SOCKET names. Without that variable nothing is sent.
+ * Implements sd_notify(3) without libsystemd. Does nothing unless NOTIFY_SOCKET is set.
  */
 #pragma once
 

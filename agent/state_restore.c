@@ -45,7 +45,7 @@ static bool take_bytes(struct bytes *dump, size_t length, struct bytes *taken)
 	return true;
 }
 
-/* Takes the next entry. Returns false at the end, and at an entry that is cut or has no valid name. */
+/* Consumes the next entry. Returns false at the end, or if the entry is truncated or has an invalid name. */
 static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], struct bytes *value)
 {
 	struct entry_header header;
@@ -62,7 +62,7 @@ static bool take_entry(struct bytes *dump, char name[STATE_DB_NAME_MAX + 1], str
 	return take_bytes(dump, header.value_length, value);
 }
 
-/* Passes the list of relays that the ingress admits, as the previous run wrote it, to the core. */
+/* Restores the admitted relays from the file that the previous run wrote for the ingress. */
 static void restore_roster(struct agent *agent)
 {
 	struct roster_request roster;

@@ -61,7 +61,7 @@ static char *encode_request(const char *command, unsigned count, char *const *ar
 struct response_reader {
 	int fd;
 	size_t total;
-	int error; /* errno of the read that failed; 0: none did */
+	int error; /* errno of a failed read, or 0 */
 };
 
 /* Reads from the socket, as the callback of json_load_callback(). Fails after RESPONSE_SIZE_MAX bytes. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The file /run/meshd/NET/public-address, by which meshd tells its workers a dynamic public address
- * (SPEC 4.6). The workers need the address to recognise this server behind NAT. Root never reads the file.
+ * /run/meshd/NET/public-address passes a dynamic public address (SPEC 4.6) from meshd to its workers, which
+ * need it to recognize this server behind NAT. Root never reads this file.
  */
 #pragma once
 

@@ -12,7 +12,7 @@
 
 enum { FILE_MODE = 0600 };
 
-#define NUMBER_MAX (INT64_MAX / 2) /* in the file, so that counting on cannot overflow */
+#define NUMBER_MAX (INT64_MAX / 2) /* largest number accepted from the file, to prevent overflow */
 
 static json_int_t number_of(const json_t *event)
 {
@@ -25,7 +25,7 @@ static const char *line_at(const struct event_history *history, size_t index)
 	return json_string_value(json_array_get(history->lines, index));
 }
 
-/* Returns the event's line, which the history owns. */
+/* Adds the event to memory and returns its serialized line, borrowed. */
 static const char *remember(struct event_history *history, const json_t *event)
 {
 	char *line = json_dumps(event, JSON_COMPACT);
@@ -80,7 +80,7 @@ static bool append_line(int directory, const char *line)
 	return is_written;
 }
 
-/* Replaces the file by the events in memory. */
+/* Rewrites the file from the events in memory. */
 static bool rewrite(struct event_history *history, int directory)
 {
 	char *text = NULL;
@@ -106,7 +106,7 @@ void event_history_add(struct event_history *history, json_t *event)
 	MEMORY(json_object_set_new(event, "number", json_integer(history->newest + 1)) == 0);
 	const char *line = remember(history, event);
 
-	/* Append first, even to a damaged file: while that fails, so would the costlier rewrite. */
+	/* Append even to a damaged file: if that fails, the more expensive rewrite would too. */
 	if (directory < 0 || !append_line(directory, line))
 		history->is_file_damaged = true;
 	else if (++history->file_lines > 2 * EVENT_HISTORY_MAX || history->is_file_damaged)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The newest events of meshd's log, for `meshctl log` and the status page. Each is a JSON object.
+ * Recent log events as JSON objects, for `meshctl log` and the status page.
  *
- * They are held in memory, so that a full disk can be logged, and copied to a file with one object a line, so
- * that they outlive a restart. Only meshd opens that file: meshctl, which may run as root, asks through the
- * control socket (SPEC 12.2). An event is not synced, so a power cut can lose the last ones. All calls block.
+ * Events are kept in memory, so logging works on a full disk, and mirrored to a file (one per line) to
+ * survive restarts. Only meshd opens the file; meshctl may run as root and must use the control socket
+ * (SPEC 12.2). Appends are not synced, so a power failure can lose the latest events. All calls block.
  */
 #pragma once
 
@@ -17,13 +17,13 @@
 
 enum { EVENT_HISTORY_MAX = 2048 }; /* events in memory; the file has up to twice as many */
 
-/* All zeroes is an empty history without a file. */
+/* A zeroed struct is an empty history with no file. */
 struct event_history {
-	json_t *lines; /* the events as text, which is far smaller than objects; oldest first; NULL: none */
-	json_int_t newest; /* the last one's number; 0: none */
+	json_t *lines;     /* events, serialized to save memory; oldest first; NULL: none */
+	json_int_t newest; /* sequence number of the latest event; 0: none */
 	char directory[PATH_SIZE];
 	unsigned file_lines;
-	bool is_file_damaged; /* it lacks an event, or has a line that is none */
+	bool is_file_damaged; /* the file is missing an event or has a malformed line */
 };
 
 /* Loads the events of earlier runs from the file in `directory`. Skips what it cannot read. */
@@ -33,13 +33,13 @@ void event_history_open(struct event_history *history, const char *directory);
 void event_history_close(struct event_history *history);
 
 /*
- * Takes the reference to `event`, gives it the next "number", from 1, and stores it. If the file cannot be
- * written, a later call catches up.
+ * Assigns `event` the next "number" (from 1) and stores it, stealing the reference. If writing the file
+ * fails, a later call catches up.
  */
 void event_history_add(struct event_history *history, json_t *event);
 
 /*
- * Returns a new array of the events after the one with `number`, oldest first. A number that was not given
- * yet comes from a history that was lost, and selects all events, as 0 does.
+ * Returns a new array of the events after `number`, oldest first. Returns all events if `number` is 0 or has
+ * not been assigned yet, which happens when the history was lost.
  */
 json_t *event_history_after(const struct event_history *history, uint64_t number);

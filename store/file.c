@@ -91,7 +91,7 @@ bool file_replace(int directory, const char *name, const char *text, struct file
 	bool keeps_owner = access.owner == (uid_t)-1 && access.group == (gid_t)-1;
 
 	snprintf(temporary, sizeof temporary, ".%s.new", name);
-	unlinkat(directory, temporary, 0); /* left by a writer that was killed */
+	unlinkat(directory, temporary, 0); /* may be left over from a crash */
 	int fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)

@@ -14,8 +14,8 @@ enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
 
 /* Owner and mode of a new file. */
 struct file_access {
-	uid_t owner; /* (uid_t)-1: that of this process */
-	gid_t group; /* (gid_t)-1: that of this process */
+	uid_t owner; /* (uid_t)-1: the current user */
+	gid_t group; /* (gid_t)-1: the current group */
 	mode_t mode;
 };
 
@@ -37,14 +37,14 @@ char *file_read_at(int directory, const char *name);
 bool file_write_all(int fd, struct bytes data);
 
 /*
- * Creates or replaces a file in an open directory, by way of ".NAME.new", fsync() and rename(). After a
- * crash the file is either old or new. Follows no symbolic link. The caller excludes other writers.
+ * Atomically creates or replaces a file in an open directory, using ".NAME.new", fsync() and rename(). Does
+ * not follow symbolic links. The caller must exclude other writers.
  */
 bool file_replace(int directory, const char *name, const char *text, struct file_access access);
 
 /*
- * Overwrites an existing file in place, which needs no free space while the text fits into its blocks. A
- * reader may see a mix of both texts. Follows no symbolic link.
+ * Overwrites a file in place, which works on a full disk if the text fits in the allocated blocks. Not
+ * atomic. Does not follow symbolic links.
  */
 bool file_overwrite(int directory, const char *name, const char *text);
 

@@ -22,7 +22,7 @@ enum { IDENTITY_SECRET_SIZE = 64 }; /* libsodium's form: seed and public key */
 enum result identity_load(const struct paths *paths, uint8_t public_key[KEY_SIZE], uint8_t *secret);
 
 /*
- * Creates a random key in the open directory, readable by `group` ((gid_t)-1: that of this process).
- * An existing key is never replaced. Returns false and sets errno if the file cannot be written.
+ * Creates a random key in the open directory, readable by `group` ((gid_t)-1: the current group). Never
+ * replaces an existing key. Returns false and sets errno on failure.
  */
 bool identity_create(int directory, gid_t group);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The admitted relays and the exits, /var/lib/meshd/NET/ingress-relays.json. meshd writes it and the ingress
- * reads it, so the ingress goes on while meshd is down. All calls block.
+ * /var/lib/meshd/NET/ingress-relays.json lists the admitted relays and the exits. meshd writes it for the
+ * ingress, which can therefore keep working while meshd is down. All calls block.
  */
 #pragma once
 
 #include "proto/jobs/admitted_relay.h"
 #include "store/paths.h"
 
-/* Replaces the file atomically, unless it has this content. Returns false and sets errno. */
+/* Replaces the file atomically if its content differs. Returns false and sets errno on failure. */
 bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster);
 
-/* Reads the file; free `out` with record_fini(). Returns false, and sets nothing, if that fails. */
+/* Reads the file; free `out` with record_fini(). On failure, returns false and leaves `out` unchanged. */
 bool ingress_relays_read(const struct paths *paths, struct roster_request *out);
 
 /* Returns a value that changes when the file is replaced. */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress' status, for meshd, in two files of the same format. All calls block.
+ * Status files that the ingress writes for meshd. Both use the same format. All calls block.
  *
- *   /run/meshd-ingress/NET/status.json      the present one. The ingress replaces it at each change, and at
- *                                           least every INGRESS_STATUS_INTERVAL_S
- *   /var/lib/meshd-ingress/NET/status.json  the part that has to outlast a reboot. It is saved rarely
+ *   /run/meshd-ingress/NET/status.json      current status, replaced on every change and at least every
+ *                                           INGRESS_STATUS_INTERVAL_S
+ *   /var/lib/meshd-ingress/NET/status.json  the subset that must survive a reboot, saved infrequently
  *
- * Only root can create the directory in /run. If the start script does not, the present status is kept on
- * the disk.
+ * Only root can create the directory in /run. If it is missing, the current status goes to /var/lib.
  */
 #pragma once
 
@@ -16,21 +15,20 @@
 
 #define INGRESS_STATUS_FILE "status.json"
 
-/* Returns the part of `status` that outlasts the process. It borrows the lists. */
+/* Returns the subset of `status` that persists across restarts. The result borrows the lists. */
 struct ingress_status ingress_status_persistent(const struct ingress_status *status);
 
-/* Replaces the present status atomically. Returns false and sets errno. */
+/* Replaces the current status atomically. Returns false and sets errno on failure. */
 bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
 
-/* Saves the lasting part of `status`, unless the disk has that already. Returns false and sets errno. */
+/* Saves the persistent subset of `status` if it changed. Returns false and sets errno on failure. */
 bool ingress_status_save(const struct paths *paths, const struct ingress_status *status);
 
-/* Returns the directory with the latest status: that in /run, or else the one on the disk. Borrows `paths`.
- */
+/* Returns the directory holding the latest status, preferring /run. The result points into `paths`. */
 const char *ingress_status_directory(const struct paths *paths);
 
 /*
- * Reads the latest status, for record_fini(). Returns false, and leaves `*out` zeroed, if it is missing or
- * malformed.
+ * Reads the latest status; free `out` with record_fini(). Returns false and zeroes `*out` if the file is
+ * missing or malformed.
  */
 bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The requests and results of jobs (proto/jobs.h) as JSON, by their schemas. That is what `meshd --job NAME`
- * and the MTA drivers read and write. Empty text stands for a record without fields.
+ * Schema-driven JSON encoding of job requests and results (proto/jobs.h), as used by `meshd --job NAME` and
+ * the MTA drivers. Empty input represents a record with no fields. No I/O.
  *
- * Where a result has independent entries (one for each domain), a bad entry is counted in
- * job_result.rejected and the others stand. Otherwise the whole result is JOB_ERROR_MALFORMED. No I/O.
+ * In results with independent per-domain entries, bad entries are skipped and counted in job_result.rejected.
+ * Any other error makes the whole result JOB_ERROR_MALFORMED.
  */
 #pragma once
 
 #include "proto/jobs.h"
 
-/* Return a request, or a result without error, as one line. The caller frees it. */
+/* Encode a request or a successful result as one line, which the caller frees. */
 char *codec_encode_request(const struct job_request *request);
 char *codec_encode_result(const struct job_result *result);
 
 /*
- * Decodes `text` into `request`, in which only `type` is set. Returns false if any of it is not understood.
- * The caller calls job_request_fini() in both cases.
+ * Decodes `text` into `request`, which must have only `type` set. Returns false if any part is malformed.
+ * Always call job_request_fini().
  */
 bool codec_decode_request(struct bytes text, struct job_request *request);
 
@@ -26,5 +26,5 @@ bool codec_decode_request(struct bytes text, struct job_request *request);
  */
 void codec_decode_result(struct bytes text, struct job_result *result);
 
-/* Returns why a job has failed: the reason in its `output`, or else `message`, from its standard error. */
+/* Returns a failed job's reason: decoded from `output` if possible, otherwise `message` (its stderr). */
 struct reason codec_decode_reason(struct bytes output, const char *message);

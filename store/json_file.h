@@ -12,7 +12,7 @@
 /* Reads a regular file; a symbolic link is refused. Returns NULL if it is missing or is not JSON. */
 json_t *json_file_read(const char *directory, const char *name);
 
-/* Reads such a file as a record (record_json.h). Returns false, and zeroes `out`, unless it is valid. */
+/* Reads a file as a record (record_json.h). Returns false and zeroes `out` if it is missing or invalid. */
 bool json_file_read_record(const char *directory, const char *name, const struct schema *schema, void *out);
 
 /*

@@ -19,7 +19,8 @@ struct lines {
 };
 
 struct line {
-	struct bytes fields[LINE_FIELDS_MAX]; /* none is empty; the last has the rest of a longer line */
+	/* never empty; the last holds the remainder of a longer line */
+	struct bytes fields[LINE_FIELDS_MAX];
 	unsigned count;
 };
 

@@ -10,7 +10,7 @@
 
 #include "proto/util/alloc.h"
 
-/* Reserved for documentation, so only the default route leads there. */
+/* Documentation addresses, which match only the default route. */
 static const struct address elsewhere4 = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
 static const struct address elsewhere6 = {ADDRESS_V6_BYTES, {0x3f, 0xff, [15] = 1}};
 
@@ -82,8 +82,8 @@ struct address local_public_address(const struct settings *settings, unsigned le
 }
 
 /*
- * Goes by the names that Docker, Compose, podman, LXC, Incus and libvirt give their bridges, whose guests
- * reach the Internet from this machine's address. Any other bridge may have a LAN or a VPN among its ports.
+ * Matches the bridge names used by Docker, Compose, podman, LXC, Incus and libvirt, whose guests share this
+ * machine's public address. Other bridges may include a LAN or VPN.
  */
 static bool is_guest_bridge(const char *name)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks the kernel for this machine's addresses. Nothing is sent, and nothing blocks.
+ * Looks up this machine's addresses without blocking or sending packets.
  */
 #pragma once
 
@@ -17,8 +17,7 @@ struct address local_source_address(const struct address *to);
  */
 struct address local_public_address(const struct settings *settings, unsigned length);
 
-/* Returns true if `address` is one of this machine's, or is on the bridge of its containers or virtual
- * machines. */
+/* Returns true if `address` is local or is on a bridge for local containers or virtual machines. */
 bool local_is_own_host(const struct address *address);
 
 /* Converts a struct sockaddr, which may be NULL. Returns length 0 for another family. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reads the ingress' message log: one struct message_record a line, as JSON. The files belong to the
- * ingress' user, so root calls this only with that user's rights. Blocking.
+ * Reads the ingress message log, which has one JSON struct message_record per line. The ingress user owns the
+ * files, so root must drop to that user first. Blocking.
  */
 #pragma once
 
@@ -11,14 +11,14 @@
 #define MESSAGE_LOG_OLD_FILE "messages.log.1"
 
 /*
- * The outcomes of mail that the home's server sends through the smarthost port. In such a record `relay` is
- * the exit that has answered, or "" if there is none; `client` is the server; and `reply` is the exit's.
+ * Outcomes for outbound mail. In these records, `relay` is the exit that replied ("" if none), `client` is
+ * the mail server and `reply` is the exit's reply.
  */
 #define MESSAGE_SENT "sent"                 /* the exit has queued it */
 #define MESSAGE_SEND_BOUNCED "send-bounced" /* the exit returned it later; `reply` is from the bounce */
 #define MESSAGE_SEND_DEFERRED "send-deferred"
 #define MESSAGE_SEND_REFUSED "send-refused"
-#define MESSAGE_REWRITTEN "rewritten" /* its cause, if `sender` was replaced by postmaster */
+#define MESSAGE_REWRITTEN "rewritten" /* `cause` when `sender` was replaced with postmaster */
 
 /*
  * Calls `visit` for each record, oldest first. Skips a line that is malformed, such as one that is still

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The directories of one instance ("net") of meshd. Builds names only; no I/O.
+ * Directories for one meshd instance (network). Only builds path names; no I/O.
  */
 #pragma once
 
@@ -10,7 +10,7 @@
 /* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.7). */
 #define MX_KEY_FILE "mx.pem"
 #define NEXT_MX_KEY_FILE "mx-next.pem"
-/* In paths.etc: one line, with which the home's server logs in. The smarthost port is closed without it. */
+/* In paths.etc: the mail server's smarthost password. The port stays closed if the file is missing. */
 #define SMARTHOST_PASSWORD_FILE "smarthost-password"
 #define DEFERRED_SOCKET "tables/milter/deferred.sock" /* in paths.var; see agent/deferred_socket.h */
 
@@ -21,12 +21,12 @@ enum {
 };
 
 struct paths {
-	char prefix[PREFIX_SIZE];   /* --prefix, in front of every path; "" outside of tests */
+	char prefix[PREFIX_SIZE];   /* --prefix, prepended to every path; "" except in tests */
 	char net[NET_NAME_MAX + 1]; /* name of the instance */
 	char etc[PATH_SIZE];        /* /etc/meshd/NET: configuration and key; only root writes here */
 	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
 	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and counters of the ingress */
-	char ingress_run[PATH_SIZE]; /* /run/meshd-ingress/NET: its present status */
+	char ingress_run[PATH_SIZE]; /* /run/meshd-ingress/NET: current ingress status */
 	char relay_queue[PATH_SIZE]; /* /var/spool/meshd-relay/NET: exists as long as the relay does */
 	char run[PATH_SIZE];         /* /run/meshd/NET: the control socket */
 };

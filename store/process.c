@@ -52,7 +52,7 @@ void process_abandon(struct process *process)
 	uv_close((uv_handle_t *)&process->child_signal, on_handle_closed);
 }
 
-/* Reads all that the child wrote to a captured file. Returns false, with an empty output, if it cannot. */
+/* Reads the child's captured output. On failure, returns false and leaves the output empty. */
 static bool read_output(int file, struct process_result *result)
 {
 	struct stat status = {.st_size = 0};
@@ -111,9 +111,7 @@ static void on_child_signal(uv_signal_t *handle, int number)
 	(void)number;
 	if (waitpid(process->pid, &status, WNOHANG) != process->pid)
 		return;
-	/*
-	 * Kill what the child left behind. Its group id is not reused while any process of the group lives.
-	 */
+	/* Kill any leftover descendants. The group ID cannot be reused while the group has members. */
 	if (process->leads_group)
 		kill(-process->pid, SIGKILL);
 	if (WIFEXITED(status))
@@ -220,10 +218,7 @@ static void copy_result(void *context, const struct process_result *result)
 	copy->output = array_copy(result->output, result->output_length, 1);
 }
 
-/*
- * Opens /dev/null on each of the descriptors 0 to 2 that is closed. libuv aborts if a descriptor of its own
- * gets one of these numbers.
- */
+/* Opens /dev/null on any closed descriptor from 0 to 2. libuv aborts if it is assigned one of them. */
 static void fill_standard_files(void)
 {
 	int file;
@@ -241,7 +236,7 @@ bool process_run(const struct process_options *options, struct process_result *r
 	int error;
 
 	fill_standard_files();
-	fflush(stdout); /* what we have printed comes before the child's output */
+	fflush(stdout); /* keep our output ahead of the child's */
 	error = uv_loop_init(&loop);
 	if (error != 0) {
 		*result = (struct process_result){.outcome = PROCESS_NOT_STARTED, .output = allocate(1, 1)};

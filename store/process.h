@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Child processes: the one way in which meshd and meshctl run a program.
+ * Child processes. meshd and meshctl run all programs through this module.
  *
- * Arguments are an array; no shell is involved. Input and captured output are files in memory
- * (memfd_create(2)), so neither side ever blocks on a pipe, and a grandchild that keeps a descriptor open
- * delays nothing. posix_spawn(3) starts the child: uv_spawn() forks, which took a third of an idle meshd's
- * processor time. A child's exit is detected by SIGCHLD, not by pidfd_open(2), which old kernels lack and
- * container runtimes filter.
+ * No shell is involved. Input and captured output use memfd_create(2), so neither side can block on a pipe,
+ * even if a grandchild keeps a descriptor open. We use posix_spawn(3) because the fork in uv_spawn() took a
+ * third of meshd's idle CPU time. Exits are detected with SIGCHLD, since old kernels lack pidfd_open(2) and
+ * container runtimes filter it.
  */
 #pragma once
 
@@ -20,20 +19,19 @@ enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* bytes; more output is PROCES
 struct process_options {
 	const char *const *argv;        /* ends with NULL; argv[0] is searched in PATH if it has no slash */
 	const char *file;               /* the program, if it is not argv[0]; else NULL */
-	const char *const *environment; /* "NAME=VALUE", ends with NULL; NULL: ours */
-	struct bytes input;             /* standard input; `data` NULL: none, or ours if `is_interactive` */
+	const char *const *environment; /* NULL-terminated "NAME=VALUE" list; NULL: inherit */
+	struct bytes input;             /* stdin; if `data` is NULL, empty (inherited if `is_interactive`) */
 
 	/* The child shares our standard output and error and our process group, so nothing is captured. */
 	bool is_interactive;
 
 	/*
-	 * The child stays in our process group. Otherwise, unless `is_interactive`, it leads a session, and
-	 * its group is killed when it ends or times out. A worker sets this, so that nothing outlives its own
-	 * group.
+	 * Keep the child in our process group. Workers set this so that their children die with them. By
+	 * default, a non-interactive child gets its own session, and its group is killed on exit or timeout.
 	 */
 	bool shares_group;
 
-	unsigned timeout_ms; /* after so long the child is killed; 0: never */
+	unsigned timeout_ms; /* kill the child after this long; 0: never */
 };
 
 enum process_outcome {
@@ -48,8 +46,10 @@ struct process_result {
 	int exit_status;
 	char *output; /* standard output, NUL-terminated; never NULL */
 	size_t output_length;
-	/* Unless it exited with 0: the first line of its standard error, else of its standard output, else
-	 * an English description. Not sanitized. */
+	/*
+	 * On failure: the first line of stderr, falling back to stdout, then to an English description. Not
+	 * sanitized.
+	 */
 	char message[400];
 };
 
@@ -59,22 +59,21 @@ struct process;
 typedef void process_done_fn(void *context, const struct process_result *result);
 
 /*
- * Starts a program. `options` is borrowed for the call. `done` is called once, from the loop and never from
- * within this call, also if the program cannot be started. The returned handle is valid until then.
+ * Starts a program. `options` is borrowed for the call. `done` is called exactly once from the event loop,
+ * never synchronously, even if the program fails to start. The returned handle is valid until then.
  */
 struct process *process_start(
         uv_loop_t *loop, const struct process_options *options, process_done_fn *done, void *context);
 
-/* Lets the child run on unobserved: `done` will not be called. The loop must run again to free the handle. */
+/* Detaches from the child: `done` will not be called. The loop must run again to free the handle. */
 void process_abandon(struct process *process);
 
-/* Runs a program to its end, blocking. Returns true if it exited with 0. The caller frees result->output. */
+/* Runs a program and waits for it. Returns true if it exited with 0. The caller frees result->output. */
 bool process_run(const struct process_options *options, struct process_result *result);
 
 /*
- * Starts a program in a session of its own, whose standard input and output are the other end of `*socket`.
- * Its standard error is ours if `inherits_stderr`, and else /dev/null. Returns its id, for waitpid(); or 0,
- * with errno.
+ * Starts a program in a new session, with stdin and stdout connected to `*socket`. Its stderr is discarded
+ * unless `inherits_stderr`. Returns the PID, or 0 with errno set.
  */
 pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket);
 

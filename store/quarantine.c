@@ -173,7 +173,7 @@ bool quarantine_commit(
 	return false;
 }
 
-/* Appends the record in `line` to the envelope. Returns false unless it is one of the message `id`. */
+/* Appends the record in `line`. Returns false if it is malformed or does not belong to message `id`. */
 static bool add_record(struct quarantine_envelope *envelope, struct bytes line, const char *id)
 {
 	struct message_record *record = array_add(&envelope->records, &envelope->count, sizeof *record);

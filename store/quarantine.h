@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The quarantine on disk, /var/lib/meshd-ingress/NET/quarantine: a Maildir, and the envelopes beside it.
+ * Quarantine storage in /var/lib/meshd-ingress/NET/quarantine: a Maildir plus envelope files.
  *
- *   tmp/        messages that the ingress is receiving
- *   new/ID      a quarantined message, with LF line ends; missing if it was evicted for space
- *   envelopes/ID   a line of JSON for each of its recipients (see struct message_record)
+ *   tmp/          messages being received
+ *   new/ID        a quarantined message with LF line endings; missing if evicted for space
+ *   envelopes/ID  one JSON line per recipient (struct message_record)
  *
- * The directory belongs to the ingress' user, so root calls these functions only with that user's rights.
- * All calls block, and set errno when they fail.
+ * The ingress user owns the directory, so root must drop to that user first. All calls block and set errno on
+ * failure.
  */
 #pragma once
 
@@ -18,7 +18,7 @@
 #include "store/record_json.h"
 #include "store/subject.h"
 
-/* Beside the quarantine, and readable by meshd: the messages that the notice names. */
+/* In paths.ingress and readable by meshd: the messages to list in the quarantine notice. */
 #define QUARANTINE_SUMMARY_FILE "quarantine-summary.json"
 
 enum { QUARANTINE_SUMMARY_MAX = 10 };
@@ -36,19 +36,19 @@ extern const struct schema quarantine_summary_schema;
 /* What happened to a message for one recipient. Stored as a line of messages.log, and of envelopes/ID. */
 struct message_record {
 	char id[QUARANTINE_ID_SIZE];
-	int64_t time_s;                                           /* since 1970 */
-	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES]; /* the own relay's key is "" */
+	int64_t time_s;                                           /* Unix time */
+	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES]; /* the key is "" for the local relay */
 	struct address client; /* the client that the server saw, or would have seen; length 0: none */
 	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
 	uint64_t size;               /* in bytes */
 	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */
-	char reply[REASON_SIZE];     /* of the home's server */
+	char reply[REASON_SIZE];     /* from the mail server */
 };
 
-/* The texts that it reads may hold control characters. */
+/* Decoded strings may contain control characters. */
 extern const struct schema message_record_schema;
 
-/* The recipients for whom one message is kept. Their records have the same id. */
+/* The recipients of one quarantined message. All records share the same ID. */
 struct quarantine_envelope {
 	struct message_record *records; /* owned; grown by array_add() */
 	unsigned count;
@@ -57,33 +57,32 @@ struct quarantine_envelope {
 /* Writes a new id for a message that arrives at `time_s`. */
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
 
-/* Returns true if `text` has the form of an id, and so is a harmless file name. */
+/* Returns true if `text` is a well-formed ID and therefore safe as a file name. */
 bool quarantine_id_is_valid(const char *text);
 
-/* Creates the directories, and deletes what an ingress that was killed has left in tmp/. */
+/* Creates the directories and deletes stale files in tmp/. */
 bool quarantine_prepare(const struct paths *paths);
 
-/* Creates tmp/ID, and returns a descriptor to read and write it, or -1. */
+/* Creates tmp/ID. Returns a read-write descriptor, or -1. */
 int quarantine_open_spool(const struct paths *paths, const char *id);
 
 /* Deletes tmp/ID, if it is still there. */
 void quarantine_discard_spool(const struct paths *paths, const char *id);
 
 /*
- * Links the spooled message into the quarantine, under the id of its records; there must be one at least. If
- * it returns true, the message and its envelope are synced to disk.
+ * Links the spooled message into the quarantine under the ID in `envelope`, which must not be empty. On
+ * success, both message and envelope are synced to disk.
  */
 bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
-/* Replaces the envelope of a message, as after some of its recipients have got it. One must be left. */
+/* Replaces a message's envelope, such as after a partial release. `envelope` must not be empty. */
 bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope);
 
-/* Reads an envelope; the caller frees its records. It has none if it is missing or malformed. */
+/* Reads an envelope; the caller frees its records. The result is empty if it is missing or malformed. */
 struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id);
 
-/* Calls `visit` for each readable envelope, oldest first. `has_content` is false if the message was evicted.
- */
+/* Calls `visit` for each readable envelope, oldest first. `has_content` is false after eviction. */
 typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envelope, bool has_content);
 bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
 
@@ -93,7 +92,7 @@ int quarantine_open_message(const struct paths *paths, const char *id);
 /* Reads the message's Subject; "" if it has none, or was evicted. */
 void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
 
-/* Deletes the message, and with EVICT_ALL its envelope. A file that is missing is no error. */
+/* Deletes the message and, with EVICT_ALL, its envelope. Missing files are ignored. */
 bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what);
 
 /* Returns a value that changes when an envelope is added or deleted. */

@@ -27,7 +27,7 @@ static bool is_bare_value(const struct schema *schema)
 	return schema->count == 1 && schema->fields[0].name == NULL;
 }
 
-/* --- Writing. It builds no tree of jansson, since a request may have tens of thousands of routes. --- */
+/* --- Encoding. Avoids a Jansson tree, since a request may have tens of thousands of routes. --- */
 
 static void write_string(struct buffer *out, struct bytes text)
 {
@@ -182,7 +182,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	case FIELD_BIN:
 	case FIELD_STR:
 	case FIELD_DOMAIN:
-		INVARIANT(false); /* a view in JSON */
+		INVARIANT(false); /* borrowed views are not supported in JSON */
 	}
 }
 
@@ -220,9 +220,9 @@ json_t *record_to_json_value(const struct schema *schema, const void *record)
 	return value;
 }
 
-/* --- Reading. Each function returns false if it does not understand its value. --- */
+/* --- Decoding. Each function returns false for an invalid value. --- */
 
-/* Quotes `value` if it is the first error. Returns false. */
+/* Records `value` if this is the first error. Returns false. */
 static bool reject(struct json_errors *errors, const char *name, const json_t *value)
 {
 	char line[REASON_SIZE], *text;
@@ -237,7 +237,7 @@ static bool reject(struct json_errors *errors, const char *name, const json_t *v
 	return false;
 }
 
-/* Returns the content of a string; of any other value, nothing. */
+/* Returns the bytes of a JSON string; empty for other types. */
 static struct bytes string_of(const json_t *value)
 {
 	return bytes_of(json_is_string(value) ? json_string_value(value) : "", json_string_length(value));
@@ -397,7 +397,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 	case FIELD_BIN:
 	case FIELD_STR:
 	case FIELD_DOMAIN:
-		INVARIANT(false); /* a view in JSON */
+		INVARIANT(false); /* borrowed views are not supported in JSON */
 	}
 	return false;
 }

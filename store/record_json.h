@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Any record that has a schema (proto/wire/schema.h), as JSON: for workers, scripts and shared files.
+ * JSON encoding for any record with a schema (proto/wire/schema.h), used by workers, scripts and shared
+ * files. No I/O.
  *
- * A record is an object with a member for each field. Enums are keywords, keys are KEYs (SPEC 3.3), other
- * bytes are hexadecimal, and an absent address or key is null. A reason is a string, or else
- * {"failure": NAME, "subject": HOST}. Text is printable ASCII, unless its field is free text.
+ * A record is an object with one member per field. Enums are keywords, keys use the KEY format (SPEC 3.3),
+ * other binary data is hex, and an absent address or key is null. A reason is either a string or {"failure":
+ * NAME, "subject": HOST}. Strings are printable ASCII, except in free text fields.
  *
- * Reading is where another process' output is validated, and it is strict: a member that is unknown, missing
- * or out of bounds is an error, never "empty" or "fine". Only an optional or appended field may be missing.
- * Reasons are sanitized. No I/O.
+ * The decoder validates output from other processes, so it is strict: unknown, missing and out-of-range
+ * members are errors. Only optional or appended fields may be omitted. Reasons are sanitized.
  */
 #pragma once
 
@@ -17,23 +17,23 @@
 #include "proto/util/reason.h"
 #include "proto/wire/record.h"
 
-/* A struct reason by itself. */
+/* Schema for a standalone struct reason. */
 extern const struct schema reason_schema;
 
-/* What was not understood. */
+/* Decoding errors. */
 struct json_errors {
-	unsigned skipped;        /* bad entries that were left out of lists with `skips_errors` */
-	char first[REASON_SIZE]; /* quotes the first bad value, after the name of its field */
+	unsigned skipped;        /* bad entries dropped from lists with `skips_errors` */
+	char first[REASON_SIZE]; /* field name and value of the first error */
 };
 
-/* Returns the record as one line with its line feed, for free(). Values are not checked. */
+/* Encodes the record as a newline-terminated line, which the caller frees. Values are not validated. */
 char *record_to_json(const struct schema *schema, const void *record);
 
-/* Returns the same as a new value, to which the caller can add members. */
+/* Like record_to_json(), but returns a new JSON value that the caller can extend. */
 json_t *record_to_json_value(const struct schema *schema, const void *record);
 
 /*
- * Reads `value`, which may be NULL, into the zeroed `record`. Returns false, and leaves it zeroed, if it is
- * not understood. The caller calls record_fini(). `errors` is zeroed, or NULL.
+ * Decodes `value` (may be NULL) into the zeroed `record`; free it with record_fini(). On error, returns false
+ * and leaves `record` zeroed. `errors` must be zeroed or NULL.
  */
 bool record_from_json(const struct schema *schema, json_t *value, void *record, struct json_errors *errors);

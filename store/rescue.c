@@ -10,7 +10,7 @@
 
 #include "proto/util/alloc.h"
 
-/* The start of a report. The copy's recipients, its marks and its content follow. */
+/* Report header, followed by the copy's recipients, digests and content. */
 struct report_head {
 	uint32_t kind;
 	int32_t error;
@@ -130,7 +130,7 @@ bool rescue_receive_report(int socket, struct rescue_report *report)
 
 /* --- The lock --- */
 
-/* Only root can write to /run, and so take the write lock. */
+/* The file is in /run so that only root can create it and take the write lock. */
 static struct path lock_path(const struct paths *paths)
 {
 	struct path path;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the processes of `meshctl rescue` share. All calls block.
+ * IPC and locking for `meshctl rescue`. All calls block.
  *
- * The stand-in, `meshd-ingress --rescue`, faces the relays, and runs as the ingress' user. meshctl writes the
- * Maildir, as the user who is to read it. They talk over a socket, in fixed structs, since both are of one
- * build: first meshctl sends the marks of earlier runs, and then the stand-in sends reports. It ends when
- * meshctl closes the socket.
+ * The rescue server (`meshd-ingress --rescue`) talks to the relays as the ingress user, while meshctl writes
+ * the Maildir as the user who will read it. Both come from the same build, so they exchange raw structs over
+ * a socket. meshctl first sends the digests of mail copied in earlier runs; the server then sends reports
+ * until meshctl closes the socket.
  *
- * At the home, the stand-in needs the ingress' port. The ingress is not stopped for that: it closes its
- * listeners while a lock is held. The kernel releases the lock however the stand-in ends.
+ * On the home, the rescue server needs the ingress port. The ingress keeps running but closes its listeners
+ * while the server holds a lock, which the kernel releases even after a crash.
  */
 #pragma once
 
@@ -21,12 +21,12 @@ enum { RESCUE_MINUTES_MAX = 60 };
 
 enum rescue_report_kind {
 	RESCUE_LISTENING,
-	RESCUE_CONNECTED, /* `copy.relay` has accepted our key, and has spoken */
+	RESCUE_CONNECTED, /* `copy.relay` accepted our key and sent a command */
 	RESCUE_COPY,
-	RESCUE_SKIPPED, /* `copy.relay` has offered mail for `copy.recipients[0]`, whose domain is not ours */
-	/* The stand-in ends after each of these. */
+	RESCUE_SKIPPED, /* `copy.relay` offered mail for `copy.recipients[0]`, which is not local */
+	/* Fatal: the rescue server exits after sending any of these. */
 	RESCUE_NO_KEY,  /* the configuration or the TLS key cannot be read */
-	RESCUE_RUNNING, /* another one has the lock */
+	RESCUE_RUNNING, /* another rescue server holds the lock */
 	RESCUE_FAILED,  /* with `error` */
 	RESCUE_REPORT_KINDS
 };
@@ -37,20 +37,20 @@ struct rescue_report {
 	struct rescue_copy copy;
 };
 
-/* Each of these four returns false if the other side has gone, or is not understood. */
+/* The send and receive functions return false if the peer is gone or sends malformed data. */
 bool rescue_send_digests(int socket, const struct rescue_digest *digests, unsigned count);
 bool rescue_receive_digests(int socket, struct rescue_server *rescue_server);
 bool rescue_send_report(int socket, const struct rescue_report *report);
 
 /*
- * In the addresses, all but printable ASCII becomes "?". The caller frees `report->copy.content`, which is
- * NULL after a failure.
+ * Replaces anything but printable ASCII in addresses with "?". The caller frees `report->copy.content`, which
+ * is NULL on failure.
  */
 bool rescue_receive_report(int socket, struct rescue_report *report);
 
 /*
- * Takes the lock, until this process ends. `group` is that of the ingress. Returns false and sets errno;
- * EAGAIN: it is taken.
+ * Acquires the lock until this process exits. `group` is the ingress group. Returns false and sets errno on
+ * failure (EAGAIN if already locked).
  */
 bool rescue_lock_take(const struct paths *paths, gid_t group);
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The state DB: what meshd persists across restarts, as names and values in one LMDB file. It is a cache.
- * If it is lost or damaged, meshd learns everything again from its peers and from DNS.
+ * The state DB: an LMDB key-value store that persists across restarts. It is only a cache; if it is lost or
+ * damaged, meshd relearns everything from its peers and DNS.
  *
- * LMDB has no checksums, and a damaged file can crash the process that maps it. So meshd only writes to a
- * file that it has created itself, and reads the file of its previous run in a child process.
+ * LMDB has no checksums, and a damaged file can crash any process that maps it. meshd therefore writes only
+ * to a file it created in this run, and reads the previous run's file in a child process.
  *
  * Changes are buffered in memory until state_db_flush(). Flushing and reading block.
  */
@@ -30,7 +30,7 @@ void state_db_close(struct state_db *db);
 /* Buffers a copy of `value` under `name` (1 to STATE_DB_NAME_MAX bytes). An empty value deletes the entry. */
 void state_db_put(struct state_db *db, const char *name, struct bytes value);
 
-/* Writes all buffered changes in one transaction. Returns false on an I/O error; they stay buffered then. */
+/* Writes buffered changes in one transaction. On I/O error, returns false and keeps them buffered. */
 bool state_db_flush(struct state_db *db);
 
 /*

@@ -11,7 +11,7 @@
 
 enum { FIELD_SIZE = 1024, CHARSET_SIZE = 41 };
 
-/* Copies the unfolded value of the first Subject field, as far as it fits. */
+/* Copies the unfolded value of the first Subject header, truncating it to fit. */
 static void find_field(struct bytes start, char out[FIELD_SIZE])
 {
 	static const char name[] = "Subject:";
@@ -122,7 +122,7 @@ static size_t visible_length(struct bytes text)
 	}
 	if (code < least[length] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
 		return 0;
-	/* These break the line, or change the direction of what follows. */
+	/* Reject line separators and bidirectional controls. */
 	if (code == 0x61c || (code >= 0x200b && code <= 0x200f) || (code >= 0x2028 && code <= 0x202e) ||
 	        (code >= 0x2060 && code <= 0x206f))
 		return 0;

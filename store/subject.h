@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The Subject of a stranger's message, made safe for one line of a screen. No I/O.
+ * Extracts the Subject of an untrusted message as one line that is safe to display. No I/O.
  *
- * Encoded words (RFC 2047) are decoded if they are in UTF-8 or Latin-1; of other character sets only ASCII is
- * kept. iconv(3) would load code chosen by the sender.
+ * UTF-8 and Latin-1 encoded words (RFC 2047) are decoded; for other character sets, only ASCII is kept.
+ * iconv(3) is avoided because it would load modules chosen by the sender.
  */
 #pragma once
 

@@ -13,7 +13,7 @@
 const char *const vpn_kind_names[VPN_KINDS] = {
         [VPN_UNMANAGED] = "", [VPN_TINC] = "tinc", [VPN_WIREGUARD] = "wireguard"};
 
-static const char tinc_marker[] = "# Made by meshctl init."; /* begins tinc.conf */
+static const char tinc_marker[] = "# Made by meshctl init."; /* first line of tinc.conf */
 static const char pem_begin[] = "-----BEGIN RSA PUBLIC KEY-----";
 
 /* Our WireGuard public key is kept in /etc/meshd/NET, because only root can enter /etc/wireguard. */
@@ -27,7 +27,7 @@ static struct path tinc_path(const struct paths *paths, const char *name)
 	return path;
 }
 
-/* Returns the name of a host's files: its VPN address with "_" for ":", which tinc does not allow. */
+/* Returns a host's file name: its VPN address with ":" replaced by "_", as tinc requires. */
 static struct address_text host_name(const struct address *vpn_address)
 {
 	struct address_text name = address_text(vpn_address);

@@ -19,8 +19,8 @@ bool vpn_config_exists(const struct paths *paths, enum vpn_kind kind);
 /* Returns this server's public key in the managed VPN. Its length is 0 if there is none. */
 struct vpn_key vpn_config_read_key(const struct paths *paths, const struct address *vpn_address);
 
-/* Returns true if the managed VPN has a link to this address. Only root can tell. */
+/* Returns true if the managed VPN has a peer with this address. Requires root. */
 bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address);
 
-/* Returns the address from which the VPN last got packets of this friend; length 0 if the link is down. */
+/* Returns the public address that this friend's VPN packets last came from; length 0 if the link is down. */
 struct address vpn_config_read_observed_address(const struct paths *paths, const struct address *vpn_address);

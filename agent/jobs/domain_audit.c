@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_DOMAIN_AUDIT: asks every name server of one of our own domains for its MX records, checks their
- * signatures, and tests each MX host outside the pools (doc/dev/diagnosis.md). Of a host that is our own
- * name, it only reads the addresses.
+ * JOB_DOMAIN_AUDIT: queries every name server of a local domain for its MX records, checks their signatures
+ * and probes each MX host outside the pools (doc/dev/diagnosis.md). Our static MX name is only resolved.
  *
- * The servers are asked over UDP, as senders' resolvers ask them. Our own resolver is not believed: it may
- * have a cache, or an inside view of the domain. The parent's DS set is not validated, because the result
- * only informs the operator, and routes no mail.
+ * Like senders' resolvers, we query over UDP. The local resolver is bypassed because it may have cached or
+ * split-horizon data. The parent's DS set is not validated, since the result is only diagnostic and does not
+ * affect routing.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,18 +29,18 @@ enum {
 	DS_ALGORITHM_FIELD = 1,
 };
 
-/* What the threads share. Each writes only to its own server of `zone`, and its own entry of `found`. */
+/* Shared between threads. Each thread writes only its own entries in `zone` and `found`. */
 struct audit {
 	struct dns_client client;
 	const char *domain;
 	const char *own_label; /* our KEY16 */
 	const char *helo_name;
 	struct dns_zone zone;
-	ldns_pkt *ds_response; /* the parent's; NULL: there is none */
+	ldns_pkt *ds_response; /* from the parent zone, or NULL */
 	struct domain_audit *found;
 };
 
-/* Returns the authoritative response of the first address of `server` that gives one, or NULL. */
+/* Tries each address of `server` and returns the first authoritative response, or NULL. */
 static ldns_pkt *query_server(
         struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
 {
@@ -64,7 +63,7 @@ static ldns_pkt *query_server(
 	return NULL;
 }
 
-/* Returns the authoritative response of the first server of `zone` that gives one, or NULL. */
+/* Tries each server of `zone` and returns the first authoritative response, or NULL. */
 static ldns_pkt *query_any(
         struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type)
 {
@@ -113,7 +112,7 @@ static void find_ds(struct audit *audit)
 	}
 }
 
-/* Adds the servers that the zone's own NS set names but the parent's does not. Resolvers use those too. */
+/* Adds servers listed in the child's NS set but not in the parent's, since resolvers use them too. */
 static void add_own_ns_set(struct audit *audit)
 {
 	struct dns_client client = audit->client;
@@ -140,7 +139,7 @@ static void add_own_ns_set(struct audit *audit)
 
 /* --- One name server --- */
 
-/* Returns those of `keys` that a DS record names. The list borrows them; free it with ldns_rr_list_free(). */
+/* Returns the `keys` that match a DS record. The list borrows them; free it with ldns_rr_list_free(). */
 static ldns_rr_list *keys_matching_ds(const ldns_rr_list *ds_set, const ldns_rr_list *keys)
 {
 	ldns_rr_list *named = ldns_rr_list_new();
@@ -162,7 +161,7 @@ static ldns_rr_list *keys_matching_ds(const ldns_rr_list *ds_set, const ldns_rr_
 	return named;
 }
 
-/* Follows the chain from the parent's DS set over the server's DNSKEY set to its MX set, if it has one. */
+/* Verifies the chain from the parent's DS set through the server's DNSKEY set to its MX set, if any. */
 static void check_signatures(const struct audit *audit, const ldns_rr_list *keys,
         const ldns_rr_list *mx_section, struct audited_server *found)
 {
@@ -269,7 +268,7 @@ static bool add_addresses(
 	return true;
 }
 
-/* Reads all addresses of a static MX. dns_find_host() keeps fewer, and takes silence for "none". */
+/* Resolves a static MX in full. dns_find_host() keeps fewer addresses and treats a timeout as empty. */
 static void resolve_static_host(struct dns_client client, struct audited_host *host)
 {
 	struct dns_zone zone;

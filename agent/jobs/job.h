@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The functions that carry out jobs in a worker process (worker.h). They may block.
+ * Job functions. They run in a worker process (worker.h) and may block.
  *
- * CONTRIBUTING.md says how to add a job.
+ * See CONTRIBUTING.md for how to add a job.
  */
 #pragma once
 
@@ -12,7 +12,7 @@
 /* The job runner kills a worker after this time. The timeouts within each job must add up to less. */
 enum { WORKER_TIMEOUT_MS = 60000 };
 
-/* What every job may read. */
+/* Read-only context for every job. */
 struct worker {
 	const struct paths *paths;
 	const struct config *config;

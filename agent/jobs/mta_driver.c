@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Less than the worker's own limit, so that the failure names the driver. */
+/* Shorter than the worker's timeout, so that the error is attributed to the driver. */
 enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 
 /* Tests and the demo point MESHD_SHARE at the build directory. */
@@ -16,7 +16,7 @@ static const char *share_directory(void)
 	return share != NULL ? share : MESHD_SHARE;
 }
 
-/* Returns the name of the driver for a job. That of MTA_OTHER asks no MTA, and reads the operator's file. */
+/* Returns the driver name for a job. Remote servers use MTA_OTHER, which reads only the operator's file. */
 static const char *driver_name(const struct config *config, enum job type)
 {
 	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE)

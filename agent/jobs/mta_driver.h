@@ -10,8 +10,8 @@
 #include "store/process.h"
 
 /*
- * Runs a job in its driver, with `input` and in a clean environment. Returns true if it succeeded; otherwise
- * result->message says why not. The caller frees result->output in both cases.
+ * Runs the job's driver with `input` in a clean environment. On failure, returns false and sets
+ * result->message. The caller always frees result->output.
  */
 bool mta_driver_run(
         const struct worker *worker, enum job type, struct bytes input, struct process_result *result);

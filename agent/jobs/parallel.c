@@ -6,7 +6,7 @@
 
 enum { THREADS_MAX = 32 }; /* one for each domain of the largest JOB_MX_LOOKUP */
 
-/* What the threads share. Each takes the next index. */
+/* Shared between threads, which claim items by incrementing `next`. */
 struct batch {
 	parallel_fn *work;
 	void *context;
@@ -29,7 +29,7 @@ void parallel_for(unsigned count, parallel_fn *work, void *context)
 	uv_thread_t threads[THREADS_MAX];
 	unsigned thread_count = 0;
 
-	/* This thread takes part, so the work also completes if no other can be created. */
+	/* The calling thread works too, so the batch completes even if thread creation fails. */
 	while (thread_count + 1 < count && thread_count + 1 < THREADS_MAX &&
 	        uv_thread_create(&threads[thread_count], run_batch, &batch) == 0)
 		thread_count++;

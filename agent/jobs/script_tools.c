@@ -12,7 +12,7 @@
 
 enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 
-/* The request and the result of any tool. Its two schemas say which members it uses. */
+/* Request and result fields for all tools. Each tool's schemas select the ones it uses. */
 struct call {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint8_t pin[PIN_SIZE];
@@ -124,7 +124,7 @@ static int tlsa_check(const struct worker *worker, struct call *call)
 	for (unsigned i = 0; i < zone.server_count; i++) {
 		const struct dns_server *server = dns_zone_server(&client, &zone, i);
 
-		if (server->address_count == 0) /* it cannot be asked, and may lack the pin */
+		if (server->address_count == 0) /* unreachable, so the pin cannot be confirmed */
 			return fail(reason_as_text(reason_about(server->name, client.error)).text);
 		for (unsigned k = 0; k < server->address_count; k++) {
 			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* every relay has IPv4 */

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs that only scripts call, so that no script needs a DNS or SMTP client of its own. Each reads and writes
- * JSON. The core never starts them, so their schemas are not in proto/jobs.c.
+ * Jobs that give scripts access to our DNS and SMTP clients. Each reads and writes JSON. The core never
+ * starts them, so their schemas are not in proto/jobs.c.
  *
- * helo-name     {} -> {helo_name}: see helo_name_get().
- * txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
- * dnssec-check  {} -> {unvalidating}: see dns_test_validation().
- * tlsa-check    {domain, pin} -> {lacking}: the IPv4 addresses of the name servers that do not serve the
- *               TLSA record "3 1 1 PIN" for port 25 of that host.
- * smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at one of
- *               the domains, or "". Sends no message. Fails without a session, or if it ends early.
+ *   helo-name     {} -> {helo_name}: see helo_name_get().
+ *   txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
+ *   dnssec-check  {} -> {unvalidating}: see dns_test_validation().
+ *   tlsa-check    {domain, pin} -> {lacking}: IPv4 addresses of the name servers that do not serve the
+ *                 TLSA record "3 1 1 PIN" for port 25 on that host.
+ *   smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at
+ *                 any of the domains, or "". Sends no message. Fails if the session cannot be completed.
  */
 #pragma once
 

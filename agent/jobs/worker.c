@@ -34,7 +34,7 @@ static int print_output(struct bytes output)
 	return EXIT_SUCCESS;
 }
 
-/* Prints why a job has failed: a failure as JSON, and text as any tool does. Returns the exit status. */
+/* Prints a failure code as JSON, or a plain error message to standard error. Returns the exit status. */
 static int print_reason(const struct reason *reason)
 {
 	char *json;
@@ -124,7 +124,7 @@ static void close_inherited_descriptors(void)
 {
 	if (syscall(SYS_close_range, STDERR_FILENO + 1, UINT_MAX, 0) == 0)
 		return;
-	/* Linux before 5.9. The daemon opens that DB at its start, so the number is low. */
+	/* Fallback for Linux before 5.9. The DB is opened at startup, so its descriptor is low. */
 	for (int fd = STDERR_FILENO + 1; fd < FD_SETSIZE; fd++)
 		close(fd);
 }

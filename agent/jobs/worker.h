@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The worker: `meshd --job NAME` runs one job in a process of its own, where it
- * may block, and where a crash in a parser costs one result and nothing else.
+ * `meshd --job NAME` runs one job in a separate process, where it may block and where a parser crash loses
+ * only one result.
  *
- * The request comes on standard input and the result goes to standard output, as
- * JSON (store/job_codec.h). A job that fails prints one line on standard error and
- * exits with 1.
+ * It reads a JSON request on standard input and writes a JSON result to standard output (store/job_codec.h).
+ * On failure, it prints one line to standard error and exits with status 1.
  */
 #pragma once
 

@@ -13,11 +13,11 @@
 #include "proto/util/assert.h"
 
 enum {
-	CONNECT_TIMEOUT_MS = 3500, /* the client waits for it; allows two lost SYNs */
+	CONNECT_TIMEOUT_MS = 3500, /* short because the SMTP client is waiting; allows two lost SYNs */
 	HANDSHAKE_TIMEOUT_MS = 20000,
 };
 
-/* Waits until an OpenSSL call that has returned `status` can be repeated. */
+/* Waits until an OpenSSL call that returned `status` can be retried. */
 static enum link_result wait_for_tls(const struct home_link *link, int status)
 {
 	int error = SSL_get_error(link->tls, status);

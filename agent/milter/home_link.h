@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The milter's link to a home's ingress: TLS from the first byte, with pinned keys on both sides (SPEC 9.1).
- * These are the functions of struct milter_io, which says what they do. They block until their deadline.
+ * The milter's connection to a home's ingress: implicit TLS with mutually pinned keys (SPEC 9.1). These
+ * functions implement struct milter_io and are documented there. They block until their deadline.
  */
 #pragma once
 
@@ -15,7 +15,7 @@ struct home_link {
 	SSL *tls;                  /* NULL: the link is closed */
 	unsigned tls_reads;        /* for tls_attach() */
 	struct endpoint ingress;
-	bool is_pinned; /* the ingress has shown a pinned key */
+	bool is_pinned; /* the ingress presented a pinned key */
 	int socket_fd;
 	int64_t deadline_ms;
 	uint8_t output[LINK_BUFFER_SIZE], input[SMTP_REPLY_TEXT_SIZE];

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd-milter NET [MASTER...]: gives a relay's client the verdict of the recipient's home (proto/milter/).
+ * meshd-milter NET [MASTER...]: passes the home's verdict back to the relay's SMTP client (proto/milter/).
  *
- * Root runs it with the command for Postfix's master (launch.h). The milter then runs as a user that can read
+ * Root starts it with the command line for Postfix's master (launch.h). It then drops to a user that can read
  * only its table and a copy of the TLS key. Without MASTER, standard input must be the listening socket.
  */
 #include <signal.h>
@@ -17,8 +17,8 @@
 
 enum {
 	EXIT_USAGE = 2,
-	WORKERS_MAX = 512, /* more than the relay has smtpd processes: 100 at each of three ports */
-	/* Postfix's own max_use and max_idle. */
+	WORKERS_MAX = 512, /* above the relay's smtpd limit of 100 on each of three ports */
+	/* Same as Postfix's max_use and max_idle. */
 	USES_MAX = 100,
 	IDLE_MS = 100000,
 };

@@ -17,8 +17,8 @@
 enum { STACK_WIPE_SIZE = 32 * 1024 }; /* well beyond the deepest frame that holds mail */
 
 /*
- * All that holds a session's mail, but for the stack. It is a mapping of its own, so the kernel takes it back
- * whole, and a page costs memory only once it is used.
+ * All session memory that holds mail, apart from the stack. It has its own mapping, so munmap() discards all
+ * of it and untouched pages cost nothing.
  */
 struct connection {
 	struct milter *milter;
@@ -35,7 +35,7 @@ static bool find_route(void *context, const char *local_part, const char *domain
 	return route_file_find(&((struct connection *)context)->milter->paths, local_part, domain, out);
 }
 
-/* Never waits: the report is lost if meshd is down or behind (agent/deferred_socket.h). */
+/* Never blocks: the report is dropped if meshd is down or busy (agent/deferred_socket.h). */
 static void report_deferred(void *context, const char *domain)
 {
 	const struct path path =
@@ -62,7 +62,7 @@ static bool connect_home(void *context, const struct next_hop *next_hop)
 
 	if (!tls_client_load_key(link->client)) {
 		fputs("meshd-milter: cannot read the TLS key\n", stderr);
-		exit(EXIT_FAILURE); /* Postfix answers 451. The home is not away, so nothing may be queued */
+		exit(EXIT_FAILURE); /* Postfix replies 451. The home is not down, so do not queue */
 	}
 	return home_link_connect(link, next_hop);
 }
@@ -90,8 +90,8 @@ static void disconnect_home(void *context)
 /* --- Postfix --- */
 
 /*
- * Answers the next packet. Returns false if the connection is to end. Not inlined, so that its frame is in
- * that part of the stack which milter_serve() wipes.
+ * Handles one packet. Returns false to close the connection. Not inlined, so that milter_serve() can wipe its
+ * stack frame.
  */
 static __attribute__((noinline)) bool serve_packet(struct connection *connection, FILE *postfix)
 {

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * One connection from Postfix, which is one SMTP session: gives proto/milter/session.h its I/O.
+ * I/O for proto/milter/session.h. Each connection from Postfix corresponds to one SMTP session.
  */
 #pragma once
 
 #include "agent/milter/tls_client.h"
 #include "store/paths.h"
 
-/* All that outlives a session. */
+/* State that persists across sessions. */
 struct milter {
 	struct paths paths;
 	struct tls_client tls;
 };
 
 /*
- * Serves Postfix at `fd` until it ends the connection or makes no sense, and closes `fd`. Blocks. Nothing of
- * the session's mail stays in this process. Exits if a link needs the key and that cannot be read.
+ * Serves Postfix on `fd` until EOF or a protocol error, then closes `fd` and wipes the session's mail from
+ * memory. Blocks. Exits if the TLS key is needed but unreadable.
  */
 void milter_serve(struct milter *milter, int fd);

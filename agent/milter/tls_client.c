@@ -7,7 +7,7 @@
 
 #include "proto/util/assert.h"
 
-/* The relay's unit shows its own configuration at this place. */
+/* The relay's unit bind-mounts the relay configuration here. */
 static const char key_file[] = POSTFIX_CONFIG_DIR "/tls.pem";
 
 static void forget_session(struct tls_client *client, unsigned index)
@@ -31,7 +31,7 @@ static SSL_CTX *create_context(void)
 	MEMORY(context != NULL);
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
-	SSL_CTX_set_options(context, SSL_OP_CLEANSE_PLAINTEXT); /* the home's replies name recipients */
+	SSL_CTX_set_options(context, SSL_OP_CLEANSE_PLAINTEXT); /* replies contain recipient addresses */
 	if (SSL_CTX_use_certificate_file(context, key_file, SSL_FILETYPE_PEM) == 1 &&
 	        SSL_CTX_use_PrivateKey_file(context, key_file, SSL_FILETYPE_PEM) == 1)
 		return context;

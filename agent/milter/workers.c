@@ -13,8 +13,8 @@
 #include "proto/util/alloc.h"
 
 /*
- * The parent has a socket pair with each worker, its channel. It sends one byte with each connection, and the
- * worker answers with one when it is idle again. The end of the channel tells either that the other is done.
+ * Each worker has a socket pair (channel) to the parent. The parent sends one byte along with each
+ * connection, and the worker sends one back when it is idle again. EOF means that the other side is done.
  */
 struct worker {
 	pid_t pid;
@@ -62,7 +62,7 @@ static bool send_connection(int channel, int fd)
 	return sendmsg(channel, &handover.message, MSG_DONTWAIT) == 1;
 }
 
-/* Waits for the next connection. Returns -1 at the end of the channel. */
+/* Waits for the next connection. Returns -1 at EOF. */
 static int receive_connection(int channel)
 {
 	struct handover handover;
@@ -76,7 +76,7 @@ static int receive_connection(int channel)
 
 /* --- A worker --- */
 
-/* Serves `fd`, and then what comes through `channel`. Keeps no other socket of its parent. */
+/* Closes the parent's other sockets, then serves `fd` and any connections received on `channel`. */
 static _Noreturn void run_worker(const struct parent *parent, int channel, int fd)
 {
 	const struct worker_plan *plan = parent->plan;
@@ -95,7 +95,7 @@ static _Noreturn void run_worker(const struct parent *parent, int channel, int f
 
 /* --- The parent --- */
 
-/* Starts a worker for the connection `fd`. If it cannot, Postfix sees the connection end, and answers 451. */
+/* Starts a worker for `fd`. On failure, the connection is dropped and Postfix replies 451. */
 static void start_worker(struct parent *parent, int fd)
 {
 	int pair[2];
@@ -118,7 +118,7 @@ static void start_worker(struct parent *parent, int fd)
 	}
 }
 
-/* Returns the worker that became idle last, or NULL. */
+/* Returns the most recently idle worker, or NULL. */
 static struct worker *find_idle_worker(const struct parent *parent)
 {
 	struct worker *found = NULL;
@@ -145,7 +145,7 @@ static void accept_connection(struct parent *parent)
 	close(fd);
 }
 
-/* Reads from a worker's channel: it is idle again, or it has ended. Then the last worker takes its place. */
+/* Marks a worker idle or, at EOF, reaps it and moves the last worker into its slot. */
 static void handle_worker_event(struct parent *parent, struct worker *worker)
 {
 	char byte;
@@ -163,7 +163,7 @@ static void handle_worker_event(struct parent *parent, struct worker *worker)
 	*worker = parent->workers[--parent->count];
 }
 
-/* Tells the workers that have been idle too long to end. Returns the ms until the next is, or -1. */
+/* Stops workers that have been idle too long. Returns the ms until the next idle timeout, or -1. */
 static int retire_idle_workers(struct parent *parent)
 {
 	int64_t now_ms = blocking_now_ms(), wait_ms = -1;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The milter's processes: a parent that accepts Postfix's connections, and workers that serve them.
+ * Milter process pool: a parent accepts connections from Postfix and passes them to workers.
  *
- * A new process for each session cost more than all else that a relay does for a message. So a worker serves
- * one connection at a time, and then waits for the next, as Postfix's own daemons do. It may block, and its
- * crash costs one client a retry. Threads would save little more, and a crash would end all sessions.
+ * Forking per session cost more than everything else a relay does for a message, so workers are reused like
+ * Postfix's daemons, serving one connection at a time. A worker may block, and a crash costs only one client
+ * a retry. Threads would gain little, and a crash would kill every session.
  *
- * The parent reads nothing from a connection. It hands each to the worker that became idle last, so that few
- * workers stay in use and the others time out. A worker that loses its parent finishes its session.
+ * The parent never reads from a connection. It picks the most recently idle worker, so that surplus workers
+ * time out. If the parent dies, workers finish their current session.
  */
 #pragma once
 
@@ -15,13 +15,13 @@
 
 struct worker_plan {
 	void *context;
-	/* Runs in the parent before each fork. What it loads, the workers share. */
+	/* Runs in the parent before each fork, to load state that the workers inherit. */
 	void (*prepare)(void *context);
-	/* Runs in a worker. Serves the connection `fd` to its end, and closes it. */
+	/* Runs in a worker. Serves the connection `fd` and closes it. */
 	void (*serve)(void *context, int fd);
-	unsigned workers_max; /* at once; a further connection is closed */
-	unsigned uses_max;    /* connections, after which a worker ends */
-	int64_t idle_ms;      /* without a connection, after which a worker ends */
+	unsigned workers_max; /* concurrent; excess connections are closed */
+	unsigned uses_max;    /* a worker exits after this many connections */
+	int64_t idle_ms;      /* a worker exits after being idle this long */
 };
 
 /* Serves the connections of `listener`, a listening socket. SIGPIPE must be ignored. */

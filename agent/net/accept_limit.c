@@ -7,7 +7,7 @@ bool accept_limit_admit_any(struct accept_limit *limit, int64_t now_ms)
 	        &limit->all, now_ms, ACCEPT_ANY_INTERVAL_MS, ACCEPT_ANY_BURST * ACCEPT_ANY_INTERVAL_MS);
 }
 
-/* Returns the entry of `address`. A new one takes a free slot, or else that of the quietest source. */
+/* Finds or creates the entry for `address`, evicting the longest idle source if the table is full. */
 static struct accept_source *get_source(struct accept_limit *limit, const struct address *address)
 {
 	struct accept_source *slot = &limit->sources[0];

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Rate limits for incoming sessions. One address must not fill the core's slots for
- * handshakes, and all addresses together must not keep the loop from its other
- * work. No I/O or clock; times are monotonic.
+ * Rate limits for incoming sessions. The per-address limit protects the core's handshake slots, and the
+ * global limit keeps the event loop responsive. No I/O or clock; times are monotonic.
  */
 #pragma once
 
@@ -10,10 +9,10 @@
 #include "proto/util/token_bucket.h"
 
 enum {
-	ACCEPT_BURST = 8, /* from one address at once; a peer that backs off dials 5 times in 4 s */
+	ACCEPT_BURST = 8, /* per address; a peer in backoff dials 5 times in 4 s */
 	/* After the burst, one per interval: 18 in all within the 10 s that a handshake may take. */
 	ACCEPT_INTERVAL_MS = 1000,
-	ACCEPT_SOURCES_MAX = 128, /* addresses that are tracked; the one that was quiet longest is dropped */
+	ACCEPT_SOURCES_MAX = 128, /* addresses tracked; the longest idle is evicted */
 
 	/* From all addresses: 1,000 a second, which cost about 1 % of a CPU core. */
 	ACCEPT_ANY_BURST = 20,
@@ -32,9 +31,8 @@ struct accept_limit {
 	struct token_bucket all;
 };
 
-/* Counts one more accept(). Returns false, counting nothing, if all addresses together are over their rate.
- */
+/* Charges one accept() to the global limit. Returns false, without charging, if it is exceeded. */
 bool accept_limit_admit_any(struct accept_limit *limit, int64_t now_ms);
 
-/* Counts one more connection from `address`. Returns false, counting nothing, if that is over its rate. */
+/* Charges one connection to `address`. Returns false, without charging, if its limit is exceeded. */
 bool accept_limit_admit_source(struct accept_limit *limit, int64_t now_ms, const struct address *address);

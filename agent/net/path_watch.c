@@ -8,7 +8,7 @@
 
 enum {
 	ROUND_MS = 1000,
-	ATTEMPTS_PER_ROUND = 16, /* more targets than that take turns */
+	ATTEMPTS_PER_ROUND = 16, /* additional targets are tried round-robin */
 	WATCH_MS = 60 * 1000,
 };
 

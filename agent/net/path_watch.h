@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Path watch: notices within a second when the VPN carries packets to a friend again, whatever the VPN is.
+ * Detects within a second when a friend becomes reachable again, with any kind of VPN.
  *
- * The core backs off between dials, and so does the kernel between the SYNs of one dial. So while dials of an
- * endpoint go unanswered, this module sends it one SYN a second. Any answer, a reset too, ends the watch and
- * is reported. It is only a hint: no byte is exchanged, and nobody is authenticated.
+ * Both the core's dials and the kernel's SYN retransmissions back off, so this module sends one SYN per
+ * second to each unresponsive endpoint. Any response, even a reset, ends the watch and is reported. It is
+ * only a hint: no data is exchanged and the peer is not authenticated.
  */
 #pragma once
 
@@ -14,7 +14,7 @@
 
 struct path_watch;
 
-/* Reports that `address`, which is borrowed, answers again. Called from the loop. */
+/* Called from the event loop when `address` (borrowed) is reachable again. */
 typedef void path_restored_fn(void *context, const struct address *address);
 
 /* Returns a watch without targets, never NULL. */
@@ -24,11 +24,11 @@ struct path_watch *path_watch_create(uv_loop_t *loop, path_restored_fn *on_resto
 void path_watch_destroy(struct path_watch *watch);
 
 /*
- * Starts sending SYNs from `from` to `to`, which the core is dialling. The watch lasts a minute, which is
- * longer than the core's pause between dials.
+ * Starts sending SYNs from `from` to `to`, which the core is dialing. The watch lasts a minute, longer than
+ * the core's delay between dials.
  */
 void path_watch_start(
         struct path_watch *watch, uint32_t dial_id, const struct address *from, const struct endpoint *to);
 
-/* Ends the watch that belongs to this dial, because it was answered. Ignores other ids. */
+/* Stops the watch for a dial that got a response. Ignores unknown IDs. */
 void path_watch_stop(struct path_watch *watch, uint32_t dial_id);

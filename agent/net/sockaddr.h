@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Conversions between struct address and the kernel's socket addresses, a test whether an address is this
- * machine's, and the reasons for failed connections. Nothing here blocks.
+ * Socket address helpers: conversion to and from struct address, local address tests and connection error
+ * reasons. Nothing here blocks.
  */
 #pragma once
 
@@ -38,10 +38,10 @@ struct endpoint_text endpoint_text(const struct address *address, uint16_t port)
 bool sockaddr_is_local(const struct address *address);
 
 /*
- * Returns the address of this machine at which packets for its `public` address arrive: that address, or
- * behind NAT the source address of the route there. Length 0 if `public` has, or if there is no route.
+ * Returns the local address that receives packets sent to `public`: that address itself or, behind NAT, the
+ * source address of the route to it. Returns length 0 if `public` is empty or there is no route.
  */
 struct address sockaddr_behind_nat(const struct address *public);
 
-/* Returns the reason for the errno of a failed connection: a failure for the common ones, else its text. */
+/* Maps a connection errno to a failure code, falling back to strerror(). */
 struct reason sockaddr_error(int error);

@@ -14,7 +14,7 @@
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
 
-enum { DUMP_PART_SIZE = 32768 }; /* the most that the kernel sends at once */
+enum { DUMP_PART_SIZE = 32768 }; /* largest netlink dump message */
 
 /* As in netinet/tcp.h, which lacks the byte counts of struct tcp_info, and conflicts with linux/tcp.h. */
 enum {
@@ -93,7 +93,7 @@ bool socket_table_find_connection(const struct endpoint *client, const struct en
 
 typedef void visit_fn(void *context, const struct inet_diag_msg *socket, const struct tcp_info *info);
 
-/* Returns the statistics among the `length` bytes of a socket's attributes; zeroes if there are none. */
+/* Extracts struct tcp_info from a socket's netlink attributes; zeroed if absent. */
 static struct tcp_info info_in(const uint8_t *attributes, size_t length)
 {
 	struct tcp_info info = {0};
@@ -137,7 +137,7 @@ static bool read_dump(int fd, visit_fn *visit, void *context)
 	return length >= (ssize_t)sizeof entry;
 }
 
-/* Visits the sockets of one family at the local `port`, or at any if it is 0. `states` has a bit for each. */
+/* Visits the sockets of one family on local `port` (0: any). `states` is a bit mask of TCP states. */
 static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_fn *visit, void *context)
 {
 	const struct {
@@ -164,7 +164,7 @@ static void visit_sockets(uint8_t family, uint32_t states, uint16_t port, visit_
 	close(fd);
 }
 
-/* Converts an address of `socket`. One that is IPv4-mapped becomes IPv4. */
+/* Converts one of `socket`'s addresses, turning IPv4-mapped addresses into IPv4. */
 static struct address address_in(const struct inet_diag_msg *socket, const void *bytes)
 {
 	static const uint8_t mapped[] = {[10] = 0xff, 0xff};
@@ -225,10 +225,10 @@ bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_po
 	return wanted.is_found;
 }
 
-/* The listeners of one family at one port. */
+/* Listener counts for one port. */
 struct listeners {
-	unsigned wildcard, specific; /* without those at loopback */
-	unsigned backlog;            /* connections that wait to be accepted */
+	unsigned wildcard, specific; /* excluding loopback */
+	unsigned backlog;            /* connections waiting to be accepted */
 };
 
 static void count_listener(void *context, const struct inet_diag_msg *socket, const struct tcp_info *info)

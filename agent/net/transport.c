@@ -11,12 +11,12 @@
 
 enum {
 	LISTEN_BACKLOG = 64,
-	LINGER_MS = 1000, /* for the last bytes of a connection that we close */
+	LINGER_MS = 1000, /* time allowed to flush data when closing */
 	READ_BUFFER_SIZE = 16 * 1024,
 
 	ACCEPT_PAUSE_MS = ACCEPT_ANY_BURST * ACCEPT_ANY_INTERVAL_MS,
 
-	/* A connection's input may cost 2 % of a CPU core, and 20 ms at once. Then we pause reading it. */
+	/* Pause reading when a connection uses over 2% of a CPU core, allowing bursts of 20 ms. */
 	CPU_TICKS_PER_MS = CLOCKS_PER_SEC / 1000 / 50,
 	CPU_BURST_MS = 1000,
 };
@@ -115,7 +115,7 @@ static void on_handle_closed(uv_handle_t *handle)
 	free(connection);
 }
 
-/* Closes the socket without a callback. Slot and id are free at once, the memory when the loop has run. */
+/* Closes the socket without a callback. Releases the slot and ID now; the loop frees the memory later. */
 static void connection_destroy(struct connection *connection)
 {
 	struct transport *transport = connection->transport;
@@ -321,8 +321,10 @@ static void on_shutdown(uv_shutdown_t *shutdown, int status)
 		connection_destroy(shutdown->handle->data);
 }
 
-/* Closing with input unread would reset the connection, and the peer could lose our last message. So we only
- * shut down our side, and wait for the peer's end of stream or for the timer. */
+/*
+ * Closing with unread input would send a reset, and the peer could lose our last message. Instead, shut down
+ * our side and wait for EOF or the linger timeout.
+ */
 void transport_close(struct transport *transport, uint32_t id)
 {
 	struct connection *connection = connection_find(transport, id);
@@ -337,7 +339,7 @@ void transport_close(struct transport *transport, uint32_t id)
 		connection_destroy(connection);
 }
 
-/* --- Dialling --- */
+/* --- Dialing --- */
 
 static void on_connected(uv_connect_t *connect, int status)
 {
@@ -452,7 +454,7 @@ int transport_listen(struct transport *transport, const struct endpoint *local)
 	return -status; /* libuv's errors are negated errnos */
 }
 
-/* --- The whole transport --- */
+/* --- Lifecycle --- */
 
 struct transport *transport_create(
         uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The TCP connections of sessions (SPEC 5.1), on libuv. The transport knows session
- * ids and bytes, and nothing of what they mean.
+ * TCP transport for peer sessions (SPEC 5.1), built on libuv. It handles only session IDs and opaque bytes.
  *
- * It bounds what a peer can cost before the core sees it: connections
- * (accept_limit.h), CPU time for each connection, and unsent bytes.
+ * It limits the resources a peer can consume: connection rate (accept_limit.h), CPU time per connection and
+ * unsent data.
  */
 #pragma once
 
@@ -21,7 +20,7 @@
 
 enum {
 	TRANSPORT_CONNECTIONS_MAX = 512,  /* in any state; further ones are closed unread */
-	TRANSPORT_DIAL_TIMEOUT_MS = 3500, /* lets TCP repeat the SYN twice */
+	TRANSPORT_DIAL_TIMEOUT_MS = 3500, /* allows two SYN retransmissions */
 };
 
 /* Called from the loop, never from within a transport_*() call. */
@@ -37,9 +36,9 @@ struct transport_callbacks {
 struct transport;
 
 /*
- * Returns a transport without connections, never NULL. `send_queue_bytes` is the space for unsent bytes of
- * all connections. A connection is closed when it has more unsent bytes than remain free, and more than an
- * equal share.
+ * Returns a new transport, never NULL. `send_queue_bytes` is the send buffer budget shared by all
+ * connections. A connection is closed when its unsent data exceeds both its fair share and the remaining
+ * budget.
  */
 struct transport *transport_create(
         uv_loop_t *loop, const struct transport_callbacks *callbacks, size_t send_queue_bytes);
@@ -47,12 +46,12 @@ struct transport *transport_create(
 /* Closes everything, without callbacks; NULL is allowed. The memory is freed as the loop runs. */
 void transport_destroy(struct transport *transport);
 
-/* Listens at `local`, and nowhere else. Does nothing if it does so already. Returns 0 or an errno. */
+/* Moves the listener to `local`, unless it is already there. Returns 0 or an errno. */
 int transport_listen(struct transport *transport, const struct endpoint *local);
 
 /*
- * Connects to `to` from our address `from`. Later calls on_opened or on_closed; but neither, if
- * TRANSPORT_CONNECTIONS_MAX connections exist already.
+ * Connects from `from` to `to` and later calls on_opened or on_closed. Does nothing if there are already
+ * TRANSPORT_CONNECTIONS_MAX connections.
  */
 void transport_dial(
         struct transport *transport, uint32_t id, const struct address *from, const struct endpoint *to);

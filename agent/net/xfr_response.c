@@ -6,7 +6,7 @@
 #include "agent/net/dns_message.h"
 #include "proto/util/assert.h"
 
-/* A message of a transfer is closed at this size, well below the 64 KiB that TCP allows. */
+/* Transfers are split into messages of about this size, well below the 64 KiB limit. */
 enum { TRANSFER_MESSAGE_BYTES = 16384 };
 
 static void add_copy(ldns_pkt *message, ldns_pkt_section section, const ldns_rr *record)

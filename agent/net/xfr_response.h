@@ -13,16 +13,16 @@
 
 struct xfr_zone {
 	ldns_rr *soa;          /* NULL: there is no such zone yet */
-	ldns_rr_list *records; /* all records but the SOA; each of a few KiB at most */
+	ldns_rr_list *records; /* all except the SOA; at most a few KiB each */
 };
 
 /*
- * Appends to `out` the response to `query`, which may be any bytes. Over TCP that is one or more messages,
- * each after its length; over UDP one message, in which a transfer gets only the SOA (RFC 1995 2). All but
- * SOA, AXFR and IXFR of one of the zones is REFUSED. Appends nothing if `query` is no query.
+ * Appends the response to the untrusted `query` to `out`. TCP responses are one or more length-prefixed
+ * messages. Over UDP, a transfer request gets only the SOA (RFC 1995 2). Anything but SOA, AXFR or IXFR for
+ * one of `zones` is REFUSED. Appends nothing if `query` is malformed or is a response.
  */
 void xfr_respond(struct buffer *out, const struct xfr_zone *const *zones, unsigned zone_count,
         struct bytes query, bool is_tcp);
 
-/* Appends a NOTIFY for `zone`, which has an SOA, as a datagram. */
+/* Appends a NOTIFY datagram for `zone`, which must have an SOA. */
 void xfr_notify(struct buffer *out, const struct xfr_zone *zone);

@@ -32,12 +32,12 @@ struct served_zone {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
 	struct xfr_zone current;
 	uint32_t serial;
-	int64_t expires_s; /* of the signatures of `current`; wall clock */
+	int64_t expires_s; /* signature expiry for `current`, as Unix time */
 	bool is_in_sync;   /* the secondary serves `serial` */
 	unsigned ticks;    /* timer ticks since is_in_sync changed, or `current` was replaced */
 	bool is_polling;   /* a routine JOB_SOA_SERIAL is in flight */
 
-	struct buffer records; /* the latest that were set, unsigned, in wire format */
+	struct buffer records; /* latest unsigned records, in wire format */
 	uint64_t effect_id;    /* of the EFFECT_ZONE that set `records`; 0 after on_done */
 	uint64_t version;      /* counts the signing jobs; only the result of the latest is used */
 	bool is_signing;
@@ -68,7 +68,7 @@ struct xfr_server {
 	uint8_t datagram[QUERY_SIZE_MAX];
 };
 
-/* Returns true if the settings still ask us to publish `pool`. */
+/* Returns true if we are still configured to publish `pool`. */
 static bool is_configured(const struct settings *settings, const char *pool)
 {
 	for (unsigned i = 0; settings->publish && i < settings->pool_count; i++) {
@@ -84,8 +84,10 @@ static void respond(const struct xfr_server *server, struct buffer *out, struct 
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < POOLS_MAX; i++) {
-		/* Each answer lets the secondary serve its copy for another ZONE_EXPIRE_S. So answer only for
-		 * zones whose signatures last longer than that. */
+		/*
+		 * Each answer extends the secondary's copy by ZONE_EXPIRE_S, so answer only if the signatures
+		 * outlast that.
+		 */
 		if (time(NULL) + ZONE_EXPIRE_S < server->zones[i].expires_s &&
 		        is_configured(server->settings, server->zones[i].name))
 			zones[count++] = &server->zones[i].current;
@@ -96,7 +98,7 @@ static void respond(const struct xfr_server *server, struct buffer *out, struct 
 
 /* --- UDP --- */
 
-/* Sends at once or not at all, so that no queue can grow. A client that gets no reply retries. */
+/* Drops the datagram instead of queuing it if the socket is busy. The client will retry. */
 static void send_datagram(struct xfr_server *server, const struct buffer *message, const struct sockaddr *to)
 {
 	uv_buf_t buffer = uv_buf_init((char *)message->data, (unsigned)message->length);
@@ -243,7 +245,7 @@ static void accept_connection(uv_timer_t *timer)
 		close_connection(connection);
 }
 
-/* Defers uv_accept() to the next turn of the loop, which a flood would otherwise stall before libuv 1.45. */
+/* Defers uv_accept() to the next loop iteration; before libuv 1.45, a flood would stall the loop. */
 static void on_connection(uv_stream_t *listener, int status)
 {
 	struct xfr_server *server = listener->data;
@@ -407,10 +409,7 @@ const char *xfr_server_pending_zone(const struct xfr_server *server)
 
 /* --- New records --- */
 
-/*
- * Returns the slot of `pool`. A new pool takes a free slot, or that of a zone that is no longer configured.
- * Returns NULL if there is neither.
- */
+/* Finds or allocates the slot for `pool`, reusing slots of unconfigured zones. Returns NULL if full. */
 static struct served_zone *get_zone(struct xfr_server *server, const char *pool)
 {
 	struct served_zone *unused = NULL;

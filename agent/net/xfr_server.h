@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The hidden primary (SPEC 10.6): serves the pool zones to this machine's
- * name server, which is an ordinary secondary. It answers SOA and AXFR at 127.0.0.1,
- * and sends NOTIFY (RFC 1996) until the secondary serves the current serial. While
- * meshd is down, or has no zone yet, the secondary goes on with its last copy.
+ * Hidden primary (SPEC 10.6): serves the pool zones to the local name server, an ordinary secondary. It
+ * answers SOA and AXFR queries on 127.0.0.1 and sends NOTIFY (RFC 1996) until the secondary has the current
+ * serial. While meshd is down or has no zone yet, the secondary keeps serving its last copy.
  *
- * JOB_SIGN_ZONE signs each version of a zone. Its serial is the clock in seconds, raised above the
- * secondary's if necessary, because a secondary ignores a lower one. If signing keeps failing we stop
- * answering for the zone, so that the secondary's copy expires before its signatures do. So we do after
- * `publish no`, and for a pool that has left the settings.
+ * JOB_SIGN_ZONE signs each version. The serial is the Unix time, raised above the secondary's if necessary.
+ * If signing keeps failing, we stop answering for the zone so that the secondary's copy expires before its
+ * signatures do. We also stop after `publish no` or when the pool is removed from the configuration.
  */
 #pragma once
 
@@ -22,7 +20,7 @@ struct xfr_callbacks {
 	/* Reports the outcome of the EFFECT_ZONE with this id. If `reason` is NULL the zone can now be
 	 * transferred; otherwise `reason` says why it could not be signed. Called from the loop. */
 	void (*on_done)(void *context, uint64_t id, const char *reason);
-	/* A record of `owner` was left out, because a secondary would refuse all of `zone` for it. */
+	/* Reports a record for `owner` that was skipped because the secondary would reject the whole zone. */
 	void (*on_bad_record)(void *context, const char *zone, const char *owner);
 	void *context;
 };
@@ -39,7 +37,7 @@ struct xfr_server *xfr_server_create(uv_loop_t *loop, struct job_runner *jobs,
 /* Closes all sockets; NULL is allowed. Destroy the job runner too, before the loop runs again. */
 void xfr_server_destroy(struct xfr_server *server);
 
-/* Replaces the records of one of the settings' pools by those of an EFFECT_ZONE. They are copied. */
+/* Replaces a configured pool's records with a copy of those in an EFFECT_ZONE. */
 void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect);
 
 /*

@@ -159,7 +159,7 @@ struct buffer zone_rr_list_encode(const ldns_rr_list *list)
 	ldns_buffer *scratch = ldns_buffer_new(LDNS_MIN_BUFLEN);
 
 	MEMORY(scratch != NULL);
-	/* One at a time: ldns keeps the position of a record's length in 16 bits. */
+	/* Encode one record at a time, because ldns stores the RDLENGTH offset in 16 bits. */
 	for (size_t i = 0; i < ldns_rr_list_rr_count(list); i++) {
 		ldns_buffer_clear(scratch);
 		MEMORY(ldns_rr2buffer_wire(scratch, ldns_rr_list_rr(list, i), LDNS_SECTION_ANSWER) ==

@@ -14,19 +14,19 @@
 /* Returns `record` as a new RR, to be freed with ldns_rr_free(); NULL if DNS cannot express it. */
 ldns_rr *zone_rr_new(const struct zone_record *record);
 
-/* Called for each record of `owner` that was left out of `zone`. */
+/* Called for each record that is omitted from `zone`. */
 typedef void zone_rr_skipped_fn(void *context, const char *zone, const char *owner);
 
 /*
- * Returns the records of an EFFECT_ZONE, to be freed with ldns_rr_list_deep_free(); never NULL. A record that
- * DNS cannot express, or that is outside of the zone, is left out: a secondary would refuse the zone for it.
+ * Returns the records of an EFFECT_ZONE, never NULL; free with ldns_rr_list_deep_free(). Skips invalid and
+ * out-of-zone records, which would make a secondary reject the zone.
  */
 ldns_rr_list *zone_rr_list_new(const struct effect *effect, zone_rr_skipped_fn *on_skipped, void *context);
 
 /* Returns `list` in wire format, uncompressed. The caller frees the buffer. */
 struct buffer zone_rr_list_encode(const ldns_rr_list *list);
 
-/* Appends the records that zone_rr_list_encode() has written to `list`. Returns false if one is malformed. */
+/* Decodes the output of zone_rr_list_encode() and appends it to `list`. Returns false if malformed. */
 bool zone_rr_list_decode(struct bytes wire, ldns_rr_list *list);
 
 /*

@@ -31,7 +31,7 @@ static ldns_key *derive_key(const uint8_t secret[IDENTITY_SECRET_SIZE], const ch
 	        scalar, sizeof scalar, (const uint8_t *)label, strlen(label), secret, crypto_sign_SEEDBYTES);
 	scalar[0] &= 0x7f; /* a private key must be below the order of the P-256 group */
 	sodium_bin2base64(base64, sizeof base64, scalar, sizeof scalar, sodium_base64_VARIANT_ORIGINAL);
-	/* ldns takes a private key only as the text of a key file. */
+	/* ldns can import a private key only in key file format. */
 	snprintf(text, sizeof text, "%s%s\n", header, base64);
 	file = fmemopen(text, strlen(text), "r");
 	MEMORY(file != NULL);
@@ -62,8 +62,8 @@ bool zone_signer_public_key(const uint8_t secret[IDENTITY_SECRET_SIZE], uint8_t 
 /* --- The zone --- */
 
 /*
- * Returns a new SOA record. Its primary server (MNAME) is the first name server among `records`, since zone
- * checkers expect one of those. Returns NULL if `zone` is too long for a name below it, such as a member's.
+ * Returns a new SOA record. MNAME is the first NS in `records`, as zone checkers expect. Returns NULL if
+ * `zone` is too long to have subdomains.
  */
 static ldns_rr *create_soa(const char *zone, uint32_t serial, const ldns_rr_list *records)
 {
@@ -101,7 +101,7 @@ static ldns_key_list *prepare_key(ldns_key *key, int64_t now_s)
 	return keys;
 }
 
-/* Appends to `records`, which include the SOA, their NSEC3 chain and all signatures. */
+/* Appends the NSEC3 chain and all signatures to `records`, which must include the SOA. */
 static ldns_status add_signatures(ldns_rr_list *records, ldns_key_list *keys)
 {
 	ldns_dnssec_zone *tree = ldns_dnssec_zone_new(); /* borrows the records */
@@ -152,7 +152,7 @@ const char *zone_sign(const uint8_t secret[IDENTITY_SECRET_SIZE], const char *zo
 	}
 	if (error == NULL) {
 		out->expires_s = now_s + ZONE_SIGNATURE_LIFETIME_S;
-		/* Move the SOA behind the signatures, where the caller can pop it. */
+		/* Move the SOA to the end, where the caller can pop it. */
 		ldns_rr_list_set_rr(list, ldns_rr_list_pop_rr(list), soa_index);
 		MEMORY(ldns_rr_list_push_rr(list, soa));
 		out->records = zone_rr_list_encode(list);

@@ -8,7 +8,7 @@
 
 enum mta { MTA_POSTFIX, MTA_EXIM, MTA_OTHER, MTA_COUNT };
 
-/* The values of the setting `mta`, the home's server. They are also the names of its drivers and scripts. */
+/* Values of the `mta` setting (the mail server type). They also name the drivers and scripts. */
 extern const char *const mta_names[MTA_COUNT];
 
 enum {
@@ -17,12 +17,12 @@ enum {
 };
 
 struct config {
-	struct settings settings; /* for the core. Its lists are owned by this struct, and in file order */
+	struct settings settings; /* for the core; owns its lists, which are in file order */
 	bool has_mta;             /* the setting `mta` overrides detection; see config_mta() */
 	enum mta mta;
 	uint16_t ingress_port;      /* where relays deliver our mail */
 	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
-	/* For senders that ask for no name in the pool: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
+	/* Used when SNI is not a pool name: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
 	char certificate[CERTIFICATE_SETTING_SIZE];
 	bool is_relay_log_on_disk;
 	unsigned queue_lifetime_days; /* for main.cf; the core uses the value that Postfix reports */
@@ -30,13 +30,13 @@ struct config {
 	unsigned resolver_count; /* 0: use /etc/resolv.conf */
 };
 
-/* Returns the name of the setting with this index, from 0, or NULL after the last. In config_settings.c. */
+/* Returns the name of setting `index` (from 0), or NULL past the end. Defined in config_settings.c. */
 const char *config_setting_name(unsigned index);
 
-/* Returns true if `domain` is claimed. Unlike settings_claims(), it accepts the lists in file order. */
+/* Returns true if `domain` is a local domain. Unlike settings_claims(), works on unsorted lists. */
 bool config_claims(const struct settings *settings, const char *domain);
 
-/* Returns the setting `mta` or, by default, the mail server that is installed right now. */
+/* Returns the `mta` setting, or detects the installed mail server if it is unset. */
 enum mta config_mta(const struct config *config);
 
 /* Frees the lists and zeroes `config`. A zeroed struct is allowed. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * An error in the configuration as data, and its text.
+ * Configuration error codes and messages.
  *
- * The texts are here, and not in cli/, because both meshctl and meshd show them. They pass through gettext():
- * meshctl translates them; meshd selects no language, so its log has the English.
+ * The messages live here instead of cli/ because both meshctl and meshd print them. meshctl translates them
+ * with gettext(); meshd sets no locale and logs them in English.
  */
 #pragma once
 
@@ -20,8 +20,8 @@ enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_BLOCKED, CONFIG_F
 extern const char *const config_file_names[CONFIG_FILE_COUNT];
 
 /*
- * The comment at each code says what struct config_error holds for it: first `subject` ("-": nothing), and
- * after the semicolon `other` or `detail`.
+ * Each comment lists the code's arguments in struct config_error: `subject` ("-" if unused), then `other` or
+ * `detail` after the semicolon.
  */
 enum config_error_code {
 	CONFIG_OK,
@@ -89,7 +89,7 @@ struct config_error {
 	enum config_error_code code; /* CONFIG_OK: there is no error */
 	enum config_file file;
 	unsigned line;                      /* from 1; 0: the file as a whole */
-	char subject[CONFIG_ARGUMENT_SIZE]; /* as the operator wrote it: maybe invalid UTF-8, or cut */
+	char subject[CONFIG_ARGUMENT_SIZE]; /* raw input; may be truncated or invalid UTF-8 */
 	char other[CONFIG_ARGUMENT_SIZE];
 	int detail;
 };
@@ -111,7 +111,7 @@ struct config_message config_error_reason(const struct config_error *error);
 /* Returns "PATH, line N: REASON". */
 struct config_message config_error_text(const struct paths *paths, const struct config_error *error);
 
-/* Returns what the operator should do about the error; "" if the reason already implies that. */
+/* Returns the suggested fix, or "" if the reason makes it obvious. */
 struct config_message config_error_remedy(const struct paths *paths, const struct config_error *error);
 
 /* Return why a value is invalid, as a clause to follow "VALUE: ". Static storage; "" for no error. */

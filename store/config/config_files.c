@@ -34,7 +34,7 @@ static void save_copy(const char *path, char *const texts[CONFIG_FILE_COUNT])
 
 	if (directory < 0)
 		return;
-	flock(directory, LOCK_EX); /* at boot, several units have root do this at once */
+	flock(directory, LOCK_EX); /* several root units do this concurrently at boot */
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		char *old = file_read_at(directory, config_file_names[file]);
 
@@ -45,7 +45,7 @@ static void save_copy(const char *path, char *const texts[CONFIG_FILE_COUNT])
 	close(directory);
 }
 
-/* Is config_load(). If the files are valid and `copy` is not NULL, also saves them in that directory. */
+/* Implements config_load(). Also saves valid files to the directory `copy`, unless it is NULL. */
 static enum result load(
         const char *directory, const char *copy, struct config *out, struct config_error *error)
 {

@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Loads the configuration from disk, and detects changes. All calls block.
+ * Loads the configuration from disk and detects changes. All calls block.
  *
- * An error in the operator's files must not stop mail, even after a reboot. So whatever runs unattended goes
- * on with a copy of the last valid files. Each user keeps a copy of its own, in a directory that it owns. One
- * shared copy was rejected: root must not read what meshd can write (SPEC 12.2), and no process of root's
- * runs all the time to see an edit by hand.
+ * A configuration error must not stop mail, even after a reboot, so unattended processes fall back to a copy
+ * of the last valid files. Each system user keeps its own copy. A shared copy would not work: root must not
+ * read files that meshd can write (SPEC 12.2), and no root process is always running to notice manual edits.
  */
 #pragma once
 
 #include "store/config/config_parse.h"
 #include "store/paths.h"
 
-/* Who asks, and so where the directory `last-valid` with the copy is. */
+/* Identifies the caller, which determines where its `last-valid` directory is. */
 enum config_reader {
 	CONFIG_FOR_MESHD,   /* in paths.var */
-	CONFIG_FOR_WORKER,  /* reads meshd's copy, and never writes it */
+	CONFIG_FOR_WORKER,  /* uses meshd's copy, read-only */
 	CONFIG_FOR_INGRESS, /* in paths.ingress */
-	CONFIG_FOR_ROOT,    /* in paths.etc; for what root runs unattended */
+	CONFIG_FOR_ROOT,    /* in paths.etc; for unattended root commands */
 };
 
 enum config_source {
@@ -27,22 +26,22 @@ enum config_source {
 };
 
 /*
- * Reads and parses the four files in `directory`, for a command that reports an error to the operator.
+ * Reads and parses the four files in `directory`, with no fallback. For interactive commands.
  *
- * A missing file is an error, never an empty list: losing `blocked` must not readmit anybody.
- * Returns RESULT_OK, or RESULT_IO or RESULT_BAD_CONFIG with `error` set. Call config_fini() in every case.
+ * A missing file is an error, not an empty list: losing `blocked` must not unblock anyone. Returns RESULT_OK,
+ * or RESULT_IO or RESULT_BAD_CONFIG with `error` set. Always call config_fini().
  */
 enum result config_load(const char *directory, struct config *out, struct config_error *error);
 
 /*
- * Loads the operator's files and updates the reader's copy; a failure to update it is ignored. If the files
- * have an error, sets `error` and loads the copy. A process that does not own the reader's directory neither
- * reads nor writes the copy. Call config_fini() in every case.
+ * Loads the configuration and refreshes the reader's last valid copy (best effort). If the files are invalid,
+ * sets `error` and loads the copy instead. The copy is used only if this process owns the reader's directory.
+ * Always call config_fini().
  */
 enum config_source config_load_effective(
         const struct paths *paths, enum config_reader reader, struct config *out, struct config_error *error);
 
-/* Returns true if the queue directory of the relay's MTA exists, or may exist. */
+/* Returns true unless the relay's queue directory is known not to exist. */
 bool config_has_relay_queue(const struct paths *paths);
 
 /* Returns a value that changes with a configuration file, a TLS key file, or config_has_relay_queue(). */

@@ -22,7 +22,7 @@ static bool check_friend_is_distinct(struct parser *p, const struct friend *frie
 {
 	const struct settings *settings = p->settings;
 
-	/* A friend's address is its next hop: it must lead neither here nor to another friend's home. */
+	/* The address is the next hop for the friend's mail, so it must be unique. */
 	if (address_compare(&friend->endpoint.address, &settings->vpn.address) == 0)
 		return reject(p, CONFIG_OWN_ADDRESS, friend->name);
 	for (unsigned i = 0; i < settings->friend_count; i++) {
@@ -54,7 +54,7 @@ bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text)
 	return true;
 }
 
-/* Converts YYYY-MM-DD to the seconds since 1970 at which that day begins in UTC. */
+/* Converts YYYY-MM-DD to the Unix time of midnight UTC. */
 static bool parse_date(struct parser *p, const char *text, int64_t *out_s)
 {
 	struct tm date = {0};
@@ -88,7 +88,7 @@ static bool parse_friend_fields(struct parser *p, unsigned count, struct friend 
 	return true;
 }
 
-/* Returns the friend or former friend with this key that has been parsed so far, or NULL. */
+/* Looks up `key` among the friends and former friends parsed so far. Returns NULL if not found. */
 static const struct friend *find_listed(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {
@@ -109,7 +109,7 @@ static bool check_key_is_new(struct parser *p, const struct friend *friend)
 	return other == NULL || reject_pair(p, CONFIG_SAME_NAME_OR_KEY, other->name, friend->name);
 }
 
-/* Parses a line that has "removed DATE" at the field `mark`. A new friend may take its name and address. */
+/* Parses a former friend, with "removed DATE" at field `mark`. The name and address may be reused. */
 static bool parse_former_line(struct parser *p, unsigned mark)
 {
 	struct settings *settings = p->settings;
@@ -182,7 +182,7 @@ static bool parse_domain_line(struct parser *p)
 		return add_static_route(p, &domain);
 	if (settings->domain_count == 0)
 		settings->first_domain = domain;
-	/* A repeated claim is harmless: settings_copy() drops it. */
+	/* Duplicates are harmless: settings_copy() drops them. */
 	*(struct domain_name *)array_add(&settings->domains, &settings->domain_count, sizeof domain) = domain;
 	return true;
 }
@@ -221,10 +221,7 @@ static bool is_invisible(const unsigned char *at)
 	return at[0] < ' ' || is_latin1_sign || is_punctuation || is_special;
 }
 
-/*
- * Rejects, with an error of their own, characters that would otherwise cause a confusing one: invisible
- * characters, and the punctuation of other formats, such as "=".
- */
+/* Gives a specific error for invisible characters and for punctuation from other formats, such as "=". */
 static bool check_characters(struct parser *p, const char *field)
 {
 	for (const char *at = field; *at != '\0'; at++) {
@@ -299,7 +296,7 @@ static bool check_public_address(struct parser *p, const struct address *address
 	return true;
 }
 
-/* Returns true if `home` names this machine, also by one of the addresses in the settings. */
+/* Returns true if `home` is localhost or one of this machine's configured addresses. */
 static bool home_is_at_own_address(const struct settings *settings)
 {
 	const char *host = settings->home_server.host;
@@ -326,7 +323,7 @@ static bool check_home_is_not_relay(struct parser *p)
 	return true;
 }
 
-/* Returns true if a relay would need `port`. A member can become one at any time. */
+/* Returns true if a relay needs `port`. Always reserved, since any member may become a relay. */
 static bool is_reserved_port(uint16_t port)
 {
 	return settings_is_relay_port(port) || port == RELAY_OUTBOUND_PORT;

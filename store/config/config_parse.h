@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The one parser of the operator's four configuration files; meshd.conf(5) describes them. No I/O.
+ * Parser for the four configuration files described in meshd.conf(5). No I/O.
  *
- * Each line is one entry, blanks separate its fields, and "#" begins a comment.
+ * Each line is one entry with whitespace-separated fields. "#" starts a comment.
  *
- *   meshd.conf   SETTING VALUE...                    see the table in config_settings.c
- *   friends      NAME KEY ADDRESS [PORT [HOST...]]    HOST: public host of its VPN; "-": none
- *   domains      DOMAIN                              a claim: the mailboxes are at our home
- *                DOMAIN from NAME                    a static route to a friend, whatever the MX is
- *   blocked       KEY NAME [YYYY-MM-DD [released]]    released: its queued mail is delivered, not held
+ *   meshd.conf  SETTING VALUE...                   see the table in config_settings.c
+ *   friends     NAME KEY ADDRESS [PORT [HOST...]]  HOST: public VPN endpoint; "-": none
+ *   domains     DOMAIN                             a local domain
+ *               DOMAIN from NAME                   a static route to a friend, regardless of MX
+ *   blocked     KEY NAME [YYYY-MM-DD [released]]   released: deliver queued mail instead of holding it
  */
 #pragma once
 
@@ -23,13 +23,13 @@ enum result config_parse(
         const char *const texts[CONFIG_FILE_COUNT], struct config *out, struct config_error *error);
 
 /*
- * Adds a friend's public address or host name in the managed VPN: a HOST field of a key line (SPEC 3.5) or of
- * the file `friends`. Returns false if it is malformed, or one too many.
+ * Adds a friend's public VPN endpoint, from a HOST field in a key line (SPEC 3.5) or the `friends` file.
+ * Returns false if it is malformed or the list is full.
  */
 bool config_add_vpn_host(struct vpn_hosts *hosts, struct bytes text);
 
 /*
- * Resolves what an operator typed for a member: a friend's name, any whole KEY, or at least the first
- * KEY_SHORT_LENGTH characters of a friend's KEY. Returns false if that matches no friend, or several.
+ * Resolves a friend's name, any full KEY, or a prefix (at least KEY_SHORT_LENGTH characters) of a friend's
+ * KEY. Returns false if there is no unique match.
  */
 bool config_find_friend(const struct config *config, const char *text, uint8_t key[KEY_SIZE]);

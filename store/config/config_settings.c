@@ -246,7 +246,7 @@ static bool set_home(struct parser *p)
 	return true;
 }
 
-/* Returns true for an absolute path that can stand in Postfix's main.cf as it is. */
+/* Returns true for an absolute path that needs no escaping in Postfix's main.cf. */
 static bool is_plain_path(const char *text)
 {
 	return text[0] == '/' && strlen(text) < FIELD_SIZE - 1 && strpbrk(text, "$,{}") == NULL;
@@ -339,7 +339,7 @@ static bool set_test_networks(struct parser *p)
 
 enum repetition { ONCE, REPEATABLE };
 
-/* A new setting is one entry here, one function above, and a paragraph in meshd.conf(5). */
+/* To add a setting, add an entry here, a setter above and a paragraph in meshd.conf(5). */
 static const struct setting {
 	const char *name;
 	bool (*set)(struct parser *p); /* called with 1 to max_values values, from fields[1] on */

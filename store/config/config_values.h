@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The parsers of single values, and the state that they share with config_parse(). Private to config_*.c.
+ * Parsers for individual values, and the shared parser state. Private to config_*.c.
  *
- * A function that finds an error stores it in `p->error` and returns false. The first error ends the parse.
+ * On error, functions set `p->error` and return false. Parsing stops at the first error.
  */
 #pragma once
 
@@ -10,7 +10,7 @@
 #include "store/config/config_error.h"
 #include "store/lines.h"
 
-enum { FIELD_SIZE = 512 }; /* longer than any valid field, so a field that is cut to this stays invalid */
+enum { FIELD_SIZE = 512 }; /* longer than any valid field, so truncated fields stay invalid */
 
 /* A line `queue_quota MESSAGES MIB NAME`, kept until the file `friends` is read and NAME can be resolved. */
 struct named_quota {
@@ -21,8 +21,8 @@ struct named_quota {
 
 struct parser {
 	struct config *config;
-	struct settings *settings;                /* of `config` */
-	struct config_error *error;               /* its file and line are always the current ones */
+	struct settings *settings;                /* points into `config` */
+	struct config_error *error;               /* also tracks the current file and line */
 	char fields[LINE_FIELDS_MAX][FIELD_SIZE]; /* of the current line; "" beyond field_count */
 	unsigned field_count;
 	uint32_t seen_settings; /* one bit for each entry of known_settings[] */
@@ -36,7 +36,7 @@ static inline bool is(const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
-/* Store an error with the arguments that enum config_error_code names. They return false. */
+/* Record an error with the arguments documented in enum config_error_code. Always return false. */
 bool reject(struct parser *p, enum config_error_code code, const char *subject);
 bool reject_pair(struct parser *p, enum config_error_code code, const char *subject, const char *other);
 bool reject_detail(struct parser *p, enum config_error_code code, const char *subject, int detail);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Edit distance for "Do you mean ...?" hints. No decision depends on it. Pure.
+ * Edit distance, used only for "Did you mean ...?" hints. Pure.
  */
 #pragma once
 

@@ -23,9 +23,9 @@
 enum {
 	UDP_TIMEOUT_MS = 2000,
 	UDP_RESEND_MS = 800,
-	TCP_TIMEOUT_MS = 3000, /* two round trips, also by satellite */
+	TCP_TIMEOUT_MS = 3000, /* two round trips, even over satellite */
 	RESOLVER_ROUNDS = 2,
-	/* For 13 name servers without glue: about 6 queries to find each, and 4 to ask it. */
+	/* Enough for 13 glueless name servers: about 6 queries to resolve each, plus 4 sent to it. */
 	QUERIES_MAX = 200,
 	DNS_MESSAGE_MAX = UINT16_MAX,
 	EDNS_UDP_SIZE = 1232, /* bytes; a datagram of this size is not fragmented, even over IPv6 */
@@ -134,7 +134,7 @@ bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial
 
 /* --- One exchange --- */
 
-/* A query that has been sent, and whose responses can be received. */
+/* An in-flight query. */
 struct exchange {
 	struct dns_client *client;
 	const ldns_pkt *query;
@@ -281,7 +281,7 @@ static ldns_pkt *exchange_receive(const struct exchange *exchange)
 	return NULL;
 }
 
-/* Sends the query a second time if the server is slow, so that one lost datagram is no outage. */
+/* Retransmits once if there is no prompt response, to tolerate a lost datagram. */
 static void resend_unless_answered(const struct exchange *exchange)
 {
 	int64_t resend_ms = blocking_now_ms() + UDP_RESEND_MS;
@@ -342,7 +342,7 @@ static ldns_pkt *drop_if_error(struct dns_client *client, ldns_pkt *response)
 
 /* --- Resolvers --- */
 
-/* Adds the resolver at a numeric address, which may name an interface: fe80::1%eth0. Skips other text. */
+/* Adds a resolver by numeric address, with an optional scope (fe80::1%eth0). Ignores anything else. */
 static void add_resolver(struct dns_client *client, const char *text)
 {
 	struct addrinfo *found;
@@ -357,7 +357,7 @@ static void add_resolver(struct dns_client *client, const char *text)
 	freeaddrinfo(found);
 }
 
-/* Takes the same resolvers as the C library does: its own parser is not available everywhere. */
+/* Reads the same resolvers as the C library, whose parser is not portably accessible. */
 static void read_resolv_conf(struct dns_client *client)
 {
 	char *text = file_read("/etc/resolv.conf"), *rest = text;
@@ -408,7 +408,7 @@ static bool resolver_works(struct dns_client *client, const struct address *reso
 	if (response == NULL)
 		return false;
 	response = drop_if_error(client, response);
-	/* systemd-resolved makes up an empty answer for the root if it cannot ask anybody. */
+	/* systemd-resolved synthesizes an empty answer for the root when it has no upstream. */
 	works = response != NULL && (!ldns_pkt_aa(response) || ldns_pkt_ancount(response) > 0);
 	ldns_pkt_free(response);
 	if (works)
@@ -505,8 +505,8 @@ static bool may_query(struct dns_client *client, const struct address *server)
 enum { SERVER_TRIES_MAX = 3 };
 
 /*
- * Lists the addresses at which to try `server`, and returns their number. Many routers lack hairpin NAT. So
- * our own public IPv4 address is followed by the one that it is mapped to, and by loopback.
+ * Lists the addresses to try for `server` and returns the count. Many routers lack hairpin NAT, so for our
+ * own public IPv4 address we also try the internal address and loopback.
  */
 static unsigned list_addresses(
         const struct dns_client *client, const struct address *server, struct address out[SERVER_TRIES_MAX])
@@ -526,12 +526,12 @@ static unsigned list_addresses(
 
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server)
 {
-	/* What a relay or a publisher decides must not come from a cache (SPEC 8.4). */
+	/* Relays and publishers must not base decisions on cached data (SPEC 8.4). */
 	return server->length == ADDRESS_V4_BYTES && !client->settings->relay && !client->settings->publish &&
 	       local_source_address(server).length == 0;
 }
 
-/* Asks the resolver in place of a server that we cannot reach. Sets the AA flag, which callers require. */
+/* Queries the resolver instead of an unreachable server. Sets the AA flag, which callers require. */
 static ldns_pkt *query_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *response = dns_query_resolver(client, name, type);

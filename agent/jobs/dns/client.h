@@ -22,7 +22,7 @@
 
 enum {
 	DNS_PORT = 53,
-	DNS_RESOLVERS_MAX = 3, /* as MAXNS of resolv.conf(5) */
+	DNS_RESOLVERS_MAX = 3, /* MAXNS in resolv.conf(5) */
 	DNS_NAME_SIZE = DOMAIN_LENGTH_MAX + 1,
 };
 
@@ -33,14 +33,14 @@ enum dns_transport {
 
 struct dns_resolver {
 	struct address address;
-	unsigned interface; /* its index, for a link-local address; else 0 */
+	unsigned interface; /* interface index for a link-local address; else 0 */
 };
 
 struct dns_client {
 	const struct settings *settings; /* borrowed */
 	struct dns_resolver resolvers[DNS_RESOLVERS_MAX];
 	unsigned resolver_count;
-	int64_t deadline_ms;   /* of all queries together, on blocking_now_ms() */
+	int64_t deadline_ms;   /* shared by all queries; blocking_now_ms() clock */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
 	struct reason error;   /* why the last query failed: a failure, or an rcode */
 	/* Set the DO bit for signatures, and CD so that a resolver also returns bogus data. */
@@ -51,21 +51,21 @@ struct dns_client {
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
 
 /*
- * Tests the resolvers, and drops those before the first that works. If none works, drops them all and returns
- * false. A resolver that gives only errors does not work: so does a local stub whose upstream is dead.
+ * Tests the resolvers in order, dropping each until one works. Returns false if none does. A resolver that
+ * returns only errors, such as a local stub with a dead upstream, counts as broken.
  */
 bool dns_test_resolvers(struct dns_client *client);
 
 /*
- * Does dns_client_init() and dns_test_resolvers(). If no resolver works, fails `result` and returns false:
- * that is this machine's fault, and says nothing about any domain.
+ * Calls dns_client_init() and dns_test_resolvers(). If no resolver works, fails `result` and returns false,
+ * so that a local problem is not blamed on a domain.
  */
 bool dns_client_start(struct dns_client *client, const struct config *config, int64_t timeout_ms,
         struct job_result *result);
 
 /*
- * Asks this machine's resolvers, and so possibly a cache. Returns a response with NOERROR or NXDOMAIN, which
- * the caller frees with ldns_pkt_free(), or NULL.
+ * Queries the local resolvers, which may answer from cache. Returns a NOERROR or NXDOMAIN response, to be
+ * freed with ldns_pkt_free(), or NULL.
  */
 ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
 
@@ -82,14 +82,14 @@ bool dns_test_validation(struct dns_client *client, struct address *unvalidating
 bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
 
 /*
- * Asks one server without recursion; returns like dns_query_resolver(). Refuses an address that is not
- * public: a hostile NS record must not make us query our loopback, LAN or VPN. If dns_lacks_ipv4(), the
- * resolver's answer stands in for the server's.
+ * Queries one server without recursion; returns like dns_query_resolver(). Refuses nonpublic addresses so
+ * that a hostile NS record cannot direct us to loopback, the LAN or the VPN. Falls back to the resolver if
+ * dns_lacks_ipv4().
  */
 ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);
 
-/* Asks the name server of this machine at 127.0.0.1, over UDP; returns like dns_query_resolver(). */
+/* Queries the name server on 127.0.0.1 over UDP; returns like dns_query_resolver(). */
 ldns_pkt *dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type);
 
 /* Receives one record of a zone transfer, borrowed for the call. */
@@ -105,12 +105,10 @@ bool dns_transfer(struct dns_client *client, const struct address *server, const
 /* Returns true if `record` has this owner and type. NULL matches any owner. */
 bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type);
 
-/* Returns the first record of `records` for which dns_record_is(), or NULL. */
+/* Returns the first record that matches dns_record_is(), or NULL. */
 const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type);
 
-/*
- * Converts an ldns name to a string. Returns false if `rdf` is NULL, is no name, or is too long when escaped.
- */
+/* Converts an ldns name to a string. Returns false if `rdf` is NULL, not a name, or too long when escaped. */
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_DANE_LOOKUP: which MX hosts of a domain have TLSA records, as a sender who checks DANE finds them
- * (RFC 7672 2.2).
+ * JOB_DANE_LOOKUP: finds which of a domain's MX hosts have TLSA records, as a DANE sender would (RFC 7672
+ * 2.2).
  */
 #include <stdio.h>
 
@@ -29,7 +29,7 @@ static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 	answer->host_count = sorted_dedupe(answer->hosts, answer->host_count, sizeof *answer->hosts, by_name);
 }
 
-/* Sets `has_tlsa`. Returns false if the lookup shows neither records nor their absence. */
+/* Sets `has_tlsa`. Returns false if the lookup is inconclusive. */
 static bool look_up_host(struct dns_validator *validator, struct dane_host *host)
 {
 	char name[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_DELEGATION: which name servers the parent zone names for a pool, and what each of them answers
- * (SPEC 10.1). JOB_SOA_SERIAL: which version of a pool this machine's name server has.
+ * JOB_DELEGATION: finds the name servers that a pool is delegated to and queries each (SPEC 10.1).
+ * JOB_SOA_SERIAL: reads the pool's serial from the local name server.
  *
- * Only the parent's NS set counts, because publishers write the pool's own set themselves. The pool's servers
- * are asked over UDP, as senders' resolvers ask them, and at their IPv4 addresses: we may have no IPv6, so
- * silence there would prove nothing. Only a home without IPv4 asks them over IPv6.
+ * Only the parent's NS set counts, because publishers generate the child's set themselves. Like senders'
+ * resolvers, we query over UDP. We use IPv4 unless this home has none, because an IPv6 timeout could be a
+ * local connectivity problem.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ enum {
 	RESOLVER_TIMEOUT_MS = 12000,
 	POOL_TIMEOUT_MS = 22000, /* two pools and the resolver check stay below WORKER_TIMEOUT_MS */
 	SERIAL_TIMEOUT_MS = 10000,
-	PARENT_RECORDS_MAX = 256, /* of a transfer: the pool's NS records and their glue */
+	PARENT_RECORDS_MAX = 256, /* NS and glue records kept from a zone transfer */
 };
 
 /* --- The parent's NS set --- */
@@ -61,7 +61,7 @@ static void read_parent_by_transfer(struct dns_client *client, const char *paren
 	ldns_rr_list_deep_free(copy.records);
 }
 
-/* Asks the parent's servers until one gives a referral. A server that holds both zones cannot give one. */
+/* Queries the parent's servers until one returns a referral. A server hosting both zones never does. */
 static enum pool_status find_delegation(struct dns_client *client, const char *name, struct dns_zone *pool)
 {
 	enum pool_status status = POOL_LOOKUP_FAILED;
@@ -86,7 +86,7 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 	return status;
 }
 
-/* --- What a server of the pool answers --- */
+/* --- Querying the pool's servers --- */
 
 /* Returns the key tag of the signature in the answer to a SOA query, or 0. */
 static uint16_t key_tag_of(const ldns_pkt *response, const char *pool)
@@ -98,8 +98,8 @@ static uint16_t key_tag_of(const ldns_pkt *response, const char *pool)
 }
 
 /*
- * Adds all addresses of this type in `response` to server->own_addresses, whatever their owner name, since a
- * sender follows CNAMEs. Returns their number.
+ * Adds every address of this type in `response` to server->own_addresses, ignoring owner names because
+ * senders follow CNAMEs. Returns the number found.
  */
 static unsigned add_own_addresses(
         struct name_server_answer *server, const ldns_pkt *response, ldns_rr_type type)
@@ -135,7 +135,7 @@ static bool query_own_addresses(
 	if (response == NULL)
 		return false; /* a timeout proves nothing */
 	found = add_own_addresses(server, response, type);
-	/* Publishers write no CNAME. Senders would follow a forged one, so resolve its target. */
+	/* Publishers never write CNAMEs, but senders would follow a forged one, so resolve its target. */
 	alias = dns_find_record(ldns_pkt_answer(response), own_name, LDNS_RR_TYPE_CNAME);
 	if (found == 0 && alias != NULL && dns_name_text(ldns_rr_rdf(alias, 0), target)) {
 		ldns_pkt_free(response);
@@ -187,7 +187,7 @@ static bool should_query(const struct dns_server *listed, const struct address *
 	       (listed->addresses[0].length == ADDRESS_V6_BYTES && local_source_address(address).length > 0);
 }
 
-/* Adds one entry for each address of a name server, since each can be another machine. */
+/* Adds one entry per name server address, since each may be a different machine. */
 static void add_pool_server(struct dns_client *client, const struct delegation_query *query,
         const struct dns_server *listed, struct pool_answer *answer)
 {
@@ -240,8 +240,8 @@ void job_delegation(const struct worker *worker, const struct job_request *reque
 }
 
 /*
- * Finds the serial that this machine's name server serves for the zone; 0 if none. Asks at loopback and at
- * our public address, since the server may listen at either, and takes the higher serial.
+ * Gets the zone's serial from the local name server, or 0. The server may listen on loopback or on our public
+ * address, so this queries both and uses the higher serial.
  */
 void job_soa_serial(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_EXIT_NAMES: tests what strict receivers ask of an exit (SPEC 8.15). Its address has a PTR record, and
- * both the name in that record and its HELO name have that address.
+ * JOB_EXIT_NAMES: checks an exit's DNS as strict receivers do (SPEC 8.15). Its address must have a PTR
+ * record, and both the PTR name and the HELO name must resolve back to that address.
  */
 #include <stdio.h>
 
@@ -11,7 +11,7 @@
 
 enum { LOOKUPS_TIMEOUT_MS = 20000 };
 
-/* Returns EXIT_NAMES_OK if `name` has our address, else `fault`; EXIT_NAMES_UNTESTED without an answer. */
+/* Returns EXIT_NAMES_OK if `name` resolves to us, EXIT_NAMES_UNTESTED if the lookup fails, else `fault`. */
 static enum exit_names test_name(struct dns_client client, const char *name, enum exit_names fault)
 {
 	struct dns_server host;

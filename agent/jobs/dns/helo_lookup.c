@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_HELO_LOOKUP: finds a name for this machine that exists in public DNS, and stores it (SPEC 8.16).
+ * JOB_HELO_LOOKUP: finds and stores a name for this machine that exists in public DNS (SPEC 8.16).
  *
- * A name counts only if its own name servers have an address for it. The resolver's word is not enough:
- * systemd-resolved makes up records for the machine's name and addresses, and a cloud's resolver knows names
- * that nobody else does.
+ * Names are checked against their authoritative servers. The resolver is unreliable here: systemd-resolved
+ * synthesizes records for the local host, and cloud resolvers serve internal names.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -19,22 +18,22 @@
 #include "agent/jobs/job.h"
 #include "store/helo_name.h"
 
-/* Each lookup has this time, so that one lame zone cannot hide the other names. There are nine at most. */
+/* Per lookup (at most nine), so that one lame zone cannot use up the time for the other candidates. */
 enum { LOOKUP_TIMEOUT_MS = 5000 };
 
-/* What DNS has for a name, from worst to best. */
+/* How suitable a candidate name is, from worst to best. */
 enum fit {
 	FIT_NONE,
-	FIT_EXISTS,      /* a public address: receivers ask for no more */
-	FIT_POINTS_HERE, /* an address of this machine */
+	FIT_EXISTS,      /* resolves to a public address, which satisfies receivers */
+	FIT_POINTS_HERE, /* resolves to this machine */
 };
 
 struct search {
 	struct dns_client client;
-	struct domain_name stored; /* by the last search */
+	struct domain_name stored; /* result of the previous search */
 	struct domain_name best;
 	enum fit best_fit;
-	bool is_stored_unconfirmed; /* DNS has not said whether `stored` is still good */
+	bool is_stored_unconfirmed; /* the lookup of `stored` was inconclusive */
 };
 
 static struct dns_client client_for_lookup(const struct search *search)
@@ -91,7 +90,7 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 	return fit;
 }
 
-/* Makes `name` the best so far, if it fits at least as well as `least`, and better than the earlier ones. */
+/* Selects `name` if its fit is at least `least` and better than every earlier candidate. */
 static void consider(struct search *search, struct domain_name name, enum fit least)
 {
 	struct dns_client client = client_for_lookup(search);
@@ -122,7 +121,7 @@ static void consider_reverse_name(struct search *search)
 	consider(search, name, FIT_POINTS_HERE);
 }
 
-/* Considers the names that the community gives us (SPEC 3.4, 9.10). */
+/* Considers our pool names or, without a pool, our static MX name (SPEC 3.4, 9.10). */
 static void consider_community_names(struct search *search, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = search->client.settings;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_HOST_LOOKUP: the public addresses of the host name in the setting public_address.
+ * JOB_HOST_LOOKUP: resolves the host name in the public_address setting.
  */
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
@@ -8,7 +8,7 @@
 
 enum { LOOKUP_TIMEOUT_MS = 30000 };
 
-/* Keeps the lowest public address of each family, so that the order of the records changes nothing. */
+/* Picks the lowest public address in each family, so that record order does not matter. */
 static bool choose_addresses(
         const struct settings *settings, const struct dns_server *host, struct host_lookup_result *out)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Finding a server's address is a lookup of its own, so the functions here are mutually recursive. `depth`
- * counts those lookups and ends at DEPTH_MAX.
+ * Resolving a name server's address takes a nested lookup, so these functions are mutually recursive. `depth`
+ * limits the nesting to DEPTH_MAX.
  */
 #include "agent/jobs/dns/iterator.h"
 
@@ -17,7 +17,7 @@
 
 enum {
 	DEPTH_MAX = 4,  /* the domain, its DNS provider, and that provider's providers */
-	ROOT_TRIES = 2, /* if these time out, the lookup has time left for the resolver */
+	ROOT_TRIES = 2, /* leaves time to fall back to the resolver */
 	ALIASES_MAX = 4,
 };
 
@@ -169,7 +169,7 @@ static const struct dns_server *zone_server(
 		resolve_iteratively(client, server->name, depth + 1, server);
 	else if (zone->shared_parent.length > 0)
 		query_addresses(client, &zone->shared_parent, server->name, server, unused_target);
-	/* Otherwise the name is inside its own zone and has no glue, so nobody can find it. */
+	/* Otherwise the name is in its own zone without glue and cannot be resolved. */
 	if (server->address_count == 0)
 		client->error = failure_reason(FAILURE_NO_ADDRESS);
 	prefer_reachable(client, server);
@@ -265,7 +265,7 @@ static enum dns_cut query_root(struct dns_client *client, const char *label, str
 
 		prefer_reachable(client, server);
 		if (server->address_count > 1)
-			server->address_count = 1; /* another server is a better second try */
+			server->address_count = 1; /* retry with another server instead */
 		cut = query_cut(client, server, root.name, label, zone);
 	}
 	return cut;
@@ -307,7 +307,7 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 
 	if (!find_top_level_zone(client, suffix, zone))
 		return false;
-	/* One label at a time, so that no parent learns more of the name than it must (RFC 9156). */
+	/* QNAME minimization: one label at a time (RFC 9156). */
 	while (suffix != name) {
 		unsigned first = randombytes_uniform(zone->server_count); /* spreads the load */
 		enum dns_cut cut = DNS_CUT_UNKNOWN;
@@ -335,7 +335,7 @@ bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone 
 
 /* --- Records as the Internet sees them --- */
 
-/* Returns the first authoritative response of the servers of the zone that contains `name`, or NULL. */
+/* Returns the first authoritative response from the zone containing `name`, or NULL. */
 static ldns_pkt *query_authoritative(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	struct dns_zone zone;
@@ -394,7 +394,7 @@ ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_
 	if (client->resolver_count == 0)
 		return query_following_cnames(client, name, type, ALIASES_MAX);
 	local = dns_query_resolver(client, name, type);
-	/* A resolver claims authority only for its own data. */
+	/* A resolver sets AA only for local data. */
 	if (local == NULL || !ldns_pkt_aa(local))
 		return local;
 	public = query_following_cnames(client, name, type, ALIASES_MAX);

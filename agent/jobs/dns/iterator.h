@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Finds the name servers of a zone by following referrals, without a cache.
+ * Iterative resolver: finds a zone's name servers by following referrals, without caching.
  *
- * Whoever answers for a domain decides whose mail it is (SPEC 8.4). A resolver
- * keeps an NS set and its addresses for as long as their TTL says, so whoever
- * controls a delegation for a minute would control that resolver's view of the
- * domain for a day. Therefore each label is asked of its parent, over TCP,
- * beginning at the root. The addresses of name servers come from the parent's glue,
- * or are found in the same way. Nothing is remembered between lookups.
+ * DNS determines which member receives a domain's mail (SPEC 8.4). With a cache, an attacker who hijacks a
+ * delegation for a minute could use a long TTL to keep control for a day. We therefore walk down from the
+ * root over TCP, one label at a time. Name server addresses come from glue or are resolved the same way.
  *
- * The resolver stands in for the root only if that does not answer. It is no first
- * choice: systemd-resolved takes a top-level domain for a neighbour's host name,
- * and asks the LAN for it by LLMNR.
+ * The local resolver is used for the top-level domain only if the root servers do not respond, because
+ * systemd-resolved treats single-label names as LAN hosts and looks them up with LLMNR.
  *
- * Blocking. On failure client->error says why.
+ * Blocking. Failures set client->error.
  */
 #pragma once
 
@@ -21,22 +17,24 @@
 
 enum {
 	DNS_ZONE_SERVERS_MAX = 13,    /* as many as the largest zones have; further ones are ignored */
-	DNS_SERVER_ADDRESSES_MAX = 4, /* of each family */
+	DNS_SERVER_ADDRESSES_MAX = 4, /* per address family */
 };
 
 struct dns_server {
-	char name[DNS_NAME_SIZE]; /* passes dns_name_is_host(); that of a name server, domain_check() */
+	char name[DNS_NAME_SIZE]; /* passes dns_name_is_host(); NS names also pass domain_check() */
 	struct address addresses[2 * DNS_SERVER_ADDRESSES_MAX];
 	unsigned address_count;
-	bool is_resolved; /* the addresses are known, or have been searched for */
+	bool is_resolved; /* address resolution is done, even if it failed */
 };
 
 struct dns_zone {
 	char name[DNS_NAME_SIZE];
 	struct dns_server servers[DNS_ZONE_SERVERS_MAX]; /* sorted by name */
 	unsigned server_count;
-	/* A server of the parent that also holds this zone, and so gave the zone's own NS set in place of a
-	 * referral. Length 0: the set is the parent's. */
+	/*
+	 * A parent server that also hosts this zone and returned the child's NS set instead of a referral.
+	 * Length 0 if `servers` came from a referral.
+	 */
 	struct address shared_parent;
 };
 
@@ -46,40 +44,39 @@ enum dns_cut {
 	DNS_CUT_FOUND,
 };
 
-/* Finds the zone that contains `name`. Returns false if a zone on the way does not answer; `zone` is then
- * that one. */
+/*
+ * Finds the zone containing `name`. If an ancestor zone does not respond, returns false with that ancestor in
+ * `zone`.
+ */
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone);
 
-/* Finds the addresses of `name`, which passes dns_name_is_host(), by following referrals. There may be none.
- */
+/* Resolves `name` iteratively; the result may be empty. `name` must pass dns_name_is_host(). */
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 
 /*
- * Looks up what the Internet sees of `name`; returns like dns_query_resolver(). That is the resolver's
- * answer, unless the resolver has made it up: it knows this machine's own names from /etc/hosts, with a
- * loopback address and without other records. Then, and if dns_test_resolvers() has failed, the name's own
- * servers are asked. A name that only the resolver knows keeps its answer.
+ * Looks up `name` as seen from the Internet; returns like dns_query_resolver(). Uses the resolver, unless
+ * dns_test_resolvers() failed or the answer came from local data such as /etc/hosts. In those cases it
+ * queries the authoritative servers, keeping the local answer only if they have none.
  */
 ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_type type);
 
-/* Asks the name's own servers, and follows aliases; returns like dns_query_resolver(). */
+/* Queries the authoritative servers, following CNAMEs; returns like dns_query_resolver(). */
 ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
 
-/* Asks the server with this index in `parent` whether `name` is a zone. Sets `child` if DNS_CUT_FOUND. */
+/* Queries server `index` of `parent` for a zone cut at `name`. Sets `child` on DNS_CUT_FOUND. */
 enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, unsigned index,
         const char *name, struct dns_zone *child);
 
-/* Returns the server with this index in `zone`, after searching for its addresses if it came without glue. */
+/* Returns server `index` of `zone`, resolving its addresses first if there was no glue. */
 const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index);
 
-/* Add the addresses of `name` to `server`, which has none: by asking the name's own servers, or a resolver.
- */
+/* Resolve `name` into the empty `server`, using the authoritative servers or the resolver, respectively. */
 void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server);
 void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server);
 
 /*
- * Sets the servers of `zone`, of which only the name is set, from its NS records in `records`. Takes their
- * addresses from `glue`, but only for names within `bailiwick`, the zone whose server is speaking.
+ * Fills in the servers for `zone->name` from the NS records in `records`. Accepts `glue` only for names
+ * within `bailiwick`, the responding server's zone.
  */
 void dns_zone_read(
         struct dns_zone *zone, const ldns_rr_list *records, const ldns_rr_list *glue, const char *bailiwick);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_MX_LOOKUP: asks each domain's own name servers for its MX records (SPEC 8.4).
+ * JOB_MX_LOOKUP: queries each domain's authoritative servers for its MX records (SPEC 8.4).
  *
- * The servers are found from the parent zone (dns/iterator.h) and asked over TCP. Two of them must give the
- * same RRset, unless the domain has only one. Each domain has a thread, a deadline and a budget of queries of
- * its own, so a domain with silent servers delays no other.
+ * The servers are found iteratively (dns/iterator.h) and queried over TCP. Two must return the same RRset,
+ * unless the domain has only one. Each domain gets its own thread, deadline and query budget, so unresponsive
+ * servers do not delay other domains.
  */
 #include "agent/jobs/dns/mx.h"
 
@@ -44,7 +44,7 @@ static bool rrsets_equal(const struct mx_rrset *a, const struct mx_rrset *b)
 	return a->count == b->count;
 }
 
-/* Replaces `name` by the end of its CNAME chain, as far as `records` has the chain. */
+/* Follows the CNAME chain in `records`, updating `name` in place. */
 static void follow_aliases(const ldns_rr_list *records, char name[DNS_NAME_SIZE])
 {
 	for (unsigned i = 0; i < ALIASES_MAX; i++) {
@@ -76,7 +76,7 @@ bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrse
 	return true;
 }
 
-/* Asks `server` at the first of its addresses that answers with authority. */
+/* Tries each address of `server` until one answers authoritatively. */
 static enum rrset_status query_server(struct dns_client *client, const struct dns_server *server,
         const char *domain, struct mx_rrset *rrset)
 {
@@ -116,7 +116,7 @@ static bool is_confirmed(const struct mx_rrset *rrsets, unsigned count)
 	return false;
 }
 
-/* Asks the zone's servers in turn until two give the same MX RRset. If there is only one, it decides. */
+/* Queries the zone's servers until two agree on the MX RRset. A sole server needs no confirmation. */
 static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct mx_answer *answer)
 {
 	struct mx_rrset *rrsets = allocate(zone->server_count, sizeof *rrsets);
@@ -144,7 +144,7 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 	free(rrsets);
 }
 
-/* Returns true if every address of every server of the zone is one of this machine's. */
+/* Returns true if all of the zone's name server addresses belong to this machine. */
 static bool is_served_only_here(struct dns_client *client, struct dns_zone *zone)
 {
 	const struct settings *settings = client->settings;
@@ -163,7 +163,7 @@ static bool is_served_only_here(struct dns_client *client, struct dns_zone *zone
 	return true;
 }
 
-/* Tests whether the first string of a TXT record begins as that of MTA-STS does. */
+/* Tests whether a TXT record starts with the MTA-STS version tag. */
 static bool is_sts_record(const ldns_rr *record)
 {
 	static const char version[] = "v=STSv1";
@@ -216,7 +216,7 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 		answer->sts = look_up_sts(&client, answer->domain);
 }
 
-/* What the threads share. Each writes only to its own answer. */
+/* Shared between threads. Each thread writes only its own answer. */
 struct batch {
 	struct dns_client client;
 	struct mx_result *result;

@@ -6,15 +6,14 @@
 
 #include "agent/jobs/dns/client.h"
 
-/* One server's answer, by preference and then host, without duplicates. */
+/* One server's MX records, deduplicated and sorted by preference, then host. */
 struct mx_rrset {
 	struct mx_record records[MX_RECORDS_MAX];
 	unsigned count;
 };
 
 /*
- * Reads the MX records of `domain`, or of the end of its CNAME chain, from an answer section. Returns false
- * if they are too many or malformed: an incomplete RRset could assign the domain to the wrong member (SPEC
- * 8.3).
+ * Reads the MX records for `domain` from an answer section, following CNAMEs. Returns false if any is
+ * malformed or there are too many: a partial RRset could assign the domain to the wrong member (SPEC 8.3).
  */
 bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrset *rrset);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_MX_HERE: finds the MX records of each domain that can bring its mail to this machine. Those are hosts
- * with one of our public addresses, and members' names in the pool, which are not resolved.
+ * JOB_MX_HERE: finds each domain's MX records that could direct mail to this machine: hosts that resolve to
+ * one of our public addresses, and member names in the pool (matched without resolving).
  *
- * It asks the resolver, as senders do. Outsiders choose the domains, so it makes few queries for each.
+ * Uses the resolver, as senders do. External clients choose the domains, so queries per domain are limited.
  */
 #include <stdio.h>
 
@@ -15,13 +15,13 @@
 
 enum { LOOKUP_TIMEOUT_MS = 10000, RESOLVED_HOSTS_MAX = 5 };
 
-/* What the threads share. Each writes only to its own answer. */
+/* Shared between threads. Each thread writes only its own answer. */
 struct batch {
 	struct dns_client client;
 	struct mx_result *result;
 };
 
-/* Returns true if `name` has one of our public addresses. Sets `*has_failed` if a lookup gets no answer. */
+/* Returns true if `name` resolves to one of our public addresses. Sets `*has_failed` if a lookup fails. */
 static bool is_this_machine(struct dns_client *client, const char *name, bool *has_failed)
 {
 	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
@@ -46,7 +46,7 @@ static bool is_this_machine(struct dns_client *client, const char *name, bool *h
 	return is_own;
 }
 
-/* Asks for the MX records. A domain without any is its own MX host (RFC 5321 5.1). */
+/* Looks up the MX records, applying the implicit MX rule (RFC 5321 5.1). */
 static bool query_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
 {
 	ldns_pkt *response = dns_query_public(client, domain, LDNS_RR_TYPE_MX);

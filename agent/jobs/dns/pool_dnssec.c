@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_POOL_DNSSEC: the DS records that the parent zone has for a pool, and how each name server's copy of the
- * pool is signed (SPEC 10.8, 10.9).
+ * JOB_POOL_DNSSEC: fetches a pool's DS records from the parent zone and checks the signatures served by each
+ * name server (SPEC 10.8, 10.9).
  */
 #include <stdio.h>
 
@@ -35,7 +35,7 @@ static bool read_ds(const ldns_rr *record, struct ds_record *ds)
 	return true;
 }
 
-/* Replaces the DS set of `result` by that in `response`. Returns false if it does not fit. */
+/* Copies the DS set from `response` into `result`. Returns false if it does not fit. */
 static bool read_ds_set(const ldns_pkt *response, const char *pool, struct pool_dnssec_result *result)
 {
 	const ldns_rr_list *records = ldns_pkt_answer(response);
@@ -54,8 +54,8 @@ static bool read_ds_set(const ldns_pkt *response, const char *pool, struct pool_
 }
 
 /*
- * Returns the first response of one of the parent's servers, or NULL. It must be authoritative, except for NS
- * records, which come in a referral: a lame server's empty response does not mean that there is no DS record.
+ * Returns the first response from a parent server, or NULL. Except for NS referrals, it must be
+ * authoritative: an empty response from a lame server does not prove that there is no DS record.
  */
 static ldns_pkt *query_parent(
         struct dns_client *client, struct dns_zone *parent, const char *pool, ldns_rr_type type)
@@ -96,7 +96,10 @@ static uint32_t ttl_in(const ldns_pkt *response, const char *owner, ldns_rr_type
 	return record != NULL ? ldns_rr_ttl(record) : 0;
 }
 
-/* Reads the dates as plain seconds since 1970. Serial arithmetic would rely on the clock that they judge. */
+/*
+ * Reads the RRSIG validity as plain Unix times. They are used to check our clock, so serial number
+ * arithmetic, which depends on that clock, is avoided.
+ */
 static void read_validity(const ldns_pkt *response, const char *pool, struct pool_dnssec_result *result)
 {
 	const ldns_rr *rrsig = dns_find_record(ldns_pkt_answer(response), pool, LDNS_RR_TYPE_RRSIG);
@@ -145,8 +148,8 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 }
 
 /*
- * Fetches the pool's DS set from the parent zone. Validates it only if the answer is signed, or the pool had
- * DS records before (`had_ds`). So a pool under an unsigned parent needs no trust anchor.
+ * Fetches the pool's DS set from the parent zone. Validates it only if the answer is signed or the pool
+ * previously had DS records, so a pool under an unsigned parent needs no trust anchor.
  */
 static void check_parent(
         struct dns_client *client, const char *pool, bool had_ds, struct pool_dnssec_result *result)
@@ -175,7 +178,7 @@ static void check_parent(
 
 /* --- A name server's copy --- */
 
-/* Two responses that between them show whether a server hands out keys, signatures and denials. */
+/* Two responses that together show whether a server returns keys, signatures and denial proofs. */
 struct samples {
 	ldns_pkt *keys, *denial;
 };

@@ -37,7 +37,7 @@ bool dns_find_reverse_name(struct dns_client client, const struct address *addre
 	response = query_ptr(&client, owner);
 	if (response == NULL)
 		return false;
-	/* Networks smaller than a /24 are delegated by aliases (RFC 2317). */
+	/* Networks smaller than a /24 are delegated with CNAMEs (RFC 2317). */
 	record = dns_find_record(ldns_pkt_answer(response), owner, LDNS_RR_TYPE_CNAME);
 	if (record != NULL && dns_name_text(ldns_rr_rdf(record, 0), owner)) {
 		ldns_pkt_free(response);

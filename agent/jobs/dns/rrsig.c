@@ -35,7 +35,7 @@ static bool covers(const ldns_rr *rrsig, const ldns_rr *record)
 	       ldns_rdf2rr_type(ldns_rr_rrsig_typecovered(rrsig)) == ldns_rr_get_type(record);
 }
 
-/* Returns the wall time that a field of an RRSIG stands for: the one nearest to now (RFC 4034 3.1.5). */
+/* Converts a 32-bit RRSIG timestamp to the Unix time nearest to now (RFC 4034 3.1.5). */
 static int64_t time_of(const ldns_rdf *field, int64_t now_s)
 {
 	return now_s + (int32_t)(ldns_rdf2native_int32(field) - (uint32_t)now_s);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_SIGN_ZONE: gives a pool zone its next serial, and signs it.
+ * JOB_SIGN_ZONE: assigns a pool zone its next serial and signs it.
  */
 #include <sodium.h>
 #include <time.h>
@@ -29,7 +29,7 @@ void job_sign_zone(const struct worker *worker, const struct job_request *reques
 	uint8_t public_key[KEY_SIZE];
 
 	MEMORY(secret != NULL);
-	/* Do this before loading the secret key, because it parses untrusted answers of a name server. */
+	/* This parses untrusted DNS responses, so do it before loading the secret key. */
 	result->signed_zone.serial = next_serial(worker, request);
 	if (identity_load(worker->paths, public_key, secret) == RESULT_OK)
 		error = zone_sign(secret, request->zone, buffer_bytes(&request->unsigned_zone.records),

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_SPF_LOOKUP: whether an own domain's SPF record (RFC 7208) lists the addresses of our exits, and which
- * record would.
+ * JOB_SPF_LOOKUP: checks whether a local domain's SPF record (RFC 7208) authorizes our exits, and suggests a
+ * record that does.
  *
- * This is no verifier. It asks for a pass that does not depend on the message or on the day. So "ptr",
- * "exists" and macros match nothing, and neither does "mx": an exit still sends while it is left out of our
- * MX. An error on this side costs the operator one needless "ip4:".
+ * This is not a full verifier: it looks for a pass that holds for every message at all times. "ptr", "exists"
+ * and macros never match. Nor does "mx", because an exit keeps sending while withdrawn from our MX. At worst,
+ * the operator adds a redundant "ip4:" term.
  */
 #include <stdlib.h>
 #include <strings.h>
@@ -27,13 +27,13 @@ enum {
 struct policy {
 	unsigned count; /* more than one is an error (RFC 7208 4.5) */
 	uint32_t ttl_s;
-	char terms[SPF_RECORD_MAX + 1]; /* of all of them, each after a blank, without the version */
+	char terms[SPF_RECORD_MAX + 1]; /* all records' terms, each preceded by a space; no version tag */
 };
 
 enum outcome {
 	NO_MATCH,
 	PASS,
-	NO_PASS,  /* a term matches that has another qualifier than "+" */
+	NO_PASS,  /* matched a term with a qualifier other than "+" */
 	INVALID,  /* "permerror" */
 	NO_ANSWER /* "temperror" */
 };
@@ -97,7 +97,10 @@ static const char *argument_of(const char *term, const char *name)
 	return length == strlen(name) && strncasecmp(word, name, length) == 0 ? word + length : NULL;
 }
 
-/* Copies the name that begins an argument, such as ":host.example/24", or else `domain`. False: a macro. */
+/*
+ * Extracts the name from an argument such as ":host.example/24", defaulting to `domain`. Returns false if it
+ * is not a plain host name, such as a macro.
+ */
 static bool read_name(const char *argument, const char *domain, char name[DNS_NAME_SIZE])
 {
 	size_t length;
@@ -116,7 +119,7 @@ static bool read_name(const char *argument, const char *domain, char name[DNS_NA
 
 /* --- Evaluating --- */
 
-/* Tests whether `address` is in `network`, with the length that follows a "/" in `argument`, if any. */
+/* Tests whether `address` is in `network`, using the prefix length in `argument` if present. */
 static bool is_in_network(const struct address *address, const struct address *network, const char *argument)
 {
 	const char *slash = strchr(argument, '/');
@@ -142,7 +145,7 @@ static enum outcome match_ip(const struct evaluation *evaluation, const char *ar
 	return is_in_network(evaluation->address, &network, argument) ? PASS : NO_MATCH;
 }
 
-/* A length is disregarded, so only the host's own addresses match. */
+/* Ignores any prefix length, so only the host's exact addresses match. */
 static enum outcome match_host(const struct evaluation *evaluation, const char *host)
 {
 	ldns_rr_type type =
@@ -268,9 +271,9 @@ static bool has_ip4_term(const struct policy *policy, const struct address *addr
 	return false;
 }
 
-/* --- The record that is wanted --- */
+/* --- Suggested record --- */
 
-/* Appends " TERM" unless `record` has it. */
+/* Appends a term unless `record` already contains it. */
 static void add_term(struct buffer *record, const char *prefix, const char *rest)
 {
 	char term[TERM_SIZE + sizeof " include: "];
@@ -284,8 +287,8 @@ static void add_term(struct buffer *record, const char *prefix, const char *rest
 }
 
 /*
- * Appends the terms of the present records. Several become one, which has one "all" at its end. A domain
- * without a record may have other senders than its operator remembers, so it gets "~all" and not "-all".
+ * Appends the existing terms, merging multiple records into one with a single final "all". A domain with no
+ * record gets "~all" instead of "-all", since it may have senders that the operator has forgotten.
  */
 static void add_existing_terms(struct buffer *record, const struct policy *policy)
 {
@@ -305,7 +308,7 @@ static void add_existing_terms(struct buffer *record, const struct policy *polic
 		add_term(record, "", last);
 }
 
-/* To include a name that has no record yet would make the whole record an error. */
+/* Checks the pool's SPF record before we suggest it: including a name with no record is a permerror. */
 static bool is_listed_by_pool(
         const struct dns_client *client, const struct spf_request *request, const struct address *address)
 {
@@ -315,7 +318,10 @@ static bool is_listed_by_pool(
 	return request->include[0] != '\0' && evaluate_name(&evaluation, request->include) == PASS;
 }
 
-/* Puts the missing senders first, where no other term can fail before them. False: it gets too long. */
+/*
+ * Builds the suggested record, with the missing senders first so that no other term can fail before they
+ * match. Returns false if the result is too long.
+ */
 static bool merge(const struct dns_client *client, const struct spf_request *request,
         const struct policy *policy, struct spf_result *found)
 {
@@ -344,7 +350,7 @@ static bool merge(const struct dns_client *client, const struct spf_request *req
 
 /* --- The job --- */
 
-/* Asks the domain's own servers, since the operator may be waiting for a change that a cache would hide. */
+/* Bypasses caches, since the operator may be waiting for a change to take effect. */
 static bool fetch_own_policy(
         struct dns_client *client, const char *domain, struct policy *policy, struct job_result *result)
 {

@@ -11,7 +11,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 
-/* Returns true if the resolvers' answer, or their denial, comes with a signature. */
+/* Returns true if the resolver's response, positive or negative, includes an RRSIG. */
 static bool is_answered_with_signature(struct dns_client client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *response;
@@ -95,7 +95,7 @@ void dns_validator_fini(struct dns_validator *validator)
 
 struct lookup {
 	bool is_done;
-	int error; /* of libunbound */
+	int error; /* libunbound error code */
 	struct ub_result *result;
 };
 

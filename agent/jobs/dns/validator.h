@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Validated lookups (RFC 4035), with libunbound, from the root's trust anchor in Debian's dns-root-data.
+ * DNSSEC-validated lookups (RFC 4035) using libunbound and the root trust anchor from dns-root-data.
  *
- * A resolver's AD bit is not believed, since nothing protects it on its way here. The machine's resolvers
- * only supply records. If they withhold some, as many routers do, the validator asks the root's servers.
+ * The resolver's AD bit is not trusted, because it is unprotected in transit; resolvers serve only as
+ * forwarders. If they strip DNSSEC records, as many routers do, the validator iterates from the root.
  *
- * Lookups block, at most until the deadline of the validator's dns_client. A validator belongs to one thread.
+ * Lookups block no longer than the dns_client's deadline. A validator belongs to one thread.
  */
 #pragma once
 
@@ -14,7 +14,7 @@
 enum dns_security {
 	DNS_INDETERMINATE, /* no answer, or no trust anchor */
 	DNS_BOGUS,
-	DNS_INSECURE, /* it is proven that no chain of trust leads to the answer */
+	DNS_INSECURE, /* provably outside any chain of trust */
 	DNS_SECURE,
 };
 
@@ -25,8 +25,8 @@ struct dns_validator {
 };
 
 /*
- * Prepares a validator. Queries for names in the zone `uncached` (may be NULL) go to that zone's own servers,
- * not to a caching resolver.
+ * Initializes a validator. Queries within the zone `uncached` (may be NULL) bypass the resolver and go to its
+ * authoritative servers.
  */
 void dns_validator_init(
         struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached);
@@ -35,8 +35,8 @@ void dns_validator_init(
 void dns_validator_fini(struct dns_validator *validator);
 
 /*
- * Looks up and validates. For DNS_SECURE and DNS_INSECURE sets `*response`, which may be a denial, and which
- * the caller frees with ldns_pkt_free(); otherwise sets it to NULL.
+ * Performs a validated lookup. On DNS_SECURE or DNS_INSECURE, sets `*response` to a possibly negative
+ * response that the caller frees with ldns_pkt_free(); otherwise sets it to NULL.
  */
 enum dns_security dns_validate(
         struct dns_validator *validator, const char *name, ldns_rr_type type, ldns_pkt **response);

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_ALERT: gives an alert to the setting alert_command, or mails it to alert_to.
- * JOB_OUTAGE_NOTICE: mails a fixed text to a friend whose home is away.
- * JOB_QUARANTINE_NOTICE: tells the postmaster which messages are in quarantine.
+ * JOB_ALERT: passes an alert to alert_command or mails it to alert_to.
+ * JOB_ABSENCE_NOTICE: mails a fixed outage notice to a friend whose home is down.
+ * JOB_QUARANTINE_NOTICE: mails the postmaster a list of quarantined messages.
  *
- * meshd has no prose and no translations, so meshctl writes the text. Mail for the outside goes to our exits
- * first, if there are any (alert_transfer.h). Otherwise the message goes to the local MTA. That may be the
- * very thing that is broken, so if it fails we deliver to the recipient's MX ourselves. So we do if the
- * resolver is dead. On these ways the envelope sender is empty: an alert must never bounce.
+ * meshctl renders the text, because meshd has no translations. External mail goes through our exits, if any
+ * (alert_transfer.h), and skips the local MTA, which would only queue it for the same exits. Without exits,
+ * it goes to the local MTA. If that first choice fails or the resolver is down, we deliver directly to the
+ * recipient's MX. Except through an exit, we use the null sender so that alerts never bounce.
  *
- * If there are exits, such mail skips the local MTA, which would only queue it for those same exits. An alert
- * that can't leave at all goes to our own postmaster.
+ * An alert that cannot be sent at all goes to the local postmaster.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -38,24 +37,23 @@ enum {
 	LAST_SESSION_MS = 15000,
 	POSTMASTER_MS = 10000, /* reserved for the postmaster's copy of an alert */
 	COMMAND_TIMEOUT_MS = 20000,
-	MESHCTL_ARGUMENTS_MAX = 32, /* an alert words only so many of its subjects */
+	MESHCTL_ARGUMENTS_MAX = 32, /* limits how many subjects an alert describes */
 	MESSAGE_ID_BYTES = 12,
 	SUBJECT_NAMES_MAX = 6, /* further ones are only counted */
 };
 
 struct delivery {
 	struct alert_message message;
-	struct domain_name literal; /* of our address */
+	struct domain_name literal; /* our address literal, the fallback HELO name */
 	char id[2 * MESSAGE_ID_BYTES + 1];
-	uint16_t port;   /* of the servers that are tried */
-	bool uses_proxy; /* they expect the PROXY protocol */
+	uint16_t port;   /* destination port */
+	bool uses_proxy; /* send a PROXY protocol header */
 	bool skips_local_mta;
 	int64_t deadline_ms;
 	struct reason reason; /* why the last attempt failed */
 };
 
-/* Returns what meshctl prints for `arguments`, which end with NULL, or else `fallback`. The caller frees it.
- */
+/* Returns meshctl's output for the NULL-terminated `arguments`, or `fallback`. The caller frees it. */
 static char *get_text(const struct paths *paths, const char *const *arguments, const char *fallback)
 {
 	enum { OPTIONS_END = 5 };
@@ -114,8 +112,8 @@ static enum smtp_status run_session(
 }
 
 /*
- * Our HELO name is often that of the operator's server, and many servers refuse a client that greets with
- * their own name. So a refusal is followed by one attempt with our address.
+ * Our HELO name often matches the operator's mail server, and many servers reject clients that use the
+ * server's own name. After a rejection, retry once with an address literal.
  */
 static bool deliver_to_address(struct delivery *delivery, const struct address *address)
 {
@@ -132,7 +130,7 @@ static bool deliver_to_host(struct delivery *delivery, struct dns_client *dns, c
 	bool is_delivered = false;
 
 	for (unsigned i = 0; i < sizeof types / sizeof *types && !is_delivered; i++) {
-		/* The resolver may know a better way than the Internet: to a server in our LAN. */
+		/* Prefer the resolver, which may return a LAN address for the server. */
 		ldns_pkt *response = dns->resolver_count > 0 ? dns_query_resolver(dns, host, types[i])
 		                                             : dns_query_public(dns, host, types[i]);
 		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
@@ -173,7 +171,7 @@ static bool deliver_by_mx(struct delivery *delivery, struct dns_client *dns, con
 	return is_delivered;
 }
 
-/* Tests whether DNS denies that `domain` exists. The local MTA would accept mail for it, and then drop it. */
+/* Tests whether `domain` is NXDOMAIN. The local MTA would accept mail for it and then discard it. */
 static bool is_unknown_domain(const struct config *config, const char *domain)
 {
 	struct dns_client dns;
@@ -204,7 +202,7 @@ static void compose(struct delivery *delivery, const struct worker *worker, cons
 	};
 }
 
-/* Tries the MX first, since the local MTA would only queue the message. Leaves time for that as well. */
+/* Tries the MX first, since the local MTA could only queue the message, but reserves time to fall back. */
 static bool deliver_without_resolver(struct delivery *delivery, struct dns_client *dns, const char *domain)
 {
 	bool is_delivered;
@@ -240,8 +238,8 @@ static void deliver(
 }
 
 /*
- * Delivers to an address outside: through an exit, as `by_exit` and with time left for the other ways. If all
- * fail, the reason is the exit's, since a home that has one seldom has another way.
+ * Delivers to an external address: first `by_exit` through an exit, reserving time for the fallbacks. If
+ * everything fails, reports the exit's error, since a home with an exit can rarely send directly.
  */
 static void deliver_external(struct delivery *delivery, const struct worker *worker,
         const struct alert_message *by_exit, struct job_result *result)
@@ -256,7 +254,7 @@ static void deliver_external(struct delivery *delivery, const struct worker *wor
 		job_result_fail(result, JOB_ERROR_FAILED, reason);
 }
 
-/* An exit gets an alert from our postmaster, so that it passes SPF and DMARC. A bounce stays at home. */
+/* Through an exit, alerts are sent as our postmaster so that they pass SPF and DMARC and bounce to us. */
 static void deliver_alert(struct delivery *delivery, const struct worker *worker, struct job_result *result)
 {
 	const char *domain = worker->config->settings.first_domain.text;
@@ -272,8 +270,8 @@ static void deliver_alert(struct delivery *delivery, const struct worker *worker
 }
 
 /*
- * Tries to deliver to the mail server that the setting `home` names. Its TLS key is not verified, as for any
- * mail between servers; a quarantine notice reveals senders and subjects, but no message.
+ * Delivers to the mail server in the `home` setting. As usual between MTAs, TLS is unauthenticated; a
+ * quarantine notice reveals senders and subjects but no message bodies.
  */
 static bool deliver_to_home_server(struct delivery *delivery, const struct config *config)
 {
@@ -404,7 +402,7 @@ void job_outage_notice(
 	                "absence-notice", notice_kind_names[notice->kind], notice->name, seconds, NULL},
 	        "A relay cannot deliver to your mail server\n\nOn that server, run:\n  meshctl status\n");
 	compose(&delivery, worker, notice->address, text);
-	/* A local MTA would accept the notice even if port 25 is blocked, and nobody would be warned. */
+	/* The local MTA would accept the notice even if port 25 is blocked, hiding the failure. */
 	delivery.skips_local_mta = true;
 	delivery.reason = failure_reason(FAILURE_NO_MX); /* until an address is tried */
 	deliver_external(&delivery, worker, &delivery.message, result);

@@ -23,7 +23,7 @@ static bool is_control(uint8_t byte)
 	return byte < ' ' || byte == 0x7f;
 }
 
-/* Returns the length of the longest start of `text`, up to `max` bytes, that splits no UTF-8 sequence. */
+/* Returns the length of the longest prefix, up to `max` bytes, that does not split a UTF-8 sequence. */
 static size_t cut_length(struct bytes text, size_t max)
 {
 	size_t length = max;
@@ -44,7 +44,7 @@ static bool is_plain(struct bytes text)
 	return true;
 }
 
-/* Writes the subject as it is, or as encoded-words (RFC 2047) that each have a line. */
+/* Writes the subject verbatim or as RFC 2047 encoded-words, one per line. */
 static void put_subject(struct buffer *w, struct bytes subject)
 {
 	subject.length = cut_length(subject, SUBJECT_BYTES_MAX);

@@ -11,12 +11,12 @@
 
 struct alert_message {
 	const char *host; /* our name, for From and Message-ID */
-	const char *from; /* an address in place of meshd@HOST; NULL: none */
+	const char *from; /* sender address; NULL: meshd@HOST */
 	const char *to;   /* passes mail_address_check() */
 	const char *id;   /* unique; letters and digits */
 	time_t date;
-	struct bytes subject; /* UTF-8; cut if it is very long */
-	struct bytes body;    /* UTF-8, with LF at the ends of lines */
+	struct bytes subject; /* UTF-8; truncated if very long */
+	struct bytes body;    /* UTF-8 with LF line endings */
 };
 
 /*

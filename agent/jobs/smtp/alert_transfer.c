@@ -28,7 +28,7 @@ enum smtp_status alert_transfer(struct smtp_session *session, const struct alert
 	return status;
 }
 
-/* Returns true once the exit has shown its key, and waits for MAIL. The caller closes `session` anyway. */
+/* Returns true once the exit is authenticated and ready for MAIL. The caller always closes `session`. */
 static bool open_session(struct smtp_session *session, const struct worker *worker, const struct exit *exit,
         int64_t timeout_ms)
 {

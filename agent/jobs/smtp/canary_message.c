@@ -7,9 +7,7 @@
 
 enum { MESSAGE_ID_BYTES = 12 };
 
-/*
- * The domain in From. It is reserved (RFC 2606), so nobody replies.
- */
+/* The From domain. It is reserved (RFC 2606), so replies go nowhere. */
 static const char author_domain[] = "correomesh.invalid";
 
 char *canary_message_format(const struct canary_request *canary, time_t date)

@@ -8,5 +8,5 @@
 
 #include "proto/jobs.h"
 
-/* Returns the message, NUL-terminated and with CRLF at the ends of lines, for the caller to free. */
+/* Returns the message as a string with CRLF line endings. The caller frees it. */
 char *canary_message_format(const struct canary_request *canary, time_t date);

@@ -247,9 +247,9 @@ void smtp_close(struct smtp_session *session)
 /* --- TLS --- */
 
 /*
- * Returns the padding that brings a TLS data record up to TLS_PADDING bytes. Some VPNs lose only large
- * packets, so unpadded probes would pass while real mail hangs. The handshake is not padded: then the loss
- * shows as a timeout of the first command, and can be told from other failures.
+ * Pads TLS data records to TLS_PADDING bytes. Some VPNs drop only large packets, so unpadded probes would
+ * pass while real mail hangs. The handshake is not padded, which makes this failure recognizable as a timeout
+ * on the first command.
  */
 static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
 {
@@ -334,7 +334,7 @@ enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const str
 	return status == SMTP_OK ? tls_handshake_as_member(session, paths) : status;
 }
 
-/* Notes why we do not accept the last reply. Returns false. */
+/* Records why the last reply is unacceptable. Returns false. */
 static bool decline(struct smtp_session *session, enum failure failure)
 {
 	session->reply.failure = failure;

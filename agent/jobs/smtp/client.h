@@ -21,7 +21,7 @@ enum { SMTP_LINE_SIZE = 2048 };
 
 /* The first digit of a reply. */
 enum smtp_status {
-	SMTP_FAILED = 0, /* no reply, and the session is over; smtp_reply_reason() says why */
+	SMTP_FAILED = 0, /* no reply and the session is dead; see smtp_reply_reason() */
 	SMTP_OK = 2,
 	SMTP_CONTINUE = 3,
 	SMTP_TEMPFAIL = 4,
@@ -29,7 +29,7 @@ enum smtp_status {
 };
 
 struct smtp_session {
-	struct smtp_reply reply; /* the last one */
+	struct smtp_reply reply; /* most recent reply */
 	bool offers_starttls, offers_8bitmime;
 	uint8_t pin[PIN_SIZE]; /* after a TLS handshake: SHA-256 of the server's SubjectPublicKeyInfo */
 
@@ -44,37 +44,37 @@ struct smtp_session {
 };
 
 /*
- * Connects from the address `from` (NULL: any) and reads the greeting. The session fails `timeout_ms` from
- * now at the latest. The caller calls smtp_close() whatever the result.
+ * Connects from `from` (NULL: any address) and reads the greeting. `timeout_ms` limits the whole session. The
+ * caller must call smtp_close() even on failure.
  */
 enum smtp_status smtp_open(struct smtp_session *session, const struct address *from,
         const struct endpoint *to, int64_t timeout_ms);
 
-/* Works like smtp_open(), but reads no greeting. Returns false, and sets `reply`, if it fails. */
+/* Like smtp_open(), but does not read the greeting. Returns false and sets `reply` on failure. */
 bool smtp_connect(struct smtp_session *session, const struct address *from, const struct endpoint *to,
         int64_t timeout_ms);
 
 /*
- * Begins TLS after smtp_connect() (RFC 8314 3), presents our client certificate (found through `paths`), and
- * sets `pin`. Returns false, and sets `reply`, if it fails.
+ * Starts implicit TLS (RFC 8314 3) after smtp_connect(), presenting our client certificate, and sets `pin`.
+ * Returns false and sets `reply` on failure.
  */
 bool smtp_implicit_tls(struct smtp_session *session, const struct paths *paths);
 
 /* Reads the greeting, after smtp_connect() or smtp_implicit_tls(). */
 enum smtp_status smtp_read_greeting(struct smtp_session *session);
 
-/* Works like smtp_open(), for a server that expects the PROXY protocol. It names us as the client. */
+/* Like smtp_open(), but first sends a PROXY header with our own address as the client. */
 enum smtp_status smtp_open_with_proxy_header(
         struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms);
 
-/* Gets the address and the port from which we have connected. Returns false if that fails. */
+/* Gets the connection's local address and port. Returns false on failure. */
 bool smtp_get_local_endpoint(const struct smtp_session *session, struct endpoint *own);
 
-/* Sends one command and reads the reply. A command with a control character, or too long, fails unsent. */
+/* Sends a command and reads the reply. Fails without sending if it is too long or has control characters. */
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
         __attribute__((format(printf, 2, 3)));
 
-/* Sends EHLO, and notes the extensions that the server offers. */
+/* Sends EHLO and records the server's extensions. */
 enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
 
 /*
@@ -83,13 +83,13 @@ enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name);
  */
 enum smtp_status smtp_starttls(struct smtp_session *session, const char *server_name);
 
-/* Works like smtp_starttls(), without SNI, and presents our client certificate (found through `paths`). */
+/* Like smtp_starttls(), but presents our client certificate and omits SNI. */
 enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const struct paths *paths);
 
 /*
- * Does what a sender that checks DANE does after EHLO (RFC 7672): STARTTLS with SNI, a check of the key
- * against `pins`, and EHLO again. Returns false, and says why in `reply`, if that sender would not
- * deliver. The session then goes on if it can, so that the caller can find out whose server it is.
+ * Acts like a DANE sender after EHLO (RFC 7672): sends STARTTLS with SNI, checks the key against `pins` and
+ * repeats EHLO. If such a sender would not deliver, returns false with the reason in `reply`. The session
+ * stays open if possible, so that the caller can still identify the server.
  */
 bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,
         const struct mx_pins *pins);
@@ -97,5 +97,5 @@ bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, co
 /* Sends DATA and `message`, whose lines all end in CRLF. Does the dot-stuffing. Returns the final status. */
 enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message);
 
-/* Sends QUIT if the session works, and releases it. `reply` stays as it is. */
+/* Sends QUIT if still connected and releases the session. Preserves `reply`. */
 void smtp_close(struct smtp_session *session);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_EXIT_PORT: tests whether this machine can connect to another one's port 25 (SPEC 8.15).
+ * JOB_EXIT_PORT: tests whether outgoing port 25 is open (SPEC 8.15).
  *
- * A recipient waits for the result, so the attempts overlap. But each begins a moment after the one before,
- * and only while none has succeeded (as in RFC 8305). An open port so costs one connection as a rule.
+ * An RCPT command is waiting on the result, so attempts run in parallel. They are staggered as in RFC 8305
+ * and stop at the first success, so an open port usually costs one connection.
  */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -21,13 +21,13 @@ enum {
 	STAGGER_MS = 250,
 	POLL_MS = 10,
 	LOOKUP_TIMEOUT_MS = 10000,
-	SESSION_TIMEOUT_MS = 2500, /* a lost SYN is repeated after 1 s */
+	SESSION_TIMEOUT_MS = 2500, /* a lost SYN is retransmitted after 1 s */
 };
 
 struct attempt {
 	struct address address; /* length 0: none is known */
-	const char *domain;     /* "": `address` is a relay's */
-	unsigned rank;          /* which of the domain's MX hosts, from 0 */
+	const char *domain;     /* "" if the target is a relay */
+	unsigned rank;          /* MX index in preference order, from 0 */
 	enum exit_port outcome;
 	struct reason reason;
 };
@@ -39,7 +39,7 @@ struct test {
 	atomic_bool is_open;
 };
 
-/* Sets `host` to the MX of this rank. A domain without MX records is its own (RFC 5321 5.1). */
+/* Sets `host` to the MX at index `rank`, applying the implicit MX rule (RFC 5321 5.1). */
 static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned rank, char host[DNS_NAME_SIZE])
 {
 	ldns_pkt *response = dns_query_resolver(dns, domain, LDNS_RR_TYPE_MX);
@@ -64,7 +64,7 @@ static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned ra
 	return true;
 }
 
-/* Returns true if a connection to `address` takes the way of outbound mail: over IPv4, to the Internet. */
+/* Returns true if connecting to `address` exercises the same path as outbound mail. */
 static bool is_remote_public_ipv4(const struct settings *settings, const struct address *address)
 {
 	return address->length == 4 && settings_is_public(settings, address) &&

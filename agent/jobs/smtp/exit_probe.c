@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * JOB_EXIT_PROBE: begins a transaction at one of our exits, as the smarthost port does, and sends no message
- * (SPEC 8.15).
+ * JOB_EXIT_PROBE: tests an exit by running a transaction up to RCPT, without sending a message (SPEC 8.15).
  */
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/client.h"
 
 enum { PROBE_TIMEOUT_MS = 15000 };
 
-/* Returns true if the exit has shown a pinned key, and has accepted each command. */
+/* Returns true if the exit presented a pinned key and accepted every command. */
 static bool probe(
         struct smtp_session *session, const struct worker *worker, const struct exit_probe_request *exit)
 {

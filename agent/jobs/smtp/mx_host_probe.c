@@ -13,7 +13,7 @@ enum { LOOKUP_TIMEOUT_MS = 10000, SESSION_TIMEOUT_MS = 25000 };
 
 _Static_assert(2 * DNS_SERVER_ADDRESSES_MAX <= AUDIT_ADDRESSES_MAX, "the result has each address");
 
-/* The test of one host. Each address has a thread and a result of its own. */
+/* State for probing one host, with one thread and result per address. */
 struct host_probe {
 	const struct settings *settings;
 	const char *helo_name;
@@ -62,7 +62,7 @@ static enum mx_host_status status_of(enum smtp_status status, const struct smtp_
 {
 	if (status == SMTP_OK)
 		return MX_HOST_ACCEPTS;
-	/* Any other 5xx may be meant only for us: a home's address is often on a blocklist. */
+	/* Other 5xx replies may be specific to us, since home addresses are often blocklisted. */
 	if (status == SMTP_PERMFAIL && exchange_reply_blames_recipient(reply))
 		return MX_HOST_REFUSES;
 	return status == SMTP_TEMPFAIL ? MX_HOST_DEFERS : MX_HOST_UNREACHABLE;
@@ -91,7 +91,7 @@ static void probe_address(void *context, unsigned index)
 	set_result(result, status_of(status, &session.reply), smtp_reply_reason(&session.reply));
 }
 
-/* Tests whether a chain of CNAME records leads from `name` to a member's name, or to a static MX of ours. */
+/* Tests whether `name` is a CNAME, possibly indirect, for a member's pool name or our static MX. */
 static bool is_member_alias(struct dns_client *client, const char *name, const char *own_label)
 {
 	ldns_pkt *response = dns_query_resolver(client, name, LDNS_RR_TYPE_A);

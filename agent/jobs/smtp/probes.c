@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP probes: of a relay from outside (JOB_RELAY_PROBE), of a friend's home over the VPN
- * (JOB_HOME_PROBE), and of our relay's MTA (JOB_MTA_PROBE). No probe sends a message; JOB_CANARY sends one
- * to a relay, over the VPN.
+ * SMTP probes of a relay's public address (JOB_RELAY_PROBE), a friend's home over the VPN (JOB_HOME_PROBE)
+ * and the local relay's MTA (JOB_MTA_PROBE). Only JOB_CANARY sends a message, to a relay over the VPN.
  *
- * Results depend on reply codes, enhanced status codes, host names and keys, never on the wording of a reply.
+ * Results depend on reply codes, enhanced status codes, host names and keys, never on reply wording.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,15 +37,15 @@ static enum smtp_status greet(
 	return status == SMTP_OK ? smtp_hello(session, own_name) : status;
 }
 
-/* Returns true if a sender that gets this reply tries no other address: it is an acceptance or a refusal. */
+/* Returns true for an acceptance or permanent rejection, after which a sender tries no other address. */
 static bool is_final(const struct smtp_reply *reply)
 {
 	return reply->code != 0 && reply->code / 100 != SMTP_TEMPFAIL;
 }
 
 /*
- * Finds out whether the server is the expected relay. That relay presents a pinned TLS key (SPEC 11.2), and
- * its reply to RCPT for mesh-probe@HOST contains its member key (SPEC 11.2).
+ * Checks that the server is the expected relay: it must present a pinned TLS key and include its member key
+ * in the reply to RCPT for mesh-probe@HOST (SPEC 11.2).
  */
 static void identify_relay(struct smtp_session *session, const char *own_name,
         const struct relay_probe_request *probe, struct relay_probe_result *found)
@@ -93,7 +92,7 @@ void job_relay_probe(
 
 /* --- A canary (SPEC 11.4, 11.5) --- */
 
-/* Sends the canary, up to the first reply that is not 2xx. */
+/* Sends the canary, stopping at the first reply that is not 2xx. */
 static void send_canary(struct smtp_session *session, const struct canary_request *canary)
 {
 	char *message = canary_message_format(canary, time(NULL));
@@ -122,8 +121,8 @@ static uint16_t loopback_port(const struct paths *paths)
 }
 
 /*
- * The relay knows our canaries by their source address, which is that of our ingress. Our own relay is not
- * asked at port 25: on loopback, that may be the operator's own server.
+ * The relay recognizes our canaries by their source address, which matches our ingress. For the local relay,
+ * avoid port 25, which on loopback may belong to the operator's mail server.
  */
 void job_canary(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
@@ -149,7 +148,7 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 
 /* --- A friend's home, over the VPN (SPEC 9.2) --- */
 
-/* Asks an ingress, whose TLS key has been verified, how its mail server is (SPEC 9.2). */
+/* Queries an authenticated ingress for its mail server's health (SPEC 9.2). */
 static void query_health(struct smtp_session *session, const char *own_name, struct home_probe_result *found)
 {
 	enum smtp_status status = smtp_read_greeting(session);
@@ -224,8 +223,10 @@ static void probe_own_mta(const struct worker *worker, struct mta_probe_result *
 	enum smtp_status status =
 	        smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 
-	/* Go on to MAIL, because an MTA without disk space still greets as usual. Only a reply that reports a
-	 * system fault counts against the MTA: other refusals may apply just to our VPN address. */
+	/*
+	 * Continue to MAIL, because an MTA with a full disk still greets normally. Only system errors count
+	 * as failures; other rejections may be specific to our VPN address.
+	 */
 	if (status == SMTP_OK) {
 		fetch_default_key(&session, worker->helo_name.text, &found->default_key);
 		if (smtp_hello(&session, worker->helo_name.text) == SMTP_OK)
@@ -241,7 +242,10 @@ static void probe_own_mta(const struct worker *worker, struct mta_probe_result *
 		        reason_about(endpoint_text(vpn, SMTP_PORT).text, smtp_reply_reason(&session.reply));
 }
 
-/* Finds the IPv4 address at which senders arrive: the public one, or behind NAT that of the default route. */
+/*
+ * Finds the local IPv4 address that receives inbound mail: the public one or, behind NAT, the default route's
+ * source address.
+ */
 static bool find_inbound_address(const struct settings *settings, struct address *address)
 {
 	static const struct address example = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
@@ -264,7 +268,7 @@ static bool find_inbound_address(const struct settings *settings, struct address
 	return is_found;
 }
 
-/* Returns true if the server, which has greeted, shows our MX key for a name in the pool (SPEC 8.7). */
+/* Returns true if the server presents our MX key for a pool name (SPEC 8.7). Call after the greeting. */
 static bool presents_mx_key(struct smtp_session *session, const struct worker *worker)
 {
 	const struct settings *settings = &worker->config->settings;
@@ -278,8 +282,9 @@ static bool presents_mx_key(struct smtp_session *session, const struct worker *w
 }
 
 /*
- * Returns true if a NAT rule, such as a container's, leads port 25 to another server. This machine then lacks
- * the server's end of our connection. Source NAT looks the same, but leaves us with the relay.
+ * Returns true if a NAT rule, such as a container's, redirects port 25 to another server. In that case the
+ * server's end of our connection is missing from the socket table. Source NAT has the same symptom but still
+ * reaches the relay, so the TLS key is checked too.
  */
 static bool is_diverted(const struct worker *worker)
 {
@@ -299,9 +304,9 @@ static bool is_diverted(const struct worker *worker)
 }
 
 /*
- * Postfix sets SO_REUSEPORT, so a second one binds port 25 without an error. The kernel then gives it a part
- * of the connections, and it refuses friends' mail. A session would show that only by chance, and
- * not at all while the guard steers the port (agent/guard/guard.h).
+ * Postfix sets SO_REUSEPORT, so a second instance can silently bind port 25, receive some of the connections
+ * and reject friends' mail. An SMTP probe would detect this only by chance, and never while the guard is
+ * steering (agent/guard/guard.h), so check the socket table first.
  */
 void job_mta_probe(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
