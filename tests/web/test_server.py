@@ -86,7 +86,9 @@ def test_health_is_503_while_mail_is_down_or_nobody_knows(site, state, answer):
 
 
 def test_each_event_that_the_page_words_is_one_of_meshd():
-    texts = re.findall(r'\{LOG_\w+, "(.*)"\}', (SOURCE / "agent/log.c").read_text(encoding="utf-8"))
+    source = (SOURCE / "agent/log.c").read_text(encoding="utf-8")
+    # Entries in json_names come later in the file, so they override the log text.
+    texts = dict(re.findall(r'\[(EVENT_\w+)\] = (?:\{LOG_\w+, )?"(.*)"', source)).values()
     worded = re.findall(r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8"))
     assert worded and set(worded) <= {text.lower().replace(" ", "_") for text in texts}
 
